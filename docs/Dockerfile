@@ -1,5 +1,5 @@
 # An image of akkaraft, built in the repository's folder: docker build -f docs/Dockerfile -t akkaraft .
-# docs/operations.md tells how to run it.
+# docs/guide/operations.md tells how to run it.
 FROM mcr.microsoft.com/dotnet/sdk:10.0 AS build
 WORKDIR /source
 COPY . .

@@ -1,4 +1,4 @@
-# Alerts on nodes of akkaraft, for Prometheus (docs/operations.md). Thresholds fit hocon/cluster.conf; the job is called akkaraft.
+# Alerts on nodes of akkaraft, for Prometheus (docs/guide/operations.md). Thresholds fit hocon/cluster.conf; the job is called akkaraft.
 groups:
   - name: akkaraft
     rules:

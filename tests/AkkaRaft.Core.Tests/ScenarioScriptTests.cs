@@ -2,7 +2,7 @@ using AkkaRaft.Core.Tests.Scripts;
 
 namespace AkkaRaft.Core.Tests;
 
-/// <summary>Each script of the folder Scenarios gives what was recorded (docs/testing.md, "Scenario scripts").</summary>
+/// <summary>Each script of the folder Scenarios gives what was recorded (docs/internals/testing.md, "Scenario scripts").</summary>
 public class ScenarioScriptTests
 {
     public static TheoryData<string> Files =>
@@ -12,7 +12,7 @@ public class ScenarioScriptTests
     [MemberData(nameof(Files))]
     public void A_script_gives_what_was_recorded(string file) => ScriptRunner.RunFile(file);
 
-    /// <summary>Do the scripts bite? A core with a fault (docs/testing.md) does not give what was recorded.</summary>
+    /// <summary>Do the scripts bite? A core with a fault (docs/internals/testing.md) does not give what was recorded.</summary>
     [Theory]
     [InlineData(nameof(RaftFault.CommitEarlierTerm), "figure-8-d.txt")]
     [InlineData(nameof(RaftFault.CountVoteTwice), "election-safety.txt")]

@@ -122,7 +122,7 @@ public class ScriptRunnerTests
     [Fact]
     public void The_page_on_testing_has_all_commands()
     {
-        var page = File.ReadAllText(Path.Combine(ScriptRunner.Folder, "..", "..", "..", "docs", "testing.md"));
+        var page = File.ReadAllText(Path.Combine(ScriptRunner.Folder, "..", "..", "..", "docs", "internals", "testing.md"));
 
         Assert.All(ScriptCommands.Names, name => Assert.Contains($"`{name}", page));
     }

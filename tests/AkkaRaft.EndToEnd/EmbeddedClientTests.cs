@@ -58,10 +58,10 @@ public sealed partial class EmbeddedClientTests
     private static TimeSpan GateOf(ActorSystem system) =>
         ((IRemoteActorRefProvider)((ExtendedActorSystem)system).Provider).RemoteSettings.RetryGateClosedFor;
 
-    /// <summary>The text that docs/recipes.md gives to Akka's parser.</summary>
+    /// <summary>The text that docs/guide/locks-and-leases.md gives to Akka's parser.</summary>
     private static Config ConfigOfTheRecipes()
     {
-        var page = File.ReadAllText(Path.Combine(AppContext.BaseDirectory, "recipes.md"));
+        var page = File.ReadAllText(Path.Combine(AppContext.BaseDirectory, "locks-and-leases.md"));
         return ConfigurationFactory.ParseString(Parsed().Match(page).Groups[1].Value);
     }
 

@@ -33,7 +33,7 @@ internal static class Failure
 
     public static void PrintTrace(Trace trace, TextWriter output)
     {
-        output.WriteLine("The last steps (docs/testing.md explains the columns):");
+        output.WriteLine("The last steps (docs/internals/testing.md explains the columns):");
         foreach (var step in trace.LastLines)
         {
             output.WriteLine(step);

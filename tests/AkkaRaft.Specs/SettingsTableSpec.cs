@@ -197,9 +197,9 @@ public sealed class SettingsTableSpec
         var table = string.Join('\n', SettingsTable.All.Select(setting =>
             $"| `{setting.Key}` | {DefaultOf(defaults, setting.Key)} | {setting.Values} | {setting.Beyond} |"));
 
-        var page = File.ReadAllText(Path.Combine(Path.GetDirectoryName(SourceFile())!, "../../docs/settings.md")).ReplaceLineEndings("\n");
+        var page = File.ReadAllText(Path.Combine(Path.GetDirectoryName(SourceFile())!, "../../docs/guide/settings.md")).ReplaceLineEndings("\n");
 
-        Assert.True(page.Contains(table, StringComparison.Ordinal), $"docs/settings.md should have this table:\n{table}");
+        Assert.True(page.Contains(table, StringComparison.Ordinal), $"docs/guide/settings.md should have this table:\n{table}");
     }
 
     private static Row Dispatcher(string key) =>

@@ -13,8 +13,8 @@ public partial class PageTests
     public void A_dead_link_is_found()
     {
         Assert.Single(DeadLinks("README.md", "[a](docs/nowhere.md)"));
-        Assert.Single(DeadLinks("README.md", "[a](docs/protocol.md#no-such-heading)"));
-        Assert.Empty(DeadLinks("README.md", "[a](docs/protocol.md#invariants) and [b](https://getakka.net)"));
+        Assert.Single(DeadLinks("README.md", "[a](docs/internals/protocol.md#no-such-heading)"));
+        Assert.Empty(DeadLinks("README.md", "[a](docs/internals/protocol.md#invariants) and [b](https://getakka.net)"));
     }
 
     private static IEnumerable<string> DeadLinks(string path, string text)

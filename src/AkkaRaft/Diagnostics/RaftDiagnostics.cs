@@ -9,7 +9,7 @@ namespace AkkaRaft;
 /// </summary>
 public static class RaftDiagnostics
 {
-    /// <summary>The name of the meter. <c>docs/operations.md</c> lists its instruments.</summary>
+    /// <summary>The name of the meter. <c>docs/guide/operations.md</c> lists its instruments.</summary>
     public const string MeterName = "AkkaRaft";
 
     /// <summary>The name of the source of spans.</summary>

@@ -2,7 +2,7 @@ namespace AkkaRaft;
 
 /// <summary>
 /// Every key of <c>reference.conf</c> with the smallest and the largest value that it takes. What is read is checked against this table,
-/// and <c>docs/settings.md</c> prints it.
+/// and <c>docs/guide/settings.md</c> prints it.
 /// </summary>
 internal static class SettingsTable
 {

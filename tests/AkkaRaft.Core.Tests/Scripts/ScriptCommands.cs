@@ -2,7 +2,7 @@ using static AkkaRaft.Core.Tests.Harness.Story;
 
 namespace AkkaRaft.Core.Tests.Scripts;
 
-/// <summary>What a script may say. docs/testing.md has the same list, in words.</summary>
+/// <summary>What a script may say. docs/internals/testing.md has the same list, in words.</summary>
 internal static class ScriptCommands
 {
     private static readonly Dictionary<string, (string Usage, Action<ScriptLine, ScriptCluster> Run)> All = new()

@@ -8,7 +8,7 @@ using AkkaRaft.KeyValue;
 
 namespace AkkaRaft.EndToEnd.KeyValue;
 
-/// <summary>The code of docs/recipes.md, run as it stands there.</summary>
+/// <summary>The code of docs/guide/locks-and-leases.md, run as it stands there.</summary>
 public sealed partial class RecipesTests
 {
     [Trait("Lane", "process")]
@@ -37,7 +37,7 @@ public sealed partial class RecipesTests
     public void The_recipes_are_the_code_that_runs_here()
     {
         var source = WithoutIndentation(File.ReadAllText(SourceFile()));
-        var page = File.ReadAllText(Path.Combine(Path.GetDirectoryName(SourceFile())!, "../../../docs/recipes.md"));
+        var page = File.ReadAllText(Path.Combine(Path.GetDirectoryName(SourceFile())!, "../../../docs/guide/locks-and-leases.md"));
         var recipes = Recipe().Matches(page).Select(match => WithoutIndentation(match.Groups[1].Value)).ToList();
         Assert.Equal(7, recipes.Count);
         Assert.All(recipes, recipe => Assert.Contains(recipe, source));

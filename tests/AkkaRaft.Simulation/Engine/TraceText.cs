@@ -2,7 +2,7 @@ using AkkaRaft.Core;
 
 namespace AkkaRaft.Simulation;
 
-/// <summary>Inputs, effects and messages in few words. The columns are explained in docs/testing.md.</summary>
+/// <summary>Inputs, effects and messages in few words. The columns are explained in docs/internals/testing.md.</summary>
 internal static class TraceText
 {
     public static string Of(RaftInput input) => input switch

@@ -17,7 +17,7 @@ public sealed class BlockedDispatcherSpec
 
         """;
 
-    /// <summary>As docs/akka.md says for applications with actors that block.</summary>
+    /// <summary>As docs/internals/akka.md says for applications with actors that block.</summary>
     private const string DefaultDispatcherOfItsOwn =
         """
         akka.actor.default-dispatcher {
