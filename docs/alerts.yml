@@ -44,6 +44,14 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations: { summary: "{{ $labels.raft_peer_id }} has lacked more than 10000 entries for five minutes." }
+      - alert: AkkaRaftStateMachineFailed
+        expr: raft_state_failed_index > 0
+        labels: { severity: critical }
+        annotations: { summary: "The state machine of {{ $labels.raft_server_id }} cannot apply entry {{ $value }}." }
+      - alert: AkkaRaftStatesDiverged
+        expr: raft_state_diverged_index > 0
+        labels: { severity: critical }
+        annotations: { summary: "Members have different states at entry {{ $value }}." }
       - alert: AkkaRaftApplyBehind
         expr: raft_apply_backlog > 10000
         for: 5m

@@ -47,7 +47,7 @@ internal sealed class Counter : ISnapshotStateMachine
     private long _value;
 
     public object? Apply(LogIndex index, object command) => _value += (long)command;
-    public string? WhyRejected(object command) => command is long ? null : $"a long is expected, not {command.GetType()}";
+    public Acceptance Accepts(object command) => command is long ? Acceptance.Yes : Acceptance.No("a long is expected");
     public object? Query(object query) => _value;
     public IStateCapture Capture() => new Captured(_value);
     public void Restore(Stream source) => _value = new BinaryReader(source).ReadInt64();

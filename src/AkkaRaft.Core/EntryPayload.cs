@@ -98,3 +98,31 @@ public sealed record TimeEntry(TimeSpan Elapsed) : EntryPayload
     /// <inheritdoc />
     public override int SizeBytes => 8;
 }
+
+/// <summary>
+/// Leaves out an entry that the state machine cannot apply. No server applies that entry any longer: not in a replay, and not if it joins later.
+/// </summary>
+/// <param name="Skipped">The entry to leave out. It is committed, and no server has applied it.</param>
+public sealed record SkipEntry(LogIndex Skipped) : EntryPayload
+{
+    /// <inheritdoc />
+    public override int SizeBytes => 8;
+}
+
+/// <summary>Activates a version of the state machine's rules, which applies to all later entries.</summary>
+/// <param name="Version">The version. Every member's code supports it.</param>
+public sealed record ActivateRules(int Version) : EntryPayload
+{
+    /// <inheritdoc />
+    public override int SizeBytes => 4;
+}
+
+/// <summary>Makes every server compute the digest of its state at this entry, so that the servers can compare them.</summary>
+public sealed record CompareStates : EntryPayload
+{
+    /// <summary>The only instance that is needed.</summary>
+    public static readonly CompareStates Instance = new();
+
+    /// <inheritdoc />
+    public override int SizeBytes => 0;
+}

@@ -71,6 +71,9 @@ internal class ProtocolRules
     /// <summary>The entry that is handed to the state machine next (section 5.3).</summary>
     public virtual LogIndex NextToApply(LogIndex lastIssued) => lastIssued.Next;
 
+    /// <summary>The last committed entry that a server may apply if it knows the decisions to leave out entries up to an index.</summary>
+    public virtual LogIndex LastToApply(SkipDecisions skips, LogIndex commitIndex, LogIndex known) => skips.LastToApply(commitIndex, known);
+
     /// <summary>What a leader counts of its own log: what is durable (dissertation, section 10.2.1).</summary>
     public virtual LogIndex OwnMatch(LogIndex durableIndex, LogIndex lastIndex) => durableIndex;
 

@@ -20,7 +20,7 @@ public sealed record Send(RaftMessage Message) : RaftEffect;
 public sealed record Apply(IReadOnlyList<CommittedEntry> Entries) : RaftEffect;
 
 /// <summary>A committed entry and whom to tell.</summary>
-/// <param name="Entry">The entry.</param>
+/// <param name="Entry">The entry; empty if the cluster leaves it out (<see cref="SkipEntry"/>).</param>
 /// <param name="Request">The request that waits for its result on this server, or null.</param>
 public readonly record struct CommittedEntry(LogEntry Entry, RequestId? Request);
 
@@ -79,7 +79,9 @@ public sealed record StoreSnapshotChunk(SnapshotMetadata Snapshot, long Offset, 
 /// Replace the state machine's state by a snapshot's; then say <see cref="Applied"/> for its index. It stands among the
 /// <see cref="Apply"/> effects in order.
 /// </summary>
-/// <param name="Snapshot">A snapshot that is whole on this server's disk.</param>
+/// <param name="Snapshot">
+/// A snapshot that is whole on this server's disk. One of index 0 has no file: it stands for the state before the first entry.
+/// </param>
 public sealed record RestoreSnapshot(SnapshotMetadata Snapshot) : RaftEffect;
 
 /// <summary>Free space: what is named here is needed no more, now or after a restart.</summary>

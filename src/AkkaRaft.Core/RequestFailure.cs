@@ -5,17 +5,17 @@ namespace AkkaRaft.Core;
 /// </summary>
 /// <param name="Term">The term of the server that answers.</param>
 /// <param name="Leader">Who leads as far as that server knows, or null.</param>
-public abstract record RequestFailure(Term Term, ServerId? Leader);
+public abstract record RequestFailure(Term Term, ServerId? Leader)
+{
+    /// <summary>What exactly is wrong; null if the reason says it all.</summary>
+    public string? Detail { get; init; }
+}
 
 /// <summary>The request entered no log and never will: it is safe to send it again.</summary>
 /// <param name="Term">The term of the server that answers.</param>
 /// <param name="Leader">Who leads as far as that server knows, or null.</param>
 /// <param name="Reason">Why.</param>
-public sealed record Rejected(Term Term, ServerId? Leader, RejectionReason Reason) : RequestFailure(Term, Leader)
-{
-    /// <summary>What exactly is wrong, in words; null where the reason says all.</summary>
-    public string? Detail { get; init; }
-}
+public sealed record Rejected(Term Term, ServerId? Leader, RejectionReason Reason) : RequestFailure(Term, Leader);
 
 /// <summary>The command is in a log and may or may not be committed.</summary>
 /// <param name="Term">The term of the server that answers.</param>
@@ -76,6 +76,9 @@ public enum RejectionReason
 
     /// <summary>The state machine cannot apply the command, which has entered no log. The detail says why.</summary>
     InvalidCommand,
+
+    /// <summary>The state machine cannot apply an earlier entry, so it can neither apply commands nor answer queries. The detail says more.</summary>
+    StateMachineFailed,
 }
 
 /// <summary>Why the fate of a command is not known.</summary>
@@ -89,4 +92,7 @@ public enum IndeterminateReason
 
     /// <summary>The client's session expired between two tries. The client finds that, not the protocol.</summary>
     SessionExpired,
+
+    /// <summary>The state machine failed at or before the command. The command applies later, unless an operator skips it.</summary>
+    StateMachineFailed,
 }

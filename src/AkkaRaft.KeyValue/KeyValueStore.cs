@@ -42,14 +42,15 @@ public sealed class KeyValueStore : ISnapshotStateMachine, ITimedStateMachine, I
             GrantLease grant => Grant(grant),
             KeepLeaseAlive keep => KeepAlive(keep),
             RevokeLease revoke => Revoke(revoke),
-            _ => throw new ArgumentException(WhyRejected(command), nameof(command)),
+            _ => throw new ArgumentException(Accepts(command).Reason, nameof(command)),
         };
     }
 
     /// <inheritdoc />
-    public string? WhyRejected(object command) => command is SetKey or DeleteKey or CompareAndSetKey or GrantLease or KeepLeaseAlive or RevokeLease
-        ? null
-        : $"the key-value store has no command {command.GetType().Name}";
+    public Acceptance Accepts(object command) =>
+        command is SetKey or DeleteKey or CompareAndSetKey or GrantLease or KeepLeaseAlive or RevokeLease
+            ? Acceptance.Yes
+            : Acceptance.No($"the key-value store has no command {command.GetType().Name}");
 
     /// <inheritdoc />
     public object? Query(object query) => StoreQueries.Answer(_state, _limits, query);

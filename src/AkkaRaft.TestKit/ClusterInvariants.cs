@@ -9,6 +9,10 @@ internal sealed class ClusterInvariants
     private readonly Dictionary<LogIndex, (LogEntry Entry, ServerId Server)> _committed = [];
     private readonly Dictionary<LogIndex, (AppliedCommand Applied, ServerId Server)> _applied = [];
     private readonly Dictionary<ServerId, RaftStatus> _last = [];
+    private readonly Dictionary<(long History, LogIndex Index), RaftStatus> _digests = [];
+
+    /// <summary>The first difference between two states at the same index, or null.</summary>
+    public string? Divergence { get; private set; }
 
     /// <summary>A crash forgets what was not on disk: indexes may fall once.</summary>
     public void Forget(ServerId server) => _last.Remove(server);
@@ -25,6 +29,7 @@ internal sealed class ClusterInvariants
         CheckProgress(status);
         CheckCommitted(status, journal);
         CheckStateMachineSafety(status.Server, applied);
+        CompareStates(status);
         _last[status.Server] = status;
     }
 
@@ -53,6 +58,16 @@ internal sealed class ClusterInvariants
         }
 
         LogEntry In(IReadOnlyList<LogEntry> log) => log[(int)(index - log[0].Index)];
+    }
+
+    private void CompareStates(RaftStatus status)
+    {
+        var key = (status.History, status.DigestIndex);
+        if (status.Digest is not null && !_digests.TryAdd(key, status) && _digests[key].Digest != status.Digest)
+        {
+            Divergence ??= $"The state of {status.Server} at entry {status.DigestIndex} differs from the state that {_digests[key].Server}"
+                + $" had there. {StateDivergence.LikelyCauses}.";
+        }
     }
 
     private void CheckElectionSafety(RaftStatus status)
@@ -101,7 +116,8 @@ internal sealed class ClusterInvariants
 
     private void CheckStateMachineSafety(ServerId server, IReadOnlyList<AppliedCommand> applied)
     {
-        foreach (var command in applied)
+        // A record with a list never equals its copy. For such commands, the entries and the states are compared.
+        foreach (var command in applied.Where(each => each.Command is IConvertible))
         {
             if (_applied.TryGetValue(command.Index, out var other) && !Equals(other.Applied.Command, command.Command))
             {

@@ -2,6 +2,7 @@ using Akka.Actor;
 using AkkaRaft.Client;
 using AkkaRaft.Core;
 using AkkaRaft.Server;
+using AkkaRaft.StateMachine;
 
 namespace AkkaRaft.TestKit;
 
@@ -30,13 +31,17 @@ internal sealed class NetworkGate : ReceiveActor
                 var sender = Sender;
                 network.Pass(message, () => target.Tell(message, sender));
             });
-            Receive<ClientMessage>(message =>
+            Receive<ClientMessage>(message => PassIfOpen(message, message.Forwarding));
+            Receive<StateReport>(report => PassIfOpen(report, report.Route));
+
+            void PassIfOpen(object message, Forwarding? route)
             {
-                if (message.Forwarding is { } forwarding && network.IsOpen(forwarding.From, server))
+                if (route is not null && network.IsOpen(route.From, server))
                 {
+                    network.CountClientMessage();
                     Context.ActorSelection(serverPath()).Tell(message, Sender);
                 }
-            });
+            }
         }
     }
 }

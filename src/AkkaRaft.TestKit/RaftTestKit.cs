@@ -70,6 +70,12 @@ public abstract class RaftTestKit : Akka.TestKit.Xunit2.TestKit
     /// <summary>The servers' contact points.</summary>
     protected IReadOnlyList<string> ContactPoints => [.. _servers.Values.Select(server => server.Address)];
 
+    /// <summary>
+    /// Whether a test fails at its end if states differed, or if the state machine is not deterministic. The check creates more state machines
+    /// and applies the commands again, so turn it off for one with side effects.
+    /// </summary>
+    protected virtual bool ComparesStates => true;
+
     /// <summary>A server's disk.</summary>
     protected JournalStore Journal(ServerId server) => _servers[server].Journal;
 
@@ -163,8 +169,17 @@ public abstract class RaftTestKit : Akka.TestKit.Xunit2.TestKit
     /// <summary>Starts a crashed server from its disk.</summary>
     protected async Task Restart(ServerId server)
     {
-        _servers[server].Start(Sys, SettingsOf(server), _stateMachine);
+        _servers[server].Start(Sys, SettingsOf(server), _stateMachine, ComparesStates);
         await Settle().ConfigureAwait(false);
+    }
+
+    /// <summary>Stops a server if it runs, and starts it with other code, which it keeps in later restarts.</summary>
+    protected async Task Upgrade(ServerId server, Func<IStateMachine> stateMachine)
+    {
+        await Settle().ConfigureAwait(false);
+        await (_servers[server].Raft is null ? Task.CompletedTask : Stop(server)).ConfigureAwait(false);
+        _servers[server].Record.Code = stateMachine;
+        await Restart(server).ConfigureAwait(false);
     }
 
     /// <summary>Stops a server's state machine within a command, until <see cref="ReleaseStateMachine"/>.</summary>
@@ -218,6 +233,20 @@ public abstract class RaftTestKit : Akka.TestKit.Xunit2.TestKit
         }
     }
 
+    /// <summary>Advances virtual time until a client's request ends.</summary>
+    protected async Task Await(Task request)
+    {
+        await Await(() => request.IsCompleted, "a client's request to end").ConfigureAwait(false);
+        await request.ConfigureAwait(false);
+    }
+
+    /// <summary>Advances virtual time until a client's request ends, and returns its result.</summary>
+    protected async Task<T> Await<T>(Task<T> request)
+    {
+        await Await((Task)request).ConfigureAwait(false);
+        return await request.ConfigureAwait(false);
+    }
+
     /// <summary>Waits for a leader that a majority follows.</summary>
     /// <param name="except">Servers that do not count, such as one that is cut off and still believes that it leads.</param>
     protected async Task<ServerId> AwaitLeader(params ServerId[] except)
@@ -256,6 +285,16 @@ public abstract class RaftTestKit : Akka.TestKit.Xunit2.TestKit
         if (_snapshotRoot is { } root)
         {
             Directory.Delete(root, recursive: true);
+        }
+
+        foreach (var check in _servers.Values.SelectMany(server => server.Record.Checks).Where(check => check.Steps > 0))
+        {
+            check.Run();
+        }
+
+        if (ComparesStates && _invariants.Divergence is { } divergence)
+        {
+            throw new RaftTestException(divergence);
         }
     }
 
@@ -313,7 +352,7 @@ public abstract class RaftTestKit : Akka.TestKit.Xunit2.TestKit
             _started = true;
             foreach (var server in _servers.Values)
             {
-                server.Start(Sys, SettingsOf(server.Id), _stateMachine);
+                server.Start(Sys, SettingsOf(server.Id), _stateMachine, ComparesStates);
             }
         }
 

@@ -1,4 +1,5 @@
 using AkkaRaft.Core;
+using AkkaRaft.StateMachine;
 
 namespace AkkaRaft.TestKit;
 
@@ -14,6 +15,12 @@ internal sealed class StateMachineRecord
     private List<AppliedCommand> _applied = [];
     private bool _held;
     private bool _ended;
+
+    /// <summary>The code that an upgrade gave the server, or null.</summary>
+    public Func<IStateMachine>? Code { get; set; }
+
+    /// <summary>One check for each state machine that the server has created.</summary>
+    public System.Collections.Concurrent.ConcurrentQueue<DeterminismCheck> Checks { get; } = [];
 
     public bool IsHeld
     {
@@ -93,45 +100,81 @@ internal sealed class StateMachineRecord
     }
 }
 
-/// <summary>Notes what the user's state machine is given.</summary>
-internal class RecordingStateMachine : ITimedStateMachine, IStateDigest
+/// <summary>Records the calls to the user's state machine.</summary>
+/// <param name="inner">The user's state machine.</param>
+/// <param name="record">Receives the commands.</param>
+/// <param name="check">Receives all calls for a replay; null if the spec does not compare states.</param>
+internal class RecordingStateMachine(IStateMachine inner, StateMachineRecord record, DeterminismCheck? check)
+    : ITimedStateMachine, IHistoryStateMachine, IVersionedStateMachine, IStateDigest
 {
-    private readonly IStateMachine _inner;
-    private readonly StateMachineRecord _record;
+    private string? _digest;
 
-    public RecordingStateMachine(IStateMachine inner, StateMachineRecord record)
+    public string Digest => _digest ??= (check is null ? (inner as IStateDigest)?.Digest : StateDigests.Of(inner)) ?? "";
+
+    public bool NeedsTime => inner is ITimedStateMachine { NeedsTime: true };
+
+    public int LatestRules => (inner as IVersionedStateMachine)?.LatestRules ?? 1;
+
+    public Type CommandType => inner.CommandType;
+
+    public Type QueryType => inner.QueryType;
+
+    public static RecordingStateMachine Around(IStateMachine inner, StateMachineRecord record, DeterminismCheck? check)
     {
-        _inner = inner;
-        _record = record;
         record.BeginLife();
+        return inner is ISnapshotStateMachine machine ? new WithSnapshots(machine, record, check) : new RecordingStateMachine(inner, record, check);
     }
 
-    public string Digest => (_inner as IStateDigest)?.Digest ?? "";
+    public void AdvanceTime(LogIndex index, TimeSpan now)
+    {
+        if (inner is ITimedStateMachine)
+        {
+            Run(machine => ((ITimedStateMachine)machine).AdvanceTime(index, now));
+        }
+    }
 
-    public bool NeedsTime => _inner is ITimedStateMachine { NeedsTime: true };
+    public void BeginHistory(LogIndex index) => Run(machine => (machine as IHistoryStateMachine)?.BeginHistory(index));
 
-    public void AdvanceTime(LogIndex index, TimeSpan now) => (_inner as ITimedStateMachine)?.AdvanceTime(index, now);
+    public void UseRules(int version)
+    {
+        _digest = null;
+        (inner as IVersionedStateMachine)?.UseRules(version);
+        check?.AddRules(version);
+    }
+
+    public int RulesFor(object command) => (inner as IVersionedStateMachine)?.RulesFor(command) ?? 1;
 
     public object? Apply(LogIndex index, object command)
     {
-        _record.Add(new AppliedCommand(index, command));
-        return _inner.Apply(index, command);
+        record.Add(new AppliedCommand(index, command));
+        _digest = null;
+        var result = inner.Apply(index, command);
+        check?.Add(index, command);
+        return result;
     }
 
-    public string? WhyRejected(object command) => _inner.WhyRejected(command);
+    public Acceptance Accepts(object command) => inner.Accepts(command);
 
-    public object? Query(object query) => _inner.Query(query);
+    public object? Query(object query) => inner.Query(query);
 
-    /// <summary>Wraps a state machine; one that has snapshots has them still.</summary>
-    public static RecordingStateMachine Around(IStateMachine inner, StateMachineRecord record) =>
-        inner is ISnapshotStateMachine machine ? new WithSnapshots(machine, record) : new RecordingStateMachine(inner, record);
+    private void Run(Action<IStateMachine> step)
+    {
+        _digest = null;
+        step(inner);
+        check?.Add(step);
+    }
 
-    private sealed class WithSnapshots(ISnapshotStateMachine inner, StateMachineRecord record)
-        : RecordingStateMachine(inner, record), ISnapshotStateMachine
+    private sealed class WithSnapshots(ISnapshotStateMachine inner, StateMachineRecord record, DeterminismCheck? check)
+        : RecordingStateMachine(inner, record, check), ISnapshotStateMachine
     {
         public IStateCapture Capture() => inner.Capture();
 
-        public void Restore(Stream source) => inner.Restore(source);
+        public void Restore(Stream source)
+        {
+            var snapshot = new MemoryStream();
+            source.CopyTo(snapshot);
+            Run(machine => ((ISnapshotStateMachine)machine).Restore(new MemoryStream(snapshot.ToArray())));
+        }
     }
 }
 
@@ -166,10 +209,6 @@ internal sealed class EchoStateMachine : ISnapshotStateMachine, IStateDigest
         {
             using var writer = new BinaryWriter(target);
             writer.Write(commands);
-        }
-
-        public void Dispose()
-        {
         }
     }
 }

@@ -1,6 +1,7 @@
 using Akka.Actor;
 using AkkaRaft.Core;
 using AkkaRaft.Core.Sessions;
+using AkkaRaft.Serialization;
 
 namespace AkkaRaft.TestKit;
 
@@ -48,12 +49,9 @@ internal sealed class TestServer : IDisposable
 
     public int Starts { get; private set; }
 
-    /// <summary>
-    /// Whether the server owes nothing: what it wrote is durable and what is committed is applied, unless the spec holds it up.
-    /// </summary>
-    public bool IsAtRest => Status is not { Down: null } status
-        || (((status.PendingWrites == 0 && status.SnapshotWork == 0) || Journal.HeldWrites > 0)
-            && (status.LastApplied == status.CommitIndex || Record.IsHeld));
+    /// <summary>Whether all writes are durable, unless the spec holds them. The status itself waits for the state machine.</summary>
+    public bool IsAtRest =>
+        Status is not { Down: null } status || (status.PendingWrites == 0 && status.SnapshotWork == 0) || Journal.HeldWrites > 0;
 
     private ActorSelection PeerGate { get; }
 
@@ -62,14 +60,22 @@ internal sealed class TestServer : IDisposable
     /// </summary>
     private string NameOfStart => $"raft-{Id.Value}-{Starts}";
 
-    public void Start(ActorSystem system, RaftSettings settings, Func<IStateMachine> stateMachine)
+    public void Start(ActorSystem system, RaftSettings settings, Func<IStateMachine> stateMachine, bool comparesStates)
     {
         Starts++;
         var seedOfStart = (ulong)((_seed * 1_000_003) + (Starts * 7919));
         var seed = seedOfStart + (ulong)Id.Value.Sum(character => character);
         var ids = new Random((int)seed);
         settings = settings with { Seed = () => seed, NewId = () => ids.NextInt64(1, SessionLimits.HighestId) };
-        Raft = AkkaRaft.Raft.Start(system, () => RecordingStateMachine.Around(stateMachine(), Record), settings, NameOfStart);
+        var code = Record.Code ?? stateMachine;
+        Raft = AkkaRaft.Raft.Start(system, Create, settings, NameOfStart);
+
+        IStateMachine Create()
+        {
+            var check = new DeterminismCheck(code, new PayloadCodec(system, settings.AllowJsonPayloads));
+            Record.Checks.Enqueue(check);
+            return RecordingStateMachine.Around(code(), Record, comparesStates ? check : null);
+        }
     }
 
     public async Task Crash(ActorSystem system)

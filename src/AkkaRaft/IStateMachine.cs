@@ -3,34 +3,75 @@ using AkkaRaft.Core;
 namespace AkkaRaft;
 
 /// <summary>
-/// What is replicated. Each server has one and gives it the same commands in the same order, so the same commands must lead to the same
-/// state: no clock, no randomness, no I/O.
+/// The replicated state. Every server applies the same commands in the same order, and must reach the same state: do not use clocks,
+/// random numbers or I/O. Start with <see cref="StateMachine{TState, TCommand, TQuery}"/>, or with
+/// <see cref="IStateMachine{TCommand, TQuery}"/> for a large mutable state.
 /// </summary>
-/// <remarks>
-/// One thread at a time calls it. An exception from <see cref="Apply"/> stops the server, as nobody knows whether the others met it too:
-/// a command that cannot be obeyed is answered with a result that says so.
-/// </remarks>
+/// <remarks>One thread at a time calls <see cref="Apply"/> and <see cref="Query"/>.</remarks>
 public interface IStateMachine
 {
-    /// <summary>Applies a committed command.</summary>
-    /// <param name="index">Its place in the log; it rises from call to call, with gaps.</param>
-    /// <param name="command">The command, as its serializer read it.</param>
-    /// <returns>What the proposing client is told; serialized by the serializer that is bound to its type.</returns>
-    object? Apply(LogIndex index, object command);
+    /// <summary>The base type of the commands. Other commands are rejected before they enter the log.</summary>
+    Type CommandType => typeof(object);
+
+    /// <summary>The base type of the queries.</summary>
+    Type QueryType => typeof(object);
 
     /// <summary>
-    /// Says why a command can never be applied, for example because its type is unknown. The leader asks before the command enters the log: an
-    /// exception from <see cref="Apply"/> would stop every server.
+    /// Applies a committed command. Return a result for an expected failure: an exception halts the state machine
+    /// (<see cref="StateMachineFailure"/>).
     /// </summary>
-    /// <remarks>It runs on another thread than <see cref="Apply"/>, so the answer can depend on the command alone, and not on the state.</remarks>
-    /// <param name="command">The command, as its serializer read it.</param>
-    /// <returns>The reason, as a sentence for the client's exception; null if the command can be applied.</returns>
-    string? WhyRejected(object command) => null;
+    /// <param name="index">The command's log index. It increases from call to call, with gaps.</param>
+    /// <param name="command">The command, as read back from its bytes.</param>
+    /// <returns>The result for the client.</returns>
+    object? Apply(LogIndex index, object command);
 
-    /// <summary>Answers a query from the state, without changing it. An exception fails the query and nothing else.</summary>
-    /// <param name="query">The query, as its serializer read it.</param>
-    /// <returns>What the asking client is told; serialized by the serializer that is bound to its type.</returns>
+    /// <summary>Checks a command before it enters the log. It runs on another thread, so it must not read the state.</summary>
+    /// <param name="command">The command, as read back from its bytes.</param>
+    Acceptance Accepts(object command) => Acceptance.Yes;
+
+    /// <summary>Answers a query without changing the state. An exception fails only the query.</summary>
+    /// <param name="query">The query, as read back from its bytes.</param>
+    /// <returns>The result for the client.</returns>
     object? Query(object query);
+}
+
+/// <summary>A state machine with typed commands and queries. Requests of other types never reach it.</summary>
+/// <typeparam name="TCommand">The base type of the commands: it lists them with <c>[JsonDerivedType]</c>, or has an Akka serializer.</typeparam>
+/// <typeparam name="TQuery">The base type of the queries, likewise.</typeparam>
+public interface IStateMachine<TCommand, TQuery> : IStateMachine
+{
+    Type IStateMachine.CommandType => typeof(TCommand);
+
+    Type IStateMachine.QueryType => typeof(TQuery);
+
+    /// <inheritdoc cref="IStateMachine.Apply" />
+    object? Apply(LogIndex index, TCommand command);
+
+    /// <inheritdoc cref="IStateMachine.Accepts" />
+    Acceptance Accepts(TCommand command) => Acceptance.Yes;
+
+    /// <inheritdoc cref="IStateMachine.Query" />
+    object? Query(TQuery query);
+
+    object? IStateMachine.Apply(LogIndex index, object command) => Apply(index, (TCommand)command);
+
+    Acceptance IStateMachine.Accepts(object command) => Accepts((TCommand)command);
+
+    object? IStateMachine.Query(object query) => Query((TQuery)query);
+}
+
+/// <summary>Whether a command may enter the log.</summary>
+public readonly record struct Acceptance
+{
+    /// <summary>Accepts the command.</summary>
+    public static Acceptance Yes => default;
+
+    /// <summary>Why the command is rejected; null if it is accepted.</summary>
+    public string? Reason { get; private init; }
+
+    /// <summary>Rejects the command.</summary>
+    /// <param name="reason">The text for the client's <see cref="ProposalRejectedException"/>.</param>
+    public static Acceptance No(string reason) => new() { Reason = reason ?? throw new ArgumentNullException(nameof(reason)) };
 }
 
 /// <summary>
@@ -58,7 +99,8 @@ public interface IVersionedStateMachine : IStateMachine
 }
 
 /// <summary>
-/// A state machine that can tell its state from another by a short text, so that servers can be compared at the same index.
+/// Replaces the digest that AkkaRaft computes from a snapshot. Implement it on the state machine if the digest is cheap, or on its
+/// <see cref="IStateCapture"/> to have it computed in the background.
 /// </summary>
 public interface IStateDigest
 {
@@ -67,13 +109,13 @@ public interface IStateDigest
 }
 
 /// <summary>
-/// A state machine whose state can be written out, so that the log behind it can be cut. One that is not keeps its whole log for ever.
+/// A state machine whose state can be written out, so that older entries can be deleted. Without it, the log grows forever.
 /// </summary>
 public interface ISnapshotStateMachine : IStateMachine
 {
     /// <summary>
     /// Captures the state as it is now, between two commands. It must be cheap, as commands wait for it: share an immutable structure, or
-    /// copy on write.
+    /// copy on write. Several captures can be in use at once: for a snapshot, a backup and a digest.
     /// </summary>
     IStateCapture Capture();
 
@@ -86,14 +128,18 @@ public interface ISnapshotStateMachine : IStateMachine
 /// <summary>The state of a state machine at one moment; commands that come later do not change it.</summary>
 public interface IStateCapture : IDisposable
 {
-    /// <summary>Writes the state out, on a thread of its own while the state machine goes on.</summary>
+    /// <summary>Writes the state out, on a thread of its own while commands are applied.</summary>
     /// <param name="target">Takes the bytes; the format is the state machine's own and should begin with a version.</param>
     void WriteTo(Stream target);
+
+    void IDisposable.Dispose()
+    {
+    }
 }
 
 /// <summary>
-/// A state machine that knows time: replicated time, which is the same on each server at the same place in the log, and never runs ahead
-/// of real time. While no leader leads it stands still, so what expires by it lives rather longer than shorter.
+/// A state machine that uses replicated time, which is equal on all servers at the same log index. It never runs faster than real time,
+/// and stops while there is no leader, so nothing expires early.
 /// </summary>
 public interface ITimedStateMachine : IStateMachine
 {
@@ -107,13 +153,12 @@ public interface ITimedStateMachine : IStateMachine
 }
 
 /// <summary>
-/// A state machine that gives out numbers which must not come twice, such as revisions or fencing tokens: it is told when the cluster's
-/// history begins anew, after a restore or a recovery. What was given out behind the backup, or behind what the survivor had, is not known
-/// then, and indexes of the log come a second time.
+/// A state machine that issues unique numbers, such as revisions or fencing tokens. After a restore or a recovery, a new history begins:
+/// log indexes are used again, and numbers that were issued after the backup are unknown.
 /// </summary>
 public interface IHistoryStateMachine : IStateMachine
 {
-    /// <summary>Another history begins, from this state. Called ahead of all commands of that history.</summary>
+    /// <summary>Another history begins, from this state. Called before all commands of that history.</summary>
     /// <param name="index">The place in the log at which it begins.</param>
     void BeginHistory(LogIndex index);
 }

@@ -68,7 +68,8 @@ public sealed class Raft
 
         // Loaded here: a system's defaults must not grow in two threads at once, as when the actors of several servers load it.
         Akka.Persistence.Persistence.Instance.Apply(system);
-        return system.ActorOf(RaftSupervisor.PropsOf(settings, stateMachine, discovery), name);
+        var stateMachines = new StateMachineFactory(stateMachine, new PayloadCodec(system, settings.AllowJsonPayloads));
+        return system.ActorOf(RaftSupervisor.PropsOf(settings, stateMachines, discovery), name);
     }
 
     /// <summary>Waits until a server has read its journal and is ready.</summary>
@@ -78,6 +79,7 @@ public sealed class Raft
     /// The journal is another server's or another cluster's; the server will not be started again.
     /// </exception>
     /// <exception cref="DataDamagedException">The journal or the snapshots are damaged; the server will not be started again.</exception>
+    /// <exception cref="RulesUnsupportedException">The state machine's code is older than the active rules.</exception>
     public static async Task WhenStarted(IActorRef raft, CancellationToken cancellationToken = default)
     {
         var answer = await raft.Ask<object>(AwaitStarted.Instance, cancellationToken).ConfigureAwait(false);

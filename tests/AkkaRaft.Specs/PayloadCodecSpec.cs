@@ -1,4 +1,5 @@
 using System.Runtime.Serialization;
+using System.Text.Json.Serialization;
 using Akka.Actor;
 using AkkaRaft.Serialization;
 
@@ -37,9 +38,43 @@ public sealed class PayloadCodecSpec : IDisposable
 
         Assert.Equal(PayloadCodec.JsonSerializerId, payload.SerializerId);
         Assert.Equal(new Bare("x"), open.Decode(payload));
-        Assert.Contains("allow-json-payloads", Assert.Throws<SerializationException>(() => closed.Encode(new Bare("x"))).Message);
+        Assert.Contains("[JsonDerivedType(", Assert.Throws<SerializationException>(() => closed.Encode(new Bare("x"))).Message);
         Assert.Contains("allow-json-payloads", Assert.Throws<SerializationException>(() => closed.Decode(payload)).Message);
     }
+
+    [Fact]
+    public void A_typed_command_stays_typed_after_an_extension_has_added_configuration()
+    {
+        var codec = new PayloadCodec(_system, allowJson: false);
+        codec.Encode(new StateMachines.Close("a"));
+
+        Akka.Persistence.Persistence.Instance.Apply(_system);
+
+        Assert.Equal(PayloadCodec.TypedJsonId, codec.Encode(new StateMachines.Divide("a", 1)).SerializerId);
+    }
+
+    [Fact]
+    public void Neither_the_sender_nor_the_state_machine_can_change_the_bytes_in_the_log()
+    {
+        var codec = new PayloadCodec(_system, allowJson: false);
+        byte[] sent = [1, 2];
+        var payload = codec.Encode(sent);
+
+        sent[0] = 9;
+        ((byte[])codec.Decode(payload))[1] = 9;
+
+        Assert.Equal([1, 2], payload.Data.ToArray());
+    }
+
+    [Fact]
+    public void A_command_whose_result_cannot_be_serialized_is_not_sent() => Assert.StartsWith(
+        "The result of Open cannot be serialized.",
+        Assert.Throws<SerializationException>(() => new PayloadCodec(_system, allowJson: false).Encode(new Open())).Message);
+
+    [JsonDerivedType(typeof(Open), "open")]
+    private abstract record FileCommand;
+
+    private sealed record Open : FileCommand, IReturns<Stream>;
 
     private sealed record Bare(string Text);
 }

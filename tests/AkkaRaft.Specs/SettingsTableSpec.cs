@@ -45,6 +45,8 @@ public sealed class SettingsTableSpec
         new("auto-join", "off", "on", [.. Switches, "on"]) { WithLargest = OfCluster },
         new("reconnect-after", "300ms", "1d", Times),
         new("lift-quarantine", "off", "on", Switches),
+        new("activate-rules", "on", "off", Switches),
+        new("reinstall-diverged-state", "off", "on", Switches),
         new("member-probe-timeout", "1ms", "1d", Times),
         new("election-timeout-min", "2ms", "1d", Times) { With = "heartbeat-interval = 1ms", WithLargest = LongTimes },
         new("election-timeout-max", "2ms", "1d", Times)

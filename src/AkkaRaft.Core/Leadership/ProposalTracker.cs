@@ -50,7 +50,7 @@ internal sealed class ProposalTracker(ServerState state) : IProposers
             }
 
             var entry = new LogEntry(state.Log.LastIndex + (entries.Count + 1), state.Term.CurrentTerm, proposal.Payload);
-            if (!HasRoomFor(entry) || !StateMachineKeepsUp(entry, unappliedBytes))
+            if (proposal.Payload is not SkipEntry && (!HasRoomFor(entry) || !StateMachineKeepsUp(entry, unappliedBytes)))
             {
                 state.Reject(proposal.Request, RejectionReason.Overloaded);
                 continue;

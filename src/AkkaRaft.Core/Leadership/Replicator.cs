@@ -131,8 +131,12 @@ internal sealed class Replicator(ServerState state, ProgressTracker progress, He
         progress.RemoveFormerMembers();
     }
 
-    private bool LacksCommit(Progress peer) =>
-        peer.IsIdle && peer.SentCommit < LogIndex.Min(state.Commits.CommitIndex, peer.MatchIndex);
+    private bool LacksCommit(Progress peer) => peer.IsIdle && peer.SentCommit < LogIndex.Min(CommitFor(peer.MatchIndex), peer.MatchIndex);
+
+    /// <summary>
+    /// The commit index for a follower whose log reaches up to an index. It must not apply an entry before it has the decision to leave that out.
+    /// </summary>
+    private LogIndex CommitFor(LogIndex held) => state.Rules.LastToApply(state.Skips, state.Commits.CommitIndex, held);
 
     /// <summary>
     /// Sends entries behind the follower's next index, or none of them as a heartbeat. While a snapshot is on its way to it, or the log
@@ -145,15 +149,15 @@ internal sealed class Replicator(ServerState state, ProgressTracker progress, He
             : peer.NextIndex <= state.Log.LastIncludedIndex
                 ? (state.Log.LastIncludedIndex, state.Log.LastIncludedTerm)
                 : (peer.NextIndex.Previous, state.Log.TermAt(peer.NextIndex.Previous));
-        state.Outbox.Post(new AppendEntries(
-            state.Id, peer.Id, state.Term.CurrentTerm, previous, term, entries, state.Commits.CommitIndex, sequence.Current)
+        var commit = CommitFor(previous + entries.Count);
+        state.Outbox.Post(new AppendEntries(state.Id, peer.Id, state.Term.CurrentTerm, previous, term, entries, commit, sequence.Current)
         {
             Initial = previous == LogIndex.Zero ? state.Configurations.At(LogIndex.Zero) : null,
         });
         if (peer.Installing is null)
         {
             var bytes = entries.Count == 0 ? 0 : state.Log.BytesBetween(previous, previous + entries.Count);
-            peer.Sent(entries.Count, bytes, state.Commits.CommitIndex);
+            peer.Sent(entries.Count, bytes, commit);
         }
     }
 }

@@ -97,10 +97,12 @@ internal sealed class SnapshotReceiver(ServerState state, SnapshotKeeper keeper)
         if (keepsWhatFollows)
         {
             state.Log.TrimTo(index);
+            state.Skips.TrimTo(index);
         }
         else
         {
             state.Log.Reset(index, snapshot.LastIncludedTerm);
+            state.Skips.CutFrom(LogIndex.Zero);
             state.Writes.ReplaceLog(state.Commits.CommitIndex, state.Log.LastIndex);
         }
 

@@ -24,6 +24,18 @@ internal sealed class CommitState(ServerState state, LogIndex commitIndex)
     /// <summary>The last entry that was handed to the state machine.</summary>
     private LogIndex _applyIssued = commitIndex;
 
+    /// <summary>The state machine began with the state of this index.</summary>
+    private LogIndex _applyBase = commitIndex;
+
+    /// <summary>The last entry whose proposer was looked up.</summary>
+    private LogIndex _proposerTaken = commitIndex;
+
+    /// <summary>The last entry that was handed to the state machine before the cluster decided to leave it out; null if there is none.</summary>
+    private LogIndex? _skippedLate;
+
+    /// <summary>Clients that wait for the entries after that decision.</summary>
+    private IProposers? _waitingProposers;
+
     /// <summary>Index of the last entry that is known to be committed. It never falls.</summary>
     public LogIndex CommitIndex { get; private set; } = commitIndex;
 
@@ -43,7 +55,10 @@ internal sealed class CommitState(ServerState state, LogIndex commitIndex)
     /// <summary>The bytes of the entries up to an index that the state machine has not applied.</summary>
     public long UnappliedBytes(LogIndex upTo) => state.Log.BytesBetween(AppliedOrRestored, upTo);
 
-    /// <summary>Commits up to an index: the state machine gets the entries, and reads that waited for them are served.</summary>
+    /// <summary>
+    /// Commits up to an index: the state machine gets the entries, and reads that waited for them are served. An entry that the cluster may
+    /// decide to leave out waits for that decision.
+    /// </summary>
     public void CommitTo(LogIndex index, IProposers? proposers = null)
     {
         if (index <= CommitIndex)
@@ -52,16 +67,53 @@ internal sealed class CommitState(ServerState state, LogIndex commitIndex)
         }
 
         state.Require(index <= state.Log.LastIndex, $"{index} cannot be committed");
+        _skippedLate ??= state.Skips.FirstSkipped(CommitIndex, index, _applyBase, _applyIssued);
         CommitIndex = index;
-        var next = state.Rules.NextToApply(_applyIssued);
-        while (next <= CommitIndex)
+        if (_skippedLate is null)
         {
-            var last = LogIndex.Min(CommitIndex, next.Previous + state.Options.MaxBatchEntries);
+            Issue(proposers);
+        }
+        else
+        {
+            _waitingProposers = proposers;
+        }
+    }
+
+    /// <summary>
+    /// Has the state machine begin again from a snapshot, if it was handed an entry that the cluster has decided to leave out (<see
+    /// cref="SkipEntry"/>).
+    /// </summary>
+    /// <param name="last">The last snapshot, or null.</param>
+    public void LeaveOutSkipped(SnapshotMetadata? last)
+    {
+        if (_skippedLate is not { } skipped)
+        {
+            return;
+        }
+
+        var begin = last ?? new SnapshotMetadata(LogIndex.Zero, Term.Zero, state.Configurations.At(LogIndex.Zero), 0, "");
+        state.Require(
+            begin.LastIncludedIndex < skipped,
+            $"the cluster has decided to leave out entry {skipped}, and {begin} contains its effect: start the server with an empty directory");
+        _skippedLate = null;
+        (_applyIssued, _applyBase) = (begin.LastIncludedIndex, begin.LastIncludedIndex);
+        Restore(begin);
+        Issue(_waitingProposers);
+        _waitingProposers = null;
+    }
+
+    private void Issue(IProposers? proposers)
+    {
+        var end = state.Rules.LastToApply(state.Skips, CommitIndex, CommitIndex);
+        var next = state.Rules.NextToApply(_applyIssued);
+        while (next <= end)
+        {
+            var last = LogIndex.Min(end, next.Previous + state.Options.MaxBatchEntries);
             state.Step.Emit(new Apply(TakeCommitted(next, last, proposers)));
             next = last.Next;
         }
 
-        _applyIssued = CommitIndex;
+        _applyIssued = LogIndex.Max(_applyIssued, end);
         ServeReads();
     }
 
@@ -69,7 +121,7 @@ internal sealed class CommitState(ServerState state, LogIndex commitIndex)
     public void CommitSnapshot(SnapshotMetadata snapshot)
     {
         CommitIndex = snapshot.LastIncludedIndex;
-        _applyIssued = CommitIndex;
+        (_applyIssued, _applyBase, _proposerTaken) = (CommitIndex, CommitIndex, CommitIndex);
         Restore(snapshot);
         ServeReads();
     }
@@ -92,7 +144,7 @@ internal sealed class CommitState(ServerState state, LogIndex commitIndex)
     /// <summary>Serves a read from the state behind an index, as soon as that is committed here.</summary>
     public void ServeBehind(LogIndex index, WaitingRead read)
     {
-        if (index <= CommitIndex)
+        if (index <= _applyIssued)
         {
             state.Step.Emit(new Serve(read.Request, index));
         }
@@ -128,13 +180,13 @@ internal sealed class CommitState(ServerState state, LogIndex commitIndex)
 
         foreach (var (index, read) in _waiting)
         {
-            if (index <= CommitIndex)
+            if (index <= _applyIssued)
             {
                 state.Step.Emit(new Serve(read.Request, index));
             }
         }
 
-        _waiting.RemoveAll(waiting => waiting.Index <= CommitIndex);
+        _waiting.RemoveAll(waiting => waiting.Index <= _applyIssued);
     }
 
     private CommittedEntry[] TakeCommitted(LogIndex first, LogIndex last, IProposers? proposers)
@@ -143,9 +195,12 @@ internal sealed class CommitState(ServerState state, LogIndex commitIndex)
         for (var i = 0; i < committed.Length; i++)
         {
             var entry = state.Log[first + i];
-            committed[i] = new CommittedEntry(entry, proposers?.TakeRequest(entry));
+            var request = entry.Index > _proposerTaken ? proposers?.TakeRequest(entry) : null;
+            committed[i] = new CommittedEntry(
+                state.Skips.IsSkipped(entry.Index, CommitIndex) ? entry with { Payload = NoOp.Instance } : entry, request);
         }
 
+        _proposerTaken = LogIndex.Max(_proposerTaken, last);
         return committed;
     }
 }

@@ -20,6 +20,7 @@ internal sealed class ServerState
         Log = new RaftLog(persisted.Entries, persisted.LastIncludedIndex, atBase?.LastIncludedTerm ?? Core.Term.Zero);
         Configurations = new ConfigurationHistory(
             persisted.LastIncludedIndex, atBase?.Configuration ?? persisted.Bootstrap ?? ClusterConfiguration.Empty, persisted.Entries);
+        Skips = new SkipDecisions(persisted.Entries);
         Term = new TermState(persisted.CurrentTerm, persisted.VotedFor);
         Writes = new DurableWrites(Step, options, Log.LastIndex);
         Outbox = new Outbox(this);
@@ -64,11 +65,15 @@ internal sealed class ServerState
         {
             Log.TrimTo(index);
             Configurations.TrimTo(index);
+            Skips.TrimTo(index);
         }
     }
 
     /// <summary>The configurations along the log.</summary>
     public ConfigurationHistory Configurations { get; }
+
+    /// <summary>The decisions to leave out entries.</summary>
+    public SkipDecisions Skips { get; }
 
     /// <summary>What is being written, and how much is durable.</summary>
     public DurableWrites Writes { get; }
@@ -237,6 +242,7 @@ internal sealed class ServerState
                 $"entry {entry.Index} of term {entry.Term} after one of term {Log.LastTerm}");
             Log.Append(entry);
             Configurations.Append(entry);
+            Skips.Append(entry);
         }
 
         Term.NoteEntries(Now);
@@ -249,6 +255,7 @@ internal sealed class ServerState
         Require(index > Commits.CommitIndex, $"the committed entry {index} would be overwritten");
         Log.CutFrom(index);
         Configurations.CutFrom(index);
+        Skips.CutFrom(index);
         Writes.CutFrom(index);
     }
 

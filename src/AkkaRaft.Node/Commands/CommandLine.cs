@@ -73,6 +73,8 @@ internal static class CommandLine
             FormCommand.Create(),
             MemberCommand.Create(),
             TransferCommand.Create(),
+            StateMachineCommands.CreateSkip(),
+            StateMachineCommands.CreateActivate(),
             SnapshotCommand.Create(),
             BackupCommand.Create(),
             RecoveryCommands.CreateRestore(),

@@ -142,6 +142,9 @@ internal static class StatusReport
             diskFull = report.Status?.IsDiskFull,
             freeDiskBytes = report.Status?.FreeDiskBytes,
             note = NotesOn(report, all) is { Length: > 0 } note ? note : null,
+            rules = report.Status?.Rules,
+            failedAt = report.Status?.StateMachineFailure?.Index.Value,
+            divergedAt = report.Status?.Divergence?.FirstDifferent.Value,
             digest = report.Status?.Digest,
         }),
         advice = AdviceOn(all),
@@ -174,7 +177,9 @@ internal static class StatusReport
 
     /// <summary>What an operator should do about members that are gone, or have lost their data.</summary>
     private static IEnumerable<string> AdviceOn(IReadOnlyList<NodeReport> all) =>
-        AdviceOnLostMembers(all).Concat(LostMajority.Of(all) is { } lost ? [lost.InWords()] : []);
+        AdviceOnLostMembers(all).Concat(LostMajority.Of(all) is { } lost ? [lost.InWords()] : []).Concat(
+            all.SelectMany(report => new object?[] { report.Status?.StateMachineFailure, report.Status?.Divergence }).OfType<object>()
+                .Select(fault => $"Error: {fault}").Distinct());
 
     private static IEnumerable<string> AdviceOnLostMembers(IReadOnlyList<NodeReport> all) =>
         all.Where(report => report.Status is { Down: null, Role: Core.RaftRole.Leader }).MaxBy(report => report.Status!.Term) is { } leader
@@ -215,6 +220,11 @@ internal static class StatusReport
         if (report.Status is { LastFailure: { } failure })
         {
             notes.Add($"has failed: {failure}");
+        }
+
+        if (report.Status is { Rules: > 1 and var rules })
+        {
+            notes.Add($"rules {rules}");
         }
 
         if (report.LastWords is { } words)

@@ -111,6 +111,9 @@ internal sealed class AnswerHandler(
         contacts.OnFailure(answers, answer);
         switch (answer.Failure)
         {
+            case Indeterminate { Reason: IndeterminateReason.StateMachineFailed } halted when request.Kind != RequestKind.Opening:
+                outcomes.Fail(request, $"because {halted.Detail}", halted.Reason);
+                break;
             case Indeterminate indeterminate when !request.IsRepeatable:
                 outcomes.Fail(request, $"as {server} lost its leadership before it was", indeterminate.Reason);
                 break;
@@ -131,6 +134,11 @@ internal sealed class AnswerHandler(
         if (request.Kind == RequestKind.Opening)
         {
             session.OpeningRefusal = request.Rejections.Last;
+            foreach (var command in requests.Waiting.Where(each => IsFinal(rejected.Reason) && each.Kind == RequestKind.Proposal))
+            {
+                command.Rejections.Last = request.Rejections.Last;
+                outcomes.Fail(command, words, isUnderWay: false);
+            }
         }
 
         if (rejected.Reason == RejectionReason.SessionExpired)
@@ -156,12 +164,12 @@ internal sealed class AnswerHandler(
     /// Whether another try can be answered in time. One that the deadline ends would leave it in doubt whether the members have changed.
     /// </summary>
     private bool HasTimeForAnother(Request request) =>
-        request.Kind != RequestKind.MemberChange || request.Deadline - port.Now > settings.Timeout / 8;
+        request.Kind != RequestKind.Change || request.Deadline - port.Now > settings.Timeout / 8;
 
     /// <summary>Whether another try would be refused as well.</summary>
     private static bool IsFinal(RejectionReason reason) => reason
         is RejectionReason.TooLarge or RejectionReason.Unreadable or RejectionReason.InvalidChange or RejectionReason.InvalidCommand
-            or RejectionReason.TransferFailed;
+            or RejectionReason.StateMachineFailed or RejectionReason.TransferFailed;
 
     private static bool TellsOfAnotherLeader(RejectionReason reason) => reason
         is RejectionReason.NoLeaderKnown or RejectionReason.NotLeader or RejectionReason.NotAMember or RejectionReason.ShuttingDown;

@@ -90,6 +90,12 @@ internal sealed record ChangeMembersRequest(Forwarding? Forwarding, long Id, IRe
     public override IEnumerable<long> Ids => [Id];
 }
 
+/// <summary>Asks for a decision about the state machine that all servers follow: <see cref="SkipEntry"/> or <see cref="ActivateRules"/>.</summary>
+internal sealed record DecideRequest(Forwarding? Forwarding, long Id, EntryPayload Decision) : ClientMessage(Forwarding)
+{
+    public override IEnumerable<long> Ids => [Id];
+}
+
 /// <summary>What a server tells a client of some of its requests.</summary>
 /// <param name="Server">The server that answers.</param>
 /// <param name="Term">Its term.</param>
@@ -139,7 +145,7 @@ internal sealed record FailureAnswer(
     long Id, RequestFailure Failure, string? LeaderAddress, IReadOnlyList<ServerId> UnresponsiveMembers) : Answer(Id)
 {
     public override int SizeBytes =>
-        256 + (80 * UnresponsiveMembers.Count) + (Failure is Rejected { Detail: { } detail } ? 3 * detail.Length : 0);
+        256 + (80 * UnresponsiveMembers.Count) + (3 * (Failure.Detail?.Length ?? 0));
 }
 
 /// <summary>Asks a server how it is.</summary>

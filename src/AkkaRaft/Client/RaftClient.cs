@@ -101,11 +101,32 @@ public sealed class RaftClient : IDisposable
         return new RaftClient(system, settings, paths, nodes);
     }
 
+    /// <summary>Proposes a command, and returns the result that it declares once it is committed and applied.</summary>
+    /// <inheritdoc cref="ProposeAsync{T}(object, CancellationToken)" />
+    public async Task<T> ProposeAsync<T>(IReturns<T> command, CancellationToken cancellationToken = default) =>
+        (await ProposeAsync<T>((object)command, cancellationToken).ConfigureAwait(false)).Result;
+
+    /// <summary>Proposes a command that declares no result, and returns its log index once it is committed and applied.</summary>
+    /// <inheritdoc cref="ProposeAsync{T}(object, CancellationToken)" />
+    public async Task<LogIndex> ProposeAsync(object command, CancellationToken cancellationToken = default) =>
+        (await ProposeAsync<object?>(command, cancellationToken).ConfigureAwait(false)).Index;
+
+    /// <summary>Runs a linearizable query, and returns the result that it declares.</summary>
+    /// <inheritdoc cref="QueryAsync{T}(object, CancellationToken)" />
+    public Task<T> QueryAsync<T>(IReturns<T> query, CancellationToken cancellationToken = default) =>
+        QueryAsync<T>((object)query, cancellationToken);
+
+    /// <summary>Runs a query with a given consistency, and returns the result that it declares.</summary>
+    /// <inheritdoc cref="QueryAsync{T}(object, Consistency, string?, CancellationToken)" />
+    public Task<T> QueryAsync<T>(
+        IReturns<T> query, Consistency consistency, string? contactPoint = null, CancellationToken cancellationToken = default) =>
+        QueryAsync<T>((object)query, consistency, contactPoint, cancellationToken);
+
     /// <summary>
     /// Proposes a command and waits until it is committed and applied: exactly once, unless sessions are off or the cluster has none.
     /// </summary>
     /// <typeparam name="T">The type of the state machine's answer; nullable where it may answer null.</typeparam>
-    /// <param name="command">The command; its type needs a serializer that the servers have too.</param>
+    /// <param name="command">The command; its type is listed with <c>[JsonDerivedType]</c>, or has an Akka serializer.</param>
     /// <param name="cancellationToken">Stops the waiting; the command may then be committed or not.</param>
     /// <exception cref="ProposalRejectedException">The command entered no log.</exception>
     /// <exception cref="ProposalIndeterminateException">
@@ -113,7 +134,7 @@ public sealed class RaftClient : IDisposable
     /// was lost, too.
     /// </exception>
     /// <exception cref="ResultUnavailableException">The command is committed; its result cannot be told.</exception>
-    /// <exception cref="SerializationException">The command's type has no serializer of its own.</exception>
+    /// <exception cref="SerializationException">The command or its result cannot be serialized. Nothing was sent.</exception>
     public async Task<Committed<T>> ProposeAsync<T>(object command, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(command);
@@ -139,23 +160,23 @@ public sealed class RaftClient : IDisposable
     /// Asks the state machine. The answer is linearizable: it knows every command that was committed before the request.
     /// </summary>
     /// <typeparam name="T">The type of the state machine's answer; nullable where it may answer null.</typeparam>
-    /// <param name="query">The query; its type needs a serializer that the servers have too.</param>
+    /// <param name="query">The query; its type is listed with <c>[JsonDerivedType]</c>, or has an Akka serializer.</param>
     /// <param name="cancellationToken">Stops the waiting.</param>
     /// <exception cref="QueryFailedException">There was no answer in time, or the state machine threw an exception.</exception>
-    /// <exception cref="SerializationException">The query's type has no serializer of its own.</exception>
+    /// <exception cref="SerializationException">The query or its result cannot be serialized. Nothing was sent.</exception>
     public Task<T> QueryAsync<T>(object query, CancellationToken cancellationToken = default) =>
         QueryAsync<T>(query, Consistency.Linearizable, cancellationToken: cancellationToken);
 
     /// <summary>Asks the state machine, and says what the answer must know of.</summary>
     /// <typeparam name="T">The type of the state machine's answer; nullable where it may answer null.</typeparam>
-    /// <param name="query">The query; its type needs a serializer that the servers have too.</param>
+    /// <param name="query">The query; its type is listed with <c>[JsonDerivedType]</c>, or has an Akka serializer.</param>
     /// <param name="consistency">What the answer must know of.</param>
     /// <param name="contactPoint">
     /// The server that is to answer; null for any. <see cref="Consistency.Linearizable"/> is answered by the leader in any case.
     /// </param>
     /// <param name="cancellationToken">Stops the waiting.</param>
     /// <exception cref="QueryFailedException">There was no answer in time, or the state machine threw an exception.</exception>
-    /// <exception cref="SerializationException">The query's type has no serializer of its own.</exception>
+    /// <exception cref="SerializationException">The query or its result cannot be serialized. Nothing was sent.</exception>
     public async Task<T> QueryAsync<T>(
         object query, Consistency consistency, string? contactPoint = null, CancellationToken cancellationToken = default)
     {
@@ -244,77 +265,6 @@ public sealed class RaftClient : IDisposable
         string contactPoint, IEnumerable<ServerId> absent, CancellationToken cancellationToken = default) =>
         AskAsync(new StatusRequest(PathOf(contactPoint), withDigest: false) { FormWithout = [.. absent] }, cancellationToken);
 
-    /// <summary>Has another server lead, and returns when it does (dissertation, section 3.10). Proposals wait meanwhile.</summary>
-    /// <param name="target">Who is to lead; null for the voter that is placed best.</param>
-    /// <param name="cancellationToken">Stops the waiting; leadership may then be transferred or not.</param>
-    /// <exception cref="AdministrationRejectedException">Leadership was not transferred; the message says why.</exception>
-    /// <exception cref="AdministrationIndeterminateException">No answer came.</exception>
-    public Task TransferLeadershipAsync(ServerId? target = null, CancellationToken cancellationToken = default)
-    {
-        var request = new Request(RequestKind.Transfer, Payload.None) { Message = id => new TransferRequest(null, id, target) };
-        return AskAsync(request, cancellationToken);
-    }
-
-    /// <summary>
-    /// Changes the members, all at once, and returns when the change is committed (dissertation, chapter 4). Before it begins, the leader
-    /// makes sure that it reaches a new member, and that it belongs to no other cluster and has no other data.
-    /// </summary>
-    /// <param name="changes">At least one.</param>
-    /// <param name="cancellationToken">Stops the waiting; the change may then come into force or not.</param>
-    /// <returns>The index of the configuration in the log.</returns>
-    /// <exception cref="AdministrationRejectedException">Nothing has changed; the message says why.</exception>
-    /// <exception cref="AdministrationIndeterminateException">The change may or may not come into force; a status tells.</exception>
-    public async Task<LogIndex> ChangeMembersAsync(IEnumerable<MemberChange> changes, CancellationToken cancellationToken = default)
-    {
-        MemberChange[] list = [.. changes];
-        if (list.Length == 0)
-        {
-            throw new ArgumentException("At least one change is needed.", nameof(changes));
-        }
-
-        var request = new Request(RequestKind.MemberChange, Payload.None) { Message = id => new ChangeMembersRequest(null, id, list) };
-        var outcome = await AskAsync(request, cancellationToken).ConfigureAwait(false);
-        return outcome.Index;
-    }
-
-    /// <summary>
-    /// Adds a server that was started with <c>akka-raft.join = on</c>. It learns at first and votes as soon as it has caught up, of which
-    /// this does not wait. Errors are those of <see cref="ChangeMembersAsync"/>.
-    /// </summary>
-    /// <param name="id">The new member.</param>
-    /// <param name="address">Where it is reached, such as <c>akka.tcp://raft@10.0.0.4:5001</c>.</param>
-    /// <param name="asLearner">Whether it stays a learner until it is promoted.</param>
-    /// <param name="cancellationToken">Stops the waiting.</param>
-    public Task<LogIndex> AddMemberAsync(
-        ServerId id, string address, bool asLearner = false, CancellationToken cancellationToken = default) =>
-        ChangeMembersAsync([new AddMember(id, address, 0, asLearner)], cancellationToken);
-
-    /// <summary>
-    /// Removes a member, be it the leader, a follower or a learner. Errors are those of <see cref="ChangeMembersAsync"/>.
-    /// </summary>
-    /// <param name="id">The member.</param>
-    /// <param name="cancellationToken">Stops the waiting.</param>
-    public Task<LogIndex> RemoveMemberAsync(ServerId id, CancellationToken cancellationToken = default) =>
-        ChangeMembersAsync([new RemoveMember(id)], cancellationToken);
-
-    /// <summary>
-    /// Makes a learner a voter as soon as it has caught up. Errors are those of <see cref="ChangeMembersAsync"/>.
-    /// </summary>
-    /// <param name="id">The learner.</param>
-    /// <param name="cancellationToken">Stops the waiting.</param>
-    public Task<LogIndex> PromoteMemberAsync(ServerId id, CancellationToken cancellationToken = default) =>
-        ChangeMembersAsync([new PromoteMember(id)], cancellationToken);
-
-    /// <summary>
-    /// Says that a member is reached at another address; it was started there with its data. Errors are those of <see
-    /// cref="ChangeMembersAsync"/>.
-    /// </summary>
-    /// <param name="id">The member.</param>
-    /// <param name="address">Where it is reached from now on.</param>
-    /// <param name="cancellationToken">Stops the waiting.</param>
-    public Task<LogIndex> MoveMemberAsync(ServerId id, string address, CancellationToken cancellationToken = default) =>
-        ChangeMembersAsync([new MoveMember(id, address)], cancellationToken);
-
     /// <summary>
     /// Writes out the state machine's state as of one index, which is not ahead of any command that was committed before. One server does
     /// the work, and the cluster goes on.
@@ -340,7 +290,7 @@ public sealed class RaftClient : IDisposable
     private Task<RaftStatus> AskAsync(StatusRequest request, CancellationToken cancellationToken) =>
         AskAsync(request, request.Completion.Task, cancellationToken);
 
-    private Task<Outcome> AskAsync(Request request, CancellationToken cancellationToken) =>
+    internal Task<Outcome> AskAsync(Request request, CancellationToken cancellationToken) =>
         AskAsync(request, request.Completion.Task, cancellationToken);
 
     private async Task<T> AskAsync<T>(object request, Task<T> completion, CancellationToken cancellationToken)
@@ -389,7 +339,7 @@ public sealed class RaftClient : IDisposable
 
     private T Decode<T>(Payload? result)
     {
-        var value = result is null ? null : _codec.Decode(result);
+        var value = result is null ? null : _codec.Decode(result, typeof(T) == typeof(object) ? null : typeof(T));
         return value switch
         {
             T typed => typed,

@@ -111,6 +111,15 @@ public sealed record RaftStatus
     /// <summary>Whether the server's last snapshot turned out to be damaged when it was to be sent, and another is being taken.</summary>
     public bool IsSnapshotUnreadable { get; init; }
 
+    /// <summary>An entry that the state machine cannot apply; null if there is none.</summary>
+    public StateMachineFailure? StateMachineFailure { get; init; }
+
+    /// <summary>A difference between the members' states; null if none is known.</summary>
+    public StateDivergence? Divergence { get; init; }
+
+    /// <summary>The version of the state machine's rules that is active (<see cref="IVersionedStateMachine"/>).</summary>
+    public int Rules { get; init; } = 1;
+
     /// <summary>Whether the server's disk is full, so that it takes no entries.</summary>
     public bool IsDiskFull { get; init; }
 

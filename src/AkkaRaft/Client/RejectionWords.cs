@@ -24,15 +24,16 @@ internal static class RejectionWords
                 $"as {server} found it too large: split it, or raise akka-raft.max-command-size, or "
                 + "akka.remote.dot-netty.tcp.maximum-frame-size where that is auto, on all servers and clients",
             RejectionReason.Unreadable =>
-                $"as {server} found it unreadable: bind its type to the same serializer on servers and clients",
+                $"as {server} found it unreadable: servers and clients need the same type and the same serializer",
             RejectionReason.NotAMember => $"as {server} does not belong to the cluster: ask a member",
             RejectionReason.ShuttingDown => $"as {server} does not run",
             RejectionReason.LeaderNotReady =>
                 $"as {server} has only begun to lead and has committed nothing in its term yet: try again in a moment",
             RejectionReason.ChangeInProgress => "as another change of members is under way: try again when that is done",
-            RejectionReason.InvalidChange => "as the change makes no sense or its new member cannot be taken in",
+            RejectionReason.InvalidChange => "because it is not possible",
             RejectionReason.MemberUnresponsive => "as the new member does not respond",
             RejectionReason.InvalidCommand => "as the state machine cannot apply it",
+            RejectionReason.StateMachineFailed => "because the state machine cannot apply an earlier command",
             RejectionReason.TransferFailed => $"as {server} could not transfer leadership",
             RejectionReason.DiskFull =>
                 $"as the disk of {server} is full: make room there, or lower akka-raft.min-free-disk; reads go on meanwhile",

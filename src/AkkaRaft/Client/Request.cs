@@ -11,7 +11,9 @@ internal enum RequestKind
     /// <summary>Of the client's own: it asks for a session to propose in.</summary>
     Opening,
     Transfer,
-    MemberChange,
+
+    /// <summary>Of members, or of what the state machine does.</summary>
+    Change,
 }
 
 /// <summary>A request on its way through the client's actor, which alone writes to it.</summary>

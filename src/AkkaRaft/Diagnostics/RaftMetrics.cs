@@ -103,7 +103,14 @@ internal static class RaftMetrics
         Gauge("raft.log.entries", "{entry}", "Entries of the log in memory.", gauges => gauges.LogEntries);
         Gauge("raft.apply.backlog", "{entry}", "Committed entries that the state machine has not applied.", gauges => gauges.Unapplied);
         Gauge("raft.journal.writes.pending", "{write}", "Writes that the journal has not confirmed.", gauges => gauges.PendingWrites);
-        Gauge("raft.sessions", "{session}", "Open sessions of clients.", gauges => gauges.Sessions);
+        Gauge("raft.sessions", "{session}", "Open sessions of clients.", gauges => gauges.StateMachine.Sessions);
+        Gauge("raft.state.rules", "{version}", "The active version of the state machine's rules.", gauges => gauges.StateMachine.Rules);
+        Gauge("raft.state.failed_index", "{entry}", "The entry that cannot be applied, or 0.", gauges => gauges.StateMachine.FailedAt.Value);
+        Gauge(
+            "raft.state.diverged_index",
+            "{entry}",
+            "The first index at which members' states were found to differ, or 0.",
+            gauges => gauges.StateMachine.DivergedAt?.Value ?? 0);
         Meter.CreateObservableGauge(
             "raft.server.role",
             () => Servers.Keys.SelectMany(server => server.RoleMeasurements()),

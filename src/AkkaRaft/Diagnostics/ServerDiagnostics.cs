@@ -52,8 +52,7 @@ internal sealed class ServerDiagnostics : IDisposable
     /// <summary>The traces of writes.</summary>
     public WriteTraces Traces { get; }
 
-    /// <summary>How many sessions of clients are open.</summary>
-    public int Sessions { get; set; }
+    public (int Sessions, int Rules, LogIndex FailedAt, LogIndex? DivergedAt) StateMachine { get; set; } = (0, 1, LogIndex.Zero, null);
 
     public void Dispose() => RaftMetrics.Remove(this);
 
@@ -80,7 +79,7 @@ internal sealed class ServerDiagnostics : IDisposable
             LogEntries = status.LastLogIndex - status.LastIncludedIndex,
             Unapplied = status.UnappliedEntries,
             PendingWrites = pendingWrites,
-            Sessions = Sessions,
+            StateMachine = StateMachine,
             Backlogs = [.. status.Members.Select(member => (member.Id, Math.Max(0, status.LastLogIndex - member.MatchIndex)))],
         };
     }

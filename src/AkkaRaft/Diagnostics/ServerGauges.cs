@@ -23,7 +23,7 @@ internal sealed record ServerGauges
 
     public required int PendingWrites { get; init; }
 
-    public required int Sessions { get; init; }
+    public required (int Sessions, int Rules, LogIndex FailedAt, LogIndex? DivergedAt) StateMachine { get; init; }
 
     /// <summary>At a leader: how many entries each other member lacks.</summary>
     public required IReadOnlyList<(ServerId Peer, long Entries)> Backlogs { get; init; }

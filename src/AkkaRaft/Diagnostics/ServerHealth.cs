@@ -44,6 +44,13 @@ internal sealed class ServerHealth : IExtension
             _ => null,
         });
 
+        // The server still votes and replicates, so it is live: a restart would not help.
+        var divergence = status.Divergence?.Servers.Contains(status.Server) == true ? status.Divergence : null;
+        if (((object?)status.StateMachineFailure ?? divergence) is { } failure)
+        {
+            return [server, member, new HealthCheck("state machine", failure.ToString())];
+        }
+
         var leader = new HealthCheck(
             "leader", status.Leader is null ? $"{status.Server} knows no leader (role {status.Role}, term {status.Term})" : null);
         return [server, member, leader, leader.Failure is null ? await AppliedAsync(status).ConfigureAwait(false) : NotAsked("applied")];

@@ -81,17 +81,17 @@ internal static class AnswerSchema
         {
             case Rejected rejected:
                 result.Rejected = (int)rejected.Reason;
-                if (rejected.Detail is { } detail)
-                {
-                    result.Detail = detail;
-                }
-
                 break;
             case Indeterminate indeterminate:
                 result.Indeterminate = (int)indeterminate.Reason;
                 break;
             default:
                 throw new SerializationException($"{answer.Failure.GetType()} has no schema.");
+        }
+
+        if (answer.Failure.Detail is { } detail)
+        {
+            result.Detail = detail;
         }
 
         if (answer.Failure.Leader is { } leader)
@@ -114,13 +114,11 @@ internal static class AnswerSchema
         ServerId? leader = failure.HasLeader ? new ServerId(failure.Leader) : null;
         RequestFailure facts = failure.KindCase switch
         {
-            Proto.Failure.KindOneofCase.Rejected => new Rejected(term, leader, (RejectionReason)failure.Rejected)
-            {
-                Detail = failure.HasDetail ? failure.Detail : null,
-            },
+            Proto.Failure.KindOneofCase.Rejected => new Rejected(term, leader, (RejectionReason)failure.Rejected),
             Proto.Failure.KindOneofCase.Indeterminate => new Indeterminate(term, leader, (IndeterminateReason)failure.Indeterminate),
             _ => throw new SerializationException("A failure is of a kind that this version does not know: a newer one wrote it."),
         };
+        facts = facts with { Detail = failure.HasDetail ? failure.Detail : null };
         var unresponsive = failure.UnresponsiveMembers.Select(member => new ServerId(member));
         return new(id, facts, failure.HasLeaderAddress ? failure.LeaderAddress : null, [.. unresponsive]);
     }

@@ -59,6 +59,15 @@ internal static class EntrySchema
             case TimeEntry time:
                 result.TimeEntry = time.Elapsed.Ticks;
                 break;
+            case CompareStates:
+                result.CompareStates = true;
+                break;
+            case SkipEntry skip:
+                result.SkipEntry = skip.Skipped.Value;
+                break;
+            case ActivateRules activate:
+                result.ActivateRules = activate.Version;
+                break;
             default:
                 throw new SerializationException($"An entry cannot carry {entry.Payload.GetType()}.");
         }
@@ -81,6 +90,9 @@ internal static class EntrySchema
             Checked.Number(entry.SessionCommand.Acknowledged),
             Read(Checked.Present(entry.SessionCommand.Command))),
         Proto.Entry.ContentOneofCase.TimeEntry => new TimeEntry(Checked.Time(entry.TimeEntry)),
+        Proto.Entry.ContentOneofCase.CompareStates => CompareStates.Instance,
+        Proto.Entry.ContentOneofCase.SkipEntry => new SkipEntry(Checked.Index(entry.SkipEntry)),
+        Proto.Entry.ContentOneofCase.ActivateRules => new ActivateRules((int)Checked.Number(entry.ActivateRules)),
         _ => throw new SerializationException("An entry carries what this version does not know: a newer one wrote it."),
     };
 

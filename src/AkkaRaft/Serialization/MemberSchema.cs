@@ -1,5 +1,7 @@
+using AkkaRaft.Client;
 using AkkaRaft.Core;
 using AkkaRaft.Server;
+using AkkaRaft.StateMachine;
 using Google.Protobuf;
 
 namespace AkkaRaft.Serialization;
@@ -10,6 +12,28 @@ internal static class MemberSchema
     public static IMessage Write(MemberProbe probe) => new Proto.MemberProbe { Number = probe.Number };
 
     public static MemberProbe Read(Proto.MemberProbe probe) => new(probe.Number);
+
+    public static IMessage Write(StateReport report) => new Proto.StateReport
+    {
+        ClusterId = report.Route.ClusterId,
+        From = report.Route.From.Value,
+        To = report.Route.To.Value,
+        LastApplied = report.LastApplied.Value,
+        WantsReply = report.WantsReply,
+        FailedAt = report.FailedAt.Value,
+        History = report.History,
+        LatestRules = report.LatestRules,
+        Digests = { report.Digests.ToDictionary(digest => digest.Index.Value, digest => digest.Value) },
+    };
+
+    public static StateReport Read(Proto.StateReport report) => new(
+        new Forwarding(report.ClusterId, new ServerId(report.From), new ServerId(report.To)),
+        report.History,
+        Checked.Index(report.LastApplied),
+        Checked.Index(report.FailedAt),
+        report.LatestRules,
+        [.. report.Digests.Select(digest => new StateDigest(Checked.Index(digest.Key), digest.Value))],
+        report.WantsReply);
 
     public static IMessage Write(MemberProbeAnswer answer)
     {

@@ -123,7 +123,7 @@ internal sealed class PublicSchema(PublicRequestEncoder encoder, PayloadCodec co
     {
         try
         {
-            var payload = codec.Encode(value);
+            var payload = value as Payload ?? codec.EncodeResult(value, request: null);
             noResult = payload.SizeBytes <= maxAnswerBytes
                 ? noResult
                 : $"the result has {payload.SizeBytes} bytes, and {maxAnswerBytes} fit into a frame";

@@ -5,6 +5,7 @@ using AkkaRaft.Backups;
 using AkkaRaft.Client;
 using AkkaRaft.Core;
 using AkkaRaft.Server;
+using AkkaRaft.StateMachine;
 using Google.Protobuf;
 
 namespace AkkaRaft.Serialization;
@@ -42,6 +43,8 @@ public sealed class RaftMessageSerializer : SerializerWithStringManifest
     private const string QueryRequestsManifest = "cq";
     private const string TransferRequestManifest = "ct";
     private const string ChangeMembersRequestManifest = "cm";
+    private const string DecideRequestManifest = "cd";
+    private const string StateReportManifest = "sr";
     private const string AnswersManifest = "ca";
     private const string GetStatusManifest = "cs";
     private const string StatusAnswerManifest = "csa";
@@ -90,6 +93,8 @@ public sealed class RaftMessageSerializer : SerializerWithStringManifest
         QueryRequests => QueryRequestsManifest,
         TransferRequest => TransferRequestManifest,
         ChangeMembersRequest => ChangeMembersRequestManifest,
+        DecideRequest => DecideRequestManifest,
+        StateReport => StateReportManifest,
         Answers => AnswersManifest,
         GetStatus => GetStatusManifest,
         StatusAnswer => StatusAnswerManifest,
@@ -163,6 +168,8 @@ public sealed class RaftMessageSerializer : SerializerWithStringManifest
         QueryRequestsManifest => RequestSchema.ReadQueries(Proto.ClientRequests.Parser.ParseFrom(bytes)),
         TransferRequestManifest => RequestSchema.Read(Proto.TransferRequest.Parser.ParseFrom(bytes)),
         ChangeMembersRequestManifest => RequestSchema.Read(Proto.ChangeMembersRequest.Parser.ParseFrom(bytes)),
+        DecideRequestManifest => RequestSchema.Read(Proto.DecideRequest.Parser.ParseFrom(bytes)),
+        StateReportManifest => MemberSchema.Read(Proto.StateReport.Parser.ParseFrom(bytes)),
         AnswersManifest => AnswerSchema.Read(Proto.Answers.Parser.ParseFrom(bytes)),
         GetStatusManifest => StatusSchema.Read(Proto.GetStatus.Parser.ParseFrom(bytes)),
         StatusAnswerManifest => StatusSchema.Read(Proto.StatusAnswer.Parser.ParseFrom(bytes)),
@@ -185,6 +192,8 @@ public sealed class RaftMessageSerializer : SerializerWithStringManifest
         ClientRequests requests => RequestSchema.Write(requests),
         TransferRequest request => RequestSchema.Write(request),
         ChangeMembersRequest request => RequestSchema.Write(request),
+        DecideRequest request => RequestSchema.Write(request),
+        StateReport report => MemberSchema.Write(report),
         Answers answers => AnswerSchema.Write(answers),
         GetStatus getStatus => StatusSchema.Write(getStatus),
         StatusAnswer statusAnswer => StatusSchema.Write(statusAnswer),

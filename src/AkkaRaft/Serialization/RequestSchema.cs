@@ -61,6 +61,39 @@ internal static class RequestSchema
             ClusterId = request.ClusterId,
         };
 
+    public static IMessage Write(DecideRequest request)
+    {
+        var result = new Proto.DecideRequest { Forwarding = Write(request.Forwarding), Id = request.Id, ClusterId = request.ClusterId };
+        switch (request.Decision)
+        {
+            case CompareStates:
+                result.CompareStates = true;
+                break;
+            case SkipEntry skip:
+                result.SkipEntry = skip.Skipped.Value;
+                break;
+            case ActivateRules activate:
+                result.ActivateRules = activate.Version;
+                break;
+        }
+
+        return result;
+    }
+
+    public static DecideRequest Read(Proto.DecideRequest request) => new(
+        Read(request.Forwarding),
+        request.Id,
+        request.DecisionCase switch
+        {
+            Proto.DecideRequest.DecisionOneofCase.CompareStates => CompareStates.Instance,
+            Proto.DecideRequest.DecisionOneofCase.SkipEntry => new SkipEntry(Checked.Index(request.SkipEntry)),
+            Proto.DecideRequest.DecisionOneofCase.ActivateRules => new ActivateRules((int)Checked.Number(request.ActivateRules)),
+            _ => throw new SerializationException("A request asks for a decision that this version does not know."),
+        })
+    {
+        ClusterId = request.ClusterId,
+    };
+
     public static IMessage Write(ChangeMembersRequest request)
     {
         var result = new Proto.ChangeMembersRequest

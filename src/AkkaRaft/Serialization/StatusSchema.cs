@@ -63,6 +63,9 @@ internal static class StatusSchema
         Set(status.SnapshotWrittenBytes, value => result.SnapshotWrittenBytes = value!.Value);
         Set(status.Down, value => result.Down = value);
         Set(answer.Refusal, value => result.Refusal = value);
+        result.Rules = status.Rules;
+        result.Divergence = status.Divergence is { } divergence ? Write(divergence) : null;
+        result.StateMachineFailure = status.StateMachineFailure is { } failed ? Write(failed) : null;
         result.Formation = status.Formation is { } formation ? Write(formation) : null;
         result.MembersWithoutData.Add(status.MembersWithoutData.Select(member => member.Value));
         result.OtherHistories.Add(status.OtherHistories.Select(Write));
@@ -107,6 +110,9 @@ internal static class StatusSchema
         SnapshotIndex = new LogIndex(answer.SnapshotIndex),
         SnapshotSizeBytes = Checked.Number(answer.SnapshotSizeBytes),
         SnapshotWrittenBytes = answer.HasSnapshotWrittenBytes ? answer.SnapshotWrittenBytes : null,
+        StateMachineFailure = answer.StateMachineFailure is { } failed ? Read(failed) : null,
+        Divergence = answer.Divergence is { } divergence ? Read(divergence) : null,
+        Rules = Math.Max(1, answer.Rules),
         IsDiskFull = answer.IsDiskFull,
         FreeDiskBytes = answer.HasFreeDiskBytes ? answer.FreeDiskBytes : null,
         History = Checked.Number(answer.History),
@@ -117,6 +123,30 @@ internal static class StatusSchema
     {
         Refusal = answer.HasRefusal ? answer.Refusal : null,
     };
+
+    private static Proto.StateDivergence Write(StateDivergence divergence) => new()
+    {
+        LastEqual = divergence.LastEqual.Value,
+        FirstDifferent = divergence.FirstDifferent.Value,
+        Servers = { divergence.Servers.Select(server => server.Value) },
+        Majority = { divergence.Majority.Select(server => server.Value) },
+    };
+
+    private static StateDivergence Read(Proto.StateDivergence divergence) => new(
+        Checked.Index(divergence.LastEqual),
+        Checked.Index(divergence.FirstDifferent),
+        [.. divergence.Servers.Select(server => new ServerId(server))],
+        [.. divergence.Majority.Select(server => new ServerId(server))]);
+
+    private static Proto.StateMachineFailure Write(StateMachineFailure failure)
+    {
+        var result = new Proto.StateMachineFailure { Index = failure.Index.Value, Error = failure.Error, Members = failure.Members };
+        result.Servers.Add(failure.Servers.Select(server => server.Value));
+        return result;
+    }
+
+    private static StateMachineFailure Read(Proto.StateMachineFailure failure) => new(
+        Checked.Index(failure.Index), failure.Error, [.. failure.Servers.Select(server => new ServerId(server))], failure.Members);
 
     private static Proto.Formation Write(FormationStatus formation)
     {

@@ -2,6 +2,7 @@ using Akka.Actor;
 using AkkaRaft.Client;
 using AkkaRaft.Core;
 using AkkaRaft.Diagnostics;
+using AkkaRaft.StateMachine;
 
 namespace AkkaRaft.Server;
 
@@ -14,8 +15,45 @@ internal sealed class ClientRequestHandler(
     /// <summary>The changes of members.</summary>
     public MemberChanges Members => kinds.Members;
 
+    /// <summary>The members' state machines.</summary>
+    public StateMachineMonitor StateMachines => kinds.StateMachines;
+
     /// <summary>The time entries.</summary>
     public ReplicatedTime Time => kinds.Time;
+
+    public static ClientRequestHandler Create(
+        IActorContext context, RaftSettings settings, ServerCore core, StateMachineFactory stateMachines, StateMachineQueue queue,
+        PeerDirectory directory, MessageFilter filter, MemberContact contact, RaftServerLogger log)
+    {
+        var replies = new ClientReplies(core, directory, contact, new ReplyBatcher(settings));
+        var forwarder = new RequestForwarder(settings, core, directory);
+        var reports = new StateReports(settings, core, directory, filter, stateMachines);
+        var proposals = new ProposalBatcher(settings, core, new ProposalValidator(settings, core, stateMachines, reports), replies, forwarder);
+        var transfers = new LeadershipTransfers(core, replies, forwarder);
+        var decisions = new StateMachineDecisions(settings, core, reports, proposals, replies, forwarder);
+        var comparison = new StateComparison(settings, core, reports, decisions, Reinstall, log);
+        var kinds = new RequestKinds(
+            proposals,
+            new QueryBatcher(settings, core, replies, forwarder),
+            transfers,
+            new MemberChanges(settings, core, directory, replies, forwarder, log, context.ActorSelection),
+            new ReplicatedTime(settings, core),
+            new StateMachineMonitor(core, reports, new PoisonedEntry(core, reports, queue, transfers, log), decisions, comparison, log));
+        return new ClientRequestHandler(settings, core, filter, replies, forwarder, kinds);
+
+        // A leader cannot pause its state machine for the download, so it transfers leadership first.
+        void Reinstall(ServerId source, LogIndex differedAt)
+        {
+            if (core.Role == RaftRole.Leader)
+            {
+                transfers.Submit(source);
+            }
+            else if (directory.AddressOf(source, core.Configuration) is { } address)
+            {
+                queue.Tell(new ReinstallState(address, differedAt));
+            }
+        }
+    }
 
     public void OnProposals(ProposeRequests requests, IActorRef client)
     {
@@ -41,12 +79,32 @@ internal sealed class ClientRequestHandler(
         }
     }
 
+    public void OnDecision(DecideRequest request, IActorRef client)
+    {
+        if (Validate(request, client))
+        {
+            kinds.StateMachines.Decisions.Submit(request, client);
+        }
+    }
+
     public void OnMemberChange(ChangeMembersRequest request, IActorRef client)
     {
         if (Validate(request, client))
         {
             kinds.Members.Submit(request, client);
         }
+    }
+
+    public void NoteApplied(EntriesApplied applied)
+    {
+        kinds.Time.NoteNeed(applied.NeedsTime);
+        kinds.StateMachines.OnApplied(applied);
+    }
+
+    public void OnRoleChanged()
+    {
+        kinds.Time.OnRoleChanged();
+        kinds.StateMachines.OnRoleChanged();
     }
 
     /// <summary>Refuses a request, as the server stops.</summary>
@@ -195,4 +253,5 @@ internal sealed class ClientRequestHandler(
 
 /// <summary>The kinds of requests that the core answers.</summary>
 internal sealed record RequestKinds(
-    ProposalBatcher Proposals, QueryBatcher Queries, LeadershipTransfers Transfers, MemberChanges Members, ReplicatedTime Time);
+    ProposalBatcher Proposals, QueryBatcher Queries, LeadershipTransfers Transfers, MemberChanges Members, ReplicatedTime Time,
+    StateMachineMonitor StateMachines);

@@ -17,7 +17,7 @@ internal sealed class FailureReporter(IActorRef supervisor, RaftServerLogger log
     public void ReportFailure(string why, Exception cause, bool ofJournal = false)
     {
         log.Stops(term(), why, cause);
-        var isFinal = cause is InvariantViolationException or DataDamagedException or SerializationException;
+        var isFinal = cause is InvariantViolationException or DataDamagedException or SerializationException or RulesUnsupportedException;
         supervisor.Tell(isFinal ? new ServerRefused(cause) : new ServerFailed(why, ofJournal));
     }
 
@@ -41,7 +41,7 @@ internal sealed class FailureReporter(IActorRef supervisor, RaftServerLogger log
     /// <summary>Stops the server because its data are damaged.</summary>
     public void RefuseDamaged(string why, Exception? cause = null) => Refuse(new DataDamagedException(why, cause));
 
-    private void Refuse(Exception refusal)
+    public void Refuse(Exception refusal)
     {
         supervisor.Tell(new ServerRefused(refusal));
         throw refusal;

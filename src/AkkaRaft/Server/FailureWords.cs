@@ -24,5 +24,8 @@ internal static class FailureWords
         return noticed.Contains(behind, StringComparison.Ordinal) ? noticed : $"{noticed}: {behind}";
     }
 
-    private static string LineOf(Exception failure) => failure.Message.ReplaceLineEndings(" ").TrimEnd('.');
+    /// <summary>Limits a text from a user's code, so that it fits into a message.</summary>
+    public static string Shortened(string text) => text.Length <= 2000 ? text : $"{text[..2000]} …";
+
+    private static string LineOf(Exception failure) => Shortened(failure.Message).ReplaceLineEndings(" ").TrimEnd('.');
 }

@@ -16,6 +16,9 @@ internal sealed class LeadershipTransfers(IServerPort server, ClientReplies repl
         server.Step(new TransferLeadership(server.Now, id, request.Target, request.Forwarding is not null));
     }
 
+    /// <summary>Transfers leadership for a reason of the server's own.</summary>
+    public void Submit(ServerId target) => Submit(new TransferRequest(null, 0, target), ActorRefs.Nobody);
+
     public void Complete(RequestId id)
     {
         if (_pending.Remove(id, out var transfer))

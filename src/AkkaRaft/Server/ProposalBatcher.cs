@@ -69,6 +69,14 @@ internal sealed class ProposalBatcher(
         }
     }
 
+    /// <summary>Proposes an entry of the server's own; the client is told when it is applied.</summary>
+    public void Propose(EntryPayload payload, IActorRef client, long request)
+    {
+        var id = server.NextRequest();
+        _pending.Add(id, new PendingProposal(client, new ClientRequest(request, Payload.None), null));
+        server.Step(new Propose(server.Now, [new Proposal(id, payload, Forwarded: true)]));
+    }
+
     /// <summary>Removes a proposal that the core has answered; null when there is none of that number.</summary>
     public PendingProposal? Take(RequestId id) => _pending.Remove(id, out var proposal) ? proposal : null;
 

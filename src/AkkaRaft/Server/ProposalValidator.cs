@@ -1,42 +1,69 @@
 using System.Runtime.Serialization;
 using AkkaRaft.Client;
 using AkkaRaft.Core;
-using AkkaRaft.Serialization;
+using AkkaRaft.StateMachine;
 
 namespace AkkaRaft.Server;
 
-/// <summary>Decides whether a proposal may enter the log of a leader.</summary>
-internal sealed class ProposalValidator(
-    RaftSettings settings, IServerPort server, StateMachineFactory stateMachines, PayloadCodec codec, RaftServerLogger log)
+/// <summary>Keeps commands that cannot be applied out of the leader's log.</summary>
+internal sealed class ProposalValidator(RaftSettings settings, IServerPort server, StateMachineFactory stateMachines, StateReports reports)
 {
-    /// <summary>
-    /// Why a proposal must not be submitted, or null. A follower forwards it, and the leader validates it. One that is too large is refused by the core.
-    /// </summary>
+    /// <summary>Why a proposal is rejected, or null. The core rejects those that are too large, and forwards those of a follower.</summary>
     /// <param name="request">The proposal.</param>
     /// <param name="decoded">The command, if it was decoded.</param>
     public (RejectionReason Reason, string? Detail)? WhyRejected(ClientRequest request, out object? decoded)
     {
         decoded = null;
-        return server.Role != RaftRole.Leader
-            || request.Session is SessionOpening or SessionClosing
-            || request.Payload.Data.Length > settings.Protocol.MaxCommandBytes
-            ? null
-            : WhyRejected(request.Payload, out decoded);
-    }
+        var payload = request.Payload;
+        if (server.Role != RaftRole.Leader || payload.Data.Length > settings.Protocol.MaxCommandBytes)
+        {
+            return null;
+        }
 
-    /// <summary>A command that cannot be read or applied must not enter the log, where it would stop each server that applies it.</summary>
-    private (RejectionReason Reason, string? Detail)? WhyRejected(Payload payload, out object? decoded)
-    {
+        if (reports.Failure is { } failure)
+        {
+            return (RejectionReason.StateMachineFailed, failure.ToString());
+        }
+
+        if (request.Session is SessionOpening or SessionClosing)
+        {
+            return null;
+        }
+
         try
         {
-            decoded = codec.Decode(payload);
-            return stateMachines.WhyRejected(decoded) is { } why ? (RejectionReason.InvalidCommand, why) : null;
+            decoded = stateMachines.DecodeCommand(payload.SerializerId, payload.Manifest, payload.Data);
+            return WhyRejected(decoded);
         }
         catch (SerializationException cause)
         {
-            log.UnreadableProposal(server.CurrentTerm, cause.Message);
-            decoded = null;
-            return (RejectionReason.Unreadable, null);
+            return (cause is UnknownTypeException ? RejectionReason.InvalidCommand : RejectionReason.Unreadable, FailureWords.Of(cause));
         }
+        catch (Exception cause)
+        {
+            // This runs in the leader's actor, which must not stop because of a user's mistake.
+            return (RejectionReason.InvalidCommand, $"checking {decoded?.GetType()} failed: {cause.GetType()}: {FailureWords.Of(cause)}");
+        }
+    }
+
+    private (RejectionReason Reason, string? Detail)? WhyRejected(object command)
+    {
+        if (stateMachines.Accepts(command).Reason is { } reason)
+        {
+            return (RejectionReason.InvalidCommand, FailureWords.Shortened(reason));
+        }
+
+        // The first commands of a new cluster wait for the latest rules, and a new leader must first find out which rules are active.
+        var (required, active) = (stateMachines.RulesFor(command), reports.Applied.Rules);
+        var isNew = reports.Applied.LastCommand == LogIndex.Zero && server.Now - server.RoleSince < StateMachineMonitor.Interval;
+        if ((isNew && settings.ActivateRules && stateMachines.LatestRules > active) || (required > active && !reports.IsCurrent))
+        {
+            return (RejectionReason.LeaderNotReady, null);
+        }
+
+        return required > active
+            ? (RejectionReason.InvalidCommand,
+                $"{command.GetType().Name} requires version {required} of the state machine's rules, but version {active} is active")
+            : null;
     }
 }

@@ -230,7 +230,8 @@ internal sealed class PublicRequests(
         string? noResult = null;
         try
         {
-            result = answer.Result is { } payload ? codec.Decode(payload) : null;
+            // A remote asker gets the bytes as they are.
+            result = answer.Result is { } payload && pending.Asker is not Akka.Remote.RemoteActorRef ? codec.Decode(payload) : answer.Result;
         }
         catch (SerializationException cause)
         {
@@ -256,7 +257,7 @@ internal sealed class PublicRequests(
         }
         else
         {
-            var why = $"{server} lost its leadership before it was";
+            var why = failure.Detail ?? $"{server} lost its leadership before it was";
             Doubt(pending, ((Indeterminate)failure).Reason, why, facts, answer.LeaderAddress);
         }
     }

@@ -6,8 +6,8 @@ using AkkaRaft.Core;
 using AkkaRaft.Diagnostics;
 using AkkaRaft.Discovery;
 using AkkaRaft.Links;
-using AkkaRaft.Serialization;
 using AkkaRaft.Snapshots;
+using AkkaRaft.StateMachine;
 
 namespace AkkaRaft.Server;
 
@@ -47,14 +47,14 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers, IEffectHa
         var filter = new MessageFilter(settings, _core, directory, log);
         var contact = new MemberContact(settings, _core, directory);
         _peers = new PeerTransport(settings, _core, directory, filter, _journal.Identity, failures, log);
-        _clients = ClientsOf(settings, stateMachines, directory, filter, contact, log);
 
-        var machine = Context.Watch(Context.ActorOf(StateMachineActor.PropsOf(settings, stateMachines.Create, diagnostics), "state-machine"));
+        var machine = Context.Watch(Context.ActorOf(StateMachineActor.PropsOf(settings, stateMachines, diagnostics), "state-machine"));
+        _stateMachine = new StateMachineQueue(machine, 4L * settings.Protocol.MaxBatchEntries);
+        _clients = ClientRequestHandler.Create(Context, settings, _core, stateMachines, _stateMachine, directory, filter, contact, log);
         var inWriting = new SnapshotInWriting();
         var store = settings.SnapshotDirectory.Length > 0
             ? Context.ActorOf(SnapshotStoreActor.PropsOf(settings, inWriting), "snapshots")
             : null;
-        _stateMachine = new StateMachineQueue(machine, 4L * settings.Protocol.MaxBatchEntries);
         _snapshots = new SnapshotCoordinator(_core, _peers, machine, store, inWriting, log);
         _leadership = new LeadershipAnnouncer(_core, leadership, log);
         _disk = new DiskMonitor(DiskSpace.Of(settings), _core, log);
@@ -64,21 +64,12 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers, IEffectHa
             _core,
             _journal,
             _peers,
-            failures,
+            stateMachines,
             log,
             new StartActors(Context.Parent, machine, store, Context.System.Scheduler),
             new StartBehaviours(() => Become(Opening), () => Become(Asking), BecomeReady));
         _status = new StatusReporter(
-            settings,
-            _core,
-            directory,
-            contact,
-            _peers,
-            filter,
-            _journal,
-            _snapshots,
-            _disk,
-            _stateMachine,
+            settings, _core, directory, contact, _peers, filter, _journal, _snapshots, _disk, _stateMachine, _clients.StateMachines,
             new PreviousFailure(lastFailure, _core.Now));
 
         Recover<JournalOwner>(_journal.Replay.Replay);
@@ -97,8 +88,8 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers, IEffectHa
     public ITimerScheduler Timers { get; set; } = null!;
 
     public static Props PropsOf(
-        RaftSettings settings, Func<IStateMachine> stateMachine, IMemberDiscovery discovery, LeadershipFeed leadership, string? lastFailure) =>
-        Props.Create(() => new RaftActor(settings, new StateMachineFactory(stateMachine), discovery, leadership, lastFailure))
+        RaftSettings settings, StateMachineFactory stateMachines, IMemberDiscovery discovery, LeadershipFeed leadership, string? lastFailure) =>
+        Props.Create(() => new RaftActor(settings, stateMachines, discovery, leadership, lastFailure))
             .WithDispatcher(settings.Dispatcher).WithMailbox("akka-raft.guarded-mailbox");
 
     /// <summary>The one place where what the core decided is carried out.</summary>
@@ -175,8 +166,7 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers, IEffectHa
     /// <summary>A state machine that failed stops its server too, and the supervisor restarts both from the journal.</summary>
     protected override SupervisorStrategy SupervisorStrategy() => new OneForOneStrategy(cause =>
     {
-        _core.Failures.ReportFailure(
-            cause is ApplyFailedException ? cause.Message : $"{cause.GetType().Name}: {FailureWords.Of(cause)}", cause);
+        _core.Failures.ReportFailure($"{cause.GetType().Name}: {FailureWords.Of(cause)}", cause);
         return Directive.Escalate;
     });
 
@@ -307,6 +297,8 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers, IEffectHa
         Command<SubmitRequests>(_ => _clients.Submit());
         Command<TransferRequest>(request => _clients.OnTransfer(request, Sender));
         Command<EntriesApplied>(OnApplied);
+        Command<DecideRequest>(request => _clients.OnDecision(request, Sender));
+        Command<IMonitorMessage>(_clients.StateMachines.OnMessage);
         Command<TimeEntryDue>(_ => _clients.Time.OnDue());
         Command<GetStatus>(getStatus => _status.OnGetStatus(getStatus, Sender));
         Command<ChangeMembersRequest>(request => _clients.OnMemberChange(request, Sender));
@@ -327,10 +319,9 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers, IEffectHa
 
     private void OnApplied(EntriesApplied applied)
     {
-        _core.Diagnostics.Sessions = applied.Sessions;
-        _clients.Time.NoteNeed(applied.NeedsTime);
         _stateMachine.Applied(applied.UpTo);
         _core.Step(new Applied(_core.Now, applied.UpTo));
+        _clients.NoteApplied(applied);
         _leadership.OnApplied();
         _clients.Time.Update();
         _stop.ReportIfFinished();
@@ -341,6 +332,7 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers, IEffectHa
         Become(Follower);
         Context.System.EventStream.Subscribe(Self, typeof(ConnectionEnded));
         _start.Start();
+        _clients.StateMachines.Start();
         _disk.Measure();
         _journal.Trimmer.Resume(_journal.Replay.FirstRecord);
         Stash.UnstashAll();
@@ -349,7 +341,7 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers, IEffectHa
     private void ChangeRole(RoleChanged changed)
     {
         _leadership.OnRoleChanged(changed);
-        _clients.Time.OnRoleChanged();
+        _clients.OnRoleChanged();
         if (_stop.IsFinishing)
         {
             return;
@@ -380,21 +372,5 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers, IEffectHa
             new JournalReplay(settings, port, identity, extent, failures),
             writer,
             new JournalTrimmer(port, writer, identity, extent, _core, log));
-    }
-
-    private ClientRequestHandler ClientsOf(
-        RaftSettings settings, StateMachineFactory stateMachines, PeerDirectory directory, MessageFilter filter, MemberContact contact, RaftServerLogger log)
-    {
-        var replies = new ClientReplies(_core, directory, contact, new ReplyBatcher(settings));
-        var forwarder = new RequestForwarder(settings, _core, directory);
-        var codec = new PayloadCodec(Context.System, settings.AllowJsonPayloads);
-        var validator = new ProposalValidator(settings, _core, stateMachines, codec, log);
-        var kinds = new RequestKinds(
-            new ProposalBatcher(settings, _core, validator, replies, forwarder),
-            new QueryBatcher(settings, _core, replies, forwarder),
-            new LeadershipTransfers(_core, replies, forwarder),
-            new MemberChanges(settings, _core, directory, replies, forwarder, log, Context.ActorSelection),
-            new ReplicatedTime(settings, _core));
-        return new ClientRequestHandler(settings, _core, filter, replies, forwarder, kinds);
     }
 }

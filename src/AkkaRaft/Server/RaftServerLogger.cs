@@ -145,12 +145,27 @@ internal sealed class RaftServerLogger(ILoggingAdapter log, string clusterId, Se
     public void Dropped(Term term, string why, long count) =>
         _log.Warning("{Server} term {Term}: dropped a message {Why} ({Count} so far)", _server, term.Value, why, count);
 
-    public void UnreadableProposal(Term term, string why) =>
-        _log.Warning("{Server} term {Term}: rejected a proposal: {Why}", _server, term.Value, why);
-
     public void Stops(Term term, string why, Exception? cause) =>
         (cause is ApplyFailedException failed ? At(failed.Index) : _log).Error(
             cause ?? new InvalidOperationException(why), "{Server} term {Term}: stops: {Why}", _server, term.Value, why);
+
+    public void StateMachineFailed(Term term, StateMachineFailure failure, Exception cause) =>
+        At(failure.Index).Error(cause, "{Server} term {Term}: {Failure}", _server, term.Value, failure.ToString());
+
+    public void Diverged(Term term, StateDivergence divergence) =>
+        At(divergence.FirstDifferent).Error("{Server} term {Term}: {Divergence}", _server, term.Value, divergence.ToString());
+
+    public void Converged(Term term, LogIndex index) =>
+        _log.Info("{Server} term {Term}: states are equal again at entry {Index}", _server, term.Value, index.Value);
+
+    public void Reinstalled(Term term, LogIndex index) =>
+        _log.Warning("{Server} term {Term}: replaced its state with the majority's at entry {Index}", _server, term.Value, index.Value);
+
+    public void ComparisonFailed(Term term, string what, Exception cause) =>
+        _log.Error(cause, "{Server} term {Term}: {What}: {Why}", _server, term.Value, what, FailureWords.Of(cause));
+
+    public void UsesRules(Term term, int version) =>
+        _log.Info("{Server} term {Term}: version {Rules} of the state machine's rules is active", _server, term.Value, version);
 
     public void RestartsIn(TimeSpan backoff, string why) =>
         _log.Warning(

@@ -4,7 +4,6 @@ using AkkaRaft.Client;
 using AkkaRaft.Core;
 using AkkaRaft.Discovery;
 using AkkaRaft.Links;
-using AkkaRaft.Serialization;
 
 namespace AkkaRaft.Server;
 
@@ -27,16 +26,15 @@ internal sealed class RaftSupervisor : ReceiveActor, IWithTimers
     private bool _isStopping;
     private string _whyDown = "it is starting";
 
-    public RaftSupervisor(RaftSettings settings, Func<IStateMachine> stateMachine, IMemberDiscovery discovery)
+    public RaftSupervisor(RaftSettings settings, StateMachineFactory stateMachines, IMemberDiscovery discovery)
     {
         _settings = settings;
         _log = new RaftServerLogger(Context.GetLogger(), settings.ClusterId, settings.ServerId);
         _backoff = new RestartBackoff(settings.RestartBackoffMin, settings.RestartBackoffMax);
         _leadership = new LeadershipFeed(Context.System.EventStream, settings.ClusterId, settings.ServerId);
-        _propsOfServer = lastFailure => RaftActor.PropsOf(settings, stateMachine, discovery, _leadership, lastFailure);
-        var codec = new PayloadCodec(Context.System, settings.AllowJsonPayloads);
+        _propsOfServer = lastFailure => RaftActor.PropsOf(settings, stateMachines, discovery, _leadership, lastFailure);
         var scheduler = Context.System.Scheduler;
-        _requests = new PublicRequests(settings, codec, Self, () => Timers, () => scheduler.HighResMonotonicClock);
+        _requests = new PublicRequests(settings, stateMachines.Codec, Self, () => Timers, () => scheduler.HighResMonotonicClock);
         Receive<Raft.Request>(request => _requests.OnRequest(request, Sender));
         Receive<PublicRequest>(request => _requests.OnRequest(request, Sender));
         Receive<Answers>(_requests.OnAnswers);
@@ -69,8 +67,8 @@ internal sealed class RaftSupervisor : ReceiveActor, IWithTimers
 
     private TimeSpan Now => Context.System.Scheduler.HighResMonotonicClock;
 
-    public static Props PropsOf(RaftSettings settings, Func<IStateMachine> stateMachine, IMemberDiscovery discovery) =>
-        Props.Create(() => new RaftSupervisor(settings, stateMachine, discovery))
+    public static Props PropsOf(RaftSettings settings, StateMachineFactory stateMachines, IMemberDiscovery discovery) =>
+        Props.Create(() => new RaftSupervisor(settings, stateMachines, discovery))
             .WithDispatcher(settings.Dispatcher).WithMailbox("akka-raft.guarded-mailbox");
 
     /// <inheritdoc />

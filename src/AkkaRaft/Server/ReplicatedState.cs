@@ -1,20 +1,14 @@
 using AkkaRaft.Client;
 using AkkaRaft.Core;
 using AkkaRaft.Core.Sessions;
-using AkkaRaft.Serialization;
 using AkkaRaft.Snapshots;
 
 namespace AkkaRaft.Server;
 
 /// <summary>The state that the log replicates: the user's state machine, the clients' sessions, and the place in the log.</summary>
-/// <param name="initial">The state machine as it is before the first entry.</param>
-/// <param name="clusterId">The cluster, for the headers of snapshots.</param>
-/// <param name="codec">Decodes commands.</param>
-/// <param name="results">Encodes results.</param>
-internal sealed class ReplicatedState(IStateMachine initial, string clusterId, PayloadCodec codec, ResultEncoder results)
+internal sealed class ReplicatedState(StateMachineFactory stateMachines, string clusterId, ResultEncoder results)
 {
-    /// <summary>The restore of a snapshot replaces it.</summary>
-    private IStateMachine _machine = initial;
+    private (int Rules, LogIndex LastCommand, LogIndex LastCompared) _marks = (1, LogIndex.Zero, LogIndex.Zero);
 
     /// <summary>The sessions, and the answers to their commands as they were first given; the numbers of answers mean nothing.</summary>
     private SessionTable<Answer> _sessions = new();
@@ -29,18 +23,26 @@ internal sealed class ReplicatedState(IStateMachine initial, string clusterId, P
 
     public ClusterConfiguration Configuration { get; private set; } = ClusterConfiguration.Empty;
 
+    public IStateMachine Machine { get; private set; } = stateMachines.Create();
+
+    /// <summary>Another member's state, which replaces this one once the log is applied up to its index.</summary>
+    public StateRestored? Replacement { get; set; }
+
+    /// <summary>The index at which the state was last replaced.</summary>
+    public LogIndex ReplacedAt { get; private set; }
+
     /// <summary>The name of the cluster's history; 0 for none.</summary>
     public long History => Math.Max(0, Configuration.History);
 
-    /// <summary>Whether sessions or the state machine wait for time to pass.</summary>
-    public bool NeedsTime => _sessions.Count > 0 || _machine is ITimedStateMachine { NeedsTime: true };
+    public bool HasSnapshots => Machine is ISnapshotStateMachine;
 
-    /// <summary>How many sessions of clients are open.</summary>
-    public int Sessions => _sessions.Count;
-
-    public bool HasSnapshots => _machine is ISnapshotStateMachine;
-
-    public string? Digest => (_machine as IStateDigest)?.Digest;
+    public EntriesApplied Progress => new(LastApplied, _sessions.Count > 0 || Machine is ITimedStateMachine { NeedsTime: true }, _sessions.Count)
+    {
+        Rules = _marks.Rules,
+        LastCommand = _marks.LastCommand,
+        LastCompared = _marks.LastCompared,
+        HasDigest = Machine is IStateDigest or ISnapshotStateMachine,
+    };
 
     /// <summary>Notes the members that the log begins with.</summary>
     public void Begin(ClusterConfiguration configuration) => Configuration = configuration;
@@ -54,7 +56,7 @@ internal sealed class ReplicatedState(IStateMachine initial, string clusterId, P
     {
         if (entry.Index != LastApplied.Next)
         {
-            throw new InvariantViolationException($"Entry {entry.Index} is to be applied behind {LastApplied}.");
+            throw new InvariantViolationException($"Entry {entry.Index} cannot be applied after {LastApplied}.");
         }
 
         _command = null;
@@ -63,35 +65,33 @@ internal sealed class ReplicatedState(IStateMachine initial, string clusterId, P
         {
             answer = ApplyPayload(entry, proposal, term);
         }
-        catch (Exception cause) when (cause is not InvariantViolationException)
+        catch (Exception cause) when (cause is not (InvariantViolationException or RulesUnsupportedException))
         {
-            throw new ApplyFailedException(entry, WordsFor(entry.Payload), cause);
+            throw new ApplyFailedException(entry.Index, WordsFor(entry.Payload), cause);
         }
 
         LastApplied = entry.Index;
         LastTerm = entry.Term;
-        if (entry.Payload is ConfigurationChange change)
-        {
-            ChangeConfiguration(entry.Index, change.Configuration);
-        }
-
         return answer;
     }
 
-    public object? Query(object query) => _machine.Query(query);
+    public object? Query(object query) => Machine.Query(query);
 
     /// <summary>Captures the state for a snapshot's file; the state machine must have snapshots.</summary>
     public WriteSnapshot Capture() => new(
-        new SnapshotHeader(clusterId, LastApplied, LastTerm, Configuration),
+        new SnapshotHeader(clusterId, LastApplied, LastTerm, Configuration) { Rules = _marks.Rules },
         _sessions.Capture(),
-        ((ISnapshotStateMachine)_machine).Capture());
+        ((ISnapshotStateMachine)Machine).Capture());
 
     /// <summary>Replaces the state by a snapshot's.</summary>
-    public void Replace(SnapshotMetadata snapshot, IStateMachine machine, SessionsCapture<Answer> sessions)
+    public void Replace(StateRestored restored)
     {
-        _machine = machine;
-        _sessions = new SessionTable<Answer>(sessions);
-        LastApplied = snapshot.LastIncludedIndex;
+        var snapshot = restored.Header;
+        Machine = restored.Machine;
+        _sessions = new SessionTable<Answer>(restored.Sessions);
+        (_marks, Replacement) = ((1, snapshot.LastIncludedIndex, LogIndex.Zero), null);
+        UseRules(snapshot.Rules);
+        LastApplied = ReplacedAt = snapshot.LastIncludedIndex;
         LastTerm = snapshot.LastIncludedTerm;
         Configuration = snapshot.Configuration;
     }
@@ -102,7 +102,7 @@ internal sealed class ReplicatedState(IStateMachine initial, string clusterId, P
         Configuration = configuration;
         if (former != 0 && configuration.History > 0 && configuration.History != former)
         {
-            (_machine as IHistoryStateMachine)?.BeginHistory(index);
+            (Machine as IHistoryStateMachine)?.BeginHistory(index);
         }
     }
 
@@ -112,7 +112,7 @@ internal sealed class ReplicatedState(IStateMachine initial, string clusterId, P
         {
             case Command command:
                 var result = Run(entry.Index, command, proposal);
-                return proposal is null ? null : results.Encode(entry.Index, result);
+                return proposal is null ? null : results.Encode(entry.Index, result, _command);
             case SessionCommand command:
                 return ApplyOnce(entry.Index, command, proposal, term);
             case OpenSession open:
@@ -125,6 +125,15 @@ internal sealed class ReplicatedState(IStateMachine initial, string clusterId, P
             case TimeEntry time:
                 AdvanceTime(entry.Index, time);
                 break;
+            case ConfigurationChange change:
+                ChangeConfiguration(entry.Index, change.Configuration);
+                break;
+            case CompareStates:
+                _marks.LastCompared = entry.Index;
+                break;
+            case ActivateRules activate when activate.Version > _marks.Rules:
+                UseRules(activate.Version);
+                break;
         }
 
         return proposal is null ? null : new ResultAnswer(0, entry.Index, null);
@@ -135,7 +144,7 @@ internal sealed class ReplicatedState(IStateMachine initial, string clusterId, P
         switch (_sessions.Judge(command, out var answer))
         {
             case SessionVerdict.New:
-                answer = results.Encode(index, Run(index, command.Command, proposal));
+                answer = results.Encode(index, Run(index, command.Command, proposal), _command);
                 _sessions.Keep(command, answer);
                 return answer;
             case SessionVerdict.Answered:
@@ -151,14 +160,22 @@ internal sealed class ReplicatedState(IStateMachine initial, string clusterId, P
 
     private object? Run(LogIndex index, Command command, PendingProposal? proposal)
     {
-        _command = proposal?.Decoded ?? codec.Decode(command.SerializerId, command.Manifest, command.Data);
-        return _machine.Apply(index, _command);
+        _command = proposal?.Decoded ?? stateMachines.DecodeCommand(command.SerializerId, command.Manifest, command.Data);
+        _marks.LastCommand = index;
+        return Machine.Apply(index, _command);
+    }
+
+    private void UseRules(int version)
+    {
+        stateMachines.RequireRules(version);
+        _marks.Rules = version;
+        (Machine as IVersionedStateMachine)?.UseRules(version);
     }
 
     private void AdvanceTime(LogIndex index, TimeEntry time)
     {
         _sessions.AdvanceTime(time.Elapsed);
-        if (_machine is ITimedStateMachine timed)
+        if (Machine is ITimedStateMachine timed)
         {
             timed.AdvanceTime(index, _sessions.ReplicatedTime);
         }
@@ -166,9 +183,9 @@ internal sealed class ReplicatedState(IStateMachine initial, string clusterId, P
 
     private string WordsFor(EntryPayload payload) => (_command, payload) switch
     {
-        ({ } decoded, _) => $"a {decoded.GetType()}",
+        ({ } decoded, _) => decoded.GetType().Name,
         (_, Command command) => $"a command of the serializer {command.SerializerId}, manifest '{command.Manifest}'",
         (_, SessionCommand { Command: var command }) => WordsFor(command),
-        _ => $"a {payload.GetType().Name}",
+        _ => payload.GetType().Name,
     };
 }

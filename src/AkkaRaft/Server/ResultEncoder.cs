@@ -8,7 +8,7 @@ namespace AkkaRaft.Server;
 /// <summary>Turns what the state machine returns into answers that fit into a frame.</summary>
 internal sealed class ResultEncoder(RaftSettings settings, PayloadCodec codec)
 {
-    public Answer Encode(LogIndex index, object? result)
+    public Answer Encode(LogIndex index, object? result, object? request)
     {
         if (result is null)
         {
@@ -17,7 +17,7 @@ internal sealed class ResultEncoder(RaftSettings settings, PayloadCodec codec)
 
         try
         {
-            var answer = new ResultAnswer(0, index, codec.Encode(result));
+            var answer = new ResultAnswer(0, index, codec.EncodeResult(result, request));
             return answer.SizeBytes <= settings.MaxAnswerBytes
                 ? answer
                 : new NoResultAnswer(

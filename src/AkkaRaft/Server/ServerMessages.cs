@@ -85,7 +85,17 @@ internal readonly record struct EntryToApply(LogEntry Entry, PendingProposal? Pr
 /// <param name="UpTo">The index.</param>
 /// <param name="NeedsTime">Whether sessions or the state machine wait for time to pass.</param>
 /// <param name="Sessions">How many sessions are open.</param>
-internal sealed record EntriesApplied(LogIndex UpTo, bool NeedsTime, int Sessions);
+internal sealed record EntriesApplied(LogIndex UpTo, bool NeedsTime, int Sessions)
+{
+    public int Rules { get; init; } = 1;
+
+    /// <summary>The last command or restored snapshot; 0 while the state is still the initial one.</summary>
+    public LogIndex LastCommand { get; init; }
+
+    public LogIndex LastCompared { get; init; }
+
+    public bool HasDigest { get; init; }
+}
 
 /// <summary>Queries for the state machine, behind the entries that they must see.</summary>
 internal sealed record ServeQueries(Term Term, LogIndex ReadIndex, IReadOnlyList<PendingQuery> Queries);
@@ -116,3 +126,6 @@ internal sealed class StateNotCaptured : ISnapshotOutcome
 
 /// <summary>Asks for the state to be replaced by a snapshot's.</summary>
 internal sealed record RestoreState(SnapshotMetadata Snapshot);
+
+/// <summary>Asks for the state to be replaced by another member's, because it differed at an index.</summary>
+internal sealed record ReinstallState(string Source, LogIndex DifferedAt);

@@ -11,7 +11,7 @@ internal sealed class ServerStart(
     ServerCore core,
     ServerJournal journal,
     PeerTransport peers,
-    FailureReporter failures,
+    StateMachineFactory stateMachines,
     RaftServerLogger log,
     StartActors actors,
     StartBehaviours behaviours)
@@ -33,12 +33,12 @@ internal sealed class ServerStart(
         }
         else if (replay.State.Snapshot is { } snapshot)
         {
-            failures.Refuse(
+            core.Failures.Refuse(
                 "akka-raft.snapshot-directory", "\"\"", $"the journal tells of a {snapshot}, so the folder that holds it is expected");
         }
         else
         {
-            Begin();
+            Begin(snapshotRules: 1);
         }
     }
 
@@ -46,7 +46,7 @@ internal sealed class ServerStart(
     {
         if (opened.Refusal is { } refusal)
         {
-            failures.Refuse("akka-raft.snapshot-directory", $"'{settings.SnapshotDirectory}'", refusal);
+            core.Failures.Refuse("akka-raft.snapshot-directory", $"'{settings.SnapshotDirectory}'", refusal);
         }
 
         var state = journal.Replay.State;
@@ -54,14 +54,14 @@ internal sealed class ServerStart(
         {
             if (state.Snapshots.Count < 2 || !state.FallBack())
             {
-                failures.RefuseDamaged(
+                core.Failures.RefuseDamaged(
                     $"{string.Join("; ", opened.Faults)}. The journal does not hold the entries that the snapshot stands for.");
             }
 
             log.FellBack(state.CurrentTerm, fault, state.Snapshot!);
         }
 
-        Begin();
+        Begin(opened.Rules);
     }
 
     /// <summary>The protocol has not begun: other messages are lost, as they are while a process starts.</summary>
@@ -121,9 +121,15 @@ internal sealed class ServerStart(
         }
     }
 
-    private void Begin()
+    private void Begin(int snapshotRules)
     {
         var state = journal.Replay.State;
+        var rules = state.Entries.Select(entry => (entry.Payload as ActivateRules)?.Version ?? 1).Append(snapshotRules).Max();
+        if (rules > stateMachines.LatestRules)
+        {
+            core.Failures.Refuse(new RulesUnsupportedException(rules, stateMachines.LatestRules));
+        }
+
         if (state.IsEmpty)
         {
             log.StartsWithoutData(state.CurrentTerm, settings.Join ? [] : settings.Members);

@@ -6,52 +6,62 @@ using AkkaRaft.Snapshots;
 
 namespace AkkaRaft.Server;
 
-/// <summary>Reads a snapshot's state into a new state machine, on a thread of its own.</summary>
-/// <param name="settings">The settings.</param>
-/// <param name="newStateMachine">Makes the state machine.</param>
-/// <param name="receiver">Gets a <see cref="StateRestored"/> or a <see cref="StateNotRestored"/>.</param>
-internal sealed class SnapshotRestorer(RaftSettings settings, Func<IStateMachine> newStateMachine, IActorRef receiver)
+/// <summary>Reads a snapshot into a new state machine, off the actor's thread.</summary>
+internal sealed class SnapshotRestorer(RaftSettings settings, StateMachineFactory stateMachines)
 {
     private readonly StopSignal _stopped = new();
 
-    public void Begin(SnapshotMetadata snapshot)
+    public Task<StateRestored> RestoreAsync(SnapshotMetadata snapshot)
     {
         CrashPoint.Reached(CrashPoint.BeforeRestore);
-        Task.Factory.StartNew(
-            () => receiver.Tell(Restore(snapshot), ActorRefs.NoSender),
-            CancellationToken.None,
-            TaskCreationOptions.LongRunning,
-            TaskScheduler.Default);
+        return InBackground(() => Restore(snapshot));
     }
 
-    /// <summary>Ends a restore that is under way.</summary>
+    /// <summary>Downloads another member's state, which includes every entry that is committed now.</summary>
+    public async Task<StateRestored> DownloadAsync(ActorSystem system, string member)
+    {
+        var ofCluster = RaftClientSettings.From(system.Settings.Config) with { ClusterId = settings.ClusterId };
+        using var client = RaftClient.Create(system, ofCluster, [member]);
+        using var file = File.Create(Path.Combine(settings.SnapshotDirectory, "reinstall.part"), 1 << 16, FileOptions.DeleteOnClose);
+        await client.BackupAsync(new StoppableStream(file, _stopped), member).ConfigureAwait(false);
+        file.Position = 0;
+        return await InBackground(() => Read(file)).ConfigureAwait(false);
+    }
+
     public void Stop() => _stopped.Stop();
 
-    private object Restore(SnapshotMetadata snapshot)
+    private static Task<StateRestored> InBackground(Func<StateRestored> read) =>
+        Task.Factory.StartNew(read, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+
+    private StateRestored Restore(SnapshotMetadata snapshot)
     {
+        if (snapshot.LastIncludedIndex == LogIndex.Zero)
+        {
+            var header = new SnapshotHeader(settings.ClusterId, LogIndex.Zero, Term.Zero, snapshot.Configuration);
+            return new StateRestored(header, stateMachines.Create(), new SessionTable<Answer>().Capture());
+        }
+
         var path = Path.Combine(settings.SnapshotDirectory, SnapshotFolder.NameOf(snapshot));
         try
         {
-            if (newStateMachine() is not ISnapshotStateMachine machine)
-            {
-                return new StateNotRestored($"A {snapshot} came, and the state machine has no snapshots.", null);
-            }
-
             using var file = SnapshotFolder.OpenToRead(path);
-            using var stoppable = new StoppableStream(file, _stopped);
-            var reader = new SnapshotFileReader(stoppable);
-            reader.ReadState(machine.Restore);
-            return new StateRestored(snapshot, machine, reader.Sessions);
+            return Read(file);
         }
-        catch (Exception cause)
+        catch (Exception cause) when (cause is not RulesUnsupportedException)
         {
-            return new StateNotRestored($"The snapshot {path} cannot be restored: {cause.Message}", cause);
+            throw new InvalidDataException($"The snapshot {path} cannot be restored: {cause.Message}", cause);
         }
+    }
+
+    private StateRestored Read(Stream file)
+    {
+        using var stoppable = new StoppableStream(file, _stopped);
+        var reader = new SnapshotFileReader(stoppable);
+        stateMachines.RequireRules(reader.Header.Rules);
+        var machine = stateMachines.Create() as ISnapshotStateMachine ?? throw new NotSupportedException("the state machine has no snapshots");
+        reader.ReadState(machine.Restore);
+        return new StateRestored(reader.Header, machine, reader.Sessions);
     }
 }
 
-/// <summary>A snapshot's state is in memory.</summary>
-internal sealed record StateRestored(SnapshotMetadata Snapshot, IStateMachine Machine, SessionsCapture<Answer> Sessions);
-
-/// <summary>A snapshot's state cannot be had.</summary>
-internal sealed record StateNotRestored(string Why, Exception? Cause);
+internal sealed record StateRestored(SnapshotHeader Header, IStateMachine Machine, SessionsCapture<Answer> Sessions);

@@ -5,8 +5,8 @@ using AkkaRaft.Backups;
 using AkkaRaft.Client;
 using AkkaRaft.Core;
 using AkkaRaft.Diagnostics;
-using AkkaRaft.Serialization;
 using AkkaRaft.Snapshots;
+using AkkaRaft.StateMachine;
 
 namespace AkkaRaft.Server;
 
@@ -18,31 +18,34 @@ internal sealed class StateMachineActor : ReceiveActor, IWithTimers, IWithUnboun
 {
     private readonly ServerDiagnostics _diagnostics;
     private readonly ITimeProvider _time;
-    private readonly PayloadCodec _codec;
+    private readonly StateDigests _digests = new(Context.Parent);
     private readonly ReplicatedState _state;
     private readonly StateReplies _replies;
-    private readonly BackupService _backups;
     private readonly QueryRunner _queries;
     private readonly WaitingQueries _waiting;
     private readonly SnapshotRestorer _restorer;
 
-    public StateMachineActor(RaftSettings settings, Func<IStateMachine> stateMachine, ServerDiagnostics diagnostics)
+    /// <summary>What waits for an answer after a failure; null if the state machine has not failed.</summary>
+    private UnansweredRequests? _unanswered;
+
+    public StateMachineActor(RaftSettings settings, StateMachineFactory stateMachines, ServerDiagnostics diagnostics)
     {
         var self = Self;
         _diagnostics = diagnostics;
         _time = settings.SchedulerOf(Context.System);
-        _codec = new PayloadCodec(Context.System, settings.AllowJsonPayloads);
-        var results = new ResultEncoder(settings, _codec);
-        _state = new ReplicatedState(stateMachine(), settings.ClusterId, _codec, results);
+        var results = new ResultEncoder(settings, stateMachines.Codec);
+        _state = new ReplicatedState(stateMachines, settings.ClusterId, results);
         _replies = new StateReplies(new ReplyBatcher(settings), Context.Parent);
-        _backups = new BackupService(settings, _state, () => self.Tell(BackupWritten.Instance, self));
-        _queries = new QueryRunner(_state, _backups, results);
+        var backups = new BackupService(settings, _state, () => self.Tell(BackupWritten.Instance, self));
+        _queries = new QueryRunner(_state, backups, results, stateMachines);
         _waiting = new WaitingQueries(settings, _queries, _state, _replies, self, Context.System.Scheduler, () => Timers);
-        _restorer = new SnapshotRestorer(settings, stateMachine, self);
+        _restorer = new SnapshotRestorer(settings, stateMachines);
         Receive<ApplyEntries>(OnApply);
         Receive<ServeQueries>(OnServe);
         Receive<WaitIsOver>(_ => _waiting.OnWaitOver());
         Receive<RunWaitingQueries>(_ => _waiting.OnRunDue());
+        Receive<StateMachineFailure>(failure => _unanswered?.Explain(failure.ToString()));
+        Receive<ReinstallState>(OnReinstall);
         Receive<AddDigest>(OnAddDigest);
         Receive<StateBegins>(OnBegins);
         Receive<CaptureState>(OnCapture);
@@ -56,15 +59,15 @@ internal sealed class StateMachineActor : ReceiveActor, IWithTimers, IWithUnboun
     /// <inheritdoc />
     public IStash Stash { get; set; } = null!;
 
-    public static Props PropsOf(RaftSettings settings, Func<IStateMachine> stateMachine, ServerDiagnostics diagnostics) =>
-        Props.Create(() => new StateMachineActor(settings, stateMachine, diagnostics))
+    public static Props PropsOf(RaftSettings settings, StateMachineFactory stateMachines, ServerDiagnostics diagnostics) =>
+        Props.Create(() => new StateMachineActor(settings, stateMachines, diagnostics))
             .WithDispatcher(settings.StateMachineDispatcher).WithMailbox("akka-raft.guarded-mailbox");
 
     /// <inheritdoc />
     protected override void PostStop()
     {
         _restorer.Stop();
-        _backups.Stop();
+        _queries.Stop();
         base.PostStop();
     }
 
@@ -77,7 +80,29 @@ internal sealed class StateMachineActor : ReceiveActor, IWithTimers, IWithUnboun
     private void OnApply(ApplyEntries apply)
     {
         _replies.Term = apply.Term;
+        if (_unanswered is { } unanswered)
+        {
+            unanswered.Add(apply.Entries);
+            return;
+        }
+
         CrashPoint.Reached(CrashPoint.BeforeApply);
+        try
+        {
+            Apply(apply);
+        }
+        catch (ApplyFailedException failed)
+        {
+            OnFailed(failed, apply.Entries);
+        }
+
+        _replies.Flush();
+        CrashPoint.Reached(CrashPoint.AfterAnswer);
+        TellApplied();
+    }
+
+    private void Apply(ApplyEntries apply)
+    {
         foreach (var (entry, proposal) in apply.Entries)
         {
             var span = proposal?.Span is { } replicated
@@ -90,6 +115,14 @@ internal sealed class StateMachineActor : ReceiveActor, IWithTimers, IWithUnboun
             {
                 _replies.Add(proposal.Client, proposal.Request.Id, answer!, proposal.Request.MaxAnswerBytes);
             }
+
+            // A replay can hold many such entries, and only the last one matters.
+            if (entry.Payload is CompareStates && apply.Entries.Last(each => each.Entry.Payload is CompareStates).Entry.Index == entry.Index)
+            {
+                _digests.Compute(_state.Machine, entry.Index);
+            }
+
+            ReinstallIfReached();
         }
 
         if (RaftMetrics.ApplyDuration.Enabled)
@@ -99,16 +132,28 @@ internal sealed class StateMachineActor : ReceiveActor, IWithTimers, IWithUnboun
 
         CrashPoint.Reached(CrashPoint.AfterApply);
         _waiting.RunLater();
-        _replies.Flush();
-        CrashPoint.Reached(CrashPoint.AfterAnswer);
-        TellApplied();
     }
 
-    private void TellApplied() => Context.Parent.Tell(new EntriesApplied(_state.LastApplied, _state.NeedsTime, _state.Sessions));
+    /// <summary>The state may be half changed, so it answers nothing and no snapshot is taken of it.</summary>
+    private void OnFailed(ApplyFailedException failed, IReadOnlyList<EntryToApply> entries)
+    {
+        _unanswered = new UnansweredRequests(_replies);
+        _unanswered.Add(entries.Where(entry => entry.Entry.Index >= failed.Index));
+        _waiting.Clear();
+        Context.Parent.Tell(new ApplyFailed(failed));
+    }
+
+    private void TellApplied() => Context.Parent.Tell(_unanswered is null ? _state.Progress : _state.Progress with { NeedsTime = false });
 
     private void OnServe(ServeQueries serve)
     {
         _replies.Term = serve.Term;
+        if (_unanswered is { } unanswered)
+        {
+            unanswered.Add(serve.Queries);
+            return;
+        }
+
         if (_state.LastApplied < serve.ReadIndex)
         {
             throw new InvariantViolationException($"Queries that must see {serve.ReadIndex} came when {_state.LastApplied} was applied.");
@@ -132,7 +177,7 @@ internal sealed class StateMachineActor : ReceiveActor, IWithTimers, IWithUnboun
 
         try
         {
-            var decoded = _codec.Decode(query.Payload);
+            var decoded = _queries.Decode(query.Payload);
             return _queries.Run(decoded, out var blocking) ?? _waiting.Add(query, decoded, blocking!);
         }
         catch (SerializationException cause)
@@ -144,7 +189,8 @@ internal sealed class StateMachineActor : ReceiveActor, IWithTimers, IWithUnboun
     private void OnAddDigest(AddDigest request)
     {
         var applied = _state.LastApplied;
-        var status = request.Answer.Status with { Digest = _state.Digest, DigestIndex = applied, LastApplied = applied };
+        var digest = _unanswered is null ? _digests.ForStatus(_state.Machine) : null;
+        var status = request.Answer.Status with { Digest = digest, DigestIndex = applied, LastApplied = applied };
         request.Client.Tell(request.Answer with { Status = status }, Context.Parent);
     }
 
@@ -156,10 +202,10 @@ internal sealed class StateMachineActor : ReceiveActor, IWithTimers, IWithUnboun
             return;
         }
 
-        if (_state.LastApplied < request.AtLeast)
+        if (_state.LastApplied < request.AtLeast || _unanswered is not null)
         {
-            throw new InvariantViolationException(
-                $"The state of {request.AtLeast} is to be captured, and {_state.LastApplied} was applied.");
+            Context.Parent.Tell(new SnapshotNotWritten($"the state machine has applied only up to entry {_state.LastApplied}"));
+            return;
         }
 
         try
@@ -173,24 +219,63 @@ internal sealed class StateMachineActor : ReceiveActor, IWithTimers, IWithUnboun
         }
     }
 
-    private void OnRestore(RestoreState request)
+    private void OnRestore(RestoreState request) => PauseUntil(_restorer.RestoreAsync(request.Snapshot), restoring =>
     {
-        _restorer.Begin(request.Snapshot);
+        Replace(restoring.GetAwaiter().GetResult(), isReinstalled: false);
+        CrashPoint.Reached(CrashPoint.AfterRestore);
+    });
+
+    /// <summary>Nothing is applied during the download, so the other member's state is not older than this one.</summary>
+    private void OnReinstall(ReinstallState request)
+    {
+        if (_state.ReplacedAt >= request.DifferedAt || _state.Replacement is not null || _unanswered is not null)
+        {
+            return;
+        }
+
+        PauseUntil(_restorer.DownloadAsync(Context.System, request.Source), download =>
+        {
+            _state.Replacement = download.IsCompletedSuccessfully ? download.Result : null;
+            if (download.Exception is { } cause)
+            {
+                Context.Parent.Tell(new ComparisonFailed($"cannot reinstall its state from {request.Source}", cause));
+            }
+
+            ReinstallIfReached();
+        });
+    }
+
+    private void ReinstallIfReached()
+    {
+        if (_state.Replacement is { } replacement && replacement.Header.LastIncludedIndex == _state.LastApplied)
+        {
+            Replace(replacement, isReinstalled: true);
+        }
+    }
+
+    private void PauseUntil(Task<StateRestored> reading, Action<Task<StateRestored>> then)
+    {
+        var self = Self;
+        reading.ContinueWith(done => self.Tell(done, ActorRefs.NoSender), TaskScheduler.Default);
         BecomeStacked(() =>
         {
-            Receive<StateRestored>(OnRestored);
-            Receive<StateNotRestored>(failed => throw new InvalidDataException(failed.Why, failed.Cause));
+            Receive<Task<StateRestored>>(done =>
+            {
+                then(done);
+                UnbecomeStacked();
+                Stash.UnstashAll();
+            });
             ReceiveAny(_ => Stash.Stash());
         });
     }
 
-    private void OnRestored(StateRestored restored)
+    private void Replace(StateRestored restored, bool isReinstalled)
     {
-        _state.Replace(restored.Snapshot, restored.Machine, restored.Sessions);
+        _state.Replace(restored);
+        _unanswered?.Explain("the state machine failed, and has been restored since");
+        _unanswered = null;
+        Context.Parent.Tell(new StateReplaced(_state.LastApplied, isReinstalled));
         _replies.History = _state.History;
-        CrashPoint.Reached(CrashPoint.AfterRestore);
-        UnbecomeStacked();
-        Stash.UnstashAll();
         _waiting.RunAll();
         TellApplied();
     }

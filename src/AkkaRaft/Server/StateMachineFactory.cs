@@ -1,23 +1,87 @@
+using System.Runtime.Serialization;
+using AkkaRaft.Backups;
+using AkkaRaft.Client;
+using AkkaRaft.Json;
+using AkkaRaft.Serialization;
+
 namespace AkkaRaft.Server;
 
-/// <summary>Creates a server's state machines: one at each start, and one for each snapshot that is restored.</summary>
-internal sealed class StateMachineFactory(Func<IStateMachine> create)
+/// <summary>Creates a server's state machines, and describes the commands, queries and rules of their code. Any thread can use it.</summary>
+internal sealed class StateMachineFactory
 {
-    private volatile IStateMachine? _latest;
+    private readonly Func<IStateMachine> _create;
+    private readonly TypeSet _commands;
+    private readonly TypeSet _queries;
+    private volatile IStateMachine _latest;
+    private IStateMachine? _first;
 
-    public IStateMachine Create() => _latest = create();
-
-    /// <summary>Why a command can never be applied, or null. Any thread can call it, as the answer depends on the command alone.</summary>
-    public string? WhyRejected(object command)
+    /// <summary>Creates the first state machine at once, so that a mistake in it fails the start and not a running server.</summary>
+    /// <exception cref="SerializationException">A command, query or result cannot be serialized.</exception>
+    public StateMachineFactory(Func<IStateMachine> create, PayloadCodec codec)
     {
-        try
+        (_create, Codec) = (create, codec);
+        _first = _latest = create();
+        (_commands, _queries) = (TypeSet.Of(_first.CommandType), TypeSet.Of(_first.QueryType));
+        LatestRules = (_first as IVersionedStateMachine)?.LatestRules ?? 1;
+        foreach (var (name, type) in _commands.ByName.Concat(_queries.ByName))
         {
-            return _latest?.WhyRejected(command);
+            codec.Check(type);
+            if (_queries.ByName.GetValueOrDefault(name, type) is var query && query != type)
+            {
+                throw new SerializationException($"The command {type.Name} and the query {query.Name} are both named '{name}'. Rename one.");
+            }
         }
-        catch (Exception cause)
+    }
+
+    public PayloadCodec Codec { get; }
+
+    public int LatestRules { get; }
+
+    public IStateMachine Create() => _latest = Interlocked.Exchange(ref _first, null) ?? _create();
+
+    public Acceptance Accepts(object command) => _latest.Accepts(command);
+
+    public int RulesFor(object command) => (_latest as IVersionedStateMachine)?.RulesFor(command) ?? 1;
+
+    public void RequireRules(int version)
+    {
+        if (version > LatestRules)
         {
-            // This runs in the leader's actor, which must not stop because of a user's mistake.
-            return $"{nameof(IStateMachine.WhyRejected)} failed for {command.GetType()}: {cause.GetType()}: {cause.Message}";
+            throw new RulesUnsupportedException(version, LatestRules);
+        }
+    }
+
+    /// <exception cref="SerializationException">It cannot be read, or is not a command.</exception>
+    public object DecodeCommand(int serializerId, string manifest, ReadOnlyMemory<byte> data) =>
+        Decode(serializerId, manifest, data, isCommand: true);
+
+    /// <exception cref="SerializationException">It cannot be read, or is not a query.</exception>
+    public object DecodeQuery(Payload query) => Decode(query.SerializerId, query.Manifest, query.Data, isCommand: false);
+
+    private object Decode(int serializerId, string manifest, ReadOnlyMemory<byte> data, bool isCommand)
+    {
+        var (expected, other) = isCommand ? (_commands, _queries) : (_queries, _commands);
+        if (serializerId == PayloadCodec.TypedJsonId)
+        {
+            return expected.ByName.TryGetValue(manifest, out var type)
+                ? PayloadCodec.Read(data, type, RaftJson.Commands)
+                : throw Unknown($"'{manifest}'", other.ByName.ContainsKey(manifest));
+        }
+
+        var value = Codec.Decode(serializerId, manifest, data);
+        return expected.BaseType.IsInstanceOfType(value) || (!isCommand && value is BackupQuery)
+            ? value
+            : throw Unknown(value.GetType().ToString(), other.BaseType != typeof(object) && other.BaseType.IsInstanceOfType(value));
+
+        UnknownTypeException Unknown(string sent, bool isOther)
+        {
+            var (kind, kinds, otherKind) = isCommand ? ("command", "commands", "query") : ("query", "queries", "command");
+            return new UnknownTypeException($"{sent} is {(isOther ? $"a {otherKind}, " : "")}not a {kind} of this state machine; "
+                + (expected.BaseType == typeof(object)
+                    ? "to accept types with [JsonDerivedType], implement IStateMachine<TCommand, TQuery>"
+                    : $"its {kinds} are {expected}"));
         }
     }
 }
+
+internal sealed class UnknownTypeException(string message) : SerializationException(message);

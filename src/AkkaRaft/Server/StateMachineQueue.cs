@@ -19,12 +19,28 @@ internal sealed class StateMachineQueue(IActorRef stateMachine, long maxEntries)
     /// <summary>The last entry that the actor has said it applied.</summary>
     private LogIndex _applied;
 
+    /// <summary>Whether entries wait until the actor has applied earlier ones. Not after a failure: the actor refuses them all.</summary>
+    public bool IsLimited
+    {
+        get;
+        set
+        {
+            (field, IsRestoring) = (value, IsRestoring && !value);
+            GiveMore();
+        }
+    }
+    = true;
+
+    /// <summary>Whether a restore is pending, which ends a failure.</summary>
+    public bool IsRestoring { get; private set; }
+
     /// <summary>How many messages wait here.</summary>
     public int Waiting => _waiting.Count;
 
     /// <summary>Gives a message, behind all that came before it.</summary>
     public void Tell(object message)
     {
+        IsRestoring |= message is RestoreState;
         _waiting.Enqueue(message);
         GiveMore();
     }
@@ -38,7 +54,7 @@ internal sealed class StateMachineQueue(IActorRef stateMachine, long maxEntries)
 
     private void GiveMore()
     {
-        while (_waiting.TryPeek(out var next) && (next is not ApplyEntries || _given - _applied < maxEntries))
+        while (_waiting.TryPeek(out var next) && (!IsLimited || next is not ApplyEntries || _given - _applied < maxEntries))
         {
             _waiting.Dequeue();
             _given = next switch

@@ -1,6 +1,7 @@
 using Akka.Actor;
 using AkkaRaft.Client;
 using AkkaRaft.Core;
+using AkkaRaft.StateMachine;
 
 namespace AkkaRaft.Server;
 
@@ -16,6 +17,7 @@ internal sealed class StatusReporter(
     SnapshotCoordinator snapshots,
     DiskMonitor disk,
     StateMachineQueue stateMachine,
+    StateMachineMonitor monitor,
     PreviousFailure previous)
 {
     public void OnGetStatus(GetStatus getStatus, IActorRef client)
@@ -26,7 +28,7 @@ internal sealed class StatusReporter(
         }
 
         var refusal = getStatus.FormWithout.Count > 0 ? FormWithout(getStatus.FormWithout) : null;
-        var answer = new StatusAnswer(getStatus.Id, Collect()) { Refusal = refusal };
+        var answer = new StatusAnswer(getStatus.Id, monitor.AddTo(Collect())) { Refusal = refusal };
         if (getStatus.WithDigest)
         {
             stateMachine.Tell(new AddDigest(client, answer));

@@ -75,6 +75,20 @@ internal sealed class WaitingQueries(
         Run(due);
     }
 
+    /// <summary>Ends all waits without an answer: the state can no longer be read. The clients ask again.</summary>
+    public void Clear()
+    {
+        foreach (var waiting in _waiting)
+        {
+            waiting.Blocking?.End();
+            Answer(waiting.Query, new NoResultAnswer(0, state.LastApplied, "the state machine has failed") { TimedOut = true });
+        }
+
+        _waiting.Clear();
+        _due.Clear();
+        _polled = 0;
+    }
+
     /// <summary>Runs all queries, because the state machine was replaced.</summary>
     public void RunAll() => Run([.. _waiting]);
 
@@ -88,7 +102,7 @@ internal sealed class WaitingQueries(
         {
             var why = $"what it waits for has not come within {SettingsReader.InWords(settings.QueryWaitMax)}";
             Answer(waiting.Query, waiting.Blocking?.End() is { } result
-                ? runner.Encode(result)
+                ? runner.Encode(result, waiting.Decoded)
                 : new NoResultAnswer(0, state.LastApplied, why) { TimedOut = true });
             Remove(waiting);
         }

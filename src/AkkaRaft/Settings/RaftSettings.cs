@@ -35,6 +35,12 @@ public sealed record RaftSettings
     /// <summary>Whether the quarantine of a member's node is lifted in an actor system with Akka.Cluster.</summary>
     public bool LiftQuarantine { get; init; }
 
+    /// <summary>Whether the leader activates a new version of the rules as soon as every member supports it.</summary>
+    public bool ActivateRules { get; init; }
+
+    /// <summary>Whether a server whose state differs from the majority's replaces it with theirs.</summary>
+    public bool ReinstallDivergedState { get; init; }
+
     /// <summary>How long nothing may arrive from a peer's node before the association with it is replaced.</summary>
     public required TimeSpan ReconnectAfter { get; init; }
 
@@ -124,6 +130,8 @@ public sealed record RaftSettings
             AutoJoin = reader.Switch("akka-raft.auto-join"),
             ReconnectAfter = reader.Time("akka-raft.reconnect-after"),
             LiftQuarantine = reader.Switch("akka-raft.lift-quarantine"),
+            ActivateRules = reader.Switch("akka-raft.activate-rules"),
+            ReinstallDivergedState = reader.Switch("akka-raft.reinstall-diverged-state"),
             MemberProbeTimeout = reader.Time("akka-raft.member-probe-timeout"),
             DiskDirectory = reader.Text("akka-raft.disk-directory"),
             MinFreeDiskBytes = reader.Size("akka-raft.min-free-disk"),

@@ -38,6 +38,8 @@ internal static class SettingsTable
         new SwitchSetting("auto-join") { Beyond = "`on` needs `discovery = cluster`" },
         Time("reconnect-after") with { Beyond = "not below `election-timeout-max`" },
         new SwitchSetting("lift-quarantine"),
+        new SwitchSetting("activate-rules"),
+        new SwitchSetting("reinstall-diverged-state"),
         Time("member-probe-timeout"),
         Time("election-timeout-min") with { Beyond = "at least two of `heartbeat-interval`" },
         Time("election-timeout-max") with { Beyond = "not below `election-timeout-min`" },

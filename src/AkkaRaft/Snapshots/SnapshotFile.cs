@@ -12,7 +12,11 @@ namespace AkkaRaft.Snapshots;
 /// <param name="LastIncludedTerm">That entry's term.</param>
 /// <param name="Configuration">The configuration in force at that entry.</param>
 internal sealed record SnapshotHeader(
-    string ClusterId, LogIndex LastIncludedIndex, Term LastIncludedTerm, ClusterConfiguration Configuration);
+    string ClusterId, LogIndex LastIncludedIndex, Term LastIncludedTerm, ClusterConfiguration Configuration)
+{
+    /// <summary>The version of the state machine's rules that is active at that entry.</summary>
+    public int Rules { get; init; } = 1;
+}
 
 /// <summary>Writes a snapshot's file from the captured state.</summary>
 internal static class SnapshotFileWriter
@@ -33,6 +37,7 @@ internal static class SnapshotFileWriter
             LastIncludedTerm = header.LastIncludedTerm.Value,
             Configuration = CommonSchema.Write(header.Configuration),
             ReplicatedTime = sessions.ReplicatedTime.Ticks,
+            Rules = header.Rules,
         }.ToByteArray());
         using (var section = blocks.Section(SnapshotBlock.Sessions))
         {
@@ -70,7 +75,10 @@ internal sealed class SnapshotFileReader
             header.ClusterId,
             Checked.Index(header.LastIncludedIndex),
             Checked.Term(header.LastIncludedTerm),
-            CommonSchema.Read(Checked.Present(header.Configuration)));
+            CommonSchema.Read(Checked.Present(header.Configuration)))
+        {
+            Rules = Math.Max(1, header.Rules),
+        };
         _blocks.Read();
         using var section = _blocks.Section(SnapshotBlock.Sessions);
         Sessions = SessionsSection.Read(section, Checked.Time(header.ReplicatedTime));

@@ -15,7 +15,8 @@ internal sealed record OpenSnapshots(IReadOnlyList<SnapshotMetadata> Known, bool
 /// <summary>Answers <see cref="OpenSnapshots"/>.</summary>
 /// <param name="Refusal">Why the folder cannot be used, or null.</param>
 /// <param name="Faults">What is wrong with each, from the last to the first; those ahead of a good one were not looked at.</param>
-internal sealed record SnapshotsOpened(string? Refusal, IReadOnlyList<string> Faults);
+/// <param name="Rules">The version of the rules in the last good snapshot.</param>
+internal sealed record SnapshotsOpened(string? Refusal, IReadOnlyList<string> Faults, int Rules = 1);
 
 /// <summary>The state at one place in the log, to be written out; its receiver disposes of the capture.</summary>
 /// <param name="Header">What it stands for.</param>

@@ -69,8 +69,9 @@ internal sealed class SnapshotStoreActor : ReceiveActor
             return;
         }
 
-        var faults = open.Known.Reverse().Select(_folder.WhatIsWrongWith).TakeWhile(fault => fault is not null).OfType<string>();
-        Sender.Tell(new SnapshotsOpened(null, [.. faults]));
+        var faults = open.Known.Reverse().Select(_folder.WhatIsWrongWith).TakeWhile(fault => fault is not null).OfType<string>().ToList();
+        using var good = faults.Count < open.Known.Count ? SnapshotFolder.OpenToRead(_folder.PathOf(open.Known[^(faults.Count + 1)])) : null;
+        Sender.Tell(new SnapshotsOpened(null, faults, good is null ? 1 : new SnapshotFileReader(good).Header.Rules));
     }
 
     private void OnWrite(WriteSnapshot request)

@@ -195,9 +195,9 @@ public sealed class KeyValueStoreSpec
     [Fact]
     public void A_query_or_a_text_is_rejected_before_the_log()
     {
-        Assert.Equal("the key-value store has no command GetKey", _store.WhyRejected(new GetKey("k")));
-        Assert.NotNull(_store.WhyRejected("text"));
-        Assert.Null(_store.WhyRejected(new SetKey("k", "v")));
+        Assert.Equal("the key-value store has no command GetKey", _store.Accepts(new GetKey("k")).Reason);
+        Assert.NotNull(_store.Accepts("text").Reason);
+        Assert.Null(_store.Accepts(new SetKey("k", "v")).Reason);
     }
 
     private object? Apply(object command) => _store.Apply(new LogIndex(++_index), command);

@@ -7,29 +7,26 @@ namespace AkkaRaft.Specs.Cluster;
 public sealed class CaptureFailureSpec() : RaftTestKit(
     stateMachine: () => new Sum(), config: "akka-raft { snapshot-entries = 10, snapshot-growth = 0 }", snapshots: true)
 {
+    // The comparison would create more state machines, whose first captures fail.
+    protected override bool ComparesStates => false;
+
     [Fact]
     public async Task A_state_that_cannot_be_captured_is_captured_later_and_writes_continue()
     {
         using var client = CreateClient();
         for (var i = 1; i <= 60; i++)
         {
-            Assert.Equal(i, (await Finish(client.ProposeAsync<long>(1L))).Result);
+            Assert.Equal(i, (await Await(client.ProposeAsync<long>(1L))).Result);
         }
 
         await AwaitConvergence();
         for (var i = 0; i < 10 && Servers.Any(server => Status(server).SnapshotIndex == LogIndex.Zero); i++)
         {
             await Advance(TimeSpan.FromSeconds(30));
-            await Finish(client.ProposeAsync<long>(1L));
+            await Await(client.ProposeAsync<long>(1L));
         }
 
         Assert.All(Servers, server => Assert.True(Status(server).SnapshotIndex > LogIndex.Zero, $"{server} has no snapshot."));
-    }
-
-    private async Task<T> Finish<T>(Task<T> task)
-    {
-        await Await(() => task.IsCompleted, "a client's request to end");
-        return await task;
     }
 
     private sealed class Sum : ISnapshotStateMachine

@@ -26,9 +26,9 @@ public sealed class ClientSpec() : RaftTestKit(stateMachine: () => new Counter()
     {
         using var client = CreateClient();
 
-        var first = await Finish(client.ProposeAsync<long>(5L));
-        var second = await Finish(client.ProposeAsync<long>(7L));
-        var read = await Finish(client.QueryAsync<long>("value"));
+        var first = await Await(client.ProposeAsync<long>(5L));
+        var second = await Await(client.ProposeAsync<long>(7L));
+        var read = await Await(client.QueryAsync<long>("value"));
 
         Assert.Equal((5, 12, 12), (first.Result, second.Result, read));
         Assert.Equal(first.Index.Next, second.Index);
@@ -46,7 +46,7 @@ public sealed class ClientSpec() : RaftTestKit(stateMachine: () => new Counter()
         await Await(() => Status(leader).UnresponsiveMembers.Contains(follower), "the leader to miss the follower");
         await Restart(follower);
 
-        Assert.Equal(follower, (await Finish(status)).Server);
+        Assert.Equal(follower, (await Await(status)).Server);
     }
 
     [Fact]
@@ -54,24 +54,24 @@ public sealed class ClientSpec() : RaftTestKit(stateMachine: () => new Counter()
     {
         using var client = CreateClient();
 
-        var results = await Finish(Task.WhenAll(Enumerable.Range(0, 5000).Select(_ => client.ProposeAsync<long>(1L))));
+        var results = await Await(Task.WhenAll(Enumerable.Range(0, 5000).Select(_ => client.ProposeAsync<long>(1L))));
 
         Assert.Equal(5000, results.Select(result => result.Index).Distinct().Count());
-        Assert.Equal(5000, await Finish(client.QueryAsync<long>("value")));
+        Assert.Equal(5000, await Await(client.QueryAsync<long>("value")));
     }
 
     [Fact]
     public async Task A_client_goes_on_with_the_next_leader_when_one_crashes()
     {
         using var client = CreateClient();
-        await Finish(client.ProposeAsync<long>(1L));
+        await Await(client.ProposeAsync<long>(1L));
         var leader = await AwaitLeader();
 
         await Crash(leader);
-        var next = await Finish(client.QueryAsync<long>("value"));
+        var next = await Await(client.QueryAsync<long>("value"));
 
         Assert.Equal(1, next);
-        await Finish(client.ProposeAsync<long>(1L));
+        await Await(client.ProposeAsync<long>(1L));
         await Restart(leader);
         await AwaitConvergence();
     }
@@ -80,14 +80,14 @@ public sealed class ClientSpec() : RaftTestKit(stateMachine: () => new Counter()
     public async Task Without_a_session_a_proposal_that_a_crashed_leader_had_is_indeterminate_and_told_with_the_facts()
     {
         using var client = CreateClient(settings => settings with { Session = false });
-        await Finish(client.ProposeAsync<long>(1L));
+        await Await(client.ProposeAsync<long>(1L));
         var leader = await AwaitLeader();
         HoldStateMachine(leader);
         var doubtful = client.ProposeAsync<long>(1L);
         await Await(() => Status(leader).CommitIndex > Status(leader).LastApplied, "the command to be committed and held");
 
         await Crash(leader);
-        var failure = await Assert.ThrowsAsync<ProposalIndeterminateException>(() => Finish(doubtful));
+        var failure = await Assert.ThrowsAsync<ProposalIndeterminateException>(() => Await(doubtful));
 
         Assert.Equal(IndeterminateReason.LeadershipLost, failure.Reason);
         Assert.NotNull(failure.Facts.Server);
@@ -104,7 +104,7 @@ public sealed class ClientSpec() : RaftTestKit(stateMachine: () => new Counter()
         string[] theDeadOneFirst = [.. ContactPoints.OrderBy(contact => contact != AddressOf(leader))];
         using var client = CreateClient(settings => settings with { Session = false, AsksOneFirst = true }, theDeadOneFirst);
 
-        var committed = await Finish(client.ProposeAsync<long>(1L));
+        var committed = await Await(client.ProposeAsync<long>(1L));
 
         Assert.Equal(1, committed.Result);
     }
@@ -120,7 +120,7 @@ public sealed class ClientSpec() : RaftTestKit(stateMachine: () => new Counter()
         }
 
         await Await(() => Status(leader).Role != RaftRole.Leader, "the lonely leader to step down");
-        var failure = await Assert.ThrowsAsync<ProposalRejectedException>(() => Finish(client.ProposeAsync<long>(1L)));
+        var failure = await Assert.ThrowsAsync<ProposalRejectedException>(() => Await(client.ProposeAsync<long>(1L)));
 
         Assert.Equal(RejectionReason.NoLeaderKnown, failure.Reason);
         Assert.All(Servers.Where(server => server != leader), server => Assert.Contains(server.Value, failure.Message));
@@ -141,7 +141,7 @@ public sealed class ClientSpec() : RaftTestKit(stateMachine: () => new Counter()
     {
         using var client = CreateClient();
 
-        var failure = await Assert.ThrowsAsync<ResultUnavailableException>(() => Finish(client.ProposeAsync<int>(3L)));
+        var failure = await Assert.ThrowsAsync<ResultUnavailableException>(() => Await(client.ProposeAsync<int>(3L)));
 
         Assert.Contains("System.Int64", failure.Message);
         Assert.True(failure.Index > LogIndex.Zero);
@@ -151,12 +151,12 @@ public sealed class ClientSpec() : RaftTestKit(stateMachine: () => new Counter()
     public async Task A_status_tells_the_digest_at_the_applied_index()
     {
         using var client = CreateClient();
-        await Finish(client.ProposeAsync<long>(42L));
+        await Await(client.ProposeAsync<long>(42L));
         await AwaitConvergence();
 
         foreach (var contact in ContactPoints)
         {
-            var status = await Finish(client.StatusAsync(contact, withDigest: true));
+            var status = await Await(client.StatusAsync(contact, withDigest: true));
             Assert.Equal(("42", status.LastApplied), (status.Digest, status.DigestIndex));
         }
     }
@@ -171,11 +171,5 @@ public sealed class ClientSpec() : RaftTestKit(stateMachine: () => new Counter()
         await cancellation.CancelAsync();
 
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => request);
-    }
-
-    private async Task<T> Finish<T>(Task<T> task)
-    {
-        await Await(() => task.IsCompleted, "a client's request to end");
-        return await task;
     }
 }

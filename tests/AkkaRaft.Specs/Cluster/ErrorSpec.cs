@@ -41,7 +41,7 @@ public sealed class ErrorSpec() : RaftTestKit(servers: 1)
     }
 
     [Theory]
-    [InlineData(RejectionReason.InvalidChange, "cannot be taken in")]
+    [InlineData(RejectionReason.InvalidChange, "is not possible")]
     [InlineData(RejectionReason.ChangeInProgress, "another change")]
     [InlineData(RejectionReason.LeaderNotReady, "begun to lead")]
     public async Task A_refused_change_of_members_says_why(RejectionReason reason, string words)
@@ -113,7 +113,7 @@ public sealed class ErrorSpec() : RaftTestKit(servers: 1)
             _ => ScriptedServer.Accept(10),
         });
 
-        await Finish(client.ProposeAsync<string?>("x"));
+        await Await(client.ProposeAsync<string?>("x"));
 
         Assert.Equal(2, sessions);
     }
@@ -144,7 +144,7 @@ public sealed class ErrorSpec() : RaftTestKit(servers: 1)
             return Opens(request) ?? (tries < 4 ? ScriptedServer.Doubt() : ScriptedServer.Accept(10));
         });
 
-        await Finish(client.ProposeAsync<string?>("x"));
+        await Await(client.ProposeAsync<string?>("x"));
 
         Assert.Equal(4, steps.Count);
         Assert.Single(steps.Distinct());
@@ -164,9 +164,9 @@ public sealed class ErrorSpec() : RaftTestKit(servers: 1)
             return Opens(request) ?? ScriptedServer.Accept(10);
         });
 
-        await Finish(client.ProposeAsync<string?>("x"));
-        await Finish(client.ProposeAsync<string?>("x"));
-        await Finish(client.ProposeAsync<string?>("x"));
+        await Await(client.ProposeAsync<string?>("x"));
+        await Await(client.ProposeAsync<string?>("x"));
+        await Await(client.ProposeAsync<string?>("x"));
 
         Assert.Equal([0, 1, 2], acknowledged);
     }
@@ -184,12 +184,6 @@ public sealed class ErrorSpec() : RaftTestKit(servers: 1)
     {
         WaitFor(Sys.ActorOf(ScriptedServer.PropsOf(Network, answer), ScriptedServer.Id.Value));
         return CreateClient(settings => settings with { Session = session }, ScriptedServer.Address);
-    }
-
-    private async Task<T> Finish<T>(Task<T> task)
-    {
-        await Await(() => task.IsCompleted, "a client's request to end");
-        return await task;
     }
 
     private async Task<T> Fails<T>(Task task)

@@ -15,7 +15,7 @@ public sealed class IdentitySpec() : RaftTestKit(servers: 1)
         var (right, wrong) = (new ScriptedCluster { Id = "right" }, new ScriptedCluster { Id = "wrong", Term = new Term(99) });
         using var client = ClientOf("right", Start("a", wrong), Start("b", right));
 
-        await Finish(client.ProposeAsync<string?>("x"));
+        await Await(client.ProposeAsync<string?>("x"));
 
         Assert.Empty(wrong.AskedFor);
         Assert.Equal(["right"], right.AskedFor);
@@ -27,10 +27,10 @@ public sealed class IdentitySpec() : RaftTestKit(servers: 1)
         var (first, second) = (new ScriptedCluster { Id = "first" }, new ScriptedCluster { Id = "second", Term = new Term(99) });
         var (a, b) = (Start("a", first), Start("b", second));
         using var client = ClientOf("", a);
-        await Finish(client.ProposeAsync<string?>("x"));
+        await Await(client.ProposeAsync<string?>("x"));
 
-        await Finish(client.StatusAsync(b));
-        await Finish(client.ProposeAsync<string?>("y"));
+        await Await(client.StatusAsync(b));
+        await Await(client.ProposeAsync<string?>("y"));
 
         Assert.Equal(["first", "first"], first.AskedFor);
         Assert.Empty(second.AskedFor);
@@ -70,11 +70,11 @@ public sealed class IdentitySpec() : RaftTestKit(servers: 1)
     {
         var cluster = new ScriptedCluster { Id = "c", Term = new Term(6), History = 100 };
         using var client = ClientOf("c", Start("a", cluster));
-        await Finish(client.ProposeAsync<string?>("x"));
+        await Await(client.ProposeAsync<string?>("x"));
         Assert.Equal(100, client.History);
 
         (cluster.Term, cluster.History) = (new Term(2), 200);
-        await Finish(client.ProposeAsync<string?>("y"));
+        await Await(client.ProposeAsync<string?>("y"));
 
         Assert.Equal(200, client.History);
         Assert.Equal(2, cluster.AskedFor.Count);
@@ -87,10 +87,10 @@ public sealed class IdentitySpec() : RaftTestKit(servers: 1)
             new ScriptedCluster { Id = "c", Term = new Term(6), History = 100 },
             new ScriptedCluster { Id = "c", Term = new Term(2), History = 200 });
         using var client = ClientOf("c", Start("a", former));
-        await Finish(client.ProposeAsync<string?>("x"));
+        await Await(client.ProposeAsync<string?>("x"));
 
-        await Finish(client.StatusAsync(Start("b", present)));
-        await Finish(client.ProposeAsync<string?>("y"));
+        await Await(client.StatusAsync(Start("b", present)));
+        await Await(client.ProposeAsync<string?>("y"));
 
         Assert.Equal(200, client.History);
         Assert.Single(former.AskedFor);
@@ -104,10 +104,10 @@ public sealed class IdentitySpec() : RaftTestKit(servers: 1)
             new ScriptedCluster { Id = "c", Term = new Term(99), History = 100 },
             new ScriptedCluster { Id = "c", Term = new Term(2), History = 200 });
         using var client = ClientOf("c", Start("a", present));
-        await Finish(client.ProposeAsync<string?>("x"));
+        await Await(client.ProposeAsync<string?>("x"));
 
-        await Finish(client.StatusAsync(Start("b", former)));
-        await Finish(client.ProposeAsync<string?>("y"));
+        await Await(client.StatusAsync(Start("b", former)));
+        await Await(client.ProposeAsync<string?>("y"));
 
         Assert.Equal(200, client.History);
         Assert.Equal(2, present.AskedFor.Count);
@@ -123,12 +123,6 @@ public sealed class IdentitySpec() : RaftTestKit(servers: 1)
 
     private RaftClient ClientOf(string clusterId, params string[] contacts) =>
         CreateClient(settings => settings with { ClusterId = clusterId, Session = false }, contacts);
-
-    private async Task<T> Finish<T>(Task<T> task)
-    {
-        await Await(() => task.IsCompleted, "a client's request to end");
-        return await task;
-    }
 
     private async Task<T> Fails<T>(Task task)
         where T : Exception

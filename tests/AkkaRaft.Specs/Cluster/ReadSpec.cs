@@ -10,11 +10,11 @@ public sealed class ReadSpec() : RaftTestKit(stateMachine: () => new Counter())
     public async Task Any_server_answers_a_linearizable_read_from_its_own_state()
     {
         using var client = CreateClient();
-        await Finish(client.ProposeAsync<long>(5L));
+        await Await(client.ProposeAsync<long>(5L));
 
         foreach (var contact in ContactPoints)
         {
-            Assert.Equal(5, await Finish(client.QueryAsync<long>("value", Consistency.LinearizableLocal, contact)));
+            Assert.Equal(5, await Await(client.QueryAsync<long>("value", Consistency.LinearizableLocal, contact)));
         }
 
         Assert.NotEmpty(Network.Captured<ReadIndexRequest>());
@@ -37,12 +37,12 @@ public sealed class ReadSpec() : RaftTestKit(stateMachine: () => new Counter())
     public async Task A_read_that_may_be_stale_is_answered_by_any_server()
     {
         using var client = CreateClient();
-        await Finish(client.ProposeAsync<long>(5L));
+        await Await(client.ProposeAsync<long>(5L));
         await Advance(TimeSpan.FromSeconds(1));
 
         foreach (var contact in ContactPoints)
         {
-            Assert.Equal(5, await Finish(client.QueryAsync<long>("value", Consistency.Stale(TimeSpan.FromMilliseconds(200)), contact)));
+            Assert.Equal(5, await Await(client.QueryAsync<long>("value", Consistency.Stale(TimeSpan.FromMilliseconds(200)), contact)));
         }
     }
 
@@ -51,11 +51,11 @@ public sealed class ReadSpec() : RaftTestKit(stateMachine: () => new Counter())
     {
         using var client = CreateClient();
         var cutOff = await CutOffFollower(client);
-        var written = await Finish(client.ProposeAsync<long>(2L));
+        var written = await Await(client.ProposeAsync<long>(2L));
 
         var refused = await Fails(client.QueryAsync<long>("value", Consistency.AtIndex(written.Index), cutOff));
         Network.Heal();
-        var read = await Finish(client.QueryAsync<long>("value", Consistency.AtIndex(written.Index), cutOff));
+        var read = await Await(client.QueryAsync<long>("value", Consistency.AtIndex(written.Index), cutOff));
 
         Assert.Equal(RejectionReason.NotCaughtUp, refused.Reason);
         Assert.Contains("not come as far", refused.Message);
@@ -70,7 +70,7 @@ public sealed class ReadSpec() : RaftTestKit(stateMachine: () => new Counter())
 
         for (var i = 0; i < 5; i++)
         {
-            Assert.Equal(5, await Finish(client.QueryAsync<long>("value", Consistency.LinearizableLocal)));
+            Assert.Equal(5, await Await(client.QueryAsync<long>("value", Consistency.LinearizableLocal)));
         }
     }
 
@@ -79,27 +79,21 @@ public sealed class ReadSpec() : RaftTestKit(stateMachine: () => new Counter())
     {
         using var client = CreateClient();
         var cutOff = await CutOffFollower(client);
-        await Finish(client.ProposeAsync<long>(2L));
+        await Await(client.ProposeAsync<long>(2L));
         await Advance(TimeSpan.FromSeconds(10));
 
-        Assert.Equal(5, await Finish(client.QueryAsync<long>("value", Consistency.Local, cutOff)));
+        Assert.Equal(5, await Await(client.QueryAsync<long>("value", Consistency.Local, cutOff)));
     }
 
     private async Task<string> CutOffFollower(RaftClient client)
     {
-        await Finish(client.ProposeAsync<long>(5L));
+        await Await(client.ProposeAsync<long>(5L));
         await AwaitConvergence();
         var leader = await AwaitLeader();
         var follower = Servers.First(server => server != leader);
         Network.CutOff(follower);
         await Advance(TimeSpan.FromSeconds(1));
         return ContactPoints[Servers.ToList().IndexOf(follower)];
-    }
-
-    private async Task<T> Finish<T>(Task<T> task)
-    {
-        await Await(() => task.IsCompleted, "a client's request to end");
-        return await task;
     }
 
     private async Task<QueryFailedException> Fails(Task task)

@@ -215,7 +215,7 @@ public sealed class RequestSpec() : RaftTestKit(stateMachine: () => new TypeTell
     }
 
     [Fact]
-    public async Task A_command_whose_result_has_no_serializer_is_committed_and_says_so()
+    public async Task A_command_whose_undeclared_result_cannot_be_serialized_is_committed_and_says_so()
     {
         var leader = await AwaitLeader();
 
@@ -268,7 +268,7 @@ public sealed class RequestSpec() : RaftTestKit(stateMachine: () => new TypeTell
         return Assert.IsType<T>(await asked);
     }
 
-    private sealed record Bare(string Text);
+    private sealed record Bare(object Anything);
 
     /// <summary>Tells of what type each command and query is that it gets.</summary>
     private sealed class TypeTeller : IStateMachine, IStateDigest

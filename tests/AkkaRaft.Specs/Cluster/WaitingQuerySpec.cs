@@ -23,41 +23,41 @@ public sealed class WaitingQuerySpec() : RaftTestKit(
     public async Task A_query_is_answered_when_its_state_comes_long_after_the_usual_timeout()
     {
         using var client = CreateClient();
-        await Finish(client.ProposeAsync<long>(1L));
+        await Await(client.ProposeAsync<long>(1L));
         var waiting = client.QueryAsync<long>(3L);
 
         await Advance(TimeSpan.FromSeconds(15));
-        await Finish(client.ProposeAsync<long>(1L));
+        await Await(client.ProposeAsync<long>(1L));
         Assert.False(waiting.IsCompleted);
-        await Finish(client.ProposeAsync<long>(1L));
+        await Await(client.ProposeAsync<long>(1L));
 
-        Assert.Equal(3, await Finish(waiting));
+        Assert.Equal(3, await Await(waiting));
     }
 
     [Fact]
     public async Task A_query_that_waits_at_a_follower_is_answered_there()
     {
         using var client = CreateClient();
-        var written = await Finish(client.ProposeAsync<long>(1L));
+        var written = await Await(client.ProposeAsync<long>(1L));
         var leader = await AwaitLeader();
         var follower = ContactPoints[Servers.ToList().FindIndex(server => server != leader)];
         var waiting = client.QueryAsync<long>(2L, Consistency.AtIndex(written.Index), follower);
         await Advance(TimeSpan.FromSeconds(8));
 
-        await Finish(client.ProposeAsync<long>(1L));
+        await Await(client.ProposeAsync<long>(1L));
 
-        Assert.Equal(2, await Finish(waiting));
+        Assert.Equal(2, await Await(waiting));
     }
 
     [Fact]
     public async Task A_query_whose_state_does_not_come_in_time_says_so()
     {
         using var client = CreateClient();
-        await Finish(client.ProposeAsync<long>(1L));
+        await Await(client.ProposeAsync<long>(1L));
         var waiting = client.QueryAsync<long>(2L);
 
         await Advance(TimeSpan.FromSeconds(21));
-        var failure = await Assert.ThrowsAsync<QueryFailedException>(() => Finish(waiting));
+        var failure = await Assert.ThrowsAsync<QueryFailedException>(() => Await(waiting));
 
         Assert.True(failure.TimedOut);
         Assert.Contains("has not come within 20s", failure.Message);
@@ -67,35 +67,29 @@ public sealed class WaitingQuerySpec() : RaftTestKit(
     public async Task A_query_goes_on_waiting_at_the_next_leader()
     {
         using var client = CreateClient();
-        await Finish(client.ProposeAsync<long>(1L));
+        await Await(client.ProposeAsync<long>(1L));
         var waiting = client.QueryAsync<long>(2L);
         await Advance(TimeSpan.FromSeconds(3));
 
         await Crash(await AwaitLeader());
-        await Finish(client.ProposeAsync<long>(1L));
+        await Await(client.ProposeAsync<long>(1L));
 
-        Assert.Equal(2, await Finish(waiting));
+        Assert.Equal(2, await Await(waiting));
     }
 
     [Fact]
     public async Task No_more_queries_wait_than_the_limit()
     {
         using var client = CreateClient();
-        await Finish(client.ProposeAsync<long>(1L));
+        await Await(client.ProposeAsync<long>(1L));
         var waiting = Enumerable.Range(0, 4).Select(_ => client.QueryAsync<long>(2L)).ToList();
 
         await Await(() => waiting.Any(query => query.IsCompleted), "one query to be refused");
         var failure = await Assert.ThrowsAsync<QueryFailedException>(() => Task.WhenAny(waiting).Unwrap());
-        await Finish(client.ProposeAsync<long>(1L));
+        await Await(client.ProposeAsync<long>(1L));
         await Await(() => waiting.All(query => query.IsCompleted), "the others to be answered");
 
         Assert.Equal(RejectionReason.Overloaded, failure.Reason);
         Assert.Equal(3, waiting.Count(query => query.IsCompletedSuccessfully));
-    }
-
-    private async Task<T> Finish<T>(Task<T> task)
-    {
-        await Await(() => task.IsCompleted, "a client's request to end");
-        return await task;
     }
 }

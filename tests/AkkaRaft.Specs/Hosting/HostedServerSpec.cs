@@ -68,20 +68,20 @@ public sealed class HostedServerSpec : IDisposable
 
         var refused = node.Client.ProposeAsync<long>("no number");
         await HostedNode.EventuallyAsync(
-            "the server to be down",
-            async () => await node.HealthAsync("live") is (HealthStatus.Unhealthy, var words) && words.Contains("cannot be applied"));
-        Assert.Equal(HealthStatus.Unhealthy, (await node.HealthAsync("ready")).Status);
+            "the failure of the state machine to be reported",
+            async () => await node.HealthAsync("ready") is (HealthStatus.Unhealthy, var words) && words.Contains("failed on 1 of 1 servers"));
+        Assert.Equal(HealthStatus.Healthy, (await node.HealthAsync("live")).Status);
 
         // Akka's loggers are actors: a line may come behind what it tells of.
         await HostedNode.EventuallyAsync("the fault's line in the log", () => Task.FromResult(node.ServerLines.Any(IsFault)));
         var fault = node.ServerLines.First(IsFault);
         Assert.Equal(("of-the-code", "only"), (fault["Cluster"], fault["Server"]));
         Assert.True(fault["Term"] is long and > 0, $"The term is {fault["Term"]}.");
-        Assert.StartsWith($"only term {fault["Term"]}: stops: entry {fault["Index"]}, ", fault["Text"]!.ToString());
+        Assert.StartsWith($"only term {fault["Term"]}: the state machine failed on 1 of 1 servers at entry ", fault["Text"]!.ToString());
         _ = refused.ContinueWith(task => task.Exception, TaskScheduler.Default);
 
         static bool IsFault(IReadOnlyDictionary<string, object?> line) =>
-            $"{line["{OriginalFormat}"]}".EndsWith("stops: {Why}", StringComparison.Ordinal);
+            $"{line["Text"]}".Contains("the state machine failed", StringComparison.Ordinal);
     }
 
     [Fact]

@@ -2,7 +2,7 @@ using AkkaRaft.Client;
 using AkkaRaft.Core;
 using AkkaRaft.TestKit;
 
-namespace AkkaRaft.Specs.Cluster;
+namespace AkkaRaft.Specs.StateMachines;
 
 /// <summary>Commands that the state machine cannot apply.</summary>
 public sealed class InvalidCommandSpec() : RaftTestKit(stateMachine: () => new Counter())
@@ -11,32 +11,26 @@ public sealed class InvalidCommandSpec() : RaftTestKit(stateMachine: () => new C
     public async Task A_command_of_a_wrong_type_is_rejected_before_the_log_and_stops_no_server()
     {
         using var client = CreateClient();
-        Assert.Equal(5, (await Finish(client.ProposeAsync<long>(5L))).Result);
+        Assert.Equal(5, (await Await(client.ProposeAsync<long>(5L))).Result);
 
-        var failure = await Assert.ThrowsAsync<ProposalRejectedException>(() => Finish(client.ProposeAsync<long>(5)));
+        var failure = await Assert.ThrowsAsync<ProposalRejectedException>(() => Await(client.ProposeAsync<long>(5)));
 
         Assert.Equal(RejectionReason.InvalidCommand, failure.Reason);
         Assert.Contains("a long is expected, not System.Int32", failure.Message);
-        Assert.Equal(6, (await Finish(client.ProposeAsync<long>(1L))).Result);
+        Assert.Equal(6, (await Await(client.ProposeAsync<long>(1L))).Result);
         await AwaitConvergence();
     }
 
     [Fact]
-    public async Task An_exception_from_WhyRejected_rejects_the_command_and_stops_no_server()
+    public async Task An_exception_from_Accepts_rejects_the_command_and_stops_no_server()
     {
         using var client = CreateClient();
 
-        var failure = await Assert.ThrowsAsync<ProposalRejectedException>(() => Finish(client.ProposeAsync<long>("text")));
+        var failure = await Assert.ThrowsAsync<ProposalRejectedException>(() => Await(client.ProposeAsync<long>("text")));
 
         Assert.Equal(RejectionReason.InvalidCommand, failure.Reason);
         Assert.Contains("NotSupportedException: no text, please", failure.Message);
-        Assert.Equal(1, (await Finish(client.ProposeAsync<long>(1L))).Result);
-    }
-
-    private async Task<T> Finish<T>(Task<T> task)
-    {
-        await Await(() => task.IsCompleted, "a client's request to end");
-        return await task;
+        Assert.Equal(1, (await Await(client.ProposeAsync<long>(1L))).Result);
     }
 
     private sealed class Counter : IStateMachine
@@ -45,11 +39,11 @@ public sealed class InvalidCommandSpec() : RaftTestKit(stateMachine: () => new C
 
         public object? Apply(LogIndex index, object command) => _value += (long)command;
 
-        public string? WhyRejected(object command) => command switch
+        public Acceptance Accepts(object command) => command switch
         {
-            long => null,
+            long => Acceptance.Yes,
             string => throw new NotSupportedException("no text, please"),
-            _ => $"a long is expected, not {command.GetType()}",
+            _ => Acceptance.No($"a long is expected, not {command.GetType()}"),
         };
 
         public object? Query(object query) => _value;

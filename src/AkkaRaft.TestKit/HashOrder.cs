@@ -1,0 +1,84 @@
+using System.Collections;
+using System.Collections.Immutable;
+using System.Reflection;
+using AkkaRaft.Json;
+
+namespace AkkaRaft.TestKit;
+
+/// <summary>Reverses the order in which the dictionaries and hash sets of a state machine enumerate. Their content stays the same.</summary>
+internal sealed class HashOrder
+{
+    private const int MaxDepth = 32;
+    private const BindingFlags Declared = BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.DeclaredOnly;
+
+    private static readonly string[] Libraries = ["System", "Microsoft", "Akka", "Xunit"];
+    private static readonly Dictionary<Type, MethodInfo> Reversers = typeof(HashOrder).GetMethods(BindingFlags.Static | BindingFlags.NonPublic)
+        .Where(method => method.Name == nameof(Reversed)).ToDictionary(method => method.ReturnType.GetGenericTypeDefinition());
+
+    private readonly HashSet<object> _visited = new(ReferenceEqualityComparer.Instance);
+
+    public static void Reverse(IStateMachine machine) => new HashOrder().Visit(machine, 0);
+
+    /// <returns>The value, or its replacement if it is immutable.</returns>
+    private object? Visit(object? value, int depth)
+    {
+        if (value is null or string or byte[] or Delegate or Enum or RaftTestKit || depth > MaxDepth || !_visited.Add(value))
+        {
+            return value;
+        }
+
+        var type = value.GetType();
+        for (var level = type; !Libraries.Contains(level!.Namespace?.Split('.')[0]); level = level.BaseType)
+        {
+            foreach (var field in level.GetFields(Declared))
+            {
+                field.SetValue(value, Visit(field.GetValue(value), depth + 1));
+            }
+        }
+
+        if (type.IsGenericType && Reversers.TryGetValue(type.GetGenericTypeDefinition(), out var reverser))
+        {
+            return reverser.MakeGenericMethod(type.GenericTypeArguments).Invoke(null, [value, (object? item) => Visit(item, depth + 1)]);
+        }
+
+        // An ImmutableArray that was never set throws when it is enumerated.
+        var isUnset = type.IsValueType && value is ICollection && value.Equals(Activator.CreateInstance(type));
+        foreach (var item in isUnset ? Array.Empty<object>() : (value as IDictionary)?.Values ?? value as ICollection ?? Array.Empty<object>())
+        {
+            Visit(item, depth + 1);
+        }
+
+        return value;
+    }
+
+    private static Dictionary<TKey, TValue> Reversed<TKey, TValue>(Dictionary<TKey, TValue> map, Func<object?, object?> visit)
+        where TKey : notnull
+    {
+        var entries = map.Reverse().ToList();
+        map.Clear();
+        entries.ForEach(entry => map.Add(entry.Key, (TValue)visit(entry.Value)!));
+        return map;
+    }
+
+    private static HashSet<T> Reversed<T>(HashSet<T> set, Func<object?, object?> _)
+    {
+        var items = set.Reverse().ToList();
+        set.Clear();
+        set.UnionWith(items);
+        return set;
+    }
+
+    private static ImmutableDictionary<TKey, TValue> Reversed<TKey, TValue>(ImmutableDictionary<TKey, TValue> map, Func<object?, object?> visit)
+        where TKey : notnull =>
+        map.ToImmutableDictionary(entry => entry.Key, entry => (TValue)visit(entry.Value)!, new Inverted<TKey>(map.KeyComparer));
+
+    private static ImmutableHashSet<T> Reversed<T>(ImmutableHashSet<T> set, Func<object?, object?> _) =>
+        set.WithComparer(new Inverted<T>(set.KeyComparer));
+
+    private sealed class Inverted<T>(IEqualityComparer<T> inner) : IEqualityComparer<T>, IEquivalentComparer
+    {
+        public bool Equals(T? left, T? right) => inner.Equals(left, right);
+
+        public int GetHashCode(T value) => ~inner.GetHashCode(value!);
+    }
+}

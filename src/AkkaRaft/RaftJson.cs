@@ -1,0 +1,90 @@
+using System.Collections.Immutable;
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using System.Text.Json.Serialization.Metadata;
+using AkkaRaft.Json;
+
+namespace AkkaRaft;
+
+/// <summary>How System.Text.Json writes commands, queries, results and states. It needs no setup unless you use source generation.</summary>
+public static class RaftJson
+{
+    private static ImmutableArray<IJsonTypeInfoResolver> _resolvers =
+        JsonSerializer.IsReflectionEnabledByDefault ? [new DefaultJsonTypeInfoResolver()] : [];
+
+    /// <summary>Strict, because a server that ignored an unknown member would apply a different command than the others.</summary>
+    internal static JsonSerializerOptions Commands { get; } = new(JsonSerializerOptions.Strict)
+    {
+        IncludeFields = true,
+        NumberHandling = JsonNumberHandling.AllowNamedFloatingPointLiterals,
+        Converters = { new JsonStringEnumConverter(), new UtcDateTimeConverter(), new ExactStringConverter(), new OrdinalOrderConverter() },
+        TypeInfoResolver = new Resolver(),
+    };
+
+    /// <summary>An unexpected null in the state must not prevent snapshots.</summary>
+    internal static JsonSerializerOptions States { get; } = new(Commands) { RespectNullableAnnotations = false };
+
+    /// <summary>An older client can read a result with new members.</summary>
+    internal static JsonSerializerOptions Results { get; } = new(States) { UnmappedMemberHandling = JsonUnmappedMemberHandling.Skip };
+
+    /// <summary>Uses generated metadata instead of reflection. Call it before the process starts a server or a client.</summary>
+    /// <param name="context">A context with your commands, queries, results and state. Its own options are not used.</param>
+    public static void AddContext(JsonSerializerContext context)
+    {
+        ArgumentNullException.ThrowIfNull(context);
+        ImmutableInterlocked.Update(ref _resolvers, resolvers => resolvers.Contains(context) ? resolvers : resolvers.Insert(0, context));
+    }
+
+    private sealed class Resolver : IJsonTypeInfoResolver
+    {
+        public JsonTypeInfo? GetTypeInfo(Type type, JsonSerializerOptions options)
+        {
+            var info = _resolvers.Select(resolver => resolver.GetTypeInfo(type, options)).FirstOrDefault(found => found is not null);
+            if (info is not { Kind: JsonTypeInfoKind.Object })
+            {
+                return info;
+            }
+
+            foreach (var property in info.Properties.ToList())
+            {
+                if (property.AssociatedParameter is { IsMemberInitializer: true })
+                {
+                    // For a missing member, generated code sets 0 or null where reflection keeps the initializer's value.
+                    property.IsRequired = property.Get is not null && property.ShouldSerialize is null;
+                }
+                else if (property.AssociatedParameter is { HasDefaultValue: true } parameter)
+                {
+                    OmitDefault(property, parameter);
+                }
+                else if (property is { Set: null, AssociatedParameter: null })
+                {
+                    info.Properties.Remove(property);
+                }
+            }
+
+            if (!type.IsSealed)
+            {
+                info.OnSerializing += value => RefuseDerived(value.GetType(), type);
+            }
+
+            return info;
+        }
+
+        /// <summary>Older code can then read the value for as long as a new member is not used.</summary>
+        private static void OmitDefault(JsonPropertyInfo property, JsonParameterInfo parameter)
+        {
+            var omitted = parameter.DefaultValue ?? Array.CreateInstance(parameter.ParameterType, 1).GetValue(0);
+            property.ShouldSerialize = omitted is decimal or double or float
+                ? (_, value) => !omitted.Equals(value) || value.ToString() != omitted.ToString()
+                : (_, value) => !Equals(omitted, value);
+        }
+
+        private static void RefuseDerived(Type actual, Type declared)
+        {
+            if (actual != declared)
+            {
+                throw new JsonException($"{actual.Name} would be read back as {declared.Name}. List it there with [JsonDerivedType]");
+            }
+        }
+    }
+}

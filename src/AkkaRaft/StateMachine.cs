@@ -1,0 +1,97 @@
+using System.Text.Json;
+using AkkaRaft.Core;
+using AkkaRaft.Json;
+
+namespace AkkaRaft;
+
+/// <summary>Declares the result of a command or query, so that <see cref="RaftClient"/> returns it with its type.</summary>
+/// <typeparam name="TResult">Any type that System.Text.Json, or an Akka serializer that is bound to it, can write and read.</typeparam>
+public interface IReturns<TResult>;
+
+/// <summary>
+/// A state machine as a function from a state and a command to the next state and a result. It needs no code for serialization, snapshots
+/// or digests. Keep all data in the state: fields of your class are not replicated.
+/// </summary>
+/// <typeparam name="TState">
+/// The state. If it is immutable, snapshots are written in the background. Otherwise commands wait while it is copied.
+/// </typeparam>
+/// <typeparam name="TCommand">The base type of the commands. It lists them with <c>[JsonDerivedType]</c>.</typeparam>
+/// <typeparam name="TQuery">The base type of the queries. It lists them with <c>[JsonDerivedType]</c>.</typeparam>
+public abstract class StateMachine<TState, TCommand, TQuery> : IStateMachine<TCommand, TQuery>, ISnapshotStateMachine, IVersionedStateMachine
+{
+    private TState _state;
+
+    /// <summary>Creates the state machine as it is before the first command.</summary>
+    /// <param name="initial">The first state. It is copied.</param>
+    /// <exception cref="System.Runtime.Serialization.SerializationException">A snapshot would change the state.</exception>
+    protected StateMachine(TState initial)
+    {
+        JsonShape.Check(typeof(TState));
+
+        // Finds comparers that the copy would lose.
+        ValueDigest.Of(initial, typeof(TState));
+        _state = Read(JsonSerializer.SerializeToUtf8Bytes(initial, RaftJson.States));
+    }
+
+    /// <inheritdoc />
+    public virtual int LatestRules => 1;
+
+    /// <summary>The version of the rules that is active. In a replay it is the version that was active at the time.</summary>
+    protected int Rules { get; private set; } = 1;
+
+    /// <summary>The log index of the command that is being applied. It is unique and increases, so it can serve as an id.</summary>
+    protected LogIndex Index { get; private set; }
+
+    /// <summary>Applies a committed command. Return a result for an expected failure: an exception halts the state machine.</summary>
+    /// <param name="state">The current state.</param>
+    /// <param name="command">The command, as read back from its bytes.</param>
+    /// <returns>The next state, and the result that the command declares with <see cref="IReturns{TResult}"/>.</returns>
+    public abstract (TState State, object? Result) Apply(TState state, TCommand command);
+
+    /// <summary>Answers a query. An exception fails only the query.</summary>
+    /// <param name="state">The current state.</param>
+    /// <param name="query">The query.</param>
+    /// <returns>The result that the query declares with <see cref="IReturns{TResult}"/>.</returns>
+    public abstract object? Query(TState state, TQuery query);
+
+    /// <inheritdoc />
+    public virtual Acceptance Accepts(TCommand command) => Acceptance.Yes;
+
+    /// <inheritdoc cref="IVersionedStateMachine.RulesFor" />
+    public virtual int RulesFor(TCommand command) => 1;
+
+    object? IStateMachine<TCommand, TQuery>.Apply(LogIndex index, TCommand command)
+    {
+        Index = index;
+        (_state, var result) = Apply(_state, command);
+        return result;
+    }
+
+    object? IStateMachine<TCommand, TQuery>.Query(TQuery query) => Query(_state, query);
+
+    int IVersionedStateMachine.RulesFor(object command) => RulesFor((TCommand)command);
+
+    void IVersionedStateMachine.UseRules(int version) => Rules = version;
+
+    IStateCapture ISnapshotStateMachine.Capture() => JsonShape.Check(typeof(TState)).IsMutable
+        ? new Copied(JsonSerializer.SerializeToUtf8Bytes(_state, RaftJson.States))
+        : new Shared(_state);
+
+    void ISnapshotStateMachine.Restore(Stream source) => _state = JsonSerializer.Deserialize<TState>(source, RaftJson.States)!;
+
+    private static TState Read(byte[] json) => JsonSerializer.Deserialize<TState>(json, RaftJson.States)!;
+
+    private sealed class Shared(TState state) : IStateCapture, IStateDigest
+    {
+        public string Digest => $"{ValueDigest.Of(state, typeof(TState)):x32}";
+
+        public void WriteTo(Stream target) => JsonSerializer.Serialize(target, state, RaftJson.States);
+    }
+
+    private sealed class Copied(byte[] json) : IStateCapture, IStateDigest
+    {
+        public string Digest => $"{ValueDigest.Of(Read(json), typeof(TState)):x32}";
+
+        public void WriteTo(Stream target) => target.Write(json);
+    }
+}

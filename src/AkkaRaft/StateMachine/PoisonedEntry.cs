@@ -1,0 +1,66 @@
+using AkkaRaft.Core;
+using AkkaRaft.Server;
+
+namespace AkkaRaft.StateMachine;
+
+/// <summary>
+/// Handles an entry that the state machine failed to apply. If a majority has applied it, the fault is this server's, and it stops.
+/// Otherwise the server keeps voting and replicating until fixed code is deployed or the entry is skipped.
+/// </summary>
+internal sealed class PoisonedEntry(
+    ServerCore server, StateReports reports, StateMachineQueue queue, LeadershipTransfers transfers, RaftServerLogger log)
+{
+    private (ApplyFailedException Cause, TimeSpan At, long Round)? _failure;
+
+    public void OnFailed(ApplyFailedException cause)
+    {
+        (_failure, reports.FailedAt, queue.IsLimited) = ((cause, server.Now, reports.Round + 1), cause.Index, false);
+        OnTick();
+    }
+
+    public void OnReplaced() => (_failure, reports.FailedAt, reports.Failure, queue.IsLimited) = (null, LogIndex.Zero, null, true);
+
+    public void OnTick()
+    {
+        if (_failure is not null)
+        {
+            reports.Exchange();
+            Review();
+        }
+    }
+
+    /// <exception cref="ApplyFailedException">The fault is this server's.</exception>
+    public void Review()
+    {
+        if (_failure is not var (cause, at, round))
+        {
+            return;
+        }
+
+        var members = server.Configuration.Members.Union([reports.Self]).Order().ToList();
+        var voters = server.Configuration.Voters;
+
+        // Members that skipped the entry are past it too. If this server lags behind them, the decision may still be on its way.
+        var applied = voters.Where(voter => reports.Of(voter, round)?.LastApplied >= cause.Index).ToList();
+        var isLagging = applied.Exists(voter => reports.Of(voter)!.LastApplied > server.CommitIndex) && reports.Failure is not null;
+        if (applied.Count > voters.Length / 2 && !isLagging && !queue.IsRestoring)
+        {
+            server.Failures.ReportFailure($"{cause.Message}; {string.Join(", ", applied)} applied it, so the fault is this server's", cause);
+            throw cause;
+        }
+
+        if (applied.Count > 0 && server.Role == RaftRole.Leader && !queue.IsRestoring)
+        {
+            transfers.Submit(applied[0]);
+        }
+
+        var failed = members.FindAll(member => reports.Of(member, round)?.FailedAt == cause.Index);
+        var isKnown = failed.Count == members.Count || server.Now - at >= StateMachineMonitor.Interval;
+        if (isKnown && !queue.IsRestoring && (reports.Failure?.Servers.Count, reports.Failure?.Members) != (failed.Count, members.Count))
+        {
+            reports.Failure = new StateMachineFailure(cause.Index, cause.Error, failed, members.Count);
+            log.StateMachineFailed(server.CurrentTerm, reports.Failure, cause.InnerException!);
+            queue.Tell(reports.Failure);
+        }
+    }
+}

@@ -1,0 +1,146 @@
+using Akka.Actor;
+using AkkaRaft.Client;
+using AkkaRaft.Core;
+using AkkaRaft.Server;
+
+namespace AkkaRaft.StateMachine;
+
+/// <summary>Requests a <see cref="CompareStates"/> entry when one is due, and compares the digests that the members compute there.</summary>
+internal sealed class StateComparison(
+    RaftSettings settings, IServerPort server, StateReports reports, StateMachineDecisions decisions, Action<ServerId, LogIndex> reinstall,
+    RaftServerLogger log)
+{
+    private const int KeptDigests = 8;
+
+    /// <summary>Half a minute, so that states are compared once a minute even if a request is lost.</summary>
+    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(5);
+
+    private TimeSpan _comparedAt = server.Now;
+    private TimeSpan _nextRequest;
+    private TimeSpan _nextReinstall;
+    private LogIndex _reinstalledAt;
+
+    public StateDivergence? Divergence { get; private set; }
+
+    public void OnDigest(StateDigest digest)
+    {
+        if (digest.Index <= _reinstalledAt)
+        {
+            return;
+        }
+
+        (_comparedAt, _nextRequest) = (server.Now, server.Now);
+        reports.Digests.RemoveAll(known => known.Index >= digest.Index);
+        reports.Digests.Add(digest);
+        reports.Digests.RemoveRange(0, Math.Max(0, reports.Digests.Count - KeptDigests));
+        reports.Exchange();
+    }
+
+    public void OnFailed(ComparisonFailed failed)
+    {
+        _comparedAt = server.Now;
+        log.ComparisonFailed(server.CurrentTerm, failed.What, failed.Cause);
+    }
+
+    public void OnReplaced(StateReplaced replaced)
+    {
+        if (replaced.IsReinstalled)
+        {
+            _reinstalledAt = replaced.Index;
+            reports.Digests.Clear();
+            log.Reinstalled(server.CurrentTerm, replaced.Index);
+        }
+    }
+
+    public void OnTick()
+    {
+        var (applied, snapshot) = (reports.Applied, server.Status().Snapshot?.LastIncludedIndex ?? LogIndex.Zero);
+        var isDue = LogIndex.Max(snapshot, _reinstalledAt) > applied.LastCompared
+            || (server.Role == RaftRole.Leader && server.Now - _comparedAt >= Interval);
+        if (isDue && applied.HasDigest && applied.LastCommand > applied.LastCompared && reports.IsCurrent
+            && reports.FailedAt == LogIndex.Zero && server.Now >= _nextRequest)
+        {
+            _nextRequest = server.Now + RetryInterval;
+            decisions.Submit(new DecideRequest(null, 0, CompareStates.Instance), ActorRefs.Nobody);
+        }
+
+        // Reports can be lost.
+        if (reports.Digests is [.., var last] && server.Now - _comparedAt < Interval
+            && reports.OtherMembers.Any(member => DigestOf(member, last.Index) is null))
+        {
+            reports.Exchange();
+        }
+
+        // Until the next snapshot, a restart would bring the diverged state back.
+        if (_reinstalledAt > LogIndex.Zero && snapshot <= _reinstalledAt)
+        {
+            server.Step(new SnapshotWanted(server.Now));
+        }
+
+        Review(isOverdue: server.Now - _comparedAt >= RetryInterval);
+        if (settings.ReinstallDivergedState && Divergence is { Majority: [var source, ..] } divergence
+            && divergence.Servers.Contains(reports.Self) && reports.Digests is [.., var latest] && server.Now >= _nextReinstall)
+        {
+            _nextReinstall = server.Now + (server.Role == RaftRole.Leader ? TimeSpan.Zero : Interval);
+            reinstall(source, latest.Index);
+        }
+    }
+
+    /// <summary>Judges by the latest index for which enough digests have arrived.</summary>
+    /// <param name="isOverdue">Whether to stop waiting for members that have not reported the latest digest.</param>
+    public void Review(bool isOverdue)
+    {
+        var (members, voters) = (server.Configuration.Members.ToList(), server.Configuration.Voters);
+        for (var i = reports.Digests.Count - 1; i >= 0; i--)
+        {
+            var groups = GroupsAt(reports.Digests[i].Index);
+            var compared = groups.SelectMany(group => group).Order().ToList();
+            var majority = groups.Find(group => group.Count(voters.Contains) > voters.Length / 2) ?? [];
+            if (groups.Count > 1 && (majority.Count > 0 || compared.Count == members.Count || isOverdue || i < reports.Digests.Count - 1))
+            {
+                Report(i, [.. compared.Except(majority)], majority);
+                return;
+            }
+
+            // A divergence ends only when the servers that differed agree again, or were removed.
+            if (groups.Count == 1 && (Divergence?.Servers.Intersect(members) ?? members).All(compared.Contains))
+            {
+                if (Divergence is not null && reports.Digests[i].Index >= Divergence.FirstDifferent
+                    && compared.Count >= Math.Min(2, members.Count))
+                {
+                    Divergence = null;
+                    log.Converged(server.CurrentTerm, reports.Digests[i].Index);
+                }
+
+                if (compared.Count > 1)
+                {
+                    return;
+                }
+            }
+        }
+    }
+
+    private void Report(int position, List<ServerId> odd, List<ServerId> majority)
+    {
+        if (Divergence is { } known && known.Servers.SequenceEqual(odd))
+        {
+            return;
+        }
+
+        var earlier = reports.Digests.Take(position + 1).Select(digest => digest.Index).ToList();
+        var equal = earlier.FindLast(index => GroupsAt(index) is [{ Count: > 1 } all] && odd.TrueForAll(all.Contains));
+        var different = earlier.Find(index => index > equal && GroupsAt(index).Count > 1);
+        Divergence = new StateDivergence(Divergence?.LastEqual ?? equal, Divergence?.FirstDifferent ?? different, odd, majority);
+        log.Diverged(server.CurrentTerm, Divergence);
+    }
+
+    private List<List<ServerId>> GroupsAt(LogIndex index) =>
+    [
+        .. server.Configuration.Members.Order().GroupBy(member => DigestOf(member, index))
+            .Where(group => group.Key is not null).Select(group => group.ToList()),
+    ];
+
+    private string? DigestOf(ServerId member, LogIndex index) =>
+        reports.Of(member)?.Digests.FirstOrDefault(digest => digest.Index == index)?.Value;
+}

@@ -1,0 +1,118 @@
+using Akka.Actor;
+using AkkaRaft.Client;
+using AkkaRaft.Core;
+using AkkaRaft.Server;
+
+namespace AkkaRaft.StateMachine;
+
+/// <summary>
+/// Proposes the entries that skip an entry, activate rules or compare states. Before a skip or an activation the leader asks every member:
+/// each must have failed at the entry, or support the version.
+/// </summary>
+internal sealed class StateMachineDecisions(
+    RaftSettings settings, IServerPort server, StateReports reports, ProposalBatcher proposals, ClientReplies replies,
+    RequestForwarder forwarder)
+{
+    private (DecideRequest Request, IActorRef Client, TimeSpan AskedAt, long Round)? _pending;
+
+    /// <summary>The round that asked which rules the members support. An older report may be of code that was rolled back since.</summary>
+    private long? _askedForRules;
+
+    public void Submit(DecideRequest request, IActorRef client)
+    {
+        if (server.Role != RaftRole.Leader)
+        {
+            if (server.Leader is { } leader && request.Forwarding is null)
+            {
+                forwarder.Forward(leader, client, forwarding => request with { Forwarding = forwarding });
+                return;
+            }
+
+            Refuse(request, client, server.Leader is null ? RejectionReason.NoLeaderKnown : RejectionReason.NotLeader, null);
+        }
+        else if (request.Decision is CompareStates)
+        {
+            proposals.Propose(request.Decision, client, request.Id);
+        }
+        else if (_pending is not null)
+        {
+            Refuse(request, client, RejectionReason.ChangeInProgress, "another skip or activation is being checked");
+        }
+        else
+        {
+            reports.Exchange();
+            _pending = (request, client, server.Now, reports.Round);
+            Review();
+        }
+    }
+
+    public void OnTick()
+    {
+        if (settings.ActivateRules && server.Role == RaftRole.Leader && reports.IsCurrent && reports.FailedAt == LogIndex.Zero
+            && reports.Of(reports.Self)!.LatestRules > reports.Applied.Rules)
+        {
+            reports.Exchange();
+            _askedForRules = reports.Round;
+        }
+
+        Review();
+    }
+
+    public void Review()
+    {
+        if (_askedForRules is { } since && server.Role == RaftRole.Leader
+            && server.Configuration.Members.Min(member => reports.Of(member, since)?.LatestRules ?? 0) is var supported
+            && supported > reports.Applied.Rules)
+        {
+            _askedForRules = null;
+            proposals.Propose(new ActivateRules(supported), ActorRefs.Nobody, 0);
+        }
+
+        if (_pending is var (request, client, askedAt, round))
+        {
+            Decide(request, client, askedAt, round);
+        }
+    }
+
+    private void Decide(DecideRequest request, IActorRef client, TimeSpan askedAt, long round)
+    {
+        var missing = string.Join(", ", reports.OtherMembers.Where(member => reports.Of(member, round) is null));
+        if (missing.Length > 0 && server.Now - askedAt < StateMachineMonitor.Interval)
+        {
+            return;
+        }
+
+        _pending = null;
+        var why = missing.Length > 0
+            ? $"every member must agree, but there is no answer from {missing}: start or remove {missing} first"
+            : server.Configuration.Members.Select(member => WhyNot(request.Decision, reports.Of(member)!)).OfType<string>().FirstOrDefault();
+        if (why is null)
+        {
+            proposals.Propose(request.Decision, client, request.Id);
+        }
+        else
+        {
+            Refuse(request, client, RejectionReason.InvalidChange, why);
+        }
+    }
+
+    private string? WhyNot(EntryPayload decision, StateReport report) => (decision, report.Route.From) switch
+    {
+        (SkipEntry skip, var member) when report.FailedAt != LogIndex.Zero =>
+            report.FailedAt == skip.Skipped ? null : $"{member} failed at entry {report.FailedAt}, not {skip.Skipped}",
+        (SkipEntry skip, var member) => report.LastApplied >= skip.Skipped
+            ? $"{member} has applied entry {skip.Skipped}, so it cannot be skipped; if others fail there, deploy the code of {member}"
+            : $"{member} has not reached entry {skip.Skipped}: it has applied up to {report.LastApplied}",
+        (ActivateRules rules, _) when rules.Version < reports.Applied.Rules =>
+            $"version {reports.Applied.Rules} of the rules is already active, and an activation cannot be undone",
+        (ActivateRules rules, var member) when rules.Version > report.LatestRules =>
+            $"{member} supports only version {report.LatestRules} of the rules: deploy code with version {rules.Version} there first",
+        _ => null,
+    };
+
+    private void Refuse(DecideRequest request, IActorRef client, RejectionReason reason, string? detail)
+    {
+        replies.Refuse(client, request.Id, reason, detail);
+        replies.Flush();
+    }
+}
