@@ -1,6 +1,5 @@
 // One of three nodes that count together. Start 1, 2 and 3 in three terminals: each adds one every second. End any of them, and start it again.
 using Akka.Hosting;
-using Akka.Remote.Hosting;
 using AkkaRaft;
 using AkkaRaft.Core;
 using AkkaRaft.Hosting;
@@ -16,24 +15,21 @@ if (args is not ["1" or "2" or "3"])
 
 var host = Host.CreateApplicationBuilder();
 host.Logging.AddFilter("Akka.Actor", LogLevel.None);
-host.Services.AddAkka("counter", akka => akka.WithRaftLogging()
-    .WithRemoting("127.0.0.1", PortOf(args[0]))
-    .WithRaftClient(client => client.Timeout = TimeSpan.FromMinutes(5))
-    .WithRaft<Counter>(raft =>
-    {
-        (raft.ClusterId, raft.ServerId) = ("counter", $"node{args[0]}");
-        (raft.Journal, raft.SnapshotDirectory) = (RaftJournal.Sqlite($"data/node{args[0]}/raft.db"), $"data/node{args[0]}/snapshots");
-        Array.ForEach(["1", "2", "3"], node => raft.Members.Add($"node{node}", $"akka.tcp://counter@127.0.0.1:{PortOf(node)}"));
-    }));
+host.Services.AddAkka("counter", akka => akka.WithRaftLogging().WithRaft<Counter>(raft =>
+{
+    raft.ServerId = $"node{args[0]}";
+    raft.AddMembers(Enumerable.Range(1, 3).Select(node => $"node{node}=127.0.0.1:{6110 + node}"));
+    raft.UseSqlite($"data/{raft.ServerId}");
+}));
 host.Services.AddRaftClient().AddHostedService<Adder>();
 await host.Build().RunAsync();
-return 0;
-static int PortOf(string node) => 6110 + int.Parse(node);
+return Environment.ExitCode;
 
 internal sealed class Adder(RaftClient raft, ILogger<Adder> log) : BackgroundService
 {
     protected override async Task ExecuteAsync(CancellationToken stop)
     {
+        await raft.WhenReadyAsync(stop);
         while (!stop.IsCancellationRequested)
         {
             log.LogInformation("The counter is {Value}.", (await raft.ProposeAsync<long>(1L, stop)).Result);

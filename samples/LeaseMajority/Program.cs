@@ -29,8 +29,6 @@ var config = ConfigurationFactory.ParseString($$"""
       cluster-id = app
       server-id = node{{args[0]}}
       snapshot-directory = "data/node{{args[0]}}/snapshots"
-      election-timeout-min = 600 ms
-      election-timeout-max = 1 s
       members {
         node1 = "akka.tcp://app@127.0.0.1:6101"
         node2 = "akka.tcp://app@127.0.0.1:6102"

@@ -50,7 +50,7 @@ public sealed class RaftLease : Lease
     internal RaftLease(LeaseSettings settings, ExtendedActorSystem system, TimeProvider clock)
         : base(settings)
     {
-        _settings = RaftLeaseSettings.From(settings, system.Settings.Config);
+        _settings = RaftLeaseSettings.From(settings, SystemConfig.Of(system));
         _clock = clock;
         _log = Logging.GetLogger(system, typeof(RaftLease));
         _key = new LeaseKey(_settings, system, clock, _log);

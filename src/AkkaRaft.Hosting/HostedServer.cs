@@ -1,28 +1,21 @@
 using Akka;
 using Akka.Actor;
+using Akka.Actor.Setup;
 using Akka.DependencyInjection;
 using Akka.Event;
 using Akka.Hosting;
-using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Hosting;
 
 namespace AkkaRaft.Hosting;
 
 /// <summary>Starts a host's Raft server, and stops it with the host.</summary>
-/// <param name="options">What the server is.</param>
-/// <param name="stateMachine">Makes an empty state machine.</param>
-internal sealed class HostedServer(RaftServerOptions options, Func<IServiceProvider, IStateMachine> stateMachine)
+internal sealed class HostedServer(RaftServerOptions options, Func<IServiceProvider, IStateMachine> stateMachine) : Setup
 {
     private const string StopPhase = CoordinatedShutdown.PhaseBeforeActorSystemTerminate;
 
     private IOpenJournal? _journal;
     private IActorRef? _raft;
 
-    /// <summary>
-    /// Starts the server, and waits until it has read its journal. What is started later finds it ready, as far as it can be without the
-    /// others.
-    /// </summary>
-    /// <exception cref="RaftConfigurationException">The server must not run as it is configured.</exception>
+    /// <summary>Starts the server, and waits until it has read its journal.</summary>
     public async Task StartAsync(ActorSystem system, IActorRegistry registry, IDependencyResolver resolver)
     {
         if (registry.TryGet<Raft>(out _))
@@ -30,50 +23,74 @@ internal sealed class HostedServer(RaftServerOptions options, Func<IServiceProvi
             throw new InvalidOperationException("WithRaft was called twice: a system has one server.");
         }
 
+        var host = new HostFailures(system);
+        host.WatchBackgroundServices();
+        var failure = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        var settings = SettingsOf(system) with { OnFatalFailure = () => failure.TrySetResult() };
         var services = resolver.GetService<IServiceProvider>();
-        var stopping = services.GetService<IHostApplicationLifetime>()?.ApplicationStopping ?? CancellationToken.None;
-        var settings = Raft.SettingsOf(system);
         var machines = new StateMachineSource(() => stateMachine(services));
-        RefuseEndlessJournal(settings, machines);
-        StopWithSystem(system, settings);
-        if (options.Journal is { } journal)
+        try
         {
-            _journal = await journal.OpenAsync(system, settings.ServerId, stopping).ConfigureAwait(false);
+            RequireSnapshots(settings, machines);
+            StopWithSystem(system, settings);
+            if (options is { Journal: { } journal, DataDirectory: { } directory })
+            {
+                Directory.CreateDirectory(directory);
+                _journal = await journal.OpenAsync(system, settings.ServerId, host.Stopping).ConfigureAwait(false);
+            }
+
+            _raft = Raft.Start(system, machines.Next, settings);
+            _ = StopOnRefusalAsync(system, failure);
+            RaftHealth.Of(system).Watch(_raft);
+            var started = Raft.WhenStarted(_raft);
+            await AwaitStartedAsync(system, started, host.Stopping).ConfigureAwait(false);
+            _ = FailHostAsync(host, started, failure.Task);
+        }
+        catch (Exception cause) when (cause
+            is RaftConfigurationException or RaftJournalException or DataDamagedException or IOException or UnauthorizedAccessException)
+        {
+            throw CannotStart(system, cause);
         }
 
-        _raft = Raft.Start(system, machines.Next, settings);
-        _ = StopOnRefusalAsync(system);
-        RaftHealth.Of(system).Watch(_raft);
-        await AwaitStartedAsync(system, _raft, stopping).ConfigureAwait(false);
         registry.Register<Raft>(_raft);
     }
 
-    /// <summary>A log whose lines are AkkaRaft's, and not the system's.</summary>
-    internal static ILoggingAdapter LogOf(ActorSystem system) => Logging.GetLogger(system, typeof(HostedServer));
-
-    private void RefuseEndlessJournal(RaftSettings settings, StateMachineSource machines)
+    public RaftSettings SettingsOf(ActorSystem system)
     {
-        const string key = "akka-raft.snapshot-directory";
-        const string remedy = $"or say {nameof(RaftServerOptions)}.{nameof(RaftServerOptions.KeepWholeLog)} = true";
-        if (options.KeepWholeLog)
+        try
         {
-            return;
+            return Raft.SettingsOf(system);
         }
+        catch (RaftConfigurationException cause)
+        {
+            throw CannotStart(system, cause);
+        }
+    }
 
-        if (settings.SnapshotDirectory.Length == 0)
+    private static ILoggingAdapter LogOf(ActorSystem system) => Logging.GetLogger(system, typeof(HostedServer));
+
+    private RaftStartException CannotStart(ActorSystem system, Exception cause)
+    {
+        var config = system.Settings.Config;
+        var why = cause is RaftConfigurationException { Key: "akka-raft.journal-plugin-id" and var key } && config.GetString(key) is ""
+            ? "The server has no durable journal. Add the package AkkaRaft.Journal.Sqlite, and call raft.UseSqlite(directory) in WithRaft."
+            : options.ToHocon().NameProperties(cause.Message, config);
+        return new HostFailures(system).CannotStart(why, cause);
+    }
+
+    private void RequireSnapshots(RaftSettings settings, StateMachineSource machines)
+    {
+        const string keep = $"{nameof(RaftServerOptions)}.{nameof(RaftServerOptions.KeepWholeLog)}";
+        if (!options.KeepWholeLog && settings.SnapshotDirectory.Length == 0)
         {
             throw new RaftConfigurationException(
-                key,
-                "empty",
-                $"without snapshots the journal grows for ever: name a folder in {nameof(RaftServerOptions.SnapshotDirectory)}, {remedy}");
+                "akka-raft.snapshot-directory", "empty", $"the journal would grow without limit: name a folder, or set {keep} = true");
         }
 
-        if (!machines.HaveSnapshots)
+        if (!options.KeepWholeLog && !machines.HaveSnapshots)
         {
             throw new RaftConfigurationException(
-                key,
-                $"'{settings.SnapshotDirectory}'",
-                $"{machines.Name} has no snapshots, and the journal grows for ever: implement {nameof(ISnapshotStateMachine)}, {remedy}");
+                keep, "false", $"{machines.Name} has no snapshots: implement {nameof(ISnapshotStateMachine)}, or set {keep} = true");
         }
     }
 
@@ -100,7 +117,7 @@ internal sealed class HostedServer(RaftServerOptions options, Func<IServiceProvi
             await Raft.StopAsync(raft).ConfigureAwait(false);
         }
 
-        // Behind the server's last write.
+        // After the server's last write.
         if (_journal is { } journal)
         {
             await journal.DisposeAsync().ConfigureAwait(false);
@@ -109,8 +126,8 @@ internal sealed class HostedServer(RaftServerOptions options, Func<IServiceProvi
         return Done.Instance;
     }
 
-    /// <summary>Stops the server, and nothing else of the application, when its journal must not be written to any more.</summary>
-    private async Task StopOnRefusalAsync(ActorSystem system)
+    /// <summary>Stops the server when it is no longer safe to write to its journal.</summary>
+    private async Task StopOnRefusalAsync(ActorSystem system, TaskCompletionSource failure)
     {
         try
         {
@@ -120,23 +137,28 @@ internal sealed class HostedServer(RaftServerOptions options, Func<IServiceProvi
         {
             LogOf(system).Error(refusal, "The Raft server stops: {Why}", refusal.Message);
             RaftHealth.Of(system).Fail(refusal.Message);
+            failure.TrySetResult();
             await Raft.StopAsync(_raft!).ConfigureAwait(false);
         }
     }
 
-    private async Task AwaitStartedAsync(ActorSystem system, IActorRef raft, CancellationToken stopping)
+    /// <summary>A server that cannot start always stops the host, even if its replay took longer than the host has waited.</summary>
+    private async Task FailHostAsync(HostFailures host, Task started, Task failure)
     {
-        using var patience = CancellationTokenSource.CreateLinkedTokenSource(stopping);
-        patience.CancelAfter(options.StartTimeout.ForTimer());
+        await failure.ConfigureAwait(false);
+        await Task.WhenAny(started).ConfigureAwait(false);
+        host.Fail(stopsHost: started.Exception is not null || options.StopHostOnFailure);
+    }
+
+    private async Task AwaitStartedAsync(ActorSystem system, Task started, CancellationToken stopping)
+    {
         try
         {
-            await Raft.WhenStarted(raft, patience.Token).ConfigureAwait(false);
+            await started.WaitAsync(options.StartTimeout.ForTimer(), stopping).ConfigureAwait(false);
         }
-        catch (OperationCanceledException)
+        catch (Exception cause) when (cause is TimeoutException or OperationCanceledException)
         {
-            LogOf(system).Warning(
-                "The Raft server has not read its journal within {Timeout}. The host's start goes on without it.",
-                SettingsReader.InWords(options.StartTimeout));
+            LogOf(system).Warning("The Raft server is still reading its journal. The host continues without waiting for it.");
         }
     }
 }

@@ -1,7 +1,7 @@
 namespace AkkaRaft.Hosting;
 
 /// <summary>
-/// What a client of a Raft cluster is, over the system's HOCON: a value that is set here wins, and one that is null is taken from there.
+/// The options of a client. A property that is set takes precedence over HOCON; one that is null is read from HOCON.
 /// </summary>
 public sealed class RaftClientOptions
 {
@@ -20,7 +20,7 @@ public sealed class RaftClientOptions
     /// <summary><c>akka-raft.client.session</c>: whether commands apply exactly once.</summary>
     public bool? Session { get; set; }
 
-    internal HoconLines ToHocon() => new HoconLines()
+    internal HoconLines ToHocon() => new HoconLines(nameof(RaftClientOptions))
         .Add("akka-raft.client.cluster-id", ClusterId)
         .Add("akka-raft.client.timeout", Timeout)
         .Add("akka-raft.client.session", Session);

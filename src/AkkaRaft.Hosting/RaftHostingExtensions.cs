@@ -1,7 +1,6 @@
 using Akka.Configuration;
 using Akka.DependencyInjection;
 using Akka.Hosting;
-using Akka.Persistence.Sql;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 
@@ -12,18 +11,18 @@ public static class RaftHostingExtensions
 {
     private static readonly Lazy<Config> Reference = new(() =>
         ConfigurationFactory.FromResource("AkkaRaft.Hosting.reference.conf", typeof(RaftHostingExtensions).Assembly)
-            .WithFallback(Raft.DefaultConfig).WithFallback(SqlPersistence.DefaultConfiguration));
+            .WithFallback(Raft.DefaultConfig));
 
     /// <summary>
     /// Starts a Raft server with the host, and stops it with the host: it transfers leadership first. Its actor is in the registry by the
-    /// key <see cref="Raft"/>, so that <c>IRequiredActor&lt;Raft&gt;</c> gives it, and actors that are added behind it find it started.
+    /// key <see cref="Raft"/>, so that <c>IRequiredActor&lt;Raft&gt;</c> gives it, and actors that are added after it find it started.
     /// </summary>
     /// <typeparam name="TStateMachine">
     /// The state machine. One is made for each run of the server, with its constructor's arguments from the host's services; what they
     /// answer must not change the state, which is to be the same on all servers.
     /// </typeparam>
     /// <param name="akka">The system's builder.</param>
-    /// <param name="configure">Says what the server is. A system has one server.</param>
+    /// <param name="configure">Sets the server's options. A system has one server.</param>
     public static AkkaConfigurationBuilder WithRaft<TStateMachine>(this AkkaConfigurationBuilder akka, Action<RaftServerOptions> configure)
         where TStateMachine : IStateMachine =>
         akka.WithRaft(services => ActivatorUtilities.CreateInstance<TStateMachine>(services), configure);
@@ -31,7 +30,7 @@ public static class RaftHostingExtensions
     /// <summary>Starts a Raft server with the host, as the other overload does.</summary>
     /// <param name="akka">The system's builder.</param>
     /// <param name="stateMachine">Makes an empty state machine, a new one each time, with the host's services.</param>
-    /// <param name="configure">Says what the server is. A system has one server.</param>
+    /// <param name="configure">Sets the server's options. A system has one server.</param>
     public static AkkaConfigurationBuilder WithRaft(
         this AkkaConfigurationBuilder akka, Func<IServiceProvider, IStateMachine> stateMachine, Action<RaftServerOptions> configure)
     {
@@ -40,10 +39,10 @@ public static class RaftHostingExtensions
         ArgumentNullException.ThrowIfNull(configure);
         var options = new RaftServerOptions();
         configure(options);
-        options.ToHocon().PutInto(akka);
-        options.Journal?.AddTo(akka);
-        akka.AddHocon(Reference.Value, HoconAddMode.Append);
-        return akka.WithActors(new ActorStarterWithResolver(new HostedServer(options, stateMachine).StartAsync));
+        options.PutInto(akka);
+        var server = new HostedServer(options, stateMachine);
+        akka.AddHocon(Reference.Value, HoconAddMode.Append).AddSetup(server);
+        return akka.WithActors(new ActorStarterWithResolver(server.StartAsync));
     }
 
     /// <summary>
@@ -51,7 +50,7 @@ public static class RaftHostingExtensions
     /// needs this only where options differ.
     /// </summary>
     /// <param name="akka">The system's builder.</param>
-    /// <param name="configure">Says what the client is.</param>
+    /// <param name="configure">Sets the client's options.</param>
     public static AkkaConfigurationBuilder WithRaftClient(this AkkaConfigurationBuilder akka, Action<RaftClientOptions> configure)
     {
         ArgumentNullException.ThrowIfNull(akka);
@@ -59,7 +58,8 @@ public static class RaftHostingExtensions
         var options = new RaftClientOptions();
         configure(options);
         options.ToHocon().PutInto(akka);
-        return akka.AddHocon(Reference.Value, HoconAddMode.Append).AddSetup(new RaftContacts([.. options.ContactPoints]));
+        return akka.AddHocon(Reference.Value, HoconAddMode.Append).AddSetup(new HostedClient(options))
+            .WithActors((system, _) => new HostFailures(system).WatchBackgroundServices());
     }
 
     /// <summary>
@@ -67,7 +67,7 @@ public static class RaftHostingExtensions
     /// what Akka.Cluster.Hosting takes as a <c>LeaseImplementation</c>.
     /// </summary>
     /// <param name="akka">The system's builder.</param>
-    /// <param name="options">Says what leases are; null for the system's HOCON alone.</param>
+    /// <param name="options">The options of leases; null to use only HOCON.</param>
     public static AkkaConfigurationBuilder WithRaftLease(this AkkaConfigurationBuilder akka, RaftLeaseOptions? options = null)
     {
         (options ?? new RaftLeaseOptions()).Apply(akka);

@@ -6,22 +6,30 @@ using LogLevel = Microsoft.Extensions.Logging.LogLevel;
 
 namespace AkkaRaft.Hosting;
 
-/// <summary>
-/// Akka.Hosting's logger, with a category of their own for AkkaRaft's lines: an application can then keep them without those of
-/// Akka.Remote, and each is its text alone, as the logger has time, level and fields besides.
-/// </summary>
+/// <summary>Akka.Hosting's logger, with a separate category for AkkaRaft's lines so that applications can filter them.</summary>
 internal sealed class RaftLogger : LoggerFactoryLogger
 {
-    private const string Category = "AkkaRaft";
+    public const string Category = "AkkaRaft";
 
+    private const int MaxRecentLines = 1000;
+
+    /// <summary>Akka.Remote logs these at each attempt to reach a node that is down, which is twice a second.</summary>
+    private static readonly string[] Repeated = ["AssociationError", "Tried to associate with unreachable", "Removing receive buffers"];
+
+    private readonly HashSet<string> _recent = [];
     private readonly ILogger _raft = Context.System.Settings.Setup.Get<LoggerFactorySetup>().Value.LoggerFactory.CreateLogger(Category);
+    private DateTime _recentSince;
 
     /// <inheritdoc />
     protected override void Log(LogEvent log, ActorPath path)
     {
         if (log.LogClass.Namespace?.StartsWith(Category, StringComparison.Ordinal) != true)
         {
-            base.Log(log, path);
+            if (!IsRepetition(log))
+            {
+                base.Log(log, path);
+            }
+
             return;
         }
 
@@ -32,6 +40,23 @@ internal sealed class RaftLogger : LoggerFactoryLogger
             new("{OriginalFormat}", log.GetTemplate()),
         ];
         _raft.Log(LevelOf(log), default, state, log.Cause, (_, _) => log.Message.ToString()!);
+    }
+
+    private bool IsRepetition(LogEvent log)
+    {
+        var text = log.Message?.ToString() ?? "";
+        if (!Array.Exists(Repeated, start => text.StartsWith(start, StringComparison.Ordinal)))
+        {
+            return false;
+        }
+
+        if (log.Timestamp - _recentSince > TimeSpan.FromMinutes(1) || _recent.Count >= MaxRecentLines)
+        {
+            _recent.Clear();
+            _recentSince = log.Timestamp;
+        }
+
+        return !_recent.Add(text);
     }
 
     private static LogLevel LevelOf(LogEvent log) => log.LogLevel() switch

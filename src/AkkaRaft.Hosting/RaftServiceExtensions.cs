@@ -40,21 +40,28 @@ public static class RaftServiceExtensions
 
     private static RaftClient Create(ActorSystem system)
     {
-        var named = system.Settings.Setup.Get<RaftContacts>();
-        IReadOnlyList<string> points = named.HasValue && named.Value.Points.Count > 0
-            ? named.Value.Points
-            : [.. new SettingsReader(system.Settings.Config.WithFallback(Raft.DefaultConfig)).Members("akka-raft.members")
-                .Select(member => member.Address)];
-        return points.Count > 0
-            ? RaftClient.Create(system, points)
-            : throw new InvalidOperationException(
-                $"A {nameof(RaftClient)} needs contact points: name some in {nameof(RaftHostingExtensions.WithRaftClient)}.");
+        // Services get their client before the server starts. Wrong members are the server's error, so report that first.
+        SetupOf<HostedServer>(system)?.SettingsOf(system);
+        var options = SetupOf<HostedClient>(system)?.Options ?? new RaftClientOptions();
+        try
+        {
+            return RaftClient.Create(system, options.ContactPoints);
+        }
+        catch (RaftConfigurationException cause)
+        {
+            throw new HostFailures(system).CannotStart(options.ToHocon().NameProperties(cause.Message, system.Settings.Config), cause);
+        }
+        catch (ArgumentException cause)
+        {
+            throw new HostFailures(system).CannotStart($"Check RaftClientOptions.ContactPoints in WithRaftClient. {cause.Message}", cause);
+        }
     }
+
+    private static T? SetupOf<T>(ActorSystem system)
+        where T : Setup => system.Settings.Setup.Get<T>() is { HasValue: true } setup ? setup.Value : null;
 }
 
-/// <summary>Where a system's clients find servers.</summary>
-/// <param name="points">The contact points; empty for the members of the system's own server.</param>
-internal sealed class RaftContacts(IReadOnlyList<string> points) : Setup
+internal sealed class HostedClient(RaftClientOptions options) : Setup
 {
-    public IReadOnlyList<string> Points => points;
+    public RaftClientOptions Options => options;
 }

@@ -11,16 +11,12 @@ namespace AkkaRaft.TestKit;
 /// spec waits; and a network in the spec's hand. After each event everything comes to rest and Raft's invariants are checked, so a spec
 /// runs the same way each time.
 /// </summary>
-public abstract class RaftTestKit : Akka.TestKit.Xunit2.TestKit
+public abstract class RaftTestKit : VirtualTimeTestKit
 {
-    /// <summary>How much virtual time a wait may take unless told otherwise.</summary>
-    private static readonly TimeSpan DefaultWait = TimeSpan.FromSeconds(30);
-
     private readonly Dictionary<ServerId, TestServer> _servers;
     private readonly ClusterInvariants _invariants = new();
     private readonly Func<IStateMachine> _stateMachine;
     private readonly SpecClient _client;
-    private readonly VirtualScheduler _scheduler;
     private readonly List<RaftClient> _clients = [];
     private readonly List<IActorRef> _others = [];
     private readonly int _founders;
@@ -45,16 +41,15 @@ public abstract class RaftTestKit : Akka.TestKit.Xunit2.TestKit
         ITestOutputHelper? output = null,
         int joining = 0,
         bool snapshots = false)
-        : base(SpecConfiguration.Of(servers, joining, config, out var storeNames), "test", output)
+        : base(SpecConfiguration.Of(servers, joining, config, out var storeNames), output)
     {
         _founders = servers;
         _snapshotRoot = snapshots ? Directory.CreateTempSubdirectory("akkaraft-spec-").FullName : null;
         Raft.Prepare(Sys);
         _stateMachine = stateMachine ?? (() => new EchoStateMachine());
-        _scheduler = (VirtualScheduler)Sys.Scheduler;
         _client = new SpecClient(Sys);
         Servers = [.. Enumerable.Range(1, servers + joining).Select(number => new ServerId($"node{number}"))];
-        Network = new TestNetwork(_scheduler, Servers, seed);
+        Network = new TestNetwork(Sys.Scheduler, Servers, seed);
         _servers = Servers.ToDictionary(id => id, id => new TestServer(id, storeNames[id.Value], Sys, Network, seed));
     }
 
@@ -63,9 +58,6 @@ public abstract class RaftTestKit : Akka.TestKit.Xunit2.TestKit
 
     /// <summary>The network between the servers.</summary>
     protected TestNetwork Network { get; }
-
-    /// <summary>The virtual time since the spec began.</summary>
-    protected TimeSpan Elapsed => _scheduler.MonotonicClock;
 
     /// <summary>The servers' contact points.</summary>
     protected IReadOnlyList<string> ContactPoints => [.. _servers.Values.Select(server => server.Address)];
@@ -188,51 +180,6 @@ public abstract class RaftTestKit : Akka.TestKit.Xunit2.TestKit
     /// <summary>Ends <see cref="HoldStateMachine"/>.</summary>
     protected void ReleaseStateMachine(ServerId server) => _servers[server].Record.Release();
 
-    /// <summary>Lets virtual time pass.</summary>
-    protected async Task Advance(TimeSpan time)
-    {
-        await Settle().ConfigureAwait(false);
-        var until = Elapsed + time;
-        while (_scheduler.NextDue is { } due && due <= until)
-        {
-            _scheduler.FireNext();
-            await Settle().ConfigureAwait(false);
-        }
-
-        _scheduler.MoveTo(until);
-    }
-
-    /// <summary>
-    /// Lets virtual time pass in which nothing runs, as if the process stood still: what was due meanwhile comes late, with the next step.
-    /// </summary>
-    protected async Task StandStill(TimeSpan time)
-    {
-        await Settle().ConfigureAwait(false);
-        _scheduler.MoveTo(Elapsed + time);
-    }
-
-    /// <summary>Lets virtual time pass until a condition holds.</summary>
-    /// <param name="condition">The condition; looked at whenever everything has come to rest.</param>
-    /// <param name="what">What is waited for, for the message when it does not come.</param>
-    /// <param name="within">The most virtual time; 30 seconds unless given.</param>
-    /// <exception cref="RaftTestException">It did not come, or an invariant broke on the way.</exception>
-    protected async Task Await(Func<bool> condition, string what, TimeSpan? within = null)
-    {
-        await Settle().ConfigureAwait(false);
-        var from = Elapsed;
-        var until = from + (within ?? DefaultWait);
-        while (!condition())
-        {
-            if (_scheduler.NextDue is not { } due || due > until)
-            {
-                throw new RaftTestException($"Waited in vain from {from} to {until} for {what}.{Environment.NewLine}{Describe()}");
-            }
-
-            _scheduler.FireNext();
-            await Settle().ConfigureAwait(false);
-        }
-    }
-
     /// <summary>Advances virtual time until a client's request ends.</summary>
     protected async Task Await(Task request)
     {
@@ -342,10 +289,11 @@ public abstract class RaftTestKit : Akka.TestKit.Xunit2.TestKit
 
     private IEnumerable<TestServer> Running() => _servers.Values.Where(server => server.Status is { Down: null });
 
-    private string Describe() => string.Join(Environment.NewLine, _servers.Values.Select(server => $"  {server.Id}: {server.Describe()}"));
+    private protected override string Describe() =>
+        string.Join(Environment.NewLine, _servers.Values.Select(server => $"  {server.Id}: {server.Describe()}"));
 
     /// <summary>Waits until nothing moves any more, and checks the invariants.</summary>
-    private async Task Settle()
+    private protected override async Task Settle()
     {
         if (!_started)
         {

@@ -22,6 +22,9 @@ internal static class SpecConfiguration
             akka.scheduler.implementation = "AkkaRaft.TestKit.VirtualScheduler, AkkaRaft.TestKit"
             akka.persistence.journal-plugin-fallback.replay-filter.mode = fail
 
+            # Nothing pauses a server in virtual time, so specs use the timeouts of the paper.
+            akka-raft { election-timeout-min = 150ms, election-timeout-max = 300ms, heartbeat-interval = 50ms }
+
             """);
         var names = new Dictionary<string, string>();
         for (var number = 1; number <= servers + joining; number++)

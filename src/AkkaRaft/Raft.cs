@@ -140,12 +140,7 @@ public sealed class Raft
         }
     }
 
-    /// <summary>
-    /// The settings of a system's server. Who made the system by a setup may have named the provider there, and the configuration has none.
-    /// </summary>
-    /// <exception cref="RaftConfigurationException">The configuration is wrong.</exception>
-    internal static RaftSettings SettingsOf(ActorSystem system) => RaftSettings.From(
-        ConfigurationFactory.ParseString($"akka.actor.provider = \"{system.Settings.ProviderClass}\"").WithFallback(system.Settings.Config));
+    internal static RaftSettings SettingsOf(ActorSystem system) => RaftSettings.From(SystemConfig.Of(system));
 
     /// <summary>Makes AkkaRaft's defaults and serializers known to a system that was made without them.</summary>
     internal static void Prepare(ActorSystem system)

@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
 using AkkaRaft.EndToEnd.Harness;
-using AkkaRaft.Journal.Sql;
+using AkkaRaft.Journal.PostgreSql;
 using AkkaRaft.KeyValue;
 using AkkaRaft.Node.Hosting;
 

@@ -3,7 +3,7 @@ using Akka.Configuration;
 using Akka.Persistence;
 using Akka.Persistence.Sql;
 using AkkaRaft.EndToEnd.Harness;
-using AkkaRaft.Journal.Sql;
+using AkkaRaft.Journal.Sqlite;
 using AkkaRaft.Node.Hosting;
 using Microsoft.Data.Sqlite;
 

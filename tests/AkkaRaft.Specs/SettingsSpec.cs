@@ -37,11 +37,13 @@ public sealed class SettingsSpec
     }
 
     [Fact]
-    public void The_defaults_of_the_protocol_are_those_of_the_core_and_snapshots_are_taken()
+    public void The_defaults_of_the_protocol_are_those_of_the_core_with_longer_timeouts_and_snapshots()
     {
         var expected = new RaftOptions
         {
             MaxCommandBytes = 128_000 - 4096, SnapshotEntries = 100_000, SnapshotBytes = 64 * 1024 * 1024, SnapshotGrowth = 0.25,
+            ElectionTimeoutMin = TimeSpan.FromMilliseconds(600), ElectionTimeoutMax = TimeSpan.FromSeconds(1),
+            HeartbeatInterval = TimeSpan.FromMilliseconds(100),
         };
 
         Assert.Equal(expected, Read("").Protocol);
@@ -120,14 +122,14 @@ public sealed class SettingsSpec
     [InlineData("akka-raft.members.node3 = \"akka.tcp://raft@127.0.0.1:5001\"", "akka-raft.members", "the same address")]
     [InlineData("akka-raft.members.node3 = \"not an address\"", "akka-raft.members", "'not an address'")]
     [InlineData("akka-raft.members = [{id=a,address=\"akka://x\"},{id=a,address=\"akka://y\"}]", "akka-raft.members", "once")]
-    [InlineData("akka-raft.election-timeout-min = 400ms", "akka-raft.election-timeout-max", "300ms")]
+    [InlineData("akka-raft.election-timeout-min = 2s", "akka-raft.election-timeout-max", "1s")]
     [InlineData("akka-raft.election-timeout-min = 90ms", "akka-raft.election-timeout-min", "two heartbeats")]
     [InlineData("akka-raft.heartbeat-interval = soon", "akka-raft.heartbeat-interval", "'soon'")]
     [InlineData("akka-raft.heartbeat-interval = 0ms", "akka-raft.heartbeat-interval", "from 1ms to 1d")]
     [InlineData("akka-raft.lease-reads = on, akka-raft.check-quorum = off", "akka-raft.lease-reads", "check-quorum")]
     [InlineData("akka-raft.lease-reads = maybe", "akka-raft.lease-reads", "on, off or log")]
     [InlineData("akka-raft.max-clock-drift = 0.6", "akka-raft.max-clock-drift", "from 0 to 0.5")]
-    [InlineData("akka-raft.max-write-stall = 100ms", "akka-raft.max-write-stall", "300ms")]
+    [InlineData("akka-raft.max-write-stall = 100ms", "akka-raft.max-write-stall", "1s")]
     [InlineData("akka-raft.priority = high", "akka-raft.priority", "'high'")]
     [InlineData("akka-raft.max-in-flight = 0", "akka-raft.max-in-flight", "from 1 to")]
     [InlineData("akka-raft.pre-vote = perhaps", "akka-raft.pre-vote", "on or off")]

@@ -11,8 +11,8 @@ public class PublicApiTests
 {
     public static TheoryData<string> Packages =>
     [
-        "AkkaRaft.Core", "AkkaRaft", "AkkaRaft.Coordination", "AkkaRaft.Hosting", "AkkaRaft.Journal", "AkkaRaft.Journal.Sql", "AkkaRaft.KeyValue",
-        "AkkaRaft.Remote", "AkkaRaft.TestKit",
+        "AkkaRaft.Core", "AkkaRaft", "AkkaRaft.Coordination", "AkkaRaft.Hosting", "AkkaRaft.Journal", "AkkaRaft.Journal.PostgreSql",
+        "AkkaRaft.Journal.Sqlite", "AkkaRaft.KeyValue", "AkkaRaft.Remote", "AkkaRaft.TestKit",
     ];
 
     [Theory]

@@ -1,5 +1,7 @@
 using System.CommandLine;
 using System.CommandLine.Parsing;
+using System.Diagnostics;
+using Akka.Actor;
 using AkkaRaft.Node.Hosting;
 using AkkaRaft.Node.Tls;
 
@@ -21,7 +23,7 @@ internal sealed class ClientOptions
 
     private readonly Option<string[]> _contact = new("--contact")
     {
-        Description = "A node to start from: host:port, or akka.tcp://system@host:port/user/raft, akka.ssl.tcp with TLS;"
+        Description = "A node to start from: host:port, system@host:port, or akka.tcp://system@host:port/user/raft, akka.ssl.tcp with TLS;"
             + $" more than one may be given. Without it: --contact {string.Join(' ', ContactPoint.Defaults)}.",
         HelpName = "NODE ...",
         AllowMultipleArgumentsPerToken = true,
@@ -53,6 +55,8 @@ internal sealed class ClientOptions
     {
         Description = "Believe a node only if its certificate is for the host by which it is reached.",
     };
+
+    private (string Name, TimeSpan Took)? _system;
 
     public ClientOptions AddTo(Command command)
     {
@@ -98,7 +102,7 @@ internal sealed class ClientOptions
     public string PathOf(ParseResult parsed, string contact)
     {
         var tls = parsed.GetValue(_tlsCa) is not null;
-        var path = ContactPoint.Parse(contact, tls);
+        var path = ContactPoint.Parse(contact, tls, (_system ??= FindSystem(parsed, tls)).Name);
         return ContactPoint.IsTls(path) == tls ? path : throw new NodeException(
             tls ? $"'{contact}' is an address without TLS, and {TlsCa} is given: write akka.ssl.tcp:// or host:port."
                 : $"'{contact}' is an address with TLS: give {TlsCa}, {TlsCertificate} and {TlsKey}.",
@@ -111,7 +115,7 @@ internal sealed class ClientOptions
     public bool Json(CommandResult result) => result.GetValue(_json);
 
     /// <summary>How long requests are tried. The rest of the command's timeout is for <see cref="WhyUnresponsiveAsync"/>.</summary>
-    public TimeSpan Timeout(ParseResult parsed) => WholeTimeout(parsed) - DiagnosisTime(parsed);
+    public TimeSpan Timeout(ParseResult parsed) => WholeTimeout(parsed) - DiagnosisTime(parsed) - (_system?.Took ?? TimeSpan.Zero);
 
     /// <summary>Finds out whether contacts do not answer because of TLS, or because of a name that is not the node's own.</summary>
     /// <param name="parsed">A command that has failed.</param>
@@ -125,6 +129,25 @@ internal sealed class ClientOptions
             await TlsProbe.WhyUnresponsiveAsync(contact, identity, deadline.Token)
                 ?? (identity is null ? await NameProbe.WhyUnresponsiveAsync(contact, deadline.Token) : null)));
         return reasons.OfType<string>();
+    }
+
+    /// <summary>An application chooses the name of its actor system. If no contact includes that name, this asks the nodes.</summary>
+    private (string Name, TimeSpan Took) FindSystem(ParseResult parsed, bool tls)
+    {
+        var given = parsed.GetValue(_contact) ?? [];
+        if (Array.Find(given, contact => contact.Contains('@')) is { } named)
+        {
+            return (ActorPath.Parse(ContactPoint.Parse(named)).Address.System, TimeSpan.Zero);
+        }
+
+        if (tls || given.Length == 0)
+        {
+            return (ContactPoint.SystemName, TimeSpan.Zero);
+        }
+
+        var (limit, clock) = (DiagnosisTime(parsed), Stopwatch.StartNew());
+        var name = NameProbe.SystemNameAsync([.. given.Select(contact => ContactPoint.Parse(contact))], limit).GetAwaiter().GetResult();
+        return (name ?? ContactPoint.SystemName, clock.Elapsed < limit ? clock.Elapsed : limit);
     }
 
     private static TimeSpan WholeTimeout(ParseResult parsed) =>

@@ -1,7 +1,6 @@
 using Akka.Configuration;
 using AkkaRaft.Core;
 using AkkaRaft.Journal;
-using AkkaRaft.Journal.Sql;
 using AkkaRaft.Node.Configuration;
 using AkkaRaft.Node.Tls;
 using Microsoft.Data.Sqlite;

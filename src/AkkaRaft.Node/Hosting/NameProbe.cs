@@ -20,7 +20,34 @@ internal static class NameProbe
     /// <returns>A sentence, or null when the name is not the reason, as far as this side can know.</returns>
     public static async Task<string?> WhyUnresponsiveAsync(string contact, CancellationToken deadline)
     {
-        if (ActorPath.Parse(contact).Address is not { Host: { } host, Port: { } port } address)
+        var address = ActorPath.Parse(contact).Address;
+        if (await AskAsync(contact, deadline) is not { } own || own == address)
+        {
+            return null;
+        }
+
+        var name = own.System == address.System ? $"{own.Host}:{own.Port}" : $"{own}";
+        return $"The node at {ContactPoint.ShortName(contact)} calls itself {name}: write --contact {name}.";
+    }
+
+    /// <summary>The name of the actor system of the first node that answers, or null if none does.</summary>
+    public static async Task<string?> SystemNameAsync(IEnumerable<string> contacts, TimeSpan timeout)
+    {
+        using var deadline = new CancellationTokenSource(timeout);
+        await foreach (var answer in Task.WhenEach(contacts.Select(contact => AskAsync(contact, deadline.Token))))
+        {
+            if (await answer is { } own)
+            {
+                return own.System;
+            }
+        }
+
+        return null;
+    }
+
+    private static async Task<Address?> AskAsync(string contact, CancellationToken deadline)
+    {
+        if (ActorPath.Parse(contact).Address is not { Host: { } host, Port: { } port })
         {
             return null;
         }
@@ -33,18 +60,13 @@ internal static class NameProbe
             await stream.WriteAsync(Hello(), deadline);
             var own = await OwnAddressAsync(stream, deadline);
             await stream.WriteAsync(Goodbye(), deadline);
-            return own is null || own == address ? null
-                : own.System == address.System
-                ? Words($"{own.Host}:{own.Port}")
-                : Words($"{own}");
+            return own;
         }
         catch (Exception failure) when (failure
             is SocketException or IOException or OperationCanceledException or InvalidProtocolBufferException)
         {
             return null;
         }
-
-        string Words(string own) => $"The node at {ContactPoint.ShortName(contact)} calls itself {own}: write --contact {own}.";
     }
 
     /// <summary>

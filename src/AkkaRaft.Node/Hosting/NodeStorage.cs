@@ -1,6 +1,6 @@
 using Akka.Configuration;
 using AkkaRaft.Journal;
-using AkkaRaft.Journal.Sql;
+using AkkaRaft.Journal.PostgreSql;
 
 namespace AkkaRaft.Node.Hosting;
 

@@ -2,7 +2,7 @@ using Akka.Actor;
 using Akka.Actor.Setup;
 using Akka.Configuration;
 using Akka.Persistence.Sql.Config;
-using AkkaRaft.Journal.Sql;
+using AkkaRaft.Journal.Sqlite;
 
 namespace AkkaRaft.Node.Hosting;
 

@@ -1,4 +1,4 @@
-using AkkaRaft.Journal.Sql;
+using AkkaRaft.Journal.Sqlite;
 using Microsoft.Data.Sqlite;
 
 namespace AkkaRaft.Node.Hosting;

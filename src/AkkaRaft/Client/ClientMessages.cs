@@ -149,7 +149,7 @@ internal sealed record FailureAnswer(
 }
 
 /// <summary>Asks a server how it is.</summary>
-internal sealed record GetStatus(long Id, bool WithDigest) : IRaftWireMessage
+internal sealed record GetStatus(long Id, bool WithDigest) : IRaftWireMessage, Akka.Event.IDeadLetterSuppression
 {
     /// <summary>Whether the sender has asked several times and received nothing.</summary>
     public bool IsUnheard { get; init; }

@@ -13,7 +13,7 @@ internal sealed record KnownServers(string ClusterId, IReadOnlyList<string> Cont
     /// <exception cref="RaftConfigurationException">The system's configuration is wrong.</exception>
     public static KnownServers Of(ActorSystem system)
     {
-        var reader = new SettingsReader(system.Settings.Config.WithFallback(Raft.DefaultConfig));
+        var reader = new SettingsReader(SystemConfig.Of(system).WithFallback(Raft.DefaultConfig));
         var clusterId = reader.Text("akka-raft.cluster-id");
         if (reader.Choice("akka-raft.discovery") == "cluster")
         {

@@ -1,10 +1,11 @@
+using Akka.Event;
 using AkkaRaft.Core;
 using AkkaRaft.Serialization;
 
 namespace AkkaRaft.Server;
 
 /// <summary>A message between servers, with what tells its sender apart.</summary>
-internal sealed record PeerMessage(string ClusterId, RaftMessage Message) : IRaftWireMessage
+internal sealed record PeerMessage(string ClusterId, RaftMessage Message) : IRaftWireMessage, IDeadLetterSuppression
 {
     /// <summary>Names the sender's data directory.</summary>
     public long Incarnation { get; init; }

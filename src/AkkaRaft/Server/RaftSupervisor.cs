@@ -183,6 +183,7 @@ internal sealed class RaftSupervisor : ReceiveActor, IWithTimers
         {
             _whyDown = refused.Cause is DataDamagedException damaged ? $"{damaged.Message} {DataDamagedException.Advice}" : refused.Cause.Message;
             _log.Refused(refused.Cause);
+            _settings.OnFatalFailure?.Invoke();
             return;
         }
 

@@ -110,6 +110,9 @@ public sealed record RaftSettings
     /// <summary>Who looks on at the server and may hold up its messages and its time; null, as a rule, for nobody.</summary>
     internal IServerControl? Control { get; init; }
 
+    /// <summary>Called when the server has failed and will not be restarted.</summary>
+    internal Action? OnFatalFailure { get; init; }
+
     /// <summary>Reads and checks the settings.</summary>
     /// <param name="config">A system's whole configuration: what it says of remoting and persistence is checked too.</param>
     /// <exception cref="RaftConfigurationException">

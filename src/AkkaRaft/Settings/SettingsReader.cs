@@ -127,6 +127,8 @@ internal sealed class SettingsReader(Config config)
     private string Raw(string key)
     {
         var value = Config.GetValue(key);
-        return value is null ? "missing" : value.IsString() ? $"'{value.GetString()}'" : value.ToString() ?? "";
+        return value is null ? "missing"
+            : value.IsString() ? $"'{value.GetString()}'"
+            : string.Join(' ', value.ToString().Split('\n', StringSplitOptions.TrimEntries));
     }
 }

@@ -15,6 +15,8 @@ public sealed class PackageFeed : IAsyncLifetime, IDisposable
     private readonly string _version = $"0.1.0-test.{DateTime.UtcNow.Ticks}";
     private readonly TemporaryFolder _folder = new();
 
+    internal static string UserHost => "UserHost";
+
     private static string Configuration => new DirectoryInfo(AppContext.BaseDirectory).Parent!.Name;
 
     /// <summary>The packages, as files.</summary>
@@ -44,14 +46,15 @@ public sealed class PackageFeed : IAsyncLifetime, IDisposable
             "pack", "AkkaRaft.sln", "--no-build", "-c", Configuration, "-o", Path.Combine(_folder.Path, "feed"), $"-p:Version={_version}",
             "-v", "quiet", "-nodeReuse:false");
         WriteNuGetConfig();
-        foreach (var sample in Samples)
+        foreach (var sample in Samples.Append(UserHost))
         {
             WriteProject(sample);
         }
 
         _folder.File("samples.slnx", new XElement(
             "Solution",
-            Samples.Select(sample => new XElement("Project", new XAttribute("Path", $"{sample}/{sample}.csproj")))).ToString());
+            Samples.Append(UserHost).Select(sample =>
+                new XElement("Project", new XAttribute("Path", $"{sample}/{sample}.csproj")))).ToString());
         await Task.WhenAll(
             RunAsync(_folder.Path, "build", "samples.slnx", "-c", "Release", "-v", "quiet", "-nodeReuse:false"),
             RunAsync(_folder.Path, "tool", "install", "AkkaRaft.Tool", "--version", _version, "--tool-path", "tools"));
@@ -89,7 +92,7 @@ public sealed class PackageFeed : IAsyncLifetime, IDisposable
     private void WriteProject(string sample)
     {
         var root = ReadmeProgram.RepositoryRoot();
-        var source = Path.Combine(root, "samples", sample);
+        var source = Path.Combine(root, sample == UserHost ? "tests" : "samples", sample);
         var target = Directory.CreateDirectory(Path.Combine(_folder.Path, sample)).FullName;
         var versions = XDocument.Load(Path.Combine(root, "Directory.Packages.props")).Descendants("PackageVersion")
             .ToDictionary(package => package.Attribute("Include")!.Value, package => package.Attribute("Version")!.Value);

@@ -14,6 +14,55 @@ public sealed partial class PackagesTests(PackageFeed feed) : IClassFixture<Pack
 {
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
 
+    private string UserHost => feed.Sample(PackageFeed.UserHost);
+
+    [Fact]
+    public void A_host_on_SQLite_ships_no_other_journal()
+    {
+        var files = Directory.GetFiles(Path.GetDirectoryName(UserHost)!).Select(Path.GetFileName).ToList();
+
+        Assert.Contains("Microsoft.Data.Sqlite.dll", files);
+        Assert.Empty(files.Intersect(["Npgsql.dll", "AkkaRaft.Journal.PostgreSql.dll", "AkkaRaft.Journal.dll"]));
+    }
+
+    [Fact]
+    public async Task A_wrong_option_is_printed_once_and_fails_the_process()
+    {
+        var run = await ReadmeProgram.RunAsync("dotnet", feed.NewFolder("wrong"), UserHost, "b", "a=127.0.0.1:1");
+
+        Assert.NotEqual(0, run.ExitCode);
+        Assert.Equal(1, Regex.Count(run.Output + run.Error, "RaftServerOptions.ServerId is 'b'"));
+    }
+
+    [Fact]
+    public async Task A_host_waits_for_its_peer_and_answers_the_tool_and_a_failing_service_exits_with_1()
+    {
+        var (ports, folder) = (Ports.Free(2), feed.NewFolder("shop"));
+        var members = $"a=127.0.0.1:{ports[0]},b=127.0.0.1:{ports[1]}";
+        using var first = ReadmeProgram.Start("dotnet", folder, UserHost, "a", members);
+        try
+        {
+            await LineOf(first, "Waiting for the cluster");
+            foreach (var contact in new[] { $"127.0.0.1:{ports[0]}", $"shop@127.0.0.1:{ports[0]}" })
+            {
+                await Eventually.IsTrueAsync($"the status of {contact}", async () =>
+                    (await ReadmeProgram.RunAsync(feed.Tool, folder, "status", "--contact", contact)).ExitCode == 0);
+            }
+
+            var second = await ReadmeProgram.RunAsync("dotnet", folder, UserHost, "b", members, "fail");
+            Assert.Contains("The worker failed.", second.Output);
+            Assert.Equal(1, second.ExitCode);
+
+            Signals.Terminate(first.Id);
+            await first.WaitForExitAsync().WaitAsync(Patience);
+            Assert.Equal(0, first.ExitCode);
+        }
+        finally
+        {
+            first.Kill();
+        }
+    }
+
     [Fact]
     public void Each_package_describes_itself_and_asks_for_ranges_of_others_and_for_the_same_version_of_ours()
     {

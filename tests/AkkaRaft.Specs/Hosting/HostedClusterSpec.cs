@@ -15,6 +15,7 @@ public sealed class HostedClusterSpec : IDisposable
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("akkaraft-hosts-").FullName;
     private readonly IReadOnlyList<int> _ports = RemoteCluster.FreePorts(3);
+    private TimeSpan _clientTimeout = TimeSpan.FromMinutes(1);
 
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
@@ -57,12 +58,47 @@ public sealed class HostedClusterSpec : IDisposable
         }
     }
 
+    [Fact]
+    public async Task The_first_host_waits_beyond_the_client_timeout_and_logs_whom_it_waits_for()
+    {
+        _clientTimeout = TimeSpan.FromSeconds(1);
+        await using HostedNode first = NodeOf(0), second = NodeOf(1), third = NodeOf(2);
+        await first.StartAsync();
+
+        var ready = first.Client.WhenReadyAsync();
+        await first.PrintsAsync("is waiting for node2, node3 to start");
+        await first.PrintsAsync("Waiting for the cluster: no leader, and no answer from ");
+        Assert.False(ready.IsCompleted);
+
+        await Task.WhenAll(second.StartAsync(), third.StartAsync());
+        await ready.WaitAsync(TimeSpan.FromSeconds(90));
+    }
+
+    [Fact]
+    public async Task Discovery_through_Akka_Cluster_needs_no_Raft_setting_in_HOCON()
+    {
+        var address = $"akka.tcp://app@127.0.0.1:{_ports[0]}";
+        await using var node = new HostedNode(akka => akka.WithRemoting("127.0.0.1", _ports[0])
+            .WithActorRefProvider(ProviderSelection.Cluster.Instance)
+            .AddHocon($"akka.cluster {{ roles = [ledger], seed-nodes = [\"{address}\"] }}", HoconAddMode.Prepend)
+            .WithRaft(_ => new Tally(new Step(2)), raft =>
+            {
+                (raft.ServerId, raft.Discovery, raft.DiscoveryRole) = ("only", MemberDiscovery.Cluster, "ledger");
+                raft.AddMembers("only").UseRaftLog(_folder);
+            }));
+        await node.StartAsync();
+
+        await node.Client.WhenReadyAsync().WaitAsync(TimeSpan.FromSeconds(90));
+
+        Assert.StartsWith(address, Assert.Single((await node.StatusAsync()).Members).Address);
+    }
+
     /// <summary>A host without a server knows one contact point.</summary>
     private async Task AssertAnswersOutsideAsync(long sum)
     {
         await using var outside = new HostedNode(akka => akka.WithRemoting("127.0.0.1", 0).WithRaftClient(client =>
         {
-            client.ClusterId = "hosts";
+            client.ClusterId = "app";
             client.ContactPoints.Add($"akka.tcp://app@127.0.0.1:{_ports[1]}");
         }));
         await outside.StartAsync();
@@ -76,18 +112,13 @@ public sealed class HostedClusterSpec : IDisposable
         [.. node.ServerLines.Where(line => line.ContainsKey("Role")).Select(line => $"{line["Role"]}")];
 
     private HostedNode NodeOf(int node) => new(
-        akka => akka.WithRemoting("127.0.0.1", _ports[node]).WithRaftHealthChecks().WithRaft(
+        akka => akka.WithRaftHealthChecks().WithRaftClient(client => client.Timeout = _clientTimeout).WithRaft(
             _ => new Tally(new Step(2)),
             raft =>
             {
-                (raft.ClusterId, raft.ServerId) = ("hosts", NameOf(node));
-                (raft.ElectionTimeoutMin, raft.ElectionTimeoutMax) = (TimeSpan.FromMilliseconds(500), TimeSpan.FromSeconds(1));
-                raft.Journal = RaftJournal.RaftLog(Path.Combine(_folder, NameOf(node), "log"));
-                raft.SnapshotDirectory = Path.Combine(_folder, NameOf(node), "snapshots");
-                for (var member = 0; member < _ports.Count; member++)
-                {
-                    raft.Members[NameOf(member)] = $"akka.tcp://app@127.0.0.1:{_ports[member]}";
-                }
+                raft.ServerId = NameOf(node);
+                raft.AddMembers(_ports.Select((port, member) => $"{NameOf(member)}=127.0.0.1:{port}"));
+                raft.UseRaftLog(Path.Combine(_folder, NameOf(node)));
             }),
         services => services.AddHealthChecks());
 }

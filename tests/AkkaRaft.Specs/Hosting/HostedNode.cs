@@ -7,7 +7,6 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
-using Microsoft.Extensions.Logging.Abstractions;
 
 namespace AkkaRaft.Specs.Hosting;
 
@@ -15,16 +14,18 @@ namespace AkkaRaft.Specs.Hosting;
 internal sealed class HostedNode : IAsyncDisposable
 {
     private readonly CapturedLog _log = new();
+    private readonly TaskCompletionSource<int> _exitCode = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly IHost _host;
 
     /// <param name="akka">Configures the actor system <c>app</c>.</param>
-    /// <param name="services">Adds services, behind those of Akka.NET.</param>
+    /// <param name="services">Adds services, after those of Akka.NET.</param>
     public HostedNode(Action<AkkaConfigurationBuilder> akka, Action<IServiceCollection>? services = null)
     {
         var builder = Host.CreateEmptyApplicationBuilder(null);
         builder.Logging.AddProvider(_log);
         builder.Services.AddAkka("app", configured => akka(configured.WithRaftLogging()));
         builder.Services.AddRaftClient();
+        builder.Services.AddSingleton<SetExitCode>(code => _exitCode.TrySetResult(code));
         services?.Invoke(builder.Services);
         _host = builder.Build();
     }
@@ -35,6 +36,15 @@ internal sealed class HostedNode : IAsyncDisposable
 
     /// <summary>The lines of the category <c>AkkaRaft</c>, each as its fields.</summary>
     public IReadOnlyList<IReadOnlyDictionary<string, object?>> ServerLines => [.. _log.Lines];
+
+    /// <summary>The lines of all categories, as a console would print them.</summary>
+    public IReadOnlyList<string> Printed => [.. _log.Printed];
+
+    public Task<int> ExitCode => _exitCode.Task.WaitAsync(TimeSpan.FromSeconds(90));
+
+    public bool IsStopping => Services.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping.IsCancellationRequested;
+
+    public Task PrintsAsync(string text) => EventuallyAsync(text, () => Task.FromResult(Printed.Any(line => line.Contains(text))));
 
     public Task StartAsync() => _host.StartAsync();
 
@@ -75,7 +85,9 @@ internal sealed class HostedNode : IAsyncDisposable
     {
         public ConcurrentQueue<IReadOnlyDictionary<string, object?>> Lines { get; } = new();
 
-        public ILogger CreateLogger(string categoryName) => categoryName == "AkkaRaft" ? this : NullLogger.Instance;
+        public ConcurrentQueue<string> Printed { get; private init; } = new();
+
+        public ILogger CreateLogger(string categoryName) => categoryName == "AkkaRaft" ? this : new CapturedLog { Printed = Printed };
 
         public bool IsEnabled(LogLevel logLevel) => true;
 
@@ -84,7 +96,8 @@ internal sealed class HostedNode : IAsyncDisposable
 
         public void Log<TState>(LogLevel level, EventId id, TState state, Exception? cause, Func<TState, Exception?, string> formatter)
         {
-            var fields = Assert.IsAssignableFrom<IReadOnlyList<KeyValuePair<string, object?>>>(state);
+            Printed.Enqueue($"{formatter(state, cause)} {cause}");
+            var fields = (state as IEnumerable<KeyValuePair<string, object?>> ?? []).DistinctBy(field => field.Key);
             Lines.Enqueue(new Dictionary<string, object?>(fields) { ["Text"] = formatter(state, cause) });
         }
 

@@ -109,10 +109,9 @@ public sealed class HostedServerSpec : IDisposable
         akka => akka.WithRaft(_ => new Tally(new Step(1)), raft =>
         {
             Configure(raft);
-            raft.SnapshotDirectory = null;
+            raft.SnapshotDirectory = "";
         }),
-        "akka-raft.snapshot-directory is empty",
-        "SnapshotDirectory",
+        "RaftServerOptions.SnapshotDirectory is empty",
         "KeepWholeLog = true");
 
     [Fact]
@@ -133,8 +132,7 @@ public sealed class HostedServerSpec : IDisposable
     [Fact]
     public void The_settings_of_a_journal_in_SQL_are_those_of_the_programs_nodes()
     {
-        using var resource = typeof(RaftHostingExtensions).Assembly.GetManifestResourceStream("AkkaRaft.Hosting.reference.conf")!;
-        var own = ConfigurationFactory.ParseString(new StreamReader(resource).ReadToEnd()).GetConfig("akka.persistence.journal.raft-sql");
+        var own = RaftJournal.SqlDefaults.GetConfig("akka.persistence.journal.raft-sql");
         var file = Path.Combine(Path.GetDirectoryName(SourceFile())!, "../../../hocon/cluster.conf");
         var nodes = ConfigurationFactory.ParseString($"{File.ReadAllText(file)}\nakka-raft.server-id = any")
             .GetConfig("akka.persistence.journal.sql");
@@ -153,8 +151,7 @@ public sealed class HostedServerSpec : IDisposable
         raft.ServerId = "only";
         raft.Members["only"] = "akka://app";
         raft.ElectionTimeoutMin = TimeSpan.FromMilliseconds(200);
-        raft.Journal = RaftJournal.Sqlite(Path.Combine(_folder, "raft.db"));
-        raft.SnapshotDirectory = Path.Combine(_folder, "snapshots");
+        raft.UseSqlite(_folder);
     }
 
     private static async Task AssertRefusedAsync(Action<AkkaConfigurationBuilder> akka, params string[] words)

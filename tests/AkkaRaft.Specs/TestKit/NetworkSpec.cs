@@ -62,6 +62,26 @@ public sealed class NetworkSpec : RaftTestKit
     }
 
     [Fact]
+    public async Task Reordered_messages_overtake_each_other_and_commands_still_apply_in_order()
+    {
+        var leader = await AwaitLeader();
+        await AwaitConvergence();
+        var rejections = () => Network.Captured<AppendEntriesReply>().Count(reply => !reply.Success);
+        var before = rejections();
+        Network.Reorder<AppendEntries>(within: TimeSpan.FromMilliseconds(40));
+
+        foreach (var command in Enumerable.Range(1, 10))
+        {
+            Propose(leader, command);
+            await Advance(TimeSpan.FromMilliseconds(1));
+        }
+
+        await AwaitConvergence();
+        Assert.True(rejections() > before, "No entry arrived before its predecessor.");
+        Assert.All(Servers, server => Assert.Equal(Enumerable.Range(1, 10), Applied(server).Select(applied => (int)applied.Command)));
+    }
+
+    [Fact]
     public async Task What_passed_can_be_looked_at()
     {
         var leader = await AwaitLeader();

@@ -2,13 +2,13 @@ using System.Net.Sockets;
 using AkkaRaft.Server;
 using Npgsql;
 
-namespace AkkaRaft.Journal.Sql;
+namespace AkkaRaft.Journal.PostgreSql;
 
 /// <summary>
 /// Checks that the settings of a PostgreSQL database are safe for a Raft journal, and keeps other processes out of this server's journal.
 /// A session of its own holds an advisory lock while the node runs, and repeats the check of the settings.
 /// </summary>
-internal sealed class PostgresDatabase : IAsyncDisposable
+internal sealed class PostgresDatabase : IOpenJournal
 {
     private static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan FirstWait = TimeSpan.FromMilliseconds(200);

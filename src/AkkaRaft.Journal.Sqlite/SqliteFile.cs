@@ -2,7 +2,7 @@ using System.Data.Common;
 using LinqToDB;
 using Microsoft.Data.Sqlite;
 
-namespace AkkaRaft.Journal.Sql;
+namespace AkkaRaft.Journal.Sqlite;
 
 /// <summary>
 /// Makes a SQLite file safe for a Raft journal. Akka's plugin opens a connection for each transaction, from a pool that the process shares

@@ -1,6 +1,6 @@
 using Microsoft.Data.Sqlite;
 
-namespace AkkaRaft.Journal.Sql;
+namespace AkkaRaft.Journal.Sqlite;
 
 /// <summary>
 /// The end of the journal's table in a SQLite file, told in three ways that one damaged place cannot change at once: the row that was

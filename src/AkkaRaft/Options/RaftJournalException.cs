@@ -1,7 +1,7 @@
-namespace AkkaRaft.Journal.Sql;
+namespace AkkaRaft;
 
 /// <summary>
-/// A database is not fit to be a server's journal: it is not there, is in use, is damaged, or would lose writes. The message is one line
+/// A database cannot hold a server's journal: it is missing, is in use, is damaged, or would lose writes. The message is one line
 /// that says what is wrong and what would be right.
 /// </summary>
 /// <param name="message">The line.</param>

@@ -1,0 +1,58 @@
+using Akka.Actor;
+using Akka.DependencyInjection;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+
+namespace AkkaRaft.Hosting;
+
+/// <summary>Lets specs observe the exit code without changing that of their process.</summary>
+internal delegate void SetExitCode(int code);
+
+/// <summary>Reports failures to the host's log, and to the service manager through the exit code.</summary>
+internal sealed class HostFailures
+{
+    private readonly IServiceProvider _services;
+    private readonly IHostApplicationLifetime? _lifetime;
+    private readonly SetExitCode _setExitCode;
+
+    public HostFailures(ActorSystem system)
+    {
+        _services = DependencyResolver.For(system).Resolver.GetService<IServiceProvider>();
+        _lifetime = _services.GetService<IHostApplicationLifetime>();
+        _setExitCode = _services.GetService<SetExitCode>()
+            ?? (code => Environment.ExitCode = Environment.ExitCode == 0 ? code : Environment.ExitCode);
+    }
+
+    public CancellationToken Stopping => _lifetime?.ApplicationStopping ?? CancellationToken.None;
+
+    /// <summary>.NET stops the host when a background service throws, but exits with 0. A service manager would not restart it.</summary>
+    public void WatchBackgroundServices()
+    {
+        var services = _services.GetServices<IHostedService>().OfType<BackgroundService>().ToList();
+        Stopping.Register(() =>
+        {
+            if (services.Exists(service => service.ExecuteTask is { IsFaulted: true }))
+            {
+                Fail(stopsHost: false);
+            }
+        });
+    }
+
+    public void Fail(bool stopsHost)
+    {
+        _setExitCode(1);
+        if (stopsHost && _lifetime is { } lifetime)
+        {
+            // This runs the application's callbacks, which must not block the server's thread.
+            _ = Task.Run(lifetime.StopApplication);
+        }
+    }
+
+    public RaftStartException CannotStart(string why, Exception cause)
+    {
+        var log = _services.GetService<ILoggerFactory>()?.CreateLogger(RaftLogger.Category);
+        log?.LogCritical("Raft cannot start: {Why}", why);
+        return new RaftStartException(why, cause, isLogged: log?.IsEnabled(LogLevel.Critical) == true);
+    }
+}

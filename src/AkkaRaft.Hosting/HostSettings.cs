@@ -1,0 +1,58 @@
+using Akka.Configuration;
+using Akka.Hosting;
+
+namespace AkkaRaft.Hosting;
+
+/// <summary>Puts options into the configuration of an actor system.</summary>
+internal static class HostSettings
+{
+    public static void PutInto(this HoconLines lines, AkkaConfigurationBuilder akka) =>
+        akka.AddHocon(lines.ToConfig(), HoconAddMode.Prepend);
+
+    public static void PutInto(this RaftServerOptions options, AkkaConfigurationBuilder akka)
+    {
+        options.ToHocon().PutInto(akka);
+        if (options is { Journal: { } journal, DataDirectory: { } directory })
+        {
+            new HoconLines().Add("akka-raft.journal-plugin-id", journal.Plugin).PutInto(akka);
+            akka.AddHocon(journal.Settings, HoconAddMode.Prepend).AddHocon(journal.Defaults, HoconAddMode.Append);
+            ReplaceDefault(akka, "akka-raft.disk-directory", directory);
+            var snapshots = options.KeepWholeLog ? null : options.SnapshotDirectory ?? Path.Combine(directory, "snapshots");
+            ReplaceDefault(akka, "akka-raft.snapshot-directory", snapshots);
+            if (journal.SetupFor(akka.Setups) is { } setup)
+            {
+                akka.AddSetup(setup);
+            }
+        }
+
+        // These have no property, and must not be shorter than the election timeout.
+        string[] limits = ["akka-raft.reconnect-after", "akka-raft.max-write-stall"];
+        foreach (var key in limits.Where(key => options.ElectionTimeoutMax > Raft.DefaultConfig.GetTimeSpan(key)))
+        {
+            ReplaceDefault(akka, key, options.ElectionTimeoutMax);
+        }
+
+        ListenAtOwnAddress(options, akka);
+    }
+
+    private static void ReplaceDefault(AkkaConfigurationBuilder akka, string key, object? value)
+    {
+        if (HoconLines.HasDefault(akka.Configuration.GetOrElse(Config.Empty), key))
+        {
+            new HoconLines().Add(key, value).PutInto(akka);
+        }
+    }
+
+    private static void ListenAtOwnAddress(RaftServerOptions options, AkkaConfigurationBuilder akka)
+    {
+        if (options.Members.TryGetValue(options.ServerId ?? "", out var own) && SystemConfig.IsShort(own ?? "")
+            && Uri.TryCreate($"tcp://{own}", UriKind.Absolute, out var address) && address.Port > 0)
+        {
+            // With Akka's default for tcp-reuse-addr, a second process could listen on the same port.
+            const string tcp = "akka.remote.dot-netty.tcp";
+            var remoting = new HoconLines().Add("akka.actor.provider", "remote")
+                .Add($"{tcp}.hostname", address.Host).Add($"{tcp}.port", address.Port).Add($"{tcp}.tcp-reuse-addr", false);
+            akka.AddHocon(remoting.ToConfig(), HoconAddMode.Append);
+        }
+    }
+}

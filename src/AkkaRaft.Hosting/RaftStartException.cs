@@ -1,0 +1,19 @@
+namespace AkkaRaft.Hosting;
+
+/// <summary>
+/// A host cannot start because of a Raft setting or journal. <see cref="Exception.Message"/> says why, and
+/// <see cref="Exception.InnerException"/> is the cause.
+/// </summary>
+public sealed class RaftStartException : Exception
+{
+    private readonly bool _isLogged;
+
+    internal RaftStartException(string message, Exception cause, bool isLogged)
+        : base(message, cause) => _isLogged = isLogged;
+
+    /// <summary>
+    /// Refers to the log if the reason was logged. Akka.Hosting, the host and the runtime print a failed start four times in total, and
+    /// four stack traces would bury the reason.
+    /// </summary>
+    public override string ToString() => _isLogged ? $"{GetType()}: see \"Raft cannot start\" in the log." : base.ToString();
+}

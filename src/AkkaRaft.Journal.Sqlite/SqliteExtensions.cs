@@ -1,0 +1,16 @@
+using AkkaRaft.Journal.Sqlite;
+
+namespace AkkaRaft;
+
+/// <summary>Selects SQLite as a server's journal.</summary>
+public static class SqliteExtensions
+{
+    /// <summary>Keeps the journal in <c>raft.db</c> and the snapshots in <c>snapshots</c>, both in one directory.</summary>
+    /// <param name="options">The server's options.</param>
+    /// <param name="directory">The server's own directory. It is created if it does not exist.</param>
+    public static RaftServerOptions UseSqlite(this RaftServerOptions options, string directory)
+    {
+        ArgumentNullException.ThrowIfNull(options);
+        return options.Use(directory, SqliteRaftJournal.In);
+    }
+}

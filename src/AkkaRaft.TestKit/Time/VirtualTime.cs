@@ -1,0 +1,142 @@
+using Akka.TestKit;
+
+namespace AkkaRaft.TestKit;
+
+/// <summary>The waits of a spec and its probes. They fire one timer at a time, and let all actors become idle in between.</summary>
+internal sealed class VirtualTime(VirtualScheduler scheduler, TestKitSettings settings, Func<Task> settle, Func<string> describe)
+{
+    private static readonly TimeSpan DefaultWait = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan DefaultInterval = TimeSpan.FromMilliseconds(100);
+
+    private TimeSpan? _deadline;
+
+    public TimeSpan Now => scheduler.MonotonicClock;
+
+    public TimeSpan? Remaining => _deadline < Now ? TimeSpan.Zero : _deadline - Now;
+
+    private TimeSpan RealTimeout => settings.SingleExpectDefault * settings.TestTimeFactor;
+
+    public static Task Run(Action action)
+    {
+        action();
+        return Task.CompletedTask;
+    }
+
+    public async Task<bool> Until(Func<bool> condition, TimeSpan limit, CancellationToken cancellation)
+    {
+        // Leaves the test's synchronization context, whose thread a synchronous wait blocks.
+        await Task.Run(settle, cancellation).ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+        var until = Now + limit;
+        while (!condition())
+        {
+            cancellation.ThrowIfCancellationRequested();
+            if (scheduler.NextDue is not { } due || due > until)
+            {
+                scheduler.MoveTo(until);
+                return false;
+            }
+
+            scheduler.FireNext();
+            await settle().ConfigureAwait(false);
+        }
+
+        return true;
+    }
+
+    public async Task StandStill(TimeSpan time)
+    {
+        await settle().ConfigureAwait(false);
+        scheduler.MoveTo(Now + time);
+    }
+
+    public async Task Await(Func<bool> condition, string what, TimeSpan? limit)
+    {
+        var from = Now;
+        if (!await Until(condition, limit ?? Remaining ?? DefaultWait, CancellationToken.None).ConfigureAwait(false))
+        {
+            throw TimedOut(from, what);
+        }
+    }
+
+    /// <returns>The timeout for Akka's own <c>ExpectMsg</c>, which checks the message: zero, because it has arrived.</returns>
+    public async Task<TimeSpan?> Arrival<T>(TestKitBase receiver, TimeSpan? timeout, string? hint, CancellationToken cancellation)
+    {
+        var from = Now;
+        await Until(() => receiver.HasMessages, timeout ?? Remaining ?? settings.SingleExpectDefault, cancellation).ConfigureAwait(false);
+
+        // Virtual time does not wait for the spec's own actors and tasks, so they get some real time too.
+        return SpinWait.SpinUntil(() => receiver.HasMessages, RealTimeout)
+            ? TimeSpan.Zero
+            : throw TimedOut(from, $"a message of type {typeof(T)} {hint}".TrimEnd());
+    }
+
+    public async Task Silence(TestKitBase receiver, TimeSpan? duration, CancellationToken cancellation)
+    {
+        var limit = duration ?? Remaining ?? settings.ExpectNoMessageDefault;
+        if (await Until(() => receiver.HasMessages, limit, cancellation).ConfigureAwait(false))
+        {
+            throw Failure($"Expected no message for {limit}, but received {receiver.ReceiveOne(TimeSpan.Zero, cancellation)} at {Now}");
+        }
+    }
+
+    public async Task<TTask> Within<TTask>(
+        TimeSpan min, TimeSpan max, Func<TTask> block, string? hint, TimeSpan? epsilon, CancellationToken cancellation)
+        where TTask : Task
+    {
+        var (from, outer) = (Now, _deadline);
+        _deadline = outer < from + max ? outer : from + max;
+        try
+        {
+            var task = block();
+            await Watch(task, cancellation).ConfigureAwait(false);
+            await task.ConfigureAwait(false);
+            return Now - from is var took && took >= min && took <= max + epsilon.GetValueOrDefault()
+                ? task
+                : throw Failure($"The block took {took} of virtual time instead of {min} to {max} {hint}".TrimEnd());
+        }
+        finally
+        {
+            _deadline = outer;
+        }
+    }
+
+    /// <summary>The assertion runs in the test's context, so that the test actor remains the implicit sender.</summary>
+    public async Task Retry(Func<Task> assertion, TimeSpan? duration, TimeSpan? interval, bool blocks, CancellationToken cancellation)
+    {
+        var until = Now + (duration ?? Remaining ?? settings.SingleExpectDefault);
+        var pause = interval > TimeSpan.Zero ? interval.Value : DefaultInterval;
+        for (var step = TimeSpan.Zero; ; step = pause < until - Now ? pause : until - Now)
+        {
+            var advanced = Until(() => false, step, cancellation);
+            _ = blocks ? advanced.Block() : await advanced;
+            var attempt = Attempt();
+            await Watch(attempt, cancellation);
+            if (attempt is { Exception: null, IsCanceled: false } || Now >= until)
+            {
+                await attempt;
+                return;
+            }
+        }
+
+        async Task Attempt() => await assertion();
+    }
+
+    /// <summary>Waits until a block ends. One that awaits a timer without advancing time would hang, so it fails instead.</summary>
+    private async Task Watch(Task block, CancellationToken cancellation)
+    {
+        while (!block.IsCompleted)
+        {
+            var before = Now;
+            await Task.WhenAny(block, Task.Delay(10 * RealTimeout, cancellation)).ConfigureAwait(false);
+            cancellation.ThrowIfCancellationRequested();
+            if (!block.IsCompleted && Now == before)
+            {
+                throw Failure("The block awaits a task while virtual time stands still. Wait for that task with Await");
+            }
+        }
+    }
+
+    private RaftTestException TimedOut(TimeSpan from, string what) => Failure($"Waited in vain from {from} to {Now} for {what}");
+
+    private RaftTestException Failure(string why) => new($"{why}.{Environment.NewLine}{describe()}");
+}

@@ -1,0 +1,117 @@
+using Akka.Actor;
+using Akka.TestKit;
+using Akka.TestKit.Xunit2;
+
+namespace AkkaRaft.TestKit;
+
+/// <summary>
+/// A test probe whose <c>ExpectMsg</c> and <c>ExpectNoMsg</c> advance virtual time. Akka's methods are not virtual, so they wait in real
+/// time if you call them through a variable of type <see cref="TestProbe"/>.
+/// </summary>
+public sealed class VirtualTimeProbe : TestProbe
+{
+    private readonly VirtualTime _time;
+
+    internal VirtualTimeProbe(ActorSystem system, VirtualTime time, string? name)
+        : base(system, new XunitAssertions(), name) => _time = time;
+
+    /// <summary>Waits in virtual time for a message of a type.</summary>
+    public new T ExpectMsg<T>(
+        TimeSpan? duration = null, string? hint = null, CancellationToken cancellationToken = default) =>
+        base.ExpectMsg<T>(_time.Arrival<T>(this, duration, hint, cancellationToken).Block(), hint, cancellationToken);
+
+    /// <summary>Waits in virtual time for a message of a type.</summary>
+    public new async ValueTask<T> ExpectMsgAsync<T>(
+        TimeSpan? duration = null, string? hint = null, CancellationToken cancellationToken = default) =>
+        base.ExpectMsg<T>(await _time.Arrival<T>(this, duration, hint, cancellationToken), hint, cancellationToken);
+
+    /// <summary>Waits in virtual time for a message that equals another.</summary>
+    public new T ExpectMsg<T>(
+        T message, TimeSpan? timeout = null, string? hint = null, CancellationToken cancellationToken = default) =>
+        base.ExpectMsg(message, _time.Arrival<T>(this, timeout, hint, cancellationToken).Block(), hint, cancellationToken);
+
+    /// <summary>Waits in virtual time for a message that equals another.</summary>
+    public new async ValueTask<T> ExpectMsgAsync<T>(
+        T message, TimeSpan? timeout = null, string? hint = null, CancellationToken cancellationToken = default) =>
+        base.ExpectMsg(message, await _time.Arrival<T>(this, timeout, hint, cancellationToken), hint, cancellationToken);
+
+    /// <summary>Waits in virtual time for a message that satisfies a predicate.</summary>
+    public new T ExpectMsg<T>(
+        Predicate<T> isMessage, TimeSpan? timeout = null, string? hint = null, CancellationToken cancellationToken = default) =>
+        base.ExpectMsg(isMessage, _time.Arrival<T>(this, timeout, hint, cancellationToken).Block(), hint, cancellationToken);
+
+    /// <summary>Waits in virtual time for a message that satisfies a predicate.</summary>
+    public new async ValueTask<T> ExpectMsgAsync<T>(
+        Predicate<T> isMessage, TimeSpan? timeout = null, string? hint = null, CancellationToken cancellationToken = default) =>
+        base.ExpectMsg(isMessage, await _time.Arrival<T>(this, timeout, hint, cancellationToken), hint, cancellationToken);
+
+    /// <summary>Waits in virtual time for a message and checks it.</summary>
+    public new T ExpectMsg<T>(
+        Action<T> assert, TimeSpan? timeout = null, string? hint = null, CancellationToken cancellationToken = default) =>
+        base.ExpectMsg(assert, _time.Arrival<T>(this, timeout, hint, cancellationToken).Block(), hint, cancellationToken);
+
+    /// <summary>Waits in virtual time for a message and checks it.</summary>
+    public new async ValueTask<T> ExpectMsgAsync<T>(
+        Action<T> assert, TimeSpan? timeout = null, string? hint = null, CancellationToken cancellationToken = default) =>
+        base.ExpectMsg(assert, await _time.Arrival<T>(this, timeout, hint, cancellationToken), hint, cancellationToken);
+
+    /// <summary>Waits in virtual time for a message whose content and sender satisfy a predicate.</summary>
+    public new T ExpectMsg<T>(
+        Func<T, IActorRef, bool> isMessageAndSender, TimeSpan? timeout = null, string? hint = null,
+        CancellationToken cancellationToken = default) =>
+        base.ExpectMsg(isMessageAndSender, _time.Arrival<T>(this, timeout, hint, cancellationToken).Block(), hint, cancellationToken);
+
+    /// <summary>Waits in virtual time for a message whose content and sender satisfy a predicate.</summary>
+    public new async ValueTask<T> ExpectMsgAsync<T>(
+        Func<T, IActorRef, bool> isMessageAndSender, TimeSpan? timeout = null, string? hint = null,
+        CancellationToken cancellationToken = default) =>
+        base.ExpectMsg(isMessageAndSender, await _time.Arrival<T>(this, timeout, hint, cancellationToken), hint, cancellationToken);
+
+    /// <summary>Waits in virtual time for a message and checks it and its sender.</summary>
+    public new T ExpectMsg<T>(
+        Action<T, IActorRef> assertMessageAndSender, TimeSpan? timeout = null, string? hint = null,
+        CancellationToken cancellationToken = default) =>
+        base.ExpectMsg(assertMessageAndSender, _time.Arrival<T>(this, timeout, hint, cancellationToken).Block(), hint, cancellationToken);
+
+    /// <summary>Waits in virtual time for a message and checks it and its sender.</summary>
+    public new async ValueTask<T> ExpectMsgAsync<T>(
+        Action<T, IActorRef> assertMessageAndSender, TimeSpan? timeout = null, string? hint = null,
+        CancellationToken cancellationToken = default) =>
+        base.ExpectMsg(assertMessageAndSender, await _time.Arrival<T>(this, timeout, hint, cancellationToken), hint, cancellationToken);
+
+    /// <summary>Waits in virtual time for a message that a comparer finds equal to another.</summary>
+    public new T ExpectMsg<T>(
+        T expected, Func<T, T, bool> comparer, TimeSpan? timeout = null, string? hint = null,
+        CancellationToken cancellationToken = default) =>
+        base.ExpectMsg(expected, comparer, _time.Arrival<T>(this, timeout, hint, cancellationToken).Block(), hint, cancellationToken);
+
+    /// <summary>Waits in virtual time for a message that a comparer finds equal to another.</summary>
+    public new async ValueTask<T> ExpectMsgAsync<T>(
+        T expected, Func<T, T, bool> comparer, TimeSpan? timeout = null, string? hint = null,
+        CancellationToken cancellationToken = default) =>
+        base.ExpectMsg(expected, comparer, await _time.Arrival<T>(this, timeout, hint, cancellationToken), hint, cancellationToken);
+
+    /// <summary>Advances virtual time for the rest of <c>Within</c> or the default time, and fails if a message arrives.</summary>
+    public new void ExpectNoMsg(CancellationToken cancellationToken = default) =>
+        _time.Silence(this, null, cancellationToken).Block();
+
+    /// <summary>Advances virtual time for the rest of <c>Within</c> or the default time, and fails if a message arrives.</summary>
+    public new ValueTask ExpectNoMsgAsync(CancellationToken cancellationToken = default) =>
+        new(_time.Silence(this, null, cancellationToken));
+
+    /// <summary>Advances virtual time for a time, and fails if a message arrives.</summary>
+    public new void ExpectNoMsg(TimeSpan duration, CancellationToken cancellationToken = default) =>
+        _time.Silence(this, duration, cancellationToken).Block();
+
+    /// <summary>Advances virtual time for a time, and fails if a message arrives.</summary>
+    public new ValueTask ExpectNoMsgAsync(TimeSpan duration, CancellationToken cancellationToken = default) =>
+        new(_time.Silence(this, duration, cancellationToken));
+
+    /// <summary>Advances virtual time for some milliseconds, and fails if a message arrives.</summary>
+    public new void ExpectNoMsg(int milliseconds, CancellationToken cancellationToken = default) =>
+        _time.Silence(this, TimeSpan.FromMilliseconds(milliseconds), cancellationToken).Block();
+
+    /// <summary>Advances virtual time for some milliseconds, and fails if a message arrives.</summary>
+    public new ValueTask ExpectNoMsgAsync(int milliseconds, CancellationToken cancellationToken = default) =>
+        new(_time.Silence(this, TimeSpan.FromMilliseconds(milliseconds), cancellationToken));
+}

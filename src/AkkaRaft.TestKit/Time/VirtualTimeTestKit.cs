@@ -1,0 +1,205 @@
+using Akka.Actor;
+using Akka.Configuration;
+using Xunit.Abstractions;
+
+namespace AkkaRaft.TestKit;
+
+/// <summary>
+/// Akka's TestKit in virtual time: <c>ExpectMsg</c>, <c>ExpectNoMsg</c>, <c>Within</c> and <c>AwaitAssert</c> advance it. Akka's other
+/// waits, such as <c>FishForMessage</c> and <c>AwaitCondition</c>, use real time, in which no timer fires.
+/// </summary>
+public abstract class VirtualTimeTestKit : Akka.TestKit.Xunit2.TestKit
+{
+    private readonly VirtualTime _time;
+
+    private protected VirtualTimeTestKit(Config config, ITestOutputHelper? output)
+        : base(config, "test", output) => _time = new VirtualTime((VirtualScheduler)Sys.Scheduler, TestKitSettings, Settle, Describe);
+
+    /// <summary>The virtual time that is left in the enclosing <c>Within</c>.</summary>
+    public new TimeSpan Remaining => _time.Remaining ?? throw new InvalidOperationException("Remaining needs an enclosing Within.");
+
+    /// <summary>The virtual time that is left in the enclosing <c>Within</c>, or the default timeout outside of one.</summary>
+    public new TimeSpan RemainingOrDefault => _time.Remaining ?? base.RemainingOrDefault;
+
+    /// <summary>The virtual time since the spec began.</summary>
+    protected TimeSpan Elapsed => _time.Now;
+
+    /// <summary>Creates a probe that waits in virtual time.</summary>
+    public override VirtualTimeProbe CreateTestProbe(string? name = null) => new(Sys, _time, name);
+
+    /// <summary>Waits in virtual time for a message of a type.</summary>
+    public new T ExpectMsg<T>(
+        TimeSpan? duration = null, string? hint = null, CancellationToken cancellationToken = default) =>
+        base.ExpectMsg<T>(_time.Arrival<T>(this, duration, hint, cancellationToken).Block(), hint, cancellationToken);
+
+    /// <summary>Waits in virtual time for a message of a type.</summary>
+    public new async ValueTask<T> ExpectMsgAsync<T>(
+        TimeSpan? duration = null, string? hint = null, CancellationToken cancellationToken = default) =>
+        base.ExpectMsg<T>(await _time.Arrival<T>(this, duration, hint, cancellationToken), hint, cancellationToken);
+
+    /// <summary>Waits in virtual time for a message that equals another.</summary>
+    public new T ExpectMsg<T>(
+        T message, TimeSpan? timeout = null, string? hint = null, CancellationToken cancellationToken = default) =>
+        base.ExpectMsg(message, _time.Arrival<T>(this, timeout, hint, cancellationToken).Block(), hint, cancellationToken);
+
+    /// <summary>Waits in virtual time for a message that equals another.</summary>
+    public new async ValueTask<T> ExpectMsgAsync<T>(
+        T message, TimeSpan? timeout = null, string? hint = null, CancellationToken cancellationToken = default) =>
+        base.ExpectMsg(message, await _time.Arrival<T>(this, timeout, hint, cancellationToken), hint, cancellationToken);
+
+    /// <summary>Waits in virtual time for a message that satisfies a predicate.</summary>
+    public new T ExpectMsg<T>(
+        Predicate<T> isMessage, TimeSpan? timeout = null, string? hint = null, CancellationToken cancellationToken = default) =>
+        base.ExpectMsg(isMessage, _time.Arrival<T>(this, timeout, hint, cancellationToken).Block(), hint, cancellationToken);
+
+    /// <summary>Waits in virtual time for a message that satisfies a predicate.</summary>
+    public new async ValueTask<T> ExpectMsgAsync<T>(
+        Predicate<T> isMessage, TimeSpan? timeout = null, string? hint = null, CancellationToken cancellationToken = default) =>
+        base.ExpectMsg(isMessage, await _time.Arrival<T>(this, timeout, hint, cancellationToken), hint, cancellationToken);
+
+    /// <summary>Waits in virtual time for a message and checks it.</summary>
+    public new T ExpectMsg<T>(
+        Action<T> assert, TimeSpan? timeout = null, string? hint = null, CancellationToken cancellationToken = default) =>
+        base.ExpectMsg(assert, _time.Arrival<T>(this, timeout, hint, cancellationToken).Block(), hint, cancellationToken);
+
+    /// <summary>Waits in virtual time for a message and checks it.</summary>
+    public new async ValueTask<T> ExpectMsgAsync<T>(
+        Action<T> assert, TimeSpan? timeout = null, string? hint = null, CancellationToken cancellationToken = default) =>
+        base.ExpectMsg(assert, await _time.Arrival<T>(this, timeout, hint, cancellationToken), hint, cancellationToken);
+
+    /// <summary>Waits in virtual time for a message whose content and sender satisfy a predicate.</summary>
+    public new T ExpectMsg<T>(
+        Func<T, IActorRef, bool> isMessageAndSender, TimeSpan? timeout = null, string? hint = null,
+        CancellationToken cancellationToken = default) =>
+        base.ExpectMsg(isMessageAndSender, _time.Arrival<T>(this, timeout, hint, cancellationToken).Block(), hint, cancellationToken);
+
+    /// <summary>Waits in virtual time for a message whose content and sender satisfy a predicate.</summary>
+    public new async ValueTask<T> ExpectMsgAsync<T>(
+        Func<T, IActorRef, bool> isMessageAndSender, TimeSpan? timeout = null, string? hint = null,
+        CancellationToken cancellationToken = default) =>
+        base.ExpectMsg(isMessageAndSender, await _time.Arrival<T>(this, timeout, hint, cancellationToken), hint, cancellationToken);
+
+    /// <summary>Waits in virtual time for a message and checks it and its sender.</summary>
+    public new T ExpectMsg<T>(
+        Action<T, IActorRef> assertMessageAndSender, TimeSpan? timeout = null, string? hint = null,
+        CancellationToken cancellationToken = default) =>
+        base.ExpectMsg(assertMessageAndSender, _time.Arrival<T>(this, timeout, hint, cancellationToken).Block(), hint, cancellationToken);
+
+    /// <summary>Waits in virtual time for a message and checks it and its sender.</summary>
+    public new async ValueTask<T> ExpectMsgAsync<T>(
+        Action<T, IActorRef> assertMessageAndSender, TimeSpan? timeout = null, string? hint = null,
+        CancellationToken cancellationToken = default) =>
+        base.ExpectMsg(assertMessageAndSender, await _time.Arrival<T>(this, timeout, hint, cancellationToken), hint, cancellationToken);
+
+    /// <summary>Waits in virtual time for a message that a comparer finds equal to another.</summary>
+    public new T ExpectMsg<T>(
+        T expected, Func<T, T, bool> comparer, TimeSpan? timeout = null, string? hint = null,
+        CancellationToken cancellationToken = default) =>
+        base.ExpectMsg(expected, comparer, _time.Arrival<T>(this, timeout, hint, cancellationToken).Block(), hint, cancellationToken);
+
+    /// <summary>Waits in virtual time for a message that a comparer finds equal to another.</summary>
+    public new async ValueTask<T> ExpectMsgAsync<T>(
+        T expected, Func<T, T, bool> comparer, TimeSpan? timeout = null, string? hint = null,
+        CancellationToken cancellationToken = default) =>
+        base.ExpectMsg(expected, comparer, await _time.Arrival<T>(this, timeout, hint, cancellationToken), hint, cancellationToken);
+
+    /// <summary>Advances virtual time for the rest of <c>Within</c> or the default time, and fails if a message arrives.</summary>
+    public new void ExpectNoMsg(CancellationToken cancellationToken = default) =>
+        _time.Silence(this, null, cancellationToken).Block();
+
+    /// <summary>Advances virtual time for the rest of <c>Within</c> or the default time, and fails if a message arrives.</summary>
+    public new ValueTask ExpectNoMsgAsync(CancellationToken cancellationToken = default) =>
+        new(_time.Silence(this, null, cancellationToken));
+
+    /// <summary>Advances virtual time for a time, and fails if a message arrives.</summary>
+    public new void ExpectNoMsg(TimeSpan duration, CancellationToken cancellationToken = default) =>
+        _time.Silence(this, duration, cancellationToken).Block();
+
+    /// <summary>Advances virtual time for a time, and fails if a message arrives.</summary>
+    public new ValueTask ExpectNoMsgAsync(TimeSpan duration, CancellationToken cancellationToken = default) =>
+        new(_time.Silence(this, duration, cancellationToken));
+
+    /// <summary>Advances virtual time for some milliseconds, and fails if a message arrives.</summary>
+    public new void ExpectNoMsg(int milliseconds, CancellationToken cancellationToken = default) =>
+        _time.Silence(this, TimeSpan.FromMilliseconds(milliseconds), cancellationToken).Block();
+
+    /// <summary>Advances virtual time for some milliseconds, and fails if a message arrives.</summary>
+    public new ValueTask ExpectNoMsgAsync(int milliseconds, CancellationToken cancellationToken = default) =>
+        new(_time.Silence(this, TimeSpan.FromMilliseconds(milliseconds), cancellationToken));
+
+    /// <summary>Fails if a block takes too much virtual time. Waits in it use the remaining time by default.</summary>
+    public new void Within(
+        TimeSpan max, Action action, TimeSpan? epsilonValue = null, CancellationToken cancellationToken = default) =>
+        Within(TimeSpan.Zero, max, action, null, epsilonValue, cancellationToken);
+
+    /// <summary>Fails if a block takes too little or too much virtual time.</summary>
+    public new void Within(
+        TimeSpan min, TimeSpan max, Action action, string? hint = null, TimeSpan? epsilonValue = null,
+        CancellationToken cancellationToken = default) =>
+        _time.Within(min, max, () => VirtualTime.Run(action), hint, epsilonValue, cancellationToken).Block();
+
+    /// <summary>Fails if a block takes too much virtual time. Waits in it use the remaining time by default.</summary>
+    public new T Within<T>(
+        TimeSpan max, Func<T> function, TimeSpan? epsilonValue = null, CancellationToken cancellationToken = default) =>
+        Within(TimeSpan.Zero, max, function, null, epsilonValue, cancellationToken);
+
+    /// <summary>Fails if a block takes too little or too much virtual time.</summary>
+    public new T Within<T>(
+        TimeSpan min, TimeSpan max, Func<T> function, string? hint = null, TimeSpan? epsilonValue = null,
+        CancellationToken cancellationToken = default) =>
+        WithinAsync(min, max, () => Task.FromResult(function()), hint, epsilonValue, cancellationToken).Block();
+
+    /// <summary>Fails if a block takes too much virtual time. Waits in it use the remaining time by default.</summary>
+    public new Task WithinAsync(
+        TimeSpan max, Func<Task> actionAsync, TimeSpan? epsilonValue = null, CancellationToken cancellationToken = default) =>
+        WithinAsync(TimeSpan.Zero, max, actionAsync, null, epsilonValue, cancellationToken);
+
+    /// <summary>Fails if a block takes too little or too much virtual time.</summary>
+    public new Task WithinAsync(
+        TimeSpan min, TimeSpan max, Func<Task> actionAsync, string? hint = null, TimeSpan? epsilonValue = null,
+        CancellationToken cancellationToken = default) =>
+        _time.Within(min, max, actionAsync, hint, epsilonValue, cancellationToken);
+
+    /// <summary>Fails if a block takes too much virtual time. Waits in it use the remaining time by default.</summary>
+    public new Task<T> WithinAsync<T>(
+        TimeSpan max, Func<Task<T>> function, TimeSpan? epsilonValue = null, CancellationToken cancellationToken = default) =>
+        WithinAsync(TimeSpan.Zero, max, function, null, epsilonValue, cancellationToken);
+
+    /// <summary>Fails if a block takes too little or too much virtual time.</summary>
+    public new Task<T> WithinAsync<T>(
+        TimeSpan min, TimeSpan max, Func<Task<T>> function, string? hint = null, TimeSpan? epsilonValue = null,
+        CancellationToken cancellationToken = default) =>
+        _time.Within(min, max, function, hint, epsilonValue, cancellationToken).Unwrap();
+
+    /// <summary>Advances virtual time until an assertion passes. It is tried every 100 ms by default.</summary>
+    public new void AwaitAssert(
+        Action assertion, TimeSpan? duration = null, TimeSpan? interval = null, CancellationToken cancellationToken = default) =>
+        _time.Retry(() => VirtualTime.Run(assertion), duration, interval, blocks: true, cancellationToken).Block();
+
+    /// <summary>Advances virtual time until an assertion passes. It is tried every 100 ms by default.</summary>
+    public new Task AwaitAssertAsync(
+        Action assertion, TimeSpan? duration = null, TimeSpan? interval = null, CancellationToken cancellationToken = default) =>
+        AwaitAssertAsync(() => VirtualTime.Run(assertion), duration, interval, cancellationToken);
+
+    /// <summary>Advances virtual time until an assertion passes. It is tried every 100 ms by default.</summary>
+    public new Task AwaitAssertAsync(
+        Func<Task> assertion, TimeSpan? duration = null, TimeSpan? interval = null, CancellationToken cancellationToken = default) =>
+        _time.Retry(assertion, duration, interval, blocks: false, cancellationToken);
+
+    /// <summary>Advances virtual time.</summary>
+    protected Task Advance(TimeSpan time) => _time.Until(() => false, time, CancellationToken.None);
+
+    /// <summary>Advances virtual time without firing timers, as if the process were paused. They fire late, with the next wait.</summary>
+    protected Task StandStill(TimeSpan time) => _time.StandStill(time);
+
+    /// <summary>Advances virtual time until a condition holds.</summary>
+    /// <param name="condition">Checked whenever all actors are idle.</param>
+    /// <param name="what">What the spec waits for, for the error message.</param>
+    /// <param name="within">The most virtual time. The default is the rest of the enclosing <c>Within</c>, or 30 seconds.</param>
+    /// <exception cref="RaftTestException">Time ran out, or an invariant was violated.</exception>
+    protected Task Await(Func<bool> condition, string what, TimeSpan? within = null) => _time.Await(condition, what, within);
+
+    private protected abstract Task Settle();
+
+    private protected abstract string Describe();
+}

@@ -1,0 +1,45 @@
+using Akka.Event;
+using AkkaRaft.Client;
+
+namespace AkkaRaft;
+
+/// <summary>Lets a client wait for its cluster.</summary>
+public static class RaftClientReadiness
+{
+    private static readonly TimeSpan ShortestAttempt = TimeSpan.FromMilliseconds(100);
+
+    /// <summary>
+    /// Waits until the cluster has a leader that a majority follows and that has applied everything committed. There is no timeout: after
+    /// each <c>akka-raft.client.timeout</c>, the client logs what it is waiting for and tries again.
+    /// </summary>
+    /// <param name="client">A client of the cluster.</param>
+    /// <param name="cancellationToken">Ends the wait.</param>
+    /// <exception cref="ObjectDisposedException">The client has stopped.</exception>
+    /// <exception cref="QueryFailedException">The cluster has a failure that waiting cannot resolve.</exception>
+    public static async Task WhenReadyAsync(this RaftClient client, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(client);
+        var log = Logging.GetLogger(client.System, typeof(RaftClient));
+        while (true)
+        {
+            try
+            {
+                // A query without a payload does not reach the state machine.
+                var read = new Request(RequestKind.Query, Payload.None) { Target = new QueryTarget(Consistency.Linearizable, null) };
+                await client.AskAsync(read, cancellationToken).ConfigureAwait(false);
+                return;
+            }
+            catch (QueryFailedException failure) when (!failure.IsFinal)
+            {
+                var why = failure.Facts is { NoAnswerFrom: [_, ..] silent, Leader: null, OfOtherClusters: [] }
+                    ? $"no leader, and no answer from {string.Join(", ", silent)}"
+                    : failure.Message;
+                log.Info("Waiting for the cluster: {Why}", why);
+                if (failure.Facts.Elapsed < ShortestAttempt)
+                {
+                    await Task.Delay(ShortestAttempt, cancellationToken).ConfigureAwait(false);
+                }
+            }
+        }
+    }
+}

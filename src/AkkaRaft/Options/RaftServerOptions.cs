@@ -1,0 +1,114 @@
+namespace AkkaRaft;
+
+/// <summary>
+/// The options of a server, for <c>WithRaft</c> in AkkaRaft.Hosting. A property that is set takes precedence over HOCON; one that is null
+/// is read from HOCON. The journal packages add <c>UseSqlite</c>, <c>UsePostgreSql</c> and <c>UseRaftLog</c>.
+/// </summary>
+public sealed class RaftServerOptions
+{
+    /// <summary><c>akka-raft.cluster-id</c>: the cluster's permanent name. The default is the name of the actor system.</summary>
+    public string? ClusterId { get; set; }
+
+    /// <summary><c>akka-raft.server-id</c>: this server's permanent name, one of <see cref="Members"/>. Required.</summary>
+    public string? ServerId { get; set; }
+
+    /// <summary>
+    /// <c>akka-raft.members</c>: the initial members by id. An address is <c>host:port</c> or <c>akka.tcp://system@host:port</c>; it is
+    /// empty with <see cref="MemberDiscovery.Cluster"/>. Unless remoting is configured, the server listens at its own <c>host:port</c>.
+    /// </summary>
+    public IDictionary<string, string> Members { get; } = new Dictionary<string, string>();
+
+    /// <summary><c>akka-raft.join</c>: whether a server without data waits until it is added to a running cluster.</summary>
+    public bool? Join { get; set; }
+
+    /// <summary><c>akka-raft.discovery</c>: whether addresses come from <see cref="Members"/> or from Akka.Cluster.</summary>
+    public MemberDiscovery? Discovery { get; set; }
+
+    /// <summary><c>akka-raft.discovery-role</c>: the role of the Akka.Cluster nodes that run servers; <c>raft</c> by default.</summary>
+    public string? DiscoveryRole { get; set; }
+
+    /// <summary><c>akka-raft.auto-join</c>: whether the leader adds discovered servers that wait to join.</summary>
+    public bool? AutoJoin { get; set; }
+
+    /// <summary><c>akka-raft.allow-plaintext</c>: whether the server may use an address other than loopback without TLS.</summary>
+    public bool? AllowPlaintext { get; set; }
+
+    /// <summary>
+    /// <c>akka-raft.snapshot-directory</c>: the folder for snapshots. The default is <c>snapshots</c> in the directory given to
+    /// <c>UseSqlite</c>, <c>UsePostgreSql</c> or <c>UseRaftLog</c>.
+    /// </summary>
+    public string? SnapshotDirectory { get; set; }
+
+    /// <summary>Turns snapshots off. The journal then grows without limit, and each start replays all of it.</summary>
+    public bool KeepWholeLog { get; set; }
+
+    /// <summary><c>akka-raft.election-timeout-min</c>: the shortest wait for a silent leader; 600 ms by default.</summary>
+    public TimeSpan? ElectionTimeoutMin { get; set; }
+
+    /// <summary><c>akka-raft.election-timeout-max</c>: the longest wait for a silent leader; 1 second by default.</summary>
+    public TimeSpan? ElectionTimeoutMax { get; set; }
+
+    /// <summary><c>akka-raft.heartbeat-interval</c>: how often an idle leader sends heartbeats; 100 ms by default.</summary>
+    public TimeSpan? HeartbeatInterval { get; set; }
+
+    /// <summary><c>akka-raft.priority</c>: a leader transfers leadership to a voter with a higher priority; 0 by default.</summary>
+    public int? Priority { get; set; }
+
+    /// <summary>
+    /// How long the host's start waits for the server to read its journal; 10 seconds by default. After that the start continues, so that
+    /// health checks are served during a long replay.
+    /// </summary>
+    public TimeSpan StartTimeout { get; set; } = TimeSpan.FromSeconds(10);
+
+    /// <summary>
+    /// Whether the host stops when a running server fails and cannot be restarted. By default the other actors keep running, and the
+    /// liveness check reports the failure. In both cases the exit code is 1.
+    /// </summary>
+    public bool StopHostOnFailure { get; set; }
+
+    internal RaftJournal? Journal { get; private set; }
+
+    internal string? DataDirectory { get; private set; }
+
+    /// <summary>Adds to <see cref="Members"/>.</summary>
+    /// <param name="members">
+    /// Each is <c>id=host:port</c>, or only an id with <see cref="MemberDiscovery.Cluster"/>. Commas separate several in one string.
+    /// </param>
+    /// <exception cref="ArgumentException">An id appears twice.</exception>
+    public RaftServerOptions AddMembers(params IEnumerable<string> members)
+    {
+        foreach (var member in members.SelectMany(list => list.Split(',')))
+        {
+            var parts = member.Split('=', 2, StringSplitOptions.TrimEntries);
+            if (!Members.TryAdd(parts[0], parts is [_, var address] ? address : ""))
+            {
+                throw new ArgumentException($"The id '{parts[0]}' appears twice. Give each member its own id.", nameof(members));
+            }
+        }
+
+        return this;
+    }
+
+    internal RaftServerOptions Use(string directory, Func<string, RaftJournal> journalIn)
+    {
+        ArgumentException.ThrowIfNullOrWhiteSpace(directory);
+        DataDirectory = Path.GetFullPath(directory);
+        Journal = journalIn(DataDirectory);
+        return this;
+    }
+
+    internal HoconLines ToHocon() => new HoconLines(nameof(RaftServerOptions))
+        .Add("akka-raft.cluster-id", ClusterId)
+        .Add("akka-raft.server-id", ServerId)
+        .Add("akka-raft.members", Members.Select(member => new RaftMember(new(member.Key), member.Value ?? "")), nameof(Members))
+        .Add("akka-raft.join", Join)
+        .Add("akka-raft.discovery", Discovery)
+        .Add("akka-raft.discovery-role", DiscoveryRole)
+        .Add("akka-raft.auto-join", AutoJoin)
+        .Add("akka-raft.allow-plaintext", AllowPlaintext)
+        .Add("akka-raft.snapshot-directory", KeepWholeLog ? "" : SnapshotDirectory, nameof(SnapshotDirectory))
+        .Add("akka-raft.election-timeout-min", ElectionTimeoutMin)
+        .Add("akka-raft.election-timeout-max", ElectionTimeoutMax)
+        .Add("akka-raft.heartbeat-interval", HeartbeatInterval)
+        .Add("akka-raft.priority", Priority);
+}
