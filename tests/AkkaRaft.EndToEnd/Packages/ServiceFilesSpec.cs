@@ -27,7 +27,7 @@ public sealed partial class ServiceFilesSpec
     public void The_nodes_file_on_the_page_is_whole()
     {
         using var folder = new TemporaryFolder();
-        var file = folder.File("node.conf", NodeFile().Match(Read("operations.md")).Groups[1].Value);
+        var file = folder.File("node.conf", NodeFile().Match(Read("guide/operations.md")).Groups[1].Value);
 
         var (_, settings) = NodeHost.Load(NodeConfiguration.Load(file));
 
