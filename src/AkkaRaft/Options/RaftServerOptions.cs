@@ -4,7 +4,7 @@ namespace AkkaRaft;
 /// The options of a server, for <c>WithRaft</c> in AkkaRaft.Hosting. A property that is set takes precedence over HOCON; one that is null
 /// is read from HOCON. The journal packages add <c>UseSqlite</c>, <c>UsePostgreSql</c> and <c>UseRaftLog</c>.
 /// </summary>
-public sealed class RaftServerOptions
+public sealed record RaftServerOptions
 {
     /// <summary><c>akka-raft.cluster-id</c>: the cluster's permanent name. The default is the name of the actor system.</summary>
     public string? ClusterId { get; set; }
