@@ -117,33 +117,27 @@ public sealed partial class RecipesTests
                 settings[entry.Key] = entry.Value.Text;
             }
 
-            await foreach (var happened in store.WatchAsync("config/", page.Revision + 1, stop))
+            await foreach (var change in store.WatchAsync("config/", page.Revision + 1, stop))
             {
-                if (happened.Kind == KeyEventKind.Set)
+                if (change.Kind == KeyEventKind.Set)
                 {
-                    settings[happened.Key] = happened.Value.Text;
+                    settings[change.Key] = change.Value.Text;
                 }
                 else
                 {
-                    settings.TryRemove(happened.Key, out _);
+                    settings.TryRemove(change.Key, out _);
                 }
-
-                Console.WriteLine($"{happened.Key} changed at revision {happened.Revision}.");
             }
         }
     }
 
     private static async Task CountAsync(KeyValueClient store)
     {
-        while (true)
+        for (var done = false; !done;)
         {
             var counter = await store.GetAsync("counter");
             var next = long.Parse(counter?.Value.Text ?? "0") + 1;
-            var compared = await store.CompareRevisionAndSetAsync("counter", counter?.Revision ?? 0, $"{next}");
-            if (compared.Succeeded)
-            {
-                break;
-            }
+            done = (await store.CompareRevisionAndSetAsync("counter", counter?.Revision ?? 0, $"{next}")).Succeeded;
         }
     }
 
