@@ -1,7 +1,4 @@
 using System.Text.RegularExpressions;
-using Microsoft.CodeAnalysis;
-using Microsoft.CodeAnalysis.CSharp;
-using Microsoft.CodeAnalysis.CSharp.Syntax;
 
 namespace AkkaRaft.Tidy;
 
@@ -11,20 +8,6 @@ namespace AkkaRaft.Tidy;
 /// </summary>
 public partial class PackageReadmeTests
 {
-    private const string ImplicitUsings =
-        """
-        global using System;
-        global using System.Collections.Generic;
-        global using System.IO;
-        global using System.Linq;
-        global using System.Threading;
-        global using System.Threading.Tasks;
-        """;
-
-    private static readonly Lazy<MetadataReference[]> References = new(() =>
-        [.. ((string)AppContext.GetData("TRUSTED_PLATFORM_ASSEMBLIES")!).Split(Path.PathSeparator)
-            .Select(path => MetadataReference.CreateFromFile(path))]);
-
     public static TheoryData<string> Readmes => [.. Repository.Files("src", "README.md")];
 
     [Theory]
@@ -42,18 +25,7 @@ public partial class PackageReadmeTests
     public void Code_that_does_not_compile_is_found() =>
         Assert.Contains("NoSuchMethod", Assert.Single(ErrorsIn("AkkaRaft.Raft.NoSuchMethod();")));
 
-    private static IEnumerable<string> ErrorsIn(string program)
-    {
-        var tree = CSharpSyntaxTree.ParseText(program);
-        var isProgram = tree.GetRoot().ChildNodes().OfType<GlobalStatementSyntax>().Any();
-        var options = new CSharpCompilationOptions(
-            isProgram ? OutputKind.ConsoleApplication : OutputKind.DynamicallyLinkedLibrary,
-            nullableContextOptions: NullableContextOptions.Enable);
-        return CSharpCompilation.Create("Readme", [tree, CSharpSyntaxTree.ParseText(ImplicitUsings)], References.Value, options)
-            .GetDiagnostics()
-            .Where(diagnostic => diagnostic.Severity == DiagnosticSeverity.Error)
-            .Select(diagnostic => diagnostic.ToString());
-    }
+    private static IEnumerable<string> ErrorsIn(string program) => Compiler.Compile(program).Errors();
 
     [GeneratedRegex("^```csharp\r?\n(using .*?)^```", RegexOptions.Multiline | RegexOptions.Singleline)]
     private static partial Regex Code();

@@ -23,3 +23,11 @@ internal sealed class Worker(RaftClient raft, bool fails) : BackgroundService
         Console.WriteLine(fails ? throw new InvalidOperationException("The worker failed.") : "The cluster is ready.");
     }
 }
+
+// The analyzer in the package must warn about this.
+internal sealed class LastSeen() : StateMachine<DateTime, string, string>(DateTime.UnixEpoch)
+{
+    public override (DateTime, object?) Apply(DateTime state, string command) => (DateTime.UtcNow, null);
+
+    public override object? Query(DateTime state, string query) => state;
+}

@@ -17,6 +17,8 @@ public sealed class PackageFeed : IAsyncLifetime, IDisposable
 
     internal static string UserHost => "UserHost";
 
+    internal string BuildOutput { get; private set; } = "";
+
     private static string Configuration => new DirectoryInfo(AppContext.BaseDirectory).Parent!.Name;
 
     /// <summary>The packages, as files.</summary>
@@ -55,9 +57,10 @@ public sealed class PackageFeed : IAsyncLifetime, IDisposable
             "Solution",
             Samples.Append(UserHost).Select(sample =>
                 new XElement("Project", new XAttribute("Path", $"{sample}/{sample}.csproj")))).ToString());
-        await Task.WhenAll(
+        var outputs = await Task.WhenAll(
             RunAsync(_folder.Path, "build", "samples.slnx", "-c", "Release", "-v", "quiet", "-nodeReuse:false"),
             RunAsync(_folder.Path, "tool", "install", "AkkaRaft.Tool", "--version", _version, "--tool-path", "tools"));
+        BuildOutput = outputs[0];
     }
 
     /// <inheritdoc />
@@ -66,10 +69,11 @@ public sealed class PackageFeed : IAsyncLifetime, IDisposable
     /// <inheritdoc />
     public void Dispose() => _folder.Dispose();
 
-    private static async Task RunAsync(string folder, params string[] arguments)
+    private static async Task<string> RunAsync(string folder, params string[] arguments)
     {
         var run = await ReadmeProgram.RunAsync("dotnet", folder, arguments);
         Assert.True(run.ExitCode == 0, $"dotnet {string.Join(' ', arguments)} ended with {run.ExitCode}:\n{run.Output}{run.Error}");
+        return run.Output;
     }
 
     /// <summary>

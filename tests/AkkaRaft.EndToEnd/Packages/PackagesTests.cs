@@ -26,6 +26,15 @@ public sealed partial class PackagesTests(PackageFeed feed) : IClassFixture<Pack
     }
 
     [Fact]
+    public void A_user_of_the_packages_is_warned_about_a_clock_and_the_samples_get_no_warning()
+    {
+        var warning = Assert.Single(feed.BuildOutput.Split('\n').Distinct(), line => line.Contains("warning RAFT"));
+
+        Assert.Contains("warning RAFT001: 'DateTime.UtcNow' reads the server's clock", warning);
+        Assert.DoesNotContain("AD0001", feed.BuildOutput);
+    }
+
+    [Fact]
     public async Task A_wrong_option_is_printed_once_and_fails_the_process()
     {
         var run = await ReadmeProgram.RunAsync("dotnet", feed.NewFolder("wrong"), UserHost, "b", "a=127.0.0.1:1");
@@ -68,6 +77,7 @@ public sealed partial class PackagesTests(PackageFeed feed) : IClassFixture<Pack
     {
         var names = feed.Files.Select(file => Version().Replace(Path.GetFileName(file), "")).Order(StringComparer.Ordinal);
         var projects = Directory.GetDirectories(Path.Combine(ReadmeProgram.RepositoryRoot(), "src"))
+            .Where(folder => Path.GetFileName(folder) != "AkkaRaft.Analyzers")
             .Select(folder => Path.GetFileName(folder) is var name and not "AkkaRaft.Node" ? name : "AkkaRaft.Tool");
         Assert.Equal(projects.Order(StringComparer.Ordinal), names);
 

@@ -1,0 +1,98 @@
+using System.Collections.Concurrent;
+using System.Collections.Immutable;
+using Microsoft.CodeAnalysis;
+using Microsoft.CodeAnalysis.Diagnostics;
+
+namespace AkkaRaft.Analyzers;
+
+/// <summary>Warns about code that can give each server a different state, in a state machine and in the code that it calls.</summary>
+[DiagnosticAnalyzer(LanguageNames.CSharp)]
+public sealed class DeterminismAnalyzer : DiagnosticAnalyzer
+{
+    /// <inheritdoc />
+    public override ImmutableArray<DiagnosticDescriptor> SupportedDiagnostics => Rules.All;
+
+    /// <inheritdoc />
+    public override void Initialize(AnalysisContext context)
+    {
+        context.EnableConcurrentExecution();
+        context.ConfigureGeneratedCodeAnalysis(GeneratedCodeAnalysisFlags.None);
+        context.RegisterCompilationStartAction(start =>
+        {
+            if (start.Compilation.GetTypeByMetadataName("AkkaRaft.IStateMachine") is { } stateMachine)
+            {
+                var graph = new CallGraph(stateMachine);
+                start.RegisterOperationAction(graph.Add, Rules.Operations);
+                start.RegisterCompilationEndAction(graph.ReportReachable);
+            }
+        });
+    }
+
+    private sealed class CallGraph(INamedTypeSymbol stateMachine)
+    {
+        private readonly ConcurrentDictionary<ISymbol, Node> _nodes = new(SymbolEqualityComparer.Default);
+
+        public void Add(OperationAnalysisContext context)
+        {
+            var (operation, owner) = (context.Operation, context.ContainingSymbol);
+            var isEntry = IsEntry(owner);
+
+            // An initializer runs when an object is created, not when its member is read.
+            var node = NodeOf(isEntry ? stateMachine : owner is IMethodSymbol || owner.IsStatic ? owner : owner.ContainingType ?? owner);
+            var used = Rules.MemberOf(operation);
+            if (used is not null && SymbolEqualityComparer.Default.Equals(used.ContainingAssembly, owner.ContainingAssembly))
+            {
+                node.Calls.Enqueue(NodeOf(used));
+                if (used is IMethodSymbol { MethodKind: MethodKind.Constructor })
+                {
+                    node.Calls.Enqueue(NodeOf(used.ContainingType));
+                }
+            }
+
+            if (Rules.BrokenBy(operation) is { } rule)
+            {
+                // Editors show only what is reported at once. The rest needs the whole graph, and appears in a build.
+                Action<Diagnostic> report = isEntry ? context.ReportDiagnostic : node.Warnings.Enqueue;
+                var location = used is null ? operation.Syntax.GetFirstToken().GetLocation() : operation.Syntax.GetLocation();
+                report(Diagnostic.Create(rule, location, NameOf(used) ?? operation.Syntax.GetFirstToken().Text));
+            }
+        }
+
+        public void ReportReachable(CompilationAnalysisContext context)
+        {
+            var pending = new Stack<Node>([NodeOf(stateMachine)]);
+            var seen = new HashSet<Node>(pending);
+            while (pending.Count > 0)
+            {
+                var node = pending.Pop();
+                node.Warnings.ToList().ForEach(context.ReportDiagnostic);
+                node.Calls.Where(seen.Add).ToList().ForEach(pending.Push);
+            }
+        }
+
+        private static string? NameOf(ISymbol? member) =>
+            member is null ? null : member.Name == ".ctor" ? member.ContainingType.Name : $"{member.ContainingType?.Name}.{member.Name}";
+
+        /// <summary>Queries, checks and captures do not change the state, so they may differ between servers.</summary>
+        private bool IsEntry(ISymbol member) =>
+            member is { IsStatic: false, ContainingType: { } type }
+                and not IMethodSymbol { MethodKind: MethodKind.Ordinary, DeclaredAccessibility: Accessibility.Private }
+            && type.AllInterfaces.Contains(stateMachine, SymbolEqualityComparer.Default)
+            && member.Name.Split('.').Last() is not ("Query" or "Accepts" or "Capture");
+
+        /// <summary>Accessors share the node of their property, and overrides that of the method that they override.</summary>
+        private Node NodeOf(ISymbol symbol) => symbol switch
+        {
+            IMethodSymbol { AssociatedSymbol: { } property } => NodeOf(property),
+            IMethodSymbol { OverriddenMethod: { DeclaringSyntaxReferences.Length: > 0 } overridden } => NodeOf(overridden),
+            _ => _nodes.GetOrAdd(symbol.OriginalDefinition, _ => new Node()),
+        };
+    }
+
+    private sealed class Node
+    {
+        public ConcurrentQueue<Node> Calls { get; } = new();
+
+        public ConcurrentQueue<Diagnostic> Warnings { get; } = new();
+    }
+}

@@ -1,0 +1,96 @@
+using AkkaRaft.Analyzers;
+using Microsoft.CodeAnalysis.Diagnostics;
+
+namespace AkkaRaft.Tidy;
+
+/// <summary>What the analyzer reports. PackagesTests checks that users of the package get it.</summary>
+public class AnalyzerTests
+{
+    [Theory]
+    [InlineData("RAFT001", "_ = DateTime.UtcNow;")]
+    [InlineData("RAFT001", "_ = TimeProvider.System.GetUtcNow();")]
+    [InlineData("RAFT002", "Random.Shared.Next();")]
+    [InlineData("RAFT002", "new Random().Next();")]
+    [InlineData("RAFT003", "Func<Guid> next = Guid.NewGuid;")]
+    [InlineData("RAFT004", "File.ReadAllText(text);")]
+    [InlineData("RAFT004", "_ = Environment.MachineName;")]
+    [InlineData("RAFT005", "Func<Task, Task> later = async task => await task;")]
+    [InlineData("RAFT005", "Task.Run(() => 1);")]
+    [InlineData("RAFT006", "state.OrderBy(pair => pair.Key);")]
+    [InlineData("RAFT006", "state.OrderBy(pair => (pair.Value, pair.Key));")]
+    [InlineData("RAFT006", "new List<string>().Sort();")]
+    [InlineData("RAFT006", "new SortedSet<string>();")]
+    [InlineData("RAFT006", "state.ToImmutableSortedDictionary();")]
+    [InlineData("RAFT006", "text.ToUpper();")]
+    [InlineData("RAFT006", "string.Compare(text, text, StringComparison.CurrentCulture);")]
+    [InlineData("RAFT007", "foreach (var (key, value) in state) { }")]
+    [InlineData("RAFT007", "state.Keys.Where(key => key != text).First();")]
+    [InlineData("RAFT007", "int[] all = [.. new Dictionary<int, int>().Values];")]
+    [InlineData("RAFT007", "string.Join(text, new HashSet<string>());")]
+    [InlineData("RAFT007", "text.GetHashCode();")]
+    public async Task Nondeterministic_code_gets_one_warning(string id, string code)
+    {
+        Assert.Equal([id], await WarningsAsync(code));
+        Assert.Contains(id, Repository.Read("docs/guide/analyzer.md"));
+    }
+
+    [Theory]
+    [InlineData("new Random(text.Length).Next(); Guid.Parse(text); DateTime.UnixEpoch.AddDays(1); _ = nameof(DateTime.Now);")]
+    [InlineData("state.Values.Sum(); state.Values.Max(); state.Count(pair => pair.Value > 0); HashSet<string> keys = [.. state.Keys];")]
+    [InlineData("state.Keys.Order(StringComparer.Ordinal).Select(key => key).First(); text.ToUpperInvariant();")]
+    [InlineData("foreach (var key in new SortedDictionary<string, int>(StringComparer.Ordinal).Keys) { }")]
+    [InlineData("new StreamReader(new MemoryStream()).ReadToEnd(); Console.WriteLine(text);")]
+    public async Task Deterministic_code_gets_none(string code) => Assert.Empty(await WarningsAsync(code));
+
+    [Theory]
+    [InlineData("A.B(1);", "class A { public static object B<T>(T t) => t is 0 ? B(t) : C; static object C => Guid.NewGuid(); }")]
+    [InlineData("new A();", "record A { public Guid Id { get; init; } = Guid.NewGuid(); }")]
+    [InlineData("_ = A.Id;", "class A { public static readonly Guid Id = Guid.NewGuid(); }")]
+    [InlineData("default(A)!.M();", "abstract class A { public abstract Guid M(); } class B : A { public override Guid M() => Guid.NewGuid(); }")]
+    public async Task Other_code_is_checked_only_if_the_state_machine_uses_it(string call, string other)
+    {
+        Assert.Equal(["RAFT003"], await WarningsAsync(call, other));
+        Assert.Empty(await WarningsAsync("", other));
+    }
+
+    [Fact]
+    public async Task A_command_may_bring_a_new_id() =>
+        Assert.Empty(await WarningsAsync("_ = default(Open)!.Id;", "record Open { public Guid Id { get; init; } = Guid.NewGuid(); }"));
+
+    [Fact]
+    public async Task A_type_of_the_user_may_have_the_name_of_a_system_type() =>
+        Assert.Empty(await WarningsAsync("new File(text);", "record File(string Name);"));
+
+    [Fact]
+    public async Task Fields_private_methods_and_initial_states_are_checked() => Assert.Equal(
+        ["RAFT001", "RAFT002", "RAFT003"],
+        await WarningsAsync("", """
+            class Dice : IStateMachine<int, int>
+            {
+                private readonly Random _random = new();
+                object IStateMachine<int, int>.Apply(AkkaRaft.Core.LogIndex index, int command) => Now();
+                object IStateMachine<int, int>.Query(int query) => DateTime.Now;
+                private object Now() => DateTime.Now;
+            }
+            abstract class Named() : StateMachine<Guid, int, int>(Guid.NewGuid());
+            abstract class Sorted() : StateMachine<SortedSet<string>, int, int>(new());
+            """));
+
+    private static async Task<List<string>> WarningsAsync(string apply, string other = "")
+    {
+        var compilation = Compiler.Compile($$"""
+            using System.Collections.Immutable;
+            using AkkaRaft;
+            using State = System.Collections.Immutable.ImmutableDictionary<string, int>;
+            class Machine() : StateMachine<State, string, string>(State.Empty)
+            {
+                public override (State, object?) Apply(State state, string text) { {{apply}} return (state, null); }
+                public override object? Query(State state, string query) => state.Keys.ToList();
+            }
+            {{other}}
+            """);
+        Findings.AssertNone(compilation.Errors());
+        var warnings = await compilation.WithAnalyzers([new DeterminismAnalyzer()]).GetAnalyzerDiagnosticsAsync();
+        return [.. warnings.Select(warning => warning.Id).Order()];
+    }
+}
