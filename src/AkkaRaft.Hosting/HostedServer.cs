@@ -4,6 +4,7 @@ using Akka.Actor.Setup;
 using Akka.DependencyInjection;
 using Akka.Event;
 using Akka.Hosting;
+using AkkaRaft.Server;
 
 namespace AkkaRaft.Hosting;
 
@@ -44,10 +45,16 @@ internal sealed class HostedServer(RaftServerOptions options, Func<IServiceProvi
             RaftHealth.Of(system).Watch(_raft);
             var started = Raft.WhenStarted(_raft);
             await AwaitStartedAsync(system, started, host.Stopping).ConfigureAwait(false);
+            if (started.IsCompletedSuccessfully && options.DataDirectory is { } own)
+            {
+                new DirectoryIdentity(DirectoryIdentity.LatestFormat, settings.ClusterId, settings.ServerId.Value).WriteIfMissing(own);
+            }
+
             _ = FailHostAsync(host, started, failure.Task);
         }
         catch (Exception cause) when (cause
-            is RaftConfigurationException or RaftJournalException or DataDamagedException or IOException or UnauthorizedAccessException)
+            is RaftConfigurationException or RaftJournalException or DataDamagedException or RulesUnsupportedException
+            or IOException or UnauthorizedAccessException)
         {
             throw CannotStart(system, cause);
         }

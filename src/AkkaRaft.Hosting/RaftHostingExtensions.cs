@@ -62,6 +62,19 @@ public static class RaftHostingExtensions
             .WithActors((system, _) => new HostFailures(system).WatchBackgroundServices());
     }
 
+    /// <summary>Serializes a type, and all types derived from it, with your functions instead of JSON. Call it on servers and clients.</summary>
+    /// <param name="akka">The system's builder.</param>
+    /// <param name="id">A unique Akka serializer id, at least 100. The log stores it, so it must never change.</param>
+    /// <param name="write">Serializes a value.</param>
+    /// <param name="read">Deserializes a value.</param>
+    public static AkkaConfigurationBuilder WithRaftSerializer<T>(
+        this AkkaConfigurationBuilder akka, int id, Func<T, byte[]> write, Func<byte[], T> read)
+        where T : notnull
+    {
+        ArgumentOutOfRangeException.ThrowIfLessThan(id, 100);
+        return akka.WithCustomSerializer($"raft-{id}", [typeof(T)], system => new DelegateSerializer<T>(system, id, write, read));
+    }
+
     /// <summary>
     /// Adds the section <c>akka.coordination.lease.raft</c>, whose leases a Raft cluster with the key-value store keeps. The options are
     /// what Akka.Cluster.Hosting takes as a <c>LeaseImplementation</c>.

@@ -34,7 +34,7 @@ public sealed partial class EmbeddedClientTests
     [Fact]
     public void The_readmes_node_connects_again_soon()
     {
-        var readme = File.ReadAllText(Path.Combine(AppContext.BaseDirectory, "README.md"));
+        var readme = ReadmeProgram.Read("docs/guide/without-hosting.md");
         var code = Code().Matches(readme).Single(block => block.Value.Contains("Raft.Start(", StringComparison.Ordinal)).Value;
         var file = Hocon().Matches(readme).Single(block => block.Value.Contains("akka-raft {", StringComparison.Ordinal)).Groups[1].Value;
 

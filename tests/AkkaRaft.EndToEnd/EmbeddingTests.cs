@@ -4,14 +4,14 @@ using AkkaRaft.EndToEnd.Harness;
 
 namespace AkkaRaft.EndToEnd;
 
-/// <summary>The programs that the README prints, built and run as they stand there.</summary>
+/// <summary>The programs that the guide prints, built and run as they stand there.</summary>
 public sealed partial class EmbeddingTests
 {
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
 
     [Trait("Lane", "process")]
     [Fact]
-    public async Task The_READMEs_programs_build_as_printed_and_commit_and_a_missing_package_is_named()
+    public async Task The_guides_programs_build_as_printed_and_commit_and_a_missing_package_is_named()
     {
         using var folder = new TemporaryFolder();
         var ports = Ports.Free(3);
@@ -49,7 +49,15 @@ public sealed partial class EmbeddingTests
     }
 
     [Fact]
-    public void The_READMEs_packages_have_the_versions_of_this_repository()
+    public void The_guides_specs_are_the_ones_that_run()
+    {
+        var source = ReadmeProgram.Read("tests/AkkaRaft.EndToEnd/BankSpec.cs");
+
+        Assert.Contains(source[source.IndexOf("public sealed", StringComparison.Ordinal)..], ReadmeProgram.Read("docs/guide/testing.md"));
+    }
+
+    [Fact]
+    public void The_guides_packages_have_the_versions_of_this_repository()
     {
         var central = File.ReadAllText(Path.Combine(ReadmeProgram.RepositoryRoot(), "Directory.Packages.props"));
         var printed = Package().Matches(ReadmeProgram.BlockWith("xml", "<Project"));

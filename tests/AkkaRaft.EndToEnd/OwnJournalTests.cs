@@ -56,7 +56,7 @@ public sealed partial class OwnJournalTests
 
     private static Config ConfigIn(string folder)
     {
-        var readme = File.ReadAllText(Path.Combine(AppContext.BaseDirectory, "README.md"));
+        var readme = ReadmeProgram.Read("docs/guide/without-hosting.md");
         var section = JournalSection().Match(readme);
         Assert.True(section.Success, "The README shows no section raft-journal.");
         return ConfigurationFactory.ParseString(

@@ -1,6 +1,5 @@
 using System.Text.Json;
 using AkkaRaft.Server;
-using AkkaRaft.Snapshots;
 
 namespace AkkaRaft.Node.Hosting;
 
@@ -9,13 +8,12 @@ namespace AkkaRaft.Node.Hosting;
 /// </summary>
 internal sealed class DataDirectory : IDisposable
 {
-    private const int FormatVersion = 1;
     private const string LockFileName = "lock";
-    private const string IdentityFileName = "identity.json";
-    private readonly Identity _identity;
+    private const string IdentityFileName = DirectoryIdentity.FileName;
+    private readonly DirectoryIdentity _identity;
     private readonly FileStream _lock;
 
-    private DataDirectory(string path, Identity identity, FileStream lockFile)
+    private DataDirectory(string path, DirectoryIdentity identity, FileStream lockFile)
     {
         Path = path;
         _identity = identity;
@@ -45,7 +43,7 @@ internal sealed class DataDirectory : IDisposable
             throw new NodeException($"The data directory {fullPath} cannot be made: {failure.Message}", ExitCodes.Failure, failure);
         }
 
-        var directory = new DataDirectory(fullPath, new Identity(FormatVersion, clusterId, serverId), Lock(fullPath));
+        var directory = new DataDirectory(fullPath, new DirectoryIdentity(DirectoryIdentity.LatestFormat, clusterId, serverId), Lock(fullPath));
         try
         {
             directory.CheckIdentity();
@@ -63,7 +61,7 @@ internal sealed class DataDirectory : IDisposable
 
     /// <summary>Says whose a data directory is, without taking it.</summary>
     /// <exception cref="NodeException">It is no data directory.</exception>
-    public static Identity IdentityOf(string path)
+    public static DirectoryIdentity IdentityOf(string path)
     {
         var file = System.IO.Path.Combine(path, IdentityFileName);
         return File.Exists(file)
@@ -82,14 +80,7 @@ internal sealed class DataDirectory : IDisposable
 
         try
         {
-            // The journal's file is in the folder for good before the name is that says so.
-            DirectorySync.Flush(Path);
-            if (System.IO.Path.GetDirectoryName(Path) is { } parent)
-            {
-                DirectorySync.Flush(parent);
-            }
-
-            WriteDurably(System.IO.Path.Combine(Path, IdentityFileName), JsonSerializer.SerializeToUtf8Bytes(_identity));
+            _identity.WriteIfMissing(Path);
             IsNew = false;
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
@@ -182,12 +173,12 @@ internal sealed class DataDirectory : IDisposable
         }
     }
 
-    private static Identity Read(string file)
+    private static DirectoryIdentity Read(string file)
     {
-        Identity? found;
+        DirectoryIdentity? found;
         try
         {
-            found = JsonSerializer.Deserialize<Identity>(File.ReadAllBytes(file));
+            found = JsonSerializer.Deserialize<DirectoryIdentity>(File.ReadAllBytes(file));
         }
         catch (Exception failure) when (failure is JsonException or IOException or UnauthorizedAccessException)
         {
@@ -199,30 +190,11 @@ internal sealed class DataDirectory : IDisposable
             throw new NodeException($"{file} is damaged: it does not name a format, a server and a cluster.", ExitCodes.Failure);
         }
 
-        return found.Format <= FormatVersion
+        return found.Format <= DirectoryIdentity.LatestFormat
             ? found
             : throw new NodeException(
-                $"The data directory of {file} has format {found.Format}; this program knows formats up to {FormatVersion}."
+                $"The data directory of {file} has format {found.Format}; this program knows formats up to {DirectoryIdentity.LatestFormat}."
                 + " Use the newer program.",
                 ExitCodes.Failure);
     }
-
-    private static void WriteDurably(string file, byte[] content)
-    {
-        var temporary = file + ".tmp";
-        CrashPoint.Reached(CrashPoint.BeforeWrite);
-        using (var stream = new FileStream(temporary, FileMode.Create, FileAccess.Write))
-        {
-            stream.Write(content);
-            stream.Flush(flushToDisk: true);
-        }
-
-        CrashPoint.Reached(CrashPoint.AfterWrite);
-        File.Move(temporary, file, overwrite: true);
-        CrashPoint.Reached(CrashPoint.AfterRename);
-        DirectorySync.Flush(System.IO.Path.GetDirectoryName(file)!);
-    }
-
-    /// <summary>Whose a data directory is.</summary>
-    internal sealed record Identity(int Format, string Cluster, string Server);
 }

@@ -1,4 +1,5 @@
 using AkkaRaft.Core;
+using AkkaRaft.Server;
 using AkkaRaft.Snapshots;
 
 namespace AkkaRaft.Node.Hosting;
@@ -12,7 +13,7 @@ internal sealed class DataDirectoryInspection
     private readonly List<string> _faults;
     private readonly List<InspectedSnapshot> _snapshots = [];
 
-    private DataDirectoryInspection(string path, DataDirectory.Identity identity, JournalInspection journal)
+    private DataDirectoryInspection(string path, DirectoryIdentity identity, JournalInspection journal)
     {
         Path = path;
         Identity = identity;
@@ -23,7 +24,7 @@ internal sealed class DataDirectoryInspection
     public string Path { get; }
 
     /// <summary>The server and the cluster that the directory belongs to.</summary>
-    public DataDirectory.Identity Identity { get; }
+    public DirectoryIdentity Identity { get; }
 
     public JournalInspection Journal { get; }
 
@@ -69,7 +70,7 @@ internal sealed class DataDirectoryInspection
     /// <summary>
     /// A node that runs may write what is read, or delete it. So what looks like damage then is read again before it is called that.
     /// </summary>
-    private static JournalInspection InspectJournal(string path, DataDirectory.Identity identity, string? location, bool isInUse)
+    private static JournalInspection InspectJournal(string path, DirectoryIdentity identity, string? location, bool isInUse)
     {
         for (var reading = 1; ; reading++)
         {

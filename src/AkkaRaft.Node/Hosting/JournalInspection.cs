@@ -8,12 +8,12 @@ namespace AkkaRaft.Node.Hosting;
 internal sealed class JournalInspection
 {
     private readonly List<string> _faults = [];
-    private readonly DataDirectory.Identity _identity;
+    private readonly DirectoryIdentity _identity;
     private readonly string _name;
     private long _trimmedUpTo;
     private long _lastDeleted;
 
-    private JournalInspection(IJournalSource journal, DataDirectory.Identity identity)
+    private JournalInspection(IJournalSource journal, DirectoryIdentity identity)
     {
         _identity = identity;
         _name = journal.Name;
@@ -41,7 +41,7 @@ internal sealed class JournalInspection
     /// <summary>Reads a journal to its end.</summary>
     /// <param name="journal">The journal.</param>
     /// <param name="identity">The identity of the data directory that it belongs to.</param>
-    public static JournalInspection Of(IJournalSource journal, DataDirectory.Identity identity)
+    public static JournalInspection Of(IJournalSource journal, DirectoryIdentity identity)
     {
         var inspection = new JournalInspection(journal, identity);
         inspection.Read(journal);

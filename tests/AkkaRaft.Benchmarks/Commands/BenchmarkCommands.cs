@@ -23,6 +23,7 @@ internal static class BenchmarkCommands
             GrowthCommand.Create(),
             IdleCommand.Create(),
             WatchesCommand.Create(),
+            TypedCommand.Create(),
             MicroCommand.Create(),
             LoadCommand.Create(),
         };

@@ -71,7 +71,9 @@ internal static partial class ReadmeProgram
         return (process.ExitCode, await output, await error);
     }
 
-    private static string Text => File.ReadAllText(Path.Combine(AppContext.BaseDirectory, "README.md"));
+    public static string Read(string path) => File.ReadAllText(Path.Combine(RepositoryRoot(), path));
+
+    private static string Text => Read("README.md") + Read("docs/guide/without-hosting.md");
 
     public static string RepositoryRoot()
     {

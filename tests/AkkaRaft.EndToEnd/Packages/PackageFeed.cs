@@ -9,7 +9,7 @@ namespace AkkaRaft.EndToEnd.Packages;
 /// </summary>
 public sealed class PackageFeed : IAsyncLifetime, IDisposable
 {
-    private static readonly string[] Samples = ["Counter", "LeaseMajority", "WorkQueue"];
+    private static readonly string[] Samples = ["Bank", "Counter", "LeaseMajority", "WorkQueue"];
 
     /// <summary>No other run has it, so that no package is taken from a cache.</summary>
     private readonly string _version = $"0.1.0-test.{DateTime.UtcNow.Ticks}";
@@ -27,7 +27,7 @@ public sealed class PackageFeed : IAsyncLifetime, IDisposable
     /// <summary>The first port of the sample LeaseMajority, which has three in a row.</summary>
     internal int LeaseMajorityPort { get; } = Ports.Row(3);
 
-    /// <summary>The first port of the sample Counter, which has three in a row.</summary>
+    /// <summary>The first port of the README's counter, which has three in a row.</summary>
     internal int CounterPort { get; } = Ports.Row(3);
 
     /// <summary>The program, as the tool's installation has it.</summary>
@@ -96,11 +96,11 @@ public sealed class PackageFeed : IAsyncLifetime, IDisposable
     private void WriteProject(string sample)
     {
         var root = ReadmeProgram.RepositoryRoot();
-        var source = Path.Combine(root, sample == UserHost ? "tests" : "samples", sample);
+        var source = Path.Combine(root, sample == UserHost ? "tests" : "samples", sample == "Counter" ? "Bank" : sample);
         var target = Directory.CreateDirectory(Path.Combine(_folder.Path, sample)).FullName;
         var versions = XDocument.Load(Path.Combine(root, "Directory.Packages.props")).Descendants("PackageVersion")
             .ToDictionary(package => package.Attribute("Include")!.Value, package => package.Attribute("Version")!.Value);
-        var project = XDocument.Load(Path.Combine(source, $"{sample}.csproj"));
+        var project = XDocument.Load(Directory.GetFiles(source, "*.csproj").Single());
         project.Root!.Element("PropertyGroup")!.Add(
             new XElement("TargetFramework", "net10.0"), new XElement("ImplicitUsings", "enable"), new XElement("Nullable", "enable"));
         foreach (var package in project.Descendants("PackageReference"))
@@ -117,9 +117,17 @@ public sealed class PackageFeed : IAsyncLifetime, IDisposable
         project.Save(Path.Combine(target, $"{sample}.csproj"));
 
         // The ports that it has may be taken.
-        var program = File.ReadAllText(Path.Combine(source, "Program.cs"))
-            .Replace("6110", $"{CounterPort - 1}", StringComparison.Ordinal)
-            .Replace("610", $"{LeaseMajorityPort / 10}", StringComparison.Ordinal);
-        File.WriteAllText(Path.Combine(target, "Program.cs"), program);
+        if (sample == "Counter")
+        {
+            var printed = ReadmeProgram.BlockWith("csharp", "WithRaft<Counter>");
+            Assert.InRange(printed.Count('\n'), 1, 39);
+            File.WriteAllText(Path.Combine(target, "Program.cs"), printed.Replace(":500", $":{CounterPort / 10}"));
+            return;
+        }
+
+        foreach (var file in Directory.GetFiles(source, "*.cs"))
+        {
+            File.WriteAllText(Path.Combine(target, Path.GetFileName(file)), File.ReadAllText(file).Replace("610", $"{LeaseMajorityPort / 10}"));
+        }
     }
 }

@@ -135,21 +135,20 @@ public sealed partial class PackagesTests(PackageFeed feed) : IClassFixture<Pack
         }
     }
 
-    /// <summary>Three hosts count together; one is told to stop, and the others go on.</summary>
+    /// <summary>The README's host runs three times, and one of them is restarted.</summary>
     private async Task CountAsync()
     {
         var folder = feed.NewFolder("counter");
-        var nodes = Enumerable.Range(1, 3)
-            .Select(node => ReadmeProgram.Start("dotnet", folder, feed.Sample("Counter"), $"{node}")).ToList();
+        var nodes = "abc".Select(node => ReadmeProgram.Start("dotnet", folder, feed.Sample("Counter"), $"{node}")).ToList();
         try
         {
-            await LineOf(nodes[0], "The counter is ");
+            await Task.WhenAll(nodes.Select(node => LineOf(node, "The counter is ")));
             Signals.Terminate(nodes[0].Id);
             await nodes[0].WaitForExitAsync().WaitAsync(Patience);
             Assert.Equal(0, nodes[0].ExitCode);
 
-            // Each adds one a second, so none of them sees every value.
-            await LineOf(nodes[1], "The counter is 10.", "The counter is 11.", "The counter is 12.");
+            nodes.Add(ReadmeProgram.Start("dotnet", folder, feed.Sample("Counter"), "a"));
+            await LineOf(nodes[^1], "The counter is 20.");
         }
         finally
         {

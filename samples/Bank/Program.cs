@@ -1,0 +1,46 @@
+// A bank on three hosts. Start each in its own terminal:    dotnet run -- --node 1 --rules 1    (and --node 2, --node 3)
+// Then restart one host at a time with --rules 2. Fees begin when the last host is upgraded, at the same entry on all three.
+using Akka.Hosting;
+using AkkaRaft;
+using AkkaRaft.Hosting;
+using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+
+var host = Host.CreateApplicationBuilder(args);
+int Option(string name, int fallback) => host.Configuration.GetValue(name, fallback);
+host.Services.AddAkka("bank", akka => akka.WithRaftLogging().WithRaft(_ => new Bank(Option("rules", 2)), raft =>
+{
+    raft.ServerId = $"node{Option("node", 1)}";
+    raft.AddMembers(Enumerable.Range(0, 3).Select(i => $"node{i + 1}=127.0.0.1:{Option("port", 6111) + i}"));
+    raft.UseSqlite($"data/{raft.ServerId}");
+}));
+host.Services.AddRaftClient().AddHostedService<Customer>();
+await host.Build().RunAsync();
+
+internal sealed class Customer(RaftClient raft, ILogger<Customer> log) : BackgroundService
+{
+    protected override async Task ExecuteAsync(CancellationToken stop)
+    {
+        using var timer = new PeriodicTimer(TimeSpan.FromSeconds(1));
+        while (await timer.WaitForNextTickAsync(stop))
+        {
+            try
+            {
+                await raft.WhenReadyAsync(stop);
+                if (!await raft.ProposeAsync(new Transfer("ann", "bob", 10), stop))
+                {
+                    await raft.ProposeAsync(new Deposit("ann", 100), stop);
+                }
+
+                var (bob, fees) = (await raft.QueryAsync(new Balance("bob"), stop), await raft.QueryAsync(new Balance("fees"), stop));
+                log.LogInformation("Bob has {Balance}. The bank has earned {Fees}.", bob, fees);
+            }
+            catch (RaftRequestException failure)
+            {
+                log.LogWarning("{Failure}", failure.Message);
+            }
+        }
+    }
+}

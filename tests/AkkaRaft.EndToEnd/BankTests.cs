@@ -1,0 +1,201 @@
+using System.Collections.Concurrent;
+using System.Diagnostics;
+using System.Runtime.Serialization;
+using Akka.Actor;
+using Akka.Configuration;
+using AkkaRaft.EndToEnd.Harness;
+using Xunit.Abstractions;
+
+namespace AkkaRaft.EndToEnd;
+
+/// <summary>The sample bank as three processes. AKKARAFT_LONG=1 repeats the upgrade 20 times and sends wrong commands for a minute.</summary>
+[Trait("Lane", "process")]
+public sealed class BankTests(ITestOutputHelper output) : IAsyncLifetime, IDisposable
+{
+    private const decimal Capital = 1_000_000;
+    private static readonly bool IsLong = Environment.GetEnvironmentVariable("AKKARAFT_LONG") == "1";
+
+    private readonly TemporaryFolder _folder = new();
+    private readonly int _port = Ports.Row(3);
+    private readonly Process[] _hosts = new Process[3];
+    private readonly ConcurrentQueue<string> _log = new();
+    private readonly ActorSystem _system = ActorSystem.Create("client", ConfigurationFactory.ParseString(
+        """
+        akka { loglevel = off, actor.provider = remote, remote.dot-netty.tcp { hostname = "127.0.0.1", port = 0 } }
+        akka-raft.client.timeout = 90s
+        """).WithFallback(Raft.DefaultConfig));
+
+    private long _deposited;
+
+    public static TheoryData<int> Seeds => [.. Enumerable.Range(0, IsLong ? 20 : 1)];
+
+    private string[] Contacts => [.. Enumerable.Range(_port, 3).Select(port => $"akka.tcp://bank@127.0.0.1:{port}")];
+
+    private RaftClient Client => field ??= RaftClient.Create(_system, Contacts);
+
+    public async Task InitializeAsync()
+    {
+        Array.ForEach([0, 1, 2], node => Start(node, rules: 1));
+        await Client.ProposeAsync(new Deposit("ann", Capital));
+    }
+
+    public Task DisposeAsync() => _system.Terminate();
+
+    public void Dispose()
+    {
+        Array.ForEach([0, 1, 2], Kill);
+        output.WriteLine(string.Join('\n', _log.TakeLast(300)));
+        _folder.Dispose();
+    }
+
+    [Theory]
+    [MemberData(nameof(Seeds))]
+    public async Task A_rolling_upgrade_under_load_with_a_killed_leader_ends_with_equal_states_and_the_right_sum(int seed)
+    {
+        // A host deposits money only if Ann has none. After its second report, it has seen the capital.
+        _log.Clear();
+        await Eventually.IsTrueAsync("two reports of each host", () =>
+            Task.FromResult(_log.Where(line => line.Contains("Bob has")).CountBy(line => line[0]).Count(host => host.Value >= 2) == 3));
+        var before = await Client.QueryAsync(new Total());
+        using var stop = new CancellationTokenSource();
+        var load = Task.WhenAll(Enumerable.Range(0, 8).Select(worker => TransferAsync(new Random((seed * 8) + worker), stop.Token)));
+        for (var step = 0; step < 3; step++)
+        {
+            var node = (seed + step) % 3;
+            Assert.Equal(0, await Client.QueryAsync(new Balance("fees")));
+            Signals.Terminate(_hosts[node].Id);
+            await _hosts[node].WaitForExitAsync().WaitAsync(TimeSpan.FromMinutes(1));
+            Assert.Equal(0, _hosts[node].ExitCode);
+            Start(node, rules: 2);
+            await ReadOnAsync(node);
+            if (step == seed / 3 % 3)
+            {
+                var status = await Client.TakeSnapshotAsync(Contacts[node]);
+                var leader = (status.Leader ?? status.Server).Value[^1] - '1';
+                Kill(leader);
+                Start(leader, rules: (leader + 3 - (seed % 3)) % 3 <= step ? 2 : 1);
+                await ReadOnAsync(leader);
+            }
+        }
+
+        await Eventually.IsTrueAsync("fees", async () => await Client.QueryAsync(new Balance("fees")) > 1);
+        await stop.CancelAsync();
+        await load;
+
+        Assert.Equal(before + _deposited, await Client.QueryAsync(new Total()));
+        await AssertEqualStatesAsync(rules: 2);
+
+        Kill(0);
+        Start(0, rules: 1);
+        await _hosts[0].WaitForExitAsync().WaitAsync(TimeSpan.FromMinutes(1));
+        Assert.NotEqual(0, _hosts[0].ExitCode);
+        Assert.Contains(_log, line => line.Contains("Deploy a program that supports version 2"));
+    }
+
+    [Fact]
+    public async Task Sixteen_clients_that_send_wrong_commands_stop_no_server()
+    {
+        var clock = Stopwatch.StartNew();
+        var counts = await Task.WhenAll(Enumerable.Range(0, 16).Select(async seed =>
+        {
+            using var client = RaftClient.Create(_system, Contacts);
+            var (random, sent) = (new Random(seed), 0);
+            for (; sent < 30 || (IsLong && clock.Elapsed < TimeSpan.FromMinutes(1)); sent++)
+            {
+                object[] wrong = [random.Next(), 5L, "text", new byte[random.Next(99)], 1.5, new Total(), new Deposit("a", -1), new Other(1)];
+                var error = await Record.ExceptionAsync(() => client.ProposeAsync(wrong[random.Next(wrong.Length)]));
+                Assert.True(error is ProposalRejectedException or SerializationException, $"{error}");
+            }
+
+            return sent;
+        }));
+
+        _log.Enqueue($"{counts.Sum()} wrong commands were refused in {clock.Elapsed}.");
+        await AssertEqualStatesAsync(rules: 1);
+        var reply = await Eventually.GetAsync("a typed reply to an Ask", async () => await _system.ActorSelection($"{Contacts[0]}/user/raft")
+            .Ask<Raft.Reply>(new Raft.Propose(new Transfer("nobody", "bob", 1)), TimeSpan.FromMinutes(1)) as Raft.Committed);
+        Assert.Equal(false, reply.Result);
+    }
+
+    [Fact]
+    public async Task A_skipped_entry_stays_skipped_after_recover()
+    {
+        var error = await Assert.ThrowsAsync<ProposalIndeterminateException>(() => Client.ProposeAsync(new Deposit("ann", decimal.MaxValue)));
+        Assert.Contains("OverflowException", error.Message);
+        var failure = await Eventually.GetAsync("all servers to fail", async () =>
+            (await Client.StatusAsync(Contacts[0])).StateMachineFailure is { Servers.Count: 3 } all ? all : null);
+
+        await RunAsync("skip", $"{failure.Index}", "--contact", $"bank@127.0.0.1:{_port}", "--timeout", "60");
+        await Client.ProposeAsync(new Deposit("cy", 7));
+        await ReadOnAsync(0);
+        Array.ForEach([0, 1, 2], Kill);
+        Directory.Move(Path.Combine(_folder.Path, "data"), Path.Combine(_folder.Path, "old"));
+        var file = _folder.File("recover.conf", $$"""
+            include "cluster.conf"
+            akka.remote.dot-netty.tcp.port = {{_port}}
+            akka-raft { cluster-id = bank, server-id = node1 }
+            akka-raft.members = [{{string.Join(", ", Contacts.Select((contact, i) => $"{{ id = node{i + 1}, address = \"{contact}\" }}"))}}]
+            """);
+        await RunAsync("recover", "old/node1", "--config", file, "--i-accept-data-loss");
+        Array.ForEach([0, 1, 2], node => Start(node, rules: 1));
+
+        Assert.Equal(7, await Client.QueryAsync(new Balance("cy")));
+        await AssertEqualStatesAsync(rules: 1);
+    }
+
+    private async Task TransferAsync(Random random, CancellationToken stop)
+    {
+        while (!stop.IsCancellationRequested)
+        {
+            var amount = random.Next(1, 50);
+            await Client.ProposeAsync(new Deposit($"a{random.Next(20)}", amount), CancellationToken.None);
+            Interlocked.Add(ref _deposited, amount);
+            await Client.ProposeAsync(new Transfer($"a{random.Next(20)}", $"a{random.Next(20)}", amount), CancellationToken.None);
+        }
+    }
+
+    private Task<decimal> ReadOnAsync(int node) => Client.QueryAsync(new Total(), Consistency.LinearizableLocal, Contacts[node]);
+
+    private async Task AssertEqualStatesAsync(int rules)
+    {
+        var statuses = await Eventually.GetAsync("digests at the same index", async () =>
+            await Task.WhenAll(Contacts.Select(contact => Client.StatusAsync(contact, withDigest: true))) is var all
+            && all.All(status => status.Digest is not null && status.LastApplied == all[0].LastApplied) ? all : null);
+        Assert.All(statuses, status => Assert.Equal(
+            (statuses[0].Digest, rules, null, null, null),
+            (status.Digest, status.Rules, status.Divergence, status.StateMachineFailure, status.LastFailure)));
+    }
+
+    private async Task RunAsync(params string[] arguments)
+    {
+        var run = await ReadmeProgram.RunAsync("dotnet", _folder.Path, [Path.Combine(AppContext.BaseDirectory, "AkkaRaft.Node.dll"), .. arguments]);
+        Assert.True(run.ExitCode == 0, run.Output + run.Error);
+    }
+
+    private void Start(int node, int rules)
+    {
+        _hosts[node]?.Dispose();
+
+        // In this folder, Microsoft.Extensions comes from the ASP.NET Core runtime.
+        var runtime = Path.ChangeExtension(typeof(BankTests).Assembly.Location, ".runtimeconfig.json");
+        var host = _hosts[node] = ReadmeProgram.Start(
+            "dotnet", _folder.Path, "exec", "--runtimeconfig", runtime, typeof(Bank).Assembly.Location,
+            $"--node={node + 1}", $"--rules={rules}", $"--port={_port}");
+        host.OutputDataReceived += (_, line) => _log.Enqueue($"{node + 1}: {line.Data}");
+        host.ErrorDataReceived += (_, line) => _log.Enqueue($"{node + 1}: {line.Data}");
+        host.BeginOutputReadLine();
+        host.BeginErrorReadLine();
+    }
+
+    private void Kill(int node)
+    {
+        _hosts[node].Kill();
+        _hosts[node].WaitForExit();
+    }
+
+    /// <summary>Another application's command, with the name of one of the bank's.</summary>
+    [System.Text.Json.Serialization.JsonDerivedType(typeof(Other), "deposit")]
+    private abstract record OtherCommand;
+
+    private sealed record Other(int Amount) : OtherCommand;
+}
