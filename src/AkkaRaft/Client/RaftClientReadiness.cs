@@ -7,6 +7,7 @@ namespace AkkaRaft;
 public static class RaftClientReadiness
 {
     private static readonly TimeSpan ShortestAttempt = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan LogInterval = TimeSpan.FromSeconds(4);
 
     /// <summary>
     /// Waits until the cluster has a leader that a majority follows and that has applied everything committed. There is no timeout: after
@@ -20,6 +21,7 @@ public static class RaftClientReadiness
     {
         ArgumentNullException.ThrowIfNull(client);
         var log = Logging.GetLogger(client.System, typeof(RaftClient));
+        var nextLine = TimeSpan.MinValue;
         while (true)
         {
             try
@@ -34,7 +36,12 @@ public static class RaftClientReadiness
                 var why = failure.Facts is { NoAnswerFrom: [_, ..] silent, Leader: null, OfOtherClusters: [] }
                     ? $"no leader, and no answer from {string.Join(", ", silent)}"
                     : failure.Message;
-                log.Info("Waiting for the cluster: {Why}", why);
+                if (client.System.Scheduler.MonotonicClock is var now && now >= nextLine)
+                {
+                    log.Info("Waiting for the cluster: {Why}", why);
+                    nextLine = now + LogInterval;
+                }
+
                 if (failure.Facts.Elapsed < ShortestAttempt)
                 {
                     await Task.Delay(ShortestAttempt, cancellationToken).ConfigureAwait(false);
