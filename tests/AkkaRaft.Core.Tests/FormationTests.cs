@@ -246,6 +246,18 @@ public class FormationTests
     }
 
     [Fact]
+    public void A_server_that_has_left_another_history_is_no_longer_reported()
+    {
+        var heartbeat = new AppendEntries(S2, S1, T(9), I(0), T(0), [], I(0), 1);
+        var scene = new Scene(DiskOf(Formed((S1, 10), (S2, 20), (S3, 30)), 7), incarnation: 10);
+        scene.Receive(heartbeat, incarnation: 25, history: 8);
+
+        scene.Receive(heartbeat, incarnation: 20, history: 7);
+
+        Assert.Empty(scene.Server.Status().OtherHistories);
+    }
+
+    [Fact]
     public void Restored_data_begin_a_new_history_once_the_others_have_confirmed_that_they_have_none()
     {
         var restored = new ClusterConfiguration([S1], [], [S2, S3], [], [S2, S3], [KeyValuePair.Create(S1, 10L)]) { History = 7 };

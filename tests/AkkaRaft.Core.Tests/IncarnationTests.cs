@@ -143,6 +143,20 @@ public class IncarnationTests
     }
 
     [Fact]
+    public void A_member_is_still_joining_while_the_configuration_that_promotes_it_is_joint()
+    {
+        var joint = new ClusterConfiguration([S1, S2, S3], [S2, S3], [], [], [], []);
+        var scene = Scene.Follower();
+
+        scene.Receive(new AppendEntries(S2, S1, T(1), I(0), T(0), [new LogEntry(I(1), T(1), new ConfigurationChange(joint))], I(0), 1));
+        Assert.Equal(Membership.Joining, scene.Server.Status().Membership);
+
+        var final = new LogEntry(I(2), T(1), new ConfigurationChange(Members(3)));
+        scene.Receive(new AppendEntries(S2, S1, T(1), I(1), T(1), [final], I(1), 2));
+        Assert.Equal(Membership.Voter, scene.Server.Status().Membership);
+    }
+
+    [Fact]
     public void A_rolling_loss_of_all_disks_loses_nothing_if_each_member_votes_before_the_next_one_is_wiped()
     {
         var options = new RaftOptions { SnapshotEntries = 5 };

@@ -32,6 +32,9 @@ internal sealed class HistoryState(ServerIdentity identity, PersistentState pers
     /// <summary>Notes the incarnation that a member runs as.</summary>
     public void Note(ServerId member, long incarnation) => _incarnations[member] = incarnation;
 
+    /// <summary>Notes that a server no longer belongs to another history.</summary>
+    public void ForgetOther(ServerId server) => _others.Remove(server);
+
     /// <summary>Notes a server of another history.</summary>
     /// <returns>False if that was known.</returns>
     public bool Note(HistoryFound other)

@@ -133,6 +133,9 @@ internal sealed class ServerState
         { Voters.IsEmpty: true } => Membership.None,
         var configuration when !configuration.IsMember(Id) => Membership.Removed,
         var configuration when HasStaleIncarnation || configuration.Promotable.Contains(Id) => Membership.Joining,
+
+        // The outgoing voters still need a majority of their own, so this server cannot make up for one of them yet.
+        { IsJoint: true } joint when joint.IsVoter(Id) && !joint.OutgoingVoters.Contains(Id) => Membership.Joining,
         var configuration => configuration.IsVoter(Id) ? Membership.Voter : Membership.Learner,
     };
 
@@ -149,9 +152,10 @@ internal sealed class ServerState
     /// <summary>Servers that belong to another history, in order.</summary>
     public IEnumerable<HistoryFound> OtherHistories => _history.Others;
 
-    /// <summary>Notes the incarnation that a member runs as.</summary>
+    /// <summary>Notes the incarnation of a server that belongs to this history, or has no data.</summary>
     public void NoteIncarnation(ServerId member, long incarnation)
     {
+        _history.ForgetOther(member);
         if (Configuration.IsMember(member))
         {
             _history.Note(member, incarnation);
