@@ -11,7 +11,7 @@ namespace AkkaRaft.Links;
 /// </summary>
 /// <remarks>
 /// Akka.Remote has no command that ends one association. What ends it is a quarantine without a uid, which bans nobody: the endpoint
-/// manager of Akka.Remote 1.5.74 then stops the endpoints of the address and gates it for <c>retry-gate-closed-for</c>. An endpoint that is
+/// manager of Akka.Remote 1.5.75 then stops the endpoints of the address and gates it for <c>retry-gate-closed-for</c>. An endpoint that is
 /// stopped within its handshake leaves its connection behind, and the other side may go on to write to that; so one that is not
 /// established is left to <c>handshake-timeout</c>.
 /// <para>
@@ -19,7 +19,7 @@ namespace AkkaRaft.Links;
 /// cref="ConnectionEnded"/> hears of it, unless this system has ended the association itself.
 /// </para>
 /// <para>
-/// A quarantine with a uid bans the system that has it. Akka.Remote 1.5.74 bans a healthy system too: one whose dead predecessor had a
+/// A quarantine with a uid bans the system that has it. Akka.Remote 1.5.75 bans a healthy system too: one whose dead predecessor had a
 /// connection that was accepted after its own, and one that was silent for <c>quarantine-after-silence</c>. An address is banned
 /// under one uid at a time, so a ban of <see cref="NoUid"/> replaces any other. Akka.Cluster bans nodes that it has downed, and its users rely on
 /// that: in a system with Akka.Cluster a ban is lifted only if <c>akka-raft.lift-quarantine</c> is on.
@@ -43,12 +43,10 @@ internal sealed class Associations : IExtension
     private readonly ConcurrentDictionary<Address, TimeSpan> _banned = new();
     private readonly ConcurrentDictionary<Address, int> _echoes = new();
     private readonly IScheduler _scheduler;
-    private readonly ActorSystem _system;
     private readonly IActorRef _listener = ActorRefs.Nobody;
 
     private Associations(ExtendedActorSystem system)
     {
-        _system = system;
         _scheduler = system.Scheduler;
         _provider = system.Provider as IRemoteActorRefProvider;
         if (_provider is not null)
@@ -80,7 +78,8 @@ internal sealed class Associations : IExtension
             case ContactGap.None:
                 break;
             case ContactGap.Short:
-                _system.ActorSelection($"{node}/system/{ListenerName}").Tell(new Identify(null), _listener);
+                // By reference: a node in untrusted mode drops selections.
+                _provider?.ResolveActorRef($"{node}/system/{ListenerName}").Tell(new Identify(null), _listener);
                 break;
             case var gap:
                 Renew(node, gap);

@@ -93,6 +93,22 @@ public sealed class AssociationsSpec : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_system_with_Akka_Cluster_lifts_no_ban_by_default()
+    {
+        var config = ConfigurationFactory.ParseString("akka.actor.provider = cluster").WithFallback(Remoting);
+        var clustered = ActorSystem.Create("app", config.WithFallback(Raft.DefaultConfig));
+        try
+        {
+            Assert.False(RaftClientSettings.From(clustered.Settings.Config).LiftQuarantine);
+            Assert.False(Associations.Of(clustered).LiftsBans);
+        }
+        finally
+        {
+            await clustered.Terminate();
+        }
+    }
+
+    [Fact]
     public async Task What_a_node_says_of_the_time_before_an_association_does_not_end_that()
     {
         var (associations, patience) = (Associations.Of(_here), TimeSpan.FromHours(1));

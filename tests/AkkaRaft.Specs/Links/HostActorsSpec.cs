@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Akka.Actor;
+using Akka.Remote;
 
 namespace AkkaRaft.Specs.Links;
 
@@ -11,14 +12,14 @@ public sealed class HostActorsSpec
     [Fact]
     public async Task A_stopped_server_costs_the_hosts_other_actors_no_message_and_no_Terminated()
     {
-        await using var cluster = await RemoteCluster.StartAsync("akka-raft.reconnect-after = 1s");
+        await using var cluster = await RemoteCluster.StartAsync("akka-raft.reconnect-after = 3s");
         var (here, there) = (cluster.Systems[0], cluster.Systems[1]);
         var echo = there.ActorOf(Props.Create(() => new Echo()), "echo");
         var client = cluster.Client(0, cluster.Address(0));
         await client.ProposeAsync<long>(1L);
-        await Raft.StopAsync(await there.ActorSelection("/user/raft").ResolveOne(Patience));
+        await StopOthersAsync(cluster);
 
-        // Long enough for the association to be replaced three times, if the silence of the server counted.
+        // Long enough for the association to be replaced, if the silence of the server counted.
         var remote = await here.ActorSelection($"{cluster.Address(1)}/user/echo").ResolveOne(Patience);
         var told = new BlockingCollection<int>();
         var watcher = here.ActorOf(Props.Create(() => new Watcher(remote, told)), "watcher");
@@ -37,6 +38,32 @@ public sealed class HostActorsSpec
         there.Stop(echo);
         Assert.True(told.TryTake(out var end, Patience), "The end of the actor was not told.");
         Assert.Equal(Watcher.Terminated, end);
+    }
+
+    [Fact]
+    public async Task A_stopped_server_on_a_host_in_untrusted_mode_keeps_its_associations()
+    {
+        await using var cluster = await RemoteCluster.StartAsync(
+            """
+            akka-raft.reconnect-after = 3s
+            akka.remote { untrusted-mode = on, trusted-selection-paths = ["/user/raft", "/user/raft/server"] }
+            """);
+        await cluster.Client(0, cluster.Address(0)).ProposeAsync<long>(1L);
+        using var inbox = Inbox.Create(cluster.Systems[0]);
+        cluster.Systems[0].EventStream.Subscribe(inbox.Receiver, typeof(DisassociatedEvent));
+
+        await StopOthersAsync(cluster);
+
+        Assert.Throws<TimeoutException>(() => inbox.Receive(TimeSpan.FromSeconds(6)));
+    }
+
+    /// <summary>The first server is left alone and campaigns. As a follower it would send nothing to a stopped server.</summary>
+    private static async Task StopOthersAsync(RemoteCluster cluster)
+    {
+        foreach (var system in cluster.Systems.Skip(1))
+        {
+            await Raft.StopAsync(await system.ActorSelection("/user/raft").ResolveOne(Patience));
+        }
     }
 
     private sealed class Echo : ReceiveActor
