@@ -6,7 +6,7 @@ internal sealed class WaitingWatches
     private readonly Dictionary<string, HashSet<WaitingWatch>> _byPrefix = new(StringComparer.Ordinal);
 
     /// <summary>How many prefixes there are of each length.</summary>
-    private readonly SortedDictionary<int, int> _lengths = [];
+    private readonly SortedList<int, int> _lengths = [];
 
     /// <summary>Lets a watch wait for the next event of its keys.</summary>
     /// <param name="query">The watch. It has seen all events so far.</param>
@@ -33,9 +33,12 @@ internal sealed class WaitingWatches
         }
 
         var prefixes = _byPrefix.GetAlternateLookup<ReadOnlySpan<char>>();
-        foreach (var length in _lengths.Keys.TakeWhile(length => length <= key.Length).ToList())
+
+        // Backwards, because waking a prefix may remove its length.
+        for (var i = _lengths.Count - 1; i >= 0; i--)
         {
-            if (prefixes.TryGetValue(key.AsSpan(0, length), out var watches))
+            var length = _lengths.GetKeyAtIndex(i);
+            if (length <= key.Length && prefixes.TryGetValue(key.AsSpan(0, length), out var watches))
             {
                 WakeAll(watches, revision);
             }

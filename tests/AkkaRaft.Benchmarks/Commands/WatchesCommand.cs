@@ -1,6 +1,7 @@
 using System.CommandLine;
 using AkkaRaft.Benchmarks.Clusters;
 using AkkaRaft.Benchmarks.Load;
+using AkkaRaft.Benchmarks.Machine;
 using AkkaRaft.Benchmarks.Reports;
 using AkkaRaft.Node.Hosting;
 
@@ -26,32 +27,42 @@ internal static class WatchesCommand
     private static async Task<int> RunAsync(
         SystemUnderTest system, ClusterSettings settings, int watches, int pairs, double seconds, CancellationToken cancellation)
     {
-        // Two clusters take turns: a watch that is cancelled still waits at its server for a while.
+        // Two clusters: a watch that is cancelled still waits at its server for a while.
         await using var quiet = await BenchmarkCluster.StartAsync(system, settings, cancellation);
         await using var watched = await BenchmarkCluster.StartAsync(system, settings, cancellation);
         await using var quietLoad = await LoadProcess.StartAsync(quiet, keys: 1000, valueBytes: 256, cancellation);
         await using var watchedLoad = await LoadProcess.StartAsync(watched, keys: 1000, valueBytes: 256, cancellation);
         await using var session = ClientSession.Start(await watched.LoadContactsAsync(cancellation), StoreClient.Timeout);
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        await MeasureAsync(quietLoad);
-        await MeasureAsync(watchedLoad);
+        await MeasureAsync(quiet, quietLoad);
+        await MeasureAsync(watched, watchedLoad);
         var waiting = Enumerable.Range(0, watches).Select(watch => WatchAsync(session, $"idle/{watch}", stop.Token)).ToList();
         await Task.Delay(TimeSpan.FromSeconds(3), cancellation);
-        var shares = new List<double>();
+        var (shares, costs) = (new List<double>(), new List<double>());
         for (var pair = 0; pair < pairs; pair++)
         {
-            var (without, with) = (await MeasureAsync(quietLoad), await MeasureAsync(watchedLoad));
+            // At the same time, so that other work on the machine slows down both alike.
+            var both = await Task.WhenAll(MeasureAsync(quiet, quietLoad), MeasureAsync(watched, watchedLoad));
+            var (without, with) = (both[0].Throughput, both[1].Throughput);
+            costs.Add(both[1].CpuSeconds / with / (both[0].CpuSeconds / without));
             shares.Add(with / without);
             Console.WriteLine($"pair {pair + 1}: {without:0} writes a second, and {with:0} with {watches} watches: {with / without:0.00}");
         }
 
         await stop.CancelAsync();
         await Task.WhenAll(waiting);
-        Console.WriteLine($"Median: {Statistics.Median(shares):0.00}");
+        Console.WriteLine($"Median: {Statistics.Median(shares):0.00}; processor time for a write: {Statistics.Median(costs):0.00}");
         return 0;
 
-        async Task<double> MeasureAsync(LoadProcess load) =>
-            (await load.RunAsync(new LoadOrder(Workload.Sets, Clients, 1, seconds), () => { }, () => { }, cancellation)).Throughput;
+        async Task<(double Throughput, double CpuSeconds)> MeasureAsync(BenchmarkCluster cluster, LoadProcess load)
+        {
+            var used = 0.0;
+            var order = new LoadOrder(Workload.Sets, Clients, 1, seconds);
+            var result = await load.RunAsync(order, () => used -= CpuSeconds(), () => used += CpuSeconds(), cancellation);
+            return (result.Throughput, used);
+
+            double CpuSeconds() => cluster.ProcessIds.Sum(ProcessFigures.CpuSecondsOf);
+        }
     }
 
     private static async Task WatchAsync(ClientSession session, string prefix, CancellationToken stop)
