@@ -1,5 +1,4 @@
 using System.CommandLine;
-using System.Runtime.InteropServices;
 using AkkaRaft.Node.Dashboard;
 using AkkaRaft.Node.Hosting;
 using Spectre.Console;
@@ -52,9 +51,7 @@ internal static class ClusterCommand
 
     private static async Task<int> RunAsync(IReadOnlyList<LocalNode> nodes, bool passOutput, bool hasDashboard, int? dashboardPort)
     {
-        using var stop = new CancellationTokenSource();
-        using var interrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, Stop);
-        using var terminate = PosixSignalRegistration.Create(PosixSignal.SIGTERM, Stop);
+        using var stop = new Interrupts();
         await using var dashboard = hasDashboard ? await ClusterDashboard.StartAsync(nodes, dashboardPort) : null;
         using var cluster = LocalCluster.Start(
             dashboard?.Nodes ?? nodes, passOutput ? (name, line) => Console.WriteLine($"{name} | {line}") : (_, _) => { });
@@ -78,13 +75,7 @@ internal static class ClusterCommand
             await cluster.StopAsync(StopPatience);
         }
 
-        return stop.IsCancellationRequested ? ExitCodes.Success : throw AllEnded(cluster);
-
-        void Stop(PosixSignalContext context)
-        {
-            context.Cancel = true;
-            stop.Cancel();
-        }
+        return stop.Token.IsCancellationRequested ? ExitCodes.Success : throw AllEnded(cluster);
     }
 
     private static Task ShowTableAsync(LocalCluster cluster, RaftClient client, string hint, CancellationToken stop)

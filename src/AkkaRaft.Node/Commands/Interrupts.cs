@@ -14,6 +14,19 @@ internal sealed class Interrupts : IDisposable
     /// <summary>Is cancelled by the signals.</summary>
     public CancellationToken Token => _stop.Token;
 
+    /// <summary>Does what a signal does.</summary>
+    public void Cancel()
+    {
+        try
+        {
+            _stop.Cancel();
+        }
+        catch (ObjectDisposedException)
+        {
+            // A second signal arrived while the command was ending.
+        }
+    }
+
     public void Dispose()
     {
         foreach (var signal in _signals)
@@ -27,6 +40,6 @@ internal sealed class Interrupts : IDisposable
     private void Stop(PosixSignalContext context)
     {
         context.Cancel = true;
-        _stop.Cancel();
+        Cancel();
     }
 }

@@ -1,6 +1,5 @@
 using System.Net.Sockets;
 using System.Runtime;
-using System.Runtime.InteropServices;
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.Persistence.Sql;
@@ -26,9 +25,7 @@ internal static class NodeHost
     public static async Task<int> RunAsync(NodeConfiguration file, bool stopWithParent)
     {
         var (config, settings) = Load(file);
-        using var stop = new CancellationTokenSource();
-        using var terminate = PosixSignalRegistration.Create(PosixSignal.SIGTERM, Stop);
-        using var interrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, Stop);
+        using var stop = new Commands.Interrupts();
         if (stopWithParent)
         {
             _ = StopAtEndOfInputAsync(stop);
@@ -56,15 +53,9 @@ internal static class NodeHost
         {
             throw new NodeException($"{damage.Message} {DataDamagedException.Advice}", ExitCodes.Failure, damage);
         }
-        catch (OperationCanceledException) when (stop.IsCancellationRequested)
+        catch (OperationCanceledException) when (stop.Token.IsCancellationRequested)
         {
             return ExitCodes.Success;
-        }
-
-        void Stop(PosixSignalContext context)
-        {
-            context.Cancel = true;
-            stop.Cancel();
         }
     }
 
@@ -222,7 +213,7 @@ internal static class NodeHost
 
     private static Address AddressOf(ActorSystem system) => ((ExtendedActorSystem)system).Provider.DefaultAddress;
 
-    private static async Task StopAtEndOfInputAsync(CancellationTokenSource stop)
+    private static async Task StopAtEndOfInputAsync(Commands.Interrupts stop)
     {
         await using var input = Console.OpenStandardInput();
         var buffer = new byte[256];
@@ -230,6 +221,6 @@ internal static class NodeHost
         {
         }
 
-        await stop.CancelAsync();
+        stop.Cancel();
     }
 }
