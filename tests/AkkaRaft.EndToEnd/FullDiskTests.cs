@@ -78,7 +78,7 @@ public sealed class FullDiskTests
     {
         using var disk = new SmallDisk();
         await using var cluster = StartOn(
-            disk, nodes: 1, minFreeBytes: 1024 * 1024, JournalKind.RaftLog, "akka.persistence.journal.raft-log.segment-size = 32MiB");
+            disk, nodes: 1, minFreeBytes: 0, JournalKind.RaftLog, "akka.persistence.journal.raft-log.segment-size = 32MiB");
         await cluster.SetAsync("colour", "blue");
         await cluster.KillAsync(0);
         disk.Fill(leaveBytes: 8 * 1024 * 1024);

@@ -55,6 +55,7 @@ internal static class PluginChecks
                 $"{why}: the path of a file is expected as its Data Source, or akka-raft.allow-volatile-journal = on in a test");
         }
 
+        CheckSegmentSize(config, $"{plugin}.segment-size", settings);
         var modeKey = config.HasPath($"{plugin}.replay-filter.mode")
             ? $"{plugin}.replay-filter.mode"
             : $"{JournalFallback}.replay-filter.mode";
@@ -65,6 +66,25 @@ internal static class PluginChecks
                 $"{plugin}.replay-filter.mode",
                 $"'{mode}'",
                 "it must be 'fail': a journal that was written by two servers must not be repaired by guessing");
+        }
+    }
+
+    /// <summary>A raft-log writes its last segment again at each start, also on a disk that counts as full.</summary>
+    private static void CheckSegmentSize(Akka.Configuration.Config config, string key, RaftSettings settings)
+    {
+        try
+        {
+            if (settings is { MinFreeDiskBytes: > 0 and var free, DiskDirectory.Length: > 0 } && config.GetByteSize(key, null) > free)
+            {
+                throw new RaftConfigurationException(
+                    key,
+                    config.GetString(key),
+                    $"at most akka-raft.min-free-disk ({free >> 10} KiB) is expected: a restart needs room for one segment");
+            }
+        }
+        catch (Exception failure) when (failure is FormatException or OverflowException)
+        {
+            // The journal refuses a value that is not a size.
         }
     }
 

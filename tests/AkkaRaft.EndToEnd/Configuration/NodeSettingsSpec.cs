@@ -59,6 +59,7 @@ public sealed class NodeSettingsSpec
     [Theory]
     [InlineData("directory=", "raft-log.directory is empty", "the path of the journal's folder is expected")]
     [InlineData("segment-size=1KiB", "raft-log.segment-size is 1KiB", "a size from 64 KiB to 1 GiB is expected")]
+    [InlineData("segment-size=256MiB", "raft-log.segment-size is 256MiB", "at most akka-raft.min-free-disk (65536 KiB) is expected")]
     [InlineData("segment-size=many", "raft-log.segment-size is many", "a size from 64 KiB to 1 GiB is expected")]
     [InlineData("segmentsize=1MiB", "raft-log.segmentsize is not a setting", "akka.persistence.journal.raft-log.segment-size")]
     [InlineData("directry=elsewhere", "raft-log.directry is not a setting", "akka.persistence.journal.raft-log.directory")]
