@@ -114,6 +114,8 @@ internal sealed class ClientOptions
     /// <summary>Like <see cref="Json(ParseResult)"/>, for validators, which run before the command.</summary>
     public bool Json(CommandResult result) => result.GetValue(_json);
 
+    public bool HasTimeout(ParseResult parsed) => parsed.GetValue(_timeout) is not null;
+
     /// <summary>How long requests are tried. The rest of the command's timeout is for <see cref="WhyUnresponsiveAsync"/>.</summary>
     public TimeSpan Timeout(ParseResult parsed) => WholeTimeout(parsed) - DiagnosisTime(parsed) - (_system?.Took ?? TimeSpan.Zero);
 

@@ -21,12 +21,17 @@ internal static class SnapshotCommand
             var json = options.Json(parsed);
             await using var session = options.StartSession(parsed);
             var failures = new List<Exception>();
-            foreach (var contact in options.Contacts(parsed))
+
+            // In the order in which they respond, so that a dead node delays no other.
+            var asked = options.Contacts(parsed).ToDictionary(contact => session.Client.StatusAsync(contact, false, cancellation));
+            await foreach (var response in Task.WhenEach(asked.Keys))
             {
+                var contact = asked[response];
                 using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
                 deadline.CancelAfter(options.Timeout(parsed));
                 try
                 {
+                    await response;
                     var status = await WorkProgress.ShowAsync(json, progress => TakeAsync(session.Client, contact, progress, deadline.Token));
                     Console.WriteLine(json
                         ? JsonSerializer.Serialize(new { node = status.Server.Value, snapshot = status.SnapshotIndex.Value })
@@ -39,8 +44,8 @@ internal static class SnapshotCommand
                 catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
                 {
                     failures.Add(new TimeoutException(
-                        $"{ContactPoint.ShortName(contact)} did not get it done within {options.Timeout(parsed).TotalSeconds:0.#} s;"
-                            + " it may go on."));
+                        $"{ContactPoint.ShortName(contact)} has not finished its snapshot within {options.Timeout(parsed).TotalSeconds:0.#} s;"
+                            + " it may still do so."));
                 }
             }
 

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.Diagnostics;
 using AkkaRaft.Node.Hosting;
 
 namespace AkkaRaft.Node.Commands;
@@ -14,7 +15,16 @@ internal static class StatusCommand
         {
             var contacts = options.Contacts(parsed);
             await using var session = options.StartSession(parsed);
-            var reports = await AskAsync(session.Client, contacts, cancellation);
+            var waited = Stopwatch.StartNew();
+            NodeReport[] reports;
+            do
+            {
+                reports = await AskAsync(session.Client, contacts, cancellation);
+                cancellation.ThrowIfCancellationRequested();
+            }
+            while (reports.All(report => report.Status is null)
+                && options.HasTimeout(parsed) && waited.Elapsed + StatusReport.Patience < options.Timeout(parsed));
+
             var members = reports.Where(report => report.Status is not null).SelectMany(report => report.Status!.Members)
                 .Where(member => member.Address.Length > 0).Select(member => ContactPoint.Parse(member.Address));
             reports = [.. reports, .. await AskAsync(session.Client, [.. members.Distinct().Except(contacts)], cancellation)];

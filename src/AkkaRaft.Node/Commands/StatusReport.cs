@@ -21,7 +21,7 @@ internal static class StatusReport
     /// <summary>A backlog of so many entries means that the state machine is slow.</summary>
     private const int NotableBacklog = 4096;
 
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);
+    public static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);
 
     /// <summary>
     /// Asks a node for its status, with the state machine's digest. Where the state machine is too far behind to give the digest in time,
@@ -179,7 +179,8 @@ internal static class StatusReport
     private static IEnumerable<string> AdviceOn(IReadOnlyList<NodeReport> all) =>
         AdviceOnLostMembers(all).Concat(LostMajority.Of(all) is { } lost ? [lost.InWords()] : []).Concat(
             all.SelectMany(report => new object?[] { report.Status?.StateMachineFailure, report.Status?.Divergence }).OfType<object>()
-                .Select(fault => $"Error: {fault}").Distinct());
+                .Select(fault => $"Error: {fault}").Distinct())
+            .Concat(all.Any(report => report.Status is { OtherHistories.Count: > 0 }) ? [FormationWords.OtherHistoryAdvice] : []);
 
     private static IEnumerable<string> AdviceOnLostMembers(IReadOnlyList<NodeReport> all) =>
         all.Where(report => report.Status is { Down: null, Role: Core.RaftRole.Leader }).MaxBy(report => report.Status!.Term) is { } leader
@@ -214,7 +215,8 @@ internal static class StatusReport
 
         if (report.Status is { OtherHistories.Count: > 0 } other)
         {
-            notes.Add($"refuses {string.Join(", ", other.OtherHistories.Select(found => found.Member))}, of another history of this cluster");
+            var refused = other.OtherHistories.Select(found => $"{found.Member} (history {found.History:x})");
+            notes.Add($"has history {other.History:x}, and refuses {string.Join(", ", refused)}");
         }
 
         if (report.Status is { LastFailure: { } failure })

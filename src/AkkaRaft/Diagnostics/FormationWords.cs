@@ -5,11 +5,17 @@ namespace AkkaRaft.Diagnostics;
 /// <summary>What a server without a history waits for, and what an operator can do about it, as a sentence without its subject.</summary>
 internal static class FormationWords
 {
+    /// <summary>What an operator can do about members of different histories.</summary>
+    public const string OtherHistoryAdvice =
+        "Check that each server runs on the right data directory. If so, choose one history, and move the data directories of the other"
+        + " aside: the cluster will lack all writes of that history.";
+
     public static string Of(ServerId server, FormationStatus formation)
     {
         if (formation.Restored.Count > 1)
         {
-            return $"is waiting because {Names(formation.Restored)} all have restored data: keep one, and start the others with empty data directories";
+            return $"is waiting because {Names(formation.Restored)} all have restored data: keep one, and move the data"
+                + " directories of the others aside; the cluster will lack the writes that only they have";
         }
 
         if (formation.Found.Count > 0)
@@ -34,12 +40,13 @@ internal static class FormationWords
         var names = Names([.. formation.Found.Select(found => found.Member)]);
         if (formation.Restored.Contains(server))
         {
-            return $"has restored data and stays out, because {names} {(formation.Found.Count == 1 ? "has" : "have")} data of the cluster: start it"
-                + " with an empty data directory, or the others";
+            return $"has restored data and stays out, because {names} {(formation.Found.Count == 1 ? "has" : "have")} data of the cluster."
+                + " To keep the cluster's data, move this server's data directory aside. To go back to the restored data, move those of"
+                + " all others aside: the cluster loses every write since the backup";
         }
 
         return members.Members.Any() && !members.IsMember(server)
-            ? $"has no data; {first} belongs to a cluster of {Names([.. members.Members])}: add this server with akkaraft member add"
+            ? $"has no data; {first} belongs to a cluster without this server: add it with akkaraft member add"
             : $"has no data and is waiting until the leader of {names} admits it";
     }
 

@@ -1,0 +1,74 @@
+using System.Collections.Concurrent;
+using AkkaRaft.Core;
+using AkkaRaft.EndToEnd.Harness;
+using AkkaRaft.KeyValue;
+
+namespace AkkaRaft.EndToEnd;
+
+/// <summary>Clusters with a member that does not run.</summary>
+[Trait("Lane", "process")]
+public sealed class AbsentMemberTests
+{
+    [Fact]
+    public async Task New_nodes_say_whom_they_wait_for_and_form_does_without_that_member_until_it_starts()
+    {
+        var log = new ConcurrentQueue<string>();
+        await using var cluster = TestCluster.Prepare(new TestClusterOptions { Output = (_, line) => log.Enqueue(line) });
+        cluster.StartNode(0);
+        cluster.StartNode(1);
+        await LineAsync($"data in {cluster.DataFolder(0)}");
+        await LineAsync("node1 term 0: is new, without data");
+        await LineAsync("node1 term 0: is waiting for node3 to start");
+
+        await RunAsync(cluster, "form", "--without", "node3");
+        await cluster.SetAsync("k", "kept");
+        cluster.StartNode(2);
+
+        await Eventually.IsTrueAsync("node3 to vote", async () =>
+            await ClusterChecks.TryStatusAsync(cluster, cluster.Nodes[2].Contact) is { Down: null, Membership: Membership.Voter });
+        await ClusterChecks.AssertNodesAgreeAsync(cluster);
+
+        Task LineAsync(string words) => Eventually.IsTrueAsync(
+            $"the line '{words}'", () => Task.FromResult(log.Any(line => line.Contains(words, StringComparison.Ordinal))));
+    }
+
+    [Fact]
+    public async Task Two_of_three_nodes_that_restart_serve_leases_locks_binary_values_and_snapshots_and_remove_the_third()
+    {
+        await using var cluster = TestCluster.Start(overrides: "akka-raft { election-timeout-min = 900ms, election-timeout-max = 1s }");
+        await cluster.SetAsync("k", "kept");
+        await ClusterChecks.AssertNodesAgreeAsync(cluster);
+        await cluster.KillAllAsync();
+        cluster.StartNode(0);
+        cluster.StartNode(1);
+        var file = Path.Combine(cluster.Folder, "binary");
+        await File.WriteAllBytesAsync(file, [0xff, 0, 0xfe]);
+
+        await (await cluster.Session.KeyValue.LockAsync("lock", TimeSpan.FromMinutes(5))).DisposeAsync();
+        await RunAsync(cluster, "lease", "grant", "10s");
+        await RunAsync(cluster, "set", "binary", "--file", file);
+        var snapshot = await CommandLineRun.RunAsync("snapshot", "take", "--contact", cluster.Contacts[2], cluster.Contacts[0]);
+        await RunAsync(cluster, "member", "remove", "node3");
+
+        Assert.Contains("node1 has a snapshot", snapshot.Output);
+        snapshot.AssertRefused(1, $"{new Uri(cluster.Contacts[2]).Port}", "answer");
+    }
+
+    [Fact]
+    public async Task Status_with_a_timeout_waits_for_a_node_that_starts_later()
+    {
+        await using var cluster = TestCluster.Prepare(new TestClusterOptions { Nodes = 1 });
+        var patient = RunAsync(cluster, "status");
+        Assert.Equal(1, (await CommandLineRun.RunAsync("status", "--contact", cluster.Contacts[0])).ExitCode);
+
+        cluster.StartNode(0);
+
+        await patient;
+    }
+
+    private static async Task RunAsync(TestCluster cluster, params string[] arguments)
+    {
+        var run = await CommandLineRun.RunAsync([.. arguments, "--timeout", "50", "--contact", cluster.Contacts[0]]);
+        Assert.True(run.ExitCode == 0, run.Output + run.Error);
+    }
+}
