@@ -98,7 +98,8 @@ internal static class SqliteFile
             if (tail.OtherOwner is { } owner && owner != serverId)
             {
                 throw new RaftJournalException(
-                    $"The journal {file} belongs to the server '{owner}', not to '{serverId}'. Correct the server id or the connection string.");
+                    $"The journal {file} belongs to the server '{owner}'{OfCluster(connection)}, not to '{serverId}'."
+                    + " Check connection-string and akka-raft.server-id.");
             }
 
             var fault = tail.Fault(serverId) ?? Scalar(connection, "PRAGMA quick_check(1)") as string;
@@ -110,6 +111,21 @@ internal static class SqliteFile
         catch (SqliteException failure)
         {
             throw FailureOf(file, failure);
+        }
+    }
+
+    private static string OfCluster(SqliteConnection connection)
+    {
+        try
+        {
+            return Scalar(connection, "SELECT message FROM journal WHERE manifest = 'jo' LIMIT 1") is byte[] record
+                ? $" of cluster '{Serialization.JournalSchema.ClusterOf(record)}'"
+                : "";
+        }
+        catch (Exception failure) when (failure is DataDamagedException or SqliteException)
+        {
+            // Reporting damage would make this node repair another node's file.
+            return "";
         }
     }
 

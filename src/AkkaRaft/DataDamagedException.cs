@@ -8,8 +8,8 @@ public class DataDamagedException : Exception
 {
     /// <summary>What an operator can do.</summary>
     internal const string Advice =
-        "Nothing was changed. Once a majority of the other members runs with the cluster's data, start this server with an empty data directory: it"
-        + " gets its data from them.";
+        "Nothing was changed. Once a majority of the other members runs with the cluster's data, move this server's files aside and"
+        + " start it with an empty data directory: it gets its data from them. Until then its files may hold the only copy of some writes.";
 
     /// <summary>Describes the damage.</summary>
     /// <param name="message">What is damaged, where, and how.</param>

@@ -63,10 +63,12 @@ public sealed class LostDisksTests
     }
 
     [Trait("Lane", "process")]
-    [Fact]
-    public async Task A_node_that_was_formed_alone_keeps_its_writes_when_the_others_start()
+    [Theory]
+    [InlineData("sqlite")]
+    [InlineData("raft-log")]
+    public async Task A_node_that_was_formed_alone_keeps_its_writes_when_the_others_start(string journal)
     {
-        await using var cluster = TestCluster.Prepare(new TestClusterOptions());
+        await using var cluster = TestCluster.Prepare(new TestClusterOptions { Journal = JournalKinds.Parse(journal) });
         var file = cluster.Nodes[0].ConfigFile;
         var listed = await File.ReadAllTextAsync(file);
         await File.WriteAllTextAsync(file, $"{listed}\nakka-raft.members = [{{ id = node1, address = \"{cluster.Nodes[0].Contact}\" }}]\n");
@@ -83,10 +85,12 @@ public sealed class LostDisksTests
     }
 
     [Trait("Lane", "process")]
-    [Fact]
-    public async Task Members_with_data_of_two_clusters_refuse_each_other_and_name_who_has_which()
+    [Theory]
+    [InlineData("sqlite")]
+    [InlineData("raft-log")]
+    public async Task Members_with_data_of_two_clusters_refuse_each_other_and_name_who_has_which(string journal)
     {
-        await using var cluster = TestCluster.Start();
+        await using var cluster = TestCluster.Start(new TestClusterOptions { Journal = JournalKinds.Parse(journal) });
         await cluster.SetAsync("k", "old");
         await ClusterChecks.AssertNodesAgreeAsync(cluster);
         await cluster.KillAllAsync();
@@ -109,6 +113,10 @@ public sealed class LostDisksTests
                     && status.OtherHistories.Any(found => found.Member.Value == other));
         }
 
+        var report = Node.Commands.StatusReport.ToJson(await Task.WhenAll(cluster.Nodes.Select(
+            async node => new Node.Commands.NodeReport(node.Contact, node.Name, await cluster.Client.StatusAsync(node.Contact)))));
+        Assert.Matches(@"has history \w+, and refuses node3 \(history \w+\).*choose one history", report);
+        Assert.DoesNotContain("\"answering\":3", report);
         await cluster.SetAsync("k", "newer");
         await cluster.KillAsync(2);
         Assert.Equal(before, InspectionOf(cluster, 2));
@@ -157,6 +165,65 @@ public sealed class LostDisksTests
             await ClusterChecks.TryStatusAsync(cluster, cluster.Nodes[0].Contact) is { Down: null, Membership: Membership.Voter });
         Assert.Equal("value 10", (await cluster.Session.KeyValue.GetAsync("key 10"))!.Value.Text);
     }
+
+    [Trait("Lane", "process")]
+    [Theory]
+    [InlineData("sqlite")]
+    [InlineData("raft-log")]
+    public async Task A_backup_restored_on_the_last_member_wins_over_empty_members_and_survives_a_failover(string journal)
+    {
+        await using var cluster = TestCluster.Start(new TestClusterOptions { Journal = JournalKinds.Parse(journal) });
+        await cluster.SetAsync("k", "kept");
+        var file = Path.Combine(cluster.Folder, "backup");
+        Assert.Equal(0, (await CommandLineRun.RunAsync(["backup", file, "--timeout", "50", "--contact", .. cluster.Contacts])).ExitCode);
+        await cluster.KillAllAsync();
+        for (var node = 0; node < 3; node++)
+        {
+            Directory.Delete(cluster.DataFolder(node), recursive: true);
+        }
+
+        cluster.StartNode(0);
+        cluster.StartNode(1);
+        Assert.Equal(0, (await CommandLineRun.RunAsync("restore", file, "--config", cluster.Nodes[2].ConfigFile)).ExitCode);
+        cluster.StartNode(2);
+        await UntilVoterAsync(cluster, 0);
+        await UntilVoterAsync(cluster, 1);
+        await cluster.SetAsync("after", "the restore");
+        await ClusterChecks.AssertNodesAgreeAsync(cluster);
+        await cluster.KillAsync(2);
+
+        var found = await ClusterChecks.ReadAllAsync(cluster);
+        Assert.Equal(("kept", "the restore"), (found["k"], found["after"]));
+    }
+
+    [Trait("Lane", "process")]
+    [Fact]
+    public async Task A_member_with_damaged_snapshots_repairs_itself_unless_repair_is_off()
+    {
+        await using var cluster = TestCluster.Start(overrides: "akkaraft.repair = off");
+        await FillAsync(cluster);
+        await cluster.Client.TakeSnapshotAsync(cluster.Nodes[0].Contact);
+        await cluster.StopAsync(0);
+        var snapshot = Directory.GetFiles(Path.Combine(cluster.DataFolder(0), "snapshots"), "*.snapshot").Single();
+        await File.WriteAllTextAsync(snapshot, "damaged");
+        cluster.StartNode(0);
+
+        await Eventually.IsTrueAsync("the member to say what to do", async () =>
+            await ClusterChecks.TryStatusAsync(cluster, cluster.Nodes[0].Contact) is { Down: { } why }
+                && why.Contains("may hold the only copy", StringComparison.Ordinal));
+        await cluster.StopAsync(0);
+        Assert.DoesNotContain("repairs itself", cluster.LastLines(0));
+        Assert.True(File.Exists(snapshot));
+
+        await File.AppendAllTextAsync(cluster.Nodes[0].ConfigFile, "akkaraft.repair = on\n");
+        cluster.StartNode(0);
+        await UntilVoterAsync(cluster, 0);
+        await ClusterChecks.AssertNodesAgreeAsync(cluster);
+        Assert.Single(Directory.GetDirectories(cluster.DataFolder(0), "snapshots.damaged-*"));
+    }
+
+    private static Task UntilVoterAsync(TestCluster cluster, int node) => Eventually.IsTrueAsync($"node{node + 1} to vote", async () =>
+        await ClusterChecks.TryStatusAsync(cluster, cluster.Nodes[node].Contact) is { Down: null, Membership: Membership.Voter });
 
     private static async Task FillAsync(TestCluster cluster)
     {

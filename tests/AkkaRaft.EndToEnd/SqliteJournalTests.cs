@@ -54,6 +54,19 @@ public sealed class SqliteJournalTests
         Assert.Contains("is read-only for this user", refusal.Message);
     }
 
+    [Fact]
+    public void A_journal_that_only_journal_plugin_id_names_gets_safe_connections()
+    {
+        using var folder = new TemporaryFolder();
+        var config = ConfigurationFactory.ParseString(
+            """
+            akka.persistence.journal.plugin = "akka.persistence.journal.inmem"
+            akka-raft.journal-plugin-id = "akka.persistence.journal.sql"
+            """);
+
+        Assert.NotEmpty(SqliteJournal.SystemOf(config.WithFallback(ConfigFor(folder).Config)).Setups);
+    }
+
     private static (Config Config, string ConnectionString) ConfigFor(TemporaryFolder folder)
     {
         var connectionString = $"Data Source={SqliteJournalSource.PathIn(folder.Path)}";

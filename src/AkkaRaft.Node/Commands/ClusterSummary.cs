@@ -32,7 +32,8 @@ internal sealed record ClusterSummary(string? ClusterId, ServerId? Leader, Term 
         }
 
         var voters = best.Members.Select(member => member.Id).Except(best.Learners).ToHashSet();
-        var answering = up.Where(status => status.History != 0 && voters.Contains(status.Server)).Select(status => status.Server).Distinct();
+        var answering = up.Where(status => status.History != 0 && status.History == best.History && voters.Contains(status.Server))
+            .Select(status => status.Server).Distinct();
         return new ClusterSummary(best.ClusterId, leader?.Server, best.Term, voters.Count, answering.Count())
         {
             IsForming = up.TrueForAll(status => status.History == 0),

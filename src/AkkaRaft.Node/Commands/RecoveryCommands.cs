@@ -95,6 +95,7 @@ internal static class RecoveryCommands
         var others = settings.Members.Select(member => member.Id).Where(member => member != settings.ServerId).ToList();
         return others.Count == 0
             ? "Start it."
-            : $"Start it, and start {string.Join(", ", others)} with empty data directories. To do without one of them for now, use akkaraft form.";
+            : $"Start it, and start {string.Join(", ", others)} with empty data directories. Keep their old directories, which may"
+                + " have later writes. To do without one of them for now, use akkaraft form.";
     }
 }

@@ -14,6 +14,7 @@ namespace AkkaRaft.Node.Hosting;
 internal sealed class DataRepair(Config config, RaftSettings settings, Func<TlsIdentity?> identity)
 {
     public const string Key = "repair";
+    private const string Mark = ".damaged-";
 
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);
@@ -29,6 +30,8 @@ internal sealed class DataRepair(Config config, RaftSettings settings, Func<TlsI
     public bool IsPossible => SwitchReader.Of(config, $"akkaraft.{Key}", byDefault: true)
         && 2 * Others.Count > settings.Members.Count
         && (SqliteJournal.IsUsedBy(config) || NodeStorage.PluginOf(config) == RaftLogJournalSettings.Plugin);
+
+    public static bool IsSetAside(string path) => Path.GetFileName(path).Contains(Mark, StringComparison.Ordinal);
 
     /// <summary>Waits until a majority of the voters, without this node, has the cluster's data.</summary>
     /// <exception cref="OperationCanceledException">The wait was ended.</exception>
@@ -58,7 +61,7 @@ internal sealed class DataRepair(Config config, RaftSettings settings, Func<TlsI
 
         // A pooled connection would go on with the renamed file.
         SqliteConnection.ClearAllPools();
-        var suffix = $".damaged-{now.UtcDateTime:yyyyMMdd-HHmmss}";
+        var suffix = $"{Mark}{now.UtcDateTime:yyyyMMdd-HHmmss}";
         foreach (var path in Paths().Where(path => File.Exists(path) || Directory.Exists(path)))
         {
             try
@@ -70,7 +73,8 @@ internal sealed class DataRepair(Config config, RaftSettings settings, Func<TlsI
                 throw new NodeException($"{path} cannot be renamed to {path}{suffix}: {failure.Message}", ExitCodes.Failure, failure);
             }
 
-            Console.Error.WriteLine($"{settings.ServerId}: renamed {path} to {Path.GetFileName(path)}{suffix}. Delete it when nobody needs it.");
+            Console.Error.WriteLine(
+                $"{settings.ServerId}: renamed {path} to {Path.GetFileName(path)}{suffix}. Keep it until this node votes again.");
         }
     }
 

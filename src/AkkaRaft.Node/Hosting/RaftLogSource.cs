@@ -91,7 +91,7 @@ internal sealed class RaftLogSource : IJournalSource
         // Each segment is open only while it is read.
     }
 
-    private static bool HasSegments(string folder) => Directory.Exists(folder) && Directory.GetFiles(folder, "*.segment").Length > 0;
+    public static bool HasSegments(string folder) => Directory.Exists(folder) && Directory.GetFiles(folder, "*.segment").Length > 0;
 
     private static (SegmentScan? Scan, string? Fault) Scan(string path, string serverId, long? last, long? deletedUpTo)
     {

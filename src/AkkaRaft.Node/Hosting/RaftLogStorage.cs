@@ -47,6 +47,15 @@ internal static class RaftLogStorage
     {
         if (!RaftLogSource.HasLog(settings.Directory, serverId))
         {
+            var logs = Directory.Exists(settings.Directory) ? Directory.GetDirectories(settings.Directory) : [];
+            if (logs.FirstOrDefault(log => !DataRepair.IsSetAside(log) && RaftLogSource.HasSegments(log)) is { } other)
+            {
+                throw new NodeException(
+                    $"The journal {settings.Directory} belongs to the server '{Path.GetFileName(other)}', not to '{serverId}'."
+                    + $" Check {RaftLogJournalSettings.Plugin}.directory.",
+                    ExitCodes.Failure);
+            }
+
             throw new DataDamagedException($"The journal {folder} is missing or empty, and the data directory is not new.");
         }
 

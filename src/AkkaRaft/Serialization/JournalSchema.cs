@@ -50,6 +50,9 @@ internal static class JournalSchema
         }
     }
 
+    public static string ClusterOf(byte[] ownerRecord) =>
+        Proto.JournalOwner.Parser.ParseFrom(JournalRecord.Open(ownerRecord, "jo")).ClusterId;
+
     public static JournalOwner Read(Proto.JournalOwner owner)
     {
         Check(owner.Format);

@@ -81,7 +81,8 @@ internal static class MemberChecks
 
     private static string? WhyNotNew(ServerId id, MemberProbeAnswer answer)
     {
-        const string remedy = "stop it, give it an empty data directory, and start it with akka-raft.join = on";
+        const string remedy = "check the address. If it is right, stop the server, move its data directory aside, and start it with"
+            + " akka-raft.join = on. This cluster does not get the writes in that directory";
         return answer.LastLogIndex > LogIndex.Zero
             ? $"{id} has a used data directory, whose log reaches to {answer.LastLogIndex}: {remedy}"
             : answer.IsWaiting ? null : $"{id} was started as a member of a cluster of its own: {remedy}";

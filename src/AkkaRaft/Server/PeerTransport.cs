@@ -123,8 +123,9 @@ internal sealed class PeerTransport(
             failures.Refuse(
                 "akka-raft.journal-plugin-id",
                 $"'{settings.JournalPluginId}'",
-                $"{proof}. The data directory is an older copy of itself. Put the latest one back. If there is none, start the server with an"
-                + " empty data directory: it gets its data from the other members");
+                $"{proof}. The data directory is an older copy of itself. Put the latest one back. If there is none, move this one"
+                + " aside and start the server with an empty data directory: it gets its data from the other members. Writes that none of"
+                + " them has are lost");
         }
 
         if (reception.Reply is { } reply)

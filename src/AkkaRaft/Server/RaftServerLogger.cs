@@ -80,7 +80,7 @@ internal sealed class RaftServerLogger(ILoggingAdapter log, string clusterId, Se
     public void OtherHistory(Term term, HistoryFound other, long history) =>
         _log.Error(
             "{Server} term {Term}: {Other} belongs to another history of this cluster, {OtherHistory}, and this server to {History}. They refuse"
-                + " each other's messages and keep their data. Decide which data to keep, and start the other servers with empty directories",
+                + " each other's messages and keep their data. " + Diagnostics.FormationWords.OtherHistoryAdvice,
             _server,
             term.Value,
             other.Member,

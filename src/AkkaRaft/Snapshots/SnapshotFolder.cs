@@ -69,8 +69,9 @@ internal sealed class SnapshotFolder : IDisposable
         {
             if (journalIsEmpty)
             {
-                return $"a folder without snapshots is expected, as the journal is empty, and {file} is there. If the journal was lost, "
-                    + "remove this server from its cluster, wipe its data directory, and add it anew";
+                return $"a folder without snapshots is expected, as the journal is empty, and {file} is there. Check that the journal's"
+                    + " settings point to this server's journal. If that is lost, move the snapshots aside: the server gets its data from"
+                    + " the other members. Keep the snapshots until then, as they may be the last copy";
             }
 
             if (ClusterOf(file) is { } found && found != clusterId)

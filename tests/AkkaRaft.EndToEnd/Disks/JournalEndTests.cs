@@ -59,7 +59,7 @@ public sealed class JournalEndTests(NodeData data) : IClassFixture<NodeData>
 
         Assert.Contains(DataDirectoryInspection.Of(folder.Path).Faults, fault => fault.Contains("'node1'", StringComparison.Ordinal));
         var refusal = await Assert.ThrowsAsync<NodeException>(() => data.StartOnAsync(folder.Path, serverId: "node2"));
-        Assert.Contains("belongs to the server 'node1', not to 'node2'", refusal.Message);
+        Assert.Contains("belongs to the server 'node1' of cluster 'end-to-end', not to 'node2'. Check connection-string", refusal.Message);
     }
 
     [Fact]

@@ -103,6 +103,18 @@ public sealed class RaftLogFolderTests(RaftLogData data) : IClassFixture<RaftLog
     }
 
     [Fact]
+    public async Task The_journal_folder_of_another_server_is_refused_and_is_no_damage()
+    {
+        using var folder = new TemporaryFolder();
+        var directory = data.CopyTo(folder);
+        Directory.Move(RaftLogData.Log(directory), Path.Combine(RaftLogSource.PathIn(directory), "node2"));
+
+        var refusal = await Assert.ThrowsAsync<NodeException>(() => RaftLogData.StartOnAsync(directory));
+
+        Assert.Contains("belongs to the server 'node2', not to 'node1'", refusal.Message);
+    }
+
+    [Fact]
     public async Task A_segment_of_another_server_is_refused_and_is_no_damage()
     {
         using var folder = new TemporaryFolder();

@@ -38,6 +38,25 @@ public sealed class StrangersSpec : RaftTestKit
     }
 
     [Fact]
+    public async Task A_server_that_finds_an_invariant_violated_stays_down_and_the_others_continue()
+    {
+        var leader = await AwaitLeader();
+        var (victim, other) = (Servers.First(server => server != leader), Servers.Last(server => server != leader));
+        await AwaitConvergence();
+        var secondLeader = new AppendEntries(other, victim, Status(leader).Term, LogIndex.Zero, Term.Zero, [], LogIndex.Zero, 1);
+
+        Sys.ActorSelection(RaftOf(victim).Path / "server").Tell(new PeerMessage("spec", secondLeader) { Start = long.MaxValue });
+        await Await(() => Status(victim).Down is not null, "the server to stop");
+        await Advance(TimeSpan.FromSeconds(10));
+
+        Assert.Contains("leads in the same term", Status(victim).Down);
+        Assert.DoesNotContain("started again", Status(victim).Down);
+        var proposal = Propose(leader, "the others continue");
+        await AwaitAnswer(proposal);
+        Assert.True(proposal.Succeeded);
+    }
+
+    [Fact]
     public async Task Scenario_50_a_poison_pill_and_a_kill_are_ignored()
     {
         var leader = await AwaitLeader();
