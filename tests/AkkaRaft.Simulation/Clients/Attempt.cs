@@ -86,6 +86,9 @@ internal sealed class Attempt
     /// <summary>What goes through the log; null for a read.</summary>
     public EntryPayload? Payload { get; private set; }
 
+    /// <summary>Null unless the state machine fails at this command.</summary>
+    public Remedy? Remedy { get; private set; }
+
     public static long NumberOf(Command command) => BinaryPrimitives.ReadInt64LittleEndian(command.Data.Span);
 
     /// <summary>Another try of the same.</summary>
@@ -104,6 +107,10 @@ internal sealed class Attempt
     /// <summary>Puts the command into a session.</summary>
     public void MakeSessionCommand(SessionId session, long sequence, long acknowledged, int padding) =>
         Payload = new SessionCommand(session, sequence, acknowledged, MakeCommand(padding));
+
+    public void MakePoison(Remedy remedy) => (Payload, Remedy) = (MakeCommand(padding: 0), remedy);
+
+    public void MakeDecision(EntryPayload decision) => Payload = decision;
 
     public void MakeOpenSession(TimeSpan timeout, SessionId? id) => Payload = new OpenSession(timeout, id);
 

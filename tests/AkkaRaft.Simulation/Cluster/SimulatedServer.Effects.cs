@@ -320,7 +320,7 @@ internal sealed partial class SimulatedServer
             {
                 Capture(take);
             }
-            else if (effect is Serve serve && _requests.Remove(serve.Request.Value, out var attempt))
+            else if (effect is Serve serve && _requests.Remove(serve.Request.Value, out var attempt) && StateMachine.FailedAt == 0)
             {
                 History.Invariants.Reads.OnServe(this, attempt, serve);
                 _world.Network.Answer(Index, attempt, new Answer(StateMachine.Read(attempt.Input!.Key), null, StateMachine.LastIndex));
@@ -339,6 +339,12 @@ internal sealed partial class SimulatedServer
         {
             var entry = committed.Entry;
             var origin = _world.AttemptOf(entry.Payload);
+            if (StateMachine.FailedAt > 0 || (origin?.Remedy is not null && !_world.Developer.HasFixed(this, entry.Index.Value)))
+            {
+                StateMachine.Fail();
+                break;
+            }
+
             History.Invariants.BeforeApply(this, entry);
             var outcome = StateMachine.Apply(entry, origin?.Input);
             NoteSession(entry, origin, outcome);
@@ -349,7 +355,7 @@ internal sealed partial class SimulatedServer
             }
         }
 
-        return apply.Entries[^1].Entry.Index;
+        return new LogIndex(StateMachine.LastIndex);
     }
 
     private void NoteSession(LogEntry entry, Attempt? origin, Outcome outcome)

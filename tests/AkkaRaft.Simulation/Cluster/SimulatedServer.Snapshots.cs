@@ -21,6 +21,12 @@ internal sealed partial class SimulatedServer
 
     private void Capture(TakeSnapshot asked)
     {
+        if (StateMachine.FailedAt > 0)
+        {
+            Schedule(EventKind.SnapshotFailed, Duration.Millisecond);
+            return;
+        }
+
         History.Invariants.Snapshots.OnTake(this, asked);
         if (NextSnapshotFails || Disk.IsFull)
         {
@@ -29,7 +35,9 @@ internal sealed partial class SimulatedServer
             return;
         }
 
-        var (snapshot, content) = StateMachine.Capture(withSessions: (_world.CoreFaults & RaftFault.SnapshotWithoutSessions) == 0);
+        var (snapshot, content) = StateMachine.Capture(
+            withSessions: (_world.CoreFaults & RaftFault.SnapshotWithoutSessions) == 0,
+            withRules: (_world.CoreFaults & RaftFault.SnapshotWithoutRules) == 0);
         History.Invariants.Snapshots.OnTaken(this, snapshot);
         Disk.BeginSnapshot(snapshot, content);
         Schedule(EventKind.SnapshotWritten, Duration.Millisecond + _random.Exponential(MeanSnapshotTime), snapshot);
@@ -118,6 +126,12 @@ internal sealed partial class SimulatedServer
 
     private LogIndex? Restore(SnapshotMetadata snapshot)
     {
+        if (snapshot.LastIncludedIndex == LogIndex.Zero && StateMachine.FailedAt > 0)
+        {
+            StateMachine = new StateMachine(snapshot.Configuration);
+            return LogIndex.Zero;
+        }
+
         if (Disk.Find(snapshot) is not { IsWhole: true } file)
         {
             History.Invariants.Snapshots.OnUnreadable(this, snapshot);

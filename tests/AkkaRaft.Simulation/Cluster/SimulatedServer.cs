@@ -73,6 +73,8 @@ internal sealed partial class SimulatedServer
     /// <summary>Rises with each start and each end of the process: what was scheduled for an earlier life is void.</summary>
     public int Life { get; private set; }
 
+    public long StartedAt { get; private set; }
+
     /// <summary>The server itself; null while the process is not there.</summary>
     public RaftServer? Core { get; private set; }
 
@@ -113,6 +115,7 @@ internal sealed partial class SimulatedServer
     public void Start()
     {
         Life++;
+        StartedAt = _world.Now;
         if (Disk.Recover(out var records) == Recovery.Corrupt || Recover(records) is not { } state)
         {
             Process = ProcessState.Refused;

@@ -33,6 +33,14 @@ internal sealed class StateMachine(ClusterConfiguration bootstrap)
 
     public ulong Hash { get; private set; } = 14695981039346656037;
 
+    public int Rules { get; private set; } = 1;
+
+    /// <summary>The entry that it could not apply; 0 if there is none.</summary>
+    public long FailedAt { get; private set; }
+
+    /// <summary>Fails at the next entry, and leaves the state half changed.</summary>
+    public void Fail() => (FailedAt, Hash) = (LastIndex + 1, 0);
+
     /// <summary>Applies an entry; the input is null for one that is not a command.</summary>
     public Outcome Apply(LogEntry entry, RegisterInput? input)
     {
@@ -47,11 +55,12 @@ internal sealed class StateMachine(ClusterConfiguration bootstrap)
     public RegisterOutput Read(string key) => RegisterOutput.Of(_registers.GetValueOrDefault(key).Value);
 
     /// <summary>The state behind the last applied entry, as a snapshot's file holds it.</summary>
-    public (SnapshotMetadata Snapshot, byte[] Content) Capture(bool withSessions)
+    public (SnapshotMetadata Snapshot, byte[] Content) Capture(bool withSessions, bool withRules = true)
     {
         using var stream = new MemoryStream();
         using var writer = new BinaryWriter(stream);
-        writer.Write(LastIndex);
+        writer.Write((int)LastIndex);
+        writer.Write(withRules ? Rules : 1);
         writer.Write(Hash);
         writer.Write(_registers.Count);
         foreach (var (key, state) in _registers)
@@ -70,7 +79,7 @@ internal sealed class StateMachine(ClusterConfiguration bootstrap)
     public void Restore(SnapshotMetadata snapshot, byte[] content)
     {
         using var reader = new BinaryReader(new MemoryStream(content));
-        LastIndex = reader.ReadInt64();
+        (LastIndex, Rules, FailedAt) = (reader.ReadInt32(), reader.ReadInt32(), 0);
         Hash = reader.ReadUInt64();
         LastTerm = snapshot.LastIncludedTerm;
         Configuration = snapshot.Configuration;
@@ -93,6 +102,12 @@ internal sealed class StateMachine(ClusterConfiguration bootstrap)
                 return Apply(command, input);
             case ConfigurationChange change:
                 Configuration = change.Configuration;
+                break;
+            case Command:
+                Hash = Mix(Hash, (ulong)Rules);
+                break;
+            case ActivateRules activate:
+                Rules = Math.Max(Rules, activate.Version);
                 break;
             case OpenSession open:
                 _sessions.Open(open.IdAt(index), open.Timeout);

@@ -126,7 +126,7 @@ internal sealed class Healing(World world, FaultInjector faults, SimulationRando
 
         return _healed.TrueForAll(server => !configuration.IsMember(server.Id)
             || (server.Core is { } core && core.LastApplied.Value >= commitBefore && core.Leader == leader.Id
-                && !configuration.Promotable.Contains(server.Id)
+                && !configuration.Promotable.Contains(server.Id) && server.StateMachine.FailedAt == 0
                 && (!configuration.IsVoter(server.Id) || server.Options.Priority <= leader.Options.Priority)));
     }
 

@@ -8,6 +8,7 @@ internal sealed class Ledger
     private readonly List<LogEntry> _entries = [];
     private readonly List<Term> _committedIn = [];
     private readonly List<long> _committedWhen = [];
+    private readonly List<int> _rules = [1];
     private readonly Dictionary<long, ulong> _stateHashes = [];
     private readonly List<(long Index, ClusterConfiguration Configuration)> _configurations = [(0, ClusterConfiguration.Empty)];
 
@@ -32,6 +33,11 @@ internal sealed class Ledger
 
     public long LastIndex => _entries.Count;
 
+    /// <summary>For each skipped entry, the first decision to skip it.</summary>
+    public Dictionary<long, LogIndex> Skips { get; } = [];
+
+    public int RulesAfter(long index) => _rules[(int)index];
+
     public LogEntry EntryAt(long index) => _entries[(int)index - 1];
 
     /// <summary>A cluster is formed.</summary>
@@ -43,6 +49,12 @@ internal sealed class Ledger
         _committedWhen.Add(now);
         _entries.Add(entry);
         _committedIn.Add(committedIn);
+        _rules.Add(Math.Max(_rules[^1], (entry.Payload as ActivateRules)?.Version ?? 1));
+        if (entry.Payload is SkipEntry skip)
+        {
+            Skips.TryAdd(skip.Skipped.Value, entry.Index);
+        }
+
         if (entry.Payload is ConfigurationChange change)
         {
             _configurations.Add((entry.Index.Value, change.Configuration));

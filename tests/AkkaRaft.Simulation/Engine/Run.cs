@@ -142,6 +142,8 @@ internal sealed class Run
     private static bool IsOfSnapshots(RaftFault coreFaults) =>
         coreFaults is RaftFault.InstallOverNewerCommit or RaftFault.AnswerFormerLeadersRound;
 
+    private static bool IsOfDecisions(RaftFault coreFaults) => coreFaults is RaftFault.ApplyBeforeSkip or RaftFault.SnapshotWithoutRules;
+
     private void SetPace(SimulationRandom random)
     {
         // Leases are judged by what is read while another server leads already: that takes many reads, and clients who wait for neither.
@@ -186,6 +188,11 @@ internal sealed class Run
             $"{_world.InitialServers} servers, {_world.Servers.Count - _world.InitialServers} spare, "
             + $"{_world.Clients.Count} clients, {_plan.Count} faults planned; {_world.Servers[0].Options}");
         _world.Start();
+        if (_settings.CoreFaults == RaftFault.None ? _settings.Seed % 3 == 0 : IsOfDecisions(_settings.CoreFaults))
+        {
+            _world.Developer.Begin(proposesUntil: _settings.SafetyTime);
+        }
+
         _world.RunUntil(_settings.SafetyTime);
     }
 }

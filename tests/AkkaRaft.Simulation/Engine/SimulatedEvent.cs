@@ -57,6 +57,8 @@ internal enum EventKind : byte
     /// <summary>To the administrator: time to look how far a replacement is.</summary>
     AdministratorTurn,
 
+    DeveloperTurn,
+
     /// <summary>To a client: time for the next operation.</summary>
     ClientTurn,
 

@@ -21,6 +21,8 @@ internal sealed class Statistics
     public long Transfers;
     public long Wipes;
     public long Restorations;
+    public long Skips;
+    public long Activations;
 
     /// <summary>What healed servers could do, by <see cref="Prospect"/>.</summary>
     public readonly long[] Prospects = new long[Enum.GetValues<Prospect>().Length];
@@ -46,6 +48,8 @@ internal sealed class Statistics
         Transfers += other.Transfers;
         Wipes += other.Wipes;
         Restorations += other.Restorations;
+        Skips += other.Skips;
+        Activations += other.Activations;
         for (var i = 0; i < Prospects.Length; i++)
         {
             Prospects[i] += other.Prospects[i];
@@ -56,6 +60,6 @@ internal sealed class Statistics
         $"{SnapshotsTaken} snapshots taken, {SnapshotsReceived} received, {SnapshotsUnreadable} found damaged; "
         + $"{ConfigurationsCommitted} configurations; "
         + $"{LeadersElected} leaders, {Transfers} transfers; {Sessions} sessions, {Retries} retries; "
-        + $"{Wipes} disks lost, {Restorations} clusters restored; "
+        + $"{Wipes} disks lost, {Restorations} clusters restored; {Skips} skips, {Activations} activations; "
         + $"at the end {string.Join(", ", Prospects.Select((count, prospect) => $"{count} {(Prospect)prospect}"))}";
 }

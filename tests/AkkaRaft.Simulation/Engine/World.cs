@@ -34,6 +34,7 @@ internal sealed class World
         Servers = servers;
         Administrator = new Administrator(this);
         Clients = [.. Enumerable.Range(0, settings.Clients).Select(number => new SimulatedClient(this, number, random.Fork()))];
+        Developer = new Developer(this, random.Fork());
     }
 
     /// <summary>The time since the beginning of the world.</summary>
@@ -49,6 +50,8 @@ internal sealed class World
     public IReadOnlyList<SimulatedServer> Running => [.. Servers.Where(server => server.IsInUse)];
 
     public Administrator Administrator { get; }
+
+    public Developer Developer { get; }
 
     /// <summary>How far clocks may be off in faults; null for any.</summary>
     public double? MaxClockDrift { get; set; }
@@ -209,6 +212,9 @@ internal sealed class World
         {
             case EventKind.AdministratorTurn:
                 Administrator.TakeTurn();
+                break;
+            case EventKind.DeveloperTurn:
+                Developer.TakeTurn();
                 break;
             case EventKind.ClientTurn:
                 Clients[next.Target].TakeTurn();

@@ -76,6 +76,10 @@ internal sealed class FaultyRules(RaftFault faults) : ProtocolRules
         Has(RaftFault.ApplyTwice) && lastIssued > LogIndex.Zero ? lastIssued : lastIssued.Next;
 
     /// <inheritdoc />
+    public override LogIndex LastToApply(SkipDecisions skips, LogIndex commitIndex, LogIndex known) =>
+        Has(RaftFault.ApplyBeforeSkip) ? commitIndex : base.LastToApply(skips, commitIndex, known);
+
+    /// <inheritdoc />
     public override LogIndex OwnMatch(LogIndex durableIndex, LogIndex lastIndex) =>
         Has(RaftFault.LeaderCountsUnwrittenEntries) ? lastIndex : durableIndex;
 

@@ -91,4 +91,10 @@ internal enum RaftFault
 
     /// <summary>A member that lost its data keeps its vote, and does not have to catch up first.</summary>
     ReadmitAsVoter = 1 << 28,
+
+    /// <summary>A server applies a committed entry before it has the later decision to skip it.</summary>
+    ApplyBeforeSkip = 1 << 29,
+
+    /// <summary>A snapshot leaves out the version of the rules; the simulation's shell does that.</summary>
+    SnapshotWithoutRules = 1 << 30,
 }

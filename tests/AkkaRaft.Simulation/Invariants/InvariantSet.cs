@@ -42,6 +42,7 @@ internal sealed class InvariantSet
             new VotersHaveData { World = world, History = history },
             new OnlyVotersCampaign { World = world, History = history },
             new AnswersWhatWasAsked { World = world, History = history },
+            new DecisionsHold { World = world, History = history },
             Histories,
             Snapshots,
             Sessions,

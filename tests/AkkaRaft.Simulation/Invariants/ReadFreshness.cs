@@ -13,7 +13,7 @@ internal sealed class ReadFreshness : Invariant
         var index = server.StateMachine.LastIndex;
         Require(index >= serve.ReadIndex.Value, server, $"its state ends at entry {index}, and the read needs {serve.ReadIndex}");
         var maxAge = attempt.Consistency == ReadConsistency.Stale ? attempt.MaxAge : TimeSpan.Zero;
-        var needed = attempt.Consistency == ReadConsistency.AtIndex
+        var needed = attempt.Consistency is ReadConsistency.AtIndex or ReadConsistency.Local
             ? attempt.AtIndex
             : Ledger.LastIndexAt(attempt.AskedAt - maxAge.Ticks);
         Require(index >= needed, server, $"{attempt}, {attempt.Consistency}, is answered from entry {index}, and needs {needed}");

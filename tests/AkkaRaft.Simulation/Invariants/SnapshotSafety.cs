@@ -4,7 +4,7 @@ namespace AkkaRaft.Simulation;
 
 /// <summary>
 /// A snapshot stands for what is committed and for nothing else; it is whole on disk before the journal names it and before anyone is told
-/// of it; it never takes a state machine back; and what is still needed is not deleted (Raft paper, section 7).
+/// of it; it never takes a working state machine back; and what is still needed is not deleted (Raft paper, section 7).
 /// </summary>
 internal sealed class SnapshotSafety : Invariant
 {
@@ -49,7 +49,7 @@ internal sealed class SnapshotSafety : Invariant
     {
         RequireCommitted(server, snapshot);
         Require(
-            snapshot.LastIncludedIndex.Value > server.StateMachine.LastIndex,
+            snapshot.LastIncludedIndex.Value > server.StateMachine.LastIndex || server.StateMachine.FailedAt > 0,
             server,
             $"it restores {snapshot} over the state after entry {server.StateMachine.LastIndex}");
     }

@@ -10,7 +10,12 @@ internal sealed class StateMachineSafety : Invariant
 {
     public override void OnCommitted(SimulatedServer server, LogEntry entry) => RequireSame(server, entry, "commits");
 
-    public override void BeforeApply(SimulatedServer server, LogEntry entry) => RequireSame(server, entry, "applies");
+    public override void BeforeApply(SimulatedServer server, LogEntry entry)
+    {
+        var index = entry.Index.Value;
+        var isLeftOut = entry.Payload is NoOp && Ledger.Skips.ContainsKey(index);
+        RequireSame(server, isLeftOut ? entry with { Payload = Ledger.EntryAt(index).Payload } : entry, "applies");
+    }
 
     public override void AfterApply(SimulatedServer server, LogEntry entry)
     {

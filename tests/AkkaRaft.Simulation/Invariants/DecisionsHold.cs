@@ -1,0 +1,21 @@
+using AkkaRaft.Core;
+
+namespace AkkaRaft.Simulation;
+
+/// <summary>No server applies an entry that the cluster has skipped, and every server applies an entry with the rules of its time.</summary>
+internal sealed class DecisionsHold : Invariant
+{
+    public override void OnFirstCommitted(SimulatedServer server, LogEntry entry)
+    {
+        World.Statistics.Skips += entry.Payload is SkipEntry ? 1 : 0;
+        World.Statistics.Activations += entry.Payload is ActivateRules ? 1 : 0;
+    }
+
+    public override void BeforeApply(SimulatedServer server, LogEntry entry)
+    {
+        var index = entry.Index.Value;
+        Require(entry.Payload is NoOp || !Ledger.Skips.ContainsKey(index), server, $"it applies entry {index}, which is skipped");
+        var (used, active) = (server.StateMachine.Rules, Ledger.RulesAfter(index - 1));
+        Require(used == active, server, $"it applies entry {index} with version {used} of the rules, and version {active} is active");
+    }
+}

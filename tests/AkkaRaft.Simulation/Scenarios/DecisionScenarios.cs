@@ -1,0 +1,62 @@
+using AkkaRaft.Core;
+
+namespace AkkaRaft.Simulation;
+
+/// <summary>Skipped entries and activated rules.</summary>
+internal static class DecisionScenarios
+{
+    public static IEnumerable<Scenario> All =>
+    [
+        new("decisions-hold-in-replays", script => DecisionsHoldAfterTransferJoinAndRestore(script, snapshotEntries: 0)),
+        new("decisions-hold-in-snapshots", script => DecisionsHoldAfterTransferJoinAndRestore(script, snapshotEntries: 2)),
+    ];
+
+    private static void DecisionsHoldAfterTransferJoinAndRestore(Script script, int snapshotEntries)
+    {
+        var options = new RaftOptions { SnapshotEntries = snapshotEntries, SnapshotCatchUpEntries = 0, MaxBatchEntries = 1 };
+        var stage = script.Stage(3, options, spares: 1);
+        var (world, first) = (stage.World, stage.StartWithLeader());
+        stage.Write(first, "x", "1");
+        world.Developer.Poison(first, Remedy.Skip);
+        world.Developer.Propose(first, new ActivateRules(2));
+        stage.Await(() => world.Running.All(server => server.StateMachine.FailedAt > 0), Duration.Second, "all state machines fail");
+
+        var next = stage.Others(first).First();
+        world.Administrator.Transfer(first, next.Id);
+        stage.Await(() => next.IsLeader, Duration.Second, "leadership is transferred");
+        world.Developer.Propose(next, new SkipEntry(new LogIndex(next.StateMachine.FailedAt)));
+        stage.Write(next, "x", "2");
+        FixCode(stage);
+
+        stage.ChangeAtLast(stage.Add(3));
+        RequireState(stage);
+        stage.Check(world.Statistics.SnapshotsReceived > 0 == snapshotEntries > 0, "the new member gets a snapshot if there is one");
+
+        var backup = Backup.Of(stage.Servers[3]);
+        foreach (var server in stage.Servers)
+        {
+            server.Members = [.. stage.Servers.Select(each => each.Id)];
+            server.Wipe(restartAfter: Duration.Millisecond);
+        }
+
+        first.Replace(backup.RestoreFor(first.Id, first.Members), "a backup is restored", restartAfter: 0);
+        stage.Await(() => world.Histories.All.Count == 2, 5 * Duration.Second, "a new history begins");
+        RequireState(stage);
+        stage.End();
+    }
+
+    private static void FixCode(Stage stage)
+    {
+        stage.World.Developer.FixSkipped();
+        stage.RunFor(Duration.Second);
+    }
+
+    private static void RequireState(Stage stage)
+    {
+        stage.AwaitVoters(0, 1, 2, 3);
+        stage.AwaitCommonLeader();
+        stage.Check(
+            stage.Servers.All(server => server.StateMachine is { Rules: 2, FailedAt: 0 } state && state.Read("x").Value == "2"),
+            "all servers have the new rules and the write after the skip");
+    }
+}
