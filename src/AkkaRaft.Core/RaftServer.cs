@@ -128,7 +128,7 @@ public sealed class RaftServer : ITransitions
         _state.Require(_started || input is Started, $"the first input is {input}");
         _role.CheckExpiry();
         Take(input);
-        _state.Commits.LeaveOutSkipped(_snapshots.Last);
+        _state.Commits.LeaveOutSkipped(_snapshots);
         AssertInvariants(before);
         return TakeEffects();
     }

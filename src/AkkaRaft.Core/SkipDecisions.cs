@@ -7,6 +7,7 @@ namespace AkkaRaft.Core;
 internal sealed class SkipDecisions
 {
     private readonly List<(LogIndex At, LogIndex Skipped)> _decisions = [];
+    private LogIndex _lastSkippedInSnapshot;
 
     /// <param name="entries">The log as it was replayed.</param>
     public SkipDecisions(IReadOnlyList<LogEntry> entries)
@@ -19,7 +20,8 @@ internal sealed class SkipDecisions
 
     public void Append(LogEntry entry)
     {
-        if (entry.Payload is SkipEntry skip)
+        // A client that retries can put the same decision into the log twice. Only the first one counts.
+        if (entry.Payload is SkipEntry skip && skip.Skipped > _lastSkippedInSnapshot && !IsSkipped(skip.Skipped, entry.Index))
         {
             _decisions.Add((entry.Index, skip.Skipped));
         }
@@ -29,7 +31,14 @@ internal sealed class SkipDecisions
     public void CutFrom(LogIndex index) => _decisions.RemoveAll(decision => decision.At >= index);
 
     /// <summary>A snapshot has replaced the log up to an index.</summary>
-    public void TrimTo(LogIndex index) => _decisions.RemoveAll(decision => decision.At <= index);
+    public void TrimTo(LogIndex index)
+    {
+        while (_decisions is [var (at, skipped), ..] && at <= index)
+        {
+            _lastSkippedInSnapshot = LogIndex.Max(_lastSkippedInSnapshot, skipped);
+            _decisions.RemoveAt(0);
+        }
+    }
 
     /// <summary>
     /// The last entry, not after <paramref name="commitIndex"/>, that may be applied by a server that knows the decisions up to an index.
@@ -48,8 +57,18 @@ internal sealed class SkipDecisions
     }
 
     /// <summary>Whether an entry is left out, by a decision that is committed.</summary>
-    public bool IsSkipped(LogIndex index, LogIndex commitIndex) =>
-        _decisions.Count > 0 && _decisions.Exists(decision => decision.Skipped == index && decision.At <= commitIndex);
+    public bool IsSkipped(LogIndex index, LogIndex commitIndex)
+    {
+        foreach (var (at, skipped) in _decisions)
+        {
+            if (skipped == index)
+            {
+                return at <= commitIndex;
+            }
+        }
+
+        return false;
+    }
 
     /// <summary>The first entry between two indexes that a newly committed decision leaves out; null if there is none.</summary>
     public LogIndex? FirstSkipped(LogIndex formerCommitIndex, LogIndex commitIndex, LogIndex after, LogIndex upTo)

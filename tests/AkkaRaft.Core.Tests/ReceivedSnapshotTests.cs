@@ -134,11 +134,12 @@ public class ReceivedSnapshotTests
     }
 
     [Fact]
-    public void A_snapshot_whose_entry_the_log_holds_shows_that_it_is_committed_and_needs_no_bytes()
+    public void A_snapshot_whose_entry_the_log_holds_needs_no_bytes_and_the_next_heartbeat_commits_it()
     {
         var scene = Scene.ReadyFollower(log: [1, 1, 1, 1, 1, 1, 1, 1, 1, 1]);
 
-        Part(scene, 0).ShouldBe("apply [1/1 2/1 3/1 4/1 5/1 6/1 7/1 8/1 9/1]", "to s2: installed 9, term 1");
+        Part(scene, 0).ShouldBe("to s2: installed 9, term 1");
+        Assert.Equal(9, scene.Receive(scene.Append(S2, 9, 1, Nothing, commit: 9)).Applied().Count());
     }
 
     [Fact]

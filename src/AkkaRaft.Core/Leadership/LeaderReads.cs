@@ -133,7 +133,11 @@ internal sealed class LeaderReads(
 
     private void Answer(PendingRead read, LogIndex readIndex)
     {
-        if (read.Request is { } request)
+        if (read.Request is { } early && readIndex > state.Commits.LastIssued)
+        {
+            state.Reject(early, RejectionReason.NotCaughtUp, "a decision to skip an entry is not committed yet");
+        }
+        else if (read.Request is { } request)
         {
             state.Step.Emit(new Serve(request, readIndex));
         }

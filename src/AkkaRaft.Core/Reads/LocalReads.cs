@@ -31,7 +31,7 @@ internal sealed class LocalReads(ServerState state, long firstReadContext)
     {
         if (read.Consistency == ReadConsistency.Local)
         {
-            state.Step.Emit(new Serve(read.Request, state.Commits.CommitIndex));
+            state.Step.Emit(new Serve(read.Request, state.Commits.LastIssued));
         }
         else if (read.Consistency != ReadConsistency.AtIndex && role.TryRead(read.Request))
         {
@@ -48,7 +48,7 @@ internal sealed class LocalReads(ServerState state, long firstReadContext)
         else if (read.Consistency == ReadConsistency.Stale
             && _lastReadIndex is var (index, askedAt)
             && state.Now - askedAt <= read.MaxAge
-            && state.Commits.CommitIndex >= index)
+            && state.Commits.LastIssued >= index)
         {
             state.Step.Emit(new Serve(read.Request, index));
         }

@@ -26,6 +26,8 @@ internal sealed class SnapshotKeeper(ServerState state, IEnumerable<SnapshotMeta
     /// <summary>The shell was asked for a snapshot and has not answered.</summary>
     private bool _isUnderWay;
 
+    private bool _dropsPending;
+
     /// <summary>The applied index at which the last attempt was made, so that a failed one is not repeated at once.</summary>
     private LogIndex _lastAttempt = state.Commits.CommitIndex;
 
@@ -111,9 +113,9 @@ internal sealed class SnapshotKeeper(ServerState state, IEnumerable<SnapshotMeta
         state.Require(
             index <= state.Commits.LastApplied || index <= state.Commits.CommitIndex,
             $"a snapshot of {index} was taken and only {state.Commits.CommitIndex} is committed");
-        if (!IsReplacement(snapshot) && (index <= LastIndex || !state.Log.HasEntry(index)))
+        if (_dropsPending || (!IsReplacement(snapshot) && (index <= LastIndex || !state.Log.HasEntry(index))))
         {
-            // One from the leader has overtaken it.
+            // One from the leader has overtaken it, or a decision to skip.
             CoverageMark.Hit("SnapshotTests.A_snapshot_that_one_from_the_leader_has_overtaken_is_let_go");
             Compact(users);
             return;
@@ -133,6 +135,9 @@ internal sealed class SnapshotKeeper(ServerState state, IEnumerable<SnapshotMeta
 
         Record(snapshot, installed: false, users);
     }
+
+    /// <summary>The snapshot in progress may contain the effect of an entry that is skipped now.</summary>
+    public void DropPending() => _dropsPending = _isUnderWay;
 
     /// <summary>No snapshot came of the last attempt.</summary>
     public void OnFailed() => _isUnderWay = false;
@@ -211,7 +216,7 @@ internal sealed class SnapshotKeeper(ServerState state, IEnumerable<SnapshotMeta
 
     private void Take()
     {
-        _isUnderWay = true;
+        (_isUnderWay, _dropsPending) = (true, false);
         _lastAttempt = state.Commits.LastApplied;
         state.Step.Emit(new TakeSnapshot(state.Commits.LastApplied));
     }

@@ -11,8 +11,8 @@ internal sealed class SnapshotReceiver(ServerState state, SnapshotKeeper keeper)
         var index = request.Snapshot.LastIncludedIndex;
         if (state.Log.Holds(index, request.Snapshot.LastIncludedTerm) || index <= state.Commits.CommitIndex)
         {
-            state.Commits.CommitTo(index);
-            _incoming = _incoming?.Snapshot.LastIncludedIndex <= state.Commits.CommitIndex ? null : _incoming;
+            // The next AppendEntries commits the entries: only the leader knows whether a later entry skips one of them.
+            _incoming = _incoming?.Snapshot.LastIncludedIndex <= LogIndex.Max(index, state.Commits.CommitIndex) ? null : _incoming;
             ReplyInstalled(request.From, index, request.HeartbeatSequence);
             return;
         }

@@ -21,14 +21,11 @@ internal sealed class CommitState(ServerState state, LogIndex commitIndex)
     /// <summary>Reads that wait until an index is committed here.</summary>
     private readonly List<(LogIndex Index, WaitingRead Read)> _waiting = [];
 
-    /// <summary>The last entry that was handed to the state machine.</summary>
-    private LogIndex _applyIssued = commitIndex;
-
     /// <summary>The state machine began with the state of this index.</summary>
     private LogIndex _applyBase = commitIndex;
 
-    /// <summary>The last entry whose proposer was looked up.</summary>
-    private LogIndex _proposerTaken = commitIndex;
+    /// <summary>The last entry that the state machine was ever handed, even if it began again since.</summary>
+    private LogIndex _highestIssued = commitIndex;
 
     /// <summary>The last entry that was handed to the state machine before the cluster decided to leave it out; null if there is none.</summary>
     private LogIndex? _skippedLate;
@@ -38,6 +35,9 @@ internal sealed class CommitState(ServerState state, LogIndex commitIndex)
 
     /// <summary>Index of the last entry that is known to be committed. It never falls.</summary>
     public LogIndex CommitIndex { get; private set; } = commitIndex;
+
+    /// <summary>The last entry that was handed to the state machine. Committed entries after it wait for a decision to skip.</summary>
+    public LogIndex LastIssued { get; private set; } = commitIndex;
 
     /// <summary>Index of the last entry that the state machine has reported as applied. It never falls.</summary>
     public LogIndex LastApplied { get; private set; }
@@ -67,7 +67,7 @@ internal sealed class CommitState(ServerState state, LogIndex commitIndex)
         }
 
         state.Require(index <= state.Log.LastIndex, $"{index} cannot be committed");
-        _skippedLate ??= state.Skips.FirstSkipped(CommitIndex, index, _applyBase, _applyIssued);
+        _skippedLate ??= state.Skips.FirstSkipped(CommitIndex, index, _applyBase, LastIssued);
         CommitIndex = index;
         if (_skippedLate is null)
         {
@@ -83,20 +83,20 @@ internal sealed class CommitState(ServerState state, LogIndex commitIndex)
     /// Has the state machine begin again from a snapshot, if it was handed an entry that the cluster has decided to leave out (<see
     /// cref="SkipEntry"/>).
     /// </summary>
-    /// <param name="last">The last snapshot, or null.</param>
-    public void LeaveOutSkipped(SnapshotMetadata? last)
+    public void LeaveOutSkipped(SnapshotKeeper snapshots)
     {
         if (_skippedLate is not { } skipped)
         {
             return;
         }
 
-        var begin = last ?? new SnapshotMetadata(LogIndex.Zero, Term.Zero, state.Configurations.At(LogIndex.Zero), 0, "");
+        var begin = snapshots.Last ?? new SnapshotMetadata(LogIndex.Zero, Term.Zero, state.Configurations.At(LogIndex.Zero), 0, "");
         state.Require(
             begin.LastIncludedIndex < skipped,
-            $"the cluster has decided to leave out entry {skipped}, and {begin} contains its effect: start the server with an empty directory");
+            $"the cluster has decided to leave out entry {skipped}, and {begin} contains its effect: move the data directory aside");
         _skippedLate = null;
-        (_applyIssued, _applyBase) = (begin.LastIncludedIndex, begin.LastIncludedIndex);
+        snapshots.DropPending();
+        (LastIssued, _applyBase) = (begin.LastIncludedIndex, begin.LastIncludedIndex);
         Restore(begin);
         Issue(_waitingProposers);
         _waitingProposers = null;
@@ -105,7 +105,7 @@ internal sealed class CommitState(ServerState state, LogIndex commitIndex)
     private void Issue(IProposers? proposers)
     {
         var end = state.Rules.LastToApply(state.Skips, CommitIndex, CommitIndex);
-        var next = state.Rules.NextToApply(_applyIssued);
+        var next = state.Rules.NextToApply(LastIssued);
         while (next <= end)
         {
             var last = LogIndex.Min(end, next.Previous + state.Options.MaxBatchEntries);
@@ -113,7 +113,7 @@ internal sealed class CommitState(ServerState state, LogIndex commitIndex)
             next = last.Next;
         }
 
-        _applyIssued = LogIndex.Max(_applyIssued, end);
+        LastIssued = LogIndex.Max(LastIssued, end);
         ServeReads();
     }
 
@@ -121,7 +121,7 @@ internal sealed class CommitState(ServerState state, LogIndex commitIndex)
     public void CommitSnapshot(SnapshotMetadata snapshot)
     {
         CommitIndex = snapshot.LastIncludedIndex;
-        (_applyIssued, _applyBase, _proposerTaken) = (CommitIndex, CommitIndex, CommitIndex);
+        (LastIssued, _applyBase, _highestIssued) = (CommitIndex, CommitIndex, CommitIndex);
         Restore(snapshot);
         ServeReads();
     }
@@ -136,7 +136,7 @@ internal sealed class CommitState(ServerState state, LogIndex commitIndex)
     /// <summary>The state machine has applied entries.</summary>
     public void NoteApplied(LogIndex upTo)
     {
-        state.Require(upTo <= _applyIssued, $"{upTo} was applied and only {_applyIssued} handed out");
+        state.Require(upTo <= _highestIssued, $"{upTo} was applied and only {_highestIssued} handed out");
         LastApplied = LogIndex.Max(LastApplied, upTo);
         _restoring.RemoveAll(snapshot => snapshot.LastIncludedIndex <= LastApplied);
     }
@@ -144,7 +144,7 @@ internal sealed class CommitState(ServerState state, LogIndex commitIndex)
     /// <summary>Serves a read from the state behind an index, as soon as that is committed here.</summary>
     public void ServeBehind(LogIndex index, WaitingRead read)
     {
-        if (index <= _applyIssued)
+        if (index <= LastIssued)
         {
             state.Step.Emit(new Serve(read.Request, index));
         }
@@ -180,13 +180,13 @@ internal sealed class CommitState(ServerState state, LogIndex commitIndex)
 
         foreach (var (index, read) in _waiting)
         {
-            if (index <= _applyIssued)
+            if (index <= LastIssued)
             {
                 state.Step.Emit(new Serve(read.Request, index));
             }
         }
 
-        _waiting.RemoveAll(waiting => waiting.Index <= _applyIssued);
+        _waiting.RemoveAll(waiting => waiting.Index <= LastIssued);
     }
 
     private CommittedEntry[] TakeCommitted(LogIndex first, LogIndex last, IProposers? proposers)
@@ -195,12 +195,12 @@ internal sealed class CommitState(ServerState state, LogIndex commitIndex)
         for (var i = 0; i < committed.Length; i++)
         {
             var entry = state.Log[first + i];
-            var request = entry.Index > _proposerTaken ? proposers?.TakeRequest(entry) : null;
+            var request = entry.Index > _highestIssued ? proposers?.TakeRequest(entry) : null;
             committed[i] = new CommittedEntry(
                 state.Skips.IsSkipped(entry.Index, CommitIndex) ? entry with { Payload = NoOp.Instance } : entry, request);
         }
 
-        _proposerTaken = LogIndex.Max(_proposerTaken, last);
+        _highestIssued = LogIndex.Max(_highestIssued, last);
         return committed;
     }
 }
