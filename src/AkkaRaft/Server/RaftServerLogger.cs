@@ -59,7 +59,7 @@ internal sealed class RaftServerLogger(ILoggingAdapter log, string clusterId, Se
         _log.Info(
             members.Count == 0
                 ? "{Server} term {Term}: is new, without data"
-                : "{Server} term {Term}: is new, without data; asks the members {Members} for the cluster's",
+                : "{Server} term {Term}: is new, without data; asking {Members} whether the cluster exists",
             _server,
             term.Value,
             string.Join(", ", members.Select(member => member.Id)));
