@@ -28,7 +28,11 @@ public sealed class NodeLogTests
         await LineAsync($"{name} has not responded for ");
         await Task.Delay(TimeSpan.FromSeconds(3));
         var warnings = log.Where(line => line.Line.StartsWith("[WARNING]", StringComparison.Ordinal) || line.Line.StartsWith("[ERROR]", StringComparison.Ordinal));
-        Assert.Contains($"{name} has not responded for ", Assert.Single(warnings).Line);
+
+        // Late heartbeats depend on the machine's load.
+        var lines = warnings.Select(line => line.Line).Where(line => !line.Contains("heartbeats late", StringComparison.Ordinal)).ToList();
+        Assert.True(lines.Count == 1, string.Join('\n', lines));
+        Assert.Contains($"{name} has not responded for ", lines[0]);
 
         cluster.StartNode(dead);
         await LineAsync($"{name} responds again");
