@@ -1,6 +1,6 @@
 #!/usr/bin/env pwsh
-# Runs a cluster of three nodes on this machine; builds the program first when it is missing or older than its sources.
-# Everything after the name is handed to `akkaraft cluster`, so `./run-cluster.ps1 --help` tells what there is.
+# Runs a three-node cluster on this machine. Builds the program first if it is missing or out of date.
+# All arguments are passed to `akkaraft cluster`; see `./run-cluster.ps1 --help`.
 $ErrorActionPreference = 'Stop'
 Set-Location $PSScriptRoot
 $name = if ($IsWindows -or $env:OS -eq 'Windows_NT') { 'akkaraft.exe' } else { 'akkaraft' }
@@ -9,7 +9,8 @@ $program = Join-Path $PSScriptRoot "src/AkkaRaft.Node/bin/Release/net10.0/$name"
 $stale = $true
 if (Test-Path $program) {
     $built = (Get-Item $program).LastWriteTimeUtc
-    $stale = $null -ne (Get-ChildItem -Path src, Directory.* -Recurse -File -Include *.cs, *.csproj, *.props, *.targets, *.proto, *.conf, *.js, *.css, *.html |
+    $stale = $null -ne (Get-ChildItem -Path src, Directory.* -Recurse -File `
+        -Include *.cs, *.csproj, *.props, *.targets, *.proto, *.conf, *.js, *.css, *.html |
         Where-Object { $_.FullName -notmatch '[\\/](bin|obj)[\\/]' -and $_.LastWriteTimeUtc -gt $built } | Select-Object -First 1)
 }
 

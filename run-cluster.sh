@@ -1,6 +1,6 @@
 #!/bin/sh
-# Runs a cluster of three nodes on this machine; builds the program first when it is missing or older than its sources.
-# Everything after the name is handed to `akkaraft cluster`, so `./run-cluster.sh --help` tells what there is.
+# Runs a three-node cluster on this machine. Builds the program first if it is missing or out of date.
+# All arguments are passed to `akkaraft cluster`; see `./run-cluster.sh --help`.
 set -eu
 here=$(cd "$(dirname "$0")" && pwd)
 cd "$here"

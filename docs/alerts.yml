@@ -1,4 +1,4 @@
-# Alerts on nodes of akkaraft, for Prometheus (docs/guide/operations.md). Thresholds fit hocon/cluster.conf; the job is called akkaraft.
+# Prometheus alerts for the scrape job "akkaraft". The thresholds suit hocon/cluster.conf; docs/guide/operations.md lists the metrics.
 groups:
   - name: akkaraft
     rules:
@@ -11,20 +11,20 @@ groups:
         expr: up{job="akkaraft"} == 1 unless on (instance) raft_server_term
         for: 1m
         labels: { severity: critical }
-        annotations: { summary: "The node {{ $labels.instance }} answers, and its server does not run: its log says why." }
+        annotations: { summary: "The node {{ $labels.instance }} responds, but its server is down. Check its log." }
       - alert: AkkaRaftNoLeader
         expr: raft_leader_known == 0
         for: 30s
         labels: { severity: critical }
-        annotations: { summary: "{{ $labels.raft_server_id }} has known no leader for 30 s: no writes, no linearizable reads there." }
+        annotations: { summary: "{{ $labels.raft_server_id }} has had no leader for 30 s and cannot serve writes." }
       - alert: AkkaRaftLeaderChanges
         expr: increase(raft_leader_changes_total[15m]) > 4
         labels: { severity: warning }
-        annotations: { summary: "{{ $labels.raft_server_id }} has seen more than four leaders in 15 minutes: a busy machine, or a bad link." }
+        annotations: { summary: "{{ $labels.raft_server_id }} has seen more than four leaders in 15 minutes. Check CPU and network." }
       - alert: AkkaRaftRestarts
         expr: increase(raft_server_starts_total[15m]) > 2
         labels: { severity: warning }
-        annotations: { summary: "The server {{ $labels.raft_server_id }} starts again and again: its log says why." }
+        annotations: { summary: "The server {{ $labels.raft_server_id }} keeps restarting. Check its log." }
       - alert: AkkaRaftWriteStalled
         expr: increase(raft_journal_write_stalls_total[10m]) > 0
         labels: { severity: critical }
@@ -33,17 +33,17 @@ groups:
         expr: histogram_quantile(0.99, sum by (le, raft_server_id) (rate(raft_journal_write_duration_seconds_bucket[5m]))) > 0.1
         for: 10m
         labels: { severity: warning }
-        annotations: { summary: "One write in a hundred of {{ $labels.raft_server_id }} takes more than 100 ms: its disk is too slow." }
+        annotations: { summary: "The p99 write latency of {{ $labels.raft_server_id }} exceeds 100 ms. Check its disk." }
       - alert: AkkaRaftSlowCommits
         expr: histogram_quantile(0.99, sum by (le, raft_server_id) (rate(raft_proposal_commit_duration_seconds_bucket[5m]))) > 0.5
         for: 10m
         labels: { severity: warning }
-        annotations: { summary: "One proposal in a hundred at {{ $labels.raft_server_id }} takes more than 500 ms to be committed." }
+        annotations: { summary: "The p99 commit latency of {{ $labels.raft_server_id }} exceeds 500 ms." }
       - alert: AkkaRaftFollowerBehind
         expr: raft_peer_backlog > 10000
         for: 5m
         labels: { severity: warning }
-        annotations: { summary: "{{ $labels.raft_peer_id }} has lacked more than 10000 entries for five minutes." }
+        annotations: { summary: "{{ $labels.raft_peer_id }} has lagged by more than 10000 entries for five minutes." }
       - alert: AkkaRaftStateMachineFailed
         expr: raft_state_failed_index > 0
         labels: { severity: critical }
@@ -56,7 +56,7 @@ groups:
         expr: raft_apply_backlog > 10000
         for: 5m
         labels: { severity: warning }
-        annotations: { summary: "The state machine of {{ $labels.raft_server_id }} is more than 10000 entries behind." }
+        annotations: { summary: "The state machine of {{ $labels.raft_server_id }} lags by more than 10000 entries." }
       - alert: AkkaRaftProposalsRejected
         expr: sum by (raft_server_id, raft_rejection_reason) (rate(raft_proposals_rejected_total{raft_rejection_reason=~"overloaded|disk_full"}[5m])) > 1
         for: 5m

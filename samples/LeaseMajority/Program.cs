@@ -1,5 +1,5 @@
-// One of three nodes of an Akka.Cluster, each with a Raft server that the split-brain resolver's lease is kept by.
-// Start 1, 2 and 3 in three terminals, and end one with kill -9: the others acquire the lease and down it.
+// One node of a three-node Akka.Cluster. Each node runs a Raft server, and these store the split-brain resolver's lease. Start nodes 1, 2
+// and 3 in separate terminals, then kill one with kill -9. The others acquire the lease and down it.
 using Akka.Actor;
 using Akka.Cluster;
 using Akka.Configuration;

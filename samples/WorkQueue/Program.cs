@@ -1,6 +1,6 @@
-// Two workers take jobs from a queue in the key-value store, under a lock. Then one of them is paused, loses the lock without knowing it,
-// and its write is refused: each write has the lock's fencing token, and the queue takes none with an older one than it has seen.
-// Start a cluster first (akkaraft cluster). Arguments are the nodes' addresses, where they are not the usual ones.
+// Two workers take jobs from a queue in the key-value store, under a lock. Then one is paused and loses the lock without noticing. Its
+// write is refused, because the queue has already seen a newer fencing token. Start a cluster first (akkaraft cluster). Pass the nodes'
+// addresses as arguments if they differ from the defaults.
 using Akka.Actor;
 using Akka.Configuration;
 using AkkaRaft.KeyValue;
@@ -20,7 +20,7 @@ await Task.WhenAll(WorkAsync("ann"), WorkAsync("bob"));
 
 await store.SetAsync("jobs", "0\nwrite the report");
 var paused = await LockAsync("ann");
-await store.DeleteAsync(paused.Key); // What the cluster does when the lease of a paused worker has expired.
+await store.DeleteAsync(paused.Key); // Simulates the expiry of a paused worker's lease.
 await using (var current = await LockAsync("bob"))
 {
     Console.WriteLine($"bob: {await TakeAsync(current)}");
@@ -49,11 +49,11 @@ async Task<string?> TakeAsync(KeyValueLock held)
     var lines = queue.Value.Text.Split('\n');
     if (long.Parse(lines[0]) > held.FencingToken)
     {
-        return $"refused, as token {held.FencingToken} is older than {lines[0]}";
+        return $"refused because token {held.FencingToken} is older than {lines[0]}";
     }
 
-    // Who wrote since the read above wins: this write is made only at the revision that was read.
+    // The write succeeds only if the key has not changed since the read above.
     var rest = string.Join('\n', [$"{held.FencingToken}", .. lines.Skip(2)]);
     var written = await store.CompareRevisionAndSetAsync("jobs", queue.Revision, rest);
-    return written.Succeeded ? lines.ElementAtOrDefault(1) : "refused, as another has written";
+    return written.Succeeded ? lines.ElementAtOrDefault(1) : "refused because another worker wrote first";
 }

@@ -4,7 +4,6 @@ using AkkaRaft.KeyValue;
 
 namespace AkkaRaft.Coordination;
 
-/// <summary>A lease while this node holds it, with the callback for its loss. Whatever wakes this object looks at the deadline first.</summary>
 internal sealed class HeldLease
 {
     private readonly RaftLeaseSettings _settings;
@@ -14,7 +13,6 @@ internal sealed class HeldLease
 
     private Action<Exception?> _lost;
 
-    /// <summary>Takes over what was taken in the cluster. Nothing happens before <see cref="Begin"/>.</summary>
     public HeldLease(
         RaftLeaseSettings settings, LeaseKey key, TakenLease taken, Action<Exception?> lost, TimeProvider clock, ILoggingAdapter log)
     {
@@ -28,17 +26,12 @@ internal sealed class HeldLease
 
     public TakenLease Taken { get; }
 
-    /// <summary>Whether it is lost or released.</summary>
     public bool HasEnded => _renewal.HasEnded;
 
-    /// <summary>Whether this node certainly holds the lease.</summary>
     public bool IsHeld => _renewal.IsHeld;
 
-    /// <summary>Begins to renew the lease, and to call the callback when it is lost.</summary>
     public void Begin() => _renewal.Begin();
 
-    /// <summary>Has another callback called instead, if the lease is held.</summary>
-    /// <returns>Whether it is.</returns>
     public bool TryReplaceCallback(Action<Exception?> lost)
     {
         lock (_lock)
@@ -53,15 +46,11 @@ internal sealed class HeldLease
         }
     }
 
-    /// <summary>Ends the renewal; the callback is not called any more.</summary>
-    /// <returns>Whether the lease was held until now.</returns>
+    /// <summary>Stops renewing without calling the callback. Returns whether the lease was still held.</summary>
     public bool End() => _renewal.End();
 
-    /// <summary>Loses the lease, if it is not lost or released already.</summary>
     public void Lose(string why) => _renewal.Lose(why);
 
-    /// <summary>Loses the lease if its local deadline has passed.</summary>
-    /// <returns>Whether it is not held any more.</returns>
     public bool LoseIfOverdue() => _renewal.LoseIfOverdue();
 
     private void OnLost(string why, Exception? cause)

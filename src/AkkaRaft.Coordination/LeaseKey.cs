@@ -2,31 +2,24 @@ using System.Text;
 using Akka.Actor;
 using Akka.Event;
 using AkkaRaft.KeyValue;
+using AkkaRaft.KeyValue.Store;
+using AkkaRaft.Settings;
 
 namespace AkkaRaft.Coordination;
 
-/// <summary>A lease that an owner has taken in the cluster.</summary>
-/// <param name="Lease">The id of the key-value lease that the key is attached to.</param>
-/// <param name="Revision">The revision of the command that gave the key to the owner: the fencing token.</param>
-/// <param name="SentAt">The clock's timestamp before the key-value lease was asked for.</param>
+/// <summary><c>Revision</c> is the fencing token. <c>SentAt</c> is a timestamp taken before the lease was requested.</summary>
 internal sealed record TakenLease(long Lease, long Revision, long SentAt);
 
-/// <summary>
-/// A lease's key in the key-value store: its value is the owner, and it is attached to a key-value lease, which the store removes with the
-/// key unless the owner renews it.
-/// </summary>
+/// <summary>The key that represents a lease. Its value is the owner, and it expires unless the owner renews it.</summary>
 internal sealed class LeaseKey(RaftLeaseSettings settings, ActorSystem system, TimeProvider clock, ILoggingAdapter log)
 {
     private static readonly TimeSpan RetryAfter = TimeSpan.FromMilliseconds(50);
 
-    /// <summary>What the last request failed with, or null; says more than that time ran out.</summary>
     public RaftRequestException? LastFailure { get; private set; }
 
     public KeyValueClient Client => RaftLeaseClients.Of(system).For(settings);
 
-    /// <summary>Takes the key for the owner unless another owner has it; tries until it is known who has.</summary>
-    /// <param name="over">Ends the tries. What was taken meanwhile is given back.</param>
-    /// <returns>What was taken, or null as another owner has the key.</returns>
+    /// <summary>Retries until the outcome is known. Returns null if another owner has the key.</summary>
     public async Task<TakenLease?> TakeAsync(CancellationToken over)
     {
         LastFailure = null;
@@ -38,7 +31,7 @@ internal sealed class LeaseKey(RaftLeaseSettings settings, ActorSystem system, T
             {
                 try
                 {
-                    // The read comes first: servers with another state machine fail it, and must get no command.
+                    // Read first: a cluster with a different state machine fails the query, and must not receive a command.
                     var entry = await Client.GetAsync(settings.Key, cancellationToken: over).ConfigureAwait(false);
                     if (entry is not null && !IsOwn(entry))
                     {
@@ -47,13 +40,13 @@ internal sealed class LeaseKey(RaftLeaseSettings settings, ActorSystem system, T
 
                     if (entry is not null && entry.Lease == grant.Lease && grant.Lease != 0)
                     {
-                        // The last try was committed, and its answer lost.
-                        return taken = grant.Take(entry.Revision);
+                        // The last attempt was committed, but its reply was lost.
+                        return taken = grant.ToLease(entry.Revision);
                     }
 
                     if (await TryTakeAsync(entry, grant, over).ConfigureAwait(false) is { } revision)
                     {
-                        return taken = grant.Take(revision);
+                        return taken = grant.ToLease(revision);
                     }
                 }
                 catch (LeaseLostException)
@@ -76,9 +69,7 @@ internal sealed class LeaseKey(RaftLeaseSettings settings, ActorSystem system, T
         }
     }
 
-    /// <summary>Renews a lease that was taken, and makes sure that the key is still attached to it.</summary>
-    /// <returns>Whether the owner still has the key.</returns>
-    /// <exception cref="RaftRequestException">It is not known.</exception>
+    /// <summary>Returns whether the owner still has the key, and throws if that is unknown.</summary>
     public async Task<bool> RenewAsync(TakenLease taken, CancellationToken over)
     {
         try
@@ -92,8 +83,7 @@ internal sealed class LeaseKey(RaftLeaseSettings settings, ActorSystem system, T
         }
     }
 
-    /// <summary>Gives a lease back, and its key with it; tries for its time to live, after which it has expired.</summary>
-    /// <returns>Whether it is known to be given back.</returns>
+    /// <summary>Retries for one time to live, after which the lease has expired anyway.</summary>
     public async Task<bool> TryRevokeAsync(long lease)
     {
         using var over = new CancellationTokenSource(settings.TimeToLive.ForTimer(), clock);
@@ -111,12 +101,12 @@ internal sealed class LeaseKey(RaftLeaseSettings settings, ActorSystem system, T
             }
             catch (OperationCanceledException)
             {
-                log.Warning("{0} of {1} was not given back within {2}; it has expired.", settings.Key, settings.Owner, settings.TimeToLive);
+                log.Warning("{0} of {1} was not released within {2}; it has expired.", settings.Key, settings.Owner, settings.TimeToLive);
                 return false;
             }
             catch (InvalidOperationException) when (system.WhenTerminated.IsCompleted)
             {
-                // No system, no client. Nothing renews the lease any more, so it expires.
+                // The client stopped with the actor system. The lease will expire.
                 return false;
             }
         }
@@ -139,7 +129,7 @@ internal sealed class LeaseKey(RaftLeaseSettings settings, ActorSystem system, T
 
         if (entry is { Lease: not 0 })
         {
-            // An earlier incarnation of this owner had the key. It learns so as its key-value lease is gone.
+            // Revoking the old lease notifies the earlier incarnation of this owner.
             log.Info("{0} took the lease {1} over from an earlier incarnation of itself.", settings.Owner, settings.Key);
             _ = TryRevokeAsync(entry.Lease);
         }
@@ -149,7 +139,6 @@ internal sealed class LeaseKey(RaftLeaseSettings settings, ActorSystem system, T
 
     private bool IsOwn(KeyEntry entry) => entry.Value.Memory.Span.SequenceEqual(Encoding.UTF8.GetBytes(settings.Owner));
 
-    /// <summary>The key-value lease that an acquire has been granted; 0 while there is none.</summary>
     private sealed class Grant
     {
         public long Lease { get; set; }
@@ -158,6 +147,6 @@ internal sealed class LeaseKey(RaftLeaseSettings settings, ActorSystem system, T
 
         public void Clear() => Lease = 0;
 
-        public TakenLease Take(long revision) => new(Lease, revision, SentAt);
+        public TakenLease ToLease(long revision) => new(Lease, revision, SentAt);
     }
 }

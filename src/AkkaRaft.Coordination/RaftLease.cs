@@ -2,26 +2,27 @@ using Akka.Actor;
 using Akka.Coordination;
 using Akka.Event;
 using AkkaRaft.KeyValue;
+using AkkaRaft.KeyValue.Store;
+using AkkaRaft.Settings;
 using Lease = Akka.Coordination.Lease;
 
 namespace AkkaRaft.Coordination;
 
 /// <summary>
-/// A lease of Akka.Coordination that a Raft cluster has: for the split-brain resolver's <c>lease-majority</c>, cluster singletons and
-/// sharding. Akka.NET makes it from the section <see cref="ConfigPath"/>, which <see cref="RaftLeaseConfiguration.WithRaftLease"/> brings.
+/// A Raft-backed lease for the split-brain resolver's <c>lease-majority</c>, cluster singletons and sharding. Akka.NET creates it from the
+/// section <see cref="ConfigPath"/>, which <see cref="RaftLeaseConfiguration.WithRaftLease"/> adds.
 /// </summary>
 /// <remarks>
-/// The lease's name is a key of the key-value store, its value is the owner, and it is attached to a key-value lease with the time to live
-/// <c>heartbeat-timeout</c>. The cluster measures that in replicated time, which never runs ahead of real time and stops while there is no
-/// leader. The holder measures less, from before it sends each renewal: its lease is lost first, and the callback called, before another
-/// owner can acquire the lease. A process that stands still at that moment can call nothing; when it goes on, <see cref="CheckLease"/> is
-/// false at once. Guard what must never happen twice with <see cref="FencingToken"/>.
+/// The cluster expires the lease after <c>heartbeat-timeout</c> of replicated time, which never runs faster than real time and stops while
+/// there is no leader. The holder uses an earlier deadline, so its callback runs before another owner can acquire the lease. A paused
+/// process cannot run the callback, but <see cref="CheckLease"/> returns false as soon as it resumes. Protect critical writes with
+/// <see cref="FencingToken"/>.
 /// </remarks>
-#pragma warning disable CA1001 // A SemaphoreSlim whose wait handle nobody asked for has nothing to dispose of.
+#pragma warning disable CA1001 // A SemaphoreSlim needs no disposal unless its wait handle is used.
 public sealed class RaftLease : Lease
 #pragma warning restore CA1001
 {
-    /// <summary>The section with the lease's settings, to be named where Akka.NET asks for a lease.</summary>
+    /// <summary>The path of the lease's settings. Use it wherever Akka.NET takes a lease.</summary>
     public const string ConfigPath = "akka.coordination.lease.raft";
 
     private readonly RaftLeaseSettings _settings;
@@ -29,24 +30,21 @@ public sealed class RaftLease : Lease
     private readonly ILoggingAdapter _log;
     private readonly LeaseKey _key;
 
-    /// <summary>Operations run one after another: Akka.NET releases a lease while it still acquires it.</summary>
+    /// <summary>Serializes operations: Akka.NET may call Release while Acquire is still running.</summary>
     private readonly SemaphoreSlim _turn = new(1);
 
     private volatile HeldLease? _held;
 
-    /// <summary>The key-value lease that a release could not give back yet, or 0.</summary>
+    /// <summary>The key-value lease that still has to be revoked, or 0.</summary>
     private long _unreleased;
 
-    /// <summary>Creates the lease; called by Akka.NET. Nothing is sent before the first acquire.</summary>
-    /// <param name="settings">The lease's name, owner and section.</param>
-    /// <param name="system">The system of the owner.</param>
-    /// <exception cref="RaftConfigurationException">A setting is wrong.</exception>
+    /// <summary>Called by Akka.NET. Sends nothing until the first acquire.</summary>
+    /// <exception cref="RaftConfigurationException">A setting is invalid.</exception>
     public RaftLease(LeaseSettings settings, ExtendedActorSystem system)
         : this(settings, system, LeaseClock.Instance)
     {
     }
 
-    /// <summary>Creates the lease with a clock of a spec's.</summary>
     internal RaftLease(LeaseSettings settings, ExtendedActorSystem system, TimeProvider clock)
         : base(settings)
     {
@@ -58,12 +56,11 @@ public sealed class RaftLease : Lease
     }
 
     /// <summary>
-    /// The fencing token of the lease while it is held, and null otherwise. It rises from holder to holder: what the lease guards should
-    /// refuse a token below one that it has seen.
+    /// A token that increases with each holder, or null if the lease is not held. The protected resource should reject tokens lower than
+    /// the highest it has seen.
     /// </summary>
     public long? FencingToken => _held is { IsHeld: true } held ? held.Taken.Revision : null;
 
-    /// <summary>The client that sends the lease's requests.</summary>
     internal KeyValueClient Client => _key.Client;
 
     /// <summary>Acquires the lease without a callback. See <see cref="Acquire(Action{Exception?})"/>.</summary>
@@ -71,18 +68,13 @@ public sealed class RaftLease : Lease
     public override Task<bool> Acquire() => Acquire(null);
 
     /// <summary>
-    /// Acquires the lease unless another owner holds it. For an owner that holds it already this changes the callback only. An owner with
-    /// the name of the holder takes the lease over: it is the holder's next incarnation, and the former one loses the lease.
+    /// Acquires the lease. If this instance already holds it, only the callback changes. If another instance with the same owner name holds
+    /// it, this one takes over.
     /// </summary>
-    /// <param name="leaseLostCallback">
-    /// Called once, on a thread of the pool, when the lease is lost and not when it is released; with the reason. It must return soon.
-    /// </param>
-    /// <returns>True if the lease is acquired, and false if another owner holds it.</returns>
-    /// <exception cref="LeaseTimeoutException">
-    /// It is not known within <c>lease-operation-timeout</c>, as the cluster has no leader or cannot be reached. This owner does not hold
-    /// the lease; what it may have written is given back, or expires.
-    /// </exception>
-    /// <exception cref="LeaseException">The servers cannot keep leases: they have another state machine.</exception>
+    /// <param name="leaseLostCallback">Runs once on the thread pool if the lease is lost, but not on release. Must not block.</param>
+    /// <returns>False if another owner holds the lease.</returns>
+    /// <exception cref="LeaseTimeoutException">No result arrived within <c>lease-operation-timeout</c>. The lease is not held.</exception>
+    /// <exception cref="LeaseException">The servers do not run the key-value store.</exception>
     public override Task<bool> Acquire(Action<Exception?>? leaseLostCallback)
     {
         var answer = new TaskCompletionSource<bool>(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -90,14 +82,11 @@ public sealed class RaftLease : Lease
         return answer.Task;
     }
 
-    /// <summary>
-    /// Releases the lease: another owner can acquire it as soon as this returns, and <see cref="CheckLease"/> is false from the call on. A
-    /// lease that is not held, as it was never acquired or is lost, is left alone.
-    /// </summary>
-    /// <returns>True: this owner does not hold the lease.</returns>
+    /// <summary>Releases the lease if it is held. <see cref="CheckLease"/> returns false as soon as this is called.</summary>
+    /// <returns>Always true.</returns>
     /// <exception cref="LeaseTimeoutException">
-    /// The cluster has not confirmed it within <c>lease-operation-timeout</c>. This owner holds the lease no more; other owners can acquire
-    /// it within <c>heartbeat-timeout</c> of replicated time.
+    /// The cluster did not confirm within <c>lease-operation-timeout</c>. The lease is no longer held, and others can acquire it within
+    /// <c>heartbeat-timeout</c> of replicated time.
     /// </exception>
     public override async Task<bool> Release()
     {
@@ -124,13 +113,13 @@ public sealed class RaftLease : Lease
         }
         catch (OperationCanceledException)
         {
-            throw TimedOut("release", $"it expires after {SettingsReader.InWords(_settings.TimeToLive)}");
+            throw TimedOut("release", $"it expires after {SettingsReader.ToText(_settings.TimeToLive)}");
         }
     }
 
     /// <summary>
-    /// Whether the owner certainly holds the lease. Nothing is sent: it is false once the local deadline has passed, which is
-    /// <c>heartbeat-timeout</c> less <c>max-clock-drift</c> after the last renewal that succeeded was sent.
+    /// Checks locally that the lease is held. Returns false once <c>heartbeat-timeout</c>, reduced by <c>max-clock-drift</c>, has passed
+    /// since the last successful renewal was sent.
     /// </summary>
     public override bool CheckLease()
     {
@@ -146,7 +135,7 @@ public sealed class RaftLease : Lease
 
         if (!held.HasEnded)
         {
-            // The machine was suspended, or the process paused, and the timers come late.
+            // The timer is late because the process was paused or the machine suspended.
             ThreadPool.QueueUserWorkItem(overdue => overdue.LoseIfOverdue(), held, preferLocal: false);
         }
 
@@ -179,11 +168,12 @@ public sealed class RaftLease : Lease
         }
         catch (OperationCanceledException)
         {
-            answer.SetException(TimedOut("acquire", "another owner may hold it, or nobody"));
+            answer.SetException(TimedOut("acquire", "another owner may or may not hold it"));
         }
         catch (QueryFailedException failure)
         {
-            answer.SetException(new LeaseException($"{this} cannot be acquired: the servers have no key-value store. {failure.Message}", failure));
+            answer.SetException(
+                new LeaseException($"{this} cannot be acquired: the servers have no key-value store. {failure.Message}", failure));
         }
         catch (Exception failure)
         {
@@ -212,7 +202,7 @@ public sealed class RaftLease : Lease
         _held = held;
         Interlocked.Exchange(ref _unreleased, 0);
 
-        // The callback comes behind the answer, as Akka.NET wants it.
+        // Akka.NET expects the result before any callback.
         answer.SetResult(true);
         held.Begin();
     }
@@ -226,7 +216,7 @@ public sealed class RaftLease : Lease
     }
 
     private LeaseTimeoutException TimedOut(string operation, string state) => new(
-        $"{this} could not {operation} within {SettingsReader.InWords(_settings.OperationTimeout)}, and {state}."
+        $"{this} could not {operation} within {SettingsReader.ToText(_settings.OperationTimeout)}, and {state}."
             + (_key.LastFailure is { } failure ? $" {failure.Message}" : ""),
         _key.LastFailure);
 }

@@ -4,10 +4,7 @@ using AkkaRaft.KeyValue;
 
 namespace AkkaRaft.Coordination;
 
-/// <summary>
-/// The clients of a system's leases: leases with the same contact points and times share one. Their actors are the system's, and stop with
-/// it.
-/// </summary>
+/// <summary>Shares one client between leases with the same contact points and timeout.</summary>
 internal sealed class RaftLeaseClients : IExtension
 {
     private readonly ActorSystem _system;
@@ -17,7 +14,6 @@ internal sealed class RaftLeaseClients : IExtension
 
     public static RaftLeaseClients Of(ActorSystem system) => system.WithExtension<RaftLeaseClients, Provider>();
 
-    /// <summary>The client for a lease, which is made for the first that asks.</summary>
     public KeyValueClient For(RaftLeaseSettings settings)
     {
         var same = $"{string.Join(' ', settings.ContactPoints)} {settings.Client.Timeout}";

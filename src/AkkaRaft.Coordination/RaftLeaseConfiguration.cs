@@ -8,16 +8,10 @@ public static class RaftLeaseConfiguration
 {
     private static readonly Lazy<Config> Default = new(() => ReadReference().WithFallback(KeyValueConfiguration.DefaultConfig));
 
-    /// <summary>
-    /// The section <c>akka.coordination.lease.raft</c>, with <see cref="KeyValueConfiguration.DefaultConfig"/> behind it.
-    /// </summary>
+    /// <summary>The section <c>akka.coordination.lease.raft</c> plus <see cref="KeyValueConfiguration.DefaultConfig"/>.</summary>
     public static Config DefaultConfig => Default.Value;
 
-    /// <summary>
-    /// Puts <see cref="DefaultConfig"/> behind a configuration, which wins where both set a key. <see cref="RaftLease.ConfigPath"/> is then
-    /// the section to name where Akka.NET asks for a lease.
-    /// </summary>
-    /// <param name="config">The configuration of an actor system that uses leases.</param>
+    /// <summary>Adds <see cref="DefaultConfig"/> as a fallback.</summary>
     public static Config WithRaftLease(this Config config)
     {
         ArgumentNullException.ThrowIfNull(config);

@@ -3,26 +3,24 @@ using Akka.Actor;
 using Akka.Configuration;
 using Akka.Coordination;
 using AkkaRaft.KeyValue;
-using AkkaRaft.Links;
+using AkkaRaft.Peers;
+using AkkaRaft.Settings;
 
 namespace AkkaRaft.Coordination;
 
-/// <summary>The settings of a <see cref="RaftLease"/>; <c>reference.conf</c> describes each.</summary>
 internal sealed record RaftLeaseSettings
 {
     private const string SerializerKey = "akka.actor.serializers.akkaraft-key-value";
     private static readonly TimeSpan MinTimeToLive = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan MaxTimeToLive = TimeSpan.FromDays(365);
 
-    /// <summary>The key whose value is the owner.</summary>
     public required string Key { get; init; }
 
     public required string Owner { get; init; }
 
-    /// <summary>How long the cluster keeps the lease without a renewal.</summary>
     public required TimeSpan TimeToLive { get; init; }
 
-    /// <summary>How long the holder keeps the lease without a renewal: less than the cluster does, as its clock may be slow.</summary>
+    /// <summary>Shorter than the cluster's time to live, because the holder's clock may be slow.</summary>
     public required TimeSpan LocalTimeToLive { get; init; }
 
     public required TimeSpan RenewalInterval { get; init; }
@@ -31,20 +29,15 @@ internal sealed record RaftLeaseSettings
 
     public required IReadOnlyList<string> ContactPoints { get; init; }
 
-    /// <summary>The settings of the client that sends the requests.</summary>
     public required RaftClientSettings Client { get; init; }
 
-    /// <summary>Reads and checks the settings.</summary>
-    /// <param name="settings">The lease's, as Akka.NET has read them.</param>
-    /// <param name="system">The configuration of the whole system.</param>
-    /// <exception cref="RaftConfigurationException">A value is wrong.</exception>
     public static RaftLeaseSettings From(LeaseSettings settings, Config system)
     {
         var section = new Section(settings.LeaseConfig, system);
         if (!system.HasPath(SerializerKey))
         {
             throw new RaftConfigurationException(
-                SerializerKey, "missing", "a system that uses leases has the defaults behind its configuration: config.WithRaftLease()");
+                SerializerKey, "missing", "add the lease defaults with config.WithRaftLease()");
         }
 
         var times = settings.TimeoutSettings;
@@ -58,7 +51,7 @@ internal sealed record RaftLeaseSettings
         {
             throw section.Wrong(
                 "heartbeat-interval",
-                $"a duration up to {SettingsReader.InWords(local / 2)} is expected, half of heartbeat-timeout less max-clock-drift");
+                $"a duration up to {SettingsReader.ToText(local / 2)} is expected, half of heartbeat-timeout less max-clock-drift");
         }
 
         if (times.OperationTimeout <= TimeSpan.Zero)
@@ -79,16 +72,18 @@ internal sealed record RaftLeaseSettings
             ContactPoints = contacts.Count > 0 ? contacts : section.Members(),
             Client = client with
             {
-                // One that has a server of its own belongs to that server's cluster.
-                ClusterId = client.ClusterId.Length > 0 || contacts.Count > 0 ? client.ClusterId : system.GetString("akka-raft.cluster-id", ""),
+                // A system that runs a server uses that server's cluster id.
+                ClusterId = client.ClusterId.Length > 0 || contacts.Count > 0
+                    ? client.ClusterId
+                    : system.GetString("akka-raft.cluster-id", ""),
 
-                // A request fails before the operation's time is up, and says what is wrong; it is then tried again.
+                // Requests time out before the operation does, so that their error can be reported.
                 Timeout = times.OperationTimeout / 2 is var half && half < client.Timeout ? half : client.Timeout,
             },
         };
     }
 
-    /// <summary>The lease's section, whose path Akka.NET does not tell.</summary>
+    /// <summary>The lease's section. Akka.NET does not pass its path.</summary>
     private sealed class Section(Config lease, Config system)
     {
         public double Drift()
@@ -137,7 +132,7 @@ internal sealed record RaftLeaseSettings
                 ? [.. members.Select(member => member.ContactPath)]
                 : throw Wrong(
                     "contact-points",
-                    "the addresses of Raft servers are expected, such as [\"akka.tcp://app@10.0.0.1:5001\"], as akka-raft.members has none");
+                    "the addresses of Raft servers are expected, such as [\"akka.tcp://app@10.0.0.1:5001\"]; akka-raft.members has none");
         }
 
         public string KeyOf(string leaseName)
@@ -160,7 +155,6 @@ internal sealed record RaftLeaseSettings
         private static bool IsAddress(string contact) =>
             ActorPath.TryParse(NodeAddress.Normal(new RaftMember(default, contact).ContactPath), out _);
 
-        /// <summary>The full path, where the section is the usual one.</summary>
         private string PathOf(string key)
         {
             var usual = $"{RaftLease.ConfigPath}.{key}";
@@ -168,7 +162,8 @@ internal sealed record RaftLeaseSettings
         }
 
         private static string? Raw(Config config, string key) => config.HasPath(key) && config.GetValue(key) is { } value
-            ? value.IsString() ? value.GetString() : value.IsObject() ? value.ToString() : $"[{string.Join(", ", config.GetStringList(key))}]"
+            ? value.IsString() ? value.GetString()
+                : value.IsObject() ? value.ToString() : $"[{string.Join(", ", config.GetStringList(key))}]"
             : null;
     }
 }

@@ -1,15 +1,12 @@
 namespace AkkaRaft.Core;
 
-/// <summary>
-/// A Raft term: a logical clock that rises by one with each election (Raft paper, section 5.1). The first election is in term 1.
-/// </summary>
-/// <param name="Value">The number of the term; 0 before the first election.</param>
+/// <summary>A logical clock that increases with each election (Raft paper, section 5.1). The first election is in term 1.</summary>
 public readonly record struct Term(long Value) : IComparable<Term>
 {
     /// <summary>The term of a server that has never taken part in an election.</summary>
     public static readonly Term Zero = new(0);
 
-    /// <summary>The term that a candidate of this one would campaign in.</summary>
+    /// <summary>The following term.</summary>
     public Term Next => new(Value + 1);
 
     /// <inheritdoc />
@@ -31,17 +28,16 @@ public readonly record struct Term(long Value) : IComparable<Term>
     public override string ToString() => Value.ToString();
 }
 
-/// <summary>A position in the replicated log. The first entry has index 1 (Raft paper, figure 2).</summary>
-/// <param name="Value">The position; 0 stands for "before the first entry".</param>
+/// <summary>A position in the log. The first entry has index 1; 0 is the position before it (Raft paper, figure 2).</summary>
 public readonly record struct LogIndex(long Value) : IComparable<LogIndex>
 {
     /// <summary>The position before the first entry.</summary>
     public static readonly LogIndex Zero = new(0);
 
-    /// <summary>The position behind this one.</summary>
+    /// <summary>The following position.</summary>
     public LogIndex Next => new(Value + 1);
 
-    /// <summary>The position ahead of this one.</summary>
+    /// <summary>The preceding position.</summary>
     public LogIndex Previous => new(Value - 1);
 
     /// <summary>The larger of two positions.</summary>
@@ -75,8 +71,7 @@ public readonly record struct LogIndex(long Value) : IComparable<LogIndex>
     public override string ToString() => Value.ToString();
 }
 
-/// <summary>The name of a server, unique within its cluster and kept for life: it also names the server's journal.</summary>
-/// <param name="Value">The name, compared ordinally.</param>
+/// <summary>A server's permanent name, unique within its cluster and compared ordinally. It also names the journal.</summary>
 public readonly record struct ServerId(string Value) : IComparable<ServerId>
 {
     /// <inheritdoc />
@@ -86,11 +81,7 @@ public readonly record struct ServerId(string Value) : IComparable<ServerId>
     public override string ToString() => Value;
 }
 
-/// <summary>
-/// Names a client's session in the whole life of all clusters. Whoever proposes to open one draws it at random, so that an id never means
-/// one session in one history of a cluster and another in the next, after a restore or a recovery.
-/// </summary>
-/// <param name="Value">The number; positive.</param>
+/// <summary>Identifies a client session. Ids are positive and random, so they are not reused after a restore or recovery.</summary>
 public readonly record struct SessionId(long Value) : IComparable<SessionId>
 {
     /// <inheritdoc />
@@ -100,10 +91,7 @@ public readonly record struct SessionId(long Value) : IComparable<SessionId>
     public override string ToString() => Value.ToString();
 }
 
-/// <summary>
-/// Names a client's request between a server and the shell around it, so that the answer finds its way back. Never on the wire.
-/// </summary>
-/// <param name="Value">Drawn by the shell, unique from one start of a server to the next.</param>
+/// <summary>Matches a client request to its reply. The shell assigns it, unique until the server restarts. Never sent to peers.</summary>
 public readonly record struct RequestId(long Value)
 {
     /// <inheritdoc />

@@ -1,176 +1,124 @@
 namespace AkkaRaft.Core;
 
-/// <summary>Something that happened to a server. Nothing else moves it: it has no clock, no thread and no network of its own.</summary>
-/// <param name="Now">When it happened: time since an origin of the shell's choice, from a monotonic clock.</param>
+/// <summary>An event that drives a server, which has no clock, thread or network of its own.</summary>
+/// <param name="Now">The time of the event on a monotonic clock with any origin.</param>
 public abstract record RaftInput(TimeSpan Now);
 
-/// <summary>The first input after a start: the journal has been replayed, and the server is ready.</summary>
-/// <param name="Now">Monotonic time.</param>
+/// <summary>The first input: the journal has been replayed and the server is ready.</summary>
 public sealed record Started(TimeSpan Now) : RaftInput(Now);
 
-/// <summary>A message from a peer has come in.</summary>
-/// <param name="Now">Monotonic time.</param>
-/// <param name="Message">The message; it is addressed to this server.</param>
+/// <summary>A message from a peer has arrived.</summary>
 public sealed record MessageReceived(TimeSpan Now, RaftMessage Message) : RaftInput(Now)
 {
-    /// <summary>The sender's incarnation, which names its data directory.</summary>
+    /// <summary>The id of the sender's data directory.</summary>
     public long Incarnation { get; init; }
 
     /// <summary>The history that the sender belongs to; 0 if it has no data.</summary>
     public long History { get; init; }
 }
 
-/// <summary>
-/// A timer that was set by <see cref="SetTimer"/> has run out. One that was replaced or cancelled since may still arrive and does no harm.
-/// </summary>
-/// <param name="Now">Monotonic time.</param>
-/// <param name="Timer">Which.</param>
+/// <summary>A timer set by <see cref="SetTimer"/> has fired. Replaced or canceled timers may still fire harmlessly.</summary>
 public sealed record TimerElapsed(TimeSpan Now, RaftTimer Timer) : RaftInput(Now);
 
-/// <summary>Writes are durable: all of <see cref="Persist"/> up to a sequence number.</summary>
-/// <param name="Now">Monotonic time.</param>
-/// <param name="UpTo">The highest <see cref="Persist.Sequence"/> that is durable, with all before it.</param>
+/// <summary>All writes up to and including a <see cref="Persist.Sequence"/> are durable.</summary>
 public sealed record Persisted(TimeSpan Now, long UpTo) : RaftInput(Now);
 
-/// <summary>The state machine has applied entries.</summary>
-/// <param name="Now">Monotonic time.</param>
-/// <param name="UpTo">Index of the last applied entry.</param>
+/// <summary>The state machine has applied all entries up to and including an index.</summary>
 public sealed record Applied(TimeSpan Now, LogIndex UpTo) : RaftInput(Now);
 
-/// <summary>Clients ask for commands to be replicated.</summary>
-/// <param name="Now">Monotonic time.</param>
-/// <param name="Proposals">The commands, in the order in which they enter the log.</param>
+/// <summary>Clients propose commands, which enter the log in the given order.</summary>
 public sealed record Propose(TimeSpan Now, IReadOnlyList<Proposal> Proposals) : RaftInput(Now);
 
-/// <summary>One command of a <see cref="Propose"/>.</summary>
-/// <param name="Request">Under which the answer goes out.</param>
-/// <param name="Payload">The command, bare or in a session, or what opens, closes or ages sessions.</param>
-/// <param name="Forwarded">Another server passed it on already; it is not passed on a second time.</param>
+/// <summary>One payload of a <see cref="Propose"/>. A proposal is forwarded at most once.</summary>
 public readonly record struct Proposal(RequestId Request, EntryPayload Payload, bool Forwarded);
 
-/// <summary>A client asks for a read (dissertation, section 6.4).</summary>
-/// <param name="Now">Monotonic time.</param>
-/// <param name="Request">Under which the answer goes out; unique to this attempt.</param>
-/// <param name="Forwarded">Another server passed it on already; it is not passed on a second time.</param>
+/// <summary>A client requests a read (dissertation, section 6.4). Each attempt has its own id and is forwarded at most once.</summary>
 public sealed record Read(TimeSpan Now, RequestId Request, bool Forwarded) : RaftInput(Now)
 {
-    /// <summary>What the answer must know of.</summary>
+    /// <summary>How recent the result must be.</summary>
     public ReadConsistency Consistency { get; init; }
 
-    /// <summary>For <see cref="ReadConsistency.Stale"/>: the answer may be so old and no older.</summary>
+    /// <summary>For <see cref="ReadConsistency.Stale"/>: the maximum age of the result.</summary>
     public TimeSpan MaxAge { get; init; }
 
-    /// <summary>For <see cref="ReadConsistency.AtIndex"/>: the answer knows this entry.</summary>
+    /// <summary>For <see cref="ReadConsistency.AtIndex"/>: the entry that the result must include.</summary>
     public LogIndex Index { get; init; }
 }
 
-/// <summary>What a read's answer must know of, and who gives it.</summary>
+/// <summary>Which writes a read must see, and which server answers it.</summary>
 public enum ReadConsistency
 {
-    /// <summary>Everything that was committed when the read was asked for; answered by the leader.</summary>
+    /// <summary>Sees everything committed before the read started. The leader answers.</summary>
     Linearizable,
 
-    /// <summary>The same, answered by the server that was asked, which gets the index from the leader (section 6.4).</summary>
+    /// <summary>Linearizable, but the receiving server answers, using a read index from the leader (dissertation, section 6.4).</summary>
     LinearizableLocal,
 
-    /// <summary>Everything that was committed a given time ago; answered by the server that was asked.</summary>
+    /// <summary>Sees everything that was committed a given time ago. The receiving server answers.</summary>
     Stale,
 
-    /// <summary>A given entry, such as the client's own last write; answered by the server that was asked.</summary>
+    /// <summary>Sees a given entry, such as the client's last write. The receiving server answers.</summary>
     AtIndex,
 
-    /// <summary>
-    /// Nothing: the server that was asked answers with what it has applied, which may be old without a bound. It needs no leader and no
-    /// quorum.
-    /// </summary>
+    /// <summary>Sees the receiving server's state, which may be arbitrarily old. Needs no leader or quorum.</summary>
     Local,
 }
 
-/// <summary>Somebody wants a snapshot of what is applied now, whether one is due or not. One that is under way comes first.</summary>
-/// <param name="Now">Monotonic time.</param>
+/// <summary>Requests a snapshot even if none is due. Ignored while another is in progress.</summary>
 public sealed record SnapshotWanted(TimeSpan Now) : RaftInput(Now);
 
-/// <summary>The shell has made a snapshot durable on disk: the state behind an entry that was applied.</summary>
-/// <param name="Now">Monotonic time.</param>
-/// <param name="Snapshot">Which.</param>
+/// <summary>The shell has made a snapshot of the applied state durable.</summary>
 public sealed record SnapshotTaken(TimeSpan Now, SnapshotMetadata Snapshot) : RaftInput(Now);
 
-/// <summary>No snapshot came of a <see cref="TakeSnapshot"/>; another is asked for later.</summary>
-/// <param name="Now">Monotonic time.</param>
+/// <summary>A <see cref="TakeSnapshot"/> failed. The server retries later.</summary>
 public sealed record SnapshotFailed(TimeSpan Now) : RaftInput(Now);
 
-/// <summary>
-/// A snapshot that is to be sent cannot be read, or is not what it was: none of it was sent. Another is taken in its place.
-/// </summary>
-/// <param name="Now">Monotonic time.</param>
-/// <param name="Snapshot">Which.</param>
+/// <summary>A snapshot could not be sent because it is unreadable or corrupt. The server takes a replacement.</summary>
 public sealed record SnapshotUnreadable(TimeSpan Now, SnapshotMetadata Snapshot) : RaftInput(Now);
 
-/// <summary>The shell has stored what has come of a snapshot.</summary>
-/// <param name="Now">Monotonic time.</param>
-/// <param name="Snapshot">Which.</param>
-/// <param name="UpTo">How many of its bytes are stored, from its beginning on.</param>
+/// <summary>The shell has stored the first <paramref name="UpTo"/> bytes of an incoming snapshot.</summary>
 public sealed record SnapshotChunkStored(TimeSpan Now, SnapshotMetadata Snapshot, long UpTo) : RaftInput(Now);
 
-/// <summary>A snapshot from the leader is whole, has the right checksum, and is durable on disk.</summary>
-/// <param name="Now">Monotonic time.</param>
-/// <param name="Snapshot">Which.</param>
+/// <summary>A snapshot from the leader is complete, verified and durable.</summary>
 public sealed record SnapshotReceived(TimeSpan Now, SnapshotMetadata Snapshot) : RaftInput(Now);
 
-/// <summary>What has come of a snapshot is of no use, as it could not be stored or has a wrong checksum; it is begun anew.</summary>
-/// <param name="Now">Monotonic time.</param>
-/// <param name="Snapshot">Which.</param>
+/// <summary>An incoming snapshot could not be stored or has the wrong checksum. The transfer starts over.</summary>
 public sealed record SnapshotReceptionFailed(TimeSpan Now, SnapshotMetadata Snapshot) : RaftInput(Now);
 
-/// <summary>Somebody wants another server to lead (dissertation, section 3.10).</summary>
+/// <summary>Requests a leadership transfer (dissertation, section 3.10).</summary>
 /// <param name="Now">Monotonic time.</param>
-/// <param name="Request">Under which the answer goes out, or null if nobody waits for one.</param>
-/// <param name="Target">Who is to lead; null for the voter that is placed best.</param>
-/// <param name="Forwarded">Another server passed it on already; it is not passed on a second time.</param>
+/// <param name="Request">The request to answer, or null if no reply is needed.</param>
+/// <param name="Target">The new leader, or null to choose the most suitable voter.</param>
+/// <param name="Forwarded">Whether another server forwarded the request. If so, it is not forwarded again.</param>
 public sealed record TransferLeadership(TimeSpan Now, RequestId? Request, ServerId? Target, bool Forwarded) : RaftInput(Now);
 
-/// <summary>
-/// Somebody wants the cluster's members to be others (dissertation, chapter 4). All changes of a request come into force together.
-/// </summary>
-/// <param name="Now">Monotonic time.</param>
-/// <param name="Request">Under which the answer goes out.</param>
-/// <param name="Changes">At least one.</param>
-/// <param name="Forwarded">Another server passed it on already; it is not passed on a second time.</param>
+/// <summary>Requests membership changes that take effect together (dissertation, chapter 4). Forwarded at most once.</summary>
 public sealed record ChangeMembers(TimeSpan Now, RequestId Request, IReadOnlyList<MemberChange> Changes, bool Forwarded) : RaftInput(Now);
 
 /// <summary>
-/// An operator decides that a new cluster is formed without some of its members. They join it later. Nothing happens if
-/// <see cref="RaftServer.WhyNotFormWithout"/> gives a reason.
+/// An operator forms a new cluster without some members, which join later. Ignored if <see cref="RaftServer.WhyNotFormWithout"/> returns a
+/// reason.
 /// </summary>
-/// <param name="Now">Monotonic time.</param>
-/// <param name="Absent">The members to do without.</param>
 public sealed record FormCluster(TimeSpan Now, IReadOnlyList<ServerId> Absent) : RaftInput(Now);
 
-/// <summary>The disk has run full, or has room again. A server without room takes no entries, and goes on with all else.</summary>
-/// <param name="Now">Monotonic time.</param>
-/// <param name="IsFull">Whether there is no room.</param>
+/// <summary>The disk is full, or has space again. A server with a full disk accepts no new commands but keeps running.</summary>
 public sealed record DiskSpaceChanged(TimeSpan Now, bool IsFull) : RaftInput(Now);
 
-/// <summary>
-/// The connection with another server has ended, as it does within moments of the end of a process. It is a hint and no proof: the server may
-/// be there, and be heard again. It moves a follower's timer, and nothing that is on disk.
-/// </summary>
-/// <param name="Now">Monotonic time.</param>
-/// <param name="Peer">The other server.</param>
+/// <summary>The connection to a peer has closed, a hint that it may have crashed. A follower may start an election early.</summary>
 public sealed record PeerDisconnected(TimeSpan Now, ServerId Peer) : RaftInput(Now);
 
-/// <summary>The timers of a server; each is set at most once at a time.</summary>
+/// <summary>A server's timers. At most one of each kind is pending.</summary>
 public enum RaftTimer
 {
     /// <summary>Follower and candidates: campaign, or campaign again. Leader: check that a quorum still answers.</summary>
     Election,
 
-    /// <summary>Leader: say that it leads.</summary>
+    /// <summary>Leader: send heartbeats.</summary>
     Heartbeat,
 
-    /// <summary>Any server: ask the leader again, or give up, for reads that wait here.</summary>
+    /// <summary>Any server: retry or expire pending local reads.</summary>
     Reads,
 
-    /// <summary>Leader: tell followers that nothing else is sent to what is committed.</summary>
+    /// <summary>Leader: send the commit index to idle followers.</summary>
     CommitNotice,
 }

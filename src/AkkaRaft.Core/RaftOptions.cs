@@ -1,130 +1,116 @@
 namespace AkkaRaft.Core;
 
-/// <summary>The settings of a server's protocol. All servers of a cluster should have the same.</summary>
+/// <summary>Protocol settings. All servers in a cluster should use the same values.</summary>
 public sealed record RaftOptions
 {
-    /// <summary>
-    /// The shortest time without a leader after which a follower campaigns; each wait is drawn anew from here to <see
-    /// cref="ElectionTimeoutMax"/> (Raft paper, section 5.2).
-    /// </summary>
+    /// <summary>The minimum time without a leader before a follower campaigns. Each timeout is random (Raft paper, section 5.2).</summary>
     public TimeSpan ElectionTimeoutMin { get; init; } = TimeSpan.FromMilliseconds(150);
 
-    /// <summary>The longest time without a leader after which a follower campaigns.</summary>
+    /// <summary>The maximum time without a leader before a follower campaigns.</summary>
     public TimeSpan ElectionTimeoutMax { get; init; } = TimeSpan.FromMilliseconds(300);
 
-    /// <summary>How often an idle leader says that it leads.</summary>
+    /// <summary>The time between a leader's heartbeats.</summary>
     public TimeSpan HeartbeatInterval { get; init; } = TimeSpan.FromMilliseconds(50);
 
     /// <summary>
-    /// How long a leader waits for something else to send to a follower ahead of a message that only says what is committed. Zero: it
-    /// sends one at once to each follower that has answered everything, which doubles the messages of a write that comes alone.
+    /// How long a leader waits for new entries before it sends the commit index in a separate message. Zero sends it immediately, which
+    /// doubles the messages for an isolated write.
     /// </summary>
     public TimeSpan CommitNoticeDelay { get; init; } = TimeSpan.FromMilliseconds(10);
 
-    /// <summary>
-    /// Whether a server first asks if it could win, so that one that was cut off disturbs nobody (dissertation, section 9.6).
-    /// </summary>
+    /// <summary>Whether a server checks that it could win before it starts an election (dissertation, section 9.6).</summary>
     public bool PreVote { get; init; } = true;
 
     /// <summary>
-    /// Whether a leader that no quorum answers for an election timeout gives up, and followers that hear a leader refuse votes
+    /// Whether a leader steps down after an election timeout without a quorum, and followers with a live leader refuse to vote
     /// (dissertation, sections 6.2 and 4.2.3).
     /// </summary>
     public bool CheckQuorum { get; init; } = true;
 
-    /// <summary>Whether a follower passes requests on to the leader; else it refuses them and names the leader.</summary>
+    /// <summary>Whether a follower forwards requests to the leader. Otherwise it rejects them and names the leader.</summary>
     public bool ForwardToLeader { get; init; } = true;
 
-    /// <summary>The most entries in one <see cref="AppendEntries"/>.</summary>
+    /// <summary>The maximum number of entries in one <see cref="AppendEntries"/>.</summary>
     public int MaxBatchEntries { get; init; } = 1024;
 
-    /// <summary>The most bytes of entries in one <see cref="AppendEntries"/>; a single entry may be larger.</summary>
+    /// <summary>The maximum size of the entries in one <see cref="AppendEntries"/>. A single entry may be larger.</summary>
     public int MaxBatchBytes { get; init; } = 64 * 1024;
 
-    /// <summary>The most unanswered <see cref="AppendEntries"/> with entries to one follower.</summary>
+    /// <summary>The maximum number of unacknowledged <see cref="AppendEntries"/> per follower, excluding heartbeats.</summary>
     public int MaxInFlight { get; init; } = 16;
 
-    /// <summary>The largest command, in bytes; one above it is rejected as too large.</summary>
+    /// <summary>The maximum size of a command. Larger commands are rejected.</summary>
     public int MaxCommandBytes { get; init; } = 64 * 1024;
 
-    /// <summary>The most uncommitted entries of a leader; a proposal beyond is rejected as overloaded.</summary>
+    /// <summary>The maximum number of uncommitted entries on a leader. Further proposals are rejected as overloaded.</summary>
     public int MaxUncommittedEntries { get; init; } = 16 * 1024;
 
-    /// <summary>The most bytes of uncommitted entries of a leader; a proposal beyond is rejected as overloaded.</summary>
+    /// <summary>The maximum total size of uncommitted entries on a leader. Further proposals are rejected as overloaded.</summary>
     public long MaxUncommittedBytes { get; init; } = 16 * 1024 * 1024;
 
-    /// <summary>
-    /// The most entries of a leader that its state machine has not applied, committed or not; a proposal beyond is rejected as overloaded.
-    /// </summary>
+    /// <summary>The maximum number of unapplied entries on a leader, committed or not. Further proposals are rejected.</summary>
     public int MaxUnappliedEntries { get; init; } = 64 * 1024;
 
-    /// <summary>The most bytes of a leader's entries that its state machine has not applied; a proposal beyond is rejected.</summary>
+    /// <summary>The maximum total size of unapplied entries on a leader. Further proposals are rejected.</summary>
     public long MaxUnappliedBytes { get; init; } = 64 * 1024 * 1024;
 
-    /// <summary>The most reads that wait at a leader; one beyond is rejected as overloaded.</summary>
+    /// <summary>The maximum number of pending reads on a leader. Further reads are rejected as overloaded.</summary>
     public int MaxPendingReads { get; init; } = 64 * 1024;
 
-    /// <summary>
-    /// How long the journal may leave all writes waiting before a leader steps down; a server does not campaign while it does.
-    /// </summary>
+    /// <summary>How long journal writes may stall before a leader steps down, or another server stops campaigning.</summary>
     public TimeSpan MaxWriteStall { get; init; } = TimeSpan.FromSeconds(3);
 
-    /// <summary>The most messages that wait for a write to be durable; one beyond is dropped, as if the network had lost it.</summary>
+    /// <summary>The maximum number of messages waiting for a write to become durable. Further messages are dropped.</summary>
     public int MaxHeldMessages { get; init; } = 1024;
 
-    /// <summary>The most bytes of entries on their way to one follower without an answer.</summary>
+    /// <summary>The maximum total size of unacknowledged entries per follower.</summary>
     public long MaxInFlightBytes { get; init; } = 8 * 1024 * 1024;
 
-    /// <summary>After how many applied entries since the last snapshot another is taken; 0 for never.</summary>
+    /// <summary>The number of applied entries that triggers a snapshot. 0 disables this trigger.</summary>
     public long SnapshotEntries { get; init; }
 
-    /// <summary>After how many bytes of applied entries since the last snapshot another is taken; 0 for never.</summary>
+    /// <summary>The total size of applied entries that triggers a snapshot. 0 disables this trigger.</summary>
     public long SnapshotBytes { get; init; }
 
     /// <summary>
-    /// No snapshot before the entries applied since the last have so many times its bytes, whatever else says that one is due: it bounds
-    /// what is written of a large state. 0 for no such bound.
+    /// Delays a snapshot until the entries applied since the last one reach this multiple of its size. This limits how often a large state
+    /// is rewritten. 0 disables the delay.
     /// </summary>
     public double SnapshotGrowth { get; init; }
 
     /// <summary>
-    /// So many entries ahead of the last snapshot stay in memory, for followers that are only a little behind. Those that are further
-    /// behind get the snapshot. The journal reaches back to the snapshot before the last, whatever this says.
+    /// The number of entries before the last snapshot that stay in memory for lagging followers. The journal always keeps the entries since
+    /// the second-newest snapshot.
     /// </summary>
     public int SnapshotCatchUpEntries { get; init; } = 5000;
 
-    /// <summary>The size of a part of a snapshot on its way to a follower.</summary>
+    /// <summary>The size of the chunks in which a snapshot is sent.</summary>
     public int SnapshotChunkBytes { get; init; } = 64 * 1024;
 
-    /// <summary>The most parts of a snapshot on their way to one follower without an answer.</summary>
+    /// <summary>The maximum number of unacknowledged snapshot chunks per follower.</summary>
     public int MaxSnapshotChunksInFlight { get; init; } = 4;
 
-    /// <summary>
-    /// Whether a leader answers reads without asking a quorum, and what its lease is. It rests on clocks: all servers need the same setting, and
-    /// <see cref="MaxClockDrift"/> must hold.
-    /// </summary>
+    /// <summary>The lease mode for reads. It must be the same on all servers, and relies on <see cref="MaxClockDrift"/>.</summary>
     public LeaseReads LeaseReads { get; init; }
 
     /// <summary>
-    /// With <see cref="LeaseReads.Log"/>: how old all entries of earlier terms are before a new leader commits. A lease lasts as long, less
-    /// what clocks may drift, from when its leader appended the entry. All servers need the same.
+    /// With <see cref="LeaseReads.Log"/>: how old all entries from earlier terms must be before a new leader commits. A lease lasts this
+    /// long from the append, minus the allowed drift. Must be the same on all servers.
     /// </summary>
     public TimeSpan LeaseDuration { get; init; } = TimeSpan.FromMilliseconds(300);
 
-    /// <summary>How far a server's clock may run ahead of, or behind, real time: 0.1 stands for 10%.</summary>
+    /// <summary>The maximum rate at which a server's clock may run fast or slow; 0.1 means 10%.</summary>
     public double MaxClockDrift { get; init; } = 0.1;
 
     /// <summary>
-    /// How much the server is wanted as leader: a leader hands over to a voter of a higher priority that has caught up. One with a
-    /// priority below 0 does not campaign by itself.
+    /// The preference for this server as leader. A leader hands over to an up-to-date voter with a higher priority. A server with a
+    /// negative priority never campaigns on its own.
     /// </summary>
     public int Priority { get; init; }
 
-    /// <summary>The most reads that wait on a server for the leader's word or for the log; one beyond is rejected.</summary>
+    /// <summary>The maximum number of local reads waiting for a read index or for entries. Further reads are rejected.</summary>
     public int MaxLocalReads { get; init; } = 64 * 1024;
 
-    /// <summary>Refuses what a server could not run with.</summary>
-    /// <exception cref="ArgumentOutOfRangeException">A setting makes no sense.</exception>
     internal void Check()
     {
         ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(HeartbeatInterval, TimeSpan.Zero);
@@ -149,7 +135,30 @@ public sealed record RaftOptions
         ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(LeaseDuration, TimeSpan.Zero);
         if (LeaseReads == LeaseReads.On && !CheckQuorum)
         {
-            throw new ArgumentException("Lease reads by heartbeats need check-quorum: without it a server that hears a leader lets another win.");
+            throw new ArgumentException(
+                "Heartbeat leases require check-quorum. Without it, a new leader could be elected before the lease expires.");
         }
     }
+}
+
+/// <summary>
+/// Whether a leader uses a lease to serve linearizable reads without contacting a quorum. All servers must use the same mode. Leases are
+/// safe only within <see cref="RaftOptions.MaxClockDrift"/>.
+/// </summary>
+public enum LeaseReads
+{
+    /// <summary>A quorum confirms each batch of reads (dissertation, section 6.4). Does not depend on clocks.</summary>
+    Off,
+
+    /// <summary>
+    /// Heartbeats grant the lease: after one, a voter refuses other candidates for the minimum election timeout (dissertation, section
+    /// 6.4.1). Requires <see cref="RaftOptions.CheckQuorum"/>.
+    /// </summary>
+    On,
+
+    /// <summary>
+    /// A committed entry grants a lease for <see cref="RaftOptions.LeaseDuration"/> (Davis et al., "LeaseGuard: Raft Leases Done Right").
+    /// Elections do not wait for the lease to expire, but the new leader's commits do.
+    /// </summary>
+    Log,
 }

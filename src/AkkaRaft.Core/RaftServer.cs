@@ -4,7 +4,7 @@ namespace AkkaRaft.Core;
 /// One Raft server: a deterministic function from inputs to effects (Ongaro and Ousterhout, "In Search of an Understandable Consensus
 /// Algorithm"; Ongaro's dissertation). It has no clock, no thread and no I/O; the same inputs give the same effects.
 /// </summary>
-/// <remarks>Not safe for use by more than one thread at a time.</remarks>
+/// <remarks>Not thread-safe.</remarks>
 public sealed class RaftServer : ITransitions
 {
     private readonly ServerState _state;
@@ -18,18 +18,15 @@ public sealed class RaftServer : ITransitions
     private RoleState _role;
     private (RaftRole Role, Term Term, ServerId? Leader)? _toldRole;
 
-    /// <summary>Makes a server from what its journal gave back. Its first input must be <see cref="Started"/>.</summary>
+    /// <summary>Creates a server from its replayed journal. The first input must be <see cref="Started"/>.</summary>
     /// <param name="id">The server's name.</param>
-    /// <param name="members">
-    /// The members that form the cluster (<see cref="ClusterFormation"/>); used only by a server without data. If there are none, it waits
-    /// until the leader of a cluster adds it.
-    /// </param>
-    /// <param name="state">The state that was on disk; the server takes it over.</param>
+    /// <param name="members">The initial members, used only to form a cluster. If empty, the server waits to be added.</param>
+    /// <param name="state">The replayed state. The server takes ownership of it.</param>
     /// <param name="options">The protocol's settings.</param>
-    /// <param name="seed">Seeds the election timeouts; the only randomness there is.</param>
-    /// <param name="incarnation">Names the data directory. It must be durable.</param>
-    /// <param name="newHistory">The name of the cluster's history, if this server begins it; larger than any earlier one.</param>
-    /// <exception cref="ArgumentOutOfRangeException">A setting makes no sense.</exception>
+    /// <param name="seed">Seeds all randomness, such as election timeouts.</param>
+    /// <param name="incarnation">The data directory's id. It must be durable.</param>
+    /// <param name="newHistory">The history id to use if this server founds the cluster; larger than any earlier one.</param>
+    /// <exception cref="ArgumentOutOfRangeException">A setting is out of range.</exception>
     public RaftServer(
         ServerId id, IEnumerable<ServerId> members, PersistentState state, RaftOptions options, ulong seed, long incarnation = 0,
         long newHistory = 0)
@@ -53,31 +50,28 @@ public sealed class RaftServer : ITransitions
     /// <summary>The protocol's settings.</summary>
     public RaftOptions Options => _state.Options;
 
-    /// <summary>Names the data directory from which the server was started.</summary>
+    /// <summary>The id of the server's data directory.</summary>
     public long Incarnation => _state.Identity.Incarnation;
 
     /// <summary>The server's role.</summary>
     public RaftRole Role => _role.Role;
 
-    /// <summary>The latest term that the server has seen; it never falls.</summary>
+    /// <summary>The latest term that the server has seen. Never decreases.</summary>
     public Term CurrentTerm => _state.Term.CurrentTerm;
 
-    /// <summary>Who got the server's vote in the current term.</summary>
+    /// <summary>The candidate that this server voted for in the current term, or null.</summary>
     public ServerId? VotedFor => _state.Term.VotedFor;
 
-    /// <summary>Who leads in the current term, as far as the server knows.</summary>
+    /// <summary>The leader of the current term, or null if unknown.</summary>
     public ServerId? Leader => _state.Term.Leader;
 
-    /// <summary>
-    /// When the election timeout ends, in the time of the inputs: a follower or candidate campaigns then, and a leader gives up its
-    /// leadership unless a quorum has answered.
-    /// </summary>
+    /// <summary>When the election timeout expires, on the inputs' clock. A leader then checks its quorum; other roles campaign.</summary>
     public TimeSpan ElectionDeadline => _state.Timer.Deadline;
 
-    /// <summary>Index of the last entry known to be committed; it never falls.</summary>
+    /// <summary>Index of the last entry known to be committed. Never decreases.</summary>
     public LogIndex CommitIndex => _state.Commits.CommitIndex;
 
-    /// <summary>Index of the last entry that the state machine has said it applied; it never falls.</summary>
+    /// <summary>Index of the last entry that the state machine has reported as applied. Never decreases.</summary>
     public LogIndex LastApplied => _state.Commits.LastApplied;
 
     /// <summary>Index of the last entry in the log, durable or not.</summary>
@@ -86,10 +80,9 @@ public sealed class RaftServer : ITransitions
     /// <summary>The latest configuration in the log, committed or not (dissertation, section 4.1).</summary>
     public ClusterConfiguration Configuration => _state.Configuration;
 
-    /// <summary>Names the cluster's history; 0 if the server has no data. Every message carries it.</summary>
+    /// <summary>The history id, or 0 if the server has no data. Every message carries it.</summary>
     public long History => _state.History;
 
-    /// <summary>The protocol's decisions; a simulation puts wrong ones in.</summary>
     internal ProtocolRules Rules
     {
         get => _state.Rules;
@@ -102,8 +95,8 @@ public sealed class RaftServer : ITransitions
     /// <summary>Why a new cluster cannot be formed without some members (<see cref="FormCluster"/>), or null if it can.</summary>
     public string? WhyNotFormWithout(IReadOnlyList<ServerId> absent) => _formation.WhyNotWithout(absent);
 
-    /// <summary>The server's state, as it is between two inputs.</summary>
-    public RaftStatus Status() =>
+    /// <summary>Returns the server's current status.</summary>
+    public ProtocolStatus Status() =>
         new(Id, Role, CurrentTerm, Leader, LastLogIndex, CommitIndex, LastApplied, Configuration, _role.MemberStatuses())
         {
             LastIncludedIndex = _state.Log.LastIncludedIndex,
@@ -119,24 +112,22 @@ public sealed class RaftServer : ITransitions
             UnappliedBytes = _state.Commits.UnappliedBytes(CommitIndex),
         };
 
-    /// <summary>Takes one input and says what has to be done, in order.</summary>
-    /// <exception cref="InvariantViolationException">The server's state contradicts the protocol; it must be stopped.</exception>
+    /// <summary>Processes one input and returns the effects to run, in order.</summary>
+    /// <exception cref="InvariantViolationException">The server's state violates the protocol. The server must be stopped.</exception>
     public IReadOnlyList<RaftEffect> Step(RaftInput input)
     {
         var before = new Before(CurrentTerm, VotedFor, CommitIndex, LastApplied);
         _state.Step.Begin(input.Now);
         _state.Require(_started || input is Started, $"the first input is {input}");
         _role.CheckExpiry();
-        Take(input);
+        Dispatch(input);
         _state.Commits.LeaveOutSkipped(_snapshots);
         AssertInvariants(before);
         return TakeEffects();
     }
 
-    /// <inheritdoc />
     FollowerState ITransitions.BecomeFollower(Term term, ServerId? leader) => BecomeFollower(term, leader);
 
-    /// <inheritdoc />
     void ITransitions.BecomePreCandidate()
     {
         var next = new PreCandidateState(_state, this);
@@ -144,7 +135,6 @@ public sealed class RaftServer : ITransitions
         next.Begin();
     }
 
-    /// <inheritdoc />
     void ITransitions.BecomeCandidate(bool isTransfer)
     {
         var next = new CandidateState(_state, this);
@@ -152,7 +142,6 @@ public sealed class RaftServer : ITransitions
         next.Begin(isTransfer);
     }
 
-    /// <inheritdoc />
     void ITransitions.BecomeLeader(bool isTransfer)
     {
         _state.Require(Role == RaftRole.Candidate, $"only a candidate becomes leader");
@@ -175,7 +164,7 @@ public sealed class RaftServer : ITransitions
 
         if (_role is FollowerState follower)
         {
-            // A follower's own wait goes on: hearing of a later term alone must not keep it from campaigning.
+            // Keep the election timer running: a higher term alone must not delay this server's campaign.
             return follower;
         }
 
@@ -199,7 +188,7 @@ public sealed class RaftServer : ITransitions
         _state.Term.Role = next.Role;
     }
 
-    private void Take(RaftInput input)
+    private void Dispatch(RaftInput input)
     {
         switch (input)
         {
@@ -350,7 +339,6 @@ public sealed class RaftServer : ITransitions
         }
     }
 
-    /// <summary>What holds between any two inputs, whatever the input was.</summary>
     private void AssertInvariants(Before before)
     {
         if (!_state.Rules.AreAsserted)
@@ -369,7 +357,7 @@ public sealed class RaftServer : ITransitions
         _role.AssertInvariants();
     }
 
-    /// <summary>Ends a step: the role first, then one write at most, so that the disk starts ahead of the network.</summary>
+    /// <summary>The role change comes first, then at most one write, so that the disk starts before the network.</summary>
     private IReadOnlyList<RaftEffect> TakeEffects()
     {
         _state.Writes.Issue(CurrentTerm, VotedFor, History);
@@ -379,9 +367,8 @@ public sealed class RaftServer : ITransitions
             _state.Step.EmitFirst(new RoleChanged(Role, CurrentTerm, Leader));
         }
 
-        return _state.Step.Take();
+        return _state.Step.Drain();
     }
 
-    /// <summary>What must not have moved back at the end of a step.</summary>
     private readonly record struct Before(Term Term, ServerId? Vote, LogIndex Commit, LogIndex Applied);
 }

@@ -1,44 +1,36 @@
 namespace AkkaRaft.Core;
 
-/// <summary>
-/// Why a client's request has no result. The two kinds are never mixed: one is safe to retry, the other may have happened.
-/// </summary>
-/// <param name="Term">The term of the server that answers.</param>
-/// <param name="Leader">Who leads as far as that server knows, or null.</param>
+/// <summary>A request that was either rejected or has an unknown outcome.</summary>
+/// <param name="Term">The responding server's term.</param>
+/// <param name="Leader">The leader according to that server, or null.</param>
 public abstract record RequestFailure(Term Term, ServerId? Leader)
 {
-    /// <summary>What exactly is wrong; null if the reason says it all.</summary>
+    /// <summary>Further details, or null.</summary>
     public string? Detail { get; init; }
 }
 
-/// <summary>The request entered no log and never will: it is safe to send it again.</summary>
-/// <param name="Term">The term of the server that answers.</param>
-/// <param name="Leader">Who leads as far as that server knows, or null.</param>
-/// <param name="Reason">Why.</param>
+/// <summary>The request was not appended to any log and never will be. It is safe to retry.</summary>
 public sealed record Rejected(Term Term, ServerId? Leader, RejectionReason Reason) : RequestFailure(Term, Leader);
 
-/// <summary>The command is in a log and may or may not be committed.</summary>
-/// <param name="Term">The term of the server that answers.</param>
-/// <param name="Leader">Who leads as far as that server knows, or null.</param>
-/// <param name="Reason">Why it is not known.</param>
+/// <summary>The command was appended to a log and may or may not be committed.</summary>
 public sealed record Indeterminate(Term Term, ServerId? Leader, IndeterminateReason Reason) : RequestFailure(Term, Leader);
 
-/// <summary>Why a request was refused.</summary>
+/// <summary>Why a request was rejected.</summary>
 public enum RejectionReason
 {
-    /// <summary>An election is under way, or no leader has been heard of.</summary>
+    /// <summary>The server has no leader. An election may be in progress.</summary>
     NoLeaderKnown,
 
-    /// <summary>Another server leads.</summary>
+    /// <summary>Another server is the leader.</summary>
     NotLeader,
 
-    /// <summary>Too many entries wait to be committed, or to be applied; or too many reads wait.</summary>
+    /// <summary>Too many entries are uncommitted or unapplied, or too many reads are pending.</summary>
     Overloaded,
 
     /// <summary>The command is larger than the limit.</summary>
     TooLarge,
 
-    /// <summary>The command cannot be read back, so no state machine could apply it. The shell finds that, not the protocol.</summary>
+    /// <summary>The command cannot be deserialized. Reported by the shell.</summary>
     Unreadable,
 
     /// <summary>The server does not belong to the cluster.</summary>
@@ -47,50 +39,50 @@ public enum RejectionReason
     /// <summary>The server is about to stop.</summary>
     ShuttingDown,
 
-    /// <summary>The leader has committed nothing in its term yet. Ask again in a moment.</summary>
+    /// <summary>The leader has not committed an entry in its term yet. Retry shortly.</summary>
     LeaderNotReady,
 
-    /// <summary>Another change of members is under way: there is one at a time.</summary>
+    /// <summary>Another membership change or a leadership transfer is in progress.</summary>
     ChangeInProgress,
 
-    /// <summary>The change of members makes no sense, or the new member cannot be taken in. The detail says why.</summary>
+    /// <summary>The membership change is invalid, or the new member cannot be admitted. The detail says why.</summary>
     InvalidChange,
 
-    /// <summary>The leadership could not be transferred in time, or there is no server to transfer it to. The detail says why.</summary>
+    /// <summary>The leadership transfer timed out or has no suitable target. The detail says why.</summary>
     TransferFailed,
 
-    /// <summary>The leader's disk is full. Reads go on.</summary>
+    /// <summary>The leader's disk is full. Reads still work.</summary>
     DiskFull,
 
-    /// <summary>The server has not applied what the read must know of. Ask again, or ask another.</summary>
+    /// <summary>The server has not applied the entries that the read must see. Retry, or use another server.</summary>
     NotCaughtUp,
 
     /// <summary>The session has expired or was closed; the command was not applied by this request.</summary>
     SessionExpired,
 
-    /// <summary>The client means another cluster than the server's. The shell finds that, not the protocol; the detail names both.</summary>
+    /// <summary>The client and the server have different cluster ids. Reported by the shell; the detail names both.</summary>
     WrongCluster,
 
-    /// <summary>The new member does not respond to the leader, and nothing was changed. It may still be starting. The detail says where.</summary>
+    /// <summary>The leader cannot reach the new member, which may still be starting. Nothing was changed.</summary>
     MemberUnresponsive,
 
-    /// <summary>The state machine cannot apply the command, which has entered no log. The detail says why.</summary>
+    /// <summary>The state machine cannot apply the command, so it was not appended. The detail says why.</summary>
     InvalidCommand,
 
-    /// <summary>The state machine cannot apply an earlier entry, so it can neither apply commands nor answer queries. The detail says more.</summary>
+    /// <summary>The state machine failed on an earlier entry and cannot apply commands or answer queries.</summary>
     StateMachineFailed,
 }
 
-/// <summary>Why the fate of a command is not known.</summary>
+/// <summary>Why the outcome of a command is unknown.</summary>
 public enum IndeterminateReason
 {
     /// <summary>The leader lost its leadership between appending and committing.</summary>
     LeadershipLost,
 
-    /// <summary>No answer came in time.</summary>
+    /// <summary>No reply arrived in time.</summary>
     TimedOut,
 
-    /// <summary>The client's session expired between two tries. The client finds that, not the protocol.</summary>
+    /// <summary>The session expired between two attempts. Reported by the client.</summary>
     SessionExpired,
 
     /// <summary>The state machine failed at or before the command. The command applies later, unless an operator skips it.</summary>

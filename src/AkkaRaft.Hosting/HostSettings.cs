@@ -1,9 +1,9 @@
 using Akka.Configuration;
 using Akka.Hosting;
+using AkkaRaft.Settings;
 
 namespace AkkaRaft.Hosting;
 
-/// <summary>Puts options into the configuration of an actor system.</summary>
 internal static class HostSettings
 {
     public static void PutInto(this HoconLines lines, AkkaConfigurationBuilder akka) =>

@@ -4,7 +4,8 @@ using Akka.Actor.Setup;
 using Akka.DependencyInjection;
 using Akka.Event;
 using Akka.Hosting;
-using AkkaRaft.Server;
+using AkkaRaft.Journal;
+using AkkaRaft.Settings;
 
 namespace AkkaRaft.Hosting;
 
@@ -110,8 +111,8 @@ internal sealed class HostedServer(RaftServerOptions options, Func<IServiceProvi
             LogOf(system).Warning(
                 "{Setting} is {Timeout}, and the Raft server may need {Longest} to transfer leadership and to finish its writes",
                 $"akka.coordinated-shutdown.phases.{StopPhase}.timeout",
-                SettingsReader.InWords(timeout),
-                SettingsReader.InWords(longest));
+                SettingsReader.ToText(timeout),
+                SettingsReader.ToText(longest));
         }
 
         shutdown.AddTask(StopPhase, "akka-raft", StopAsync);

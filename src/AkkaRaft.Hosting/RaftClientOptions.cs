@@ -1,20 +1,17 @@
+using AkkaRaft.Settings;
+
 namespace AkkaRaft.Hosting;
 
-/// <summary>
-/// The options of a client. A property that is set takes precedence over HOCON; one that is null is read from HOCON.
-/// </summary>
+/// <summary>Client options. They take precedence over HOCON unless they are null.</summary>
 public sealed class RaftClientOptions
 {
-    /// <summary>
-    /// Some of the servers: <c>akka.tcp://system@host:port/user/raft</c>, or the address without the path. Empty:
-    /// <c>akka-raft.members</c>, for a system that has a server itself.
-    /// </summary>
+    /// <summary>Server addresses, such as <c>akka.tcp://system@host:port</c>. Defaults to <c>akka-raft.members</c>.</summary>
     public IList<string> ContactPoints { get; } = [];
 
     /// <summary><c>akka-raft.client.cluster-id</c>: the cluster that the client belongs to.</summary>
     public string? ClusterId { get; set; }
 
-    /// <summary><c>akka-raft.client.timeout</c>: how long a request is tried before it fails.</summary>
+    /// <summary><c>akka-raft.client.timeout</c>: how long a request is retried before it fails.</summary>
     public TimeSpan? Timeout { get; set; }
 
     /// <summary><c>akka-raft.client.session</c>: whether commands apply exactly once.</summary>

@@ -6,7 +6,7 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace AkkaRaft.Hosting;
 
-/// <summary>Raft servers, clients and leases for <c>AddAkka</c> of Akka.Hosting.</summary>
+/// <summary>Adds Raft servers, clients and leases to Akka.Hosting.</summary>
 public static class RaftHostingExtensions
 {
     private static readonly Lazy<Config> Reference = new(() =>
@@ -14,23 +14,18 @@ public static class RaftHostingExtensions
             .WithFallback(Raft.DefaultConfig));
 
     /// <summary>
-    /// Starts a Raft server with the host, and stops it with the host: it transfers leadership first. Its actor is in the registry by the
-    /// key <see cref="Raft"/>, so that <c>IRequiredActor&lt;Raft&gt;</c> gives it, and actors that are added after it find it started.
+    /// Runs a Raft server in the host; a system can have one. It starts before actors that are added later, and transfers leadership before
+    /// it stops. Get its actor with <c>IRequiredActor&lt;Raft&gt;</c>.
     /// </summary>
     /// <typeparam name="TStateMachine">
-    /// The state machine. One is made for each run of the server, with its constructor's arguments from the host's services; what they
-    /// answer must not change the state, which is to be the same on all servers.
+    /// Created from the host's services each time the server starts. Those services must not influence the state, which has to be the same
+    /// on all servers.
     /// </typeparam>
-    /// <param name="akka">The system's builder.</param>
-    /// <param name="configure">Sets the server's options. A system has one server.</param>
     public static AkkaConfigurationBuilder WithRaft<TStateMachine>(this AkkaConfigurationBuilder akka, Action<RaftServerOptions> configure)
         where TStateMachine : IStateMachine =>
         akka.WithRaft(services => ActivatorUtilities.CreateInstance<TStateMachine>(services), configure);
 
-    /// <summary>Starts a Raft server with the host, as the other overload does.</summary>
-    /// <param name="akka">The system's builder.</param>
-    /// <param name="stateMachine">Makes an empty state machine, a new one each time, with the host's services.</param>
-    /// <param name="configure">Sets the server's options. A system has one server.</param>
+    /// <summary>Runs a Raft server in the host. The factory must return a new, empty state machine each time.</summary>
     public static AkkaConfigurationBuilder WithRaft(
         this AkkaConfigurationBuilder akka, Func<IServiceProvider, IStateMachine> stateMachine, Action<RaftServerOptions> configure)
     {
@@ -46,11 +41,8 @@ public static class RaftHostingExtensions
     }
 
     /// <summary>
-    /// Prepares a system for clients of a Raft cluster, for <see cref="RaftServiceExtensions.AddRaftClient"/>. A system that has a server
-    /// needs this only where options differ.
+    /// Configures the client for <see cref="RaftServiceExtensions.AddRaftClient"/>. Optional if the system runs a server.
     /// </summary>
-    /// <param name="akka">The system's builder.</param>
-    /// <param name="configure">Sets the client's options.</param>
     public static AkkaConfigurationBuilder WithRaftClient(this AkkaConfigurationBuilder akka, Action<RaftClientOptions> configure)
     {
         ArgumentNullException.ThrowIfNull(akka);
@@ -62,7 +54,9 @@ public static class RaftHostingExtensions
             .WithActors((system, _) => new HostFailures(system).WatchBackgroundServices());
     }
 
-    /// <summary>Serializes a type, and all types derived from it, with your functions instead of JSON. Call it on servers and clients.</summary>
+    /// <summary>
+    /// Serializes a type, and all types derived from it, with your functions instead of JSON. Call it on servers and clients.
+    /// </summary>
     /// <param name="akka">The system's builder.</param>
     /// <param name="id">A unique Akka serializer id, at least 100. The log stores it, so it must never change.</param>
     /// <param name="write">Serializes a value.</param>
@@ -75,12 +69,7 @@ public static class RaftHostingExtensions
         return akka.WithCustomSerializer($"raft-{id}", [typeof(T)], system => new DelegateSerializer<T>(system, id, write, read));
     }
 
-    /// <summary>
-    /// Adds the section <c>akka.coordination.lease.raft</c>, whose leases a Raft cluster with the key-value store keeps. The options are
-    /// what Akka.Cluster.Hosting takes as a <c>LeaseImplementation</c>.
-    /// </summary>
-    /// <param name="akka">The system's builder.</param>
-    /// <param name="options">The options of leases; null to use only HOCON.</param>
+    /// <summary>Configures Raft-backed leases. Pass the same options to Akka.Cluster.Hosting as its <c>LeaseImplementation</c>.</summary>
     public static AkkaConfigurationBuilder WithRaftLease(this AkkaConfigurationBuilder akka, RaftLeaseOptions? options = null)
     {
         (options ?? new RaftLeaseOptions()).Apply(akka);
@@ -88,18 +77,13 @@ public static class RaftHostingExtensions
     }
 
     /// <summary>
-    /// Sends the system's log to Microsoft.Extensions.Logging, as <c>AddLoggerFactory</c> of Akka.Hosting does, and AkkaRaft's lines in
-    /// it to the category <c>AkkaRaft</c>, with the fields <c>Cluster</c>, <c>Server</c>, <c>Term</c> and <c>Index</c>.
+    /// Sends the system's log to Microsoft.Extensions.Logging. AkkaRaft logs under the category <c>AkkaRaft</c>, with the fields
+    /// <c>Cluster</c>, <c>Server</c>, <c>Term</c> and <c>Index</c>.
     /// </summary>
-    /// <param name="akka">The system's builder.</param>
     public static AkkaConfigurationBuilder WithRaftLogging(this AkkaConfigurationBuilder akka) =>
         akka.ConfigureLoggers(loggers => loggers.AddLogger<RaftLogger>());
 
-    /// <summary>
-    /// Adds the health checks <c>raft-live</c> and <c>raft-ready</c> in Akka.Hosting's form. The application serves them with the others
-    /// of its actor system, if it calls <c>AddHealthChecks</c>.
-    /// </summary>
-    /// <param name="akka">The system's builder.</param>
+    /// <summary>Adds <c>raft-live</c> and <c>raft-ready</c> to Akka.Hosting's health checks. Requires <c>AddHealthChecks</c>.</summary>
     public static AkkaConfigurationBuilder WithRaftHealthChecks(this AkkaConfigurationBuilder akka)
     {
         ArgumentNullException.ThrowIfNull(akka);

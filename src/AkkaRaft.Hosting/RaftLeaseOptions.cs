@@ -2,17 +2,14 @@ using Akka.Actor.Setup;
 using Akka.Hosting;
 using Akka.Hosting.Coordination;
 using AkkaRaft.Coordination;
+using AkkaRaft.Settings;
 
 namespace AkkaRaft.Hosting;
 
-/// <summary>
-/// The lease that a Raft cluster keeps, for Akka.Cluster.Hosting: the <c>LeaseImplementation</c> of the split-brain resolver's
-/// <c>LeaseMajorityOption</c>, of singletons and of sharding. A value that is set here wins over the system's HOCON.
-/// </summary>
+/// <summary>A Raft-backed <c>LeaseImplementation</c> for Akka.Cluster.Hosting. These options take precedence over HOCON.</summary>
 public sealed class RaftLeaseOptions : LeaseOptionBase
 {
-    /// <summary><c>contact-points</c>: some of the servers. Empty: <c>akka-raft.members</c>, for a system that has a server
-    /// itself.</summary>
+    /// <summary><c>contact-points</c>: server addresses. Defaults to <c>akka-raft.members</c>.</summary>
     public IList<string> ContactPoints { get; } = [];
 
     /// <summary><c>heartbeat-timeout</c>: how long another owner waits for a lease whose holder has crashed.</summary>
@@ -21,7 +18,7 @@ public sealed class RaftLeaseOptions : LeaseOptionBase
     /// <summary><c>heartbeat-interval</c>: how often the holder renews the lease.</summary>
     public TimeSpan? RenewalInterval { get; set; }
 
-    /// <summary><c>lease-operation-timeout</c>: how long an acquire or a release is tried.</summary>
+    /// <summary><c>lease-operation-timeout</c>: how long an acquire or a release is retried.</summary>
     public TimeSpan? OperationTimeout { get; set; }
 
     /// <summary><c>max-clock-drift</c>: how much slower than real time this node's clock may run; 0.1 stands for 10%.</summary>

@@ -20,12 +20,15 @@ internal sealed class RaftLogger : LoggerFactoryLogger
     private readonly ILogger _raft = Context.System.Settings.Setup.Get<LoggerFactorySetup>().Value.LoggerFactory.CreateLogger(Category);
     private DateTime _recentSince;
 
-    /// <inheritdoc />
     protected override void Log(LogEvent log, ActorPath path)
     {
         if (log.LogClass.Namespace?.StartsWith(Category, StringComparison.Ordinal) != true)
         {
-            if (!IsRepetition(log))
+            if (IsRoutine(log))
+            {
+                _raft.LogDebug(log.Cause, "{Remoting}", log.Message);
+            }
+            else if (!IsRepetition(log))
             {
                 base.Log(log, path);
             }
@@ -41,6 +44,10 @@ internal sealed class RaftLogger : LoggerFactoryLogger
         ];
         _raft.Log(LevelOf(log), default, state, log.Cause, (_, _) => log.Message.ToString()!);
     }
+
+    /// <summary>A peer has closed its connection, or AkkaRaft reconnects to it. Neither is an error, and no node is banned.</summary>
+    private static bool IsRoutine(LogEvent log) => log.Cause?.GetType().Name == "EndpointDisassociatedException"
+        || (log is Warning && $"{log.Message}".Contains("with unknown UID is reported as quarantined", StringComparison.Ordinal));
 
     private bool IsRepetition(LogEvent log)
     {

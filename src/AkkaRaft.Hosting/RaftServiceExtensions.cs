@@ -6,14 +6,12 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace AkkaRaft.Hosting;
 
-/// <summary>What Raft adds to a host's services: <c>AddAkka</c> cannot, as its delegate runs when the host starts.</summary>
+/// <summary>Registers Raft services. The <c>AddAkka</c> delegate runs too late to do that.</summary>
 public static class RaftServiceExtensions
 {
     /// <summary>
-    /// Adds a <see cref="RaftClient"/>. It talks to the servers that <see cref="RaftHostingExtensions.WithRaftClient"/> names, or to the
-    /// members of the system's own server.
+    /// Adds a <see cref="RaftClient"/> that uses the contact points from <c>WithRaftClient</c>, or the local server's members.
     /// </summary>
-    /// <param name="services">The host's services, with <c>AddAkka</c>.</param>
     public static IServiceCollection AddRaftClient(this IServiceCollection services)
     {
         ArgumentNullException.ThrowIfNull(services);
@@ -21,11 +19,7 @@ public static class RaftServiceExtensions
         return services;
     }
 
-    /// <summary>
-    /// Adds the health checks <c>raft-live</c>, with the tag <c>live</c>, and <c>raft-ready</c>, with the tag <c>ready</c>, of the server
-    /// that <c>WithRaft</c> starts.
-    /// </summary>
-    /// <param name="checks">The host's health checks.</param>
+    /// <summary>Adds the server's health checks <c>raft-live</c> (tag <c>live</c>) and <c>raft-ready</c> (tag <c>ready</c>).</summary>
     public static IHealthChecksBuilder AddRaft(this IHealthChecksBuilder checks)
     {
         ArgumentNullException.ThrowIfNull(checks);

@@ -1,15 +1,11 @@
 namespace AkkaRaft.Hosting;
 
-/// <summary>
-/// Makes the state machines of a server's runs. The first is made when the host starts, so that what it lacks is told there, and not by a
-/// server that fails again and again.
-/// </summary>
+/// <summary>Creates the first state machine eagerly, so that a missing dependency fails the host's start.</summary>
 internal sealed class StateMachineSource
 {
     private readonly Func<IStateMachine> _make;
     private IStateMachine? _first;
 
-    /// <exception cref="InvalidOperationException">It gives out one state machine twice.</exception>
     public StateMachineSource(Func<IStateMachine> make)
     {
         _make = make;
@@ -23,12 +19,9 @@ internal sealed class StateMachineSource
         }
     }
 
-    /// <summary>The type's name.</summary>
     public string Name { get; }
 
-    /// <summary>Whether they have snapshots.</summary>
     public bool HaveSnapshots { get; }
 
-    /// <summary>An empty state machine.</summary>
     public IStateMachine Next() => Interlocked.Exchange(ref _first, null) ?? _make();
 }

@@ -3,6 +3,7 @@ using Akka.Configuration;
 using Akka.Event;
 using Akka.Persistence.Sql;
 using AkkaRaft.Core;
+using AkkaRaft.Settings;
 
 namespace AkkaRaft.Journal.PostgreSql;
 

@@ -1,23 +1,17 @@
 using System.Net.Sockets;
-using AkkaRaft.Server;
+using AkkaRaft.Node;
 using Npgsql;
 
 namespace AkkaRaft.Journal.PostgreSql;
 
-/// <summary>
-/// Checks that the settings of a PostgreSQL database are safe for a Raft journal, and keeps other processes out of this server's journal.
-/// A session of its own holds an advisory lock while the node runs, and repeats the check of the settings.
-/// </summary>
+/// <summary>Holds an advisory lock on the server's journal, and keeps checking that the database's settings are durable.</summary>
 internal sealed class PostgresDatabase : IOpenJournal
 {
     private static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan FirstWait = TimeSpan.FromMilliseconds(200);
     private static readonly TimeSpan LongestWait = TimeSpan.FromSeconds(3);
 
-    /// <summary>
-    /// How long to wait while another session holds the lock. The lock of a killed process is released when its socket closes. That of a
-    /// machine that has failed is released when its keep-alive probes fail: after <see cref="ProbeAfterSeconds"/> and three more probes.
-    /// </summary>
+    /// <summary>Long enough for TCP keep-alive probes to release the lock of a failed machine.</summary>
     private static readonly TimeSpan LockPatience = TimeSpan.FromSeconds(30);
 
     private const int ProbeAfterSeconds = 5;
@@ -36,26 +30,13 @@ internal sealed class PostgresDatabase : IOpenJournal
         Refusal = Task.CompletedTask;
     }
 
-    /// <summary>
-    /// Fails with a <see cref="RaftJournalException"/> when the settings are no longer safe, or another process has the journal. Otherwise
-    /// it ends when this is disposed of.
-    /// </summary>
+    /// <summary>Faults if the settings become unsafe or another process takes the lock. Completes on disposal.</summary>
     public Task Refusal { get; private set; }
 
     private string Place => $"{_settings.Host}:{_settings.Port}";
 
     private string Name => $"The journal's database '{_settings.Database ?? _settings.Username}' at {Place}";
 
-    /// <summary>Opens the database, with the very settings of the journal's plugin, and takes the server's journal in it.</summary>
-    /// <param name="journal">Which journal it is.</param>
-    /// <param name="waits">Whether to wait for a server that does not answer, and say so; else that is refused.</param>
-    /// <param name="tell">Takes the lines that say what is waited for, and what looks dangerous.</param>
-    /// <param name="cancellation">Ends the wait.</param>
-    /// <exception cref="RaftConfigurationException">The connection string is none.</exception>
-    /// <exception cref="RaftJournalException">
-    /// The database is not there, would lose writes, or another process has the server's journal in it.
-    /// </exception>
-    /// <exception cref="OperationCanceledException">The wait was ended.</exception>
     public static async Task<PostgresDatabase> OpenAsync(
         PostgresJournal journal, bool waits, Action<string> tell, CancellationToken cancellation)
     {
@@ -73,7 +54,6 @@ internal sealed class PostgresDatabase : IOpenJournal
         }
     }
 
-    /// <inheritdoc />
     public async ValueTask DisposeAsync()
     {
         await _end.CancelAsync();
@@ -97,13 +77,12 @@ internal sealed class PostgresDatabase : IOpenJournal
         {
             throw new RaftConfigurationException(
                 $"{journal.Plugin}.connection-string",
-                $"not one of Npgsql's ({failure.Message.ReplaceLineEndings(" ").TrimEnd('.')})",
+                $"not an Npgsql connection string ({failure.Message.ReplaceLineEndings(" ").TrimEnd('.')})",
                 "one like 'Host=db1;Database=raft_node1;Username=raft' is expected",
                 failure);
         }
     }
 
-    /// <summary>Tries until a session has the lock, on a database with safe settings.</summary>
     private async Task TakeAsync(CancellationToken cancellation)
     {
         var wait = FirstWait;
@@ -130,7 +109,7 @@ internal sealed class PostgresDatabase : IOpenJournal
             }
             catch (Exception failure) when (IsTemporary(failure))
             {
-                why = $"does not answer: {WordsOf(failure)}";
+                why = $"does not answer: {TextOf(failure)}";
                 lockedSince = null;
             }
             catch (NpgsqlException failure)
@@ -146,7 +125,7 @@ internal sealed class PostgresDatabase : IOpenJournal
 
             if (why != told)
             {
-                _tell($"{_journal.ServerId} waits. {Name} {why}.");
+                _tell($"{_journal.ServerId} is waiting. {Name} {why}.");
                 told = why;
             }
 
@@ -170,9 +149,7 @@ internal sealed class PostgresDatabase : IOpenJournal
         }
     }
 
-    /// <summary>Checks that a commit is on disk when it returns.</summary>
-    /// <returns>A condition that may be temporary, or null.</returns>
-    /// <exception cref="RaftJournalException">Commits would be lost.</exception>
+    /// <summary>Throws if commits are not durable. Returns a problem that may be temporary, or null.</summary>
     private async Task<string?> CheckSettingsAsync(NpgsqlConnection session, CancellationToken cancellation)
     {
         await using var command = new NpgsqlCommand(
@@ -182,7 +159,7 @@ internal sealed class PostgresDatabase : IOpenJournal
         await using var row = await command.ExecuteReaderAsync(cancellation);
         await row.ReadAsync(cancellation);
 
-        // All values of synchronous_commit but this one wait until the server itself has the commit on disk.
+        // Every value of synchronous_commit except off waits for the local disk.
         RefuseOff("synchronous_commit", row.GetString(0));
         RefuseOff("fsync", row.GetString(1));
         if (row.GetString(2) == "off" && !_isWarned)
@@ -192,7 +169,7 @@ internal sealed class PostgresDatabase : IOpenJournal
                 $"{Name} has full_page_writes = off: after a power failure a page may be torn, unless the file system rules that out.");
         }
 
-        return row.GetBoolean(3) ? "is a standby, which takes no writes"
+        return row.GetBoolean(3) ? "is a standby, which does not accept writes"
             : row.GetString(4) == "on" ? "is read-only (default_transaction_read_only = on)"
             : null;
     }
@@ -206,8 +183,7 @@ internal sealed class PostgresDatabase : IOpenJournal
         }
     }
 
-    /// <summary>Takes the lock, unless another session has it.</summary>
-    /// <returns>The session that has it, or null.</returns>
+    /// <summary>Returns null on success, or a description of the lock's holder.</summary>
     private async Task<string?> TryLockAsync(NpgsqlConnection session, CancellationToken cancellation)
     {
         await using var command = new NpgsqlCommand(
@@ -230,10 +206,7 @@ internal sealed class PostgresDatabase : IOpenJournal
                 + $" ({(row.IsDBNull(4) ? "which was not found" : row.GetString(4))}). Stop it first";
     }
 
-    /// <summary>
-    /// Keeps the session. The lock is lost when the database server stops, and is taken again as soon as it answers. The connections in
-    /// the plugin's pool are broken then, so the pool is cleared, or the next write would fail.
-    /// </summary>
+    /// <summary>Retakes the lock after a database restart, and clears the plugin's broken connections from the pool.</summary>
     private async Task WatchAsync(NpgsqlConnection pooled)
     {
         try
@@ -242,7 +215,7 @@ internal sealed class PostgresDatabase : IOpenJournal
             {
                 try
                 {
-                    // There are no notifications: the wait ends at its time-out, or with the connection.
+                    // No notifications are sent: the wait ends on timeout or when the connection closes.
                     await _session!.WaitAsync(CheckInterval, _end.Token);
                     await CheckSettingsAsync(_session!, _end.Token);
                 }
@@ -257,7 +230,7 @@ internal sealed class PostgresDatabase : IOpenJournal
         }
         catch (OperationCanceledException)
         {
-            // The node stops.
+            // The node is stopping.
         }
         finally
         {
@@ -269,24 +242,19 @@ internal sealed class PostgresDatabase : IOpenJournal
     {
         var remedy = (failure as PostgresException)?.SqlState switch
         {
-            PostgresErrorCodes.InvalidCatalogName => $" Make it: CREATE DATABASE {_settings.Database}",
+            PostgresErrorCodes.InvalidCatalogName => $" Create it: CREATE DATABASE {_settings.Database}",
             PostgresErrorCodes.InvalidPassword or PostgresErrorCodes.InvalidAuthorizationSpecification =>
-                $" Look at Username and Password in {_journal.Plugin}.connection-string, and at the server's pg_hba.conf",
+                $" Check Username and Password in {_journal.Plugin}.connection-string, and the server's pg_hba.conf",
             _ => "",
         };
-        return new RaftJournalException($"{Name} cannot be used: {WordsOf(failure)}.{remedy}".TrimEnd('.') + ".", failure);
+        return new RaftJournalException($"{Name} cannot be used: {TextOf(failure)}.{remedy}".TrimEnd('.') + ".", failure);
     }
 
-    /// <summary>Whether the database server is down, starts, stops, or has too many sessions.</summary>
     private static bool IsTemporary(Exception failure) =>
         failure is NpgsqlException { IsTransient: true } or SocketException or TimeoutException;
 
-    private static string WordsOf(Exception failure) =>
-        failure is PostgresException answer ? answer.MessageText : FailureWords.Of(failure);
+    private static string TextOf(Exception failure) =>
+        failure is PostgresException answer ? answer.MessageText : FailureText.Of(failure);
 }
 
-/// <summary>A server's journal in a PostgreSQL database.</summary>
-/// <param name="Plugin">The path of the journal plugin's section.</param>
-/// <param name="ConnectionString">The plugin's connection string.</param>
-/// <param name="ServerId">Whose journal it is.</param>
 internal sealed record PostgresJournal(string Plugin, string ConnectionString, string ServerId);

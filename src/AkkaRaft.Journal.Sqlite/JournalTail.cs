@@ -3,31 +3,24 @@ using Microsoft.Data.Sqlite;
 namespace AkkaRaft.Journal.Sqlite;
 
 /// <summary>
-/// The end of the journal's table in a SQLite file, told in three ways that one damaged place cannot change at once: the row that was
-/// written last, the count of all rows ever written, which SQLite keeps apart from them, and the index that the journal is replayed by.
-/// A row that is missing in one of them would not be missed in a replay: it would only end sooner.
+/// Cross-checks the end of the journal against the last row, SQLite's row counter and the index. A replay would not notice a lost last row;
+/// it would just end early.
 /// </summary>
-/// <param name="LastRow">Place, owner, number and mark of the row that stands last in the table; null for a table without rows.</param>
-/// <param name="RowsWritten">How many rows were ever written, as SQLite counts them; null where it has not counted any.</param>
-/// <param name="LastIndexed">The server's highest number in the index; null for none.</param>
 internal sealed record JournalTail(
     (object Place, object Owner, object Number, object Deleted)? LastRow, object? RowsWritten, object? LastIndexed)
 {
-    /// <exception cref="SqliteException">The file is too damaged for it.</exception>
     public static JournalTail Of(SqliteConnection connection, string serverId) => new(
         LastRowOf(connection),
         Value(connection, "SELECT seq FROM sqlite_sequence WHERE name = 'journal'", serverId),
         Value(connection, "SELECT max(sequence_number) FROM journal WHERE persistence_id = @id", serverId));
 
-    /// <summary>The server that the journal belongs to, if it is another one; otherwise null.</summary>
     public string? OtherOwner => LastIndexed is null ? LastRow?.Owner as string : null;
 
-    /// <summary>What is wrong, in words, or null.</summary>
     public string? Fault(string serverId)
     {
         if (LastRow is not var (place, owner, number, deleted))
         {
-            return RowsWritten is long and > 0 ? $"{RowsWritten} rows were written to it, and it has none" : null;
+            return RowsWritten is long and > 0 ? $"{RowsWritten} rows were written to it, but it has none" : null;
         }
 
         if (owner as string != serverId)
@@ -37,12 +30,12 @@ internal sealed record JournalTail(
 
         if (RowsWritten is long && !RowsWritten.Equals(place))
         {
-            return $"{RowsWritten} rows were written to it, and the last one is row {place} with record {number}";
+            return $"{RowsWritten} rows were written to it, but the last one is row {place} with record {number}";
         }
 
         if (!number.Equals(LastIndexed))
         {
-            return $"its last row is record {number}, and its index ends with record {LastIndexed ?? "none"}";
+            return $"its last row is record {number}, but its index ends with record {LastIndexed ?? "none"}";
         }
 
         return deleted is 0L ? null : $"its last record, {number}, is marked as deleted";

@@ -4,25 +4,16 @@ using Microsoft.Data.Sqlite;
 
 namespace AkkaRaft.Journal.Sqlite;
 
-/// <summary>
-/// Makes a SQLite file safe for a Raft journal. Akka's plugin opens a connection for each transaction, from a pool that the process shares
-/// by connection string, and a pooled connection keeps the settings of its former user. So the settings are set on each connection as it
-/// is opened.
-/// </summary>
+/// <summary>Makes a SQLite file durable. Pooled connections keep earlier settings, so each is configured when it opens.</summary>
 internal static class SqliteFile
 {
     private const long FullSynchronous = 2;
-
-    /// <summary>The answer of a check that finds nothing.</summary>
     private const string Healthy = "ok";
 
     /// <summary>SQLite's result codes for a file that is damaged, or is not a database.</summary>
     private static readonly int[] DamageCodes = [11, 26];
 
-    /// <summary>
-    /// The tables of Akka's plugin, without its indexes on the record's number and the time of writing alone: no query of a journal uses
-    /// them, and each is another page to write in each transaction.
-    /// </summary>
+    /// <summary>The plugin's tables without two unused indexes, each of which would cost a page write per transaction.</summary>
     private const string Tables =
         """
         CREATE TABLE IF NOT EXISTS journal (
@@ -44,12 +35,6 @@ internal static class SqliteFile
           CONSTRAINT PK_tags PRIMARY KEY (ordering_id, tag));
         """;
 
-    /// <summary>
-    /// Puts the file into WAL mode, which the file keeps, makes the tables that it lacks, and checks that a commit is on disk when it
-    /// returns.
-    /// </summary>
-    /// <exception cref="DataDamagedException">The file is damaged.</exception>
-    /// <exception cref="RaftJournalException">The file cannot be opened, or its disk or SQLite cannot do this.</exception>
     public static void Prepare(string connectionString)
     {
         var file = NameOf(connectionString);
@@ -60,7 +45,8 @@ internal static class SqliteFile
             if (SQLitePCL.raw.sqlite3_db_readonly(connection.Handle, "main") == 1)
             {
                 // SQLite opens such a file without an error, and fails at the first write.
-                throw new RaftJournalException($"The journal {file} is read-only for this user. Give the user write access to the file and its folder.");
+                throw new RaftJournalException(
+                    $"The journal {file} is read-only for this user. Give the user write access to the file and its folder.");
             }
 
             MakeSafe(connection);
@@ -84,9 +70,6 @@ internal static class SqliteFile
         }
     }
 
-    /// <summary>Makes sure that a server's journal can be read, and has not lost its end.</summary>
-    /// <exception cref="DataDamagedException">It is damaged.</exception>
-    /// <exception cref="RaftJournalException">It cannot be opened, or belongs to another server.</exception>
     public static void Check(string connectionString, string serverId)
     {
         var file = NameOf(connectionString);
@@ -119,7 +102,7 @@ internal static class SqliteFile
         try
         {
             return Scalar(connection, "SELECT message FROM journal WHERE manifest = 'jo' LIMIT 1") is byte[] record
-                ? $" of cluster '{Serialization.JournalSchema.ClusterOf(record)}'"
+                ? $" of cluster '{Wire.JournalSchema.ClusterOf(record)}'"
                 : "";
         }
         catch (Exception failure) when (failure is DataDamagedException or SqliteException)
@@ -133,16 +116,12 @@ internal static class SqliteFile
         ? new DataDamagedException($"The journal {file} is damaged: {failure.Message}.", failure)
         : new RaftJournalException($"The journal {file} cannot be opened: {failure.Message}", failure);
 
-    /// <summary>The options of a journal plugin's connections, each of which is safe when it is opened.</summary>
-    /// <param name="provider">linq2db's name of the provider.</param>
-    /// <param name="connectionString">The plugin's connection string.</param>
     public static DataOptions OptionsOf(string provider, string connectionString) =>
         new DataOptions().UseConnectionString(provider, connectionString).UseAfterConnectionOpened(MakeSafe, MakeSafeAsync);
 
     /// <summary>Makes SQLite sync the write-ahead log in each commit on this connection.</summary>
     public static void MakeSafe(DbConnection connection) => Scalar(connection, "PRAGMA synchronous=FULL");
 
-    /// <summary>The file that a connection string names.</summary>
     public static string NameOf(string connectionString) => new SqliteConnectionStringBuilder(connectionString).DataSource;
 
     private static Task MakeSafeAsync(DbConnection connection, CancellationToken cancellationToken)
@@ -151,7 +130,7 @@ internal static class SqliteFile
         return Task.CompletedTask;
     }
 
-    /// <summary>Whether the file lacks a table or an index. Making them takes the write lock.</summary>
+    /// <summary>Checked first because creating the tables takes the write lock.</summary>
     private static bool NeedsTables(SqliteConnection connection) =>
         (long?)Scalar(connection, "SELECT count(*) FROM sqlite_master WHERE name IN ('journal', 'journal_uq', 'tags')") != 3;
 

@@ -4,6 +4,7 @@ using Akka.Configuration;
 using Akka.Persistence.Sql;
 using Akka.Persistence.Sql.Config;
 using AkkaRaft.Core;
+using AkkaRaft.Settings;
 using Microsoft.Data.Sqlite;
 
 namespace AkkaRaft.Journal.Sqlite;

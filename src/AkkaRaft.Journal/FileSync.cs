@@ -4,16 +4,11 @@ using Microsoft.Win32.SafeHandles;
 
 namespace AkkaRaft.Journal;
 
-/// <summary>Brings a file's bytes to the disk.</summary>
 internal static class FileSync
 {
     private const int Interrupted = 4;
 
-    /// <summary>
-    /// Returns when what was written is on the disk. On Linux with fdatasync: it leaves out the time of writing, which nobody needs, and
-    /// which would be a second write to the disk.
-    /// </summary>
-    /// <exception cref="IOException">The disk has failed. What was written since the last sync may be on the disk or not.</exception>
+    /// <summary>Uses fdatasync on Linux, which avoids a second disk write for the modification time.</summary>
     public static void Flush(SafeFileHandle file)
     {
         if (!OperatingSystem.IsLinux())

@@ -1,22 +1,19 @@
 using System.Buffers;
 using System.Buffers.Binary;
 using System.Text;
-using AkkaRaft.Serialization;
+using AkkaRaft.Wire;
 
 namespace AkkaRaft.Journal;
 
-/// <summary>What a frame says.</summary>
 internal enum FrameKind : ushort
 {
-    /// <summary>Records.</summary>
     Records = 1,
 
-    /// <summary>Records up to a number are deleted.</summary>
     Deletion = 2,
 }
 
 /// <summary>
-/// A frame of a segment: what was written and synced at once. It counts as a whole or not at all. All numbers are little-endian.
+/// The atomic unit of a segment: one write and one sync. All numbers are little-endian.
 /// <code>
 /// offset  bytes
 ///      0      4  length of the body
@@ -32,25 +29,13 @@ internal enum FrameKind : ushort
 ///      -      -  the records, see <see cref="StoredRecord"/>
 /// </code>
 /// </summary>
-/// <param name="Kind">What it says.</param>
-/// <param name="Previous">The number of the last record before it.</param>
-/// <param name="Last">The number of its last record, or of the last record that is deleted.</param>
-/// <param name="Count">How many records it has.</param>
-/// <param name="Writer">The name of who wrote it.</param>
-/// <param name="Records">The records' bytes.</param>
 internal readonly record struct Frame(FrameKind Kind, long Previous, long Last, int Count, string Writer, ReadOnlyMemory<byte> Records)
 {
-    /// <summary>Frames begin at multiples of this, in bytes.</summary>
     public const int Alignment = 8;
-
     private const int HeaderLength = 8;
     private const int FixedBodyLength = 24;
 
-    /// <summary>Writes a whole frame into a buffer.</summary>
-    /// <param name="buffer">The buffer; what is in it is lost.</param>
-    /// <param name="frame">What the frame says.</param>
-    /// <param name="salt">The salt of the segment that it goes to.</param>
-    /// <returns>The bytes of the frame, good until the buffer is used again.</returns>
+    /// <summary>Overwrites the buffer. The result is valid until the buffer is reused.</summary>
     public static ReadOnlyMemory<byte> Write(ArrayBufferWriter<byte> buffer, Frame frame, ulong salt)
     {
         buffer.ResetWrittenCount();
@@ -59,9 +44,7 @@ internal readonly record struct Frame(FrameKind Kind, long Previous, long Last, 
         return End(buffer, salt);
     }
 
-    /// <summary>The length of a frame that begins here, padded; 0 when no frame of this segment does.</summary>
-    /// <param name="bytes">The bytes from the frame's beginning to the segment's end.</param>
-    /// <param name="salt">The segment's salt.</param>
+    /// <summary>The padded length of the frame at the start of the bytes, or 0 if there is no valid frame.</summary>
     public static int LengthAt(ReadOnlySpan<byte> bytes, ulong salt)
     {
         if (bytes.Length < HeaderLength + FixedBodyLength)
@@ -79,9 +62,6 @@ internal readonly record struct Frame(FrameKind Kind, long Previous, long Last, 
         return checksum == ChecksumOf(bytes.Slice(HeaderLength, bodyLength), salt) ? PaddedLength(HeaderLength + bodyLength) : 0;
     }
 
-    /// <summary>Reads a frame whose checksum is right.</summary>
-    /// <param name="bytes">The frame.</param>
-    /// <exception cref="InvalidDataException">A later version has written it.</exception>
     public static Frame Read(ReadOnlyMemory<byte> bytes)
     {
         var body = bytes.Slice(HeaderLength, BinaryPrimitives.ReadInt32LittleEndian(bytes.Span));
@@ -102,7 +82,7 @@ internal readonly record struct Frame(FrameKind Kind, long Previous, long Last, 
             body[(FixedBodyLength + writerLength)..]);
     }
 
-    /// <summary>Writes the checksum of a whole frame anew, for another segment.</summary>
+    /// <summary>Recomputes the checksum with another segment's salt.</summary>
     public static void Reseal(ReadOnlyMemory<byte> frame, ulong salt) =>
         Seal(System.Runtime.InteropServices.MemoryMarshal.AsMemory(frame).Span, BinaryPrimitives.ReadInt32LittleEndian(frame.Span), salt);
 

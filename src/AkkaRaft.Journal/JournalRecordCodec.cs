@@ -7,13 +7,8 @@ using Akka.Persistence.Journal;
 
 namespace AkkaRaft.Journal;
 
-/// <summary>
-/// Turns persistent messages into the records of a frame and back, with the serializers of the actor system's configuration.
-/// </summary>
 internal sealed class JournalRecordCodec(ActorSystem system)
 {
-    /// <summary>Appends a record.</summary>
-    /// <exception cref="SerializationException">The event cannot be serialized, or has what a log does not keep.</exception>
     public void Write(ArrayBufferWriter<byte> buffer, IPersistentRepresentation message)
     {
         if (message.Payload is Tagged)
@@ -28,14 +23,10 @@ internal sealed class JournalRecordCodec(ActorSystem system)
             throw new SerializationException($"A manifest of {message.Payload.GetType()} is longer than {ushort.MaxValue} bytes.");
         }
 
-        // Akka.Persistence leaves the time of writing to its plugins.
+        // Akka.Persistence expects the plugin to set the timestamp.
         new StoredRecord(message.SequenceNr, serializerId, manifest, eventManifest, DateTime.UtcNow.Ticks, data).Write(buffer);
     }
 
-    /// <summary>Reads the records of a frame.</summary>
-    /// <param name="frame">The frame.</param>
-    /// <param name="persistenceId">Whose records they are.</param>
-    /// <exception cref="SerializationException">A record cannot be read.</exception>
     public IEnumerable<Persistent> Read(Frame frame, string persistenceId)
     {
         foreach (var record in StoredRecord.In(frame))

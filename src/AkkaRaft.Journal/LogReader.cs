@@ -1,23 +1,15 @@
 namespace AkkaRaft.Journal;
 
-/// <summary>Reads a log's frames in order, and changes nothing.</summary>
-/// <param name="folder">The log's folder.</param>
-/// <param name="persistenceId">Whose it is.</param>
 internal sealed class LogReader(string folder, string persistenceId)
 {
-    /// <summary>Up to here records are deleted, once all frames were read.</summary>
+    /// <summary>Valid only after all frames have been read.</summary>
     public long DeletedUpTo { get; private set; }
 
-    /// <summary>The number of the last record that was read.</summary>
     public long LastRecord { get; private set; }
 
-    /// <summary>The segment that was read last.</summary>
     public SegmentScan? LastSegment { get; private set; }
 
-    /// <summary>All frames from a record on, and perhaps some before it; deletions too.</summary>
-    /// <param name="from">The number of the first record that is wanted; segments before that one's are left out.</param>
-    /// <exception cref="JournalDamagedException">The log has lost something that was on the disk.</exception>
-    /// <exception cref="IOException">It belongs to another persistence id, or another version has written it.</exception>
+    /// <summary>Starts at the segment that contains the record, so earlier frames may be included.</summary>
     public IEnumerable<Frame> Frames(long from = 0)
     {
         var segments = LogFolder.Segments(folder);
@@ -44,7 +36,7 @@ internal sealed class LogReader(string folder, string persistenceId)
         if (headers.Count > 0 && headers[0].PreviousRecord > DeletedUpTo)
         {
             throw new JournalDamagedException(
-                $"The log in {folder} begins behind record {headers[0].PreviousRecord}, and was deleted up to {DeletedUpTo} only:"
+                $"The log in {folder} starts after record {headers[0].PreviousRecord}, but was only deleted up to {DeletedUpTo}:"
                 + " segments are missing.");
         }
     }
@@ -53,14 +45,14 @@ internal sealed class LogReader(string folder, string persistenceId)
     {
         if (header.PersistenceId != persistenceId)
         {
-            throw new IOException($"{path} is of the persistence id '{header.PersistenceId}', not of '{persistenceId}'.");
+            throw new IOException($"{path} belongs to the persistence id '{header.PersistenceId}', not to '{persistenceId}'.");
         }
 
         if (header.PreviousRecord != LastRecord)
         {
             throw new JournalDamagedException(
-                $"{LastSegment?.Path ?? folder} is damaged at {LastSegment?.End}: its records end with {LastRecord}, and the next segment,"
-                + $" {path}, begins behind {header.PreviousRecord}.");
+                $"{LastSegment?.Path ?? folder} is damaged at {LastSegment?.End}: its records end with {LastRecord}, but the next segment,"
+                + $" {path}, starts after {header.PreviousRecord}.");
         }
 
         if (LogFolder.SegmentPath(folder, header.Segment) != path)

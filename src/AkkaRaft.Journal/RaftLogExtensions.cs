@@ -1,4 +1,5 @@
 using AkkaRaft.Journal;
+using AkkaRaft.Settings;
 
 namespace AkkaRaft;
 

@@ -7,14 +7,10 @@ using Akka.Persistence.Journal;
 
 namespace AkkaRaft.Journal;
 
-/// <summary>
-/// A journal for Akka.Persistence that keeps up with the disk: each batch of events is one append and one sync. Its configuration path is
-/// <c>akka.persistence.journal.raft-log</c>.
-/// </summary>
+/// <summary>The journal plugin <c>akka.persistence.journal.raft-log</c>. Each batch takes one append and one sync.</summary>
 /// <remarks>
-/// Each persistence id has a log of its own: a folder of segments. The journal answers in the order in which it was asked, on a thread of
-/// its own that waits for the disk. There are no queries and no tags, and no circuit breaker: a disk that hangs is noticed by who waits.
-/// A record whose number was written already is refused, so that two writers of one persistence id are found out when they write.
+/// Each persistence id has its own folder of segments. Requests run in order on a dedicated thread. There are no queries, tags or circuit
+/// breaker, so callers must detect a hung disk. Duplicate sequence numbers are rejected, which exposes a second writer.
 /// </remarks>
 public sealed class RaftLogJournal : WriteJournalBase
 {
@@ -22,23 +18,19 @@ public sealed class RaftLogJournal : WriteJournalBase
     private readonly JournalRecordCodec _codec;
     private readonly Dictionary<string, SegmentedLog> _logs = [];
 
-    /// <summary>
-    /// The persistence ids whose last write failed, with how. What its writer had sent already would leave a gap, if the failed records are
-    /// not on the disk: it must replay first, and see.
-    /// </summary>
+    /// <summary>Persistence ids whose last write failed. They must replay first, or queued writes could leave a gap.</summary>
     private readonly Dictionary<string, Exception> _failed = [];
     private readonly ArrayBufferWriter<byte> _records = new(64 * 1024);
 
-    /// <summary>Makes the journal; Akka.Persistence does.</summary>
-    /// <param name="config">The plugin's section.</param>
-    /// <exception cref="ConfigurationException">A setting is missing or makes no sense.</exception>
+    /// <summary>Called by Akka.Persistence with the plugin's section.</summary>
+    /// <exception cref="ConfigurationException">A setting is missing or invalid.</exception>
     public RaftLogJournal(Config config)
     {
         _settings = RaftLogJournalSettings.Of(config.WithFallback(DefaultConfig.GetConfig(RaftLogJournalSettings.Plugin)));
         _codec = new JournalRecordCodec(Context.System);
     }
 
-    /// <summary>The plugin's defaults, to be laid behind a system's own configuration.</summary>
+    /// <summary>The plugin's defaults. Add them as a fallback to the system's configuration.</summary>
     public static Config DefaultConfig { get; } =
         ConfigurationFactory.FromResource("AkkaRaft.Journal.reference.conf", typeof(RaftLogJournal).Assembly);
 
@@ -130,7 +122,7 @@ public sealed class RaftLogJournal : WriteJournalBase
 
         if (_failed.TryGetValue(batch[0].PersistenceId, out var earlier))
         {
-            throw new IOException($"The write before this one has failed, and its records were not replayed since: {earlier.Message}", earlier);
+            throw new IOException($"The previous write failed, and the log has not been replayed since: {earlier.Message}", earlier);
         }
 
         _records.ResetWrittenCount();
@@ -230,7 +222,7 @@ public sealed class RaftLogJournal : WriteJournalBase
         return log;
     }
 
-    /// <summary>Closes a log that failed. The next use opens it anew, and finds out what is on the disk.</summary>
+    /// <summary>The next use reopens the log and recovers its state from disk.</summary>
     private void Close(string persistenceId)
     {
         if (_logs.Remove(persistenceId, out var log))

@@ -2,20 +2,12 @@ using Akka.Configuration;
 
 namespace AkkaRaft.Journal;
 
-/// <summary>The settings of the journal plugin, checked.</summary>
-/// <param name="Directory">The folder that has a folder for each persistence id.</param>
-/// <param name="SegmentSize">The size of a segment, in bytes.</param>
 internal sealed record RaftLogJournalSettings(string Directory, int SegmentSize)
 {
-    /// <summary>The plugin's path in a configuration.</summary>
     public const string Plugin = "akka.persistence.journal.raft-log";
-
     private const long MinSegmentSize = 64 * 1024;
     private const long MaxSegmentSize = 1024 * 1024 * 1024;
 
-    /// <summary>Reads the plugin's section.</summary>
-    /// <param name="section">The section, with the defaults behind it.</param>
-    /// <exception cref="ConfigurationException">A value is missing or makes no sense.</exception>
     public static RaftLogJournalSettings Of(Config section)
     {
         var directory = section.GetString("directory", "") ?? "";

@@ -2,7 +2,6 @@ using Microsoft.Win32.SafeHandles;
 
 namespace AkkaRaft.Journal;
 
-/// <summary>The segment that frames are appended to.</summary>
 internal sealed class Segment : IDisposable
 {
     private readonly SafeFileHandle _file;
@@ -19,21 +18,14 @@ internal sealed class Segment : IDisposable
 
     public SegmentHeader Header { get; }
 
-    /// <summary>Opens a segment at its end.</summary>
-    /// <param name="path">The file.</param>
-    /// <param name="header">Its head.</param>
-    /// <param name="end">Where the next frame goes.</param>
     public static Segment Open(string path, SegmentHeader header, long end) =>
         new(File.OpenHandle(path, FileMode.Open, FileAccess.Write, FileShare.Read), header, end);
 
-    /// <summary>Whether the next segment will be needed before long.</summary>
     public bool IsHalfFull => _end >= _sizeBytes / 2;
 
-    /// <summary>Whether a frame still fits.</summary>
     public bool HasRoom(int length) => _end + length <= _sizeBytes;
 
-    /// <summary>Appends a frame, and returns when it is on the disk.</summary>
-    /// <exception cref="IOException">The disk has failed. The frame may be on it or not; the segment must be opened anew.</exception>
+    /// <summary>After a failure the frame may or may not be on disk, and the segment must be reopened.</summary>
     public void Append(ReadOnlySpan<byte> frame)
     {
         RandomAccess.Write(_file, frame, _end);
@@ -41,6 +33,5 @@ internal sealed class Segment : IDisposable
         _end += frame.Length;
     }
 
-    /// <inheritdoc />
     public void Dispose() => _file.Dispose();
 }

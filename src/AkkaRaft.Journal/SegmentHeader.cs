@@ -1,44 +1,37 @@
 using System.Buffers.Binary;
 using System.Text;
-using AkkaRaft.Serialization;
+using AkkaRaft.Wire;
 
 namespace AkkaRaft.Journal;
 
 /// <summary>
-/// The head of a segment. It is on the disk before the segment has its name.
+/// A segment's header. It is synced before the file gets its final name.
 /// <code>
 /// offset  bytes
 ///      0      8  "ARAFTLOG"
 ///      8      4  version of the format: 1
-///     12      4  length of this head, a multiple of 8
-///     16      8  salt, drawn at random: frames of a segment that had the file before are not taken for its own
+///     12      4  length of this header, a multiple of 8
+///     16      8  random salt, which invalidates old frames in a recycled file
 ///     24      8  the segment's number; they are consecutive
 ///     32      8  number of the last record before the segment
 ///     40      8  records up to this number were deleted when the segment began
-///     48      8  length of the file, all of which was written before it got its name
+///     48      8  length of the file, to detect truncation
 ///     56      4  length of the persistence id
 ///     60      -  the persistence id, UTF-8, padded with zeros
-///   end-4     4  CRC-32C of all before
+///   end-4     4  CRC-32C of the preceding bytes
 /// </code>
 /// </summary>
 internal sealed record SegmentHeader(ulong Salt, long Segment, long PreviousRecord, long DeletedUpTo, string PersistenceId)
 {
-    /// <summary>The version of the format that this version of AkkaRaft writes, and the latest that it reads.</summary>
     public const int LatestFormat = 1;
-
-    /// <summary>The longest head, in bytes.</summary>
     public const int MaxLength = 4096;
-
     private const int FixedLength = 60;
     private static readonly byte[] Magic = "ARAFTLOG"u8.ToArray();
 
-    /// <summary>The version of its format.</summary>
     public int Format { get; init; } = LatestFormat;
 
-    /// <summary>The length of the segment's file, in bytes. A shorter one has lost its end, and perhaps records with it.</summary>
     public long FileLength { get; init; }
 
-    /// <summary>Its length in a file, in bytes.</summary>
     public int Length => LengthFor(Encoding.UTF8.GetByteCount(PersistenceId));
 
     public byte[] ToBytes()
@@ -58,24 +51,18 @@ internal sealed record SegmentHeader(ulong Salt, long Segment, long PreviousReco
         return bytes;
     }
 
-    /// <summary>Reads the head of a segment.</summary>
-    /// <param name="bytes">The file's beginning.</param>
-    /// <param name="file">Its name, for the error.</param>
-    /// <param name="fileLength">Its length, in bytes.</param>
-    /// <exception cref="JournalDamagedException">It is not a segment, or is damaged.</exception>
-    /// <exception cref="IOException">Another version has written it.</exception>
     public static SegmentHeader Read(ReadOnlySpan<byte> bytes, string file, long fileLength)
     {
         if (bytes.Length < FixedLength || !bytes[..8].SequenceEqual(Magic))
         {
-            throw new JournalDamagedException($"{file} is no segment of a log: it does not begin with {Encoding.ASCII.GetString(Magic)}.");
+            throw new JournalDamagedException($"{file} is not a log segment: it does not begin with {Encoding.ASCII.GetString(Magic)}.");
         }
 
         var length = BinaryPrimitives.ReadInt32LittleEndian(bytes[12..]);
         if (length < FixedLength || length > Math.Min(bytes.Length, MaxLength)
             || BinaryPrimitives.ReadUInt32LittleEndian(bytes[(length - 4)..]) != Crc32C.Of(bytes[..(length - 4)]))
         {
-            throw new JournalDamagedException($"{file} is damaged: the checksum of its head is wrong.");
+            throw new JournalDamagedException($"{file} is damaged: the checksum of its header is wrong.");
         }
 
         var format = BinaryPrimitives.ReadInt32LittleEndian(bytes[8..]);
@@ -89,7 +76,7 @@ internal sealed record SegmentHeader(ulong Salt, long Segment, long PreviousReco
         if (fileLength != expectedLength)
         {
             throw new JournalDamagedException(
-                $"{file} is damaged: it is {fileLength} bytes long, and was made with {expectedLength}. Records at its end may be lost.");
+                $"{file} is damaged: it is {fileLength} bytes long, but was created with {expectedLength}. Its last records may be lost.");
         }
 
         var idLength = BinaryPrimitives.ReadInt32LittleEndian(bytes[56..]);

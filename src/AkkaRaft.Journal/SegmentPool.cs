@@ -1,24 +1,14 @@
-using AkkaRaft.Server;
+using AkkaRaft.Diagnostics;
 using AkkaRaft.Snapshots;
 using Microsoft.Win32.SafeHandles;
 
 namespace AkkaRaft.Journal;
 
-/// <summary>
-/// Files for the segments to come. A file that was written before costs less to write again: its blocks are allocated, and a sync has no
-/// metadata to bring to the disk. So the files of deleted segments are used again, and where there is none, one is filled with zeros ahead
-/// of its use, beside the writes.
-/// </summary>
-/// <param name="folder">The folder of the log.</param>
-/// <param name="segmentSize">The size of a segment, in bytes.</param>
+/// <summary>Recycles or preallocates segment files, so that a sync does not have to write file system metadata.</summary>
 internal sealed class SegmentPool(string folder, int segmentSize) : IDisposable
 {
-    /// <summary>The length of a segment on a disk without any free space, in bytes.</summary>
     private const int MinLength = 64 * 1024;
-
-    /// <summary>The most files that are kept for segments to come.</summary>
     public const int MaxSpares = 4;
-
     private const string Ending = ".spare";
     private const int FillAtATime = 256 * 1024;
 
@@ -27,7 +17,6 @@ internal sealed class SegmentPool(string folder, int segmentSize) : IDisposable
     private long _made;
     private bool _isDisposed;
 
-    /// <summary>Deletes what a former process has left.</summary>
     public void Clear()
     {
         foreach (var file in Directory.GetFiles(folder, "*" + Ending))
@@ -36,12 +25,7 @@ internal sealed class SegmentPool(string folder, int segmentSize) : IDisposable
         }
     }
 
-    /// <summary>Makes a segment of a spare file. When this returns, its head and its name are on the disk.</summary>
-    /// <param name="header">The segment's head.</param>
-    /// <param name="path">The segment's file, which may be there already and is then replaced.</param>
-    /// <param name="frames">The bytes behind the head.</param>
-    /// <param name="room">The least room for more frames, in bytes.</param>
-    /// <exception cref="IOException">The disk is full or has failed.</exception>
+    /// <summary>Creates or replaces a segment atomically and durably, with at least <c>room</c> bytes free.</summary>
     public void Make(SegmentHeader header, string path, ReadOnlySpan<byte> frames, int room)
     {
         EndFilling();
@@ -62,7 +46,6 @@ internal sealed class SegmentPool(string folder, int segmentSize) : IDisposable
         DirectorySync.Flush(folder);
     }
 
-    /// <summary>Fills a spare file during the writes, if there is none and the disk has room for it.</summary>
     public void Prepare()
     {
         if (_spares.Count > 0 || segmentSize > FreeBytes / 2)
@@ -79,11 +62,7 @@ internal sealed class SegmentPool(string folder, int segmentSize) : IDisposable
         });
     }
 
-    /// <summary>
-    /// Takes the files of deleted segments, for some to come or for good. When this returns their names are gone for good: a file whose old
-    /// name came back after it was written to for another segment would be taken for damage.
-    /// </summary>
-    /// <exception cref="IOException">The disk has failed.</exception>
+    /// <summary>Syncs the renames: a reused file that got its old name back after a crash would look damaged.</summary>
     public void Recycle(IReadOnlyList<string> paths)
     {
         foreach (var path in paths)
@@ -98,7 +77,6 @@ internal sealed class SegmentPool(string folder, int segmentSize) : IDisposable
         }
     }
 
-    /// <inheritdoc />
     public void Dispose()
     {
         Volatile.Write(ref _isDisposed, true);
@@ -125,10 +103,10 @@ internal sealed class SegmentPool(string folder, int segmentSize) : IDisposable
 
     private string NextPath() => Path.Combine(folder, $"{++_made}{Ending}");
 
-    /// <summary>Waits until no file is being filled. Where that failed, the next use of the file meets the same failure.</summary>
+    /// <summary>Ignores failures: the next use of the file runs into the same one.</summary>
     private void EndFilling() => ((IAsyncResult)_filling).AsyncWaitHandle.WaitOne();
 
-    /// <summary>Writes zeros up to a length, and brings them to the disk in parts, so that no other sync waits for many of them.</summary>
+    /// <summary>Syncs in small steps, so that concurrent appends do not wait long.</summary>
     private void Fill(SafeFileHandle file, long length)
     {
         var zeros = new byte[FillAtATime];

@@ -2,7 +2,6 @@ using System.Buffers.Binary;
 
 namespace AkkaRaft.Journal;
 
-/// <summary>The frames of a segment, read from its file into memory.</summary>
 internal sealed class SegmentScan
 {
     private readonly byte[] _bytes;
@@ -21,24 +20,16 @@ internal sealed class SegmentScan
 
     public SegmentHeader Header { get; }
 
-    /// <summary>Where the last frame that was read ends.</summary>
     public int End { get; private set; }
 
-    /// <summary>The number of the last record that was read.</summary>
     public long LastRecord { get; private set; }
 
-    /// <summary>Up to here records are deleted, as far as it was read.</summary>
     public long DeletedUpTo { get; private set; }
 
-    /// <summary>The frames' bytes, as far as they were read.</summary>
     public ReadOnlySpan<byte> FrameBytes => _bytes.AsSpan(Header.Length, End - Header.Length);
 
-    /// <summary>Reads a segment's file.</summary>
-    /// <exception cref="JournalDamagedException">It is no segment, or its head is damaged.</exception>
     public static SegmentScan Of(string path) => new(path, ReadShared(path));
 
-    /// <summary>Reads the head alone.</summary>
-    /// <exception cref="JournalDamagedException">It is no segment, or its head is damaged.</exception>
     public static SegmentHeader HeaderOf(string path)
     {
         using var file = File.OpenHandle(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete);
@@ -47,8 +38,6 @@ internal sealed class SegmentScan
         return SegmentHeader.Read(bytes.AsSpan(0, length), path, RandomAccess.GetLength(file));
     }
 
-    /// <summary>The frames up to the first place where none is. Their bytes stay good.</summary>
-    /// <exception cref="JournalDamagedException">A frame's records are not the next ones.</exception>
     public IEnumerable<Frame> Frames()
     {
         while (Frame.LengthAt(_bytes.AsSpan(End), Header.Salt) is > 0 and var length)
@@ -57,7 +46,7 @@ internal sealed class SegmentScan
             if (frame.Previous != LastRecord || (frame.Kind == FrameKind.Records && frame.Last <= LastRecord))
             {
                 throw new JournalDamagedException(
-                    $"{Path} is damaged at {End}: what follows {LastRecord} is expected, and what comes follows {frame.Previous}.");
+                    $"{Path} is damaged at {End}: expected the record after {LastRecord}, but found the one after {frame.Previous}.");
             }
 
             if (frame.Kind == FrameKind.Deletion)
@@ -74,26 +63,21 @@ internal sealed class SegmentScan
         }
     }
 
-    /// <summary>
-    /// Refuses a segment that has a later frame behind the place where its frames end. Each frame is synced before the next is written, so
-    /// what a power loss leaves unfinished is the last one.
-    /// </summary>
-    /// <exception cref="JournalDamagedException">A frame that was on the disk cannot be read.</exception>
+    /// <summary>A power loss can tear only the last frame, so a valid frame after an invalid one means damage.</summary>
     public void CheckEnd()
     {
         if (LaterFrame() is { } at)
         {
             throw new JournalDamagedException(
-                $"{Path} is damaged at {End}: the record behind {LastRecord} cannot be read, and was on the disk: a later one is at {at}.");
+                $"{Path} is damaged at {End}: the record after {LastRecord} cannot be read, but was durable: a later one is at {at}.");
         }
     }
 
-    /// <summary>Where the next frame is behind the place where the frames end; null for none.</summary>
     public int? LaterFrame()
     {
         for (var at = End + Frame.Alignment; at < _bytes.Length - 24; at += Frame.Alignment)
         {
-            // The number first: a frame of the segment that had the file before has a lower one, and its checksum need not be computed.
+            // Check the number first: old frames in a recycled file have lower ones and need no checksum.
             var previous = BinaryPrimitives.ReadInt64LittleEndian(_bytes.AsSpan(at + 8));
             if (previous >= LastRecord && previous <= LastRecord + _bytes.Length && Frame.LengthAt(_bytes.AsSpan(at), Header.Salt) > 0)
             {
@@ -104,7 +88,6 @@ internal sealed class SegmentScan
         return null;
     }
 
-    /// <summary>Goes on at a later frame, past what cannot be read: for who looks for all damage.</summary>
     public void SkipTo(int at)
     {
         End = at;

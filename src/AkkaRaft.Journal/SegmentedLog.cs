@@ -4,15 +4,13 @@ using AkkaRaft.Snapshots;
 
 namespace AkkaRaft.Journal;
 
-/// <summary>
-/// The log of one persistence id: segments, of which the last is written to. One process at a time has it open.
-/// </summary>
+/// <summary>The log of one persistence id. Only one process can open it at a time.</summary>
 internal sealed class SegmentedLog : IDisposable
 {
-    /// <summary>The most bytes of records in a frame: a segment must stay smaller than what can be read at once.</summary>
+    /// <summary>A segment must fit in one byte array.</summary>
     public const int MaxRecordsLength = 1024 * 1024 * 1024;
 
-    // What .NET gives where another process holds a file: EAGAIN of the lock on Unix, a sharing violation on Windows.
+    // Errors for a file locked by another process: EAGAIN on Unix, a sharing violation on Windows.
     private static readonly int[] InUse = [11, 35, unchecked((int)0x80070020)];
 
     private readonly string _folder;
@@ -34,14 +32,8 @@ internal sealed class SegmentedLog : IDisposable
     /// <summary>The number of the last record that was written, deleted or not; 0 for none.</summary>
     public long LastRecord { get; private set; }
 
-    /// <summary>Records up to this number are deleted.</summary>
     public long DeletedUpTo { get; private set; }
 
-    /// <summary>Opens a log, and makes it if it is not there.</summary>
-    /// <param name="settings">The journal's settings.</param>
-    /// <param name="persistenceId">Whose it is.</param>
-    /// <exception cref="JournalDamagedException">The log has lost something that was on the disk.</exception>
-    /// <exception cref="IOException">Another process has it open, or the disk has failed.</exception>
     public static SegmentedLog Open(RaftLogJournalSettings settings, string persistenceId)
     {
         var folder = LogFolder.Of(settings.Directory, persistenceId);
@@ -59,36 +51,25 @@ internal sealed class SegmentedLog : IDisposable
         }
     }
 
-    /// <summary>Appends records as one frame, and returns when it is on the disk.</summary>
-    /// <param name="first">The number of the first.</param>
-    /// <param name="last">The number of the last.</param>
-    /// <param name="count">How many they are; numbers of rejected ones may be missing.</param>
-    /// <param name="writer">The name of who writes them.</param>
-    /// <param name="records">Their bytes.</param>
-    /// <exception cref="RecordsRefusedException">
-    /// Nothing was written: the first does not come behind the last one, as another writer was here, or they are too many bytes.
-    /// </exception>
-    /// <exception cref="IOException">The disk has failed. The records may be on it or not, and the log must be opened anew.</exception>
+    /// <summary>Returns once the records are durable. After an I/O error the log must be reopened.</summary>
     public void Append(long first, long last, int count, string writer, ReadOnlyMemory<byte> records)
     {
         if (first <= LastRecord)
         {
             throw new RecordsRefusedException(
-                $"Record {first} of '{_persistenceId}' cannot be written behind {LastRecord}: two actors write with one persistence id.");
+                $"Cannot write record {first} of '{_persistenceId}': the last is {LastRecord}. Do two actors share this persistence id?");
         }
 
         if (records.Length > MaxRecordsLength)
         {
             throw new RecordsRefusedException(
-                $"{records.Length} bytes of '{_persistenceId}' are too many for one write: {MaxRecordsLength} are possible.");
+                $"{records.Length} bytes of '{_persistenceId}' are too many for one write: the limit is {MaxRecordsLength}.");
         }
 
         Write(new Frame(FrameKind.Records, LastRecord, last, count, writer, records));
         LastRecord = last;
     }
 
-    /// <summary>Deletes records up to a number. Segments that have no others go, except the last.</summary>
-    /// <exception cref="IOException">The disk has failed. The log must be opened anew.</exception>
     public void DeleteTo(long number)
     {
         var upTo = Math.Min(number, LastRecord);
@@ -102,12 +83,9 @@ internal sealed class SegmentedLog : IDisposable
         RemoveSegments();
     }
 
-    /// <summary>The frames with a log's records from a number on, and perhaps some before it.</summary>
-    /// <exception cref="JournalDamagedException">The log has lost something that was on the disk.</exception>
     public IEnumerable<Frame> Read(long from) =>
         new LogReader(_folder, _persistenceId).Frames(from).Where(frame => frame.Kind == FrameKind.Records);
 
-    /// <inheritdoc />
     public void Dispose()
     {
         _segment?.Dispose();
@@ -115,7 +93,6 @@ internal sealed class SegmentedLog : IDisposable
         _lock.Dispose();
     }
 
-    /// <summary>Makes a folder and those above it, and brings the name of each one that is new to the disk.</summary>
     private static void MakeFolder(string folder)
     {
         if (!Directory.Exists(folder) && Path.GetDirectoryName(folder) is { } parent)
@@ -126,9 +103,7 @@ internal sealed class SegmentedLog : IDisposable
         }
     }
 
-    /// <summary>
-    /// Brings the names of a new log's folder and of the journal's to the disk. A process that was killed may have made them, and not this.
-    /// </summary>
+    /// <summary>A killed process may have created these folders without syncing them.</summary>
     private void SyncNames()
     {
         for (var (name, level) = (_folder, 0); level < 2 && Path.GetDirectoryName(name) is { } parent; (name, level) = (parent, level + 1))
@@ -137,9 +112,6 @@ internal sealed class SegmentedLog : IDisposable
         }
     }
 
-    /// <summary>Makes sure that no process has a log open, and changes nothing.</summary>
-    /// <param name="folder">The log's folder.</param>
-    /// <exception cref="IOException">One has.</exception>
     public static void CheckIsFree(string folder)
     {
         if (File.Exists(LockPath(folder)))
@@ -150,7 +122,7 @@ internal sealed class SegmentedLog : IDisposable
 
     private static string LockPath(string folder) => Path.Combine(folder, "lock");
 
-    // The operating system drops the lock with the process, however that ends.
+    // The operating system releases the lock even if the process crashes.
     private static FileStream Lock(string folder, FileMode mode, FileAccess access)
     {
         try
@@ -163,10 +135,7 @@ internal sealed class SegmentedLog : IDisposable
         }
     }
 
-    /// <summary>
-    /// Finds the end of the log. The last segment is written anew up to there: what a power loss has left unfinished is dropped, and what
-    /// a failed sync may have left in memory only is brought to the disk.
-    /// </summary>
+    /// <summary>Rewrites the last segment. This drops a torn frame, and persists data that a failed sync left only in memory.</summary>
     private void Recover()
     {
         _pool.Clear();
@@ -182,7 +151,7 @@ internal sealed class SegmentedLog : IDisposable
             var reader = new LogReader(_folder, _persistenceId);
             foreach (var _ in reader.Frames(long.MaxValue))
             {
-                // Only the end is wanted.
+                // Only the end position is needed.
             }
 
             var last = reader.LastSegment!;
@@ -221,7 +190,7 @@ internal sealed class SegmentedLog : IDisposable
         }
     }
 
-    /// <summary>Removes the oldest segments that have only deleted records, one by one, so that what stays has no gap.</summary>
+    /// <summary>Removes the oldest first, so that a crash leaves no gap.</summary>
     private void RemoveSegments()
     {
         var removed = 0;
@@ -234,3 +203,6 @@ internal sealed class SegmentedLog : IDisposable
         _segments.RemoveRange(0, removed);
     }
 }
+
+/// <summary>Nothing was written, and the log remains usable.</summary>
+internal sealed class RecordsRefusedException(string message) : InvalidOperationException(message);

@@ -5,7 +5,7 @@ using System.Text;
 namespace AkkaRaft.Journal;
 
 /// <summary>
-/// A record as it lies in a frame.
+/// The layout of a record in a frame.
 /// <code>
 /// offset  bytes
 ///      0      8  the record's number
@@ -17,28 +17,20 @@ namespace AkkaRaft.Journal;
 ///     28      -  the serializer's manifest and the event's manifest, UTF-8; the event
 /// </code>
 /// </summary>
-/// <param name="Number">Its sequence number.</param>
-/// <param name="SerializerId">Who wrote the event's bytes.</param>
-/// <param name="Manifest">What that serializer called them.</param>
-/// <param name="EventManifest">What the event's adapter called it.</param>
-/// <param name="Timestamp">The time of writing, in ticks since the year 1.</param>
-/// <param name="Data">The event's bytes.</param>
 internal readonly record struct StoredRecord(
     long Number, int SerializerId, string Manifest, string EventManifest, long Timestamp, ReadOnlyMemory<byte> Data)
 {
     private const int FixedLength = 28;
 
-    /// <summary>The records of a frame, in order.</summary>
     public static IEnumerable<StoredRecord> In(Frame frame)
     {
         var rest = frame.Records;
         for (var left = frame.Count; left > 0; left--)
         {
-            yield return Take(ref rest);
+            yield return ReadNext(ref rest);
         }
     }
 
-    /// <summary>Appends it to a buffer.</summary>
     public void Write(ArrayBufferWriter<byte> buffer)
     {
         var manifestLength = Encoding.UTF8.GetByteCount(Manifest);
@@ -58,7 +50,7 @@ internal readonly record struct StoredRecord(
         buffer.Advance(length);
     }
 
-    private static StoredRecord Take(ref ReadOnlyMemory<byte> rest)
+    private static StoredRecord ReadNext(ref ReadOnlyMemory<byte> rest)
     {
         var span = rest.Span;
         var manifestLength = BinaryPrimitives.ReadUInt16LittleEndian(span[24..]);

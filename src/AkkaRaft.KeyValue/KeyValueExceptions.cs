@@ -13,9 +13,8 @@ public abstract class KeyValueException : Exception
 public sealed class LeaseLostException : KeyValueException
 {
     /// <summary>Creates the exception.</summary>
-    /// <param name="lease">The lease.</param>
     public LeaseLostException(long lease)
-        : base($"There is no lease {lease}: it has expired or was revoked, and its keys went with it.") => Lease = lease;
+        : base($"There is no lease {lease}: it has expired or was revoked, and its keys were removed.") => Lease = lease;
 
     /// <summary>The lease.</summary>
     public long Lease { get; }
@@ -25,20 +24,17 @@ public sealed class LeaseLostException : KeyValueException
 public sealed class ValueNotTextException : KeyValueException
 {
     internal ValueNotTextException(int length)
-        : base($"The value is no text: its {length} bytes are no UTF-8. Read it as bytes.")
+        : base($"The value is not text: its {length} bytes are not valid UTF-8. Read it as bytes.")
     {
     }
 }
 
-/// <summary>
-/// A watch cannot continue, as events that it has not reported are compacted. List the keys again, and watch from the revision after that
-/// of the list.
-/// </summary>
+/// <summary>A watch has missed events because they were compacted. List the keys, and watch from the next revision.</summary>
 public sealed class WatchCompactedException : KeyValueException
 {
     internal WatchCompactedException(string prefix, long revision, long compactedRevision)
         : base($"'{prefix}' cannot be watched from revision {revision} on: events up to revision {compactedRevision} are no longer kept."
-            + " List the keys, and watch from the revision behind the list.") =>
+            + " List the keys, and watch from the revision after the list.") =>
         CompactedRevision = compactedRevision;
 
     /// <summary>Events up to this revision are compacted.</summary>

@@ -1,16 +1,13 @@
 using Akka.Event;
+using AkkaRaft.Settings;
 
 namespace AkkaRaft.KeyValue;
 
-/// <summary>
-/// A lease that is renewed in the background. Keys that are attached to it are removed some time after this process ends. While the process
-/// runs, <see cref="Lost"/> is cancelled before another process may act on their removal.
-/// </summary>
+/// <summary>A lease that renews itself in the background. Its keys are removed when it expires.</summary>
 /// <remarks>
-/// The cluster measures a lease in replicated time, which is never ahead of real time and stops while there is no leader. This object
-/// measures from before it sends a request, counts the time in which the machine is suspended, and gives up a tenth of the time to live early,
-/// as its clock may be slow. So <see cref="Lost"/> is cancelled first, unless the process is paused or the machine suspended at that moment;
-/// then it is cancelled within a second after that. Guard what must never happen twice with a fencing token.
+/// The cluster measures leases in replicated time, which never runs faster than real time and stops while there is no leader. The holder
+/// gives up 10% early to allow for clock drift, so <see cref="Lost"/> is cancelled before the keys are removed. If the process is paused or
+/// suspended, that happens within a second after it resumes. Protect critical writes with a fencing token.
 /// </remarks>
 public sealed class KeyValueLease : IAsyncDisposable
 {
@@ -26,7 +23,8 @@ public sealed class KeyValueLease : IAsyncDisposable
         TimeToLive = granted.TimeToLive;
         Lost = _lost.Token;
         var local = TimeToLive * (1 - LeaseRenewal.DefaultMaxClockDrift);
-        _renewal = new LeaseRenewal(local, local / RenewalsPerTimeToLive, askedAt, RenewAsync, (_, _) => _ = CancelLostAsync(), client.Clock);
+        _renewal = new LeaseRenewal(
+            local, local / RenewalsPerTimeToLive, askedAt, RenewAsync, (_, _) => _ = CancelLostAsync(), client.Clock);
         _renewal.Begin();
     }
 
@@ -37,12 +35,12 @@ public sealed class KeyValueLease : IAsyncDisposable
     public TimeSpan TimeToLive { get; }
 
     /// <summary>
-    /// Is cancelled when the lease has expired or is disposed of, or when it may have expired, as no renewal succeeded in time. Its callbacks
-    /// run on other threads. They do not delay the end of the lease, and if one throws an exception, that is logged.
+    /// Cancelled on disposal, or as soon as the lease may have expired. Callbacks run on other threads and do not delay the expiry. Their
+    /// exceptions are logged.
     /// </summary>
     public CancellationToken Lost { get; }
 
-    /// <summary>Ends the lease and removes its keys. Where the cluster cannot be reached, the lease expires instead.</summary>
+    /// <summary>Ends the lease and removes its keys. If the cluster cannot be reached, the lease expires instead.</summary>
     public async ValueTask DisposeAsync()
     {
         var wasHeld = _renewal.End();
@@ -88,7 +86,7 @@ public sealed class KeyValueLease : IAsyncDisposable
         }
         catch (Exception failure) when (failure is RaftRequestException or OperationCanceledException or ObjectDisposedException)
         {
-            // Nothing renews the lease any more, so it expires.
+            // The lease will expire instead.
         }
     }
 }

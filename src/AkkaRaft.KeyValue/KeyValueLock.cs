@@ -16,12 +16,12 @@ public sealed class KeyValueLock : IAsyncDisposable
     public string Key { get; }
 
     /// <summary>
-    /// The fencing token, which rises from holder to holder. The resource that the lock guards should refuse a token below one that it has
-    /// seen: a holder that was paused may not know yet that it has lost the lock.
+    /// A token that increases with each holder. The protected resource should reject tokens lower than the highest it has seen, because a
+    /// paused holder may still act after losing the lock.
     /// </summary>
     public long FencingToken { get; }
 
-    /// <summary>Is cancelled before another process may hold the lock. Stop the work that the lock guards.</summary>
+    /// <summary>Cancelled before another process may hold the lock. Stop the work that the lock guards.</summary>
     public CancellationToken Lost => _lease.Lost;
 
     /// <summary>Releases the lock to the next process in the queue.</summary>

@@ -12,7 +12,7 @@ public static class KeyValueLocks
     /// The lock's name: any text. Its queue is the keys <c>name/lease</c>, each attached to that lease. Keys and locks with the same prefix
     /// are independent of it.
     /// </param>
-    /// <param name="timeToLive">After what time the next process gets the lock when this process ends without releasing it.</param>
+    /// <param name="timeToLive">How long the lock stays held if this process exits without releasing it.</param>
     /// <param name="holder">The holder's name or address, which others can read with <see cref="HolderAsync"/>.</param>
     /// <param name="cancellationToken">Leaves the queue.</param>
     /// <returns>The lock; dispose of it to release the lock.</returns>
@@ -40,9 +40,6 @@ public static class KeyValueLocks
     }
 
     /// <summary>Reads who holds a lock, or who is the leader of an election.</summary>
-    /// <param name="client">The store.</param>
-    /// <param name="name">The lock's name.</param>
-    /// <param name="cancellationToken">Ends the wait.</param>
     /// <returns>The holder's entry in the queue, or null if nobody holds the lock.</returns>
     public static async Task<KeyEntry?> HolderAsync(this KeyValueClient client, string name, CancellationToken cancellationToken = default)
     {
@@ -72,10 +69,7 @@ public static class KeyValueLocks
 
     private static string KeyOf(string name, long lease) => $"{name}/{lease}";
 
-    /// <summary>
-    /// The keys of a lock in the order of their creation, and the revision that they were read at. Other keys may have the same prefix:
-    /// those of the lock <c>name/more</c>, or those of an application. A key of this lock ends in the id of the lease it is attached to.
-    /// </summary>
+    /// <summary>The lock's keys in creation order. Ignores other keys with the same prefix, such as those of nested locks.</summary>
     private static async Task<(List<KeyEntry> Queue, long Revision)> QueueAsync(
         KeyValueClient client, string name, CancellationToken cancellationToken)
     {
@@ -95,7 +89,7 @@ public static class KeyValueLocks
         return ([.. queue.OrderBy(entry => entry.CreateRevision)], revision);
     }
 
-    /// <summary>Waits until a key is removed, or may be.</summary>
+    /// <summary>May return early, so the caller must check again.</summary>
     private static async Task AwaitRemovalAsync(KeyValueClient client, string key, long fromRevision, CancellationToken cancellationToken)
     {
         try

@@ -4,8 +4,8 @@ namespace AkkaRaft.KeyValue;
 
 /// <summary>
 /// The state machine of the key-value store. It maps keys, which are text, to values, which are bytes, and keeps the latest events for
-/// watches and the leases that keys are attached to. Each write has a revision: the log index of its command or time entry. After a
-/// restore or a recovery, revisions continue far above all earlier ones, so that none is used twice.
+/// watches and the leases that keys are attached to. Each write has a revision: the log index of its command or time entry. After a restore
+/// or a recovery, revisions continue far above all earlier ones, so that none is used twice.
 /// </summary>
 public sealed class KeyValueStore : ISnapshotStateMachine, ITimedStateMachine, IHistoryStateMachine, IStateDigest
 {
@@ -58,11 +58,7 @@ public sealed class KeyValueStore : ISnapshotStateMachine, ITimedStateMachine, I
     /// <inheritdoc />
     public void AdvanceTime(LogIndex index, TimeSpan now) => _state.AdvanceTime(index, now);
 
-    /// <summary>
-    /// Starts the revisions of a new history. This state does not know all revisions of the former history that clients have seen, so new
-    /// revisions are above all of them, and a watch from one of them is told that its events are compacted.
-    /// </summary>
-    /// <param name="index">The log index at which the new history begins.</param>
+    /// <summary>Jumps past the revisions that clients may have seen in the old history. Watches from those fail as compacted.</summary>
     public void BeginHistory(LogIndex index) => _state.BeginHistory(index);
 
     /// <inheritdoc />

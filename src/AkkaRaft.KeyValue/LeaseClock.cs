@@ -2,9 +2,7 @@ using System.Runtime.InteropServices;
 
 namespace AkkaRaft.KeyValue;
 
-/// <summary>
-/// A monotonic clock that counts the time in which the machine was suspended. .NET's own does so on Windows, and not on Linux.
-/// </summary>
+/// <summary>A monotonic clock that includes time in suspend. On Linux, .NET's own clock does not.</summary>
 internal sealed class LeaseClock : TimeProvider
 {
     /// <summary>The number of CLOCK_BOOTTIME on Linux.</summary>
@@ -18,7 +16,9 @@ internal sealed class LeaseClock : TimeProvider
     public override long TimestampFrequency => HasBootTime ? NanosecondsPerSecond : base.TimestampFrequency;
 
     public override long GetTimestamp() =>
-        HasBootTime && GetTime(BootTime, out var time) == 0 ? (time.Seconds * NanosecondsPerSecond) + time.Nanoseconds : base.GetTimestamp();
+        HasBootTime && GetTime(BootTime, out var time) == 0
+            ? (time.Seconds * NanosecondsPerSecond) + time.Nanoseconds
+            : base.GetTimestamp();
 
     [DllImport("libc", EntryPoint = "clock_gettime")]
     private static extern int GetTime(int clock, out TimeSpec time);

@@ -1,15 +1,11 @@
+using AkkaRaft.Settings;
+
 namespace AkkaRaft.KeyValue;
 
 /// <summary>
-/// Renews a lease, and notices when it is lost: when the cluster has ended it, or when the local deadline passes. That is the local time to
-/// live after the last successful renewal was sent.
+/// Renews a lease, and calls <c>lost</c> once if the cluster ends it or <c>timeToLive</c> passes after the last successful renewal was
+/// sent. <c>renew</c> returns false if the lease is gone, and throws if the outcome is unknown.
 /// </summary>
-/// <param name="timeToLive">How long the holder keeps the lease without a renewal: less than the cluster does.</param>
-/// <param name="interval">How often the lease is renewed.</param>
-/// <param name="sentAt">The clock's timestamp before the lease was requested.</param>
-/// <param name="renew">Renews the lease, and returns false if it does not exist. Any exception means that the result is not known.</param>
-/// <param name="lost">Is called once if the lease is lost, with the reason and, if known, the exception behind it.</param>
-/// <param name="clock">The clock.</param>
 #pragma warning disable CA1001 // A CancellationTokenSource without a timer has nothing to dispose of.
 internal sealed class LeaseRenewal(
     TimeSpan timeToLive,
@@ -20,10 +16,9 @@ internal sealed class LeaseRenewal(
     TimeProvider clock)
 #pragma warning restore CA1001
 {
-    /// <summary>By which part the holder's clock may be slower than the cluster's, unless a setting says otherwise.</summary>
     public const double DefaultMaxClockDrift = 0.1;
 
-    /// <summary>Timers stand still while the machine is suspended, and the clock does not. So it is read at least this often.</summary>
+    /// <summary>Timers stop during suspend but the clock does not, so poll it at least this often.</summary>
     private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(1);
 
     /// <summary>The resolution of timers.</summary>
@@ -38,18 +33,14 @@ internal sealed class LeaseRenewal(
     /// <summary>When the last attempt was sent, and how long after it the next one is due; null during an attempt.</summary>
     private (long SentAt, TimeSpan Pause)? _attempt = (sentAt, interval);
 
-    /// <summary>Why the last attempt failed, or null.</summary>
     private Exception? _failure;
 
-    /// <summary>Whether the lease is lost or released.</summary>
     public bool HasEnded => _ended;
 
-    /// <summary>Whether this process certainly holds the lease.</summary>
     public bool IsHeld => !_ended && Left > TimeSpan.Zero;
 
     private TimeSpan Left => timeToLive - clock.GetElapsedTime(Interlocked.Read(ref _renewedAt));
 
-    /// <summary>Begins to renew the lease, and to watch its deadline.</summary>
     public void Begin()
     {
         lock (_lock)
@@ -59,15 +50,13 @@ internal sealed class LeaseRenewal(
         }
     }
 
-    /// <summary>Ends the renewal. The lease can no longer be lost.</summary>
-    /// <returns>Whether the lease was held until now.</returns>
+    /// <summary>Stops renewing without reporting a loss. Returns whether the lease was still held.</summary>
     public bool End()
     {
         var wasHeld = IsHeld;
         return TryEnd() && wasHeld;
     }
 
-    /// <summary>Loses the lease, unless it is lost or released already.</summary>
     public void Lose(string why, Exception? cause = null)
     {
         if (TryEnd())
@@ -76,8 +65,7 @@ internal sealed class LeaseRenewal(
         }
     }
 
-    /// <summary>Loses the lease if its local deadline has passed.</summary>
-    /// <returns>Whether the lease is no longer held.</returns>
+    /// <summary>Returns true if the lease is no longer held.</summary>
     public bool LoseIfOverdue()
     {
         if (IsHeld)
@@ -85,7 +73,7 @@ internal sealed class LeaseRenewal(
             return false;
         }
 
-        Lose($"no renewal has succeeded for {SettingsReader.InWords(timeToLive)}", _failure);
+        Lose($"no renewal has succeeded for {SettingsReader.ToText(timeToLive)}", _failure);
         return true;
     }
 
@@ -102,7 +90,7 @@ internal sealed class LeaseRenewal(
             _timer?.Dispose();
         }
 
-        // A renewal that came too late would keep others waiting.
+        // A late renewal would keep others waiting.
         _stop.Cancel();
         return true;
     }
@@ -144,7 +132,7 @@ internal sealed class LeaseRenewal(
         }
         catch (Exception failure)
         {
-            // It is tried again until the deadline, and then reported.
+            // Retry until the deadline, then report the last failure.
             _failure = failure;
             pause = interval / 10;
         }

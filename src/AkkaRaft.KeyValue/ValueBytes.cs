@@ -11,7 +11,7 @@ namespace AkkaRaft.KeyValue;
 /// </summary>
 public sealed class ValueBytes : IEquatable<ValueBytes>
 {
-    /// <summary>The value without bytes, which is the empty text.</summary>
+    /// <summary>The empty value.</summary>
     public static readonly ValueBytes Empty = new(ReadOnlyMemory<byte>.Empty);
 
     /// <summary>Creates a value from bytes.</summary>
@@ -19,7 +19,6 @@ public sealed class ValueBytes : IEquatable<ValueBytes>
     public ValueBytes(ReadOnlyMemory<byte> bytes) => Memory = bytes;
 
     /// <summary>Creates a value from text.</summary>
-    /// <param name="text">The text.</param>
     /// <exception cref="ArgumentException">The text has half a surrogate pair, which has no UTF-8.</exception>
     public ValueBytes(string text) => Memory = KeyValueText.Encode(text, nameof(text));
 
@@ -29,7 +28,7 @@ public sealed class ValueBytes : IEquatable<ValueBytes>
     /// <summary>The bytes.</summary>
     public ReadOnlySpan<byte> Span => Memory.Span;
 
-    /// <summary>How many bytes there are.</summary>
+    /// <summary>The length in bytes.</summary>
     public int Length => Memory.Length;
 
     /// <summary>Whether the bytes are UTF-8.</summary>
@@ -81,7 +80,7 @@ public sealed class ValueBytes : IEquatable<ValueBytes>
         return hash.ToHashCode();
     }
 
-    /// <summary>The text, or the word <c>base64</c> and the bytes in base64. For people to read.</summary>
+    /// <summary>For display: the text, or <c>base64</c> followed by the encoded bytes.</summary>
     public override string ToString() => TryGetText(out var text) ? text : $"base64 {Convert.ToBase64String(Span)}";
 
     internal static ValueBytes Of(ByteString bytes) => bytes.IsEmpty ? Empty : new ValueBytes(bytes.Memory);

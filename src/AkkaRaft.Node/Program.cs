@@ -1,3 +1,1 @@
-using AkkaRaft.Node.Commands;
-
 return await CommandLine.RunAsync(args);

@@ -2,7 +2,7 @@ using System.Buffers;
 
 namespace AkkaRaft.Remote;
 
-/// <summary>Bytes that come in at one end and go out at the other. Its array is the pool's, and goes back there when it is empty.</summary>
+/// <summary>A byte queue that returns its array to the pool whenever it is empty.</summary>
 internal sealed class ByteQueue
 {
     private const int SmallestArray = 16 * 1024;
@@ -11,13 +11,11 @@ internal sealed class ByteQueue
     private int _start;
     private int _end;
 
-    /// <summary>How many bytes there are.</summary>
     public int Count => _end - _start;
 
-    /// <summary>All of them, until the next change.</summary>
+    /// <summary>Valid until the next change.</summary>
     public Span<byte> Bytes => _array.AsSpan(_start, Count);
 
-    /// <summary>Makes room for bytes at the end, which the caller fills in.</summary>
     public Span<byte> Append(int count)
     {
         if (_array.Length - _end < count)
@@ -29,8 +27,7 @@ internal sealed class ByteQueue
         return _array.AsSpan(_end - count, count);
     }
 
-    /// <summary>Takes bytes from the start.</summary>
-    public void Take(int count)
+    public void Discard(int count)
     {
         _start += count;
         if (_start >= _end)
@@ -39,7 +36,6 @@ internal sealed class ByteQueue
         }
     }
 
-    /// <summary>Drops all bytes.</summary>
     public void Clear()
     {
         if (_array.Length > 0)

@@ -7,29 +7,27 @@ using Akka.Event;
 namespace AkkaRaft.Remote;
 
 /// <summary>
-/// Akka's scheduler, on a thread that sleeps until the next timer is due. Akka's own looks at its timers at each tick, and wakes two threads for
-/// that, forty times a second and more in a node that has nothing to do; and a timer is up to a tick late.
+/// A scheduler that sleeps until the next timer is due. Akka's default wakes two threads on every tick, even on an idle node, and fires
+/// timers up to a tick late.
 /// </summary>
 internal sealed class DeadlineScheduler : SchedulerBase, IDateTimeOffsetNowTimeProvider, IDisposable
 {
     private static readonly long StartedAt = Stopwatch.GetTimestamp();
     private static readonly TimeSpan ShutdownTimeout = TimeSpan.FromSeconds(5);
 
-    /// <summary>Guards the fields below, and is pulsed when the thread has to wake earlier.</summary>
+    /// <summary>Guards the fields below. Pulsed when the thread must wake early.</summary>
     private readonly object _gate = new();
 
-    /// <summary>By when they are due; those that are due at once come in the order in which they were made.</summary>
     private readonly PriorityQueue<ScheduledWork, (TimeSpan Deadline, long Number)> _queue = new();
 
     private readonly Thread _thread;
     private long _lastNumber;
 
-    /// <summary>When the thread wakes by itself; a time that is over while it is awake.</summary>
+    /// <summary>In the past while the thread is awake.</summary>
     private TimeSpan _wakesAt;
 
     private bool _isStopped;
 
-    /// <summary>Makes a scheduler; Akka does so by the name of the class.</summary>
     public DeadlineScheduler(Config scheduler, ILoggingAdapter log)
         : base(scheduler, log)
     {
@@ -37,16 +35,13 @@ internal sealed class DeadlineScheduler : SchedulerBase, IDateTimeOffsetNowTimeP
         _thread.Start();
     }
 
-    /// <inheritdoc />
     public override TimeSpan MonotonicClock => HighResMonotonicClock;
 
-    /// <inheritdoc />
     public override TimeSpan HighResMonotonicClock => Stopwatch.GetElapsedTime(StartedAt);
 
-    /// <inheritdoc />
     protected override DateTimeOffset TimeNow => DateTimeOffset.UtcNow;
 
-    /// <summary>Stops the thread, and runs what was not due yet, as Akka's own scheduler does.</summary>
+    /// <summary>Runs the remaining timers early, as Akka's default scheduler does.</summary>
     public void Dispose()
     {
         lock (_gate)
@@ -62,7 +57,7 @@ internal sealed class DeadlineScheduler : SchedulerBase, IDateTimeOffsetNowTimeP
 
         if (Thread.CurrentThread != _thread && !_thread.Join(ShutdownTimeout))
         {
-            Log.Warning("What the scheduler runs has not ended within {0}.", ShutdownTimeout);
+            Log.Warning("A scheduled action did not finish within {0}.", ShutdownTimeout);
             return;
         }
 
@@ -72,30 +67,25 @@ internal sealed class DeadlineScheduler : SchedulerBase, IDateTimeOffsetNowTimeP
         }
     }
 
-    /// <inheritdoc />
     protected override void InternalScheduleTellOnce(
         TimeSpan delay, ICanTell receiver, object message, IActorRef sender, ICancelable cancelable) =>
         Schedule(delay, TimeSpan.Zero, new Tell(receiver, message, sender), cancelable);
 
-    /// <inheritdoc />
     protected override void InternalScheduleTellRepeatedly(
         TimeSpan initialDelay, TimeSpan interval, ICanTell receiver, object message, IActorRef sender, ICancelable cancelable) =>
         Schedule(initialDelay, interval, new Tell(receiver, message, sender), cancelable);
 
-    /// <inheritdoc />
     protected override void InternalScheduleOnce(TimeSpan delay, Action action, ICancelable cancelable) =>
         Schedule(delay, TimeSpan.Zero, new ActionRunnable(action), cancelable);
 
-    /// <inheritdoc />
     protected override void InternalScheduleOnce(TimeSpan delay, IRunnable action, ICancelable cancelable) =>
         Schedule(delay, TimeSpan.Zero, action, cancelable);
 
-    /// <inheritdoc />
     protected override void InternalScheduleRepeatedly(TimeSpan initialDelay, TimeSpan interval, Action action, ICancelable cancelable) =>
         Schedule(initialDelay, interval, new ActionRunnable(action), cancelable);
 
-    /// <inheritdoc />
-    protected override void InternalScheduleRepeatedly(TimeSpan initialDelay, TimeSpan interval, IRunnable action, ICancelable cancelable) =>
+    protected override void InternalScheduleRepeatedly(
+        TimeSpan initialDelay, TimeSpan interval, IRunnable action, ICancelable cancelable) =>
         Schedule(initialDelay, interval, action, cancelable);
 
     private void Schedule(TimeSpan delay, TimeSpan interval, IRunnable action, ICancelable? cancelable)
@@ -105,7 +95,7 @@ internal sealed class DeadlineScheduler : SchedulerBase, IDateTimeOffsetNowTimeP
         {
             if (_isStopped)
             {
-                throw new SchedulerException("The scheduler has stopped with its actor system and takes no more timers.");
+                throw new SchedulerException("Cannot schedule a timer: the actor system has stopped.");
             }
 
             Enqueue(new ScheduledWork(action, interval, cancelable), deadline);
@@ -132,7 +122,6 @@ internal sealed class DeadlineScheduler : SchedulerBase, IDateTimeOffsetNowTimeP
         }
     }
 
-    /// <summary>Waits for the next timer that is due; null when the scheduler is stopped.</summary>
     private ScheduledWork? AwaitDue()
     {
         lock (_gate)
@@ -149,7 +138,7 @@ internal sealed class DeadlineScheduler : SchedulerBase, IDateTimeOffsetNowTimeP
                         return _queue.Dequeue();
                     }
 
-                    // The system waits for whole milliseconds. Rounded up: no timer is early.
+                    // Monitor.Wait takes whole milliseconds. Round up so that no timer fires early.
                     wait = TimeSpan.FromMilliseconds(Math.Min(Math.Ceiling(wait.TotalMilliseconds), int.MaxValue));
                     _wakesAt = due.Deadline;
                 }
@@ -162,8 +151,6 @@ internal sealed class DeadlineScheduler : SchedulerBase, IDateTimeOffsetNowTimeP
         }
     }
 
-    /// <summary>Runs what is due.</summary>
-    /// <returns>Whether it may run again.</returns>
     private bool TryRun(ScheduledWork work)
     {
         if (work.IsCancelled)
@@ -192,7 +179,7 @@ internal sealed class DeadlineScheduler : SchedulerBase, IDateTimeOffsetNowTimeP
     {
         public void Run() => Receiver.Tell(Message, Sender);
 
-        // Some dispatchers take what they run for work of the thread pool.
+        // Some dispatchers run this as a thread pool work item.
         public void Execute() => Run();
     }
 }

@@ -4,20 +4,17 @@ using System.Runtime.Intrinsics.X86;
 
 namespace AkkaRaft.Remote;
 
-/// <summary>What a descriptor is ready for, or is waited for (epoll_ctl(2)).</summary>
 [Flags]
 internal enum EpollEvents : uint
 {
-    /// <summary>There is something to read, or the other side has closed.</summary>
     Readable = 0x001,
 
-    /// <summary>There is room to write.</summary>
     Writable = 0x004,
 }
 
 /// <summary>
-/// Linux's epoll, and a counter that wakes who waits in it (epoll(7), eventfd(2)). One thread waits, and any thread wakes it. The descriptors are
-/// closed when nobody refers to it any more: a wake-up that comes late must not be written to whatever has the number next.
+/// Wraps epoll(7) and an eventfd(2). One thread waits, and any thread can wake it. The finalizer closes the descriptors, so that a late
+/// Wake() cannot hit a reused one.
 /// </summary>
 internal sealed class Epoll
 {
@@ -32,7 +29,7 @@ internal sealed class Epoll
     /// <summary>struct epoll_event is packed on x64, and aligned to eight bytes elsewhere; this is the larger size.</summary>
     private const int MaxEventSize = 16;
 
-    /// <summary>The number of the waking counter; connections have numbers above it.</summary>
+    /// <summary>Identifies the eventfd. Connections are numbered from 1.</summary>
     private const int WakeNumber = 0;
 
     private static readonly int EventSize = X86Base.IsSupported ? 12 : MaxEventSize;
@@ -42,14 +39,13 @@ internal sealed class Epoll
     private readonly int _epoll;
     private readonly int _wake;
 
-    /// <exception cref="PlatformNotSupportedException">This is not Linux.</exception>
     public Epoll()
     {
         if (!OperatingSystem.IsLinux())
         {
             throw new PlatformNotSupportedException(
-                "The event loop is for Linux alone. Leave akka.remote.default-remote-dispatcher and akka.remote.dot-netty.tcp.transport-class"
-                + " as Akka sets them.");
+                "The event loop requires Linux. Leave akka.remote.default-remote-dispatcher and akka.remote.dot-netty.tcp.transport-class"
+                + " at their defaults.");
         }
 
         _epoll = Checked(Create(CloseOnExec), "epoll_create1");
@@ -63,7 +59,7 @@ internal sealed class Epoll
         CloseIfOpen(_epoll);
     }
 
-    /// <summary>The event of that place among those that <see cref="Wait(bool)"/> counted; a wake-up, which this takes, has a number of its own.</summary>
+    /// <summary>An event from the last wait. Reading a wake-up event resets the eventfd.</summary>
     public (int Number, EpollEvents Events) this[int place]
     {
         get
@@ -79,24 +75,19 @@ internal sealed class Epoll
         }
     }
 
-    /// <summary>Watches a descriptor for something to read, and names it by a number from 1 on.</summary>
     public void Watch(nint descriptor, int number) => Control(AddOperation, (int)descriptor, number, EpollEvents.Readable);
 
-    /// <summary>Watches a descriptor for something to read, and for room to write or not.</summary>
     public void Change(nint descriptor, int number, bool awaitsRoom) => Control(
         ChangeOperation, (int)descriptor, number, awaitsRoom ? EpollEvents.Readable | EpollEvents.Writable : EpollEvents.Readable);
 
-    /// <summary>Watches a descriptor no more.</summary>
     public void Forget(nint descriptor) => Control(RemoveOperation, (int)descriptor, WakeNumber, default);
 
-    /// <summary>Ends the wait of the thread in <see cref="Wait(bool)"/>, or the next one.</summary>
     public void Wake()
     {
         Write(_wake, 1, sizeof(long));
         GC.KeepAlive(this);
     }
 
-    /// <summary>Waits for events or only looks, and says how many came.</summary>
     public int Wait(bool waits)
     {
         var count = Wait(_epoll, ref _events[0], MaxEvents, waits ? -1 : 0);
@@ -111,7 +102,7 @@ internal sealed class Epoll
         Checked(Control(_epoll, operation, descriptor, ref settings[0]), "epoll_ctl");
     }
 
-    /// <summary>Where the constructor has failed there is no descriptor: 0 is the process's input.</summary>
+    /// <summary>If the constructor failed, the field is still 0, which is standard input.</summary>
     private static void CloseIfOpen(int descriptor)
     {
         if (descriptor > 0)

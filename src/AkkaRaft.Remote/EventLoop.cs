@@ -3,13 +3,10 @@ using Akka.Dispatch;
 
 namespace AkkaRaft.Remote;
 
-/// <summary>
-/// A thread that runs what it is given in order, and reads and writes connections between: it waits for both at once, in epoll. What comes
-/// in is decoded, handled and answered without a change of threads.
-/// </summary>
+/// <summary>One thread that alternates between queued work and socket I/O, so that handling a message needs no thread switch.</summary>
 internal sealed class EventLoop : ExecutorService
 {
-    /// <summary>Connections are looked at again after that many runs, though there is more to run.</summary>
+    /// <summary>Keeps queued work from starving the connections.</summary>
     private const int MaxRuns = 64;
 
     private readonly ConcurrentQueue<IRunnable> _work = new();
@@ -22,9 +19,6 @@ internal sealed class EventLoop : ExecutorService
     private volatile bool _isShutDown;
     private volatile bool _hasEnded;
 
-    /// <summary>Starts the thread.</summary>
-    /// <param name="id">The thread's name.</param>
-    /// <exception cref="PlatformNotSupportedException">This is not Linux.</exception>
     public EventLoop(string id)
         : base(id)
     {
@@ -32,16 +26,13 @@ internal sealed class EventLoop : ExecutorService
         _thread.Start();
     }
 
-    /// <summary>Whether nothing more is run.</summary>
     public bool IsShutDown => _isShutDown;
 
-    /// <summary>Whether this is the loop's thread.</summary>
     public bool IsCurrent => Thread.CurrentThread == _thread;
 
-    /// <summary>Where connections put what they read; only the loop's thread has it.</summary>
+    /// <summary>Shared by all connections. Use only on the loop's thread.</summary>
     public byte[] ReadBuffer { get; } = GC.AllocateUninitializedArray<byte>(128 * 1024);
 
-    /// <inheritdoc />
     public override void Execute(IRunnable run)
     {
         if (!TryExecute(run))
@@ -50,7 +41,6 @@ internal sealed class EventLoop : ExecutorService
         }
     }
 
-    /// <summary>Has something run, unless the loop was shut down.</summary>
     public bool TryExecute(IRunnable run)
     {
         if (_isShutDown)
@@ -63,15 +53,12 @@ internal sealed class EventLoop : ExecutorService
         return !_hasEnded;
     }
 
-    /// <summary>Ends the thread when what it was given has run.</summary>
     public override void Shutdown()
     {
         _isShutDown = true;
         Wake();
     }
 
-    /// <summary>Watches a connection, and calls it on the loop's thread when there is something to read.</summary>
-    /// <exception cref="System.ComponentModel.Win32Exception">The system watches no more descriptors.</exception>
     public void Add(TcpConnection connection)
     {
         connection.Number = ++_lastNumber;
@@ -79,7 +66,6 @@ internal sealed class EventLoop : ExecutorService
         _connections.Add(connection.Number, connection);
     }
 
-    /// <summary>Forgets a connection, whose descriptor must still be open.</summary>
     public void Remove(TcpConnection connection)
     {
         if (_connections.Remove(connection.Number))
@@ -88,15 +74,14 @@ internal sealed class EventLoop : ExecutorService
         }
     }
 
-    /// <summary>Says whether a connection waits for room to write.</summary>
     public void WaitForRoom(TcpConnection connection, bool waits) => _epoll.Change(connection.Descriptor, connection.Number, waits);
 
-    /// <summary>Has a connection's bytes sent when what there is to run now has run. Only on the loop's thread.</summary>
+    /// <summary>Call only on the loop's thread.</summary>
     public void FlushLater(TcpConnection connection) => _unflushed.Add(connection);
 
     private void Wake()
     {
-        // What was enqueued must be seen by whoever falls asleep, before this looks whether somebody has.
+        // Publish the enqueued work before reading _isAsleep, or a wake-up could be lost.
         Interlocked.MemoryBarrier();
         if (Volatile.Read(ref _isAsleep) == 1 && Interlocked.Exchange(ref _isAsleep, 0) == 1)
         {
@@ -143,7 +128,7 @@ internal sealed class EventLoop : ExecutorService
         var waits = false;
         if (_work.IsEmpty)
         {
-            // Who enqueues from here on sees it and wakes; who has enqueued before is seen here.
+            // Later producers see the flag and wake the loop. The second check catches earlier ones.
             Interlocked.Exchange(ref _isAsleep, 1);
             waits = _work.IsEmpty && !_isShutDown;
         }

@@ -3,31 +3,24 @@ using Akka.Dispatch;
 
 namespace AkkaRaft.Remote;
 
-/// <summary>
-/// A dispatcher for <c>akka.remote.default-remote-dispatcher</c> whose actors, and the connections of <see cref="EventLoopTransport"/>, share
-/// the thread of one <see cref="EventLoop"/>. Actors that block do not belong here: nothing comes in or goes out meanwhile.
-/// </summary>
+/// <summary>Runs actors on the <see cref="EventLoop"/> that also serves the connections. An actor that blocks here stops all I/O.</summary>
 internal sealed class EventLoopDispatcher : MessageDispatcherConfigurator
 {
     private readonly LoopDispatcher _dispatcher;
 
-    /// <param name="config">The dispatcher's section.</param>
-    /// <param name="prerequisites">What Akka has for dispatchers.</param>
     public EventLoopDispatcher(Config config, IDispatcherPrerequisites prerequisites)
         : base(config, prerequisites) => _dispatcher = new LoopDispatcher(this, new Loops(config, prerequisites));
 
-    /// <inheritdoc />
     public override MessageDispatcher Dispatcher() => _dispatcher;
 
-    /// <summary>The loop of an actor system's remoting.</summary>
-    /// <exception cref="ConfigurationException">Remoting has another dispatcher.</exception>
     public static EventLoop LoopOf(Akka.Actor.ActorSystem system)
     {
         var id = system.Settings.Config.GetString("akka.remote.use-dispatcher");
         return system.Dispatchers.Lookup(id) is LoopDispatcher dispatcher
             ? dispatcher.Loop
             : throw new ConfigurationException(
-                $"{nameof(EventLoopTransport)} needs an event loop: set {id}.type = \"{typeof(EventLoopDispatcher).FullName}, AkkaRaft.Remote\".");
+                $"{nameof(EventLoopTransport)} needs an event loop: "
+                + $"set {id}.type = \"{typeof(EventLoopDispatcher).FullName}, AkkaRaft.Remote\".");
     }
 
     private sealed class LoopDispatcher(EventLoopDispatcher configurator, Loops loops) : Dispatcher(
@@ -41,7 +34,7 @@ internal sealed class EventLoopDispatcher : MessageDispatcherConfigurator
         public EventLoop Loop => loops.Current(Id);
     }
 
-    /// <summary>Makes a loop in the place of one that was shut down, as actors left the dispatcher and others came.</summary>
+    /// <summary>Akka shuts an executor down when its last actor stops, so later actors need a new loop.</summary>
     private sealed class Loops(Config config, IDispatcherPrerequisites prerequisites) : ExecutorServiceConfigurator(config, prerequisites)
     {
         private readonly Lock _making = new();

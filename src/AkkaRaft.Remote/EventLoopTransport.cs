@@ -8,10 +8,7 @@ using Akka.Remote.Transport;
 
 namespace AkkaRaft.Remote;
 
-/// <summary>
-/// A transport for <c>akka.remote.dot-netty.tcp.transport-class</c> that reads and writes on the thread of remoting's own actors. To the other
-/// side it is Akka's TCP transport: the same frames, the same addresses.
-/// </summary>
+/// <summary>A transport that does its I/O on the remoting actors' thread. It is wire-compatible with Akka's TCP transport.</summary>
 internal sealed class EventLoopTransport : Transport
 {
     private static readonly TimeSpan PauseAfterFailedAccept = TimeSpan.FromMilliseconds(100);
@@ -20,16 +17,12 @@ internal sealed class EventLoopTransport : Transport
     private readonly TcpSettings _settings;
     private readonly ILoggingAdapter _log;
     private readonly TaskCompletionSource<IAssociationEventListener> _listener = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    // Akka takes two connections between the same addresses for equal.
+    // Akka considers two connections between the same addresses equal.
     private readonly HashSet<TcpConnection> _connections = new(ReferenceEqualityComparer.Instance);
     private Socket? _server;
     private Address? _address;
     private bool _isShutDown;
 
-    /// <summary>Made by Akka.</summary>
-    /// <param name="system">The actor system.</param>
-    /// <param name="config">The transport's section.</param>
-    /// <exception cref="ConfigurationException">Remoting has no event loop, or the section asks for what this transport does not do.</exception>
     public EventLoopTransport(ActorSystem system, Config config)
     {
         System = system;
@@ -42,7 +35,6 @@ internal sealed class EventLoopTransport : Transport
         _loop = EventLoopDispatcher.LoopOf(system);
     }
 
-    /// <inheritdoc />
     public override async Task<(Address, TaskCompletionSource<IAssociationEventListener>)> Listen()
     {
         var endpoint = await _settings.ListenAddressAsync().ConfigureAwait(false);
@@ -64,10 +56,8 @@ internal sealed class EventLoopTransport : Transport
         return (_address, _listener);
     }
 
-    /// <inheritdoc />
     public override bool IsResponsibleFor(Address remote) => true;
 
-    /// <inheritdoc />
     public override async Task<AssociationHandle> Associate(Address remoteAddress)
     {
         Socket? socket = null;
@@ -79,15 +69,15 @@ internal sealed class EventLoopTransport : Transport
         }
         catch (Exception cause) when (cause is SocketException or TimeoutException or ObjectDisposedException)
         {
-            // Akka logs the failure of each attempt whole, and a stack says nothing of a node that is down.
+            // Omit the inner exception: Akka logs every failed attempt in full, and the stack trace adds nothing.
             socket?.Dispose();
             throw new InvalidAssociationException($"{cause.Message} {remoteAddress}");
         }
 
-        return Connected(socket, remoteAddress) ?? throw new InvalidAssociationException($"The transport was shut down ahead of {remoteAddress}.");
+        return Connected(socket, remoteAddress)
+            ?? throw new InvalidAssociationException($"The transport was shut down while connecting to {remoteAddress}.");
     }
 
-    /// <inheritdoc />
     public override Task<bool> Shutdown()
     {
         TcpConnection[] open;
@@ -107,8 +97,7 @@ internal sealed class EventLoopTransport : Transport
     }
 
     /// <summary>
-    /// Connects on a thread that waits. A socket on which an asynchronous call was made once is watched by .NET's own epoll for good, which
-    /// would be woken with each message.
+    /// Connects synchronously. One async call would register the socket with .NET's epoll, which every message then wakes.
     /// </summary>
     private Task ConnectAsync(Socket socket, IPEndPoint endpoint) => Task.Factory
         .StartNew(() => socket.Connect(endpoint), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default)
@@ -136,7 +125,7 @@ internal sealed class EventLoopTransport : Transport
             }
             catch (Exception cause)
             {
-                // The other side was gone again, or there are too many descriptors; others may still come.
+                // The peer disconnected or descriptors ran out. Keep accepting.
                 socket?.Dispose();
                 _log.Warning("A connection could not be accepted: {0}", cause.Message);
                 await Task.Delay(PauseAfterFailedAccept).ConfigureAwait(false);

@@ -3,25 +3,21 @@ using Google.Protobuf;
 
 namespace AkkaRaft.Remote;
 
-/// <summary>Cuts what comes in into frames: four bytes of length, little-endian, then as many bytes.</summary>
-/// <param name="maxFrameBytes">The most bytes of one frame, without its length.</param>
-/// <param name="onFrame">Takes each frame.</param>
+/// <summary>Splits a byte stream into frames, each prefixed with a four-byte little-endian length.</summary>
 internal sealed class FrameReader(int maxFrameBytes, Action<ByteString> onFrame)
 {
-    /// <summary>The bytes of a length.</summary>
     public const int LengthBytes = sizeof(int);
 
     private readonly ByteQueue _begun = new();
 
-    /// <summary>Takes bytes: hands on the whole frames, and keeps the beginning of the next.</summary>
-    /// <returns>Null, or the length of a frame that is too long: what follows cannot be read.</returns>
-    public uint? Take(ReadOnlySpan<byte> bytes)
+    /// <summary>Returns null, or the length of an oversized frame, after which the stream is unreadable.</summary>
+    public uint? Feed(ReadOnlySpan<byte> bytes)
     {
         if (_begun.Count > 0)
         {
             bytes.CopyTo(_begun.Append(bytes.Length));
             var refused = HandOn(_begun.Bytes, out var taken);
-            _begun.Take(taken);
+            _begun.Discard(taken);
             return refused;
         }
 
@@ -38,7 +34,6 @@ internal sealed class FrameReader(int maxFrameBytes, Action<ByteString> onFrame)
         return null;
     }
 
-    /// <summary>Drops the frame that has begun.</summary>
     public void Clear() => _begun.Clear();
 
     private uint? HandOn(ReadOnlySpan<byte> bytes, out int taken)

@@ -9,29 +9,22 @@ using Google.Protobuf;
 
 namespace AkkaRaft.Remote;
 
-/// <summary>
-/// A connection to another system. A frame is its length in four bytes, then as many bytes, as Akka's own transport has them. Frames are
-/// sent when the loop has run what there is to run, as many together as there are.
-/// </summary>
+/// <summary>Buffers frames and sends them in batches. OnReady, Flush and Close run on the loop's thread while the loop is alive.</summary>
 internal sealed class TcpConnection : AssociationHandle
 {
-    /// <summary>What becomes of the bytes that are not sent yet.</summary>
     private enum SendState
     {
-        /// <summary>There are none.</summary>
         Idle,
 
-        /// <summary>The loop sends them when it has run what there is to run.</summary>
         FlushDue,
 
-        /// <summary>The loop sends them when the socket has room.</summary>
         AwaitsRoom,
     }
 
-    /// <summary>Beyond these unsent bytes the writer has to wait; a larger frame goes alone.</summary>
+    /// <summary>In bytes. A larger frame is accepted only if the buffer is empty.</summary>
     private const int MaxUnsent = 16 * 1024 * 1024;
 
-    /// <summary>The first two bytes of a TLS connection, 0x16 and 0x03, as the end of a length.</summary>
+    /// <summary>The first two bytes of a TLS handshake, read as the low bytes of a frame length.</summary>
     private const uint TlsHandshake = 0x0316;
 
     private readonly Socket _socket;
@@ -45,7 +38,6 @@ internal sealed class TcpConnection : AssociationHandle
     private bool _isClosed;
     private IHandleEventListener? _listener;
 
-    /// <summary>Makes the connection of a socket. Nothing is read until Akka listens.</summary>
     public TcpConnection(
         Socket socket, EventLoop loop, int maxFrameBytes, (Address Local, Address Remote) addresses, ILoggingAdapter log,
         Action<TcpConnection> onClosed)
@@ -64,13 +56,11 @@ internal sealed class TcpConnection : AssociationHandle
             TaskScheduler.Default);
     }
 
-    /// <summary>The loop's number for this connection; 0 when it is not watched.</summary>
+    /// <summary>0 until the loop watches this connection.</summary>
     public int Number { get; set; }
 
-    /// <summary>The socket's descriptor.</summary>
     public nint Descriptor { get; }
 
-    /// <inheritdoc />
     public override bool Write(ByteString payload)
     {
         lock (_sending)
@@ -103,8 +93,7 @@ internal sealed class TcpConnection : AssociationHandle
         return true;
     }
 
-    /// <inheritdoc />
-#pragma warning disable CS0672, CS0618 // Akka's own call of it is the one with a reason, which ends here.
+#pragma warning disable CS0672, CS0618 // Akka calls the overload with a reason, which delegates to this one.
     public override void Disassociate() => OnLoop(() =>
 #pragma warning restore CS0672, CS0618
     {
@@ -112,7 +101,6 @@ internal sealed class TcpConnection : AssociationHandle
         Close();
     });
 
-    /// <summary>The socket is ready to be read or written. On the loop's thread.</summary>
     public void OnReady(EpollEvents events)
     {
         if ((events & EpollEvents.Writable) != 0)
@@ -126,7 +114,6 @@ internal sealed class TcpConnection : AssociationHandle
         }
     }
 
-    /// <summary>Sends as much as the socket takes. On the loop's thread.</summary>
     public void Flush()
     {
         lock (_sending)
@@ -141,11 +128,11 @@ internal sealed class TcpConnection : AssociationHandle
                 var sent = _socket.Send(_unsent.Bytes, SocketFlags.None, out var error);
                 if (error != SocketError.Success)
                 {
-                    // There is no room, or the connection is broken, which reading tells.
+                    // The socket is full or broken. Read() detects the latter.
                     break;
                 }
 
-                _unsent.Take(sent);
+                _unsent.Discard(sent);
             }
 
             var wasWaiting = _state == SendState.AwaitsRoom;
@@ -157,7 +144,6 @@ internal sealed class TcpConnection : AssociationHandle
         }
     }
 
-    /// <summary>Ends the connection. On the loop's thread, or when that has ended.</summary>
     public void Close()
     {
         lock (_sending)
@@ -185,7 +171,7 @@ internal sealed class TcpConnection : AssociationHandle
     {
         if (!_loop.TryExecute(new ActionRunnable(action)) && Number == 0)
         {
-            // The loop ends, and closes those that it watches.
+            // The loop is stopping, and closes only the connections that it watches.
             Close();
         }
     }
@@ -222,7 +208,7 @@ internal sealed class TcpConnection : AssociationHandle
             case SocketError.WouldBlock:
                 break;
             case SocketError.Success when count > 0:
-                Take(buffer.AsSpan(0, count));
+                OnBytes(buffer.AsSpan(0, count));
                 break;
             case SocketError.Success:
                 End(DisassociateInfo.Unknown);
@@ -234,9 +220,9 @@ internal sealed class TcpConnection : AssociationHandle
         }
     }
 
-    private void Take(ReadOnlySpan<byte> bytes)
+    private void OnBytes(ReadOnlySpan<byte> bytes)
     {
-        if (_frames.Take(bytes) is not { } tooLong)
+        if (_frames.Feed(bytes) is not { } tooLong)
         {
             return;
         }
@@ -248,7 +234,7 @@ internal sealed class TcpConnection : AssociationHandle
         else
         {
             _log.Error(
-                "{0} has begun a frame of {1} bytes, more than akka.remote.dot-netty.tcp.maximum-frame-size. The connection is closed.",
+                "{0} sent a frame of {1} bytes, more than akka.remote.dot-netty.tcp.maximum-frame-size. The connection is closed.",
                 RemoteAddress,
                 tooLong);
         }

@@ -5,30 +5,25 @@ using Akka.Configuration;
 
 namespace AkkaRaft.Remote;
 
-/// <summary>What the event loop heeds of <c>akka.remote.dot-netty.tcp</c>, with the meaning that Akka gives it there.</summary>
-/// <param name="config">That section.</param>
+/// <summary>The supported subset of <c>akka.remote.dot-netty.tcp</c>.</summary>
 internal sealed class TcpSettings(Config config)
 {
     private const string Section = "akka.remote.dot-netty.tcp";
 
     private readonly bool _noDelay = config.GetBoolean("tcp-nodelay", true);
     private readonly bool _keepAlive = config.GetBoolean("tcp-keepalive", true);
-    private readonly bool _reuseAddress = config.GetString("tcp-reuse-addr", "off-for-windows") is "on" or "true" or "yes" or "off-for-windows";
+    private readonly bool _reuseAddress =
+        config.GetString("tcp-reuse-addr", "off-for-windows") is "on" or "true" or "yes" or "off-for-windows";
     private readonly bool _ipv6 = config.GetBoolean("dns-use-ipv6");
     private readonly int? _sendBuffer = (int?)config.GetByteSize("send-buffer-size", null);
     private readonly int? _receiveBuffer = (int?)config.GetByteSize("receive-buffer-size", null);
 
-    /// <summary>The most bytes in one frame.</summary>
     public int MaxFrameBytes { get; } = (int)config.GetByteSize("maximum-frame-size", null)!.Value;
 
-    /// <summary>How long a connection may take to be made.</summary>
     public TimeSpan ConnectTimeout { get; } = config.GetTimeSpan("connection-timeout");
 
-    /// <summary>How many connections wait to be accepted.</summary>
     public int Backlog { get; } = config.GetInt("backlog", 4096);
 
-    /// <summary>Refuses what only Akka's own transport does.</summary>
-    /// <exception cref="ConfigurationException">The section asks for TLS, or for another format of frames.</exception>
     public void Check()
     {
         if (config.GetBoolean("enable-ssl"))
@@ -38,11 +33,10 @@ internal sealed class TcpSettings(Config config)
 
         if (config.GetString("byte-order", "little-endian") is var order and not "little-endian")
         {
-            throw Refused("byte-order", order, "the event loop knows little-endian alone");
+            throw Refused("byte-order", order, "the event loop supports only little-endian");
         }
     }
 
-    /// <summary>The address to listen on; without a host name, all of the machine's.</summary>
     public async Task<IPEndPoint> ListenAddressAsync()
     {
         var host = config.GetString("hostname");
@@ -52,20 +46,17 @@ internal sealed class TcpSettings(Config config)
             : new IPEndPoint(await ResolveAsync(host).ConfigureAwait(false), port);
     }
 
-    /// <summary>The address that others know this system by, which listens on an endpoint.</summary>
     public Address PublicAddress(string system, IPEndPoint listens)
     {
         var named = config.GetString("public-hostname");
         var host = string.IsNullOrWhiteSpace(named) ? config.GetString("hostname") : named;
         var port = config.GetInt("public-port");
-        return new Address("tcp", system, string.IsNullOrWhiteSpace(host) ? InWords(listens.Address) : Bracketed(host), port > 0 ? port : listens.Port);
+        return new Address(
+            "tcp", system, string.IsNullOrWhiteSpace(host) ? ToText(listens.Address) : Bracketed(host), port > 0 ? port : listens.Port);
     }
 
-    /// <summary>An address for a system that has connected, and has not said its name yet.</summary>
-    public static Address AddressOf(string system, IPEndPoint endpoint) => new("tcp", system, InWords(endpoint.Address), endpoint.Port);
+    public static Address AddressOf(string system, IPEndPoint endpoint) => new("tcp", system, ToText(endpoint.Address), endpoint.Port);
 
-    /// <summary>The network address of a host.</summary>
-    /// <exception cref="SocketException">The name is not known.</exception>
     public async Task<IPAddress> ResolveAsync(string host)
     {
         if (IPAddress.TryParse(host, out var address))
@@ -78,7 +69,6 @@ internal sealed class TcpSettings(Config config)
         return found.Length > 0 ? found[0] : throw new SocketException((int)SocketError.HostNotFound);
     }
 
-    /// <summary>A socket that listens.</summary>
     public Socket NewListener(AddressFamily family)
     {
         var socket = new Socket(family, SocketType.Stream, ProtocolType.Tcp);
@@ -86,10 +76,8 @@ internal sealed class TcpSettings(Config config)
         return socket;
     }
 
-    /// <summary>A socket to connect with.</summary>
     public Socket NewSocket(AddressFamily family) => Configured(new Socket(family, SocketType.Stream, ProtocolType.Tcp));
 
-    /// <summary>Gives a socket what the section says.</summary>
     public Socket Configured(Socket socket)
     {
         socket.NoDelay = _noDelay;
@@ -100,9 +88,9 @@ internal sealed class TcpSettings(Config config)
     }
 
     private static ConfigurationException Refused(string key, string value, string why) =>
-        new($"{Section}.{key} = {value}: {why}. Leave {Section}.transport-class as Akka sets it.");
+        new($"{Section}.{key} = {value}: {why}. Leave {Section}.transport-class at its default.");
 
-    private static string InWords(IPAddress address) => Bracketed(address.ToString());
+    private static string ToText(IPAddress address) => Bracketed(address.ToString());
 
     private static string Bracketed(string host) => host.Contains(':') && !host.StartsWith('[') ? $"[{host}]" : host;
 }

@@ -1,8 +1,9 @@
 using AkkaRaft.Core;
+using AkkaRaft.Core.Log;
 
 namespace AkkaRaft.TestKit;
 
-/// <summary>What must hold after each event, whatever the network and the disks do (Raft paper, figure 3).</summary>
+/// <summary>The safety properties of the Raft paper, figure 3.</summary>
 internal sealed class ClusterInvariants
 {
     private readonly Dictionary<Term, ServerId> _leaders = [];
@@ -11,10 +12,9 @@ internal sealed class ClusterInvariants
     private readonly Dictionary<ServerId, RaftStatus> _last = [];
     private readonly Dictionary<(long History, LogIndex Index), RaftStatus> _digests = [];
 
-    /// <summary>The first difference between two states at the same index, or null.</summary>
     public string? Divergence { get; private set; }
 
-    /// <summary>A crash forgets what was not on disk: indexes may fall once.</summary>
+    /// <summary>A crash loses volatile state, so indexes may decrease once.</summary>
     public void Forget(ServerId server) => _last.Remove(server);
 
     public void Check(RaftStatus status, JournalStore journal, IReadOnlyList<AppliedCommand> applied)
@@ -33,7 +33,6 @@ internal sealed class ClusterInvariants
         _last[status.Server] = status;
     }
 
-    /// <summary>Two logs that agree in an entry's term agree in all before it.</summary>
     public static void CheckLogMatching(ServerId left, IReadOnlyList<LogEntry> leftLog, ServerId right, IReadOnlyList<LogEntry> rightLog)
     {
         if (leftLog.Count == 0 || rightLog.Count == 0)
@@ -41,7 +40,7 @@ internal sealed class ClusterInvariants
             return;
         }
 
-        // Snapshots stand for the heads of logs.
+        // Compaction may have removed the start of either log.
         var first = LogIndex.Max(leftLog[0].Index, rightLog[0].Index);
         var index = LogIndex.Min(leftLog[^1].Index, rightLog[^1].Index);
         while (index >= first && In(leftLog).Term != In(rightLog).Term)
@@ -53,7 +52,7 @@ internal sealed class ClusterInvariants
         {
             if (In(leftLog) != In(rightLog))
             {
-                throw Broken("log matching", $"{left} has {In(leftLog)} and {right} has {In(rightLog)}, behind entries that agree");
+                throw Broken("log matching", $"{left} has {In(leftLog)} and {right} has {In(rightLog)}, although later entries agree");
             }
         }
 

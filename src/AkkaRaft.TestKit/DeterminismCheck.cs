@@ -1,14 +1,16 @@
 using System.Runtime.Serialization;
 using AkkaRaft.Core;
-using AkkaRaft.Json;
-using AkkaRaft.Serialization;
+using AkkaRaft.Core.Log;
 using AkkaRaft.StateMachine;
+using AkkaRaft.Wire;
+using AkkaRaft.Wire.Json;
 
 namespace AkkaRaft.TestKit;
 
 /// <summary>
-/// Replays what a server applied, and applies each command twice: to the replayed state, and to a copy that was restored from a snapshot and
-/// has its dictionaries in reverse order. Servers in one process share hash codes, so comparing them would not reveal such a dependency.
+/// Replays what a server applied, and applies each command twice: to the replayed state, and to a copy that was restored from a snapshot
+/// and has its dictionaries in reverse order. Servers in one process share hash codes, so comparing them would not reveal such a
+/// dependency.
 /// </summary>
 internal sealed class DeterminismCheck(Func<IStateMachine> code, PayloadCodec codec)
 {
@@ -53,12 +55,13 @@ internal sealed class DeterminismCheck(Func<IStateMachine> code, PayloadCodec co
             }
 
             HashOrder.Reverse(copy);
-            var difference = !Equals(run(replayed), run(copy)) ? "result" : StateDigests.Of(replayed) != StateDigests.Of(copy) ? "state" : null;
+            var difference = !Equals(run(replayed), run(copy)) ? "result"
+                : StateDigests.Of(replayed) != StateDigests.Of(copy) ? "state" : null;
             if (difference is not null)
             {
                 throw new RaftTestException(
-                    $"{replayed.GetType().Name} is not deterministic: {command} led to a different {difference} when it was applied to a copy"
-                    + $" of the same state. {StateDivergence.LikelyCauses}.");
+                    $"{replayed.GetType().Name} is not deterministic: {command} led to a different {difference} when it was applied"
+                    + $" to a copy of the same state. {StateDivergence.LikelyCauses}.");
             }
         }
     }

@@ -1,18 +1,21 @@
 using System.Collections;
 using System.Collections.Immutable;
 using System.Reflection;
-using AkkaRaft.Json;
+using AkkaRaft.Wire.Json;
 
 namespace AkkaRaft.TestKit;
 
-/// <summary>Reverses the order in which the dictionaries and hash sets of a state machine enumerate. Their content stays the same.</summary>
+/// <summary>
+/// Reverses the order in which the dictionaries and hash sets of a state machine enumerate. Their content stays the same.
+/// </summary>
 internal sealed class HashOrder
 {
     private const int MaxDepth = 32;
     private const BindingFlags Declared = BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.DeclaredOnly;
 
     private static readonly string[] Libraries = ["System", "Microsoft", "Akka", "Xunit"];
-    private static readonly Dictionary<Type, MethodInfo> Reversers = typeof(HashOrder).GetMethods(BindingFlags.Static | BindingFlags.NonPublic)
+    private static readonly Dictionary<Type, MethodInfo> Reversers = typeof(HashOrder)
+        .GetMethods(BindingFlags.Static | BindingFlags.NonPublic)
         .Where(method => method.Name == nameof(Reversed)).ToDictionary(method => method.ReturnType.GetGenericTypeDefinition());
 
     private readonly HashSet<object> _visited = new(ReferenceEqualityComparer.Instance);
@@ -43,7 +46,9 @@ internal sealed class HashOrder
 
         // An ImmutableArray that was never set throws when it is enumerated.
         var isUnset = type.IsValueType && value is ICollection && value.Equals(Activator.CreateInstance(type));
-        foreach (var item in isUnset ? Array.Empty<object>() : (value as IDictionary)?.Values ?? value as ICollection ?? Array.Empty<object>())
+        foreach (var item in isUnset
+            ? Array.Empty<object>()
+            : (value as IDictionary)?.Values ?? value as ICollection ?? Array.Empty<object>())
         {
             Visit(item, depth + 1);
         }
@@ -68,7 +73,8 @@ internal sealed class HashOrder
         return set;
     }
 
-    private static ImmutableDictionary<TKey, TValue> Reversed<TKey, TValue>(ImmutableDictionary<TKey, TValue> map, Func<object?, object?> visit)
+    private static ImmutableDictionary<TKey, TValue> Reversed<TKey, TValue>(
+        ImmutableDictionary<TKey, TValue> map, Func<object?, object?> visit)
         where TKey : notnull =>
         map.ToImmutableDictionary(entry => entry.Key, entry => (TValue)visit(entry.Value)!, new Inverted<TKey>(map.KeyComparer));
 

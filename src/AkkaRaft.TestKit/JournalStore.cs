@@ -2,10 +2,11 @@ using System.Collections.Immutable;
 using Akka.Actor;
 using Akka.Persistence;
 using AkkaRaft.Core;
+using AkkaRaft.Core.Log;
 
 namespace AkkaRaft.TestKit;
 
-/// <summary>The disk of a server in a spec: it keeps what was written, as bytes, and can be made slow, stuck or broken.</summary>
+/// <summary>A test server's in-memory disk. Writes can be delayed, stalled or failed.</summary>
 public sealed class JournalStore
 {
     private readonly Lock _lock = new();
@@ -28,7 +29,7 @@ public sealed class JournalStore
         _persistenceId = persistenceId;
     }
 
-    /// <summary>The log on the disk, as a server that starts from it would find it.</summary>
+    /// <summary>The durable log entries.</summary>
     public IReadOnlyList<LogEntry> Entries
     {
         get
@@ -40,7 +41,7 @@ public sealed class JournalStore
         }
     }
 
-    /// <summary>The last entry on the disk, or that of the snapshot that stands for all of them.</summary>
+    /// <summary>The index of the last durable entry, or of the snapshot if the log is empty.</summary>
     public LogIndex LastIndex
     {
         get
@@ -52,7 +53,7 @@ public sealed class JournalStore
         }
     }
 
-    /// <summary>The first record of the journal that is still there; those ahead of it were trimmed.</summary>
+    /// <summary>The sequence number of the first record that has not been trimmed, or 0 if there is none.</summary>
     public long FirstSequenceNr
     {
         get
@@ -64,7 +65,7 @@ public sealed class JournalStore
         }
     }
 
-    /// <summary>The term on the disk.</summary>
+    /// <summary>The durable term.</summary>
     public Term CurrentTerm
     {
         get
@@ -76,7 +77,7 @@ public sealed class JournalStore
         }
     }
 
-    /// <summary>How many writes wait because the spec wants it: those that are merely under way do not count.</summary>
+    /// <summary>Counts only writes that the test has stalled or delayed.</summary>
     internal int HeldWrites
     {
         get
@@ -101,7 +102,7 @@ public sealed class JournalStore
         }
     }
 
-    /// <summary>Each later write takes so long.</summary>
+    /// <summary>Delays all future writes.</summary>
     public void Delay(TimeSpan by)
     {
         lock (_lock)
@@ -110,7 +111,7 @@ public sealed class JournalStore
         }
     }
 
-    /// <summary>No write comes to an end until <see cref="Resume"/>; a crash loses those that wait.</summary>
+    /// <summary>Holds all writes until <see cref="Resume"/>. A crash loses them.</summary>
     public void Stall()
     {
         lock (_lock)
@@ -119,7 +120,7 @@ public sealed class JournalStore
         }
     }
 
-    /// <summary>Ends <see cref="Stall"/>: what waits is written.</summary>
+    /// <summary>Ends <see cref="Stall"/> and completes the held writes.</summary>
     public void Resume()
     {
         lock (_lock)
@@ -132,7 +133,7 @@ public sealed class JournalStore
         }
     }
 
-    /// <summary>The next writes fail, as on a disk that is broken; nothing of them is kept.</summary>
+    /// <summary>Fails the next writes without storing them, like a broken disk.</summary>
     public void FailNext(int writes = 1)
     {
         lock (_lock)
@@ -141,7 +142,7 @@ public sealed class JournalStore
         }
     }
 
-    /// <summary>The next writes are rejected, as by a serializer that cannot write them; nothing of them is kept.</summary>
+    /// <summary>Rejects the next writes without storing them, like a failing serializer.</summary>
     public void RejectNext(int writes = 1)
     {
         lock (_lock)
@@ -150,7 +151,6 @@ public sealed class JournalStore
         }
     }
 
-    /// <summary>Deletes the journal's records up to one, as the server asks for it, or as a disk that loses them.</summary>
     internal void Trim(long toSequenceNr)
     {
         lock (_lock)
@@ -167,7 +167,7 @@ public sealed class JournalStore
         }
     }
 
-    /// <summary>The last record cannot be read any more, as one that is marked as deleted; its number is known.</summary>
+    /// <summary>Hides the last record from replay, but keeps the highest sequence number.</summary>
     internal void HideLast()
     {
         lock (_lock)
@@ -176,7 +176,6 @@ public sealed class JournalStore
         }
     }
 
-    /// <summary>What the disk held before the server ever ran.</summary>
     internal void Prepare(IEnumerable<object> events)
     {
         lock (_lock)
@@ -188,7 +187,6 @@ public sealed class JournalStore
         }
     }
 
-    /// <summary>The server crashed: what was not written by now never will be.</summary>
     internal void LoseHeldWrites()
     {
         lock (_lock)
@@ -268,7 +266,7 @@ public sealed class JournalStore
                     Keep(representation.SequenceNr, representation.Payload, representation.WriterGuid);
                 }
 
-                // One answer for each write, null where it was kept.
+                // One result per write; null means success.
                 held.Done.TrySetResult([.. held.Writes.Select(_ => (Exception)null!)]);
             }
 
@@ -280,7 +278,7 @@ public sealed class JournalStore
     {
         if (sequenceNr != _highestSequenceNr + 1)
         {
-            throw new RaftTestException($"Event {sequenceNr} of {_persistenceId} is to be written behind {_highestSequenceNr}.");
+            throw new RaftTestException($"Event {sequenceNr} of {_persistenceId} cannot be written after {_highestSequenceNr}.");
         }
 
         _highestSequenceNr = sequenceNr;

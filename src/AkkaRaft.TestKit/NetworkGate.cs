@@ -1,14 +1,12 @@
 using Akka.Actor;
 using AkkaRaft.Client;
 using AkkaRaft.Core;
-using AkkaRaft.Server;
+using AkkaRaft.Peers;
 using AkkaRaft.StateMachine;
 
 namespace AkkaRaft.TestKit;
 
-/// <summary>
-/// The address that members know a server by. What comes from a peer goes through the network; what comes from a client goes straight on.
-/// </summary>
+/// <summary>Stands in for a server. Peer messages pass through the test network; client messages bypass it.</summary>
 internal sealed class NetworkGate : ReceiveActor
 {
     public NetworkGate(TestNetwork network, ServerId server, Func<string> raftPath)
@@ -46,12 +44,10 @@ internal sealed class NetworkGate : ReceiveActor
     }
 }
 
-/// <summary>Waits for actors' mailboxes.</summary>
 internal static class Barriers
 {
-    /// <summary>How long real time may pass; a spec that meets it hangs for good.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
 
-    /// <summary>Completes when an actor has taken all that was in its mailbox before: each one answers who it is, in turn.</summary>
+    /// <summary>Completes when the actor has processed all messages that are already in its mailbox.</summary>
     public static Task PassedBarrier(this ICanTell actor) => actor.Ask<ActorIdentity>(new Identify(null!), Patience);
 }

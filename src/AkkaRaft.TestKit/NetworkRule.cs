@@ -1,8 +1,8 @@
-using AkkaRaft.Core;
+using AkkaRaft.Core.Messages;
 
 namespace AkkaRaft.TestKit;
 
-/// <summary>What becomes of some messages on some links of a <see cref="TestNetwork"/>, until they are healed.</summary>
+/// <summary>A fault that a <see cref="TestNetwork"/> applies to matching messages until it is healed.</summary>
 public sealed class NetworkRule
 {
     private readonly Func<RaftMessage, bool> _matches;
@@ -18,7 +18,7 @@ public sealed class NetworkRule
         _first = first;
     }
 
-    /// <summary>How many messages it has met so far.</summary>
+    /// <summary>The number of messages affected so far.</summary>
     public int Hits { get; private set; }
 
     internal NetworkFault Fault { get; }
@@ -37,7 +37,6 @@ public sealed class NetworkRule
     }
 }
 
-/// <summary>What a rule does with a message.</summary>
 internal enum NetworkFault
 {
     Drop,

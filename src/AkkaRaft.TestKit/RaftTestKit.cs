@@ -1,15 +1,18 @@
 using Akka.Actor;
 using Akka.Configuration;
 using AkkaRaft.Core;
-using AkkaRaft.Server;
+using AkkaRaft.Core.Log;
+using AkkaRaft.Core.Membership;
+using AkkaRaft.Core.Messages;
+using AkkaRaft.Journal;
+using AkkaRaft.TestKit.Time;
 using Xunit.Abstractions;
 
 namespace AkkaRaft.TestKit;
 
 /// <summary>
-/// A cluster in one process, for specs: real servers, each with a journal that survives crashes; virtual time, which moves only where the
-/// spec waits; and a network in the spec's hand. After each event everything comes to rest and Raft's invariants are checked, so a spec
-/// runs the same way each time.
+/// Runs real servers in one process, with journals that survive crashes and a network that the test controls. Virtual time advances only
+/// while the test waits. After each event, the kit waits until all actors are idle and checks Raft's invariants, so runs are repeatable.
 /// </summary>
 public abstract class RaftTestKit : VirtualTimeTestKit
 {
@@ -23,16 +26,14 @@ public abstract class RaftTestKit : VirtualTimeTestKit
     private readonly string? _snapshotRoot;
     private bool _started;
 
-    /// <summary>Makes a cluster; its servers start with the first wait.</summary>
-    /// <param name="servers">How many servers: node1, node2 and so on.</param>
-    /// <param name="stateMachine">Makes a server's state machine; without it each command is answered with itself.</param>
-    /// <param name="config">Settings over the defaults, such as <c>akka-raft.pre-vote = off</c>.</param>
-    /// <param name="seed">Seeds election timeouts and the network's chances.</param>
-    /// <param name="output">Where the log goes.</param>
-    /// <param name="joining">How many more servers there are that wait to be added to the cluster.</param>
-    /// <param name="snapshots">
-    /// Whether servers take snapshots, into folders that are removed with the spec; the configuration says how often.
-    /// </param>
+    /// <summary>Creates a cluster. Its servers start at the first wait.</summary>
+    /// <param name="servers">The number of servers, named node1, node2 and so on.</param>
+    /// <param name="stateMachine">Creates a state machine. The default echoes each command.</param>
+    /// <param name="config">HOCON overrides, such as <c>akka-raft.pre-vote = off</c>.</param>
+    /// <param name="seed">The seed for election timeouts and network faults.</param>
+    /// <param name="output">Receives the log.</param>
+    /// <param name="joining">The number of extra servers that wait to be added.</param>
+    /// <param name="snapshots">Whether servers take snapshots, in temporary folders.</param>
     protected RaftTestKit(
         int servers = 3,
         Func<IStateMachine>? stateMachine = null,
@@ -63,8 +64,8 @@ public abstract class RaftTestKit : VirtualTimeTestKit
     protected IReadOnlyList<string> ContactPoints => [.. _servers.Values.Select(server => server.Address)];
 
     /// <summary>
-    /// Whether a test fails at its end if states differed, or if the state machine is not deterministic. The check creates more state machines
-    /// and applies the commands again, so turn it off for one with side effects.
+    /// Whether a test fails at its end if states differed, or if the state machine is not deterministic. The check creates more state
+    /// machines and applies the commands again, so turn it off for one with side effects.
     /// </summary>
     protected virtual bool ComparesStates => true;
 
@@ -75,19 +76,19 @@ public abstract class RaftTestKit : VirtualTimeTestKit
     protected string SnapshotFolder(ServerId server) =>
         Path.Combine(_snapshotRoot ?? throw new RaftTestException("The spec's servers take no snapshots."), server.Value);
 
-    /// <summary>What a server has said of itself when everything last came to rest.</summary>
+    /// <summary>A server's status when the cluster was last idle.</summary>
     protected RaftStatus Status(ServerId server) =>
         _servers[server].Status ?? throw new RaftTestException($"{server} has not started, or has crashed.");
 
-    /// <summary>What a server's state machine has applied in its present life.</summary>
+    /// <summary>The commands that a server has applied since it last started.</summary>
     protected IReadOnlyList<AppliedCommand> Applied(ServerId server) => _servers[server].Record.Applied;
 
-    /// <summary>What clients of a server talk to.</summary>
+    /// <summary>The server's actor, which accepts client requests.</summary>
     protected IActorRef RaftOf(ServerId server) => _servers[server].Raft ?? throw new RaftTestException($"{server} is not running.");
 
     /// <summary>
-    /// Puts a log on a server's disk before it starts: an entry of each of the given terms. Do so for all servers that begin the cluster: one
-    /// without data has to be admitted by the others.
+    /// Gives a server a log with one entry per given term before it starts. Call it for all initial members: a server without data has to
+    /// be admitted by the others.
     /// </summary>
     protected void PrepareLog(ServerId server, Term currentTerm, params long[] entryTerms)
     {
@@ -110,13 +111,10 @@ public abstract class RaftTestKit : VirtualTimeTestKit
         journal.Journal.Prepare(events);
     }
 
-    /// <summary>Makes a client as users have it. The spec waits for it too before virtual time moves on.</summary>
-    /// <param name="contactPoints">The servers that it is told of; all unless given.</param>
+    /// <summary>Creates a real client, for all servers by default. Virtual time advances only while it is idle.</summary>
     protected RaftClient CreateClient(params string[] contactPoints) => CreateClient(settings => settings, contactPoints);
 
-    /// <summary>Makes a client with settings of its own.</summary>
-    /// <param name="change">Changes the system's settings.</param>
-    /// <param name="contactPoints">The servers that it is told of; all unless given.</param>
+    /// <summary>Creates a client with modified settings, for all servers by default.</summary>
     protected RaftClient CreateClient(Func<RaftClientSettings, RaftClientSettings> change, params string[] contactPoints)
     {
         var settings = change(RaftClientSettings.From(Sys.Settings.Config));
@@ -125,23 +123,23 @@ public abstract class RaftTestKit : VirtualTimeTestKit
         return client;
     }
 
-    /// <summary>Has the spec wait for an actor of its own too before virtual time moves on.</summary>
+    /// <summary>Makes virtual time wait for this actor's mailbox too.</summary>
     protected void WaitFor(IActorRef actor) => _others.Add(actor);
 
-    /// <summary>Sends a command to one server, which may pass it on.</summary>
+    /// <summary>Sends a command to one server, which may forward it.</summary>
     protected TestRequest Propose(ServerId server, object command) => _client.Propose(Gate(server), command);
 
-    /// <summary>Asks one server for a change of members; it may pass that on.</summary>
+    /// <summary>Sends a membership change to one server, which may forward it.</summary>
     protected TestRequest ChangeMembers(ServerId server, params IReadOnlyList<MemberChange> changes) =>
         _client.ChangeMembers(Gate(server), changes);
 
-    /// <summary>The address that a server is known by.</summary>
+    /// <summary>A server's address.</summary>
     protected string AddressOf(ServerId server) => _servers[server].Address;
 
-    /// <summary>Sends a query to one server, which may pass it on.</summary>
+    /// <summary>Sends a query to one server, which may forward it.</summary>
     protected TestRequest Query(ServerId server, object query) => _client.Query(Gate(server), query);
 
-    /// <summary>Stops a server at once, with all that is not on its disk.</summary>
+    /// <summary>Stops a server immediately. It loses everything that is not on disk.</summary>
     protected async Task Crash(ServerId server)
     {
         await _servers[server].Crash(Sys).ConfigureAwait(false);
@@ -149,7 +147,7 @@ public abstract class RaftTestKit : VirtualTimeTestKit
         await Settle().ConfigureAwait(false);
     }
 
-    /// <summary>Tells a server to stop, as <see cref="Raft.StopAsync"/> does, and waits until it has.</summary>
+    /// <summary>Stops a server gracefully, like <see cref="Raft.StopAsync"/>.</summary>
     protected async Task Stop(ServerId server)
     {
         await Settle().ConfigureAwait(false);
@@ -165,7 +163,7 @@ public abstract class RaftTestKit : VirtualTimeTestKit
         await Settle().ConfigureAwait(false);
     }
 
-    /// <summary>Stops a server if it runs, and starts it with other code, which it keeps in later restarts.</summary>
+    /// <summary>Restarts a server with a new state machine factory, which later restarts use too.</summary>
     protected async Task Upgrade(ServerId server, Func<IStateMachine> stateMachine)
     {
         await Settle().ConfigureAwait(false);
@@ -174,7 +172,7 @@ public abstract class RaftTestKit : VirtualTimeTestKit
         await Restart(server).ConfigureAwait(false);
     }
 
-    /// <summary>Stops a server's state machine within a command, until <see cref="ReleaseStateMachine"/>.</summary>
+    /// <summary>Blocks a server's state machine at its next command, until <see cref="ReleaseStateMachine"/>.</summary>
     protected void HoldStateMachine(ServerId server) => _servers[server].Record.Hold();
 
     /// <summary>Ends <see cref="HoldStateMachine"/>.</summary>
@@ -195,7 +193,7 @@ public abstract class RaftTestKit : VirtualTimeTestKit
     }
 
     /// <summary>Waits for a leader that a majority follows.</summary>
-    /// <param name="except">Servers that do not count, such as one that is cut off and still believes that it leads.</param>
+    /// <param name="except">Servers to ignore, such as a partitioned former leader.</param>
     protected async Task<ServerId> AwaitLeader(params ServerId[] except)
     {
         ServerId? leader = null;
@@ -203,7 +201,7 @@ public abstract class RaftTestKit : VirtualTimeTestKit
         return leader!.Value;
     }
 
-    /// <summary>Makes a server the leader: the others' requests for votes are lost until it leads.</summary>
+    /// <summary>Makes a server the leader by dropping the others' vote requests until it wins.</summary>
     protected async Task Elect(ServerId server)
     {
         var preVotes = Network.Drop<PreVote>(when: message => message.From != server);
@@ -280,7 +278,7 @@ public abstract class RaftTestKit : VirtualTimeTestKit
             && HaveSameEntries(server.Journal.Entries, first.Journal.Entries));
     }
 
-    /// <summary>Whether the entries are the same as far as both have them: each may have cut off its log's head elsewhere.</summary>
+    /// <summary>Compares only the common suffix, because each log may be compacted at a different index.</summary>
     private static bool HaveSameEntries(IReadOnlyList<LogEntry> left, IReadOnlyList<LogEntry> right)
     {
         var count = Math.Min(left.Count, right.Count);
@@ -292,7 +290,6 @@ public abstract class RaftTestKit : VirtualTimeTestKit
     private protected override string Describe() =>
         string.Join(Environment.NewLine, _servers.Values.Select(server => $"  {server.Id}: {server.Describe()}"));
 
-    /// <summary>Waits until nothing moves any more, and checks the invariants.</summary>
     private protected override async Task Settle()
     {
         if (!_started)
@@ -310,7 +307,7 @@ public abstract class RaftTestKit : VirtualTimeTestKit
             var before = Activity();
             await Task.WhenAll(_servers.Values.Select(server => server.Look(_client))).ConfigureAwait(false);
 
-            // A client takes an answer in one message and acts on it in the next.
+            // Twice, because a client receives a reply in one message and acts on it in the next.
             await Task.WhenAll(_clients.Select(client => client.Actor.PassedBarrier())).ConfigureAwait(false);
             await Task.WhenAll(_clients.Select(client => client.Actor.PassedBarrier())).ConfigureAwait(false);
             await Task.WhenAll(_others.Select(other => other.PassedBarrier())).ConfigureAwait(false);

@@ -1,14 +1,13 @@
 using AkkaRaft.Core;
+using AkkaRaft.Core.Log;
 using AkkaRaft.StateMachine;
 
 namespace AkkaRaft.TestKit;
 
 /// <summary>A command that a server has applied.</summary>
-/// <param name="Index">Its place in the log.</param>
-/// <param name="Command">The command.</param>
 public sealed record AppliedCommand(LogIndex Index, object Command);
 
-/// <summary>What a server's state machine has been given in its present life, and a gate that holds it up.</summary>
+/// <summary>The commands applied since the server last started, and a gate that can block the next one.</summary>
 internal sealed class StateMachineRecord
 {
     private readonly object _lock = new();
@@ -16,10 +15,8 @@ internal sealed class StateMachineRecord
     private bool _held;
     private bool _ended;
 
-    /// <summary>The code that an upgrade gave the server, or null.</summary>
     public Func<IStateMachine>? Code { get; set; }
 
-    /// <summary>One check for each state machine that the server has created.</summary>
     public System.Collections.Concurrent.ConcurrentQueue<DeterminismCheck> Checks { get; } = [];
 
     public bool IsHeld
@@ -70,7 +67,6 @@ internal sealed class StateMachineRecord
         }
     }
 
-    /// <summary>The server crashes: a command that is held up comes to no end.</summary>
     public void EndLife()
     {
         lock (_lock)
@@ -100,10 +96,6 @@ internal sealed class StateMachineRecord
     }
 }
 
-/// <summary>Records the calls to the user's state machine.</summary>
-/// <param name="inner">The user's state machine.</param>
-/// <param name="record">Receives the commands.</param>
-/// <param name="check">Receives all calls for a replay; null if the spec does not compare states.</param>
 internal class RecordingStateMachine(IStateMachine inner, StateMachineRecord record, DeterminismCheck? check)
     : ITimedStateMachine, IHistoryStateMachine, IVersionedStateMachine, IStateDigest
 {
@@ -122,7 +114,9 @@ internal class RecordingStateMachine(IStateMachine inner, StateMachineRecord rec
     public static RecordingStateMachine Around(IStateMachine inner, StateMachineRecord record, DeterminismCheck? check)
     {
         record.BeginLife();
-        return inner is ISnapshotStateMachine machine ? new WithSnapshots(machine, record, check) : new RecordingStateMachine(inner, record, check);
+        return inner is ISnapshotStateMachine machine
+            ? new WithSnapshots(machine, record, check)
+            : new RecordingStateMachine(inner, record, check);
     }
 
     public void AdvanceTime(LogIndex index, TimeSpan now)
@@ -178,9 +172,6 @@ internal class RecordingStateMachine(IStateMachine inner, StateMachineRecord rec
     }
 }
 
-/// <summary>
-/// The state machine of a spec that brings none: it answers each command with itself, and each query with the number of commands.
-/// </summary>
 internal sealed class EchoStateMachine : ISnapshotStateMachine, IStateDigest
 {
     private int _commands;

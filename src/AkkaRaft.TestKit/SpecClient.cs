@@ -2,11 +2,11 @@ using System.Collections.Concurrent;
 using Akka.Actor;
 using AkkaRaft.Client;
 using AkkaRaft.Core;
-using AkkaRaft.Serialization;
+using AkkaRaft.Core.Membership;
+using AkkaRaft.Wire;
 
 namespace AkkaRaft.TestKit;
 
-/// <summary>Sends a spec's requests, each to the server that the spec names, and takes the answers.</summary>
 internal sealed class SpecClient
 {
     private readonly ConcurrentDictionary<long, TestRequest> _requests = new();
@@ -57,7 +57,7 @@ internal sealed class SpecClient
         return request;
     }
 
-    private void Take(Answers answers)
+    private void OnAnswers(Answers answers)
     {
         foreach (var answer in answers.Items)
         {
@@ -87,7 +87,7 @@ internal sealed class SpecClient
     {
         public Collector(SpecClient client)
         {
-            Receive<Answers>(client.Take);
+            Receive<Answers>(client.OnAnswers);
             Receive<StatusAnswer>(answer =>
             {
                 if (client._statusRequests.TryRemove(answer.Id, out var completion))

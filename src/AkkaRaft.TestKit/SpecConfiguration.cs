@@ -1,25 +1,20 @@
 using System.Text;
 using Akka.Configuration;
 using AkkaRaft.Core;
+using AkkaRaft.TestKit.Time;
 
 namespace AkkaRaft.TestKit;
 
-/// <summary>The configuration of a spec's actor system, in which all servers live.</summary>
 internal static class SpecConfiguration
 {
     public const string ClusterId = "spec";
 
-    /// <summary>Merges the spec's settings with what every spec needs: virtual time and a journal for each server.</summary>
-    /// <param name="servers">How many servers begin the cluster.</param>
-    /// <param name="joining">How many more there are.</param>
-    /// <param name="config">The spec's own settings.</param>
-    /// <param name="storeNames">The name of each server's disk, unique in the process.</param>
     public static Config Of(int servers, int joining, string config, out IReadOnlyDictionary<string, string> storeNames)
     {
         var run = Guid.NewGuid().ToString("N");
         var text = new StringBuilder(
             """
-            akka.scheduler.implementation = "AkkaRaft.TestKit.VirtualScheduler, AkkaRaft.TestKit"
+            akka.scheduler.implementation = "AkkaRaft.TestKit.Time.VirtualScheduler, AkkaRaft.TestKit"
             akka.persistence.journal-plugin-fallback.replay-filter.mode = fail
 
             # Nothing pauses a server in virtual time, so specs use the timeouts of the paper.

@@ -7,8 +7,8 @@ using Akka.Persistence;
 namespace AkkaRaft.TestKit;
 
 /// <summary>
-/// A journal whose records live in a <see cref="JournalStore"/>, which outlives crashes of its server. A plugin for specs, one for each
-/// server. It speaks the journals' messages itself, as Akka's base class for journals has changed its signatures among the versions 1.5.
+/// A journal plugin backed by a <see cref="JournalStore"/>, which survives server crashes. It handles the journal protocol directly,
+/// because the signatures of Akka's base class differ between 1.5 releases.
 /// </summary>
 public sealed class TestJournal : ReceiveActor
 {
@@ -37,7 +37,7 @@ public sealed class TestJournal : ReceiveActor
             result => self.Tell(new WriteEnded(request, result), ActorRefs.NoSender), TaskScheduler.Default);
     }
 
-    // A persistent actor has one write under way at a time, so that the answers need not be put in order.
+    // A persistent actor has one write in flight at a time, so replies need no reordering.
     private void OnWriteEnded(WriteEnded ended)
     {
         var (request, result) = ended;

@@ -1,18 +1,17 @@
 using Akka.Actor;
 using AkkaRaft.Core;
-using AkkaRaft.Server;
+using AkkaRaft.Core.Messages;
+using AkkaRaft.Peers;
 
 namespace AkkaRaft.TestKit;
 
 /// <summary>
-/// The network between the servers of a <see cref="RaftTestKit"/>, in the test's hand. Messages arrive at once and in order unless a rule
-/// or a cut says otherwise. Clients are not on it.
+/// The network between the servers of a <see cref="RaftTestKit"/>. Messages arrive immediately and in order, unless a rule or a cut
+/// applies. Clients bypass it.
 /// </summary>
 public sealed class TestNetwork
 {
-    /// <summary>The most messages that are kept for <see cref="Captured{T}"/>; the oldest go first.</summary>
     private const int MaxCaptured = 100_000;
-
     private readonly Lock _lock = new();
     private readonly List<NetworkRule> _rules = [];
     private readonly HashSet<(ServerId From, ServerId To)> _cuts = [];
@@ -30,21 +29,20 @@ public sealed class TestNetwork
         _random = new Random(seed);
     }
 
-    /// <summary>Rises with each message that a server sends.</summary>
     internal long Activity => Interlocked.Read(ref _passed);
 
     /// <summary>Drops messages of a type.</summary>
     /// <typeparam name="T">The type; <see cref="RaftMessage"/> for all.</typeparam>
-    /// <param name="from">Only those of this server.</param>
-    /// <param name="to">Only those for this server.</param>
-    /// <param name="when">Only those that fulfil this.</param>
-    /// <param name="probability">How many of them, from 0 to 1; drawn from the network's seed.</param>
-    /// <param name="first">Only so many; else until healed.</param>
+    /// <param name="from">Filters by sender.</param>
+    /// <param name="to">Filters by recipient.</param>
+    /// <param name="when">Filters by content.</param>
+    /// <param name="probability">The chance that a matching message is affected, from 0 to 1.</param>
+    /// <param name="first">The maximum number of messages to affect.</param>
     public NetworkRule Drop<T>(
         ServerId? from = null, ServerId? to = null, Func<T, bool>? when = null, double probability = 1, int first = int.MaxValue)
         where T : RaftMessage => Add(NetworkFault.Drop, from, to, when, probability, first, default);
 
-    /// <summary>Delays messages of a type by a fixed time; the parameters are those of <see cref="Drop{T}"/>.</summary>
+    /// <summary>Delays messages by a fixed time. See <see cref="Drop{T}"/> for the filters.</summary>
     public NetworkRule Delay<T>(
         TimeSpan by,
         ServerId? from = null,
@@ -54,9 +52,7 @@ public sealed class TestNetwork
         int first = int.MaxValue)
         where T : RaftMessage => Add(NetworkFault.Delay, from, to, when, probability, first, by);
 
-    /// <summary>
-    /// Delivers messages of a type at once and a second time after a delay; the parameters are those of <see cref="Drop{T}"/>.
-    /// </summary>
+    /// <summary>Delivers messages immediately and again after a delay. See <see cref="Drop{T}"/> for the filters.</summary>
     public NetworkRule Duplicate<T>(
         TimeSpan after,
         ServerId? from = null,
@@ -66,10 +62,7 @@ public sealed class TestNetwork
         int first = int.MaxValue)
         where T : RaftMessage => Add(NetworkFault.Duplicate, from, to, when, probability, first, after);
 
-    /// <summary>
-    /// Delays each message of a type by a time of its own, so that they overtake each other; the parameters are those of <see
-    /// cref="Drop{T}"/>.
-    /// </summary>
+    /// <summary>Reorders messages by delaying each for a random time. See <see cref="Drop{T}"/> for the filters.</summary>
     public NetworkRule Reorder<T>(
         TimeSpan within,
         ServerId? from = null,
@@ -88,7 +81,7 @@ public sealed class TestNetwork
         }
     }
 
-    /// <summary>Cuts servers off from all others; among themselves they stay connected.</summary>
+    /// <summary>Partitions these servers from the rest. They stay connected to each other.</summary>
     public void CutOff(params ServerId[] servers)
     {
         foreach (var inside in servers)
@@ -101,7 +94,7 @@ public sealed class TestNetwork
         }
     }
 
-    /// <summary>Takes one rule back.</summary>
+    /// <summary>Removes a rule.</summary>
     public void Heal(NetworkRule rule)
     {
         lock (_lock)
@@ -110,7 +103,7 @@ public sealed class TestNetwork
         }
     }
 
-    /// <summary>Takes all rules and cuts back. Messages that are delayed still arrive.</summary>
+    /// <summary>Removes all rules and cuts. Delayed messages still arrive.</summary>
     public void Heal()
     {
         lock (_lock)
@@ -120,7 +113,7 @@ public sealed class TestNetwork
         }
     }
 
-    /// <summary>The messages of a type that were sent, dropped ones among them, in order.</summary>
+    /// <summary>The sent messages of a type, in order, including dropped ones.</summary>
     public IReadOnlyList<T> Captured<T>()
         where T : RaftMessage
     {
@@ -130,7 +123,6 @@ public sealed class TestNetwork
         }
     }
 
-    /// <summary>Decides what becomes of a message; <paramref name="deliver"/> takes it to its addressee.</summary>
     internal void Pass(PeerMessage peerMessage, Action deliver)
     {
         var message = peerMessage.Message;
@@ -175,7 +167,6 @@ public sealed class TestNetwork
         Interlocked.Increment(ref _passed);
     }
 
-    /// <summary>Whether requests that one server passes on to another get through.</summary>
     internal bool IsOpen(ServerId from, ServerId to)
     {
         Interlocked.Increment(ref _passed);

@@ -7,16 +7,16 @@ public sealed class TestRequest
 {
     private volatile Outcome? _outcome;
 
-    /// <summary>Whether an answer has come.</summary>
+    /// <summary>Whether a reply has arrived.</summary>
     public bool IsAnswered => _outcome is not null;
 
     /// <summary>Whether the command is committed and applied, or the query answered.</summary>
     public bool Succeeded => _outcome is { Failure: null };
 
-    /// <summary>The command's place in the log, or the state's index that the query was answered at.</summary>
+    /// <summary>The command's log index, or the index at which the query ran.</summary>
     public LogIndex Index => _outcome?.Index ?? LogIndex.Zero;
 
-    /// <summary>What the state machine answered.</summary>
+    /// <summary>The state machine's result.</summary>
     public object? Result => _outcome?.Result;
 
     /// <summary>Why there is no result, or null.</summary>

@@ -1,25 +1,21 @@
 using Akka.Actor;
 using AkkaRaft.Core;
 using AkkaRaft.Core.Sessions;
-using AkkaRaft.Serialization;
+using AkkaRaft.Wire;
 
 namespace AkkaRaft.TestKit;
 
-/// <summary>A server of a spec's cluster: what runs, what its disk holds, and what it last said of itself.</summary>
 internal sealed class TestServer : IDisposable
 {
-    /// <summary>How long real time may pass until a server answers; a spec that meets it hangs for good.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
 
-    /// <summary>A question to a server that is being stopped is lost; it is asked again.</summary>
+    /// <summary>A stopping server drops status requests, so they are retried.</summary>
     private static readonly TimeSpan AskAgainAfter = TimeSpan.FromMilliseconds(250);
 
     private readonly string _storeName;
     private readonly int _seed;
     private readonly IActorRef _gate;
     private readonly string _gatePath;
-
-    /// <summary>The end of a server that was told to stop.</summary>
     private Task? _stopped;
 
     public TestServer(ServerId id, string storeName, ActorSystem system, TestNetwork network, int seed)
@@ -55,9 +51,7 @@ internal sealed class TestServer : IDisposable
 
     private ActorSelection PeerGate { get; }
 
-    /// <summary>
-    /// Each start has a name of its own, as the one before may not be free yet when its actor is known to have stopped.
-    /// </summary>
+    /// <summary>Unique per start, because a stopped actor's name may not be free yet.</summary>
     private string NameOfStart => $"raft-{Id.Value}-{Starts}";
 
     public void Start(ActorSystem system, RaftSettings settings, Func<IStateMachine> stateMachine, bool comparesStates)
@@ -89,10 +83,9 @@ internal sealed class TestServer : IDisposable
         await raft.WatchAsync().WaitAsync(Patience).ConfigureAwait(false);
     }
 
-    /// <summary>Tells the server to stop in its own time.</summary>
     public void Stop() => _stopped = AkkaRaft.Raft.StopAsync(Raft ?? throw new RaftTestException($"{Id} is not running."));
 
-    /// <summary>Asks the server how it is; the answer comes behind everything that was in its mailbox.</summary>
+    /// <summary>Refreshes the status. The server replies after all messages already in its mailbox.</summary>
     public async Task Look(SpecClient client)
     {
         var deadline = DateTime.UtcNow + Patience;
@@ -121,7 +114,6 @@ internal sealed class TestServer : IDisposable
         }
     }
 
-    /// <summary>Waits until the network has taken what peers and clients sent to the server.</summary>
     public Task PassedGates() => Task.WhenAll(_gate.PassedBarrier(), PeerGate.PassedBarrier());
 
     public string Describe() => Status is { } status

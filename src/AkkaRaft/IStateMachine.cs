@@ -1,5 +1,3 @@
-using AkkaRaft.Core;
-
 namespace AkkaRaft;
 
 /// <summary>
@@ -36,7 +34,9 @@ public interface IStateMachine
 }
 
 /// <summary>A state machine with typed commands and queries. Requests of other types never reach it.</summary>
-/// <typeparam name="TCommand">The base type of the commands: it lists them with <c>[JsonDerivedType]</c>, or has an Akka serializer.</typeparam>
+/// <typeparam name="TCommand">
+/// The base type of the commands: it lists them with <c>[JsonDerivedType]</c>, or has an Akka serializer.
+/// </typeparam>
 /// <typeparam name="TQuery">The base type of the queries, likewise.</typeparam>
 public interface IStateMachine<TCommand, TQuery> : IStateMachine
 {
@@ -75,8 +75,8 @@ public readonly record struct Acceptance
 }
 
 /// <summary>
-/// A state machine whose rules change. A new version of the rules begins at one entry of the log, on every server, after every member runs code
-/// that supports it. A replay applies each entry by the version that was active when the entry was committed.
+/// A state machine whose rules change. A new version of the rules begins at one entry of the log, on every server, after every member runs
+/// code that supports it. A replay applies each entry by the version that was active when the entry was committed.
 /// </summary>
 public interface IVersionedStateMachine : IStateMachine
 {
@@ -91,10 +91,9 @@ public interface IVersionedStateMachine : IStateMachine
     void UseRules(int version);
 
     /// <summary>
-    /// The version of the rules that a command requires. Until that version is active, the command is rejected before it enters the log. Any thread
-    /// can call this, so the answer can depend on the command alone.
+    /// The version of the rules that a command requires. Until that version is active, the command is rejected before it enters the log.
+    /// Any thread can call this, so the result must depend only on the command.
     /// </summary>
-    /// <param name="command">The command, as its serializer read it.</param>
     int RulesFor(object command) => 1;
 }
 
@@ -114,22 +113,20 @@ public interface IStateDigest
 public interface ISnapshotStateMachine : IStateMachine
 {
     /// <summary>
-    /// Captures the state as it is now, between two commands. It must be cheap, as commands wait for it: share an immutable structure, or
+    /// Captures the current state, between two commands. Commands wait for this call, so keep it cheap: share an immutable structure, or
     /// copy on write. Several captures can be in use at once: for a snapshot, a backup and a digest.
     /// </summary>
     IStateCapture Capture();
 
-    /// <summary>Takes over the state that a capture wrote. Called on a new state machine, before any command.</summary>
-    /// <param name="source">What <see cref="IStateCapture.WriteTo"/> wrote.</param>
-    /// <exception cref="InvalidDataException">It cannot be read, or a newer version wrote it.</exception>
+    /// <summary>Restores what <see cref="IStateCapture.WriteTo"/> wrote. Called on a new state machine, before any command.</summary>
+    /// <exception cref="InvalidDataException">The snapshot is unreadable, or a newer version wrote it.</exception>
     void Restore(Stream source);
 }
 
 /// <summary>The state of a state machine at one moment; commands that come later do not change it.</summary>
 public interface IStateCapture : IDisposable
 {
-    /// <summary>Writes the state out, on a thread of its own while commands are applied.</summary>
-    /// <param name="target">Takes the bytes; the format is the state machine's own and should begin with a version.</param>
+    /// <summary>Writes the state on a background thread. The format is up to you; start it with a version number.</summary>
     void WriteTo(Stream target);
 
     void IDisposable.Dispose()
@@ -143,12 +140,12 @@ public interface IStateCapture : IDisposable
 /// </summary>
 public interface ITimedStateMachine : IStateMachine
 {
-    /// <summary>Whether something waits for time to pass. While nothing does, no time is put into the log.</summary>
+    /// <summary>Whether the state has a pending deadline. Time entries are appended only while they are needed.</summary>
     bool NeedsTime { get; }
 
-    /// <summary>Time has passed.</summary>
-    /// <param name="index">The place in the log at which it has.</param>
-    /// <param name="now">The replicated time since the cluster's beginning; it never falls.</param>
+    /// <summary>Advances the replicated time.</summary>
+    /// <param name="index">The log index of the time entry.</param>
+    /// <param name="now">The replicated time since the cluster was formed. It never decreases.</param>
     void AdvanceTime(LogIndex index, TimeSpan now);
 }
 
@@ -158,22 +155,21 @@ public interface ITimedStateMachine : IStateMachine
 /// </summary>
 public interface IHistoryStateMachine : IStateMachine
 {
-    /// <summary>Another history begins, from this state. Called before all commands of that history.</summary>
-    /// <param name="index">The place in the log at which it begins.</param>
+    /// <summary>Called at the log index where a new history begins, before any command of that history.</summary>
     void BeginHistory(LogIndex index);
 }
 
 /// <summary>
-/// What <see cref="IStateMachine.Query"/> returns while there is no answer yet. The server keeps the query, and runs it again until there is one, or
-/// until <c>akka-raft.query-wait-max</c> is over.
+/// Return this from <see cref="IStateMachine.Query"/> if there is no answer yet. The server reruns the query until it has an answer or
+/// <c>akka-raft.query-wait-max</c> expires.
 /// </summary>
 /// <remarks>
-/// <see cref="Instance"/> has the query run after each batch of commands, so thousands of waiting queries slow down writes. To avoid that, derive a
-/// class and call <see cref="Wake"/> when the query may have an answer: until then the query costs nothing.
+/// <see cref="Instance"/> reruns the query after each batch of commands, so thousands of waiting queries slow down writes. To avoid that,
+/// derive a class and call <see cref="Wake"/> when the query may have an answer.
 /// </remarks>
 public class BlockingQuery
 {
-    /// <summary>Runs the query again each time commands were applied.</summary>
+    /// <summary>Reruns the query after each batch of commands.</summary>
     public static readonly BlockingQuery Instance = new();
 
     /// <summary>Creates a wait that <see cref="Wake"/> ends.</summary>
@@ -181,11 +177,10 @@ public class BlockingQuery
     {
     }
 
-    /// <summary>Takes the query to run next.</summary>
     internal Action<object>? Woken { get; set; }
 
-    /// <summary>Has a query run after the commands that are being applied. Only the first call has an effect.</summary>
-    /// <param name="query">The query: the original one, or one that continues where that one stopped.</param>
+    /// <summary>Runs a query after the current batch of commands. Only the first call has an effect.</summary>
+    /// <param name="query">The original query, or one that continues where it stopped.</param>
     protected void Wake(object query)
     {
         var woken = Woken;
@@ -193,7 +188,7 @@ public class BlockingQuery
         woken?.Invoke(query);
     }
 
-    /// <summary>The wait is over, and nobody will run the query again. Release what refers to it.</summary>
+    /// <summary>Called when the wait ends and the query will not run again. Release any references to it.</summary>
     /// <returns>The answer; null if the query fails because it has timed out.</returns>
     protected internal virtual object? End() => null;
 }

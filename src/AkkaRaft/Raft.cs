@@ -4,16 +4,11 @@ using Akka.Configuration;
 using Akka.Event;
 using Akka.Remote;
 using Akka.Remote.Serialization;
-using AkkaRaft.Core;
-using AkkaRaft.Discovery;
-using AkkaRaft.Serialization;
-using AkkaRaft.Server;
 
 namespace AkkaRaft;
 
 /// <summary>
-/// Starts Raft servers in actor systems. It has no instances, and is no static class, so that it can be the key of a server's actor in
-/// Akka.Hosting's registry: <c>IRequiredActor&lt;Raft&gt;</c>.
+/// Starts Raft servers. The class is not static so that it can be a key in Akka.Hosting's registry: <c>IRequiredActor&lt;Raft&gt;</c>.
 /// </summary>
 public sealed class Raft
 {
@@ -24,31 +19,27 @@ public sealed class Raft
     }
 
     /// <summary>
-    /// AkkaRaft's defaults, from its <c>reference.conf</c>: to be put behind a system's own configuration with <c>WithFallback</c>. Most of
-    /// them are found without that; what Akka.Remote needs to connect again soon to a server that was lost is not.
+    /// The defaults from <c>reference.conf</c>. Add them with <c>WithFallback</c> before you create the actor system. Most defaults load
+    /// without this, but the settings that make Akka.Remote reconnect quickly do not.
     /// </summary>
     public static Config DefaultConfig => Reference.Value;
 
-    /// <summary>Starts the server that the system's configuration describes under <c>akka-raft</c>, as <c>/user/raft</c>.</summary>
-    /// <param name="system">The system, which is reached at the address that the configuration gives this server.</param>
-    /// <param name="stateMachine">Makes an empty state machine; called for each run of the server.</param>
-    /// <returns>
-    /// What clients talk to. It keeps the server running and starts it again when it fails; stop it with <c>system.Stop</c>.
-    /// </returns>
-    /// <exception cref="RaftConfigurationException">The configuration is wrong.</exception>
+    /// <summary>Starts the server configured under <c>akka-raft</c>, as <c>/user/raft</c>.</summary>
+    /// <param name="system">The actor system. Its address must match this server's member address.</param>
+    /// <param name="stateMachine">Creates an empty state machine each time the server starts.</param>
+    /// <returns>The actor that receives client requests and restarts the server if it fails.</returns>
+    /// <exception cref="RaftConfigurationException">The configuration is invalid.</exception>
     public static IActorRef Start(ActorSystem system, Func<IStateMachine> stateMachine) =>
         Start(system, stateMachine, SettingsOf(system));
 
-    /// <summary>Starts a server with settings of the caller's; one system may run several under different names.</summary>
-    /// <param name="system">The system, which is reached at the address that the settings give this server.</param>
-    /// <param name="stateMachine">Makes an empty state machine; called for each run of the server.</param>
+    /// <summary>Starts a server with the given settings. One system can run several servers under different names.</summary>
+    /// <param name="system">The actor system. Its address must match this server's member address.</param>
+    /// <param name="stateMachine">Creates an empty state machine each time the server starts.</param>
     /// <param name="settings">The server's settings.</param>
-    /// <param name="name">The actor's name under <c>/user</c>; members' addresses must name it when it is not <c>raft</c>.</param>
-    /// <returns>
-    /// What clients talk to. It keeps the server running and starts it again when it fails; stop it with <c>system.Stop</c>.
-    /// </returns>
+    /// <param name="name">The actor's name under <c>/user</c>. Member addresses must include it unless it is <c>raft</c>.</param>
+    /// <returns>The actor that receives client requests and restarts the server if it fails.</returns>
     /// <exception cref="RaftConfigurationException">
-    /// The system is reached at another address than the settings say, or a package that the journal needs is missing.
+    /// The system's address differs from the settings, or a journal package is missing.
     /// </exception>
     public static IActorRef Start(ActorSystem system, Func<IStateMachine> stateMachine, RaftSettings settings, string name = "raft")
     {
@@ -66,19 +57,15 @@ public sealed class Raft
 
         PluginPackages.Check(system, settings);
 
-        // Loaded here: a system's defaults must not grow in two threads at once, as when the actors of several servers load it.
+        // Load the extension here: adding defaults to a system is not thread-safe, and several servers may start at once.
         Akka.Persistence.Persistence.Instance.Apply(system);
         var stateMachines = new StateMachineFactory(stateMachine, new PayloadCodec(system, settings.AllowJsonPayloads));
         return system.ActorOf(RaftSupervisor.PropsOf(settings, stateMachines, discovery), name);
     }
 
     /// <summary>Waits until a server has read its journal and is ready.</summary>
-    /// <param name="raft">What <see cref="Start(ActorSystem, Func{IStateMachine})"/> returned.</param>
-    /// <param name="cancellationToken">Ends the wait.</param>
-    /// <exception cref="RaftConfigurationException">
-    /// The journal is another server's or another cluster's; the server will not be started again.
-    /// </exception>
-    /// <exception cref="DataDamagedException">The journal or the snapshots are damaged; the server will not be started again.</exception>
+    /// <exception cref="RaftConfigurationException">The journal belongs to another server or cluster. The server stays down.</exception>
+    /// <exception cref="DataDamagedException">The journal or the snapshots are damaged. The server stays down.</exception>
     /// <exception cref="RulesUnsupportedException">The state machine's code is older than the active rules.</exception>
     public static async Task WhenStarted(IActorRef raft, CancellationToken cancellationToken = default)
     {
@@ -90,12 +77,11 @@ public sealed class Raft
     }
 
     /// <summary>
-    /// Stops a server. One that leads transfers leadership first, so that the cluster is not without a leader until it notices; that takes two
-    /// election timeouts at most. Then it stops behind its last write; a journal that does not answer delays that by
-    /// <c>akka-raft.max-write-stall</c> at most. Akka's own ways to stop an actor, or its system, lose writes that wait in the server.
+    /// Stops a server gracefully. A leader first transfers leadership, which takes at most two election timeouts. The server then waits up
+    /// to <c>akka-raft.max-write-stall</c> for its pending writes. Stopping the actor or its system directly discards those writes.
     /// </summary>
     /// <param name="raft">What <see cref="Start(ActorSystem, Func{IStateMachine})"/> returned.</param>
-    /// <param name="cancellationToken">Ends the wait, not the stopping.</param>
+    /// <param name="cancellationToken">Cancels the wait. The server still stops.</param>
     public static async Task StopAsync(IActorRef raft, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(raft);
@@ -105,12 +91,9 @@ public sealed class Raft
     }
 
     /// <summary>
-    /// Tells when a server of this system comes to lead, and when it leads no more; what that means stands at
-    /// <see cref="LeadershipEvent"/>. The same events are on the system's event stream. It begins with the present lead, if there is one,
-    /// and ends when the server is stopped. A reader that is far behind misses the oldest events; the last ones are never lost.
+    /// Streams each <see cref="LeadershipEvent"/> of a local server until the server stops. If it is already the leader, the stream starts
+    /// with that event. A slow reader misses the oldest events, never the latest.
     /// </summary>
-    /// <param name="raft">What <see cref="Start(ActorSystem, Func{IStateMachine})"/> returned, in this system.</param>
-    /// <param name="cancellationToken">Ends the stream.</param>
     public static async IAsyncEnumerable<LeadershipEvent> LeadershipAsync(
         IActorRef raft, [EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
@@ -142,7 +125,7 @@ public sealed class Raft
 
     internal static RaftSettings SettingsOf(ActorSystem system) => RaftSettings.From(SystemConfig.Of(system));
 
-    /// <summary>Makes AkkaRaft's defaults and serializers known to a system that was made without them.</summary>
+    /// <summary>Adds AkkaRaft's defaults and serializers to a system that was created without them.</summary>
     internal static void Prepare(ActorSystem system)
     {
         if (!system.Settings.Config.HasPath("akka-raft.guarded-mailbox"))
@@ -152,7 +135,7 @@ public sealed class Raft
 
         WarnOfLongGate(system);
 
-        // A system remembers what it finds for a type, so this asks for the bound type and for none of those below it.
+        // Akka caches the result per type, so look up only the bound type and none of its subtypes.
         if (system.Serialization.FindSerializerForType(typeof(IRaftWireMessage)) is not RaftMessageSerializer)
         {
             Bind(system, "akka-raft", new RaftMessageSerializer((ExtendedActorSystem)system), typeof(IRaftWireMessage), typeof(RaftEvent));
@@ -166,20 +149,20 @@ public sealed class Raft
         }
     }
 
-    /// <summary>Akka's own default is as long as a client tries: a request behind a restart would fail, and nobody knew why.</summary>
+    /// <summary>Akka's default gate equals the client timeout, so the first request after a restart would fail.</summary>
     private static void WarnOfLongGate(ActorSystem system)
     {
-        // Not from the configuration: that has AkkaRaft's value by now, and remoting has read another.
+        // Read the gate from the provider: the configuration has AkkaRaft's default by now, but remoting started without it.
         var timeout = system.Settings.Config.GetTimeSpan("akka-raft.client.timeout");
         if (((ExtendedActorSystem)system).Provider is IRemoteActorRefProvider { RemoteSettings.RetryGateClosedFor: var gate }
             && gate > timeout / 4)
         {
             system.Log.Warning(
-                "{0} is {1}: so long no server is reached again that was lost, and requests are tried for {2} (akka-raft.client.timeout). "
-                + "Put Raft.DefaultConfig behind the system's configuration, or set it to 500 ms.",
+                "{0} is {1}: Akka.Remote waits that long to reconnect, and requests time out after {2} (akka-raft.client.timeout). "
+                + "Add Raft.DefaultConfig as a fallback to the system's configuration, or set the gate to 500 ms.",
                 "akka.remote.retry-gate-closed-for",
-                SettingsReader.InWords(gate),
-                SettingsReader.InWords(timeout));
+                SettingsReader.ToText(gate),
+                SettingsReader.ToText(timeout));
         }
     }
 
@@ -192,8 +175,8 @@ public sealed class Raft
         }
     }
 
-    /// <summary>The settings have ids alone: this server's address is that of its system, and the others' are to be found.</summary>
-    private static (RaftSettings Settings, IMemberDiscovery Discovery) DiscoverByCluster(ActorSystem system, RaftSettings settings, string path)
+    private static (RaftSettings Settings, IMemberDiscovery Discovery) DiscoverByCluster(
+        ActorSystem system, RaftSettings settings, string path)
     {
         var self = new RaftMember(settings.ServerId, RaftMember.AddressIn(((ExtendedActorSystem)system).Provider.DefaultAddress, path));
         var located = settings with { Members = [self, .. settings.Members.Where(member => member.Id != self.Id)] };
@@ -209,7 +192,7 @@ public sealed class Raft
             throw new RaftConfigurationException(
                 "akka-raft.members",
                 $"'{own}' for {settings.ServerId}",
-                $"this actor system is reached at {actual}: one of the two is wrong");
+                $"this actor system's address is {actual}. The two must match");
         }
     }
 
@@ -222,8 +205,8 @@ public sealed class Raft
     }
 
     /// <summary>
-    /// What any actor may send to <c>/user/raft</c>, by <c>Ask</c> or <c>Tell</c>, from this system or, by <c>ActorSelection</c>, from
-    /// another. Each request gets one <see cref="Reply"/>. A request is no part of a session: a command that is sent twice may apply twice.
+    /// A request that any local or remote actor can send to <c>/user/raft</c> with <c>Ask</c> or <c>Tell</c>. Each request gets one
+    /// <see cref="Reply"/>. These requests use no session, so a command that is sent twice may be applied twice.
     /// </summary>
     public abstract record Request : IRaftWireMessage
     {
@@ -231,32 +214,31 @@ public sealed class Raft
         {
         }
 
-        /// <summary>The cluster that is meant; a server of any other refuses the request. Empty: the server's, whichever that is.</summary>
+        /// <summary>The target cluster; servers of other clusters reject the request. Empty matches any cluster.</summary>
         public string ClusterId { get; init; } = "";
     }
 
     /// <summary>
-    /// Asks for a command to be replicated and applied. The reply is <see cref="Committed"/>, <see cref="Rejected"/> or
-    /// <see cref="Indeterminate"/>; the last comes within <c>akka-raft.request-timeout</c> where no other does.
+    /// Proposes a command. The reply is <see cref="Committed"/>, <see cref="Rejected"/> or <see cref="Indeterminate"/>, at the latest when
+    /// <c>akka-raft.request-timeout</c> expires.
     /// </summary>
-    /// <param name="Command">The command; its type needs a serializer that the servers have too. Texts, <c>int</c>, <c>long</c> and
-    /// <c>byte[]</c> have one.</param>
+    /// <param name="Command">
+    /// The command. Sender and servers need the same serializer for it; <c>string</c>, <c>int</c>, <c>long</c> and <c>byte[]</c> have one.
+    /// </param>
     public sealed record Propose(object Command) : Request;
 
-    /// <summary>Asks the state machine. The reply is <see cref="Answered"/> or <see cref="QueryFailed"/>.</summary>
-    /// <param name="Question">What the state machine is asked; its type needs a serializer that the servers have too.</param>
+    /// <summary>Queries the state machine. The reply is <see cref="Answered"/> or <see cref="QueryFailed"/>.</summary>
+    /// <param name="Question">The query. Sender and servers need the same serializer for it.</param>
     public sealed record Query(object Question) : Request
     {
-        /// <summary>What the answer must know of, and who gives it; linearizable and the leader by default.</summary>
+        /// <summary>The required consistency; linearizable by default.</summary>
         public Consistency Consistency { get; init; }
     }
 
-    /// <summary>Asks the server that gets it how it is. The reply is <see cref="StatusReply"/>, or <see cref="Rejected"/>.</summary>
+    /// <summary>Requests the server's status. The reply is <see cref="StatusReply"/> or <see cref="Rejected"/>.</summary>
     public sealed record Status : Request
     {
-        /// <summary>
-        /// Whether the state machine's digest is wanted; it is taken behind everything that waits to be applied.
-        /// </summary>
+        /// <summary>Whether to include the state digest, which is computed after the queued entries are applied.</summary>
         public bool WithDigest { get; init; }
     }
 
@@ -269,59 +251,49 @@ public sealed class Raft
     }
 
     /// <summary>The command is committed, durable on a majority, and applied.</summary>
-    /// <param name="Index">Its place in the log.</param>
+    /// <param name="Index">The command's log index.</param>
     /// <param name="Result">What the state machine returned.</param>
     public sealed record Committed(LogIndex Index, object? Result) : Reply
     {
-        /// <summary>
-        /// Why <see cref="Result"/> is null though the state machine may have returned something: it has no serializer, or does not fit
-        /// into a frame. Null where the result is the state machine's.
-        /// </summary>
+        /// <summary>Why <see cref="Result"/> is missing (it has no serializer or exceeds the frame size); otherwise null.</summary>
         public string? NoResult { get; init; }
     }
 
-    /// <summary>The request was refused and changed nothing; a command entered no log and never will. It is safe to send it again.</summary>
-    /// <param name="Reason">Why.</param>
-    /// <param name="Message">Why, what would be right, and the facts, in a sentence.</param>
-    /// <param name="Facts">What the server that refused knows of the cluster.</param>
+    /// <summary>The request was rejected and had no effect. It is safe to retry.</summary>
     public sealed record Rejected(RejectionReason Reason, string Message, RequestFacts Facts) : Reply
     {
-        /// <summary>Where the leader is reached, as far as the server knows; it may be sent the request.</summary>
+        /// <summary>The leader's address, if known.</summary>
         public string? LeaderAddress { get; init; }
     }
 
-    /// <summary>The command may or may not be committed, now or later. Sent again, it may apply twice.</summary>
-    /// <param name="Reason">Why it is not known.</param>
-    /// <param name="Message">Why, and the facts, in a sentence.</param>
-    /// <param name="Facts">What the server that replies knows of the cluster.</param>
+    /// <summary>The command may or may not be committed, now or later. If you retry, it may be applied twice.</summary>
     public sealed record Indeterminate(IndeterminateReason Reason, string Message, RequestFacts Facts) : Reply
     {
-        /// <summary>Where the leader is reached, as far as the server knows.</summary>
+        /// <summary>The leader's address, if known.</summary>
         public string? LeaderAddress { get; init; }
     }
 
     /// <summary>The state machine has answered a query.</summary>
     /// <param name="Index">The last entry that the state machine had applied.</param>
-    /// <param name="Result">What it answered.</param>
+    /// <param name="Result">The query's result.</param>
     public sealed record Answered(LogIndex Index, object? Result) : Reply;
 
-    /// <summary>A query was not answered. It changed nothing, so it is safe to ask again.</summary>
-    /// <param name="Reason">Why a server refused it, or null when none did.</param>
-    /// <param name="Message">Why, what would be right, and the facts, in a sentence.</param>
-    /// <param name="Facts">What the server that replies knows of the cluster.</param>
+    /// <summary>The query failed. It is safe to retry.</summary>
+    /// <param name="Reason">Why a server rejected the query; null if none did.</param>
+    /// <param name="Message">The error message.</param>
+    /// <param name="Facts">The replying server's view of the cluster.</param>
     public sealed record QueryFailed(RejectionReason? Reason, string Message, RequestFacts Facts) : Reply
     {
-        /// <summary>Where the leader is reached, as far as the server knows.</summary>
+        /// <summary>The leader's address, if known.</summary>
         public string? LeaderAddress { get; init; }
 
-        /// <summary>The query waited for a state that did not come in time; ask again to go on waiting.</summary>
+        /// <summary>Whether a blocking query timed out. Send it again to keep waiting.</summary>
         public bool TimedOut { get; init; }
 
-        /// <summary>Asking again would fail again: the state machine cannot answer, or its answer cannot be told.</summary>
+        /// <summary>Whether a retry would fail too, because the state machine cannot answer or the result cannot be delivered.</summary>
         public bool IsFinal { get; init; }
     }
 
-    /// <summary>How the server is.</summary>
-    /// <param name="Status">The status; <see cref="RaftStatus.Down"/> is set where the server does not run.</param>
+    /// <summary>The server's status. <see cref="RaftStatus.Down"/> is set if the server is not running.</summary>
     public sealed record StatusReply(RaftStatus Status) : Reply;
 }

@@ -2,11 +2,12 @@ using System.Collections.Immutable;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
-using AkkaRaft.Json;
 
 namespace AkkaRaft;
 
-/// <summary>How System.Text.Json writes commands, queries, results and states. It needs no setup unless you use source generation.</summary>
+/// <summary>
+/// How System.Text.Json writes commands, queries, results and states. It needs no setup unless you use source generation.
+/// </summary>
 public static class RaftJson
 {
     private static ImmutableArray<IJsonTypeInfoResolver> _resolvers =

@@ -1,6 +1,4 @@
 using System.Text.Json;
-using AkkaRaft.Core;
-using AkkaRaft.Json;
 
 namespace AkkaRaft;
 
@@ -17,7 +15,8 @@ public interface IReturns<TResult>;
 /// </typeparam>
 /// <typeparam name="TCommand">The base type of the commands. It lists them with <c>[JsonDerivedType]</c>.</typeparam>
 /// <typeparam name="TQuery">The base type of the queries. It lists them with <c>[JsonDerivedType]</c>.</typeparam>
-public abstract class StateMachine<TState, TCommand, TQuery> : IStateMachine<TCommand, TQuery>, ISnapshotStateMachine, IVersionedStateMachine
+public abstract class StateMachine<TState, TCommand, TQuery>
+    : IStateMachine<TCommand, TQuery>, ISnapshotStateMachine, IVersionedStateMachine
 {
     private TState _state;
 

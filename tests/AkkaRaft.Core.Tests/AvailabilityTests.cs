@@ -3,13 +3,13 @@ using static AkkaRaft.Core.Tests.Harness.Story;
 
 namespace AkkaRaft.Core.Tests;
 
-/// <summary>Elections on damaged networks, with timers that run (SCENARIOS.md, "Elections and leadership").</summary>
+/// <summary>Elections on damaged networks, with timers that run.</summary>
 public class AvailabilityTests
 {
     private static readonly TimeSpan OneTimeout = new RaftOptions().ElectionTimeoutMax;
 
     [Fact]
-    public void Scenario_4_with_only_part_of_the_links_there_is_at_most_one_change_of_leader_in_a_minute()
+    public void With_only_part_of_the_links_there_is_at_most_one_change_of_leader_in_a_minute()
     {
         foreach (var leader in new[] { S1, S2, S3 })
         {
@@ -29,7 +29,7 @@ public class AvailabilityTests
     }
 
     [Fact]
-    public void Scenario_5_a_leader_that_speaks_but_cannot_hear_is_replaced_within_three_timeouts()
+    public void A_leader_that_can_send_but_not_receive_is_replaced_within_three_timeouts()
     {
         var cluster = new ScriptedCluster(3);
         cluster.Elect(S1);
@@ -43,7 +43,7 @@ public class AvailabilityTests
     }
 
     [Fact]
-    public void Scenario_5_a_leader_that_hears_but_cannot_speak_is_replaced_within_three_timeouts()
+    public void A_leader_that_can_receive_but_not_send_is_replaced_within_three_timeouts()
     {
         var cluster = new ScriptedCluster(3);
         cluster.Elect(S1);
@@ -56,7 +56,7 @@ public class AvailabilityTests
     }
 
     [Fact]
-    public void Scenario_6_one_link_cut_between_the_leader_and_a_follower_moves_no_term_and_stops_no_write()
+    public void One_link_cut_between_the_leader_and_a_follower_moves_no_term_and_stops_no_write()
     {
         var cluster = new ScriptedCluster(3);
         cluster.Elect(S1);
@@ -73,7 +73,7 @@ public class AvailabilityTests
     }
 
     [Fact]
-    public void Scenario_7_a_server_alone_for_a_thousand_timeouts_comes_back_and_disturbs_nobody()
+    public void A_server_alone_for_a_thousand_timeouts_comes_back_and_disturbs_nobody()
     {
         var cluster = new ScriptedCluster(3);
         cluster.Elect(S1);
@@ -89,7 +89,7 @@ public class AvailabilityTests
     }
 
     [Fact]
-    public void Scenario_7_so_does_the_leader_itself_with_one_change_of_term()
+    public void An_isolated_leader_rejoins_with_only_one_change_of_term()
     {
         var cluster = new ScriptedCluster(3);
         cluster.Elect(S1);
@@ -107,7 +107,7 @@ public class AvailabilityTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void Scenario_8_a_higher_term_with_a_shorter_log_does_not_block_a_mixed_cluster(bool theLaggardAsksFirst)
+    public void A_higher_term_with_a_shorter_log_does_not_block_a_mixed_cluster(bool theLaggardAsksFirst)
     {
         var with = new RaftOptions();
         var without = new RaftOptions { PreVote = false };
@@ -124,7 +124,7 @@ public class AvailabilityTests
     }
 
     [Fact]
-    public void Scenario_10_an_even_split_of_four_ends_with_a_leader_within_a_few_rounds()
+    public void An_even_split_of_four_ends_with_a_leader_within_a_few_rounds()
     {
         for (ulong seed = 0; seed < 50; seed++)
         {

@@ -17,7 +17,7 @@ public class CheckQuorumTests
     }
 
     [Fact]
-    public void A_leader_that_a_quorum_answers_goes_on_and_looks_again_when_their_answers_are_old()
+    public void A_leader_with_a_quorum_stays_and_checks_again_when_the_replies_are_old()
     {
         var scene = Scene.SettledLeader(members: 3, term: 2);
         scene.Pass(150);
@@ -33,7 +33,7 @@ public class CheckQuorumTests
     }
 
     [Fact]
-    public void One_follower_of_four_is_no_quorum()
+    public void One_follower_of_four_is_not_a_quorum()
     {
         var scene = Scene.SettledLeader(members: 5, term: 2);
         scene.Pass(150);
@@ -59,7 +59,7 @@ public class CheckQuorumTests
     }
 
     [Fact]
-    public void Scenario_9_a_leader_that_was_paused_acknowledges_nothing_when_it_wakes()
+    public void A_leader_that_was_paused_acknowledges_nothing_when_it_wakes()
     {
         var scene = Scene.SettledLeader(members: 3, term: 2);
         scene.Propose(1);
@@ -74,7 +74,7 @@ public class CheckQuorumTests
     }
 
     [Fact]
-    public void Scenario_9_whatever_a_leader_hears_first_when_it_wakes_it_leads_no_more()
+    public void A_paused_leader_steps_down_whichever_input_arrives_first()
     {
         Func<Scene, IReadOnlyList<RaftEffect>>[] inputs =
         [
@@ -118,7 +118,7 @@ public class CheckQuorumTests
     }
 
     [Fact]
-    public void A_follower_that_hears_its_leader_does_not_even_take_the_term_of_a_candidate()
+    public void A_follower_with_an_active_leader_ignores_the_term_of_a_candidate()
     {
         using var mark = CoverageMark.Expect();
         var scene = Scene.FollowerOf(S2, term: 3);
@@ -151,7 +151,7 @@ public class CheckQuorumTests
     }
 
     [Fact]
-    public void With_check_quorum_off_a_candidate_of_a_later_term_is_heard_though_a_leader_is()
+    public void Without_check_quorum_a_candidate_of_a_later_term_is_accepted_despite_an_active_leader()
     {
         var scene = Scene.FollowerOf(S2, term: 3, options: Settings with { CheckQuorum = false });
 
@@ -161,7 +161,7 @@ public class CheckQuorumTests
     }
 
     [Fact]
-    public void A_leader_that_hears_a_later_term_in_an_answer_follows_whatever_its_quorum_says()
+    public void A_leader_steps_down_on_a_reply_with_a_later_term_despite_its_quorum()
     {
         var scene = Scene.SettledLeader(term: 2);
 

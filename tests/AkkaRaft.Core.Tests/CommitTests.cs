@@ -39,7 +39,7 @@ public class CommitTests
     }
 
     [Fact]
-    public void An_entry_of_an_earlier_term_commits_only_behind_one_of_the_current()
+    public void An_entry_of_an_earlier_term_commits_only_with_one_of_the_current_term()
     {
         var scene = Scene.Leader(members: 3, term: 4, log: [1, 2, 2]);
 
@@ -50,7 +50,7 @@ public class CommitTests
     }
 
     [Fact]
-    public void The_client_is_told_of_its_own_entry_and_no_other()
+    public void The_client_is_notified_only_of_its_own_entry()
     {
         var scene = Scene.SettledLeader(members: 3, term: 2);
         scene.Propose(7, 8);

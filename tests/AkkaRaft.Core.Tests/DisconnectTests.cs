@@ -47,7 +47,7 @@ public class DisconnectTests
     }
 
     [Fact]
-    public void Whoever_has_lost_the_leader_as_well_says_yes_and_nothing_is_written_for_it()
+    public void A_follower_that_also_lost_the_leader_grants_the_pre_vote_without_a_write()
     {
         var scene = Scene.FollowerOf(S2, term: 1);
         scene.Receive(new PreVote(S3, S1, T(1), LogIndex.Zero, Term.Zero)).ShouldBe("to s3: pre-vote no for 1, term 1");
@@ -60,7 +60,7 @@ public class DisconnectTests
     }
 
     [Fact]
-    public void A_leader_that_is_heard_again_is_followed_and_protected_as_before()
+    public void A_leader_that_reconnects_is_followed_and_protected_as_before()
     {
         var scene = Scene.FollowerOf(S2, term: 1);
         Disconnect(scene, S2);
@@ -74,7 +74,7 @@ public class DisconnectTests
     }
 
     [Fact]
-    public void Those_who_hear_the_leader_keep_it()
+    public void Followers_that_are_still_connected_keep_the_leader()
     {
         var scene = Asking();
 
@@ -101,7 +101,7 @@ public class DisconnectTests
     }
 
     [Fact]
-    public void Whoever_has_said_yes_lets_the_other_try_first()
+    public void A_server_that_granted_a_pre_vote_lets_the_other_try_first()
     {
         var scene = Scene.FollowerOf(S2, term: 1);
         Disconnect(scene, S2);
@@ -130,7 +130,7 @@ public class DisconnectTests
     }
 
     [Fact]
-    public void Whoever_waits_for_an_election_timeout_steps_back_for_nobody()
+    public void A_server_that_waits_for_an_election_timeout_does_not_yield()
     {
         var scene = Scene.PreCandidate();
 

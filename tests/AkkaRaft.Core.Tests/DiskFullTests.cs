@@ -13,7 +13,7 @@ public class DiskFullTests
     }
 
     [Fact]
-    public void Where_nobody_takes_the_lead_proposals_are_refused_with_that_reason_and_reads_go_on()
+    public void Without_a_successor_proposals_are_refused_as_disk_full_and_reads_continue()
     {
         var scene = FullLeader();
 

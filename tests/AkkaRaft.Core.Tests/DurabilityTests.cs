@@ -129,7 +129,7 @@ public class DurabilityTests
     }
 
     [Fact]
-    public void A_follower_with_a_stalled_disk_still_confirms_the_lead_for_reads()
+    public void A_follower_with_a_stalled_disk_still_confirms_leadership_for_reads()
     {
         var cluster = new ScriptedCluster(2);
         cluster.Elect(S1);
@@ -144,7 +144,7 @@ public class DurabilityTests
     }
 
     [Fact]
-    public void Scenario_41_a_disk_that_takes_twice_the_election_timeout_costs_at_most_one_election()
+    public void A_disk_that_takes_twice_the_election_timeout_costs_at_most_one_election()
     {
         foreach (var slow in new[] { S1, S2 })
         {
@@ -161,7 +161,7 @@ public class DurabilityTests
     }
 
     [Fact]
-    public void Scenario_41_a_leader_whose_disk_has_stopped_for_good_gives_up_and_does_not_campaign()
+    public void A_leader_whose_disk_has_stopped_for_good_gives_up_and_does_not_campaign()
     {
         var cluster = new ScriptedCluster(3);
         cluster.Elect(S1);
@@ -195,7 +195,7 @@ public class DurabilityTests
     }
 
     [Fact]
-    public void Scenario_41_a_leader_of_one_whose_disk_has_stopped_tells_its_clients()
+    public void A_leader_of_one_whose_disk_has_stopped_tells_its_clients()
     {
         var scene = Scene.Leader(members: 1, term: 2);
         scene.Propose(1);
@@ -208,7 +208,7 @@ public class DurabilityTests
     }
 
     [Fact]
-    public void Scenario_41_a_leader_whose_own_disk_stalls_keeps_its_lead_and_commits_with_the_others()
+    public void A_leader_whose_own_disk_stalls_stays_leader_and_commits_with_the_others()
     {
         var cluster = new ScriptedCluster(3);
         cluster.Elect(S1);

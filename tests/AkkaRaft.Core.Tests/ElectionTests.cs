@@ -59,7 +59,7 @@ public class ElectionTests
     }
 
     [Fact]
-    public void Scenario_1_a_vote_that_was_written_is_kept_through_a_crash()
+    public void A_vote_that_was_written_is_kept_through_a_crash()
     {
         var beforeTheAnswer = new Scene(Disk(Members(3), term: 2, vote: S2), Plain);
 
@@ -68,7 +68,7 @@ public class ElectionTests
     }
 
     [Fact]
-    public void Scenario_1_a_vote_that_was_lost_with_the_disk_had_not_been_answered()
+    public void A_vote_that_was_lost_with_the_disk_had_not_been_answered()
     {
         var cluster = new ScriptedCluster(3, Plain);
         cluster.StallDisk(S1);
@@ -84,7 +84,7 @@ public class ElectionTests
     }
 
     [Fact]
-    public void Scenario_2_a_vote_that_comes_twice_counts_once()
+    public void A_vote_that_comes_twice_counts_once()
     {
         var scene = Scene.Candidate(members: 5, term: 2, options: Plain);
 
@@ -95,7 +95,7 @@ public class ElectionTests
     }
 
     [Fact]
-    public void Scenario_3_a_majority_of_refusals_ends_a_candidacy_at_once()
+    public void A_majority_of_refusals_ends_a_candidacy_at_once()
     {
         var scene = Scene.Candidate(members: 3, term: 2, options: Plain);
 
@@ -110,7 +110,7 @@ public class ElectionTests
     }
 
     [Fact]
-    public void A_candidate_that_hears_the_leader_of_its_term_follows_it()
+    public void A_candidate_follows_the_leader_of_its_term()
     {
         var scene = Scene.Candidate(term: 2, options: Plain);
 
@@ -176,7 +176,7 @@ public class ElectionTests
     }
 
     [Fact]
-    public void A_candidate_of_an_earlier_term_hears_the_current_one()
+    public void A_candidate_of_an_earlier_term_is_sent_the_current_term()
     {
         var scene = Scene.Follower(term: 5, options: Plain);
 
@@ -192,7 +192,7 @@ public class ElectionTests
     }
 
     [Fact]
-    public void A_leader_that_hears_of_a_later_term_follows()
+    public void A_leader_that_sees_a_later_term_becomes_a_follower()
     {
         var scene = Scene.Leader(term: 2, options: Plain);
 
@@ -201,7 +201,7 @@ public class ElectionTests
     }
 
     [Fact]
-    public void A_server_that_is_no_voter_never_campaigns()
+    public void A_non_voter_never_campaigns()
     {
         var learner = new ClusterConfiguration([S2, S3], [], [S1], []);
 

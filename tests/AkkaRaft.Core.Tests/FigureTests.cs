@@ -7,7 +7,7 @@ namespace AkkaRaft.Core.Tests;
 public class FigureTests
 {
     [Fact]
-    public void Scenario_15_figure_7_all_six_followers_converge_in_round_trips_that_grow_with_terms()
+    public void Figure_7_all_six_followers_converge_in_round_trips_that_grow_with_terms()
     {
         var logs = new Dictionary<ServerId, long[]>
         {
@@ -30,7 +30,7 @@ public class FigureTests
     }
 
     [Fact]
-    public void Scenario_15_long_conflicts_are_skipped_a_term_at_a_time()
+    public void Long_conflicts_are_skipped_a_term_at_a_time()
     {
         long[] LogOf(params long[] terms) => [.. terms.SelectMany(term => Enumerable.Repeat(term, 1000))];
         var logs = new Dictionary<ServerId, long[]> { [S1] = LogOf(1, 3, 5), [S2] = LogOf(1, 2, 4), [S3] = LogOf(1, 3, 5) };
@@ -44,7 +44,7 @@ public class FigureTests
     }
 
     [Fact]
-    public void Scenario_11_figure_8_an_entry_of_an_earlier_term_on_a_majority_can_still_be_replaced()
+    public void Figure_8_an_entry_of_an_earlier_term_on_a_majority_can_still_be_replaced()
     {
         var cluster = EntryOfTermTwoOnAMajority();
         Assert.Equal(I(0), cluster[S1].CommitIndex);
@@ -57,7 +57,7 @@ public class FigureTests
     }
 
     [Fact]
-    public void Scenario_11_figure_8_behind_an_entry_of_the_current_term_it_is_committed_and_stays()
+    public void Figure_8_an_earlier_entry_commits_with_one_of_the_current_term_and_stays()
     {
         var cluster = EntryOfTermTwoOnAMajority();
         cluster.HeartbeatTimeout(S1);

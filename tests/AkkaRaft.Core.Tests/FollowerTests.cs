@@ -33,7 +33,7 @@ public class FollowerTests
     }
 
     [Fact]
-    public void What_the_leader_has_committed_is_applied_as_far_as_the_request_reaches()
+    public void Committed_entries_are_applied_only_up_to_the_end_of_the_request()
     {
         var scene = Scene.FollowerOf(S2, term: 1, log: [1, 1, 1]);
 
@@ -63,7 +63,7 @@ public class FollowerTests
     }
 
     [Fact]
-    public void A_request_behind_a_missing_entry_is_refused_with_the_end_of_the_log()
+    public void A_request_after_a_missing_entry_is_refused_with_the_end_of_the_log()
     {
         var scene = Scene.FollowerOf(S2, term: 3, log: [1, 1]);
 
@@ -71,7 +71,7 @@ public class FollowerTests
     }
 
     [Fact]
-    public void A_request_behind_an_entry_of_another_term_is_refused_with_the_end_of_an_earlier_term()
+    public void A_request_after_an_entry_of_another_term_is_refused_with_the_end_of_an_earlier_term()
     {
         var scene = Scene.FollowerOf(S2, term: 6, log: [1, 1, 2, 4, 4, 4]);
 
@@ -80,7 +80,7 @@ public class FollowerTests
     }
 
     [Fact]
-    public void A_conflicting_entry_and_all_behind_it_are_replaced()
+    public void A_conflicting_entry_and_all_later_ones_are_replaced()
     {
         var scene = Scene.FollowerOf(S2, term: 3, log: [1, 2, 2, 2]);
 
@@ -98,7 +98,7 @@ public class FollowerTests
     }
 
     [Fact]
-    public void Scenario_13_an_answer_acknowledges_only_what_its_own_request_covered()
+    public void An_answer_acknowledges_only_what_its_own_request_covered()
     {
         var scene = Scene.FollowerOf(S2, term: 2, log: [1, 1, 1, 1]);
 
@@ -106,7 +106,7 @@ public class FollowerTests
     }
 
     [Fact]
-    public void Scenario_14_an_old_request_whose_entries_are_held_already_cuts_nothing()
+    public void An_old_request_whose_entries_are_held_already_cuts_nothing()
     {
         var scene = Scene.FollowerOf(S2, term: 1, log: [1, 1, 1, 1]);
 
@@ -116,7 +116,7 @@ public class FollowerTests
     }
 
     [Fact]
-    public void A_leader_of_an_earlier_term_hears_the_current_one_and_nothing_else()
+    public void A_leader_of_an_earlier_term_is_sent_only_the_current_term()
     {
         var scene = Scene.Follower(term: 5, log: [1, 1]);
 

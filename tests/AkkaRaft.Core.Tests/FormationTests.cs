@@ -152,7 +152,7 @@ public class FormationTests
     }
 
     [Fact]
-    public void Members_that_have_all_lost_their_disks_form_a_cluster_although_one_has_heard_the_former_leader()
+    public void Members_that_all_lost_their_disks_form_a_cluster_despite_a_message_from_the_former_leader()
     {
         var cluster = NewCluster();
         var former = cluster[S1].History;
@@ -223,15 +223,15 @@ public class FormationTests
         var scene = Founder(Members(3));
         Confirm(scene, S3, 30);
 
-        Assert.Equal("s3 responds, so the cluster can be formed with it", scene.Server.WhyNotFormWithout([S3]));
-        Assert.Equal("name some of the members other than s1: s2, s3", scene.Server.WhyNotFormWithout([S4]));
+        Assert.Equal("s3 is responding, so the cluster can be formed with it", scene.Server.WhyNotFormWithout([S3]));
+        Assert.Equal("specify one or more members other than s1: s2, s3", scene.Server.WhyNotFormWithout([S4]));
         scene.Step(new FormCluster(scene.Now, [S3])).ShouldBe();
     }
 
     [Fact]
     public void Servers_of_different_histories_refuse_each_other_and_report_it_once()
     {
-        var other = new AppendEntries(S2, S1, T(9), I(0), T(0), Log(9), I(1), 1);
+        var other = new AppendEntries(S2, S1, T(9), I(0), T(0), LogOfTerms(9), I(1), 1);
         var own = Formed((S1, 10), (S2, 20), (S3, 30));
         var scene = new Scene(DiskOf(own, 7), incarnation: 10);
 
@@ -297,7 +297,7 @@ public class FormationTests
         Confirm(scene, S2, 20);
 
         scene.Receive(new JoinReply(S3, S1, T(4), Members(3), I(0)), incarnation: 30, history: 7);
-        scene.Receive(new AppendEntries(S3, S1, T(9), I(0), T(0), Log(9), I(1), 1), incarnation: 30, history: 7).ShouldBe();
+        scene.Receive(new AppendEntries(S3, S1, T(9), I(0), T(0), LogOfTerms(9), I(1), 1), incarnation: 30, history: 7).ShouldBe();
 
         Assert.Equal((0, I(2)), (scene.Server.History, scene.Server.LastLogIndex));
     }
@@ -307,7 +307,7 @@ public class FormationTests
         var state = new PersistentState();
         state.Replay(new Bootstrapped(initial));
         state.Replay(new TermAndVote(T(1), null, history));
-        state.Replay(new EntriesAppended(Log(1, 1)));
+        state.Replay(new EntriesAppended(LogOfTerms(1, 1)));
         return state;
     }
 

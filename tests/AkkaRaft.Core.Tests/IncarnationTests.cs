@@ -24,7 +24,7 @@ public class IncarnationTests
     }
 
     [Fact]
-    public void Nor_does_it_keep_a_leader_in_its_lead_or_confirm_a_read()
+    public void Nor_does_it_keep_a_leader_in_office_or_confirm_a_read()
     {
         var scene = AdmittingLeader();
         scene.Read(5);
@@ -66,7 +66,7 @@ public class IncarnationTests
     }
 
     [Fact]
-    public void A_server_in_whose_place_another_was_admitted_neither_votes_nor_campaigns_nor_takes_the_lead()
+    public void A_server_in_whose_place_another_was_admitted_neither_votes_nor_campaigns_nor_takes_leadership()
     {
         var scene = new Scene(AdmittedDisk(), incarnation: 11);
 
@@ -149,11 +149,11 @@ public class IncarnationTests
         var scene = Scene.Follower();
 
         scene.Receive(new AppendEntries(S2, S1, T(1), I(0), T(0), [new LogEntry(I(1), T(1), new ConfigurationChange(joint))], I(0), 1));
-        Assert.Equal(Membership.Joining, scene.Server.Status().Membership);
+        Assert.Equal(MembershipStatus.Joining, scene.Server.Status().Membership);
 
         var final = new LogEntry(I(2), T(1), new ConfigurationChange(Members(3)));
         scene.Receive(new AppendEntries(S2, S1, T(1), I(1), T(1), [final], I(1), 2));
-        Assert.Equal(Membership.Voter, scene.Server.Status().Membership);
+        Assert.Equal(MembershipStatus.Voter, scene.Server.Status().Membership);
     }
 
     [Fact]

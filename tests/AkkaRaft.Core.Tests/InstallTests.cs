@@ -12,7 +12,7 @@ public class InstallTests
     private static readonly SnapshotMetadata Nine = Snapshot(9, 1, Members(3), size: 30);
 
     [Fact]
-    public void A_follower_behind_the_logs_beginning_is_sent_the_snapshot_in_parts_as_far_as_the_window_reaches()
+    public void A_follower_that_needs_discarded_entries_is_sent_one_window_of_snapshot_chunks()
     {
         var scene = LeaderBehindSnapshot();
 
@@ -42,7 +42,7 @@ public class InstallTests
     }
 
     [Fact]
-    public void Meanwhile_heartbeats_ask_for_the_place_where_entries_would_go_on()
+    public void Heartbeats_during_an_install_probe_where_entries_would_resume()
     {
         var scene = LeaderBehindSnapshot();
         RefuseAll(scene, S3);
@@ -55,7 +55,7 @@ public class InstallTests
     }
 
     [Fact]
-    public void A_follower_that_turns_out_to_have_the_snapshots_entry_needs_no_more_of_it()
+    public void An_install_ends_when_the_follower_already_has_the_snapshots_entry()
     {
         var scene = LeaderBehindSnapshot();
         RefuseAll(scene, S3);
@@ -110,7 +110,7 @@ public class InstallTests
 
     /// <summary>Once nothing more was sent when all was stored: a follower that then lost it waited for ever.</summary>
     [Fact]
-    public void When_all_is_stored_and_no_more_is_heard_the_last_part_is_sent_again_as_a_question()
+    public void The_last_chunk_is_resent_when_all_is_stored_and_no_reply_follows()
     {
         var scene = LeaderBehindSnapshot();
         RefuseAll(scene, S3);
@@ -137,7 +137,7 @@ public class InstallTests
     }
 
     [Fact]
-    public void Less_than_a_late_answer_of_a_former_life_has_said_is_believed_when_it_is_asked_for()
+    public void After_a_resend_a_reply_with_less_progress_overrides_a_stale_one()
     {
         var scene = LeaderBehindSnapshot();
         RefuseAll(scene, S3);
@@ -152,7 +152,7 @@ public class InstallTests
 
     /// <summary>Once a snapshot that was damaged on the leader's disk was sent for ever, whatever newer one there was.</summary>
     [Fact]
-    public void Whoever_begins_anew_gets_the_newest_snapshot()
+    public void A_follower_that_starts_over_gets_the_newest_snapshot()
     {
         var scene = LeaderBehindSnapshot();
         RefuseAll(scene, S3);
@@ -165,7 +165,7 @@ public class InstallTests
 
     /// <summary>Once a server that came back was sent the snapshot of the time when it left, and then the newest.</summary>
     [Fact]
-    public void Whoever_is_away_while_a_newer_snapshot_is_taken_gets_that()
+    public void A_follower_gets_the_newer_snapshot_taken_during_its_absence()
     {
         using var mark = CoverageMark.Expect();
         var scene = LeaderBehindSnapshot();
@@ -185,7 +185,7 @@ public class InstallTests
     }
 
     [Fact]
-    public void A_snapshot_on_its_way_is_kept_and_so_are_the_entries_behind_it()
+    public void A_snapshot_in_transit_and_the_entries_after_it_are_kept()
     {
         var scene = LeaderBehindSnapshot();
         RefuseAll(scene, S3);
@@ -206,7 +206,7 @@ public class InstallTests
     }
 
     [Fact]
-    public void A_follower_that_is_heard_no_more_holds_nothing_up()
+    public void An_unresponsive_follower_does_not_block_compaction()
     {
         var scene = LeaderBehindSnapshot();
         RefuseAll(scene, S3);
@@ -270,7 +270,7 @@ public class InstallTests
     }
 
     [Fact]
-    public void Scenario_30_a_server_that_was_away_while_the_log_was_cut_gets_a_snapshot_and_then_entries()
+    public void A_server_that_was_away_while_the_log_was_cut_gets_a_snapshot_and_then_entries()
     {
         foreach (var lost in new[] { 0, 3, 4, 5, 7 })
         {

@@ -9,7 +9,7 @@ public class LearnerTests
     private static readonly AddMember AddS4 = new(S4, "there", 0, AsLearner: false);
 
     [Fact]
-    public void A_new_member_is_a_learner_first_and_whoever_asked_is_told_when_that_is_committed()
+    public void A_new_member_starts_as_a_learner_and_the_caller_is_notified_on_commit()
     {
         var scene = Scene.ReadyLeader();
 
@@ -24,7 +24,7 @@ public class LearnerTests
     }
 
     [Fact]
-    public void A_learner_counts_neither_for_commits_nor_for_the_lead()
+    public void A_learner_counts_neither_for_commits_nor_for_leadership()
     {
         var scene = LeaderWithLearner(asLearner: true);
         scene.Propose(8);
@@ -110,7 +110,7 @@ public class LearnerTests
     }
 
     [Fact]
-    public void Scenario_29_a_learner_that_has_not_heard_that_it_was_promoted_votes()
+    public void A_learner_that_is_unaware_of_its_promotion_votes()
     {
         var scene = new Scene(Disk(new ClusterConfiguration([S2, S3], [], [S1], []), 1));
 

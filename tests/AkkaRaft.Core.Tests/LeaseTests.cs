@@ -18,7 +18,7 @@ public class LeaseTests
     }
 
     [Fact]
-    public void Scenario_20_the_lease_ends_so_early_that_no_allowed_drift_lets_another_lead_meanwhile()
+    public void The_lease_ends_so_early_that_no_allowed_drift_lets_another_lead_meanwhile()
     {
         var scene = LeaderWithLease();
         scene.Pass(164);
@@ -42,7 +42,7 @@ public class LeaseTests
 
     /// <summary>A follower serves the read when it has applied what it must see, and once waited for that longer than for the answer.</summary>
     [Fact]
-    public void A_follower_that_asks_for_the_read_index_hears_at_once_that_it_is_committed()
+    public void A_follower_that_asks_for_the_read_index_learns_at_once_that_it_is_committed()
     {
         var scene = LeaderWithLease(Leases with { CommitNoticeDelay = TimeSpan.FromMilliseconds(10) });
         scene.Propose(1);
@@ -113,7 +113,7 @@ public class LeaseTests
     }
 
     [Fact]
-    public void A_voter_honours_the_lease_of_a_leader_that_it_has_heard_even_when_it_knows_of_no_leader_any_more()
+    public void A_voter_honours_a_lease_even_after_it_has_lost_the_leader()
     {
         var scene = Scene.FollowerOf(S2, options: Leases);
         scene.Receive(new AppendEntriesReply(S3, S1, T(2), 1, false, I(0), I(0), I(0), T(0)));

@@ -38,7 +38,7 @@ public class LocalReadTests
     }
 
     [Fact]
-    public void Scenario_19_an_answer_that_comes_twice_or_to_an_earlier_question_serves_nothing()
+    public void An_answer_that_comes_twice_or_to_an_earlier_question_serves_nothing()
     {
         var scene = Scene.ReadyFollower(log: [1, 1], commit: 2);
         var first = ReadContext(LocalRead(scene, 5));
@@ -52,7 +52,7 @@ public class LocalReadTests
 
     /// <summary>Once questions were counted from 1 in each life, so that an old answer in the same term served a stale read.</summary>
     [Fact]
-    public void Scenario_19_an_answer_to_a_question_of_an_earlier_life_serves_nothing()
+    public void A_reply_to_a_request_from_before_a_restart_serves_no_read()
     {
         var former = new RaftServer(S1, [], Disk(Members(3), 1), Settings, seed: 1);
         var present = new RaftServer(S1, [], Disk(Members(3), 1), Settings, seed: 2);
@@ -100,7 +100,7 @@ public class LocalReadTests
     }
 
     [Fact]
-    public void A_read_behind_an_entry_that_does_not_come_is_given_up_with_that_reason()
+    public void A_read_that_waits_for_a_missing_entry_fails_with_that_reason()
     {
         var scene = Scene.ReadyFollower(log: [1], commit: 1);
         Answer(scene, ReadContext(LocalRead(scene, 5)), 9);
@@ -156,7 +156,7 @@ public class LocalReadTests
     }
 
     [Fact]
-    public void Scenario_18_a_leader_answers_a_followers_question_only_when_it_has_committed_in_its_term()
+    public void A_leader_answers_a_followers_question_only_when_it_has_committed_in_its_term()
     {
         var scene = Scene.Leader(log: [1, 1]);
         Assert.Empty(scene.Receive(new ReadIndexRequest(S3, S1, T(2), 8)).Sent<ReadIndexReply>());
@@ -169,7 +169,7 @@ public class LocalReadTests
     }
 
     [Fact]
-    public void Scenario_17_a_leader_that_is_cut_off_answers_no_follower()
+    public void A_leader_that_is_cut_off_answers_no_follower()
     {
         var scene = Scene.ReadyLeader();
         scene.Receive(new ReadIndexRequest(S3, S1, T(2), 8));
@@ -178,7 +178,7 @@ public class LocalReadTests
     }
 
     [Fact]
-    public void A_question_of_a_server_that_is_no_member_is_not_answered()
+    public void A_request_from_a_non_member_is_not_answered()
     {
         Scene.ReadyLeader().Receive(new ReadIndexRequest(S5, S1, T(2), 8)).ShouldBe();
     }

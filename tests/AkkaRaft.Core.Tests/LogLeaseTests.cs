@@ -68,7 +68,7 @@ public class LogLeaseTests
 
     /// <summary>What was in the journal came before the start, 200 ms ahead of the election.</summary>
     [Fact]
-    public void A_new_leader_commits_when_the_last_entry_of_a_former_leader_is_so_old_that_it_is_no_lease_any_more()
+    public void A_new_leader_commits_once_the_lease_of_the_former_leaders_last_entry_has_expired()
     {
         var scene = Scene.Leader(log: [1], options: Log);
 

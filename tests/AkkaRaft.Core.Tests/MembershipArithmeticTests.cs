@@ -33,15 +33,15 @@ public class MembershipArithmeticTests
 
     [Theory]
     [InlineData("s1 s2 s3", "", "it changes nothing")]
-    [InlineData("s1 s2 s3", "add s3", "s3 is a member already")]
-    [InlineData("s1 s2 s3||s4", "add s4", "s4 is a member already")]
-    [InlineData("s1 s2 s3", "remove s4", "s4 is no member; the members are s1, s2, s3")]
-    [InlineData("s1 s2 s3", "promote s4", "s4 is no member; the members are s1, s2, s3")]
-    [InlineData("s1 s2 s3", "move s4", "s4 is no member; the members are s1, s2, s3")]
-    [InlineData("s1 s2 s3", "promote s3", "s3 is a voter already")]
+    [InlineData("s1 s2 s3", "add s3", "s3 is already a member")]
+    [InlineData("s1 s2 s3||s4", "add s4", "s4 is already a member")]
+    [InlineData("s1 s2 s3", "remove s4", "s4 is not a member; the members are s1, s2, s3")]
+    [InlineData("s1 s2 s3", "promote s4", "s4 is not a member; the members are s1, s2, s3")]
+    [InlineData("s1 s2 s3", "move s4", "s4 is not a member; the members are s1, s2, s3")]
+    [InlineData("s1 s2 s3", "promote s3", "s3 is already a voter")]
     [InlineData("s1", "remove s1", "no voter would be left")]
     [InlineData("s1 s2||s3+", "remove s1, remove s2", "no voter would be left")]
-    [InlineData("s1 s2 s3", "remove s3, add s3", "it names s3 more than once: make one change of it after the other")]
+    [InlineData("s1 s2 s3", "remove s3, add s3", "it names s3 more than once: make these changes one at a time")]
     public void Changes_that_make_no_sense_are_refused_in_words(string from, string changes, string why)
     {
         Assert.Null(MembershipArithmetic.Apply(Parse(from), ParseChanges(changes), out var said));
@@ -64,7 +64,7 @@ public class MembershipArithmeticTests
     }
 
     [Fact]
-    public void Whoever_leaves_keeps_address_and_incarnation_as_long_as_the_configuration_is_joint()
+    public void A_leaving_member_keeps_its_address_and_incarnation_while_the_configuration_is_joint()
     {
         var current = Parse("s1 s2 s3", address: "there", incarnation: 7);
         var target = MembershipArithmetic.Apply(current, [new RemoveMember(S3)], out _)!;

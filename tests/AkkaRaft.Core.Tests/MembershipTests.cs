@@ -38,7 +38,7 @@ public class MembershipTests
     }
 
     [Fact]
-    public void Scenario_27_a_joint_configuration_needs_both_majorities()
+    public void A_joint_configuration_needs_both_majorities()
     {
         var scene = Scene.ReadyLeader(members: 5);
         scene.Change(7, new RemoveMember(S3), new RemoveMember(S4), new RemoveMember(S5));
@@ -66,7 +66,7 @@ public class MembershipTests
     }
 
     [Fact]
-    public void Scenario_26_a_change_waits_for_the_leaders_first_commit_in_its_term()
+    public void A_change_waits_for_the_leaders_first_commit_in_its_term()
     {
         var scene = Scene.Leader();
 
@@ -83,7 +83,7 @@ public class MembershipTests
     }
 
     [Fact]
-    public void And_none_while_the_lead_is_handed_over()
+    public void And_none_while_leadership_is_handed_over()
     {
         var scene = Scene.ReadyLeader();
         scene.Transfer(7, S2);
@@ -100,7 +100,7 @@ public class MembershipTests
 
         effects.ShouldBe("reject #7: InvalidChange, leader s1");
         Assert.Equal(
-            "s5 is no member; the members are s1, s2, s3",
+            "s5 is not a member; the members are s1, s2, s3",
             Assert.IsType<Rejected>(Assert.Single(effects.OfType<Reply>()).Failure).Detail);
     }
 
@@ -119,7 +119,7 @@ public class MembershipTests
 
         effects.ShouldBe("reject #7: InvalidChange, leader s1");
         var failure = Assert.IsType<Rejected>(Assert.Single(effects.OfType<Reply>()).Failure);
-        Assert.StartsWith("of the voters that it leaves, s3 cannot be reached", failure.Detail);
+        Assert.StartsWith("of the resulting voters, s3 cannot be reached", failure.Detail);
         Assert.NotEmpty(scene.Change(8, new RemoveMember(S3)).Written<EntriesAppended>());
     }
 

@@ -8,34 +8,34 @@ public class PersistentStateTests
     public void Replaying_a_journal_gives_term_vote_members_and_log_back()
     {
         var state = Replayed(
-            new Bootstrapped(Members(3)), new TermAndVote(T(1), S2), new EntriesAppended(Log(1, 1)), new TermAndVote(T(2), null),
+            new Bootstrapped(Members(3)), new TermAndVote(T(1), S2), new EntriesAppended(LogOfTerms(1, 1)), new TermAndVote(T(2), null),
             new EntriesAppended(LogFrom(3, 2)));
 
         Assert.Equal((T(2), null, Members(3)), (state.CurrentTerm, state.VotedFor, state.Bootstrap));
-        Assert.Equal(Log(1, 1, 2), state.Entries);
+        Assert.Equal(LogOfTerms(1, 1, 2), state.Entries);
     }
 
     [Fact]
-    public void Entries_replace_what_stood_at_their_place_and_behind() =>
-        Assert.Equal(Log(1, 3), Replayed(new EntriesAppended(Log(1, 2, 2, 2)), new EntriesAppended(LogFrom(2, 3))).Entries);
+    public void Entries_replace_the_log_from_their_first_index() =>
+        Assert.Equal(LogOfTerms(1, 3), Replayed(new EntriesAppended(LogOfTerms(1, 2, 2, 2)), new EntriesAppended(LogFrom(2, 3))).Entries);
 
     [Fact]
     public void A_journal_with_a_gap_a_falling_term_two_votes_or_members_twice_is_refused()
     {
         Assert.Throws<InvariantViolationException>(() => Replayed(new TermAndVote(T(2), S2), new TermAndVote(T(2), S3)));
         Assert.Throws<InvariantViolationException>(() => Replayed(new TermAndVote(T(2), S2), new TermAndVote(T(2), null)));
-        Assert.Throws<InvariantViolationException>(() => Replayed(new EntriesAppended(Log(1)), new EntriesAppended(LogFrom(3, 1))));
+        Assert.Throws<InvariantViolationException>(() => Replayed(new EntriesAppended(LogOfTerms(1)), new EntriesAppended(LogFrom(3, 1))));
         Assert.Throws<InvariantViolationException>(() => Replayed(new TermAndVote(T(2), null), new TermAndVote(T(1), null)));
         Assert.Throws<InvariantViolationException>(() => Replayed(new Bootstrapped(Members(3)), new Bootstrapped(Members(3))));
         Assert.Throws<InvariantViolationException>(() => Replayed(new EntriesAppended([])));
     }
 
     [Fact]
-    public void A_journal_that_was_never_trimmed_begins_behind_the_snapshot_before_the_last()
+    public void An_untrimmed_journal_starts_after_the_previous_snapshot()
     {
         var state = Completed(
             new Bootstrapped(Members(3)),
-            new EntriesAppended(Log(1, 1, 1, 1, 1, 1)),
+            new EntriesAppended(LogOfTerms(1, 1, 1, 1, 1, 1)),
             Taken(2),
             Taken(4),
             new EntriesAppended(LogFrom(7, 1)));
@@ -71,13 +71,13 @@ public class PersistentStateTests
     [Fact]
     public void A_snapshot_of_entries_that_the_journal_never_had_is_refused()
     {
-        Assert.Throws<InvariantViolationException>(() => Replayed(new Bootstrapped(Members(3)), new EntriesAppended(Log(1, 1)), Taken(3)));
+        Assert.Throws<InvariantViolationException>(() => Replayed(new Bootstrapped(Members(3)), new EntriesAppended(LogOfTerms(1, 1)), Taken(3)));
     }
 
     [Fact]
     public void When_the_last_snapshot_cannot_be_read_the_one_before_takes_its_place_as_the_log_reaches_back_to_it()
     {
-        var state = Completed(new Bootstrapped(Members(3)), new EntriesAppended(Log(1, 1, 1, 1, 1, 1)), Taken(2), Taken(4));
+        var state = Completed(new Bootstrapped(Members(3)), new EntriesAppended(LogOfTerms(1, 1, 1, 1, 1, 1)), Taken(2), Taken(4));
 
         Assert.True(state.FallBack());
         Assert.Equal((SnapshotAt(2), I(2), I(6)), (state.Snapshot, state.LastIncludedIndex, state.LastIndex));
@@ -88,7 +88,7 @@ public class PersistentStateTests
     public void A_snapshot_from_the_leader_replaces_the_log()
     {
         var state = Completed(
-            new Bootstrapped(Members(3)), new EntriesAppended(Log(1, 1, 1)), Installed(9), new EntriesAppended(LogFrom(10, 1)));
+            new Bootstrapped(Members(3)), new EntriesAppended(LogOfTerms(1, 1, 1)), Installed(9), new EntriesAppended(LogFrom(10, 1)));
 
         Assert.Equal((I(9), I(10)), (state.LastIncludedIndex, state.LastIndex));
     }
@@ -97,7 +97,7 @@ public class PersistentStateTests
     [Fact]
     public void A_log_that_an_installed_snapshot_replaced_does_not_reach_back_to_the_snapshot_before()
     {
-        var state = Completed(new Bootstrapped(Members(3)), new EntriesAppended(Log(1, 1, 1)), Taken(2), Installed(9));
+        var state = Completed(new Bootstrapped(Members(3)), new EntriesAppended(LogOfTerms(1, 1, 1)), Taken(2), Installed(9));
 
         Assert.Equal((I(9), I(9)), (state.LastIncludedIndex, state.LastIndex));
         Assert.Equal(SnapshotAt(9), Assert.Single(state.Snapshots));
@@ -114,7 +114,7 @@ public class PersistentStateTests
         var scene = Harness.Scene.ReadyFollower();
         var snapshot = Snapshot(2, 1, Members(3), size: 1);
         scene.Receive(new InstallSnapshot(S2, S1, T(1), snapshot, 0, new byte[1], HeartbeatSequence: 1));
-        scene.Receive(scene.Append(S2, 0, 0, Log(1, 1)));
+        scene.Receive(scene.Append(S2, 0, 0, LogOfTerms(1, 1)));
         var behind = scene.Receive(scene.Append(S2, 2, 1, LogFrom(3, 1, 1))).Written<EntriesAppended>();
         var record = scene.Step(new SnapshotReceived(scene.Now, snapshot)).Written<SnapshotRecorded>();
 

@@ -120,7 +120,7 @@ public class PreVoteTests
     }
 
     [Fact]
-    public void A_follower_that_hears_its_leader_would_not_vote_and_one_that_has_not_for_a_timeout_would()
+    public void A_follower_grants_a_pre_vote_only_after_its_leader_was_silent_for_a_timeout()
     {
         var scene = Scene.FollowerOf(S2, term: 3);
         scene.Pass(199);
@@ -131,7 +131,7 @@ public class PreVoteTests
     }
 
     [Fact]
-    public void A_pre_candidate_that_hears_a_leader_follows_it()
+    public void A_pre_candidate_follows_a_leader_that_contacts_it()
     {
         var scene = Scene.PreCandidate(term: 3);
 
@@ -149,7 +149,7 @@ public class PreVoteTests
     }
 
     [Fact]
-    public void A_pre_candidate_that_hears_nothing_asks_again_in_the_same_term()
+    public void A_pre_candidate_without_replies_asks_again_in_the_same_term()
     {
         var scene = Scene.PreCandidate(members: 3, term: 3);
 

@@ -19,7 +19,7 @@ public class ProposalTests
     }
 
     [Fact]
-    public void With_forwarding_off_the_client_is_told_who_leads() =>
+    public void With_forwarding_off_the_rejection_names_the_leader() =>
         Scene.FollowerOf(S2, term: 2, options: Settings with { ForwardToLeader = false }).Propose(1).ShouldBe(
             "reject #1: NotLeader, leader s2");
 
@@ -38,7 +38,7 @@ public class ProposalTests
         new Scene(new PersistentState()).Propose(1).ShouldBe("reject #1: NotAMember, leader none");
 
     [Fact]
-    public void Scenario_24_a_command_above_the_bound_is_rejected_before_it_enters_the_log()
+    public void A_command_above_the_bound_is_rejected_before_it_enters_the_log()
     {
         var scene = Scene.SettledLeader(members: 3, term: 2, options: Settings with { MaxCommandBytes = 30 });
 
@@ -51,7 +51,7 @@ public class ProposalTests
     }
 
     [Fact]
-    public void Scenario_23_too_many_uncommitted_entries_are_rejected_as_overloaded_and_taken_again_when_they_drain()
+    public void Too_many_uncommitted_entries_are_rejected_as_overloaded_and_taken_again_when_they_drain()
     {
         var scene = Scene.SettledLeader(members: 3, term: 2, options: Settings with { MaxUncommittedEntries = 2 });
         scene.Propose(1, 2);
@@ -66,7 +66,7 @@ public class ProposalTests
     }
 
     [Fact]
-    public void Scenario_23_too_many_uncommitted_bytes_are_rejected_as_overloaded_and_taken_again_when_they_drain()
+    public void Too_many_uncommitted_bytes_are_rejected_as_overloaded_and_taken_again_when_they_drain()
     {
         var size = new LogEntry(I(1), T(1), Put("value 1")).SizeBytes;
         var scene = Scene.SettledLeader(members: 3, term: 2, options: Settings with { MaxUncommittedBytes = 2 * size });

@@ -7,7 +7,7 @@ namespace AkkaRaft.Core.Tests;
 public class ReadTests
 {
     [Fact]
-    public void A_read_asks_a_quorum_who_leads_and_is_served_at_the_commit_index_of_its_arrival()
+    public void A_read_is_confirmed_by_a_quorum_and_served_at_the_commit_index_of_its_arrival()
     {
         var scene = Scene.SettledLeader(members: 3, term: 2);
 
@@ -28,7 +28,7 @@ public class ReadTests
     }
 
     [Fact]
-    public void A_refusal_of_the_round_confirms_the_lead_as_well()
+    public void A_refusal_of_the_round_confirms_leadership_as_well()
     {
         var scene = Scene.SettledLeader(members: 3, term: 2);
         var round = HeartbeatSequence(scene.Read(5));
@@ -62,7 +62,7 @@ public class ReadTests
     }
 
     [Fact]
-    public void Scenario_18_before_the_first_commit_of_its_term_a_leader_does_not_know_what_is_committed_and_reads_wait()
+    public void Before_the_first_commit_of_its_term_a_leader_does_not_know_what_is_committed_and_reads_wait()
     {
         var scene = Scene.Leader(members: 3, term: 2, log: [1, 1]);
         scene.Read(5).ShouldBe();
@@ -153,7 +153,7 @@ public class ReadTests
     }
 
     [Fact]
-    public void Scenario_17_a_cut_off_leader_serves_no_read_after_its_successor_has_written()
+    public void A_cut_off_leader_serves_no_read_after_its_successor_has_written()
     {
         var cluster = new ScriptedCluster(3);
         cluster.Elect(S1);
@@ -171,7 +171,7 @@ public class ReadTests
     }
 
     [Fact]
-    public void Scenario_19_late_answers_of_an_earlier_lead_confirm_nothing_in_a_later_one()
+    public void Late_replies_from_an_earlier_leadership_confirm_nothing_in_a_later_one()
     {
         var scene = Scene.SettledLeader(members: 3, term: 2);
         var late = HeartbeatSequence(scene.Read(5));
@@ -191,7 +191,7 @@ public class ReadTests
     }
 
     [Fact]
-    public void Scenario_19_the_answer_to_a_request_of_an_earlier_term_names_no_round()
+    public void The_answer_to_a_request_of_an_earlier_term_names_no_round()
     {
         // Its sender may have been restarted since, lead again and count its rounds from the start.
         var scene = Scene.Follower(term: 4);

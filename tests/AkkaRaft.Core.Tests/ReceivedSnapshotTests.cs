@@ -20,7 +20,7 @@ public class ReceivedSnapshotTests
     }
 
     [Fact]
-    public void A_part_that_comes_twice_or_ahead_of_another_is_not_taken_and_the_answer_says_where_to_go_on()
+    public void A_duplicate_or_early_chunk_is_ignored_and_the_reply_says_where_to_resume()
     {
         var scene = Scene.ReadyFollower();
         Part(scene, 0);
@@ -53,7 +53,7 @@ public class ReceivedSnapshotTests
     }
 
     [Fact]
-    public void A_candidate_follows_whoever_sends_a_snapshot_in_its_term()
+    public void A_candidate_follows_the_sender_of_a_snapshot_in_its_term()
     {
         var scene = Scene.Candidate(term: 1);
 
@@ -73,7 +73,7 @@ public class ReceivedSnapshotTests
     }
 
     [Fact]
-    public void What_could_not_be_stored_is_begun_anew()
+    public void A_snapshot_that_could_not_be_stored_starts_over()
     {
         var scene = Scene.ReadyFollower();
         Part(scene, 0);
@@ -98,7 +98,7 @@ public class ReceivedSnapshotTests
     }
 
     [Fact]
-    public void Scenario_33_a_conflicting_entry_at_the_snapshots_index_takes_the_whole_log_with_it()
+    public void A_conflicting_entry_at_the_snapshots_index_takes_the_whole_log_with_it()
     {
         var scene = Scene.ReadyFollower(term: 3, log: [1, 1, 2, 2, 2, 2, 2, 2, 2, 2, 2, 2]);
         PartsOf(scene);

@@ -7,7 +7,7 @@ namespace AkkaRaft.Core.Tests;
 public class ReplacementTests
 {
     [Fact]
-    public void Scenario_31_a_removed_server_that_campaigns_disturbs_nobody()
+    public void A_removed_server_that_campaigns_disturbs_nobody()
     {
         var cluster = new ScriptedCluster(3);
         cluster.RunFor(TimeSpan.FromSeconds(2));

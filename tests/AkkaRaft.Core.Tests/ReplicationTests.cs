@@ -18,7 +18,7 @@ public class ReplicationTests
     }
 
     [Fact]
-    public void Requests_go_out_ahead_of_their_answers_up_to_the_window()
+    public void Requests_are_pipelined_up_to_the_window()
     {
         var scene = Scene.SettledLeader(members: 3, term: 2, options: Settings with { MaxInFlight = 2 });
 
@@ -77,7 +77,7 @@ public class ReplicationTests
     }
 
     [Fact]
-    public void Scenario_12_a_refusal_that_comes_twice_or_late_is_not_taken_again()
+    public void A_refusal_that_comes_twice_or_late_is_not_taken_again()
     {
         var scene = Scene.Leader(members: 3, term: 8, log: [1, 1, 4, 4]);
         scene.Refuse(S2, rejected: 4, hint: 2, conflictTerm: 1);
@@ -90,7 +90,7 @@ public class ReplicationTests
     }
 
     [Fact]
-    public void Scenario_12_a_late_success_does_not_lower_the_match_index()
+    public void A_late_success_reply_does_not_lower_the_match_index()
     {
         var scene = Scene.SettledLeader(members: 3, term: 2);
         scene.Propose(1, 2);
@@ -224,7 +224,7 @@ public class ReplicationTests
     }
 
     [Fact]
-    public void Followers_hear_of_a_new_commit_index_at_once_when_nothing_else_is_on_its_way()
+    public void Followers_learn_a_new_commit_index_at_once_when_nothing_is_in_flight()
     {
         var scene = Scene.SettledLeader(members: 3, term: 2);
         scene.Propose(1);
@@ -236,7 +236,7 @@ public class ReplicationTests
     }
 
     [Fact]
-    public void With_a_delay_they_hear_of_it_then_and_all_at_once()
+    public void Delayed_commit_notices_are_sent_together_after_the_delay()
     {
         var scene = Scene.SettledLeader(members: 3, term: 2, options: Settings with { CommitNoticeDelay = TimeSpan.FromMilliseconds(10) });
         scene.CommitNoticeTimeout();

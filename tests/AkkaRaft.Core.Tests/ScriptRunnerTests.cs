@@ -65,7 +65,7 @@ public class ScriptRunnerTests
     }
 
     [Fact]
-    public void A_command_may_go_on_in_the_next_line() =>
+    public void A_command_may_continue_on_the_next_line() =>
         ScriptRunner.Check("script.txt", "servers 2 s1=1,1 \\\n    s2=1\n----\nindex  1  2\ns1     1  1\ns2     1\n");
 
     [Theory]

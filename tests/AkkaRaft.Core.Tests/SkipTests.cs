@@ -106,7 +106,7 @@ public class SkipTests
         var scene = Scene.ReadyFollower(log: [1, 1], commit: 2, options: Snapshots);
         scene.Step(new SnapshotTaken(scene.Now, Snapshot(2, 1, Members(3))));
 
-        Assert.Contains("leave out entry 2", Assert.Throws<InvariantViolationException>(() => Append(scene, commit: 3, Skip)).Message);
+        Assert.Contains("skip entry 2", Assert.Throws<InvariantViolationException>(() => Append(scene, commit: 3, Skip)).Message);
     }
 
     [Fact]

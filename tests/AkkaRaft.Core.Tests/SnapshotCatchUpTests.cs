@@ -9,7 +9,7 @@ public class SnapshotCatchUpTests
     private static readonly RaftOptions EachThreeEntries = Settings with { SnapshotEntries = 3, SnapshotCatchUpEntries = 1 };
 
     [Fact]
-    public void Behind_the_first_snapshot_memory_lets_go_what_the_journal_keeps()
+    public void After_the_first_snapshot_memory_releases_entries_that_the_journal_keeps()
     {
         var scene = Scene.ReadyLeader(options: EachThreeEntries);
 
@@ -19,7 +19,7 @@ public class SnapshotCatchUpTests
     }
 
     [Fact]
-    public void Behind_the_second_the_journal_still_reaches_back_to_the_first()
+    public void After_the_second_snapshot_the_journal_still_reaches_back_to_the_first()
     {
         var scene = LeaderWithTwoSnapshots();
 
@@ -59,7 +59,7 @@ public class SnapshotCatchUpTests
     }
 
     [Fact]
-    public void The_snapshot_before_the_last_is_sent_to_nobody_where_the_log_does_not_go_on_behind_it()
+    public void The_previous_snapshot_is_not_sent_if_the_log_does_not_continue_from_it()
     {
         var scene = LeaderWithTwoSnapshots();
         scene.Refuse(S3, rejected: 6, hint: 4, conflictTerm: 2);

@@ -119,7 +119,7 @@ public class SnapshotTests
     }
 
     [Fact]
-    public void Behind_the_second_the_log_goes_up_to_the_first_and_not_before_the_record_is_durable()
+    public void The_log_is_trimmed_to_the_first_snapshot_only_once_the_second_is_durably_recorded()
     {
         var scene = WithTwoSnapshots();
         scene.Step(new Persisted(scene.Now, 1)).ShouldBe();
@@ -221,7 +221,7 @@ public class SnapshotTests
     }
 
     [Fact]
-    public void A_server_starts_with_its_last_snapshot_and_the_entries_behind_the_one_before()
+    public void A_server_starts_with_its_last_snapshot_and_the_entries_after_the_previous_one()
     {
         var disk = Disk(Members(3), 2, null, [1, 1, 1, 2, 2, 2, 2, 2]);
         disk.Replay(new SnapshotRecorded(Snapshot(3, 1, Members(3)), Installed: false));
@@ -236,7 +236,7 @@ public class SnapshotTests
     }
 
     [Fact]
-    public void A_log_that_begins_behind_a_snapshot_elects_and_replicates_as_any_other()
+    public void A_log_that_starts_after_a_snapshot_supports_elections_and_replication()
     {
         var disk = Disk(Members(3), 1, null, [1, 1]);
         disk.Replay(new SnapshotRecorded(Snapshot(9, 1, Members(3)), Installed: true));
@@ -254,7 +254,7 @@ public class SnapshotTests
     }
 
     [Fact]
-    public void Entries_ahead_of_the_logs_base_are_committed_and_so_taken_as_held()
+    public void Entries_before_the_start_of_the_log_are_committed_and_count_as_present()
     {
         var disk = Disk(Members(3), 1, null, [1, 1]);
         disk.Replay(new SnapshotRecorded(Snapshot(9, 1, Members(3)), Installed: true));
@@ -268,7 +268,7 @@ public class SnapshotTests
     }
 
     [Fact]
-    public void A_refusal_never_points_ahead_of_the_logs_base()
+    public void A_rejection_never_points_before_the_start_of_the_log()
     {
         var disk = Disk(Members(3), 1, null, [1, 1]);
         disk.Replay(new SnapshotRecorded(Snapshot(9, 1, Members(3)), Installed: true));
@@ -301,7 +301,7 @@ public class SnapshotTests
     }
 
     [Fact]
-    public void Scenario_38_a_server_whose_last_snapshot_is_damaged_begins_with_the_one_before()
+    public void A_server_whose_last_snapshot_is_damaged_begins_with_the_one_before()
     {
         var cluster = new ScriptedCluster(1, new RaftOptions { SnapshotEntries = 3 });
         cluster.RunFor(TimeSpan.FromSeconds(1));

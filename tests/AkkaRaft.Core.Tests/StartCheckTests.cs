@@ -49,7 +49,7 @@ public sealed class StartCheckTests
         var proof = check.Receive(Announce(check, witness), Directory, 1).Proof;
 
         Assert.Equal(
-            $"a has promised b what is not on its disk: entry 10 in term 3, and its journal ends with entry {last} in term {term}", proof);
+            $"a has lost data that it acknowledged to b: entry 10 in term 3; its journal ends at entry {last} in term {term}", proof);
         Assert.False(check.IsAnsweredBy([B]));
     }
 
@@ -73,7 +73,7 @@ public sealed class StartCheckTests
         var check = StartOf(start: 2, term: 4, last: 90);
 
         var proof = check.Receive(Announce(check, witness), Directory, 1).Proof;
-        Assert.Contains("promised b what is not on its disk: term 5", proof, StringComparison.Ordinal);
+        Assert.Contains("lost data that it acknowledged to b: term 5", proof, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -101,7 +101,7 @@ public sealed class StartCheckTests
     }
 
     [Fact]
-    public void Nothing_late_of_a_former_life_is_heard_and_all_of_it_counts_as_promised_before()
+    public void Late_messages_from_before_a_restart_are_dropped_but_count_as_promises()
     {
         var witness = Witness();
         Tell(witness, Acknowledges(term: 3, match: 10), start: 1);
@@ -114,7 +114,7 @@ public sealed class StartCheckTests
     }
 
     [Fact]
-    public void A_server_hears_nobody_who_has_not_answered_and_asks_instead()
+    public void A_server_ignores_a_peer_that_has_not_answered_and_asks_it_again()
     {
         var check = StartOf(start: 2, term: 3, last: 10);
         var request = new RequestVote(B, A, new Term(4), new LogIndex(10), new Term(3), false);
@@ -169,7 +169,7 @@ public sealed class StartCheckTests
     }
 
     [Fact]
-    public void Nothing_late_of_a_lost_data_directory_is_heard()
+    public void Late_messages_from_a_lost_data_directory_are_dropped()
     {
         var witness = Witness();
         witness.Receive(Acknowledges(term: 3, match: 10), Directory + 1, start: 2);

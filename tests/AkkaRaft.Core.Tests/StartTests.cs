@@ -58,7 +58,7 @@ public class StartTests
     }
 
     [Fact]
-    public void A_message_for_another_server_or_from_itself_is_not_heard()
+    public void A_message_for_another_server_or_from_itself_is_dropped()
     {
         var scene = Scene.Follower(term: 1);
 

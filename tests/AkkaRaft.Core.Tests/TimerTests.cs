@@ -15,7 +15,7 @@ public class TimerTests
     }
 
     [Fact]
-    public void A_timer_that_fires_ahead_of_the_deadline_is_set_for_the_rest()
+    public void A_timer_that_fires_early_is_set_for_the_remaining_time()
     {
         var scene = Scene.FollowerOf(S2, term: 1);
         scene.Pass(150);
@@ -40,7 +40,7 @@ public class TimerTests
     }
 
     [Fact]
-    public void Time_that_goes_back_is_not_believed()
+    public void Time_that_goes_backwards_is_ignored()
     {
         var scene = Scene.FollowerOf(S2, term: 1);
         scene.Pass(200);
@@ -50,7 +50,7 @@ public class TimerTests
     }
 
     [Fact]
-    public void Each_wait_is_drawn_anew_between_the_bounds()
+    public void Each_timeout_is_drawn_again_between_the_bounds()
     {
         var options = new RaftOptions();
         var waits = Enumerable.Range(0, 200).Select(seed =>

@@ -63,7 +63,7 @@ public class TransferTests
     }
 
     [Fact]
-    public void A_server_that_was_not_heard_lately_is_not_chosen()
+    public void A_server_that_has_not_replied_recently_is_not_chosen()
     {
         var scene = Scene.ReadyLeader(members: 3);
         scene.Pass(150);
@@ -147,7 +147,7 @@ public class TransferTests
 
     /// <summary>Once whoever asked was told of success by any later term, and what had waited was refused for want of a leader.</summary>
     [Fact]
-    public void When_the_target_leads_whoever_asked_is_told_and_what_has_waited_is_passed_on()
+    public void When_the_target_wins_the_caller_is_notified_and_waiting_proposals_are_forwarded()
     {
         var scene = Scene.ReadyLeader();
         scene.Transfer(9, S3);
@@ -161,7 +161,7 @@ public class TransferTests
     }
 
     [Fact]
-    public void When_another_leads_whoever_asked_is_told_who()
+    public void When_another_server_wins_the_caller_is_told_which()
     {
         var scene = Scene.ReadyLeader();
         scene.Transfer(9, S3);
@@ -175,7 +175,7 @@ public class TransferTests
     }
 
     [Fact]
-    public void When_nobody_leads_in_time_whoever_asked_is_told_so()
+    public void When_no_server_wins_in_time_the_caller_is_notified()
     {
         var scene = Scene.ReadyLeader();
         scene.Transfer(9, S3);
@@ -188,7 +188,7 @@ public class TransferTests
     }
 
     [Fact]
-    public void Whoever_is_told_to_campaign_asks_no_pre_votes()
+    public void A_transfer_target_skips_the_pre_vote()
     {
         var scene = Scene.ReadyFollower(log: [1]);
 
@@ -199,7 +199,7 @@ public class TransferTests
     }
 
     [Fact]
-    public void Voters_who_hear_the_leader_answer_such_a_candidate_and_no_other()
+    public void Voters_with_an_active_leader_answer_only_a_transfer_target()
     {
         var scene = Scene.ReadyFollower(members: 3, log: [1]);
 
@@ -260,7 +260,7 @@ public class TransferTests
     }
 
     [Fact]
-    public void And_asks_nobody_where_those_with_all_that_is_committed_are_not_heard()
+    public void No_transfer_starts_if_the_servers_with_all_committed_entries_are_unresponsive()
     {
         var scene = Scene.ReadyLeader(members: 3);
         scene.Propose(1);
@@ -290,7 +290,7 @@ public class TransferTests
     }
 
     [Fact]
-    public void Scenario_35_the_lead_goes_round_under_load_and_no_proposal_is_lost()
+    public void Leadership_rotates_under_load_and_no_proposal_is_lost()
     {
         var cluster = new ScriptedCluster(3);
         cluster.RunFor(TimeSpan.FromSeconds(2));

@@ -83,7 +83,7 @@ public class UnreadableSnapshotTests
     }
 
     [Fact]
-    public void A_snapshot_that_is_needed_no_more_may_be_gone()
+    public void An_obsolete_snapshot_may_be_missing()
     {
         var scene = LeaderBehindSnapshot();
         scene.Step(new SnapshotUnreadable(scene.Now, Snapshot(5, 1, Members(3)))).ShouldBe();

@@ -22,7 +22,7 @@ public class WholeClusterTests
     }
 
     [Fact]
-    public void A_read_is_served_behind_what_was_written_ahead_of_it()
+    public void A_read_is_served_after_the_writes_that_preceded_it()
     {
         var cluster = new ScriptedCluster(3);
         cluster.Elect(S1);

@@ -1,7 +1,9 @@
 using System.Net;
 using System.Net.Sockets;
 using AkkaRaft.EndToEnd.Harness;
+using AkkaRaft.Node.Commands;
 using AkkaRaft.Node.Hosting;
+using AkkaRaft.Node.Storage;
 using AkkaRaft.Node.Tls;
 
 namespace AkkaRaft.EndToEnd;
@@ -25,7 +27,7 @@ public sealed class BadInputTests : IDisposable
 
     [Trait("Lane", "process")]
     [Fact]
-    public async Task A_contact_that_is_no_address_is_refused() =>
+    public async Task A_contact_that_is_not_an_address_is_refused() =>
         (await CommandLineRun.RunAsync("get", "key", "--contact", "nowhere")).AssertRefused(ExitCodes.WrongUse, "nowhere", "host:port");
 
     [Trait("Lane", "process")]
@@ -134,13 +136,14 @@ public sealed class BadInputTests : IDisposable
         var contact = ContactPoint.Parse(silent.LocalEndpoint.ToString()!);
         using var deadline = new CancellationTokenSource();
         var tls = TlsProbe.WhyUnresponsiveAsync(contact, identity: null, deadline.Token);
-        var name = NameProbe.WhyUnresponsiveAsync(contact, deadline.Token);
+        var name = NameProbe.AskAsync(contact, deadline.Token);
         using var first = await silent.AcceptTcpClientAsync();
         using var second = await silent.AcceptTcpClientAsync();
 
         await deadline.CancelAsync();
 
-        Assert.All(await Task.WhenAll(tls, name).WaitAsync(TimeSpan.FromMinutes(1)), Assert.Null);
+        Assert.Null(await tls.WaitAsync(TimeSpan.FromMinutes(1)));
+        Assert.Null(await name.WaitAsync(TimeSpan.FromMinutes(1)));
     }
 
     [Trait("Lane", "process")]

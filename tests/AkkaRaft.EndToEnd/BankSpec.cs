@@ -1,5 +1,6 @@
 // The example of docs/guide/testing.md. A test checks that the two are the same.
 using AkkaRaft.Core;
+using AkkaRaft.Core.Messages;
 using AkkaRaft.TestKit;
 
 namespace AkkaRaft.EndToEnd;

@@ -1,7 +1,7 @@
 #if CRASH_POINTS
+using AkkaRaft.Diagnostics;
 using AkkaRaft.EndToEnd.Harness;
-using AkkaRaft.Node.Hosting;
-using AkkaRaft.Server;
+using AkkaRaft.Node.Storage;
 
 namespace AkkaRaft.EndToEnd;
 
@@ -14,7 +14,7 @@ public sealed class CrashPointTests
     [Theory]
     [InlineData("sqlite", 10)]
     [InlineData("raft-log", 10)]
-    public async Task Scenario_39_a_node_killed_at_each_of_its_first_points_starts_again_and_has_lost_nothing(string journal, int points)
+    public async Task A_node_killed_at_each_of_its_first_points_starts_again_and_has_lost_nothing(string journal, int points)
     {
         await using var cluster = TestCluster.Prepare(new TestClusterOptions { Nodes = 1, Journal = JournalKinds.Parse(journal) });
         await using var writers = new Writers(cluster, clients: 2);
@@ -29,7 +29,7 @@ public sealed class CrashPointTests
 
     [Trait("Lane", "process")]
     [Fact]
-    public async Task Scenario_39_nodes_of_a_cluster_killed_at_any_point_start_again_and_lose_nothing()
+    public async Task Nodes_of_a_cluster_killed_at_any_point_start_again_and_lose_nothing()
     {
         const int rounds = 6;
         await using var cluster = TestCluster.Start();
@@ -49,7 +49,7 @@ public sealed class CrashPointTests
 
     [Trait("Lane", "process")]
     [Fact]
-    public async Task Scenario_40_nodes_killed_between_applying_and_noting_it_apply_once_and_have_the_same_state()
+    public async Task Nodes_killed_between_applying_and_noting_it_apply_once_and_have_the_same_state()
     {
         await using var cluster = TestCluster.Start();
         await using var writers = new Writers(cluster, clients: 4);
@@ -66,7 +66,7 @@ public sealed class CrashPointTests
     }
 
     [Fact]
-    public async Task Scenario_43_a_single_node_killed_between_append_and_answer_loses_nothing_acknowledged()
+    public async Task A_single_node_killed_between_append_and_answer_loses_nothing_acknowledged()
     {
         string[] points =
             [CrashPoint.BeforePersist, CrashPoint.AfterPersist, CrashPoint.BeforeApply, CrashPoint.AfterApply, CrashPoint.AfterAnswer];

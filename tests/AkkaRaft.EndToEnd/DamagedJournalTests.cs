@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using AkkaRaft.EndToEnd.Harness;
-using AkkaRaft.KeyValue;
 using Microsoft.Data.Sqlite;
 
 namespace AkkaRaft.EndToEnd;
@@ -9,7 +8,7 @@ namespace AkkaRaft.EndToEnd;
 public sealed class DamagedJournalTests
 {
     [Fact]
-    public async Task Scenario_38_a_flipped_bit_in_the_middle_of_the_journal_stops_the_server_and_the_log_says_where() =>
+    public async Task A_flipped_bit_in_the_middle_of_the_journal_stops_the_server_and_the_log_says_where() =>
         await AServerRefusesToStartAsync(
             "UPDATE journal SET message = CAST(substr(message, 1, 4) || x'5a' || substr(message, 6) AS BLOB) WHERE sequence_number = 10",
             "after its record 9", "damaged");

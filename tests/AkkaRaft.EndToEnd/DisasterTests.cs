@@ -28,7 +28,7 @@ public sealed class DisasterTests
             Assert.True(backup.ExitCode == 0, backup.Output + backup.Error);
             await writers.StopAsync();
             var again = await CommandLineRun.RunAsync(["backup", file, "--contact", .. cluster.Nodes.Select(ShortName)]);
-            again.AssertRefused(2, "there already");
+            again.AssertRefused(2, "already exists");
 
             // After the backup: the restored cluster does not have these.
             lostLease = (await cluster.Session.KeyValue.GrantLeaseAsync(LongTime)).Id;
@@ -191,5 +191,5 @@ public sealed class DisasterTests
         Assert.True(words.Any(run.Error.Contains), run.Error);
     }
 
-    private static string ShortName(Node.Hosting.LocalNode node) => Node.Hosting.ContactPoint.ShortName(node.Contact);
+    private static string ShortName(Node.Hosting.LocalNode node) => Node.Commands.ContactPoint.ShortName(node.Contact);
 }

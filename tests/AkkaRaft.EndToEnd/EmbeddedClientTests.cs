@@ -15,7 +15,7 @@ public sealed partial class EmbeddedClientTests
 
     [Trait("Lane", "process")]
     [Fact]
-    public async Task The_first_write_behind_a_servers_restart_is_acknowledged()
+    public async Task The_first_write_after_a_server_restart_is_acknowledged()
     {
         await using var cluster = TestCluster.Start(nodes: 1);
         await cluster.SetAsync("colour", "blue");

@@ -1,7 +1,10 @@
 using AkkaRaft.Core;
+using AkkaRaft.Core.Log;
 using AkkaRaft.EndToEnd.Harness;
 using AkkaRaft.KeyValue;
-using AkkaRaft.Node.Hosting;
+using AkkaRaft.KeyValue.Messages;
+using AkkaRaft.Node.Commands;
+using AkkaRaft.Node.Storage;
 
 namespace AkkaRaft.EndToEnd;
 
@@ -10,7 +13,7 @@ public sealed class FullDiskTests
 {
     [Trait("Lane", "process")]
     [Fact]
-    public async Task Scenario_42_with_full_disks_writes_are_refused_with_that_reason_reads_go_on_and_all_recovers_with_room()
+    public async Task Full_disks_refuse_writes_but_serve_reads_and_recover_when_space_is_freed()
     {
         using var disk = new SmallDisk();
         await using var cluster = StartOn(disk, nodes: 3, minFreeBytes: disk.MinFreeBytes);
@@ -22,7 +25,7 @@ public sealed class FullDiskTests
             var statuses = await Task.WhenAll(cluster.Nodes.Select(node => ClusterChecks.TryStatusAsync(cluster, node.Contact)));
             return statuses.All(status => status is { IsDiskFull: true });
         });
-        await using (var hasty = ClientSession.Start(cluster.Contacts, TimeSpan.FromSeconds(1)))
+        await using (var hasty = ClusterConnection.Start(cluster.Contacts, TimeSpan.FromSeconds(1)))
         {
             await Eventually.IsTrueAsync("a write to be refused for that reason", async () =>
             {
@@ -52,7 +55,7 @@ public sealed class FullDiskTests
     [TheoryWith(SystemPackage.Mount)]
     [InlineData("sqlite")]
     [InlineData("raft-log")]
-    public async Task Scenario_42_a_journal_that_meets_the_end_of_the_disk_itself_recovers_when_there_is_room(string journal)
+    public async Task A_journal_that_meets_the_end_of_the_disk_itself_recovers_when_there_is_room(string journal)
     {
         using var disk = new SmallDisk();
         await using var cluster = StartOn(disk, nodes: 1, minFreeBytes: 1024 * 1024, JournalKinds.Parse(journal));

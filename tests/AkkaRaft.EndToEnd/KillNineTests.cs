@@ -1,7 +1,8 @@
 using System.Diagnostics;
 using AkkaRaft.EndToEnd.Harness;
-using AkkaRaft.KeyValue;
-using AkkaRaft.Node.Hosting;
+using AkkaRaft.KeyValue.Messages;
+using AkkaRaft.Node.Commands;
+using AkkaRaft.Node.Storage;
 using Xunit.Abstractions;
 
 namespace AkkaRaft.EndToEnd;
@@ -87,7 +88,7 @@ public sealed class KillNineTests(ITestOutputHelper output)
     {
         foreach (var node in cluster.Nodes)
         {
-            await using var session = ClientSession.Start([node.Contact], TimeSpan.FromSeconds(60));
+            await using var session = ClusterConnection.Start([node.Contact], TimeSpan.FromSeconds(60));
             var read = await session.Client.QueryAsync<KeyRead>(new GetKey("colour"));
             Assert.Equal("blue", read.Value);
         }

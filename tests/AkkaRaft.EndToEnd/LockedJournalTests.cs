@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
 using AkkaRaft.EndToEnd.Harness;
-using AkkaRaft.KeyValue;
+using AkkaRaft.KeyValue.Messages;
 using Microsoft.Data.Sqlite;
 
 namespace AkkaRaft.EndToEnd;
@@ -10,7 +10,7 @@ namespace AkkaRaft.EndToEnd;
 public sealed class LockedJournalTests
 {
     [Fact]
-    public async Task A_node_behind_a_locked_journal_reads_it_says_what_holds_it_up_waits_and_comes_back()
+    public async Task A_node_with_a_locked_journal_reads_it_reports_the_lock_and_recovers()
     {
         var log = new ConcurrentQueue<string>();
         await using var cluster = TestCluster.Start(new TestClusterOptions
@@ -30,9 +30,9 @@ public sealed class LockedJournalTests
         using (Lock(cluster.JournalFile(0)))
         {
             cluster.StartNode(0);
-            await LinesAsync(1, "continues from its journal: last index");
+            await LinesAsync(1, "recovered from its journal: last index");
             await LinesAsync(2, "a write to the journal failed", "database is locked");
-            await LinesAsync(2, "starts again from its journal in");
+            await LinesAsync(2, "restarting from its journal in");
             Assert.True(cluster.IsRunning(0), cluster.LastLines(0));
         }
 

@@ -1,7 +1,9 @@
 using System.Text;
 using AkkaRaft.Core;
 using AkkaRaft.EndToEnd.Harness;
-using AkkaRaft.Node.Hosting;
+using AkkaRaft.Node.Commands;
+using AkkaRaft.Node.Inspection;
+using AkkaRaft.Node.Storage;
 
 namespace AkkaRaft.EndToEnd;
 
@@ -24,7 +26,7 @@ public sealed class LostDisksTests
         {
             await cluster.LoseDiskAsync(node);
             await Eventually.IsTrueAsync($"{cluster.Nodes[node].Name} to be ready", () => IsReadyAsync(http, port));
-            Assert.Equal(Membership.Voter, (await cluster.Client.StatusAsync(cluster.Nodes[node].Contact)).Membership);
+            Assert.Equal(MembershipStatus.Voter, (await cluster.Client.StatusAsync(cluster.Nodes[node].Contact)).Membership);
         }
 
         await writers.MoreAcknowledgementsAsync(50);
@@ -113,8 +115,8 @@ public sealed class LostDisksTests
                     && status.OtherHistories.Any(found => found.Member.Value == other));
         }
 
-        var report = Node.Commands.StatusReport.ToJson(await Task.WhenAll(cluster.Nodes.Select(
-            async node => new Node.Commands.NodeReport(node.Contact, node.Name, await cluster.Client.StatusAsync(node.Contact)))));
+        var report = Node.Commands.Monitoring.StatusReport.ToJson(await Task.WhenAll(cluster.Nodes.Select(
+            async node => new Node.Commands.Monitoring.NodeReport(node.Contact, node.Name, await cluster.Client.StatusAsync(node.Contact)))));
         Assert.Matches(@"has history \w+, and refuses node3 \(history \w+\).*choose one history", report);
         Assert.DoesNotContain("\"answering\":3", report);
         await cluster.SetAsync("k", "newer");
@@ -126,7 +128,7 @@ public sealed class LostDisksTests
     [Theory]
     [InlineData("sqlite")]
     [InlineData("raft-log")]
-    public async Task Scenario_38_a_member_with_a_damaged_journal_repairs_itself_and_deletes_nothing(string journal)
+    public async Task A_member_with_a_damaged_journal_repairs_itself_and_deletes_nothing(string journal)
     {
         await using var cluster = TestCluster.Start(new TestClusterOptions { Journal = JournalKinds.Parse(journal) });
         await FillAsync(cluster);
@@ -135,7 +137,7 @@ public sealed class LostDisksTests
         cluster.StartNode(0);
 
         await Eventually.IsTrueAsync("the damaged member to vote again", async () =>
-            await ClusterChecks.TryStatusAsync(cluster, cluster.Nodes[0].Contact) is { Down: null, Membership: Membership.Voter });
+            await ClusterChecks.TryStatusAsync(cluster, cluster.Nodes[0].Contact) is { Down: null, Membership: MembershipStatus.Voter });
         await cluster.SetAsync("after", "the damage");
         await ClusterChecks.AssertNodesAgreeAsync(cluster);
         Assert.Contains(
@@ -162,7 +164,7 @@ public sealed class LostDisksTests
 
         cluster.StartNode(2);
         await Eventually.IsTrueAsync("the member to repair itself", async () =>
-            await ClusterChecks.TryStatusAsync(cluster, cluster.Nodes[0].Contact) is { Down: null, Membership: Membership.Voter });
+            await ClusterChecks.TryStatusAsync(cluster, cluster.Nodes[0].Contact) is { Down: null, Membership: MembershipStatus.Voter });
         Assert.Equal("value 10", (await cluster.Session.KeyValue.GetAsync("key 10"))!.Value.Text);
     }
 
@@ -212,7 +214,7 @@ public sealed class LostDisksTests
             await ClusterChecks.TryStatusAsync(cluster, cluster.Nodes[0].Contact) is { Down: { } why }
                 && why.Contains("may hold the only copy", StringComparison.Ordinal));
         await cluster.StopAsync(0);
-        Assert.DoesNotContain("repairs itself", cluster.LastLines(0));
+        Assert.DoesNotContain("repair itself", cluster.LastLines(0));
         Assert.True(File.Exists(snapshot));
 
         await File.AppendAllTextAsync(cluster.Nodes[0].ConfigFile, "akkaraft.repair = on\n");
@@ -223,7 +225,7 @@ public sealed class LostDisksTests
     }
 
     private static Task UntilVoterAsync(TestCluster cluster, int node) => Eventually.IsTrueAsync($"node{node + 1} to vote", async () =>
-        await ClusterChecks.TryStatusAsync(cluster, cluster.Nodes[node].Contact) is { Down: null, Membership: Membership.Voter });
+        await ClusterChecks.TryStatusAsync(cluster, cluster.Nodes[node].Contact) is { Down: null, Membership: MembershipStatus.Voter });
 
     private static async Task FillAsync(TestCluster cluster)
     {

@@ -1,9 +1,9 @@
 using System.Text.Json;
 using AkkaRaft.Core;
+using AkkaRaft.Core.Membership;
 using AkkaRaft.EndToEnd.Harness;
 using AkkaRaft.EndToEnd.Replacement;
-using AkkaRaft.KeyValue;
-using AkkaRaft.Node.Hosting;
+using AkkaRaft.Node.Commands;
 
 namespace AkkaRaft.EndToEnd;
 
@@ -12,7 +12,7 @@ namespace AkkaRaft.EndToEnd;
 public sealed class MembershipTests
 {
     [Fact]
-    public async Task Scenario_32_a_node_is_added_by_a_command_and_a_wrong_one_is_refused_with_words_that_say_why()
+    public async Task A_node_is_added_by_a_command_and_a_wrong_one_is_refused_with_words_that_say_why()
     {
         await using var cluster = TestCluster.Start();
         await ClusterChecks.LeaderAsync(cluster);
@@ -35,7 +35,7 @@ public sealed class MembershipTests
     }
 
     [Fact]
-    public async Task Scenario_30_a_learner_that_was_out_of_reach_while_the_log_was_cut_gets_a_snapshot_and_is_promoted()
+    public async Task A_learner_that_was_out_of_reach_while_the_log_was_cut_gets_a_snapshot_and_is_promoted()
     {
         await using var cluster = TestCluster.Start(overrides: "akka-raft.snapshot-entries = 20");
         await ClusterChecks.LeaderAsync(cluster);

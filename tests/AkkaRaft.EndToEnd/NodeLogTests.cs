@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
 using AkkaRaft.EndToEnd.Harness;
-using AkkaRaft.Node.Hosting;
+using AkkaRaft.Node.Commands;
 
 namespace AkkaRaft.EndToEnd;
 
@@ -35,7 +35,7 @@ public sealed class NodeLogTests
         Assert.Contains($"{name} has not responded for ", lines[0]);
 
         cluster.StartNode(dead);
-        await LineAsync($"{name} responds again");
+        await LineAsync($"{name} is responding again");
 
         Task LineAsync(string words) => Eventually.IsTrueAsync(
             $"the line '{words}'", () => Task.FromResult(log.Any(line => line.Node != name && line.Line.Contains(words, StringComparison.Ordinal))));

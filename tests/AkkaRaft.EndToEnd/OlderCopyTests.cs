@@ -7,7 +7,7 @@ namespace AkkaRaft.EndToEnd;
 public sealed class OlderCopyTests
 {
     [Fact]
-    public async Task A_member_on_an_older_copy_of_its_data_directory_takes_no_part_and_the_latest_one_takes_part_again()
+    public async Task A_member_on_an_older_copy_of_its_data_directory_stays_out_until_it_has_the_latest_copy()
     {
         await using var cluster = TestCluster.Start();
         await cluster.SetAsync("before", "the copy");
@@ -33,7 +33,7 @@ public sealed class OlderCopyTests
         var why = await Eventually.GetAsync(
             "the member to find out",
             async () => (await ClusterChecks.TryStatusAsync(cluster, cluster.Nodes[member].Contact))?.Down);
-        Assert.Contains("The data directory is an older copy of itself", why, StringComparison.Ordinal);
+        Assert.Contains("The data directory is an outdated copy", why, StringComparison.Ordinal);
         Assert.Contains("with an empty data directory", why, StringComparison.Ordinal);
         cluster.StartNode(away);
         await cluster.SetAsync("goes", "on");

@@ -5,6 +5,7 @@ using Akka.Pattern;
 using Akka.Persistence;
 using Akka.Persistence.Sql;
 using AkkaRaft.Core;
+using AkkaRaft.Core.Log;
 using AkkaRaft.EndToEnd.Harness;
 using Microsoft.Data.Sqlite;
 

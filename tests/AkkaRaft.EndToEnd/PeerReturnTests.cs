@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using AkkaRaft.EndToEnd.Harness;
 using AkkaRaft.EndToEnd.Links;
-using AkkaRaft.KeyValue;
 using Xunit.Abstractions;
 
 namespace AkkaRaft.EndToEnd;
@@ -14,7 +13,7 @@ public sealed class PeerReturnTests(ITestOutputHelper output)
     private static readonly TimeSpan Bound = TimeSpan.FromSeconds(30);
 
     [Fact]
-    public async Task Scenario_46_a_peer_process_that_died_and_comes_back_is_used_again_at_once()
+    public async Task A_peer_process_that_died_and_comes_back_is_used_again_at_once()
     {
         await using var cluster = TestCluster.Start();
         var leader = await ClusterChecks.LeaderAsync(cluster);
@@ -35,7 +34,7 @@ public sealed class PeerReturnTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public async Task Scenario_46_a_partition_heals_without_a_restart()
+    public async Task A_partition_heals_without_a_restart()
     {
         await using var cluster = TestCluster.Start(new TestClusterOptions { WithNetwork = true });
         var leader = await ClusterChecks.LeaderAsync(cluster);

@@ -1,7 +1,8 @@
 using System.Collections.Concurrent;
 using AkkaRaft.EndToEnd.Harness;
 using AkkaRaft.Journal.PostgreSql;
-using AkkaRaft.KeyValue;
+using AkkaRaft.KeyValue.Messages;
+using AkkaRaft.Node.Commands;
 using AkkaRaft.Node.Hosting;
 
 namespace AkkaRaft.EndToEnd;
@@ -30,7 +31,7 @@ public sealed class PostgresTests
         await cluster.SetAsync("colour", "blue");
         foreach (var node in cluster.Nodes)
         {
-            await using var session = ClientSession.Start([node.Contact], TimeSpan.FromSeconds(60));
+            await using var session = ClusterConnection.Start([node.Contact], TimeSpan.FromSeconds(60));
             Assert.Equal("blue", (await session.Client.QueryAsync<KeyRead>(new GetKey("colour"))).Value);
             Assert.False(File.Exists(Path.Combine(cluster.Folder, node.Name, "raft.db")), "The journal is in SQLite.");
         }
@@ -66,7 +67,7 @@ public sealed class PostgresTests
         await cluster.KillAllAsync();
         var inspected = await CommandLineRun.RunAsync("inspect", cluster.DataFolder(0), "--journal", server.JournalOf("node1"));
         Assert.True(inspected.ExitCode == 0, inspected.Output + inspected.Error);
-        Assert.Contains("All checksums are right.", inspected.Output);
+        Assert.Contains("All checksums are valid.", inspected.Output);
         (await CommandLineRun.RunAsync("inspect", cluster.DataFolder(0))).AssertRefused(1, "raft.db", "--journal");
     }
 

@@ -30,7 +30,7 @@ public sealed class ReplacementTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public async Task Scenario_35_a_leader_that_is_told_to_stop_under_load_hands_over_and_no_acknowledged_write_is_lost()
+    public async Task A_leader_that_is_told_to_stop_under_load_hands_over_and_no_acknowledged_write_is_lost()
     {
         await using var cluster = TestCluster.Start();
         await ClusterChecks.LeaderAsync(cluster);

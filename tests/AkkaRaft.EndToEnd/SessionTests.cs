@@ -1,7 +1,7 @@
 using AkkaRaft.Client;
 using AkkaRaft.Core;
 using AkkaRaft.EndToEnd.Harness;
-using AkkaRaft.KeyValue;
+using AkkaRaft.KeyValue.Messages;
 using AkkaRaft.Node.Hosting;
 
 namespace AkkaRaft.EndToEnd;
@@ -11,7 +11,7 @@ namespace AkkaRaft.EndToEnd;
 public sealed class SessionTests
 {
     [Fact]
-    public async Task Scenario_21_a_retry_after_failovers_and_after_a_snapshot_gets_the_first_answer()
+    public async Task A_retry_after_failovers_and_after_a_snapshot_gets_the_first_answer()
     {
         await using var cluster = TestCluster.Start(overrides: "akka-raft { snapshot-entries = 50, snapshot-growth = 0 }");
         await using var raw = new RawClient();
@@ -57,11 +57,11 @@ public sealed class SessionTests
         (await CommandLineRun.RunAsync("get", "key", "--consistency", "eventual"))
             .AssertRefused(ExitCodes.WrongUse, "eventual", "stale:200ms");
         (await CommandLineRun.RunAsync("get", "key", "--contact", follower, "--consistency", "index:1000000", "--timeout", "6"))
-            .AssertRefused(ExitCodes.Failure, "not come as far", "leader");
+            .AssertRefused(ExitCodes.Failure, "has not applied the requested index", "leader");
     }
 
     [Fact]
-    public async Task The_lead_is_handed_over_from_the_command_line()
+    public async Task Leadership_is_handed_over_from_the_command_line()
     {
         await using var cluster = TestCluster.Start();
         var leader = await ClusterChecks.LeaderAsync(cluster);
@@ -82,11 +82,11 @@ public sealed class SessionTests
         Assert.NotEqual(target, leads);
 
         (await CommandLineRun.RunAsync(["transfer", "nobody", .. contacts]))
-            .AssertRefused(ExitCodes.Failure, "nobody", "no voter", "node1");
+            .AssertRefused(ExitCodes.Failure, "nobody", "not a voter", "node1");
     }
 
     [Fact]
-    public async Task Scenario_25_without_a_quorum_the_command_line_says_who_does_not_answer()
+    public async Task Without_a_quorum_the_command_line_says_who_does_not_answer()
     {
         await using var cluster = TestCluster.Start();
         var leader = await ClusterChecks.LeaderAsync(cluster);
@@ -102,11 +102,11 @@ public sealed class SessionTests
 
         var read = await CommandLineRun.RunAsync("get", "kept", "--contact", cluster.Contacts[leader], "--consistency", "local");
         Assert.Equal((ExitCodes.Success, "value"), (read.ExitCode, read.Output.Trim()));
-        Assert.Contains("may be old", read.Error);
+        Assert.Contains("may be arbitrarily stale", read.Error);
 
         var health = await CommandLineRun.RunAsync(["endpoint", "health", "--timeout", "8", "--contact", .. cluster.Contacts]);
         Assert.Equal(ExitCodes.Failure, health.ExitCode);
         Assert.Equal(2, health.Output.Split('\n').Count(line => line.Contains("does not answer")));
-        Assert.Contains("knows no leader", health.Output);
+        Assert.Contains("has no leader", health.Output);
     }
 }

@@ -1,6 +1,6 @@
 using AkkaRaft.Core;
+using AkkaRaft.Diagnostics;
 using AkkaRaft.EndToEnd.Harness;
-using AkkaRaft.Server;
 using Microsoft.Data.Sqlite;
 
 namespace AkkaRaft.EndToEnd;
@@ -23,7 +23,7 @@ public sealed class SnapshotTests
 
     [Trait("Lane", "process")]
     [Fact]
-    public async Task Disks_hold_two_snapshots_and_the_entries_behind_the_older_one_however_much_is_written()
+    public async Task Disks_hold_only_two_snapshots_and_the_entries_after_the_older_one()
     {
         await using var cluster = TestCluster.Start(overrides: Often);
         await using var writers = new Writers(cluster, clients: 8);
@@ -57,7 +57,7 @@ public sealed class SnapshotTests
     }
 
     [Fact]
-    public async Task Scenario_30_a_node_that_was_away_while_the_log_was_cut_comes_back_by_a_snapshot()
+    public async Task A_node_that_was_away_while_the_log_was_cut_comes_back_by_a_snapshot()
     {
         await using var cluster = TestCluster.Start(overrides: Often);
         await using var writers = new Writers(cluster, clients: 4);
@@ -72,7 +72,7 @@ public sealed class SnapshotTests
 #if CRASH_POINTS
     [Trait("Lane", "process")]
     [Fact]
-    public async Task Scenario_39_a_node_killed_while_it_takes_snapshots_and_cuts_its_log_has_lost_nothing()
+    public async Task A_node_killed_while_it_takes_snapshots_and_cuts_its_log_has_lost_nothing()
     {
         string[] points =
         [
@@ -94,7 +94,7 @@ public sealed class SnapshotTests
 
     [Trait("Lane", "process")]
     [Fact]
-    public async Task Scenario_39_a_node_killed_while_it_receives_and_restores_a_snapshot_has_lost_nothing()
+    public async Task A_node_killed_while_it_receives_and_restores_a_snapshot_has_lost_nothing()
     {
         string[] points =
         [

@@ -4,7 +4,8 @@ using Akka.Persistence;
 using Akka.Persistence.Sql;
 using AkkaRaft.EndToEnd.Harness;
 using AkkaRaft.Journal.Sqlite;
-using AkkaRaft.Node.Hosting;
+using AkkaRaft.Node.Inspection;
+using AkkaRaft.Node.Storage;
 using Microsoft.Data.Sqlite;
 
 namespace AkkaRaft.EndToEnd;

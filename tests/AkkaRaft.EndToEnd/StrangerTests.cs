@@ -7,8 +7,10 @@ using Akka.Actor;
 using Akka.Configuration;
 using AkkaRaft.EndToEnd.Harness;
 using AkkaRaft.KeyValue;
+using AkkaRaft.KeyValue.Messages;
 using AkkaRaft.Node.Configuration;
 using AkkaRaft.Node.Hosting;
+using AkkaRaft.Node.Storage;
 
 namespace AkkaRaft.EndToEnd;
 
@@ -31,7 +33,7 @@ public sealed class StrangerTests
     [InlineData("a stranger's protocol")]
     [InlineData("a megabyte of zeros")]
     [InlineData("half a frame")]
-    public async Task Scenario_48_nonsense_closes_the_connection_and_the_node_lives(string what)
+    public async Task Garbage_bytes_close_the_connection_and_the_node_survives(string what)
     {
         await using var cluster = TestCluster.Start(nodes: 1, overrides: ShortHandshake);
         await ClusterChecks.LeaderAsync(cluster);
@@ -42,7 +44,7 @@ public sealed class StrangerTests
     }
 
     [Fact]
-    public void Scenario_50_a_payload_in_json_that_names_a_type_is_refused_and_nothing_is_built()
+    public void A_payload_in_json_that_names_a_type_is_refused_and_nothing_is_built()
     {
         using var folder = new TemporaryFolder();
         var node = ClusterFiles.Write(folder.Path, Ports.Free(1), folder.Path, "strangers")[0];
@@ -75,7 +77,7 @@ public sealed class StrangerTests
 
     [Trait("Lane", "process")]
     [Fact]
-    public async Task Scenario_50_a_remote_poison_pill_or_kill_stops_nothing()
+    public async Task A_remote_poison_pill_or_kill_stops_nothing()
     {
         await using var cluster = TestCluster.Start(nodes: 1);
         await ClusterChecks.LeaderAsync(cluster);

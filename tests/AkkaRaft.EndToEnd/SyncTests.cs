@@ -1,7 +1,9 @@
 using System.Collections.Concurrent;
 using AkkaRaft.EndToEnd.Harness;
 using AkkaRaft.KeyValue;
-using AkkaRaft.Node.Hosting;
+using AkkaRaft.KeyValue.Messages;
+using AkkaRaft.Node.Commands;
+using AkkaRaft.Node.Storage;
 
 namespace AkkaRaft.EndToEnd;
 
@@ -52,7 +54,7 @@ public sealed class SyncTests
     [TheoryWith(SystemPackage.Strace)]
     [InlineData("sqlite")]
     [InlineData("raft-log")]
-    public async Task Scenario_37_a_sync_that_fails_acknowledges_nothing_and_stops_the_server_until_syncs_work_again(string journal)
+    public async Task A_sync_that_fails_acknowledges_nothing_and_stops_the_server_until_syncs_work_again(string journal)
     {
         var log = new ConcurrentQueue<string>();
         await using var cluster = TestCluster.Start(new TestClusterOptions
@@ -62,7 +64,7 @@ public sealed class SyncTests
         await cluster.SetAsync("colour", "blue");
         await using (await SyscallTrace.StartAsync(cluster.ProcessId(0), "error=EIO"))
         {
-            await using var hasty = ClientSession.Start(cluster.Contacts, TimeSpan.FromSeconds(2));
+            await using var hasty = ClusterConnection.Start(cluster.Contacts, TimeSpan.FromSeconds(2));
             await Assert.ThrowsAnyAsync<RaftRequestException>(() => hasty.Client.ProposeAsync<KeyWritten>(new SetKey("colour", "red")));
             await Eventually.IsTrueAsync("the node to say that it cannot write its journal", () => Task.FromResult(
                 log.Any(line => line.Contains("a write to the journal failed", StringComparison.Ordinal))));

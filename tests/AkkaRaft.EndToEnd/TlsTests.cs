@@ -5,7 +5,9 @@ using System.Net.Sockets;
 using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
 using AkkaRaft.Core;
+using AkkaRaft.Core.Membership;
 using AkkaRaft.EndToEnd.Harness;
+using AkkaRaft.Node.Commands;
 using AkkaRaft.Node.Hosting;
 
 namespace AkkaRaft.EndToEnd;
@@ -77,7 +79,7 @@ public sealed class TlsTests(TlsCluster fixture) : IClassFixture<TlsCluster>
     [Fact]
     public async Task A_client_without_a_certificate_is_told_so() =>
         (await RunAsync(["get", "colour"], ["--tls-ca", Tls.FileOf("ca.pem")]))
-            .AssertRefused(ExitCodes.Failure, $"{Contact} takes no client without a certificate", "--tls-cert");
+            .AssertRefused(ExitCodes.Failure, $"{Contact} requires a client certificate", "--tls-cert");
 
     [Fact]
     public async Task A_client_with_a_certificate_of_another_CA_is_told_so() =>
@@ -85,23 +87,23 @@ public sealed class TlsTests(TlsCluster fixture) : IClassFixture<TlsCluster>
             .AssertRefused(ExitCodes.Failure, $"{Contact} refuses this client's certificate (CN=stranger, signed by CN=another CA)");
 
     [Fact]
-    public async Task A_client_that_believes_another_CA_is_told_so() =>
+    public async Task A_client_that_trusts_another_CA_is_told_so() =>
         (await RunAsync(["get", "colour"], ["--tls-ca", Tls.FileOf("other-ca.pem")]))
-            .AssertRefused(ExitCodes.Failure, $"{Contact} shows a certificate of another CA (CN=node1, signed by CN=the CA)");
+            .AssertRefused(ExitCodes.Failure, $"{Contact} presents a certificate from another CA (CN=node1, signed by CN=the CA)");
 
     [Fact]
     public async Task A_client_in_plaintext_is_told_so_and_its_frames_end_nothing()
     {
-        (await RunAsync(["get", "colour"], [])).AssertRefused(ExitCodes.Failure, $"{Contact} speaks TLS", "--tls-ca");
+        (await RunAsync(["get", "colour"], [])).AssertRefused(ExitCodes.Failure, $"{Contact} requires TLS", "--tls-ca");
         await _fixture.LineAsync("node1", "Refused a TLS connection from", "it does not speak TLS");
         await AssertLivesAsync();
     }
 
     [Trait("Lane", "process")]
     [Theory]
-    [InlineData("stranger", "shows a certificate of another CA (CN=stranger, signed by CN=another CA)")]
-    [InlineData("expired", "shows a certificate that expired on ")]
-    [InlineData("elsewhere", "shows a certificate for another host name (CN=elsewhere, for elsewhere.example, not for 127.0.0.1)")]
+    [InlineData("stranger", "presents a certificate from another CA (CN=stranger, signed by CN=another CA)")]
+    [InlineData("expired", "presents a certificate that expired on ")]
+    [InlineData("elsewhere", "presents a certificate for another host name (CN=elsewhere, for elsewhere.example, not for 127.0.0.1)")]
     public async Task Who_shows_a_wrong_certificate_is_neither_a_node_to_a_client_nor_a_peer_to_a_node(string name, string why)
     {
         using var impostor = new TlsListener(Tls.Certificate(name));
@@ -122,7 +124,7 @@ public sealed class TlsTests(TlsCluster fixture) : IClassFixture<TlsCluster>
 
     [Trait("Lane", "process")]
     [Fact]
-    public async Task A_client_goes_on_with_the_nodes_that_it_can_believe()
+    public async Task A_client_continues_with_the_nodes_that_it_trusts()
     {
         using var impostor = new TlsListener(Tls.Certificate("expired"));
         var written = await CommandLineRun.SetAsync(
@@ -131,9 +133,9 @@ public sealed class TlsTests(TlsCluster fixture) : IClassFixture<TlsCluster>
     }
 
     [Theory]
-    [InlineData(null, "shows no certificate")]
-    [InlineData("stranger", "shows a certificate of another CA (CN=stranger, signed by CN=another CA)")]
-    [InlineData("expired", "shows a certificate that expired on ")]
+    [InlineData(null, "presents no certificate")]
+    [InlineData("stranger", "presents a certificate from another CA (CN=stranger, signed by CN=another CA)")]
+    [InlineData("expired", "presents a certificate that expired on ")]
     public async Task Who_connects_with_a_wrong_certificate_is_refused_in_one_line(string? name, string why)
     {
         using var certificate = name is null ? null : Tls.Certificate(name);
@@ -173,7 +175,7 @@ public sealed class TlsTests(TlsCluster fixture) : IClassFixture<TlsCluster>
 
     [Trait("Lane", "process")]
     [Fact]
-    public async Task A_client_with_TLS_is_told_of_a_node_in_plaintext()
+    public async Task A_client_with_TLS_reports_a_plaintext_node()
     {
         await using var plain = TestCluster.Start(nodes: 1);
         await ClusterChecks.LeaderAsync(plain);

@@ -1,6 +1,6 @@
 using System.Diagnostics;
 using AkkaRaft.Benchmarks.Machine;
-using AkkaRaft.Node.Bench;
+using AkkaRaft.Node.Commands.Keys;
 
 namespace AkkaRaft.Specs;
 

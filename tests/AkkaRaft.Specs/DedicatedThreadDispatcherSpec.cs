@@ -1,5 +1,5 @@
 using Akka.Actor;
-using AkkaRaft.Server;
+using AkkaRaft.Node;
 
 namespace AkkaRaft.Specs;
 

@@ -1,5 +1,7 @@
 using System.Diagnostics.Metrics;
 using AkkaRaft.Core;
+using AkkaRaft.Core.Log;
+using AkkaRaft.Core.Messages;
 using AkkaRaft.Diagnostics;
 
 namespace AkkaRaft.Specs;

@@ -1,8 +1,10 @@
 using Akka.Actor;
 using AkkaRaft.Core;
-using AkkaRaft.Serialization;
-using AkkaRaft.Server;
+using AkkaRaft.Core.Log;
+using AkkaRaft.Core.Messages;
+using AkkaRaft.Peers;
 using AkkaRaft.Specs.Cluster;
+using AkkaRaft.Wire;
 
 namespace AkkaRaft.Specs;
 

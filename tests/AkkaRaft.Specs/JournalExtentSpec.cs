@@ -1,5 +1,8 @@
 using AkkaRaft.Core;
-using AkkaRaft.Server;
+using AkkaRaft.Core.Log;
+using AkkaRaft.Core.Membership;
+using AkkaRaft.Core.Snapshots;
+using AkkaRaft.Journal;
 
 namespace AkkaRaft.Specs;
 
@@ -19,7 +22,7 @@ public sealed class JournalExtentSpec
     }
 
     [Fact]
-    public void The_record_of_the_oldest_snapshot_and_the_vote_ahead_of_it_stay()
+    public void The_record_of_the_oldest_snapshot_and_the_vote_before_it_stay()
     {
         Note(Entries(1, 10), new TermAndVote(new Term(1), null), new SnapshotRecorded(SnapshotOf(10), false), Entries(11, 20));
 

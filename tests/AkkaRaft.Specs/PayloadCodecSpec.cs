@@ -1,7 +1,7 @@
 using System.Runtime.Serialization;
 using System.Text.Json.Serialization;
 using Akka.Actor;
-using AkkaRaft.Serialization;
+using AkkaRaft.Wire;
 
 namespace AkkaRaft.Specs;
 
@@ -70,6 +70,12 @@ public sealed class PayloadCodecSpec : IDisposable
     public void A_command_whose_result_cannot_be_serialized_is_not_sent() => Assert.StartsWith(
         "The result of Open cannot be serialized.",
         Assert.Throws<SerializationException>(() => new PayloadCodec(_system, allowJson: false).Encode(new Open())).Message);
+
+    [Fact]
+    public void A_result_of_the_wrong_type_names_the_command_and_both_types() => Assert.Equal(
+        "the state machine returned Boolean for Deposit, which declares IReturns<Decimal>",
+        Assert.Throws<SerializationException>(
+            () => new PayloadCodec(_system, allowJson: false).EncodeResult(false, new StateMachines.Deposit("a", 1))).Message);
 
     [JsonDerivedType(typeof(Open), "open")]
     private abstract record FileCommand;

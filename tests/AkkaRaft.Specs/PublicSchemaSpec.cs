@@ -2,6 +2,7 @@ using Akka.Actor;
 using Akka.Serialization;
 using AkkaRaft.Client;
 using AkkaRaft.Core;
+using AkkaRaft.Requests;
 
 namespace AkkaRaft.Specs;
 
@@ -36,9 +37,9 @@ public sealed class PublicSchemaSpec : IDisposable
     [Fact]
     public void A_result_that_the_receiver_cannot_read_is_told_in_words()
     {
-        var unreadable = new Serialization.Proto.PublicResult
+        var unreadable = new Wire.Proto.PublicResult
         {
-            Index = 4, Payload = new Serialization.Proto.Payload { SerializerId = 99_999, Manifest = "unknown" },
+            Index = 4, Payload = new Wire.Proto.Payload { SerializerId = 99_999, Manifest = "unknown" },
         };
         var serializer = (SerializerWithStringManifest)_system.Serialization.FindSerializerForType(typeof(Raft.Reply));
         var bytes = Google.Protobuf.MessageExtensions.ToByteArray(unreadable);

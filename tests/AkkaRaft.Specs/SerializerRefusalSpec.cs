@@ -1,8 +1,12 @@
 using System.Runtime.Serialization;
 using Akka.Actor;
 using AkkaRaft.Core;
-using AkkaRaft.Serialization;
-using AkkaRaft.Server;
+using AkkaRaft.Core.Log;
+using AkkaRaft.Core.Membership;
+using AkkaRaft.Core.Messages;
+using AkkaRaft.Core.Snapshots;
+using AkkaRaft.Peers;
+using AkkaRaft.Wire;
 
 namespace AkkaRaft.Specs;
 
@@ -59,13 +63,13 @@ public sealed class SerializerRefusalSpec : IDisposable
     [Fact]
     public void A_configuration_that_contradicts_itself_is_refused()
     {
-        var bytes = JournalRecord.Seal(new Serialization.Proto.Bootstrapped
+        var bytes = JournalRecord.Seal(new Wire.Proto.Bootstrapped
         {
             Format = JournalSchema.Format,
-            Configuration = new Serialization.Proto.Configuration { Voters = { "node1" }, Learners = { "node1" } },
+            Configuration = new Wire.Proto.Configuration { Voters = { "node1" }, Learners = { "node1" } },
         });
 
-        Assert.Contains("makes no sense", Assert.Throws<SerializationException>(() => _serializer.FromBinary(bytes, "jb")).Message);
+        Assert.Contains("is invalid", Assert.Throws<SerializationException>(() => _serializer.FromBinary(bytes, "jb")).Message);
     }
 
     [Fact]
@@ -103,7 +107,7 @@ public sealed class SerializerRefusalSpec : IDisposable
     [Fact]
     public void A_journal_record_of_another_version_is_refused()
     {
-        var formatTwo = JournalRecord.Seal(new Serialization.Proto.TermAndVote { Format = 2, CurrentTerm = 5 });
+        var formatTwo = JournalRecord.Seal(new Wire.Proto.TermAndVote { Format = 2, CurrentTerm = 5 });
 
         var refusal = Assert.Throws<SerializationException>(() => _serializer.FromBinary(formatTwo, "jt"));
 

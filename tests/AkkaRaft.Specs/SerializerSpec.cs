@@ -3,8 +3,16 @@ using System.Text;
 using Akka.Actor;
 using AkkaRaft.Client;
 using AkkaRaft.Core;
-using AkkaRaft.Serialization;
-using AkkaRaft.Server;
+using AkkaRaft.Core.Identity;
+using AkkaRaft.Core.Leader;
+using AkkaRaft.Core.Log;
+using AkkaRaft.Core.Membership;
+using AkkaRaft.Core.Messages;
+using AkkaRaft.Core.Snapshots;
+using AkkaRaft.Journal;
+using AkkaRaft.Peers;
+using AkkaRaft.Requests;
+using AkkaRaft.Wire;
 
 namespace AkkaRaft.Specs;
 
@@ -186,7 +194,7 @@ public sealed class SerializerSpec : IDisposable
     }
 
     [Fact]
-    public void What_a_query_must_know_of_comes_back()
+    public void The_consistency_of_a_query_survives_a_round_trip()
     {
         Consistency[] all =
         [
@@ -266,7 +274,7 @@ public sealed class SerializerSpec : IDisposable
             Down = "for good",
             LastFailure = "of old",
             Learners = [Node2],
-            Membership = Membership.Joining,
+            Membership = MembershipStatus.Joining,
             Formation = new FormationStatus([Node1], [Node2], [Node1, Node2], [new HistoryFound(Node2, 7, SomeSnapshot.Configuration)]),
             MembersWithoutData = [Node2],
             OtherHistories = [new HistoryFound(Node2, 8, SomeSnapshot.Configuration)],
@@ -339,7 +347,7 @@ public sealed class SerializerSpec : IDisposable
     }
 
     [Fact]
-    public void A_type_without_a_serializer_of_its_own_is_no_command_unless_json_is_allowed()
+    public void A_command_type_without_its_own_serializer_is_refused_unless_json_is_allowed()
     {
         var strict = new PayloadCodec(_system, allowJson: false);
         var trusting = new PayloadCodec(_system, allowJson: true);

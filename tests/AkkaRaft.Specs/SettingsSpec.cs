@@ -169,7 +169,7 @@ public sealed class SettingsSpec
     }
 
     [Fact]
-    public void Scenario_44_a_journal_in_memory_is_refused_unless_it_is_allowed()
+    public void A_journal_in_memory_is_refused_unless_it_is_allowed()
     {
         const string inMemory =
             """
@@ -208,14 +208,14 @@ public sealed class SettingsSpec
     }
 
     [Theory]
-    [InlineData("akka-raft.members.node2 = \"akka.tcp://raft@localhost:5002\"", "'localhost' is to be written '127.0.0.1'")]
-    [InlineData("akka-raft.members.node2 = \"akka.tcp://raft@host2.:5002\"", "'host2.' is to be written 'host2'")]
-    [InlineData("akka-raft.members.node2 = \"akka.tcp://other@127.0.0.1:5001\"", "127.0.0.1:5001 is there under two names")]
-    [InlineData("akka-raft.members.node2 = \"akka.ssl.tcp://raft@127.0.0.1:5002\"", "must begin with akka.tcp://")]
+    [InlineData("akka-raft.members.node2 = \"akka.tcp://raft@localhost:5002\"", "'localhost' must be written '127.0.0.1'")]
+    [InlineData("akka-raft.members.node2 = \"akka.tcp://raft@host2.:5002\"", "'host2.' must be written 'host2'")]
+    [InlineData("akka-raft.members.node2 = \"akka.tcp://other@127.0.0.1:5001\"", "127.0.0.1:5001 appears under two names")]
+    [InlineData("akka-raft.members.node2 = \"akka.ssl.tcp://raft@127.0.0.1:5002\"", "to begin with akka.tcp://")]
     [InlineData("akka-raft.members = [{ id = node1, address = \"akka.tcp://raft@127.0.0.1:5001\" }, "
-        + "{ id = node1, address = \"akka.tcp://raft@127.0.0.1:5002\" }]", "node1 stands there more than once")]
+        + "{ id = node1, address = \"akka.tcp://raft@127.0.0.1:5002\" }]", "node1 appears more than once")]
     [InlineData("akka.remote.dot-netty.tcp.hostname = \"\"", "hostname is missing or empty")]
-    [InlineData("akka.remote.dot-netty.tcp.hostname = localhost", "'localhost' is to be written '127.0.0.1'")]
+    [InlineData("akka.remote.dot-netty.tcp.hostname = localhost", "'localhost' must be written '127.0.0.1'")]
     [InlineData("akka-raft.reconnect-after = 299 ms", "must not be below akka-raft.election-timeout-max")]
     public void A_node_has_one_name_and_listens_where_it_says(string change, string expected) =>
         Assert.Contains(expected, Assert.Throws<RaftConfigurationException>(() => Read(change)).Message);

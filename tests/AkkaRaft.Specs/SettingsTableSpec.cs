@@ -1,6 +1,8 @@
 using System.Runtime.CompilerServices;
 using Akka.Configuration;
 using AkkaRaft.Core;
+using AkkaRaft.Core.Log;
+using AkkaRaft.Settings;
 
 namespace AkkaRaft.Specs;
 
@@ -166,7 +168,7 @@ public sealed class SettingsTableSpec
     [InlineData("datasource=' :MEMORY: '")]
     [InlineData("Default Timeout=8")]
     [InlineData("nonsense")]
-    public void A_database_in_memory_is_no_journal(string connection)
+    public void An_in_memory_database_is_refused_as_a_journal(string connection)
     {
         var sqlite = $$"""
             akka.persistence.journal.disk { provider-name = "SQLite.MS", connection-string = "{{connection}}" }

@@ -1,6 +1,7 @@
 using System.Text;
 using AkkaRaft.Client;
 using AkkaRaft.Core;
+using AkkaRaft.Core.Membership;
 using AkkaRaft.Core.Sessions;
 using AkkaRaft.Snapshots;
 
@@ -70,7 +71,7 @@ public sealed class SnapshotFileSpec
     }
 
     [Fact]
-    public void A_file_that_is_cut_short_or_goes_on_is_noticed()
+    public void A_truncated_file_or_trailing_data_is_detected()
     {
         var file = Written(NoSessions(), stream => stream.Write("the state"u8));
         for (var length = 0; length < file.Length; length++)

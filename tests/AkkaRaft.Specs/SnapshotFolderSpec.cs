@@ -1,4 +1,6 @@
 using AkkaRaft.Core;
+using AkkaRaft.Core.Membership;
+using AkkaRaft.Core.Snapshots;
 using AkkaRaft.Snapshots;
 
 namespace AkkaRaft.Specs;

@@ -1,5 +1,9 @@
 using AkkaRaft.Core;
-using AkkaRaft.Server;
+using AkkaRaft.Core.Log;
+using AkkaRaft.Core.Membership;
+using AkkaRaft.Core.Snapshots;
+using AkkaRaft.Node;
+using AkkaRaft.StateMachine;
 
 namespace AkkaRaft.Specs;
 
@@ -7,7 +11,7 @@ namespace AkkaRaft.Specs;
 public sealed class StateMachineQueueSpec : Akka.TestKit.Xunit2.TestKit
 {
     [Fact]
-    public void No_more_entries_are_given_than_the_bound_and_all_else_keeps_its_place()
+    public void Entries_are_delivered_up_to_the_limit_and_everything_stays_in_order()
     {
         var queue = new StateMachineQueue(TestActor, maxEntries: 4);
         var query = new ServeQueries(new Term(1), new LogIndex(7), []);
@@ -32,7 +36,7 @@ public sealed class StateMachineQueueSpec : Akka.TestKit.Xunit2.TestKit
     }
 
     [Fact]
-    public void Behind_a_snapshot_that_is_restored_entries_wait_until_it_is()
+    public void Entries_wait_until_a_snapshot_is_restored()
     {
         var queue = new StateMachineQueue(TestActor, maxEntries: 4);
 

@@ -1,3 +1,5 @@
+using AkkaRaft.Settings;
+
 namespace AkkaRaft.Specs;
 
 /// <summary>Long durations of users, such as a lease of a year.</summary>

@@ -29,6 +29,13 @@ public class SourceTests
     }
 
     [Fact]
+    public void Test_names_use_the_words_of_the_field() => Findings.AssertNone(
+        from path in Repository.Sources("tests")
+        from name in Identifiers(Repository.Read(path)).Where(name => name.Count('_') >= 3)
+        where name.StartsWith("Scenario_") || Words.Unusual.Any(word => word.Pattern.IsMatch(name.Replace('_', ' ')))
+        select $"{path}: {name}");
+
+    [Fact]
     public void Nothing_is_declared_that_nobody_uses()
     {
         var words = Repository.Sources("src").Concat(Repository.Sources("tests")).Concat(Repository.Sources("samples"))
@@ -61,7 +68,8 @@ public class SourceTests
 
     [Fact]
     public void The_word_rules_find_what_they_are_for() => Assert.All(
-        ["hands the lead over", "takes part", "in this life", "has lost its memory", "HintIndex", "AnswerBox", "it knocks"],
+        ["hands the lead over", "takes part", "in this life", "has lost its memory", "HintIndex", "AnswerBox", "it knocks",
+            "begins behind entry 9", "connects anew", "so many bytes", "is no text", "tells of a snapshot", "hears a leader"],
         line => Assert.Contains(Words.Unusual, word => word.Pattern.IsMatch(line)));
 
     private static IEnumerable<string> Identifiers(string text)

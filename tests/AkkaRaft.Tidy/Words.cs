@@ -19,6 +19,12 @@ internal static partial class Words
         (Of(@"\b(AnswerLater|WaitedInVain|SilentMembers|SilentSince|AnswerBox|LookAtDisk|HandIn\w*|PassOn|TellFailure|MayCome|MayBeHeard)\b"),
             "the usual names"),
         (Of(@"\bknocks?\b|\bwhoever stands behind\b|\bin the midst of\b|\bminds\b"), "plain words"),
+        (Of(@"(?<!\b(is|are|lags?|falls?|fell|fallen|far|lagging) )\bbehind\b|\bahead of\b(?! time)"), "after, before"),
+        (Of(@"\b(anew|for ever|no more(?! than)|(go|goes|went|going) on)\b"), "again, forever, no longer, continues"),
+        (Of(@"\b(so many|beside|as far as|in vain)\b"), "up to N, next to, if known, timed out"),
+        (Of(@"(?<!there )\b(is|are) no\b(?! longer)|\bsay (--|akka)"), "is not a, set"),
+        (Of(@"\b((tells?|told|knows?) of|who leads|for want of|whoever)\b"), "refers to, the leader, because there is no, a server that"),
+        (Of(@"\b(hears?|heard|believe[sd]?)\b"), "receives, accepts"),
     ];
 
     private static Regex Of(string pattern) => new(pattern, RegexOptions.IgnoreCase | RegexOptions.CultureInvariant);

@@ -1,39 +1,26 @@
-namespace AkkaRaft.Core;
+namespace AkkaRaft.Core.Identity;
 
 /// <summary>
-/// Begins a cluster's history, once. A server without a history asks all members that it is configured with. If none of them has one, and all
-/// are configured with the same members, one of them begins it and tells the others: the one with restored data, or else the first by name.
-/// If any member has a history, the server waits until the leader of that history admits it.
+/// Forms a cluster exactly once. A server without a history asks all configured members. If none has a history and their member lists
+/// match, the founder starts one. The founder is the server with restored data, or else the first by name. If any member has a history, the
+/// server waits for that history's leader to admit it.
 /// </summary>
-/// <remarks>
-/// Two histories of one cluster cannot begin this way: every member confirms one founder, and a member that has a history confirms none.
-/// </remarks>
+/// <remarks>Only one history can start: each member confirms one founder, and a member with a history confirms none.</remarks>
 internal sealed class ClusterFormation(ServerState state, IReadOnlyList<ServerId> members)
 {
-    /// <summary>The latest request of each other member without a history.</summary>
     private readonly Dictionary<ServerId, Confirmation> _confirmations = [];
-
-    /// <summary>Members that have a history.</summary>
     private readonly Dictionary<ServerId, HistoryFound> _found = [];
-
-    /// <summary>Members that an operator told this server to form the cluster without.</summary>
     private IReadOnlyList<ServerId> _absent = [];
 
     private FormationStatus? _reported;
 
     private readonly record struct Confirmation(JoinRequest Request, long Incarnation, TimeSpan At);
 
-    /// <summary>
-    /// Whether the server has data that were restored or recovered, and waits to begin a history with them. Until then it takes no part.
-    /// </summary>
     private bool HoldsRestoredData => IsWaiting && !state.IsNew;
 
     private bool IsWaiting => state.History == 0 && members.Count > 0;
 
-    /// <summary>
-    /// The members that have to confirm that they have no history, in order: all but those that an operator told this server, or another one
-    /// that responds, to do without. A member that responds after all is not absent.
-    /// </summary>
+    /// <summary>The members that must confirm. An operator can exclude a member, but only while it does not respond.</summary>
     private IEnumerable<ServerId> Participants
     {
         get
@@ -47,8 +34,9 @@ internal sealed class ClusterFormation(ServerState state, IReadOnlyList<ServerId
     private IEnumerable<ServerId> Restored => Participants.Where(
         member => member == state.Id ? !state.IsNew : _confirmations.GetValueOrDefault(member).Request?.LastLogIndex > LogIndex.Zero);
 
-    /// <summary>The server that begins the history; null if several have restored data.</summary>
-    private ServerId? Founder => Restored.ToList() is { Count: > 0 } restored ? restored.Count == 1 ? restored[0] : null : Participants.First();
+    /// <summary>Null if several members have restored data.</summary>
+    private ServerId? Founder =>
+        Restored.ToList() is { Count: > 0 } restored ? restored.Count == 1 ? restored[0] : null : Participants.First();
 
     private long FounderIncarnation => Founder switch
     {
@@ -57,7 +45,6 @@ internal sealed class ClusterFormation(ServerState state, IReadOnlyList<ServerId
         { } founder => _confirmations.GetValueOrDefault(founder).Incarnation,
     };
 
-    /// <summary>What the server waits for; null if it has a history, or waits until it is added.</summary>
     public FormationStatus? Status() => !IsWaiting
         ? null
         : new FormationStatus(
@@ -66,8 +53,7 @@ internal sealed class ClusterFormation(ServerState state, IReadOnlyList<ServerId
             [.. Restored],
             [.. _found.Values.OrderBy(found => found.Member)]);
 
-    /// <summary>Asks all members, and begins the history if they have confirmed.</summary>
-    /// <returns>False if the server has a history, or waits until it is added.</returns>
+    /// <summary>Polls the members. Returns false if this server is not forming a cluster.</summary>
     public bool Continue()
     {
         if (!IsWaiting)
@@ -86,7 +72,6 @@ internal sealed class ClusterFormation(ServerState state, IReadOnlyList<ServerId
         return true;
     }
 
-    /// <summary>An operator decides to form the cluster without some members, which have to join it later.</summary>
     public void OnFormCluster(FormCluster form)
     {
         if (WhyNotWithout(form.Absent) is null)
@@ -96,31 +81,27 @@ internal sealed class ClusterFormation(ServerState state, IReadOnlyList<ServerId
         }
     }
 
-    /// <summary>Why the cluster cannot be formed without some members, or null if it can.</summary>
     public string? WhyNotWithout(IReadOnlyList<ServerId> absent)
     {
         if (!IsWaiting)
         {
-            return $"{state.Id} does not wait for a cluster to be formed";
+            return $"{state.Id} is not waiting to form a cluster";
         }
 
         if (_found.Values.FirstOrDefault() is { } found)
         {
-            return $"{found.Member} has the cluster's data, and a new cluster would begin without them";
+            return $"{found.Member} has the cluster's data, and a new cluster would start without it";
         }
 
         if (absent.Count == 0 || absent.Except(members).Any() || absent.Contains(state.Id) || !members.Except(absent).Any())
         {
-            return $"name some of the members other than {state.Id}: {string.Join(", ", members.Where(member => member != state.Id))}";
+            return $"specify one or more members other than {state.Id}: {string.Join(", ", members.Where(member => member != state.Id))}";
         }
 
-        return absent.Where(IsConfirmed).Select(member => $"{member} responds, so the cluster can be formed with it").FirstOrDefault();
+        return absent.Where(IsConfirmed).Select(member => $"{member} is responding, so the cluster can be formed with it").FirstOrDefault();
     }
 
-    /// <summary>
-    /// Takes a message that is about histories, and refuses one of another history: neither server may change the other's log, and both report it.
-    /// </summary>
-    /// <returns>Whether nothing else is to be done with the message.</returns>
+    /// <summary>Consumes formation messages and messages from another history, which must never change this log.</summary>
     public bool Handles(MessageReceived received)
     {
         var message = received.Message;
@@ -147,7 +128,6 @@ internal sealed class ClusterFormation(ServerState state, IReadOnlyList<ServerId
         }
     }
 
-    /// <summary>A server without a history asks for the cluster's.</summary>
     private void OnJoinRequest(JoinRequest request, long incarnation)
     {
         if (request.LastLogIndex == LogIndex.Zero)
@@ -174,10 +154,6 @@ internal sealed class ClusterFormation(ServerState state, IReadOnlyList<ServerId
         }
     }
 
-    /// <summary>
-    /// A member has a history. If this server has no data and belongs to the first configuration of that history, it begins there; otherwise it
-    /// waits until the leader admits it.
-    /// </summary>
     private void OnJoinReply(JoinReply reply, long history)
     {
         if (!IsWaiting || !members.Contains(reply.From))
@@ -202,7 +178,6 @@ internal sealed class ClusterFormation(ServerState state, IReadOnlyList<ServerId
         Report();
     }
 
-    /// <summary>Tells a server which history this one belongs to, as soon as that is durable.</summary>
     private void SendHistoryTo(ServerId server)
     {
         var index = state.Log.LastIncludedIndex;
@@ -218,7 +193,6 @@ internal sealed class ClusterFormation(ServerState state, IReadOnlyList<ServerId
         }
     }
 
-    /// <summary>Whether a member has confirmed lately that it has no history.</summary>
     private bool IsConfirmed(ServerId member) =>
         _confirmations.TryGetValue(member, out var latest) && state.Now - latest.At <= 2 * state.Options.ElectionTimeoutMax;
 
@@ -242,7 +216,7 @@ internal sealed class ClusterFormation(ServerState state, IReadOnlyList<ServerId
         }
         else
         {
-            // The data say that this server alone votes; the others have to catch up first.
+            // In the restored data this server is the only voter. The others must catch up first.
             state.JoinHistory(state.Identity.NewHistory);
         }
 
@@ -251,7 +225,7 @@ internal sealed class ClusterFormation(ServerState state, IReadOnlyList<ServerId
             SendHistoryTo(member);
         }
 
-        // Nobody leads yet, and the others have just answered: there is no reason to wait for an election timeout.
+        // There is no leader yet and the others have just replied, so skip the election timeout.
         state.Timer.SetDeadline(state.Now + state.Options.HeartbeatInterval);
     }
 

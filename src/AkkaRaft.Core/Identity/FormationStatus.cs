@@ -1,9 +1,9 @@
-namespace AkkaRaft.Core;
+namespace AkkaRaft.Core.Identity;
 
-/// <summary>What a server without a history waits for.</summary>
-/// <param name="Unresponsive">Members that have neither confirmed that they have no history nor shown one.</param>
-/// <param name="Disagreeing">Members without a history that are configured with other members.</param>
-/// <param name="Restored">Members with restored or recovered data, which the new history begins with. There must be one at most.</param>
+/// <summary>Why a server without a history is still waiting.</summary>
+/// <param name="Unresponsive">Members that have not reported whether they have a history.</param>
+/// <param name="Disagreeing">Members without a history that have a different member list.</param>
+/// <param name="Restored">Members with restored or recovered data. At most one is allowed.</param>
 /// <param name="Found">Members that have a history. Its leader has to admit this server.</param>
 public sealed record FormationStatus(
     IReadOnlyList<ServerId> Unresponsive,
@@ -20,8 +20,8 @@ public sealed record FormationStatus(
     public override int GetHashCode() => HashCode.Combine(Unresponsive.Count, Disagreeing.Count, Restored.Count, Found.Count);
 }
 
-/// <summary>A member that belongs to a history that this server does not belong to.</summary>
+/// <summary>A member that belongs to a different history.</summary>
 /// <param name="Member">The member.</param>
-/// <param name="History">The name of the history (<see cref="ClusterConfiguration.History"/>).</param>
-/// <param name="Configuration">The earliest configuration that the member knows.</param>
+/// <param name="History">Its history id (<see cref="ClusterConfiguration.History"/>).</param>
+/// <param name="Configuration">The earliest configuration that the member has.</param>
 public sealed record HistoryFound(ServerId Member, long History, ClusterConfiguration Configuration);

@@ -1,14 +1,12 @@
-namespace AkkaRaft.Core;
+namespace AkkaRaft.Core.Identity;
 
 /// <summary>
-/// What a server has said to be on its disk: a term, and the last entry that it acknowledged in that term, or 0. A disk that is what it was
-/// never gives back less: only the leader of a term changes the log in it, and never what was acknowledged to it.
+/// A term that a server has reported as durable, and the last index that it acknowledged in that term, or 0. An intact disk never has less,
+/// because a leader never overwrites entries that were acknowledged to it.
 /// </summary>
-/// <param name="Term">The term.</param>
-/// <param name="Index">The entry.</param>
 public readonly record struct Promise(Term Term, LogIndex Index) : IComparable<Promise>
 {
-    /// <summary>What a message of a server promises by having been sent: both wait for the disk.</summary>
+    /// <summary>The promise that a message implies. A message is sent only after its term and acknowledged entries are durable.</summary>
     public static Promise Of(RaftMessage message) => message switch
     {
         AppendEntriesReply { Success: true } reply => new Promise(reply.Term, reply.MatchIndex),
@@ -16,9 +14,9 @@ public readonly record struct Promise(Term Term, LogIndex Index) : IComparable<P
         _ => new Promise(message.Term, LogIndex.Zero),
     };
 
-    /// <summary>The later term is the larger promise, and in the same term the later entry.</summary>
+    /// <summary>Orders by term, then by index.</summary>
     public int CompareTo(Promise other) => Term == other.Term ? Index.CompareTo(other.Index) : Term.CompareTo(other.Term);
 
-    /// <summary>The larger of two.</summary>
+    /// <summary>The larger of two promises.</summary>
     public static Promise Max(Promise one, Promise other) => one.CompareTo(other) >= 0 ? one : other;
 }

@@ -1,9 +1,7 @@
-namespace AkkaRaft.Core;
+namespace AkkaRaft.Core.Identity;
 
-/// <summary>What tells a server and its data apart from others.</summary>
+/// <summary>Identifies a server and its data.</summary>
 /// <param name="Id">The server's name.</param>
-/// <param name="Incarnation">
-/// Names the data directory. It is drawn when the directory is created, and is durable before the server starts.
-/// </param>
-/// <param name="NewHistory">The name that this server gives to a history that it begins.</param>
+/// <param name="Incarnation">The data directory's id, durable before the server starts.</param>
+/// <param name="NewHistory">The history id to use if this server founds the cluster.</param>
 internal sealed record ServerIdentity(ServerId Id, long Incarnation, long NewHistory);

@@ -1,25 +1,23 @@
-namespace AkkaRaft.Core;
+namespace AkkaRaft.Core.Identity;
 
 /// <summary>What to do with a received message.</summary>
 /// <param name="IsInput">Whether it goes to the <see cref="RaftServer"/>.</param>
 /// <param name="Reply">A message to send, or null.</param>
-/// <param name="Proof">
-/// Null, or the proof that this server's disk went back to an earlier state: it must stop, and neither vote nor acknowledge again.
-/// </param>
+/// <param name="Proof">If not null, evidence that this server's disk was rolled back. The server must stop.</param>
 public readonly record struct Reception(bool IsInput, RaftMessage? Reply = null, string? Proof = null);
 
 /// <summary>
-/// Checks at each start whether the disk went back to an earlier state: an old copy of the data directory, or a snapshot of the machine.
-/// Each server remembers, in memory, what the others have promised. A server that starts asks all others, and ignores those that have not
-/// answered. The check sits between the network and <see cref="RaftServer"/>, and has no clock and no I/O either.
+/// Detects at startup whether the disk was rolled back, for example to an old copy of the data directory. Each server keeps its peers'
+/// promises in memory. A starting server asks every peer, and ignores that peer's messages until it replies. The check sits between the
+/// network and <see cref="RaftServer"/>, and has no clock or I/O.
 /// </summary>
 /// <remarks>
-/// Only answers to this start count, so a late message cannot raise a false alarm. A promise is not found if no server that answers has
-/// received it, or if those that have were restarted since.
+/// Only replies to this start count, so a late message cannot raise a false alarm. A rollback goes undetected unless a peer that received
+/// the promise replies and has not restarted since.
 /// </remarks>
 public sealed class StartCheck
 {
-    /// <summary>Bounds the memory, as any process may claim to be a server of the cluster. The server that was silent for longest is forgotten.</summary>
+    /// <summary>Limits memory use, because any process can claim to be a member.</summary>
     private const int MaxRemembered = 256;
 
     private readonly ServerId _id;
@@ -29,16 +27,11 @@ public sealed class StartCheck
     private readonly Dictionary<ServerId, Remembered> _remembered = [];
     private long _received;
 
-    /// <summary>Begins the check of a start.</summary>
+    /// <summary>Creates the check for one start.</summary>
     /// <param name="id">The server.</param>
-    /// <param name="start">
-    /// Names the start; larger than those before. The time will do: it is raised if another server knows a larger one.
-    /// </param>
+    /// <param name="start">An increasing start id, such as the time. It is raised if a peer has seen a larger one.</param>
     /// <param name="onDisk">The term and the last index on the disk.</param>
-    /// <param name="isNew">
-    /// Whether the disk holds no data. Its incarnation has promised nothing, unless the disk went back to what it was at first; so the server
-    /// asks the others, and does not wait for their answers.
-    /// </param>
+    /// <param name="isNew">Whether the disk is empty. If so, the server asks its peers but does not wait for their replies.</param>
     public StartCheck(ServerId id, long start, Promise onDisk, bool isNew)
     {
         _id = id;
@@ -47,20 +40,17 @@ public sealed class StartCheck
         _isNew = isNew;
     }
 
-    /// <summary>Names the start; part of every message of this server.</summary>
+    /// <summary>The start id, which every message from this server carries.</summary>
     public long Start { get; private set; }
 
-    /// <summary>Whether all of some servers have answered.</summary>
+    /// <summary>Whether all the given servers have replied.</summary>
     public bool IsAnsweredBy(IEnumerable<ServerId> servers) => servers.All(IsAnsweredBy);
 
-    /// <summary>The announcements to those of some servers that have not answered.</summary>
+    /// <summary>Announcements for the given servers that have not replied yet.</summary>
     public IEnumerable<StartAnnounced> AnnouncementsTo(IEnumerable<ServerId> servers) =>
         servers.Where(server => !IsAnsweredBy(server)).Select(AnnouncementTo);
 
-    /// <summary>Handles a message of another server, and remembers what it promises.</summary>
-    /// <param name="message">The message; it is addressed to this server.</param>
-    /// <param name="incarnation">The sender's incarnation.</param>
-    /// <param name="start">The sender's start.</param>
+    /// <summary>Records the promise in a peer's message, given the peer's incarnation and start id, and routes the message.</summary>
     public Reception Receive(RaftMessage message, long incarnation, long start)
     {
         var sender = Remember(message.From, incarnation, start);
@@ -88,7 +78,7 @@ public sealed class StartCheck
 
         if (answer.LatestStart > Start)
         {
-            // The clock went back. Others would ignore a start with a smaller name.
+            // The clock went backward. Peers would ignore a smaller start id.
             Start = answer.LatestStart + 1;
             _answered.Clear();
             return new Reception(false, AnnouncementTo(answer.From));
@@ -115,9 +105,9 @@ public sealed class StartCheck
     }
 
     private string WhatIsMissing(StartAcknowledged answer) =>
-        $"{_id} has promised {answer.From} what is not on its disk: "
+        $"{_id} has lost data that it acknowledged to {answer.From}: "
         + (answer.Promised.Index > LogIndex.Zero ? $"entry {answer.Promised.Index} in " : "") + $"term {answer.Promised.Term}"
-        + $", and its journal ends with entry {_onDisk.Index} in term {_onDisk.Term}";
+        + $"; its journal ends at entry {_onDisk.Index} in term {_onDisk.Term}";
 
     private StartAnnounced AnnouncementTo(ServerId server) => new(_id, server, _onDisk.Term, Start);
 
@@ -147,17 +137,15 @@ public sealed class StartCheck
         return known;
     }
 
-    /// <summary>What is known about another server.</summary>
     private sealed class Remembered(long incarnation, long start)
     {
         private Promise _now;
 
         public long Incarnation => incarnation;
 
-        /// <summary>The number of its latest message among all that were received.</summary>
+        /// <summary>A message counter, not a time.</summary>
         public long ReceivedAt { get; set; }
 
-        /// <summary>Its latest start.</summary>
         public long Start { get; private set; } = start;
 
         /// <summary>The largest promise of all starts before the latest.</summary>

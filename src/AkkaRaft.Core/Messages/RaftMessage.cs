@@ -1,9 +1,11 @@
-namespace AkkaRaft.Core;
+namespace AkkaRaft.Core.Messages;
 
-/// <summary>
-/// What one server says to another. None of them is answered on the same call: a reply is a message of its own and may be lost.
-/// </summary>
-/// <param name="From">Who says it.</param>
-/// <param name="To">To whom.</param>
-/// <param name="Term">The sender's current term when it was said.</param>
+/// <summary>A one-way message between servers, with the sender's current term. A reply is a separate message and may be lost.</summary>
 public abstract record RaftMessage(ServerId From, ServerId To, Term Term);
+
+/// <summary>The version of the protocol between servers. Every message carries it.</summary>
+public static class ProtocolVersion
+{
+    /// <summary>The version that this server sends, and the latest that it reads.</summary>
+    public const int Current = 1;
+}

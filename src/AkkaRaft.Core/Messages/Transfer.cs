@@ -1,7 +1,4 @@
-namespace AkkaRaft.Core;
+namespace AkkaRaft.Core.Messages;
 
-/// <summary>Tells a server that it is to campaign at once, as the leader wants it to lead (dissertation, section 3.10).</summary>
-/// <param name="From">The leader.</param>
-/// <param name="To">The server that is to lead.</param>
-/// <param name="Term">The leader's term.</param>
+/// <summary>Tells the target of a leadership transfer to start an election immediately (dissertation, section 3.10).</summary>
 public sealed record TimeoutNow(ServerId From, ServerId To, Term Term) : RaftMessage(From, To, Term);

@@ -1,12 +1,10 @@
-namespace AkkaRaft.Core;
+namespace AkkaRaft.Core.Roles;
 
-/// <summary>What both candidates do in the same way: count votes, and follow whoever turns out to lead.</summary>
+/// <summary>Behavior shared by candidates and pre-candidates.</summary>
 internal abstract class CampaignState(ServerState state, ITransitions transitions) : RoleState(state, transitions)
 {
-    /// <summary>The answers so far.</summary>
     protected VoteTally Votes { get; } = new(state);
 
-    /// <inheritdoc />
     public override void OnMessage(MessageReceived received)
     {
         switch (received.Message)
@@ -15,10 +13,10 @@ internal abstract class CampaignState(ServerState state, ITransitions transition
                 Transitions.BecomeFollower(State.Term.CurrentTerm, received.Message.From).OnMessage(received);
                 break;
             case PreVoteReply or RequestVoteReply or AppendEntriesReply or InstallSnapshotReply:
-                // Late replies to requests of a candidacy or a leadership that has ended.
+                // Late replies to requests sent in an earlier role.
                 break;
             case TimeoutNow or ReadIndexRequest or ReadIndexReply:
-                // Of a leadership that this server knows nothing of any more.
+                // Left over from an earlier leadership.
                 break;
             default:
                 base.OnMessage(received);
@@ -26,10 +24,8 @@ internal abstract class CampaignState(ServerState state, ITransitions transition
         }
     }
 
-    /// <summary>A quorum has granted its votes.</summary>
     protected abstract void Win();
 
-    /// <summary>Counts an answer, and ends the campaign if it decides.</summary>
     protected void Count(ServerId voter, bool granted)
     {
         switch (Votes.Count(voter, granted))

@@ -1,15 +1,12 @@
-namespace AkkaRaft.Core;
+namespace AkkaRaft.Core.Roles;
 
-/// <summary>Asks for votes in a term of its own (Raft paper, section 5.2).</summary>
+/// <summary>Starts a new term and requests votes (Raft paper, section 5.2).</summary>
 internal sealed class CandidateState(ServerState state, ITransitions transitions) : CampaignState(state, transitions)
 {
     private bool _isTransfer;
 
-    /// <inheritdoc />
     public override RaftRole Role => RaftRole.Candidate;
 
-    /// <summary>Begins a term with the vote for this server, and asks all voters. The requests wait until that vote is durable.</summary>
-    /// <param name="isTransfer">Whether the leader wants it.</param>
     public void Begin(bool isTransfer)
     {
         _isTransfer = isTransfer;
@@ -25,7 +22,6 @@ internal sealed class CandidateState(ServerState state, ITransitions transitions
         }
     }
 
-    /// <inheritdoc />
     public override void OnMessage(MessageReceived received)
     {
         if (received.Message is RequestVoteReply reply)
@@ -38,7 +34,6 @@ internal sealed class CandidateState(ServerState state, ITransitions transitions
         }
     }
 
-    /// <inheritdoc />
     public override void OnElectionTimer()
     {
         if (!State.Timer.DeadlineHasCome())
@@ -52,23 +47,21 @@ internal sealed class CandidateState(ServerState state, ITransitions transitions
         }
         else
         {
-            // The disk is slower than an election: nobody has been asked yet, and another term would not be written sooner.
+            // The vote requests are still waiting for the disk. Starting another term would not help.
             CoverageMark.Hit("ElectionTests.A_candidate_whose_own_vote_is_not_durable_waits_for_its_disk_and_not_for_another_term");
             State.Timer.Reset();
         }
     }
 
-    /// <inheritdoc />
     public override void OnPersisted()
     {
         if (State.Writes.TermAndVoteAreDurable && !Votes.HasAnswerOf(State.Id))
         {
-            // The requests have gone out with this write: the wait for replies begins now.
+            // This write released the vote requests, so the timeout starts now.
             State.Timer.AwaitOutcome();
             Count(State.Id, granted: true);
         }
     }
 
-    /// <inheritdoc />
     protected override void Win() => Transitions.BecomeLeader(_isTransfer);
 }

@@ -1,14 +1,6 @@
-namespace AkkaRaft.Core;
+namespace AkkaRaft.Core.Roles;
 
-/// <summary>
-/// Answers leaders and candidates (Raft paper, section 5.2), and waits for the outcome of a transfer that it began as leader.
-/// </summary>
-/// <param name="state">What all roles share.</param>
-/// <param name="transitions">The ways out of the role.</param>
-/// <param name="receiver">Takes snapshots from the leader.</param>
-/// <param name="localReads">Reads that this server answers itself.</param>
-/// <param name="formation">Looks for the cluster's history while this server has no data.</param>
-/// <param name="transfer">A transfer that this server began as leader and whose outcome is not known yet.</param>
+/// <summary>Responds to leaders and candidates (Raft paper, section 5.2).</summary>
 internal sealed class FollowerState(
     ServerState state,
     ITransitions transitions,
@@ -20,10 +12,8 @@ internal sealed class FollowerState(
 {
     private LeadershipTransfer? _transfer = transfer;
 
-    /// <inheritdoc />
     public override RaftRole Role => RaftRole.Follower;
 
-    /// <inheritdoc />
     public override void OnMessage(MessageReceived received)
     {
         switch (received.Message)
@@ -42,10 +32,10 @@ internal sealed class FollowerState(
                 localReads.OnReadIndexReply(reply, this);
                 break;
             case PreVoteReply or RequestVoteReply or AppendEntriesReply or InstallSnapshotReply:
-                // Replies to requests of a candidacy or a leadership that has ended.
+                // Late replies to requests sent in an earlier role.
                 break;
             case ReadIndexRequest:
-                // The sender believes in a leadership that is over. It asks again.
+                // This server is no longer the leader. The sender will retry.
                 break;
             default:
                 base.OnMessage(received);
@@ -53,7 +43,6 @@ internal sealed class FollowerState(
         }
     }
 
-    /// <inheritdoc />
     public override void OnElectionTimer()
     {
         if (State.Timer.DeadlineHasCome())
@@ -68,9 +57,8 @@ internal sealed class FollowerState(
     }
 
     /// <summary>
-    /// The leader's process may have died. The server no longer counts as one that hears a leader, and asks soon whether it could win
-    /// (dissertation, section 9.6): where the leader lives, those who hear it say no, and its next message ends the doubt. Each of
-    /// the other voters waits for a time of its own, by its place among them, so that two rarely ask together.
+    /// The leader may have crashed, so start a pre-vote early. If it is alive, the other voters refuse (dissertation, section 9.6). Delays
+    /// are staggered by name to avoid split votes.
     /// </summary>
     public override void OnPeerDisconnected(ServerId peer)
     {
@@ -87,7 +75,6 @@ internal sealed class FollowerState(
         }
     }
 
-    /// <summary>It has helped another, and waits for the outcome, as after a vote.</summary>
     protected override void OnPreVoteGranted(ServerId asking)
     {
         if (State.Timer.IsHurried)
@@ -96,7 +83,7 @@ internal sealed class FollowerState(
         }
     }
 
-    /// <summary>AppendEntries of the current term (Raft paper, figure 2, "receiver implementation").</summary>
+    /// <summary>Raft paper, figure 2, AppendEntries "receiver implementation".</summary>
     private void OnAppendEntries(AppendEntries request)
     {
         FollowLeader(request.From);
@@ -113,7 +100,7 @@ internal sealed class FollowerState(
 
         if (State.Writes.DiskIsFull && !LetsANewLeaderServe(request))
         {
-            // As if the request had been lost: the leader sends it again until there is room.
+            // Drop the request. The leader resends it until there is space.
             CoverageMark.Hit("DiskFullTests.A_follower_takes_no_entries_and_answers_heartbeats");
             return;
         }
@@ -124,14 +111,11 @@ internal sealed class FollowerState(
         Acknowledge(request, lastCovered);
     }
 
-    /// <summary>
-    /// Whether a request brings nothing but what a new leader must commit before it can answer reads: its own first entries, and what it
-    /// has of earlier terms beyond the commit index. That is little, and there is always room for it, as for votes.
-    /// </summary>
+    /// <summary>A full disk still accepts the few entries that a new leader must commit before it can serve reads.</summary>
     private bool LetsANewLeaderServe(AppendEntries request) => request.Entries.All(
         entry => entry.Index > request.LeaderCommit && (entry.Term < request.Term || BeginsLeadership(entry)));
 
-    /// <summary>Whether it is a leader's first entry. Further empty ones renew a lease, and are no reason to fill a disk.</summary>
+    /// <summary>Later no-ops only renew a lease and are not worth the disk space.</summary>
     private bool BeginsLeadership(LogEntry entry) =>
         entry.Payload is NoOp && (State.Log.LastTerm < entry.Term || State.Log.Holds(entry.Index, entry.Term));
 
@@ -144,13 +128,10 @@ internal sealed class FollowerState(
         EndTransfer();
     }
 
-    /// <summary>
-    /// Appends what the log does not hold yet. Only an entry that really conflicts cuts the log: a request may be old, and what follows
-    /// the entries that it carries may have come since (section 5.3).
-    /// </summary>
+    /// <summary>Truncates only on a real conflict, because a delayed request must not remove newer entries (section 5.3).</summary>
     private void AppendNewEntries(IReadOnlyList<LogEntry> entries)
     {
-        // What a snapshot stands for is committed, and so the same everywhere.
+        // Entries covered by a snapshot are committed, so they always match.
         var held = 0;
         while (held < entries.Count && State.Rules.Keeps(State.Log, entries[held]))
         {
@@ -170,10 +151,7 @@ internal sealed class FollowerState(
         State.Append(held == 0 ? entries : [.. entries.Skip(held)]);
     }
 
-    /// <summary>
-    /// Answers a heartbeat at once with what is durable, so that a slow disk does not make the follower look unresponsive. Answers entries
-    /// when the last of them is durable, and never for more than the request covered.
-    /// </summary>
+    /// <summary>Entries are acknowledged once durable. Heartbeats do not wait, so that a slow disk does not look like a failure.</summary>
     private void Acknowledge(AppendEntries request, LogIndex lastCovered)
     {
         var isHeartbeat = request.Entries.Count == 0;
@@ -211,7 +189,6 @@ internal sealed class FollowerState(
             State.Log.TermAt(conflict)));
     }
 
-    /// <summary>The leader of this term wants this server to lead (dissertation, section 3.10).</summary>
     private void OnTimeoutNow()
     {
         if (State.Configuration.IsVoter(State.Id)
@@ -224,9 +201,6 @@ internal sealed class FollowerState(
         }
     }
 
-    /// <summary>
-    /// The outcome is known, or has not come in time: answers the client that waits for it, and forwards the proposals that were held back.
-    /// </summary>
     private void EndTransfer()
     {
         var transfer = _transfer;

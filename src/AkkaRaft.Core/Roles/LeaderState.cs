@@ -1,6 +1,6 @@
-namespace AkkaRaft.Core;
+namespace AkkaRaft.Core.Roles;
 
-/// <summary>Takes commands, replicates them and commits them (Raft paper, sections 5.3 and 5.4).</summary>
+/// <summary>Accepts, replicates and commits commands (Raft paper, sections 5.3 and 5.4).</summary>
 internal sealed class LeaderState : RoleState
 {
     private readonly SnapshotKeeper _keeper;
@@ -15,7 +15,6 @@ internal sealed class LeaderState : RoleState
     private readonly MembershipChanges _membership;
     private bool _isOver;
 
-    /// <summary>Makes the state of a new leadership. <see cref="Begin"/> begins it.</summary>
     public LeaderState(ServerState state, ITransitions transitions, SnapshotKeeper keeper, HeartbeatSequence sequence, bool isTransfer)
         : base(state, transitions)
     {
@@ -31,19 +30,15 @@ internal sealed class LeaderState : RoleState
         _membership = new MembershipChanges(state, _progress, _transfers, _proposals);
     }
 
-    /// <inheritdoc />
     public override RaftRole Role => RaftRole.Leader;
 
-    /// <inheritdoc />
-    public override bool HearsLeader => State.Now - _progress.LastQuorumContact < State.Options.ElectionTimeoutMin;
+    public override bool HasLiveLeader => State.Now - _progress.LastQuorumContact < State.Options.ElectionTimeoutMin;
 
-    /// <inheritdoc />
     public override IEnumerable<SnapshotMetadata> Installing => _snapshots.Installing;
 
-    /// <inheritdoc />
     public override LogIndex FirstIndexNeeded => _snapshots.FirstIndexNeeded;
 
-    /// <summary>Begins the leadership with an entry of its own term, to learn what is committed (sections 5.4.2 and 8).</summary>
+    /// <summary>Appends a no-op to learn which entries are committed (sections 5.4.2 and 8).</summary>
     public void Begin()
     {
         State.Timer.SetDeadline(State.Now + State.Options.ElectionTimeoutMax);
@@ -52,14 +47,11 @@ internal sealed class LeaderState : RoleState
         AppendConfiguration(_membership.NamingHistory(), null);
     }
 
-    /// <summary>
-    /// Ends the leadership: tells every client that waits. What is in the log may still be committed; what is not never will be from here.
-    /// </summary>
     public override LeadershipTransfer? Leave()
     {
         _isOver = true;
         _progress.Clear();
-        var transfer = _transfers.Take();
+        var transfer = _transfers.Remove();
         if (State.Term.Leader is not null || State.Term.CurrentTerm == transfer?.Term)
         {
             transfer?.Answer(State);
@@ -73,10 +65,7 @@ internal sealed class LeaderState : RoleState
         return transfer;
     }
 
-    /// <summary>
-    /// Ahead of every input: a leader that was paused must not count replies that waited for it meanwhile, and one whose disk has stalled
-    /// lets another lead.
-    /// </summary>
+    /// <summary>Runs before every input, so that a paused leader does not count the replies that queued up during the pause.</summary>
     public override void CheckExpiry()
     {
         if (HasExpired() || State.Writes.HasStalled)
@@ -86,7 +75,6 @@ internal sealed class LeaderState : RoleState
         }
     }
 
-    /// <inheritdoc />
     public override void OnMessage(MessageReceived received)
     {
         switch (received.Message)
@@ -100,15 +88,15 @@ internal sealed class LeaderState : RoleState
             case ReadIndexRequest request:
                 if (_progress.Of(request.From) is not null)
                 {
-                    Take(new PendingRead(null, request.From, request.ReadContext));
+                    EnqueueRead(new PendingRead(null, request.From, request.ReadContext));
                 }
 
                 break;
             case TimeoutNow or ReadIndexReply:
-                // Of the leadership that it has followed itself, or of none.
+                // Only followers handle these.
                 break;
             case PreVoteReply or RequestVoteReply:
-                // Late replies in an election that it has won.
+                // Late replies from the election that this server won.
                 break;
             case AppendEntries or InstallSnapshot:
                 State.Require(false, $"{received.Message.From} leads in the same term");
@@ -119,11 +107,9 @@ internal sealed class LeaderState : RoleState
         }
     }
 
-    /// <inheritdoc />
     public override void OnElectionTimer() => State.Timer.SetDeadline(
         State.Timer.Deadline > State.Now ? State.Timer.Deadline : State.Now + State.Options.ElectionTimeoutMax);
 
-    /// <inheritdoc />
     public override void OnHeartbeatTimer()
     {
         State.Step.Emit(new SetTimer(RaftTimer.Heartbeat, _lease.NextHeartbeat));
@@ -135,13 +121,10 @@ internal sealed class LeaderState : RoleState
         }
     }
 
-    /// <inheritdoc />
     public override void OnCommitNoticeTimer() => _replicator.OnCommitNoticeTimer();
 
-    /// <inheritdoc />
     public override void OnPersisted() => CommitWhatIsWritten();
 
-    /// <inheritdoc />
     public override void OnPropose(Propose propose)
     {
         if (_transfers.Current is { } transfer)
@@ -157,49 +140,35 @@ internal sealed class LeaderState : RoleState
         }
     }
 
-    /// <inheritdoc />
     public override void OnRead(Read read) => TryRead(read.Request);
 
-    /// <inheritdoc />
     public override bool TryRead(RequestId request)
     {
-        Take(new PendingRead(request, null, 0));
+        EnqueueRead(new PendingRead(request, null, 0));
         return true;
     }
 
-    /// <inheritdoc />
     public override void OnTransferLeadership(TransferLeadership transfer) => _transfers.OnRequest(transfer);
 
-    /// <inheritdoc />
     public override void OnChangeMembers(ChangeMembers change) => AppendConfiguration(_membership.Accept(change), change.Request);
 
-    /// <inheritdoc />
-    public override void OnDiskFull() => _transfers.BeginForWantOfSpace();
+    public override void OnDiskFull() => _transfers.TransferBecauseDiskIsFull();
 
-    /// <inheritdoc />
     public override void OnSnapshotUnreadable(SnapshotMetadata snapshot) => _replicator.CancelInstalls(snapshot);
 
-    /// <summary>
-    /// A follower waits for a snapshot, this server has none that can be read, and cannot take one: another leads. Whether its snapshots
-    /// are good nobody knows before it sends one; if they are not, it takes another in its turn.
-    /// </summary>
     public override void OnSnapshotFailed()
     {
         if (_keeper.LastIsUnreadable && _keeper.LastReadable is null)
         {
-            _transfers.BeginForWantOfSnapshot(_proposals.HasCommittedInItsTerm, _keeper.ReplacementPause);
+            _transfers.TransferBecauseSnapshotIsDamaged(_proposals.HasCommittedInItsTerm, _keeper.ReplacementPause);
         }
     }
 
-    /// <inheritdoc />
     public override IReadOnlyList<MemberStatus> MemberStatuses() => _progress.Statuses();
 
-    /// <inheritdoc />
     public override void AssertInvariants() => _progress.AssertInvariants();
 
-    /// <summary>
-    /// Whether no quorum has answered for an election timeout, so that another may lead by now (dissertation, section 6.2).
-    /// </summary>
+    /// <summary>Check-quorum: true if no quorum has replied for an election timeout (dissertation, section 6.2).</summary>
     private bool HasExpired()
     {
         if (!State.Rules.StepsDownWithoutQuorum(State.Options) || State.Now < State.Timer.Deadline)
@@ -213,7 +182,7 @@ internal sealed class LeaderState : RoleState
 
     private void OnAppendEntriesReply(AppendEntriesReply reply)
     {
-        if (_progress.Hear(reply.From, reply.HeartbeatSequence) is not { } peer)
+        if (_progress.RecordContact(reply.From, reply.HeartbeatSequence) is not { } peer)
         {
             return;
         }
@@ -236,7 +205,7 @@ internal sealed class LeaderState : RoleState
 
     private void OnInstallSnapshotReply(InstallSnapshotReply reply)
     {
-        if (_progress.Hear(reply.From, reply.HeartbeatSequence) is not { } peer)
+        if (_progress.RecordContact(reply.From, reply.HeartbeatSequence) is not { } peer)
         {
             return;
         }
@@ -253,14 +222,13 @@ internal sealed class LeaderState : RoleState
         _reads.ServeConfirmed();
     }
 
-    /// <summary>The follower's durable log is this one up to an index.</summary>
     private void OnMatch(Progress peer, long sequence, LogIndex match)
     {
         var hasRisen = peer.Accepted(sequence, match);
         var hasCommitted = hasRisen && AdvanceCommit();
         if (_isOver)
         {
-            // What was committed has removed this server from the cluster.
+            // The commit removed this server from the cluster.
             CoverageMark.Hit(
                 "MembershipTests.A_leader_that_is_removed_leads_until_it_is_committed_without_counting_itself_then_hands_over_and_leaves");
             return;
@@ -280,8 +248,7 @@ internal sealed class LeaderState : RoleState
         }
     }
 
-    /// <summary>Takes a read. Where the log is the lease, reads that keep coming renew it.</summary>
-    private void Take(PendingRead read)
+    private void EnqueueRead(PendingRead read)
     {
         _reads.OnRead(read);
         if (_transfers.Current is null && _reads.NeedEntry())
@@ -296,13 +263,12 @@ internal sealed class LeaderState : RoleState
         State.Append(entries);
         _progress.Update();
         _replicator.SendEntries();
-        if (State.Rules.CommitsAheadOfDisk)
+        if (State.Rules.CommitsBeforeDurable)
         {
             CommitWhatIsWritten();
         }
     }
 
-    /// <summary>Appends a configuration that is to follow the one in force, if there is any.</summary>
     private void AppendConfiguration(ClusterConfiguration? next, RequestId? request)
     {
         if (next is not null)
@@ -319,8 +285,6 @@ internal sealed class LeaderState : RoleState
         }
     }
 
-    /// <summary>Commits what may be committed now, and goes on with what waited for that.</summary>
-    /// <returns>Whether anything was committed.</returns>
     private bool AdvanceCommit()
     {
         if (!_commits.Advance())
@@ -332,7 +296,6 @@ internal sealed class LeaderState : RoleState
         return true;
     }
 
-    /// <summary>The commit index has risen: reads may have waited for the first entry of the term, and followers can apply.</summary>
     private void AnnounceCommit()
     {
         _reads.SendHeartbeatsIfReadsWait();
@@ -340,8 +303,7 @@ internal sealed class LeaderState : RoleState
     }
 
     /// <summary>
-    /// More was committed: a joint configuration is followed by the new one alone; when that is committed the others are told and
-    /// forgotten, and a leader that is no member of it transfers its leadership and leaves (dissertation, section 4.2.2).
+    /// Appends C-new once C-old,new commits. A removed leader steps down once C-new commits (dissertation, section 4.2.2).
     /// </summary>
     private void MoveChangeOn()
     {
@@ -364,10 +326,6 @@ internal sealed class LeaderState : RoleState
         }
     }
 
-    /// <summary>
-    /// What a leader checks with each heartbeat, apart from the log: members that lost their data, a transfer that takes too long, and
-    /// whether another server should lead.
-    /// </summary>
     private void Govern()
     {
         if (_transfers.GiveUpIfLate() is { Proposals.Count: > 0 } heldBack)

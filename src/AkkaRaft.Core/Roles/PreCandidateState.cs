@@ -1,12 +1,10 @@
-namespace AkkaRaft.Core;
+namespace AkkaRaft.Core.Roles;
 
 /// <summary>Asks whether an election could be won, without raising the term (dissertation, section 9.6).</summary>
 internal sealed class PreCandidateState(ServerState state, ITransitions transitions) : CampaignState(state, transitions)
 {
-    /// <inheritdoc />
     public override RaftRole Role => RaftRole.PreCandidate;
 
-    /// <summary>Asks all voters, and counts this server's own answer.</summary>
     public void Begin()
     {
         State.Timer.AwaitOutcome();
@@ -21,7 +19,6 @@ internal sealed class PreCandidateState(ServerState state, ITransitions transiti
         Count(State.Id, granted: true);
     }
 
-    /// <inheritdoc />
     public override void OnMessage(MessageReceived received)
     {
         if (received.Message is not PreVoteReply reply)
@@ -34,7 +31,6 @@ internal sealed class PreCandidateState(ServerState state, ITransitions transiti
         }
     }
 
-    /// <inheritdoc />
     public override void OnElectionTimer()
     {
         if (State.Timer.DeadlineHasCome())
@@ -44,8 +40,8 @@ internal sealed class PreCandidateState(ServerState state, ITransitions transiti
     }
 
     /// <summary>
-    /// In a hurry several ask at once. Each would get the other's word, and then nobody a majority of votes: so the later one in the order of
-    /// names steps back. The other's question comes ahead of its answer, so this is in time.
+    /// After a disconnect, pre-candidates could grant each other's pre-votes and then split the vote, so the one with the later name
+    /// yields. The rival's request arrives before its reply, so this happens in time.
     /// </summary>
     protected override void OnPreVoteGranted(ServerId asking)
     {
@@ -56,6 +52,5 @@ internal sealed class PreCandidateState(ServerState state, ITransitions transiti
         }
     }
 
-    /// <inheritdoc />
     protected override void Win() => Transitions.BecomeCandidate();
 }

@@ -1,18 +1,14 @@
-namespace AkkaRaft.Core;
+namespace AkkaRaft.Core.Roles;
 
-/// <summary>
-/// The rule for all servers of the paper's figure 2: whoever hears of a later term follows; what was said in an earlier one is void.
-/// </summary>
+/// <summary>Raft paper, figure 2, "all servers": become a follower on a higher term, and reject messages from a lower one.</summary>
 internal static class TermRule
 {
-    /// <summary>Applies the rule to a message. A later term makes the server a follower.</summary>
-    /// <returns>Whether the message is for the role to handle.</returns>
     public static bool Passes(RaftMessage message, RoleState role, ServerState state, ITransitions transitions)
     {
         var currentTerm = state.Term.CurrentTerm;
         if (message is PreVote)
         {
-            // It only asks "what if": its term neither moves ours nor is void.
+            // A pre-vote never changes our term, and is answered in any term.
             return true;
         }
 
@@ -29,10 +25,10 @@ internal static class TermRule
 
         if (message is RequestVote { LeadershipTransfer: false }
             && state.Options.CheckQuorum
-            && (role.HearsLeader || state.MustHonourLease))
+            && (role.HasLiveLeader || state.MustHonourLease))
         {
-            // A server that hears its leader does not let others end the term (dissertation, section 4.2.3).
-            CoverageMark.Hit("CheckQuorumTests.A_follower_that_hears_its_leader_does_not_even_take_the_term_of_a_candidate");
+            // A server with a live leader ignores disruptive candidates (dissertation, section 4.2.3).
+            CoverageMark.Hit("CheckQuorumTests.A_follower_with_an_active_leader_ignores_the_term_of_a_candidate");
             return false;
         }
 
@@ -40,7 +36,6 @@ internal static class TermRule
         return true;
     }
 
-    /// <summary>Tells the sender of a request that its term is over, so that it catches up; a late reply needs nothing.</summary>
     private static void ReplyToEarlierTerm(RaftMessage message, ServerState state)
     {
         var (id, term) = (state.Id, state.Term.CurrentTerm);

@@ -3,22 +3,19 @@ using System.Diagnostics.CodeAnalysis;
 namespace AkkaRaft.Core.Sessions;
 
 /// <summary>
-/// The clients' sessions, a part of the replicated state: each command of a session applies once, however often it is in the log, and its
-/// answer is kept until the client says that it has it (dissertation, section 6.3). All that happens here comes from log entries, so the
-/// table is the same on each server at the same place in the log.
+/// The replicated client sessions (dissertation, section 6.3). Each command is applied once, and its answer is cached until the client
+/// acknowledges it. Only log entries change the table, so all servers have the same table at the same index.
 /// </summary>
-/// <typeparam name="TAnswer">What a command was answered with.</typeparam>
 public sealed class SessionTable<TAnswer>
 {
     private readonly Dictionary<SessionId, Session> _sessions = [];
 
-    /// <summary>An empty table at the beginning of time.</summary>
+    /// <summary>Creates an empty table at replicated time zero.</summary>
     public SessionTable()
     {
     }
 
-    /// <summary>A table as it was captured.</summary>
-    /// <param name="sessions">What <see cref="Capture"/> gave.</param>
+    /// <summary>Restores a table from the result of <see cref="Capture"/>.</summary>
     public SessionTable(SessionsCapture<TAnswer> sessions)
     {
         ReplicatedTime = sessions.ReplicatedTime;
@@ -28,7 +25,7 @@ public sealed class SessionTable<TAnswer>
         }
     }
 
-    /// <summary>Replicated time since the cluster's beginning: the sum of all time entries.</summary>
+    /// <summary>The sum of all time entries since the cluster was formed.</summary>
     public TimeSpan ReplicatedTime { get; private set; }
 
     /// <summary>How many sessions are open.</summary>
@@ -37,9 +34,9 @@ public sealed class SessionTable<TAnswer>
     /// <summary>Whether a session is open.</summary>
     public bool IsOpen(SessionId sessionId) => _sessions.ContainsKey(sessionId);
 
-    /// <summary>Opens a session. Beyond <see cref="SessionLimits.MaxSessions"/> the one that was idle for longest ends.</summary>
-    /// <param name="sessionId">Its id. A session that has it already, which chance alone could give it, ends.</param>
-    /// <param name="timeout">After how much replicated time without a command it expires.</param>
+    /// <summary>Opens a session. At <see cref="SessionLimits.MaxSessions"/>, evicts the session that has been idle longest.</summary>
+    /// <param name="sessionId">The id. An existing session with this id is replaced.</param>
+    /// <param name="timeout">The session expires after this much replicated time without a command.</param>
     public void Open(SessionId sessionId, TimeSpan timeout)
     {
         if (_sessions.Count >= SessionLimits.MaxSessions)
@@ -54,10 +51,10 @@ public sealed class SessionTable<TAnswer>
     public void Close(SessionId sessionId) => _sessions.Remove(sessionId);
 
     /// <summary>
-    /// Lets replicated time pass; sessions that were idle for longer than their timeout end. A command came at some moment between two
-    /// time entries: it counts from the later one, so that no session is cut short.
+    /// Advances replicated time and expires idle sessions. Idle time counts from the first time entry after a command, so no session
+    /// expires early.
     /// </summary>
-    /// <param name="elapsed">How much time; never negative.</param>
+    /// <param name="elapsed">The time to add; must not be negative.</param>
     public void AdvanceTime(TimeSpan elapsed)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(elapsed, TimeSpan.Zero);
@@ -73,11 +70,10 @@ public sealed class SessionTable<TAnswer>
     }
 
     /// <summary>
-    /// Decides what becomes of a command. One that is <see cref="SessionVerdict.New"/> must be applied now, and its answer kept by
-    /// <see cref="Keep"/>.
+    /// Classifies a command. If it is <see cref="SessionVerdict.New"/>, the caller must apply it and call <see cref="Keep"/>.
     /// </summary>
     /// <param name="command">The command, from the log.</param>
-    /// <param name="answer">The first answer, where it was applied before.</param>
+    /// <param name="answer">The cached answer, if the command was already applied.</param>
     public SessionVerdict Judge(SessionCommand command, [MaybeNull] out TAnswer answer)
     {
         answer = default;
@@ -101,12 +97,10 @@ public sealed class SessionTable<TAnswer>
         return command.Sequence - session.Acknowledged > SessionLimits.MaxUnacknowledged ? SessionVerdict.TooFarAhead : SessionVerdict.New;
     }
 
-    /// <summary>Keeps the answer of a command that was just applied.</summary>
-    /// <param name="command">The command.</param>
-    /// <param name="answer">What it is answered with, now and whenever it comes again.</param>
+    /// <summary>Caches the answer to a command that was just applied.</summary>
     public void Keep(SessionCommand command, TAnswer answer) => _sessions[command.SessionId].Keep(command.Sequence, answer);
 
-    /// <summary>The table as it is now; what comes later does not change it. It is cheap: answers are shared until they change.</summary>
+    /// <summary>Returns an immutable view of the table. This is cheap, because answers are copied on write.</summary>
     public SessionsCapture<TAnswer> Capture() =>
         new(ReplicatedTime, [.. _sessions.Values.Select(session => session.Capture()).OrderBy(session => session.Id)]);
 
@@ -114,7 +108,7 @@ public sealed class SessionTable<TAnswer>
     {
         private Dictionary<long, TAnswer> _answers;
 
-        // A capture holds the answers too: they are copied before they change.
+        // Copy on write: a capture refers to the same dictionary.
         private bool _areShared;
 
         public Session(SessionId id, TimeSpan timeout)
@@ -155,7 +149,7 @@ public sealed class SessionTable<TAnswer>
             {
                 Unshare();
 
-                // A client may have acknowledged far more than is kept: no more steps than answers.
+                // Limit the loop, because a client can acknowledge far more than is cached.
                 var last = Math.Min(upTo, Acknowledged + SessionLimits.MaxUnacknowledged);
                 for (var sequence = Acknowledged + 1; sequence <= last; sequence++)
                 {
@@ -189,34 +183,34 @@ public sealed class SessionTable<TAnswer>
     }
 }
 
-/// <summary>What becomes of a command in a session.</summary>
+/// <summary>How to handle a session command.</summary>
 public enum SessionVerdict
 {
-    /// <summary>It has not been applied and is to be now.</summary>
+    /// <summary>The command has not been applied yet. Apply it now.</summary>
     New,
 
-    /// <summary>It was applied before: it is answered with its first answer.</summary>
+    /// <summary>The command is a duplicate. Return the cached answer.</summary>
     Answered,
 
-    /// <summary>The client has acknowledged it: nobody waits for an answer, and it must not apply.</summary>
+    /// <summary>The client has already acknowledged the command. Do not apply it.</summary>
     Forgotten,
 
-    /// <summary>The session has expired, was closed, or never was. The command must not apply.</summary>
+    /// <summary>The session has expired, was closed or never existed. Do not apply the command.</summary>
     Expired,
 
-    /// <summary>Too many commands before it are not acknowledged. The command must not apply.</summary>
+    /// <summary>Too many earlier commands are unacknowledged. Do not apply the command.</summary>
     TooFarAhead,
 }
 
-/// <summary>The bounds of all session tables; they are part of the protocol, as all servers must decide alike.</summary>
+/// <summary>Session limits. They are part of the protocol, because all servers must make the same decisions.</summary>
 public static class SessionLimits
 {
-    /// <summary>How far a session's sequence may run ahead of what the client has acknowledged.</summary>
+    /// <summary>The maximum distance between a command's sequence number and the last acknowledged one.</summary>
     public const int MaxUnacknowledged = 8192;
 
-    /// <summary>Ids of sessions are below it, so that they pass for any other number of a message.</summary>
+    /// <summary>The exclusive upper limit of session ids, which keeps them in the valid range for numbers in messages.</summary>
     public const long HighestId = long.MaxValue / 2;
 
-    /// <summary>The most sessions at a time.</summary>
+    /// <summary>The maximum number of open sessions.</summary>
     public const int MaxSessions = 64 * 1024;
 }

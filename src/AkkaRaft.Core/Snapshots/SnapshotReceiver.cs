@@ -1,11 +1,10 @@
-namespace AkkaRaft.Core;
+namespace AkkaRaft.Core.Snapshots;
 
-/// <summary>Takes a snapshot from the leader, and puts it in the place of the log (Raft paper, section 7 and figure 13).</summary>
+/// <summary>Receives and installs a snapshot from the leader (Raft paper, section 7 and figure 13).</summary>
 internal sealed class SnapshotReceiver(ServerState state, SnapshotKeeper keeper)
 {
     private IncomingSnapshot? _incoming;
 
-    /// <summary>A part of a snapshot from the leader of the current term.</summary>
     public void OnInstallSnapshot(InstallSnapshot request)
     {
         var index = request.Snapshot.LastIncludedIndex;
@@ -37,7 +36,6 @@ internal sealed class SnapshotReceiver(ServerState state, SnapshotKeeper keeper)
         }
     }
 
-    /// <summary>The shell has stored a part.</summary>
     public void OnChunkStored(SnapshotChunkStored stored)
     {
         if (_incoming is not { } incoming || incoming.Snapshot != stored.Snapshot || stored.UpTo > incoming.Accepted)
@@ -49,7 +47,6 @@ internal sealed class SnapshotReceiver(ServerState state, SnapshotKeeper keeper)
         ReplyStored(incoming);
     }
 
-    /// <summary>What has come is of no use. It begins again.</summary>
     public void OnFailed(SnapshotMetadata snapshot)
     {
         if (_incoming?.Snapshot == snapshot)
@@ -59,9 +56,6 @@ internal sealed class SnapshotReceiver(ServerState state, SnapshotKeeper keeper)
         }
     }
 
-    /// <summary>
-    /// Puts a complete snapshot in the place of the log up to its index, and of the whole log unless that holds the entry at its index.
-    /// </summary>
     public void OnReceived(SnapshotMetadata snapshot, ISnapshotUsers users)
     {
         var received = _incoming?.Snapshot == snapshot ? _incoming : null;
@@ -115,7 +109,7 @@ internal sealed class SnapshotReceiver(ServerState state, SnapshotKeeper keeper)
         new InstallSnapshotReply(state.Id, leader, state.Term.CurrentTerm, index, 0, Installed: true, sequence),
         state.Writes.SequenceThatWrites(index));
 
-    /// <summary>Says how far a snapshot has come, unless it came from another leader: the present one has not asked.</summary>
+    /// <summary>Reports progress only to the leader that sent the chunks.</summary>
     private void ReplyStored(IncomingSnapshot incoming)
     {
         if (state.Term is { Leader: { } leader, Role: RaftRole.Follower }
@@ -132,21 +126,16 @@ internal sealed class SnapshotReceiver(ServerState state, SnapshotKeeper keeper)
         }
     }
 
-    /// <summary>A snapshot that comes from the leader, and how much of it has come.</summary>
     private sealed class IncomingSnapshot(SnapshotMetadata snapshot, long history)
     {
         public SnapshotMetadata Snapshot { get; } = snapshot;
 
-        /// <summary>The leader's history.</summary>
         public long History { get; } = history;
 
-        /// <summary>How many bytes were handed to the shell.</summary>
         public long Accepted { get; set; }
 
-        /// <summary>How many bytes the shell has stored.</summary>
         public long Stored { get; set; }
 
-        /// <summary>The latest heartbeat sequence of the leader's requests, and its term, which gives it its meaning.</summary>
         public (Term Term, long Sequence) Asked { get; set; }
     }
 }

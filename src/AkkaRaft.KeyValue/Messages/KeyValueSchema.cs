@@ -1,6 +1,5 @@
-namespace AkkaRaft.KeyValue;
+namespace AkkaRaft.KeyValue.Messages;
 
-/// <summary>Converts the store's messages to their protobuf schema and back.</summary>
 internal static class KeyValueSchema
 {
     public static Proto.SetKey Write(SetKey set) => new()
@@ -129,8 +128,6 @@ internal static class KeyValueSchema
     public static LeaseRead Read(Proto.LeaseRead read) =>
         new(read.Found, TimeSpan.FromTicks(read.TimeToLive), TimeSpan.FromTicks(read.Remaining), read.Keys);
 
-    /// <summary>Checks a key before it is written; protobuf would replace half a surrogate pair by U+FFFD.</summary>
-    /// <exception cref="ArgumentException">The key has half a surrogate pair.</exception>
     public static string Text(string key) => KeyValueText.Checked(key, "key");
 
     private static Proto.Entry Write(KeyEntry entry) => new()

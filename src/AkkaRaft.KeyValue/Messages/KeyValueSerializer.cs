@@ -3,11 +3,11 @@ using Akka.Actor;
 using Akka.Serialization;
 using Google.Protobuf;
 
-namespace AkkaRaft.KeyValue;
+namespace AkkaRaft.KeyValue.Messages;
 
 /// <summary>
-/// Serializes the key-value store's messages as protobuf. Journals keep commands for years, so the identifier, the manifests and the
-/// fields never change; new ones are only added.
+/// Serializes the key-value store's messages as protobuf. Journals keep commands for years, so the identifier, the manifests and the fields
+/// never change; new ones are only added.
 /// </summary>
 internal sealed class KeyValueSerializer(ExtendedActorSystem system) : SerializerWithStringManifest(system)
 {
@@ -34,10 +34,8 @@ internal sealed class KeyValueSerializer(ExtendedActorSystem system) : Serialize
         ["LQ"] = bytes => KeyValueSchema.Read(Proto.LeaseRead.Parser.ParseFrom(bytes)),
     };
 
-    /// <inheritdoc />
     public override int Identifier => 151;
 
-    /// <inheritdoc />
     public override string Manifest(object o) => o switch
     {
         SetKey => "s",
@@ -62,7 +60,6 @@ internal sealed class KeyValueSerializer(ExtendedActorSystem system) : Serialize
         _ => throw Unknown(o),
     };
 
-    /// <inheritdoc />
     public override byte[] ToBinary(object obj) => (obj switch
     {
         SetKey set => KeyValueSchema.Write(set) as IMessage,
@@ -87,11 +84,10 @@ internal sealed class KeyValueSerializer(ExtendedActorSystem system) : Serialize
         _ => throw Unknown(obj),
     }).ToByteArray();
 
-    /// <inheritdoc />
     public override object FromBinary(byte[] bytes, string manifest) => Readers.TryGetValue(manifest, out var read)
         ? read(bytes)
         : throw new SerializationException(
             $"The key-value store has no message with the manifest '{manifest}'. It may come from a newer version of the program.");
 
-    private static ArgumentException Unknown(object o) => new($"{o.GetType()} is no message of the key-value store.", nameof(o));
+    private static ArgumentException Unknown(object o) => new($"{o.GetType()} is not a message of the key-value store.", nameof(o));
 }

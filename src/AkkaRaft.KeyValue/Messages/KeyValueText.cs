@@ -1,16 +1,12 @@
 using System.Text;
 
-namespace AkkaRaft.KeyValue;
+namespace AkkaRaft.KeyValue.Messages;
 
-/// <summary>
-/// Encodes text as UTF-8, and refuses text that has none. .NET would replace half a surrogate pair by U+FFFD, and the store would keep
-/// another text than the caller's.
-/// </summary>
+/// <summary>Rejects unpaired surrogates, which .NET and protobuf would silently replace with U+FFFD.</summary>
 internal static class KeyValueText
 {
     private static readonly UTF8Encoding Strict = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
 
-    /// <exception cref="ArgumentException">The text has half a surrogate pair.</exception>
     public static byte[] Encode(string text, string name)
     {
         ArgumentNullException.ThrowIfNull(text, name);
@@ -24,8 +20,6 @@ internal static class KeyValueText
         }
     }
 
-    /// <summary>Checks a key or a prefix.</summary>
-    /// <exception cref="ArgumentException">The text has half a surrogate pair.</exception>
     public static string Checked(string text, string name)
     {
         try
@@ -40,7 +34,7 @@ internal static class KeyValueText
     }
 
     private static ArgumentException NoText(string name, EncoderFallbackException cause) => new(
-        $"The {name} is no text: character {cause.Index + 1} is half a surrogate pair. Keys are text; other bytes can only be values.",
+        $"The {name} is not text: character {cause.Index + 1} is half a surrogate pair. Keys are text; other bytes can only be values.",
         name,
         cause);
 }

@@ -1,11 +1,8 @@
 using System.Text;
 
-namespace AkkaRaft.KeyValue;
+namespace AkkaRaft.KeyValue.Messages;
 
-/// <summary>
-/// Reads the command that is proposed most without copying its value, which is most of it: the value is a part of the command's bytes. Bytes
-/// that are anything but the command's own fields are left to the parser of protobuf, which says what is wrong with them.
-/// </summary>
+/// <summary>Parses the most common command without copying its value. Falls back to protobuf for unexpected input.</summary>
 internal static class SetKeyReader
 {
     private const int KeyTag = (1 << 3) | LengthDelimited;
@@ -14,8 +11,7 @@ internal static class SetKeyReader
     private const int Varint = 0;
     private const int LengthDelimited = 2;
 
-    /// <summary>Reads the command. Its bytes must not change afterwards.</summary>
-    /// <exception cref="Google.Protobuf.InvalidProtocolBufferException">They are no such command.</exception>
+    /// <summary>The bytes must not change afterwards.</summary>
     public static SetKey Read(byte[] bytes) => TryRead(bytes) ?? KeyValueSchema.Read(Proto.SetKey.Parser.ParseFrom(bytes));
 
     private static SetKey? TryRead(byte[] bytes)

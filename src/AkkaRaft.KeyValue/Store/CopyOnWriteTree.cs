@@ -1,13 +1,9 @@
-namespace AkkaRaft.KeyValue;
+namespace AkkaRaft.KeyValue.Store;
 
 /// <summary>
-/// A sorted map that is captured in constant time: a B+ tree whose nodes are changed in place while no capture shares them, and copied at
-/// their first change after a capture. A write costs as much as in a mutable tree. A capture costs as much memory as is written while it is
-/// in use.
+/// A B+ tree with constant-time captures. Nodes change in place, and are copied on their first change after a capture. <c>TOrder</c> is a
+/// struct to avoid virtual calls.
 /// </summary>
-/// <typeparam name="TKey">The keys' type.</typeparam>
-/// <typeparam name="TValue">The values' type; null is no value.</typeparam>
-/// <typeparam name="TOrder">The order of the keys; a struct, so that comparisons are not virtual calls.</typeparam>
 internal sealed class CopyOnWriteTree<TKey, TValue, TOrder>
     where TValue : class
     where TOrder : struct, IComparer<TKey>
@@ -24,10 +20,8 @@ internal sealed class CopyOnWriteTree<TKey, TValue, TOrder>
 
     public CopyOnWriteTree() => _root = new Node(_owner, isLeaf: true);
 
-    /// <summary>How many keys there are.</summary>
     public int Count { get; private set; }
 
-    /// <summary>The value of a key, or null.</summary>
     public TValue? this[TKey key]
     {
         get
@@ -80,8 +74,6 @@ internal sealed class CopyOnWriteTree<TKey, TValue, TOrder>
         return ref node.Values![position];
     }
 
-    /// <summary>Removes a key.</summary>
-    /// <returns>Its value, or null if there was none.</returns>
     public TValue? Remove(TKey key)
     {
         if (this[key] is not { } removed)
@@ -100,7 +92,7 @@ internal sealed class CopyOnWriteTree<TKey, TValue, TOrder>
         return removed;
     }
 
-    /// <summary>The keys from one on, in order. No write may happen during the enumeration.</summary>
+    /// <summary>The tree must not change during the enumeration.</summary>
     public IEnumerable<KeyValuePair<TKey, TValue>> From(TKey first) => From(_root, first);
 
     /// <summary>The current state. Another thread may read it while this tree changes.</summary>
@@ -155,9 +147,7 @@ internal sealed class CopyOnWriteTree<TKey, TValue, TOrder>
 
     private Node Own(Node node) => node.Owner == _owner ? node : node.CopyFor(_owner);
 
-    /// <summary>
-    /// Splits a full child in halves. Where keys arrive in order, the left node stays almost full instead.
-    /// </summary>
+    /// <summary>Splits a full child in half. For ascending keys, the left node stays almost full instead.</summary>
     private void Split(Node parent, int at, TKey key)
     {
         var left = parent.Children![at];
@@ -194,7 +184,6 @@ internal sealed class CopyOnWriteTree<TKey, TValue, TOrder>
         }
     }
 
-    /// <summary>A tree's state at one moment.</summary>
     internal sealed class Captured
     {
         private readonly Node _root;
@@ -205,10 +194,8 @@ internal sealed class CopyOnWriteTree<TKey, TValue, TOrder>
             Count = count;
         }
 
-        /// <summary>How many keys there are.</summary>
         public int Count { get; }
 
-        /// <summary>The keys from one on, in order.</summary>
         public IEnumerable<KeyValuePair<TKey, TValue>> From(TKey first) => CopyOnWriteTree<TKey, TValue, TOrder>.From(_root, first);
     }
 
@@ -247,7 +234,6 @@ internal sealed class CopyOnWriteTree<TKey, TValue, TOrder>
         /// <summary>The position of a key in a leaf, or the complement of its insertion position.</summary>
         public int Find(TKey key) => Search(key, 0);
 
-        /// <summary>The position of the child whose subtree may have a key.</summary>
         public int ChildFor(TKey key)
         {
             var at = Search(key, 1);
@@ -286,7 +272,6 @@ internal sealed class CopyOnWriteTree<TKey, TValue, TOrder>
             }
         }
 
-        /// <summary>Keeps the first entries and moves the rest to a new node.</summary>
         public Node Split(int keep, object owner)
         {
             var right = new Node(owner, Children is null);
@@ -305,7 +290,6 @@ internal sealed class CopyOnWriteTree<TKey, TValue, TOrder>
             return right;
         }
 
-        /// <summary>Appends the entries of the right neighbour.</summary>
         public void Append(Node right, TKey leastKey)
         {
             Array.Copy(right.Keys, 0, Keys, Count, right.Count);
@@ -370,7 +354,6 @@ internal readonly struct OrdinalOrder : IComparer<string>
     public int Compare(string? x, string? y) => string.CompareOrdinal(x, y);
 }
 
-/// <summary>The order of numbers.</summary>
 internal readonly struct NumericOrder : IComparer<long>
 {
     public int Compare(long x, long y) => x.CompareTo(y);

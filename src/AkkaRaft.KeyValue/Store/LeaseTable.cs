@@ -1,8 +1,6 @@
-namespace AkkaRaft.KeyValue;
+namespace AkkaRaft.KeyValue.Store;
 
-/// <summary>A lease, which expires unless it is renewed.</summary>
-/// <param name="TimeToLive">For how long it is granted and renewed.</param>
-/// <param name="ExpiresAt">The replicated time at which it expires; null until the next time entry.</param>
+/// <summary><c>ExpiresAt</c> is in replicated time, and null until the next time entry.</summary>
 internal sealed record Lease(TimeSpan TimeToLive, TimeSpan? ExpiresAt)
 {
     public UInt128 HashWith(long id) => new StateHash().Add(id).Add(TimeToLive.Ticks).Add(ExpiresAt?.Ticks ?? -1).Result;
@@ -19,18 +17,14 @@ internal sealed class LeaseTable
     private readonly SortedSet<long> _fresh = [];
     private readonly Dictionary<long, SortedSet<string>> _keys = [];
 
-    /// <summary>How many leases there are.</summary>
     public int Count => _leases.Count;
 
-    /// <summary>A hash of all leases.</summary>
     public UInt128 Hash { get; private set; }
 
     public Lease? this[long id] => _leases[id];
 
-    /// <summary>The keys that are attached to a lease, in order.</summary>
     public IReadOnlyCollection<string> KeysOf(long id) => _keys.TryGetValue(id, out var keys) ? keys : [];
 
-    /// <summary>Adds a lease, or replaces it.</summary>
     public void Put(long id, Lease lease)
     {
         ref var slot = ref _leases.Slot(id);
@@ -51,7 +45,6 @@ internal sealed class LeaseTable
         }
     }
 
-    /// <summary>Removes a lease without keys.</summary>
     public void Remove(long id)
     {
         if (_leases.Remove(id) is { } lease)
@@ -60,7 +53,6 @@ internal sealed class LeaseTable
         }
     }
 
-    /// <summary>Moves a key from a lease to another; 0 stands for none.</summary>
     public void Move(string key, long from, long to)
     {
         if (from == to)
@@ -79,10 +71,8 @@ internal sealed class LeaseTable
         }
     }
 
-    /// <summary>The lease with the earliest deadline, if that is not after a time; null otherwise.</summary>
     public long? NextExpired(TimeSpan now) => _expiries.Count > 0 && _expiries.Min is var next && next.At <= now ? next.Id : null;
 
-    /// <summary>Sets the deadline of the leases that were granted or renewed since the last time entry.</summary>
     public void SetDeadlines(TimeSpan now)
     {
         if (_fresh.Count == 0)

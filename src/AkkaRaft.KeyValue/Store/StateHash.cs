@@ -1,7 +1,7 @@
 using System.Buffers.Binary;
 using System.Runtime.InteropServices;
 
-namespace AkkaRaft.KeyValue;
+namespace AkkaRaft.KeyValue.Store;
 
 /// <summary>
 /// Hashes a part of the state into 128 bits, the same on each machine. Each write computes it, so it is fast. It detects accidental
@@ -24,7 +24,6 @@ internal struct StateHash
     {
     }
 
-    /// <summary>The hash of everything that was added, in this order.</summary>
     public readonly UInt128 Result => new(Fold(_high ^ First, _low ^ Fourth), Fold(_low ^ Third, _high ^ Second));
 
     public StateHash Add(long number)

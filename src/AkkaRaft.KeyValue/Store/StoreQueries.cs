@@ -1,14 +1,12 @@
 using System.Text;
 
-namespace AkkaRaft.KeyValue;
+namespace AkkaRaft.KeyValue.Store;
 
-/// <summary>Answers queries from the store's state, and changes nothing.</summary>
 internal static class StoreQueries
 {
-    /// <summary>The numbers of an item in an answer, with their tags, take no more.</summary>
+    /// <summary>An upper bound for an item's numeric fields and their tags.</summary>
     private const int NumbersBytes = 64;
 
-    /// <exception cref="ArgumentException">The store has no such query.</exception>
     public static object Answer(StoreState state, KeyValueLimits limits, object query) => query switch
     {
         GetKey get => Read(state, get),
@@ -59,7 +57,6 @@ internal static class StoreQueries
         return new KeysListed(page, false, state.Revision);
     }
 
-    /// <summary>Answers with events that are kept, or waits for new ones.</summary>
     private static object Watch(StoreState state, KeyValueLimits limits, WatchKeys watch)
     {
         var history = state.History;
@@ -107,6 +104,5 @@ internal static class StoreQueries
         return new KeysWatched(events, next, (int)(number - state.History.NumberOf(next)));
     }
 
-    /// <summary>The size of an item in an answer, at most.</summary>
     private static int SizeOf(string key, KeyItem? item) => Encoding.UTF8.GetByteCount(key) + (item?.Value.Length ?? 0) + NumbersBytes;
 }

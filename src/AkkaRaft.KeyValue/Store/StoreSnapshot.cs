@@ -1,12 +1,9 @@
 using System.Buffers.Binary;
 using System.Text;
 
-namespace AkkaRaft.KeyValue;
+namespace AkkaRaft.KeyValue.Store;
 
-/// <summary>
-/// The store's state at one moment, to be written as a snapshot: the format's number, then the parts in order, then the digest, which a
-/// reader of the snapshot checks. Items are written one by one, so a large state takes no further memory.
-/// </summary>
+/// <summary>Streams a captured state: the format version, the data, and a digest that the reader verifies.</summary>
 internal sealed record StoreSnapshot(
     long Revision,
     long RevisionOffset,
@@ -16,9 +13,7 @@ internal sealed record StoreSnapshot(
     WatchHistory.Captured History,
     UInt128 Digest) : IStateCapture
 {
-    /// <summary>The number of the format, which rises when the layout changes.</summary>
     public const byte Format = 1;
-
     public const int BufferBytes = 64 * 1024;
     public const int DigestBytes = 16;
 

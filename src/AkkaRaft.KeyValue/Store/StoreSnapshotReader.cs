@@ -1,12 +1,10 @@
 using System.Buffers.Binary;
 using System.Text;
 
-namespace AkkaRaft.KeyValue;
+namespace AkkaRaft.KeyValue.Store;
 
-/// <summary>Reads a state that <see cref="StoreSnapshot"/> has written, item by item, and checks its digest.</summary>
 internal static class StoreSnapshotReader
 {
-    /// <exception cref="InvalidDataException">The bytes are damaged, or a newer program has written them.</exception>
     public static StoreState Read(Stream source, KeyValueLimits limits)
     {
         try
@@ -17,7 +15,7 @@ internal static class StoreSnapshotReader
             return digest == state.Hash
                 ? state
                 : throw new InvalidDataException(
-                    $"The state reads as one with the digest {state.Hash:x32}, and was written with {digest:x32}.");
+                    $"The restored state has the digest {state.Hash:x32}, but was written with {digest:x32}.");
         }
         catch (Exception cause) when (cause is EndOfStreamException or FormatException or ArgumentException)
         {
@@ -82,7 +80,7 @@ internal static class StoreSnapshotReader
         return new KeyItem(value, createRevision, modRevision, reader.Read7BitEncodedInt64(), reader.Read7BitEncodedInt64());
     }
 
-    /// <summary>Reads a value. A damaged length may be huge, so memory grows only with the bytes that are there.</summary>
+    /// <summary>Grows the buffer gradually, because a damaged length may be huge.</summary>
     private static ValueBytes ReadValue(BinaryReader reader)
     {
         var length = reader.Read7BitEncodedInt();

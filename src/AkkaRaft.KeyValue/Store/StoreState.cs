@@ -1,17 +1,11 @@
 using AkkaRaft.Core;
 
-namespace AkkaRaft.KeyValue;
+namespace AkkaRaft.KeyValue.Store;
 
-/// <summary>
-/// The state that the store replicates: keys, leases, events, and the replicated time. Every change keeps the parts consistent: a key's
-/// lease, its event and the hash change with it.
-/// </summary>
+/// <summary>The replicated state. Every write updates the key, its lease, the events and the hash together.</summary>
 internal sealed class StoreState(KeyValueLimits limits)
 {
-    /// <summary>
-    /// By how much the revisions of a new history are above those of the former one: more than a cluster writes between a backup and its
-    /// restore. etcd's documentation recommends the same for its own restore.
-    /// </summary>
+    /// <summary>More than a cluster writes between a backup and its restore. etcd recommends the same bump.</summary>
     private const long RevisionsBetweenHistories = 1_000_000_000;
 
     private readonly CopyOnWriteTree<string, KeyItem, OrdinalOrder> _items = new();
@@ -21,20 +15,17 @@ internal sealed class StoreState(KeyValueLimits limits)
     /// </summary>
     private UInt128 _itemsHash;
 
-    /// <summary>By how much revisions are above log indexes; 0 in a cluster's first history.</summary>
+    /// <summary>Revision minus log index; 0 in a cluster's first history.</summary>
     private long _revisionOffset;
 
-    /// <summary>The replicated time.</summary>
     public TimeSpan Now { get; private set; }
 
-    /// <summary>The revision of the entry that was applied last.</summary>
     public long Revision { get; private set; }
 
     public LeaseTable Leases { get; } = new();
 
     public WatchHistory History { get; } = new(limits);
 
-    /// <summary>A hash of the whole state, equal for equal states.</summary>
     public UInt128 Hash => new StateHash()
         .Add(Revision).Add(Now.Ticks).Add((long)_itemsHash).Add((long)(_itemsHash >> 64))
         .Add((long)History.Hash).Add((long)(History.Hash >> 64))
@@ -43,13 +34,10 @@ internal sealed class StoreState(KeyValueLimits limits)
 
     public KeyItem? this[string key] => _items[key];
 
-    /// <summary>The keys from one on, in order.</summary>
     public IEnumerable<KeyValuePair<string, KeyItem>> From(string first) => _items.From(first);
 
-    /// <summary>Sets the revision of what the entry at an index changes.</summary>
     public void BeginEntry(LogIndex index) => Revision = index.Value + _revisionOffset;
 
-    /// <summary>Applies a time entry: leases whose time is over end.</summary>
     public void AdvanceTime(LogIndex index, TimeSpan now)
     {
         BeginEntry(index);
@@ -63,7 +51,6 @@ internal sealed class StoreState(KeyValueLimits limits)
         Leases.SetDeadlines(now);
     }
 
-    /// <summary>Raises all further revisions above those of the former history, and compacts its events.</summary>
     public void BeginHistory(LogIndex index)
     {
         _revisionOffset += RevisionsBetweenHistories;
@@ -88,8 +75,6 @@ internal sealed class StoreState(KeyValueLimits limits)
         return item;
     }
 
-    /// <summary>Removes a key.</summary>
-    /// <returns>Whether it existed.</returns>
     public bool Remove(string key, KeyEventKind why)
     {
         if (_items.Remove(key) is not { } removed)
@@ -106,8 +91,7 @@ internal sealed class StoreState(KeyValueLimits limits)
     /// <summary>Whether a lease exists and has not expired. The keys of an expired one may take several time entries to remove.</summary>
     public bool HasLease(long lease) => Leases[lease] is { } found && !(found.ExpiresAt <= Now);
 
-    /// <summary>Ends a lease and removes its keys; if there are very many, the next time entries remove the rest.</summary>
-    /// <returns>How many keys the lease has.</returns>
+    /// <summary>Returns the number of keys. If there are too many to remove at once, later time entries remove the rest.</summary>
     public int EndLease(long lease)
     {
         var count = Leases.KeysOf(lease).Count;
@@ -116,8 +100,7 @@ internal sealed class StoreState(KeyValueLimits limits)
         return count;
     }
 
-    /// <summary>Removes keys of an expired lease, and the lease with its last key.</summary>
-    /// <returns>How many keys were removed; at least 1, so that leases without keys count too.</returns>
+    /// <summary>Returns at least 1, so that leases without keys count toward the limit.</summary>
     private int RemoveKeys(long lease, int most)
     {
         var keys = Leases.KeysOf(lease).Take(most).ToList();
@@ -137,11 +120,9 @@ internal sealed class StoreState(KeyValueLimits limits)
     public StoreSnapshot Capture() =>
         new(Revision, _revisionOffset, Now, _items.Capture(), Leases.Capture(), History.Capture(), Hash);
 
-    /// <summary>Takes over the numbers of a snapshot.</summary>
     public void RestoreNumbers(long revision, long revisionOffset, TimeSpan now) =>
         (Revision, _revisionOffset, Now) = (revision, revisionOffset, now);
 
-    /// <summary>Takes over a key of a snapshot; its lease is restored before it.</summary>
     public void RestoreItem(string key, KeyItem item)
     {
         _items.Slot(key) = item;

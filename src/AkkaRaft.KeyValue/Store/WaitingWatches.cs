@@ -1,6 +1,6 @@
-namespace AkkaRaft.KeyValue;
+namespace AkkaRaft.KeyValue.Store;
 
-/// <summary>The watches that wait for an event, by prefix, so that a write only costs time for the watches that it concerns.</summary>
+/// <summary>Indexes waiting watches by prefix, so that a write touches only those that match.</summary>
 internal sealed class WaitingWatches
 {
     private readonly Dictionary<string, HashSet<WaitingWatch>> _byPrefix = new(StringComparer.Ordinal);
@@ -8,9 +8,6 @@ internal sealed class WaitingWatches
     /// <summary>How many prefixes there are of each length.</summary>
     private readonly SortedList<int, int> _lengths = [];
 
-    /// <summary>Lets a watch wait for the next event of its keys.</summary>
-    /// <param name="query">The watch. It has seen all events so far.</param>
-    /// <param name="state">The state that it watches.</param>
     public BlockingQuery Add(WatchKeys query, StoreState state)
     {
         var watch = new WaitingWatch(this, query, state);
@@ -24,7 +21,6 @@ internal sealed class WaitingWatches
         return watch;
     }
 
-    /// <summary>Runs the watches of a key again.</summary>
     public void Wake(string key, long revision)
     {
         if (_byPrefix.Count == 0)
@@ -45,7 +41,6 @@ internal sealed class WaitingWatches
         }
     }
 
-    /// <summary>Runs all watches again: events were compacted.</summary>
     public void WakeAll(long revision)
     {
         foreach (var watches in _byPrefix.Values.ToList())
@@ -78,7 +73,7 @@ internal sealed class WaitingWatches
 
     private sealed class WaitingWatch(WaitingWatches all, WatchKeys query, StoreState state) : BlockingQuery
     {
-        /// <summary>Runs the watch from a revision on: it has seen the events before that, and none was of its keys.</summary>
+        /// <summary>Skips to this revision, because no earlier event matched.</summary>
         public void Continue(long revision)
         {
             all.Remove(this, query.Prefix);

@@ -1,40 +1,31 @@
 using System.Text;
 
-namespace AkkaRaft.KeyValue;
+namespace AkkaRaft.KeyValue.Store;
 
 /// <summary>The latest events, in order, for watches. The oldest are dropped when a limit is exceeded.</summary>
 internal sealed class WatchHistory(KeyValueLimits limits)
 {
-    /// <summary>
-    /// Events are in arrays that are only appended to, so a capture can be read while events are added. The number of an event determines
-    /// its array.
-    /// </summary>
+    /// <summary>Chunks are append-only, so a capture can be read while events are added.</summary>
     private const int ChunkSize = 256;
 
     private readonly List<StoredEvent[]> _chunks = [];
 
-    /// <summary>The number of the first event that is kept, counted from the first event ever; the chunks begin at its chunk.</summary>
+    /// <summary>Events are numbered from the first one ever added.</summary>
     private long _first;
 
-    /// <summary>The number of the next event.</summary>
     private long _next;
-
     private long _sizeBytes;
     private UInt128 _hash;
 
-    /// <summary>The latest revision of which an event was dropped. A watch that has not come so far has missed events.</summary>
     public long CompactedRevision { get; private set; }
 
-    /// <summary>The watches that wait for the next event.</summary>
     public WaitingWatches Waiting { get; } = new();
 
-    /// <summary>How many events are kept.</summary>
     public int Count => (int)(_next - _first);
 
-    /// <summary>A hash of the kept events.</summary>
     public UInt128 Hash => _hash + new StateHash().Add(CompactedRevision).Add(_next).Result;
 
-    /// <summary>The number of the first event at or above a revision; that of the next event to come if there is none.</summary>
+    /// <summary>The first event at or after a revision, or <c>Next</c> if there is none.</summary>
     public long NumberOf(long revision)
     {
         var (low, high) = (_first, _next);
@@ -54,7 +45,6 @@ internal sealed class WatchHistory(KeyValueLimits limits)
         return low;
     }
 
-    /// <summary>The number that the next event gets.</summary>
     public long Next => _next;
 
     public StoredEvent At(long number) => _chunks[(int)((number / ChunkSize) - (_first / ChunkSize))][number % ChunkSize];
@@ -76,14 +66,12 @@ internal sealed class WatchHistory(KeyValueLimits limits)
         }
     }
 
-    /// <summary>Drops all events, and marks those up to a revision as compacted.</summary>
     public void CompactUpTo(long revision)
     {
         Reset(_next, revision);
         Waiting.WakeAll(revision);
     }
 
-    /// <summary>Drops all events, and begins with the numbers of a captured history.</summary>
     public void Reset(long first, long compactedRevision)
     {
         _chunks.Clear();
@@ -104,7 +92,6 @@ internal sealed class WatchHistory(KeyValueLimits limits)
         _hash += added.Hash;
     }
 
-    /// <summary>The history at one moment.</summary>
     internal sealed record Captured(StoredEvent[][] Chunks, long First, long Next, long CompactedRevision)
     {
         public IEnumerable<StoredEvent> Events
@@ -120,11 +107,6 @@ internal sealed class WatchHistory(KeyValueLimits limits)
     }
 }
 
-/// <summary>A change of a key.</summary>
-/// <param name="Kind">The kind of change.</param>
-/// <param name="Revision">The revision of the change.</param>
-/// <param name="Key">The key.</param>
-/// <param name="Item">The key's new item, or null if the key is removed.</param>
 internal readonly record struct StoredEvent(KeyEventKind Kind, long Revision, string Key, KeyItem? Item)
 {
     public int SizeBytes => Encoding.UTF8.GetByteCount(Key) + (Item?.Value.Length ?? 0);

@@ -2,12 +2,9 @@ using System.CommandLine;
 using System.CommandLine.Parsing;
 using System.Diagnostics;
 using Akka.Actor;
-using AkkaRaft.Node.Hosting;
-using AkkaRaft.Node.Tls;
 
 namespace AkkaRaft.Node.Commands;
 
-/// <summary>The options that the commands of a client share.</summary>
 internal sealed class ClientOptions
 {
     private const string TlsCa = "--tls-ca";
@@ -17,14 +14,14 @@ internal sealed class ClientOptions
     private const string TimeoutName = "--timeout";
     private const double DefaultTimeoutSeconds = 10;
 
-    /// <summary>At most this part of the timeout is kept for <see cref="WhyUnresponsiveAsync"/>.</summary>
+    /// <summary>The largest share of the timeout that is reserved for <see cref="WhyUnresponsiveAsync"/>.</summary>
     private const double DiagnosisPart = 0.25;
     private static readonly TimeSpan MaxDiagnosis = TimeSpan.FromSeconds(2);
 
     private readonly Option<string[]> _contact = new("--contact")
     {
         Description = "A node to start from: host:port, system@host:port, or akka.tcp://system@host:port/user/raft, akka.ssl.tcp with TLS;"
-            + $" more than one may be given. Without it: --contact {string.Join(' ', ContactPoint.Defaults)}.",
+            + $" more than one may be given. Default: --contact {string.Join(' ', ContactPoint.Defaults)}.",
         HelpName = "NODE ...",
         AllowMultipleArgumentsPerToken = true,
     };
@@ -33,18 +30,18 @@ internal sealed class ClientOptions
 
     private readonly Option<double?> _timeout = Numbers.Option(
         TimeoutName,
-        $"How many seconds to try, and to find out why nodes do not respond; {DefaultTimeoutSeconds} without it.",
+        $"Timeout in seconds, including the time to diagnose unresponsive nodes (default: {DefaultTimeoutSeconds}).",
         0.001,
         3600);
 
     private readonly Option<string?> _clusterId = new("--cluster-id")
     {
-        Description = "The cluster's id; nodes of other clusters are not used. Without it, that of the first node that answers.",
+        Description = "Use only nodes of this cluster (default: the cluster of the first node that responds).",
     };
 
     private readonly Option<string?> _tlsCa = new(TlsCa)
     {
-        Description = "Speak TLS, and believe nodes with a certificate of the CA in this PEM file.",
+        Description = "Use TLS, and trust node certificates signed by the CA in this PEM file.",
     };
 
     private readonly Option<string?> _tlsCertificate = new(TlsCertificate) { Description = "The client's own certificate, a PEM file." };
@@ -53,7 +50,7 @@ internal sealed class ClientOptions
 
     private readonly Option<bool> _tlsHostName = new(TlsHostName)
     {
-        Description = "Believe a node only if its certificate is for the host by which it is reached.",
+        Description = "Require a node's certificate to match the host in its address.",
     };
 
     private (string Name, TimeSpan Took)? _system;
@@ -72,18 +69,13 @@ internal sealed class ClientOptions
         return this;
     }
 
-    /// <summary>Starts a client of the nodes that the options name.</summary>
-    /// <param name="parsed">The command.</param>
-    /// <param name="isForOneCommand">Whether the client sends one request only, so that it opens no Raft session.</param>
-    /// <exception cref="NodeException">A contact is no address, or options for TLS do not go together.</exception>
-    /// <exception cref="TlsFileException">A file cannot be used.</exception>
-    public ClientSession StartSession(ParseResult parsed, bool isForOneCommand = true)
+    public ClusterConnection StartSession(ParseResult parsed, bool isForOneCommand = true)
     {
         var contacts = Contacts(parsed);
         var identity = FilesIn(parsed) is { } files ? TlsIdentity.Load(files) : null;
         try
         {
-            return ClientSession.Start(contacts, Timeout(parsed), identity, parsed.GetValue(_clusterId) ?? "", isForOneCommand);
+            return ClusterConnection.Start(contacts, Timeout(parsed), identity, parsed.GetValue(_clusterId) ?? "", isForOneCommand);
         }
         catch (ArgumentException failure)
         {
@@ -91,27 +83,22 @@ internal sealed class ClientOptions
         }
     }
 
-    /// <summary>Where the nodes are reached.</summary>
-    /// <exception cref="NodeException">A contact is no address, or one of the other protocol.</exception>
     public IReadOnlyList<string> Contacts(ParseResult parsed) =>
         [.. (parsed.GetValue(_contact) is { Length: > 0 } given ? given : ContactPoint.Defaults)
             .Select(contact => PathOf(parsed, contact)).Distinct()];
 
-    /// <summary>The path of a server whose address was given as an argument.</summary>
-    /// <exception cref="NodeException">It is no address, or one of the other protocol.</exception>
     public string PathOf(ParseResult parsed, string contact)
     {
         var tls = parsed.GetValue(_tlsCa) is not null;
         var path = ContactPoint.Parse(contact, tls, (_system ??= FindSystem(parsed, tls)).Name);
         return ContactPoint.IsTls(path) == tls ? path : throw new NodeException(
-            tls ? $"'{contact}' is an address without TLS, and {TlsCa} is given: write akka.ssl.tcp:// or host:port."
-                : $"'{contact}' is an address with TLS: give {TlsCa}, {TlsCertificate} and {TlsKey}.",
+            tls ? $"'{contact}' is an address without TLS, but {TlsCa} is set. Use akka.ssl.tcp:// or host:port."
+                : $"'{contact}' is an address with TLS. Pass {TlsCa}, {TlsCertificate} and {TlsKey}.",
             ExitCodes.WrongUse);
     }
 
     public bool Json(ParseResult parsed) => parsed.GetValue(_json);
 
-    /// <summary>Like <see cref="Json(ParseResult)"/>, for validators, which run before the command.</summary>
     public bool Json(CommandResult result) => result.GetValue(_json);
 
     public bool HasTimeout(ParseResult parsed) => parsed.GetValue(_timeout) is not null;
@@ -119,21 +106,21 @@ internal sealed class ClientOptions
     /// <summary>How long requests are tried. The rest of the command's timeout is for <see cref="WhyUnresponsiveAsync"/>.</summary>
     public TimeSpan Timeout(ParseResult parsed) => WholeTimeout(parsed) - DiagnosisTime(parsed) - (_system?.Took ?? TimeSpan.Zero);
 
-    /// <summary>Finds out whether contacts do not answer because of TLS, or because of a name that is not the node's own.</summary>
-    /// <param name="parsed">A command that has failed.</param>
-    /// <param name="contacts">The paths of the servers that did not answer it.</param>
-    /// <returns>Sentences, or none where neither is the reason.</returns>
+    /// <summary>Checks whether a TLS or address mismatch explains why contacts did not respond.</summary>
     public static async Task<IEnumerable<string>> WhyUnresponsiveAsync(ParseResult parsed, IEnumerable<string> contacts)
     {
         using var identity = FilesIn(parsed) is { } files ? TlsIdentity.Load(files) : null;
         using var deadline = new CancellationTokenSource(DiagnosisTime(parsed));
+
+        // A node that answers without TLS would log a TLS handshake as a damaged frame.
         var reasons = await Task.WhenAll(contacts.Select(async contact =>
-            await TlsProbe.WhyUnresponsiveAsync(contact, identity, deadline.Token)
-                ?? (identity is null ? await NameProbe.WhyUnresponsiveAsync(contact, deadline.Token) : null)));
+            identity is null && await NameProbe.AskAsync(contact, deadline.Token) is { } own
+                ? NameProbe.WhyUnresponsive(contact, own)
+                : await TlsProbe.WhyUnresponsiveAsync(contact, identity, deadline.Token)));
         return reasons.OfType<string>();
     }
 
-    /// <summary>An application chooses the name of its actor system. If no contact includes that name, this asks the nodes.</summary>
+    /// <summary>Applications name their own actor systems. If no contact includes the name, ask the nodes.</summary>
     private (string Name, TimeSpan Took) FindSystem(ParseResult parsed, bool tls)
     {
         var given = parsed.GetValue(_contact) ?? [];
@@ -158,7 +145,6 @@ internal sealed class ClientOptions
     private static TimeSpan DiagnosisTime(ParseResult parsed) =>
         WholeTimeout(parsed) * DiagnosisPart is var part && part < MaxDiagnosis ? part : MaxDiagnosis;
 
-    /// <summary>The files of a command's options, whichever command that is.</summary>
     private static TlsFiles? FilesIn(ParseResult parsed)
     {
         var (ca, certificate, key) = (FileAt(TlsCa), FileAt(TlsCertificate), FileAt(TlsKey));
@@ -166,7 +152,7 @@ internal sealed class ClientOptions
         var missing = certificate is null != key is null ? certificate is null ? TlsCertificate : TlsKey
             : ca is null && (certificate is not null || validateHostName) ? TlsCa
             : null;
-        return missing is not null ? throw new NodeException($"{missing} is missing: the options for TLS go together.", ExitCodes.WrongUse)
+        return missing is not null ? throw new NodeException($"{missing} is missing: the other TLS options need it.", ExitCodes.WrongUse)
             : ca is null ? null
             : new TlsFiles(ca, certificate, key, validateHostName);
 

@@ -1,11 +1,8 @@
 using System.CommandLine;
-using AkkaRaft.Node.Dashboard;
-using AkkaRaft.Node.Hosting;
 using Spectre.Console;
 
 namespace AkkaRaft.Node.Commands;
 
-/// <summary><c>akkaraft cluster</c>: a cluster of processes on this machine, with a live table of its nodes.</summary>
 internal static class ClusterCommand
 {
     private const int UsualNodes = 3;
@@ -16,27 +13,27 @@ internal static class ClusterCommand
 
     public static Command Create()
     {
-        var nodes = Numbers.Option("--nodes", $"How many nodes; {UsualNodes} without it.", 1, MostNodes, "-n");
+        var nodes = Numbers.Option("--nodes", $"Number of nodes (default: {UsualNodes}).", 1, MostNodes, "-n");
         var port = Numbers.Option(
-            "--port", $"The first node's port; the others' follow it. {ClusterFiles.FirstPort} without it.", 1, 65535 - MostNodes);
+            "--port", $"The first node's port (default: {ClusterFiles.FirstPort}); the others use the next ports.", 1, 65535 - MostNodes);
         var data = new Option<string>("--data")
         {
             Description = "The folder for the nodes' data.", DefaultValueFactory = _ => "data",
         }.NotEmpty();
         var journal = new Option<string>("--journal")
         {
-            Description = "What the nodes keep their journals in. A node that has data starts only with the journal that it has.",
+            Description = "The journal type. A node that already has data must keep its type.",
             DefaultValueFactory = _ => JournalKinds.Names[0],
         }.AcceptOnlyFromAmong([.. JournalKinds.Names]);
-        var output = new Option<bool>("--output") { Description = "Pass on what the nodes print, with the node's name." };
+        var output = new Option<bool>("--output") { Description = "Show each node's output, prefixed with the node's name." };
         var dashboardPort = Numbers.Option(
-            "--dashboard-port", $"Where the dashboard listens; {ClusterDashboard.UsualPort} without it, or a free port.", 1, 65535);
-        var noDashboard = new Option<bool>("--no-dashboard") { Description = "Serve no dashboard." };
+            "--dashboard-port", $"The dashboard's port (default: {ClusterDashboard.UsualPort}, or a free port).", 1, 65535);
+        var noDashboard = new Option<bool>("--no-dashboard") { Description = "Do not start the dashboard." };
         var command = new Command("cluster", "Runs a cluster of processes on this machine until Ctrl-C.")
         {
             nodes, port, data, journal, output, dashboardPort, noDashboard,
         };
-        command.Excludes("there is no dashboard then", dashboardPort, noDashboard);
+        command.Excludes("a disabled dashboard has no port", dashboardPort, noDashboard);
         command.SetAction((parsed, _) => RunAsync(
             ClusterFiles.For(
                 parsed.GetValue(nodes) ?? UsualNodes,
@@ -56,7 +53,7 @@ internal static class ClusterCommand
         using var cluster = LocalCluster.Start(
             dashboard?.Nodes ?? nodes, passOutput ? (name, line) => Console.WriteLine($"{name} | {line}") : (_, _) => { });
         var hint = $"{(dashboard is null ? "" : $"Dashboard: {dashboard.Address}\n")}Ctrl-C stops the nodes.";
-        await using var session = ClientSession.Start([.. nodes.Select(node => node.Contact)], ClientPatience);
+        await using var session = ClusterConnection.Start([.. nodes.Select(node => node.Contact)], ClientPatience);
         try
         {
             dashboard?.Watch(cluster);
@@ -85,7 +82,7 @@ internal static class ClusterCommand
             WatchAsync(cluster, client, reports => live.UpdateTarget(View(reports)), stop));
 
         Rows View(IReadOnlyList<NodeReport> reports) => new(
-            new Text(ClusterSummary.Of(reports).InWords(rate.Next(reports))), StatusReport.ToTable(reports), new Text(hint));
+            new Text(ClusterSummary.Of(reports).ToText(rate.Next(reports))), StatusReport.ToTable(reports), new Text(hint));
     }
 
     private static Task ShowLinesAsync(LocalCluster cluster, RaftClient client, string hint, CancellationToken stop)
@@ -94,7 +91,7 @@ internal static class ClusterCommand
         Console.WriteLine(hint);
         return WatchAsync(cluster, client, reports =>
         {
-            string[] lines = [.. reports.Select(StatusReport.ToLine), ClusterSummary.Of(reports).InWords()];
+            string[] lines = [.. reports.Select(StatusReport.ToLine), ClusterSummary.Of(reports).ToText()];
             for (var i = 0; i < lines.Length; i++)
             {
                 if (lines[i] != shown[i])
@@ -106,7 +103,6 @@ internal static class ClusterCommand
         }, stop);
     }
 
-    // Ends when it is told to or when no process is left.
     private static async Task WatchAsync(
         LocalCluster cluster, RaftClient client, Action<IReadOnlyList<NodeReport>> show, CancellationToken stop)
     {
@@ -122,7 +118,7 @@ internal static class ClusterCommand
         ? new NodeReport(process.Node.Contact, process.Node.Name, status, process.Id)
         : new NodeReport(process.Node.Contact, process.Node.Name, status, null, $"ended with {process.ExitCode}", ErrorOf(process));
 
-    // A process that was killed has no error to tell: its exit code is that of the signal.
+    // A killed process prints no error, and its exit code comes from the signal.
     private static string? ErrorOf(NodeProcess process) =>
         process.ExitCode is > 0 and <= ExitCodes.Fault ? process.LastLines.LastOrDefault() : null;
 

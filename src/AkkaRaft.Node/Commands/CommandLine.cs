@@ -2,28 +2,17 @@ using System.CommandLine;
 using System.CommandLine.Help;
 using System.CommandLine.Parsing;
 using AkkaRaft.KeyValue;
-using AkkaRaft.Node.Configuration;
-using AkkaRaft.Node.Hosting;
-using AkkaRaft.Node.Tls;
 
 namespace AkkaRaft.Node.Commands;
 
-/// <summary>
-/// The program's command line. Every failure ends in one clear line on standard error and an exit code of <see cref="ExitCodes"/>.
-/// </summary>
+/// <summary>Reports every failure as one line on standard error and one of the <see cref="ExitCodes"/>.</summary>
 internal static class CommandLine
 {
-    // A value may begin with @: it is no file with further arguments.
+    // Disables response files, because a value may start with @.
     private static ParserConfiguration Configuration => new() { ResponseFileTokenReplacer = null };
 
-    /// <summary>Runs the program.</summary>
-    /// <returns>The exit code.</returns>
     public static Task<int> RunAsync(string[] arguments) => RunAsync(arguments, Console.Error);
 
-    /// <summary>Runs the program.</summary>
-    /// <param name="arguments">Its arguments.</param>
-    /// <param name="errors">Receives the line about a failure.</param>
-    /// <returns>The exit code.</returns>
     public static async Task<int> RunAsync(string[] arguments, TextWriter errors)
     {
         try
@@ -39,23 +28,21 @@ internal static class CommandLine
         }
         catch (Exception fault)
         {
-            // An exception that nothing else handles is a bug of the program. The user gets one line, not a stack trace.
+            // An unhandled exception is a bug. Print one line instead of a stack trace.
             var at = new System.Diagnostics.StackTrace(fault).GetFrame(0)?.GetMethod();
             return Fail(
                 errors,
-                $"a fault of akkaraft itself, which is to be reported: {fault.GetType().Name} in {at?.DeclaringType?.Name}.{at?.Name}"
+                $"internal error, please report it: {fault.GetType().Name} in {at?.DeclaringType?.Name}.{at?.Name}"
                     + $" ({fault.Message}) for the arguments {string.Join(' ', arguments.Select(argument => $"'{argument}'"))}",
                 ExitCodes.Fault);
         }
     }
 
-    /// <summary>Parses arguments. The result has errors where they are wrong.</summary>
     internal static ParseResult Parse(string[] arguments) => Root().Parse(arguments, Configuration);
 
-    /// <summary>Parses a line as a shell has it, the program's name ahead.</summary>
     internal static ParseResult Parse(string line) => Root().Parse(line, Configuration);
 
-    // A RootCommand would call itself by the assembly's name, which is not the program's.
+    // A RootCommand would use the assembly name, which differs from the program name.
     private static Command Root() =>
         new("akkaraft", "A durable, linearizable key-value store on three or more nodes, built on Raft and Akka.NET.")
         {
@@ -97,12 +84,13 @@ internal static class CommandLine
         var commands = parsed.RootCommandResult.Command.Subcommands;
         if (!arguments[0].StartsWith('-') && commands.All(command => command.Name != arguments[0]))
         {
-            return $"Unknown command '{arguments[0]}'. The commands are: {string.Join(", ", commands.Where(child => !child.Hidden).Select(child => child.Name))}.";
+            return $"Unknown command '{arguments[0]}'. The commands are:"
+                + $" {string.Join(", ", commands.Where(child => !child.Hidden).Select(child => child.Name))}.";
         }
 
         var greedy = parsed.CommandResult.Children.OfType<OptionResult>()
             .FirstOrDefault(option => option.Option.AllowMultipleArgumentsPerToken && option.Tokens.Count > 1);
-        var hint = greedy is null ? "" : $" {greedy.Option.Name} takes all words behind it, up to the next option: give it last.";
+        var hint = greedy is null ? "" : $" {greedy.Option.Name} takes all arguments up to the next option, so put it last.";
         return $"{parsed.Errors[0].Message}{hint} {UsageOf(parsed.CommandResult)}";
     }
 
@@ -148,7 +136,6 @@ internal static class CommandLine
         return $"Usage: {string.Join(' ', words)} [options]; see --help.";
     }
 
-    /// <summary>Appends why servers did not answer, where that can be found out.</summary>
     private static async Task<string> WithReasonsAsync(string message, ParseResult parsed, IReadOnlyList<string> unresponsive)
     {
         // Some servers are known by name only, without an address.

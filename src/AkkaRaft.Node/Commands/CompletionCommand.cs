@@ -1,12 +1,8 @@
 using System.CommandLine;
-using AkkaRaft.Node.Hosting;
 
 namespace AkkaRaft.Node.Commands;
 
-/// <summary>
-/// <c>akkaraft completion SHELL</c>: a script by which a shell completes commands and options. The script calls the program's hidden command
-/// <c>complete</c>, so that it never falls behind.
-/// </summary>
+/// <summary>The scripts call the hidden <c>complete</c> command, so they never go out of date.</summary>
 internal static class CompletionCommand
 {
     private const string Bash =
@@ -47,7 +43,6 @@ internal static class CompletionCommand
         }
         """;
 
-    /// <summary>Other names of <c>--help</c>, which would be in each list.</summary>
     private static readonly string[] Aliases = ["-h", "-?", "/h", "/?"];
 
     private static readonly Dictionary<string, string> Scripts = new()
@@ -59,23 +54,22 @@ internal static class CompletionCommand
     {
         var shell = new Argument<string>("SHELL") { Description = $"One of {string.Join(", ", Scripts.Keys)}." };
         shell.CompletionSources.Add([.. Scripts.Keys]);
-        var command = new Command("completion", "Prints a script by which a shell completes commands and options.") { shell };
+        var command = new Command("completion", "Prints a shell completion script.") { shell };
         command.SetAction(parsed =>
         {
             var name = parsed.GetRequiredValue(shell);
             Console.WriteLine(Scripts.GetValueOrDefault(name)
-                ?? throw new NodeException($"'{name}' is no shell that is known: {string.Join(", ", Scripts.Keys)}.", ExitCodes.WrongUse));
+                ?? throw new NodeException($"'{name}' is not a known shell. Use: {string.Join(", ", Scripts.Keys)}.", ExitCodes.WrongUse));
             return ExitCodes.Success;
         });
         return command;
     }
 
-    /// <summary>The hidden command that the scripts call.</summary>
     public static Command CreateComplete()
     {
         var line = new Argument<string>("LINE") { Description = "The command line." };
-        var position = Numbers.Option("--position", "Where the cursor is; at the end without it.", 0, int.MaxValue);
-        var command = new Command("complete", "Prints what could stand at the cursor of a command line.") { line, position };
+        var position = Numbers.Option("--position", "The cursor position (default: end of line).", 0, int.MaxValue);
+        var command = new Command("complete", "Prints the completions at the cursor.") { line, position };
         command.Hidden = true;
         command.SetAction(parsed =>
         {
@@ -91,7 +85,6 @@ internal static class CompletionCommand
         return command;
     }
 
-    /// <summary>The words that the last one of a line may become.</summary>
     internal static IEnumerable<string> Completions(string line)
     {
         var word = line[(line.LastIndexOf(' ') + 1)..];

@@ -4,7 +4,6 @@ using System.Globalization;
 
 namespace AkkaRaft.Node.Commands;
 
-/// <summary>Times as people write them: a number with <c>ms</c>, <c>s</c>, <c>m</c>, <c>h</c> or <c>d</c>.</summary>
 internal static class Durations
 {
     /// <summary>The resolution of timers and of durations in messages.</summary>
@@ -24,11 +23,10 @@ internal static class Durations
             return time;
         }
 
-        result.AddError($"'{text}' for {name} is no time. Write a number and its unit, like 500ms, 10s, 5m, 2h or 1d.");
+        result.AddError($"'{text}' for {name} is not a duration. Use a number with a unit, like 500ms, 10s, 5m, 2h or 1d.");
         return null;
     }
 
-    /// <returns>The time, above zero, or null when the text is none.</returns>
     public static TimeSpan? TryParse(string text)
     {
         var unit = text.TrimStart("0123456789.".ToCharArray());

@@ -2,7 +2,7 @@ using System.Runtime.InteropServices;
 
 namespace AkkaRaft.Node.Commands;
 
-/// <summary>Ends a long-running command in order at Ctrl-C and SIGTERM.</summary>
+/// <summary>Turns Ctrl-C and SIGTERM into a cancellation.</summary>
 internal sealed class Interrupts : IDisposable
 {
     private readonly CancellationTokenSource _stop = new();
@@ -11,10 +11,8 @@ internal sealed class Interrupts : IDisposable
     public Interrupts() =>
         _signals = [PosixSignalRegistration.Create(PosixSignal.SIGINT, Stop), PosixSignalRegistration.Create(PosixSignal.SIGTERM, Stop)];
 
-    /// <summary>Is cancelled by the signals.</summary>
     public CancellationToken Token => _stop.Token;
 
-    /// <summary>Does what a signal does.</summary>
     public void Cancel()
     {
         try

@@ -1,12 +1,10 @@
 using System.CommandLine;
-using AkkaRaft.Node.Hosting;
 
 namespace AkkaRaft.Node.Commands;
 
-/// <summary><c>akkaraft node</c>: runs one node until it is told to stop.</summary>
 internal static class NodeCommand
 {
-    /// <summary>The option by which <c>akkaraft cluster</c> makes its nodes end with it, however it ends.</summary>
+    /// <summary>Lets <c>akkaraft cluster</c> take its nodes down with it, even if it is killed.</summary>
     public const string StopWithParent = "--stop-with-parent";
 
     public static Command Create()

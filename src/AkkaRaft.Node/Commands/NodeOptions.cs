@@ -1,10 +1,8 @@
 using System.CommandLine;
 using System.CommandLine.Parsing;
-using AkkaRaft.Node.Configuration;
 
 namespace AkkaRaft.Node.Commands;
 
-/// <summary>The options that say what a node is: its file, and what differs from it.</summary>
 internal sealed class NodeOptions
 {
     private const string IdKey = "akka-raft.server-id";
@@ -18,15 +16,15 @@ internal sealed class NodeOptions
 
     private readonly Option<string?> _id = new Option<string?>("--id")
     {
-        Description = $"The server's id; stands for --set {IdKey}=ID.",
+        Description = $"The server's id; short for --set {IdKey}=ID.",
     }.NotEmpty();
 
     private readonly Option<int?> _port = Numbers.Option(
-        "--port", $"Where the node listens; stands for --set {PortKey}=PORT.", 1, 65535);
+        "--port", $"Where the node listens; short for --set {PortKey}=PORT.", 1, 65535);
 
     private readonly Option<string[]> _set = new("--set")
     {
-        Description = "A setting, as key=value, that wins over the file's; may be given more than once.",
+        Description = "Override a setting in the file, as key=value; may be given more than once.",
         DefaultValueFactory = _ => [],
     };
 
@@ -42,7 +40,7 @@ internal sealed class NodeOptions
             {
                 if (result.IsGiven(option) && SettingsIn(result).Contains(key))
                 {
-                    result.AddError($"{option.Name} and --set {key}=... exclude each other: they say the same.");
+                    result.AddError($"{option.Name} and --set {key}=... cannot be combined: both set the same key.");
                 }
             }
 
@@ -54,8 +52,6 @@ internal sealed class NodeOptions
         return this;
     }
 
-    /// <summary>Reads the file.</summary>
-    /// <exception cref="NodeConfigurationException">It is wrong.</exception>
     public NodeConfiguration Read(ParseResult parsed)
     {
         List<string> overrides = [];
@@ -72,7 +68,7 @@ internal sealed class NodeOptions
         return NodeConfiguration.Load(parsed.GetRequiredValue(_config), [.. overrides, .. parsed.GetRequiredValue(_set)]);
     }
 
-    /// <summary>The keys of the settings on the command line; empty where a text is no setting.</summary>
+    /// <summary>Yields an empty key for a malformed setting.</summary>
     private IEnumerable<string> SettingsIn(CommandResult result) => (result.GetResult(_set)?.Tokens ?? [])
         .Select(token => token.Value.Split('=', 2, StringSplitOptions.TrimEntries) is [{ Length: > 0 } key, _] ? key : "");
 }

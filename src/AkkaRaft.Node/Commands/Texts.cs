@@ -3,7 +3,6 @@ using System.CommandLine.Parsing;
 
 namespace AkkaRaft.Node.Commands;
 
-/// <summary>Texts that must not be empty: names, files, addresses.</summary>
 internal static class Texts
 {
     public static Argument<T> NotEmpty<T>(this Argument<T> argument)
@@ -18,20 +17,14 @@ internal static class Texts
         return option;
     }
 
-    /// <summary>Refuses two options that exclude each other.</summary>
-    /// <param name="command">The command that has them.</param>
-    /// <param name="why">What is wrong with giving both.</param>
-    /// <param name="one">The one.</param>
-    /// <param name="other">The other.</param>
     public static void Excludes(this Command command, string why, Option one, Option other) => command.Validators.Add(result =>
     {
         if (result.IsGiven(one) && result.IsGiven(other))
         {
-            result.AddError($"{one.Name} and {other.Name} exclude each other: {why}.");
+            result.AddError($"{one.Name} and {other.Name} cannot be combined: {why}.");
         }
     });
 
-    /// <summary>Whether an option stands on the command line.</summary>
     public static bool IsGiven(this CommandResult result, Option option) => result.GetResult(option) is { Implicit: false };
 
     private static void Check(string name, SymbolResult result)
@@ -42,7 +35,7 @@ internal static class Texts
         }
         else if (result.Tokens.Any(token => token.Value.Contains('\0')))
         {
-            result.AddError($"{name} must not contain the character 0.");
+            result.AddError($"{name} must not contain a NUL character.");
         }
     }
 }

@@ -2,10 +2,7 @@ using System.Text.RegularExpressions;
 
 namespace AkkaRaft.Node.Configuration;
 
-/// <summary>
-/// Checks a text's shape before Akka's parser sees it: that parser takes a missing brace, an open quote or a key without a value, and
-/// gives another configuration than the one that was meant.
-/// </summary>
+/// <summary>Checks HOCON syntax. Akka's parser silently misreads a missing brace, an open quote or a key without a value.</summary>
 internal sealed partial class HoconShape
 {
     private const int MaxDepth = 32;
@@ -14,9 +11,6 @@ internal sealed partial class HoconShape
     private readonly IReadOnlyList<Match> _tokens;
     private int _at;
 
-    /// <param name="file">What errors call the text.</param>
-    /// <param name="text">The text.</param>
-    /// <exception cref="NodeConfigurationException">The text is not HOCON; the message has line and column, from 1.</exception>
     public HoconShape(string file, string text)
     {
         (_file, _text) = (file, text);
@@ -25,17 +19,15 @@ internal sealed partial class HoconShape
         Expect(Kind is "end", "a key");
     }
 
-    /// <summary>The keys that the text sets, as dotted paths, and where each stands.</summary>
     public List<(string Path, string Place)> Keys { get; } = [];
 
-    /// <summary>The keys that the text substitutes, and where.</summary>
     public List<(string Path, string Place)> Substitutions { get; } = [];
 
-    /// <summary>The files that the text includes: the place of the statement in the text and for people, and the file's name.</summary>
     public List<(Range Statement, string Place, string Name)> Includes { get; } = [];
 
-    /// <summary>What the next token is: the name of its group below, or the mark itself.</summary>
-    private string Kind => _tokens[_at].Groups.Values.Last(group => group.Success).Name is var name && name is "mark" ? _tokens[_at].Value : name;
+    /// <summary>The next token's regex group name, or the token itself if it is punctuation.</summary>
+    private string Kind =>
+        _tokens[_at].Groups.Values.Last(group => group.Success).Name is var name && name is "mark" ? _tokens[_at].Value : name;
 
     private string Here => PlaceOf(_tokens[_at].Index);
 
@@ -55,10 +47,12 @@ internal sealed partial class HoconShape
 
             var key = (path.Length > 0 ? path + "." : "") + ReadKey();
             Keys.Add((key, place));
-            Expect(Kind is "assign" or "{", $"'=' or '{{' behind the key {key}");
+            Expect(Kind is "assign" or "{", $"'=' or '{{' after the key {key}");
             _at += Kind is "assign" ? 1 : 0;
             ReadValue(key, depth);
-            Expect(Kind is "newline" or "}" or "end" || (Kind is "," && _tokens[_at - 1].Value != "}"), $"a new line behind the value of {key}");
+            Expect(
+                Kind is "newline" or "}" or "end" || (Kind is "," && _tokens[_at - 1].Value != "}"),
+                $"a new line after the value of {key}");
         }
     }
 
@@ -112,7 +106,7 @@ internal sealed partial class HoconShape
         {
             if (_tokens[_at].Groups["path"] is { Success: true, Value: var path })
             {
-                Expect(path[0] != '?', $"a substitution that must be found, ${{{path[1..]}}}: say --set {key}=VALUE for what differs, which");
+                Expect(path[0] != '?', $"a required substitution, ${{{path[1..]}}} (override it with --set {key}=VALUE),");
                 Substitutions.Add((path, Here));
             }
         }
@@ -130,7 +124,8 @@ internal sealed partial class HoconShape
     {
         if (!isSo)
         {
-            var found = Kind is "end" ? "the end of the text" : Kind is "newline" ? "the end of the line" : _tokens[_at].Value.Split('\n')[0];
+            var found = Kind is "end" ? "the end of the text"
+                : Kind is "newline" ? "the end of the line" : _tokens[_at].Value.Split('\n')[0];
             throw new NodeConfigurationException($"{Here}: {expected} is expected, not {found}");
         }
     }
@@ -141,7 +136,6 @@ internal sealed partial class HoconShape
         return $"{_file}, line {before.Count('\n') + 1}, column {index - before.LastIndexOf('\n')}";
     }
 
-    /// <summary>The token's group says what it is; a character that fits nowhere is <c>other</c>.</summary>
     [GeneratedRegex(
         """
         \G (?: (?<blank> [^\S\n]+ | \#[^\n]* | //[^\n]* ) | (?<newline> \n ) | (?<end> \z )

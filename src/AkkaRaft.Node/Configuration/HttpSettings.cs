@@ -4,19 +4,13 @@ using Akka.Configuration;
 
 namespace AkkaRaft.Node.Configuration;
 
-/// <summary>The section <c>akkaraft.http</c>: where a node serves its health and its metrics.</summary>
-/// <param name="Address">A loopback address.</param>
-/// <param name="Port">The port.</param>
 internal sealed record HttpSettings(IPAddress Address, int Port)
 {
-    /// <summary>The section's name within <c>akkaraft</c>.</summary>
     public const string Key = "http";
 
     private const string PortKey = "akkaraft.http.port";
     private const string HostKey = "akkaraft.http.hostname";
 
-    /// <summary>What a node's file says, or null where it serves no HTTP, which is the default.</summary>
-    /// <exception cref="RaftConfigurationException">The section makes no sense.</exception>
     public static HttpSettings? In(Config config)
     {
         NodeSection.Check(config, "akkaraft.http", "port", "hostname");
@@ -45,6 +39,6 @@ internal sealed record HttpSettings(IPAddress Address, int Port)
                     HostKey,
                     $"'{host}'",
                     "a loopback address is expected, 127.0.0.1 or ::1,"
-                    + " as whoever reaches the port is served: for others, put a proxy ahead of it");
+                    + " because the port has no authentication. For remote access, use a proxy");
     }
 }

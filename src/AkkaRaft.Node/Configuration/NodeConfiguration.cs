@@ -4,8 +4,8 @@ using Akka.Configuration;
 namespace AkkaRaft.Node.Configuration;
 
 /// <summary>
-/// A node's HOCON file with all that it includes, read by Akka's own parser. An included text is put in the place of its statement and the
-/// whole is parsed once: Akka would parse it alone, where what it substitutes from the including file is not found.
+/// A node's HOCON file with its includes inlined. Akka would parse each included file separately, and fail to resolve substitutions that
+/// refer to the including file.
 /// </summary>
 internal sealed class NodeConfiguration
 {
@@ -26,21 +26,11 @@ internal sealed class NodeConfiguration
         Config = Parse(text.ToString());
     }
 
-    /// <summary>What the file says.</summary>
     public Config Config { get; }
 
-    /// <param name="file">
-    /// The path of the file, absolute or from the current folder. What it includes counts from its own folder. Files that are not there may
-    /// be those of the program (<see cref="ShippedFiles"/>).
-    /// </param>
-    /// <param name="overrides">Settings as <c>key=value</c> that come behind the file's and win.</param>
-    /// <exception cref="NodeConfigurationException">
-    /// A file is missing, cannot be read, is not HOCON, or includes itself. The message tells the file, the line, the column and what
-    /// was expected.
-    /// </exception>
     public static NodeConfiguration Load(string file, params IEnumerable<string> overrides) => new(ShippedFiles.ForNode(file), overrides);
 
-    /// <summary>Where a key, or else the nearest object around it, is set last: for messages about its value.</summary>
+    /// <summary>Where a key, or its nearest enclosing object, was last set.</summary>
     public string PlaceOf(string key)
     {
         for (var path = key; path.Length > 0; path = path[..Math.Max(0, path.LastIndexOf('.'))])
@@ -75,8 +65,8 @@ internal sealed class NodeConfiguration
         foreach (var (statement, place, name) in shape.Includes)
         {
             var included = Path.GetFullPath(Path.Combine(Path.GetDirectoryName(path) ?? "", name));
-            var beside = Path.IsPathRooted(path) ? included : Path.GetRelativePath(".", included);
-            whole.Append(text, copied, statement.Start.Value - copied).Append(TextOf(ShippedFiles.ForInclude(beside, name), place));
+            var local = Path.IsPathRooted(path) ? included : Path.GetRelativePath(".", included);
+            whole.Append(text, copied, statement.Start.Value - copied).Append(TextOf(ShippedFiles.ForInclude(local, name), place));
             copied = statement.End.Value;
         }
 
@@ -97,13 +87,14 @@ internal sealed class NodeConfiguration
         }
         catch (Exception e)
         {
-            // Akka's parser has no exception of its own for what it does not take, and tells no line.
-            var unresolved = _substitutions.FirstOrDefault(substitution => e.Message.EndsWith(": " + substitution.Path, StringComparison.Ordinal));
+            // Akka's parser has no specific exception type and reports no line number.
+            var unresolved = _substitutions.FirstOrDefault(
+                substitution => e.Message.EndsWith(": " + substitution.Path, StringComparison.Ordinal));
             throw new NodeConfigurationException($"{unresolved.Place ?? _file}: {e.Message.ReplaceLineEndings(" ")}", e);
         }
     }
 
-    /// <summary>The value of <c>key=value</c> is text as it stands, unless it is written as a list, an object or a text in quotes.</summary>
+    /// <summary>Quotes the value in <c>key=value</c> unless it is a list, an object or already quoted.</summary>
     private static string Quoted(string setting)
     {
         var parts = setting.Split('=', 2, StringSplitOptions.TrimEntries);

@@ -2,10 +2,8 @@ using Akka.Configuration;
 
 namespace AkkaRaft.Node.Configuration;
 
-/// <summary>Checks a section of the program's own.</summary>
 internal static class NodeSection
 {
-    /// <exception cref="RaftConfigurationException">The section is no object, or has a key that it does not know.</exception>
     public static void Check(Config config, string section, params IReadOnlyList<string> known)
     {
         if (config.GetValue(section) is not { } value)
@@ -22,7 +20,7 @@ internal static class NodeSection
         if (fields.Keys.FirstOrDefault(key => !known.Contains(key)) is { } unknown)
         {
             throw new RaftConfigurationException(
-                $"{section}.{unknown}", "not a setting", $"those of {section} are {string.Join(", ", known)}");
+                $"{section}.{unknown}", "not a setting", $"the settings of {section} are {string.Join(", ", known)}");
         }
     }
 }

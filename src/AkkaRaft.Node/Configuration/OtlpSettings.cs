@@ -2,17 +2,12 @@ using Akka.Configuration;
 
 namespace AkkaRaft.Node.Configuration;
 
-/// <summary>The section <c>akkaraft.otlp</c>: where a node sends its metrics and traces by OpenTelemetry's protocol.</summary>
-/// <param name="Endpoint">The collector.</param>
 internal sealed record OtlpSettings(Uri Endpoint)
 {
-    /// <summary>The section's name within <c>akkaraft</c>.</summary>
     public const string Key = "otlp";
 
     private const string EndpointKey = "akkaraft.otlp.endpoint";
 
-    /// <summary>What a node's file says, or null where it sends nothing, which is the default.</summary>
-    /// <exception cref="RaftConfigurationException">The section makes no sense.</exception>
     public static OtlpSettings? In(Config config)
     {
         NodeSection.Check(config, "akkaraft.otlp", "endpoint");

@@ -2,10 +2,9 @@ using Akka.Configuration;
 
 namespace AkkaRaft.Node.Configuration;
 
-/// <summary>Reads a switch that is on or off; Akka takes any other text for off.</summary>
+/// <summary>Reads a boolean strictly. Akka treats any unknown text as off.</summary>
 internal static class SwitchReader
 {
-    /// <exception cref="RaftConfigurationException">It is neither.</exception>
     public static bool Of(Config config, string key, bool byDefault)
     {
         if (!config.HasPath(key))

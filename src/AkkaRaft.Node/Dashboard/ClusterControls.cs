@@ -1,12 +1,12 @@
 using System.Threading.Channels;
-using AkkaRaft.Node.Hosting;
+using AkkaRaft.Settings;
 
 namespace AkkaRaft.Node.Dashboard;
 
-/// <summary>What can be done to a cluster on this machine from its dashboard, and how things are.</summary>
+/// <summary>The dashboard's actions on a local cluster.</summary>
 internal sealed class ClusterControls : IAsyncDisposable
 {
-    /// <summary>A step is about as long as a message is on its way.</summary>
+    /// <summary>About the transit time of one message.</summary>
     private const double StepMilliseconds = 40;
 
     private const double StepSpeed = 0.1;
@@ -28,15 +28,12 @@ internal sealed class ClusterControls : IAsyncDisposable
         Nodes = [.. nodes.Select((node, i) => node with { Settings = [.. node.Settings, _channels[i].Setting] })];
     }
 
-    /// <summary>The nodes, with what lets them find the dashboard.</summary>
     public IReadOnlyList<LocalNode> Nodes { get; }
 
-    private LocalCluster Cluster => _cluster ?? throw new ControlException("The cluster is only being started.");
+    private LocalCluster Cluster => _cluster ?? throw new ControlException("The cluster is still starting.");
 
-    /// <summary>The nodes run from now on.</summary>
-    public void Take(LocalCluster cluster) => _cluster = cluster;
+    public void Attach(LocalCluster cluster) => _cluster = cluster;
 
-    /// <summary>Opens a page's stream. It begins with what is known, and the nodes tell the rest.</summary>
     public Channel<string> Open()
     {
         Channel<string> viewer;
@@ -59,7 +56,6 @@ internal sealed class ClusterControls : IAsyncDisposable
         Update();
     }
 
-    /// <summary>Tells the pages which nodes run, if that has changed.</summary>
     public void TellCluster()
     {
         lock (_lock)
@@ -73,8 +69,6 @@ internal sealed class ClusterControls : IAsyncDisposable
         }
     }
 
-    /// <summary>Kills, pauses, continues or starts a node.</summary>
-    /// <exception cref="ControlException">It cannot be done.</exception>
     public void Change(string name, string action)
     {
         lock (_lock)
@@ -84,12 +78,12 @@ internal sealed class ClusterControls : IAsyncDisposable
             switch (action)
             {
                 case "start" when process is { IsRunning: true, WasKilled: false }:
-                    throw new ControlException($"{name} runs.");
+                    throw new ControlException($"{name} is already running.");
                 case "start":
                     Cluster.Restart(node);
                     break;
                 case "kill" or "pause" or "continue" when !process.IsRunning:
-                    throw new ControlException($"{name} does not run.");
+                    throw new ControlException($"{name} is not running.");
                 case "kill":
                     process.Kill();
                     break;
@@ -102,15 +96,13 @@ internal sealed class ClusterControls : IAsyncDisposable
                     process.Resume();
                     break;
                 default:
-                    throw new ControlException($"A node cannot be told to '{action}'; it can be told to kill, pause, continue or start.");
+                    throw new ControlException($"Unknown action '{action}'. Use kill, pause, continue or start.");
             }
         }
 
         TellCluster();
     }
 
-    /// <summary>Cuts or mends the link between two nodes.</summary>
-    /// <exception cref="ControlException">There is no such link.</exception>
     public void Link(string one, string other, bool isCut)
     {
         lock (_lock)
@@ -128,13 +120,11 @@ internal sealed class ClusterControls : IAsyncDisposable
         Update();
     }
 
-    /// <summary>Changes how fast the protocol's time runs.</summary>
-    /// <exception cref="ControlException">The speed makes no sense.</exception>
     public void Run(double speed)
     {
         if (speed is not (>= 0 and <= 1))
         {
-            throw new ControlException("The speed is a number from 0 (time stands still) to 1 (real time).");
+            throw new ControlException("The speed must be from 0 (paused) to 1 (real time).");
         }
 
         lock (_lock)
@@ -145,7 +135,6 @@ internal sealed class ClusterControls : IAsyncDisposable
         Update();
     }
 
-    /// <summary>Mends all links and lets time run.</summary>
     public void Restore()
     {
         lock (_lock)
@@ -156,7 +145,6 @@ internal sealed class ClusterControls : IAsyncDisposable
         Run(1);
     }
 
-    /// <summary>Lets time go on a little and stand still again.</summary>
     public void Step()
     {
         lock (_lock)
@@ -172,8 +160,6 @@ internal sealed class ClusterControls : IAsyncDisposable
         _viewers.Publish(Viewers.EventOf("step", new { milliseconds = StepMilliseconds, speed = StepSpeed }));
     }
 
-    /// <summary>Has a node propose to set a key. What becomes of it, the node tells.</summary>
-    /// <exception cref="ControlException">The node does not run, or the key is empty.</exception>
     public void Propose(string name, ProposedValue proposed)
     {
         if (proposed.Key is not { Length: > 0 } || proposed.Value is null)
@@ -186,14 +172,13 @@ internal sealed class ClusterControls : IAsyncDisposable
             var node = IndexOf(name);
             if (Cluster.Processes[node] is not { IsRunning: true, IsPaused: false })
             {
-                throw new ControlException($"{name} does not run.");
+                throw new ControlException($"{name} is not running.");
             }
 
             _channels[node].Send(OrderFor(node) with { Propose = proposed });
         }
     }
 
-    /// <inheritdoc />
     public async ValueTask DisposeAsync()
     {
         foreach (var channel in _channels)
@@ -211,7 +196,6 @@ internal sealed class ClusterControls : IAsyncDisposable
         return node >= 0 ? node : throw new ControlException($"There is no node '{name}'.");
     }
 
-    /// <summary>Tells the nodes and the pages how things are: something may have changed.</summary>
     private void Update()
     {
         lock (_lock)
@@ -257,7 +241,7 @@ internal sealed class ClusterControls : IAsyncDisposable
             node.Name,
             Address = ContactPoint.ShortName(node.Contact),
             State = _cluster is null ? "running" : StateOf(_cluster.Processes[i]),
-            LastWords = _cluster?.Processes[i] is { IsRunning: false } ended ? ended.LastLines.LastOrDefault("it printed nothing") : null,
+            LastOutput = _cluster?.Processes[i] is { IsRunning: false } ended ? ended.LastLines.LastOrDefault("it printed nothing") : null,
         }),
         cut = _cut.Select(link => new[] { Nodes[link.Item1].Name, Nodes[link.Item2].Name }),
         speed = _speed,
@@ -265,5 +249,4 @@ internal sealed class ClusterControls : IAsyncDisposable
     });
 }
 
-/// <summary>What was asked of the dashboard cannot be done; the message says why.</summary>
 internal sealed class ControlException(string message) : Exception(message);

@@ -1,16 +1,12 @@
 using System.Net;
 using System.Text.Json;
-using AkkaRaft.Node.Hosting;
-using AkkaRaft.Node.Http;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 
 namespace AkkaRaft.Node.Dashboard;
 
-/// <summary>The dashboard of a cluster on this machine: a page that shows it live and can do things to it.</summary>
 internal sealed class ClusterDashboard : IAsyncDisposable
 {
-    /// <summary>The port, where it is free and nobody asks for another: the one ahead of the first node's.</summary>
     public const int UsualPort = 4050;
 
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(200);
@@ -34,16 +30,11 @@ internal sealed class ClusterDashboard : IAsyncDisposable
 
     private ClusterDashboard(IReadOnlyList<LocalNode> nodes) => _controls = new ClusterControls(nodes, _viewers);
 
-    /// <summary>The nodes as they are to be started.</summary>
     public IReadOnlyList<LocalNode> Nodes => _controls.Nodes;
 
-    /// <summary>Where the page is.</summary>
     public string Address => $"http://127.0.0.1:{_http!.Port}";
 
-    /// <summary>Begins to listen, ahead of the nodes: so that a port that is taken is told before anything is started.</summary>
-    /// <param name="nodes">The cluster.</param>
-    /// <param name="port">The port; null for the usual one, or a free one where that is taken.</param>
-    /// <exception cref="NodeException">The port cannot be listened on.</exception>
+    /// <summary>Call before starting the nodes, so that a port conflict fails early.</summary>
     public static async Task<ClusterDashboard> StartAsync(IReadOnlyList<LocalNode> nodes, int? port)
     {
         var dashboard = new ClusterDashboard(nodes);
@@ -64,16 +55,13 @@ internal sealed class ClusterDashboard : IAsyncDisposable
         return dashboard;
     }
 
-    /// <summary>The nodes run from now on.</summary>
     public void Watch(LocalCluster cluster)
     {
-        _controls.Take(cluster);
-        _looking = LookAsync();
+        _controls.Attach(cluster);
+        _looking = PollAsync();
     }
 
-    /// <summary>
-    /// The nodes are about to be stopped: mends links and lets time run, so that they can, and looks at their processes no more.
-    /// </summary>
+    /// <summary>Restores links and normal speed, so that the nodes can shut down.</summary>
     public async Task ReleaseAsync()
     {
         await _stop.CancelAsync();
@@ -81,7 +69,6 @@ internal sealed class ClusterDashboard : IAsyncDisposable
         _controls.Restore();
     }
 
-    /// <inheritdoc />
     public async ValueTask DisposeAsync()
     {
         _viewers.Close();
@@ -139,7 +126,7 @@ internal sealed class ClusterDashboard : IAsyncDisposable
         await page.CopyToAsync(context.Response.Body, context.RequestAborted);
     }
 
-    /// <returns>What the request's body says; null where it says nothing that makes sense, which is answered then.</returns>
+    /// <summary>Responds with 400 and returns null if the body is invalid.</summary>
     private static async Task<T?> ReadAsync<T>(HttpContext context)
         where T : class
     {
@@ -207,8 +194,8 @@ internal sealed class ClusterDashboard : IAsyncDisposable
         }
     }
 
-    /// <summary>A node may end by itself: somebody has to see it.</summary>
-    private async Task LookAsync()
+    /// <summary>Polls for nodes that exit on their own.</summary>
+    private async Task PollAsync()
     {
         while (!_stop.IsCancellationRequested)
         {

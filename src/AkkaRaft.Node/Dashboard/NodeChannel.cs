@@ -1,16 +1,14 @@
 using System.IO.Pipes;
 using System.Text.Json;
 using System.Threading.Channels;
+using AkkaRaft.Settings;
 
 namespace AkkaRaft.Node.Dashboard;
 
-/// <summary>
-/// The dashboard's end of the pipe to a node: a file that only this user can open, and no port. A node that is started again opens it
-/// again.
-/// </summary>
+/// <summary>The dashboard's end of the pipe to a node. Only the current user can open it. A restarted node reconnects.</summary>
 internal sealed class NodeChannel : IAsyncDisposable
 {
-    /// <summary>A node that is paused takes no orders. Each order says how everything is to be, so the oldest can go.</summary>
+    /// <summary>A paused node reads no orders. Each order carries the full desired state, so the oldest can be dropped.</summary>
     private const int MostOrders = 100;
 
     private readonly string _name;
@@ -23,8 +21,6 @@ internal sealed class NodeChannel : IAsyncDisposable
     private readonly CancellationTokenSource _stop = new();
     private readonly Task _running;
 
-    /// <param name="present">How things are to be at a node that has just opened the pipe.</param>
-    /// <param name="received">Takes what the node tells.</param>
     public NodeChannel(Func<NodeOrder> present, Action<NodeView> received)
     {
         _name = $"akkaraft-{Guid.NewGuid():N}";
@@ -35,12 +31,10 @@ internal sealed class NodeChannel : IAsyncDisposable
         _running = RunAsync();
     }
 
-    /// <summary>The setting by which the node finds the pipe.</summary>
     public string Setting => $"{NodeObserver.PipeKey}={_name}";
 
     public void Send(NodeOrder order) => _orders.Writer.TryWrite(order);
 
-    /// <inheritdoc />
     public async ValueTask DisposeAsync()
     {
         await _stop.CancelAsync();
@@ -67,7 +61,7 @@ internal sealed class NodeChannel : IAsyncDisposable
             }
             catch (Exception end) when (end is OperationCanceledException or IOException or JsonException or UnauthorizedAccessException)
             {
-                // The cluster stops, the node was killed, perhaps within a line, or another user's process was refused.
+                // The cluster is stopping, the node was killed (possibly mid-line), or another user's process was refused.
             }
         }
     }
@@ -76,7 +70,7 @@ internal sealed class NodeChannel : IAsyncDisposable
     {
         while (_orders.Reader.TryRead(out _))
         {
-            // They were for the process before.
+            // Discard orders meant for the previous process.
         }
 
         using var over = CancellationTokenSource.CreateLinkedTokenSource(_stop.Token);
@@ -109,7 +103,7 @@ internal sealed class NodeChannel : IAsyncDisposable
         }
         catch (Exception end) when (end is OperationCanceledException or IOException)
         {
-            // Who reads sees the end as well.
+            // The reader also detects the closed pipe.
         }
     }
 }

@@ -3,22 +3,15 @@ using System.Text.Json;
 using Akka.Actor;
 using Akka.Configuration;
 using AkkaRaft.KeyValue;
-using AkkaRaft.Node.Configuration;
-using AkkaRaft.Node.Hosting;
-using AkkaRaft.Serialization;
+using AkkaRaft.KeyValue.Messages;
+using AkkaRaft.Wire;
 
 namespace AkkaRaft.Node.Dashboard;
 
-/// <summary>
-/// A node's end of the dashboard. The node listens for nobody: it opens the pipe of the dashboard that has started it, tells what its
-/// server does while somebody looks on, and does what it is told. When the dashboard is gone, the node is as any other.
-/// </summary>
+/// <summary>The node's end of the dashboard pipe: reports state and applies orders. Undoes all faults when the pipe closes.</summary>
 internal sealed class NodeObserver : IAsyncDisposable
 {
-    /// <summary>The name of the section within <c>akkaraft</c>.</summary>
     public const string Key = "dashboard";
-
-    /// <summary>The setting with the pipe's name.</summary>
     public const string PipeKey = "akkaraft.dashboard.pipe";
 
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(50);
@@ -44,13 +37,10 @@ internal sealed class NodeObserver : IAsyncDisposable
         _viewer = new ServerViewer(
             system.ActorSelection("/user/raft/server"),
             _control,
-            new EntryWords(new PayloadCodec(system, settings.AllowJsonPayloads)),
+            new EntryText(new PayloadCodec(system, settings.AllowJsonPayloads)),
             settings.Protocol);
     }
 
-    /// <summary>Opens the pipe that the node's configuration names.</summary>
-    /// <returns>Null where it names none, which is the default.</returns>
-    /// <exception cref="NodeException">No dashboard answers.</exception>
     public static async Task<NamedPipeClientStream?> ConnectAsync(Config config)
     {
         if (config.GetString(PipeKey) is not { Length: > 0 } name)
@@ -68,13 +58,13 @@ internal sealed class NodeObserver : IAsyncDisposable
         {
             await pipe.DisposeAsync();
             throw new NodeException(
-                $"No dashboard answers at the pipe '{name}'. Leave {PipeKey} to akkaraft cluster, which sets it for its own nodes.",
+                $"No dashboard answers at the pipe '{name}'. Do not set {PipeKey}: akkaraft cluster sets it for its own nodes.",
                 ExitCodes.Failure,
                 failure);
         }
     }
 
-    /// <summary>Prepares for a server that the dashboard sees, and obeys the first order: it holds from the server's start on.</summary>
+    /// <summary>Applies the first order before the server starts.</summary>
     public static async Task<NodeObserver> StartAsync(NamedPipeClientStream pipe, ActorSystem system, RaftSettings settings)
     {
         var observer = new NodeObserver(pipe, system, settings);
@@ -82,13 +72,10 @@ internal sealed class NodeObserver : IAsyncDisposable
         return observer;
     }
 
-    /// <summary>The settings of a server that the dashboard sees.</summary>
     public RaftSettings Observe(RaftSettings settings) => settings with { Control = _control };
 
-    /// <summary>The server, <c>/user/raft</c>, runs from now on.</summary>
     public void Watch() => _running = Task.WhenAll(ObeyAsync(), ReportAsync());
 
-    /// <inheritdoc />
     public async ValueTask DisposeAsync()
     {
         await _stop.CancelAsync();
@@ -106,7 +93,6 @@ internal sealed class NodeObserver : IAsyncDisposable
         await _stop.CancelAsync();
     }
 
-    /// <returns>Whether there was an order: the dashboard is still there.</returns>
     private async Task<bool> ObeyNextAsync()
     {
         try
@@ -129,12 +115,12 @@ internal sealed class NodeObserver : IAsyncDisposable
         }
         catch (Exception end) when (end is OperationCanceledException or IOException or JsonException)
         {
-            // The node stops, or the dashboard was killed, perhaps within a line.
+            // The node is stopping, or the dashboard was killed (possibly mid-line).
             return false;
         }
     }
 
-    /// <summary>Asks the server as any actor may. It answers in bounded time.</summary>
+    /// <summary>Needs no timeout, because the server always replies in bounded time.</summary>
     private async Task ProposeAsync(ProposedValue proposed)
     {
         var command = new SetKey(proposed.Key, new ValueBytes(proposed.Value));
@@ -149,9 +135,6 @@ internal sealed class NodeObserver : IAsyncDisposable
         _wake.Release();
     }
 
-    /// <summary>
-    /// Tells how things are, again and again while somebody looks on. A node that nobody looks at waits for the next order.
-    /// </summary>
     private async Task ReportAsync()
     {
         try
@@ -161,7 +144,7 @@ internal sealed class NodeObserver : IAsyncDisposable
                 await _wake.WaitAsync(_control.IsWatched ? Interval : Timeout.InfiniteTimeSpan, _stop.Token);
                 if (_control.IsWatched)
                 {
-                    var view = await _viewer.LookAsync(_stop.Token);
+                    var view = await _viewer.PollAsync(_stop.Token);
                     await JsonSerializer.SerializeAsync(_pipe, view, JsonSerializerOptions.Web, _stop.Token);
                     await _pipe.WriteAsync("\n"u8.ToArray(), _stop.Token);
                 }
@@ -169,7 +152,7 @@ internal sealed class NodeObserver : IAsyncDisposable
         }
         catch (Exception end) when (end is OperationCanceledException or IOException)
         {
-            // The dashboard is gone, or the node stops. Who reads the orders sees it too.
+            // The dashboard is gone or the node is stopping. ObeyAsync also detects this.
         }
     }
 }

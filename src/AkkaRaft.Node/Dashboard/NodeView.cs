@@ -1,16 +1,10 @@
-using AkkaRaft.Server;
-
 namespace AkkaRaft.Node.Dashboard;
 
-/// <summary>What a node tells the dashboard in one line.</summary>
-/// <param name="Server">The server's state; null while it has none to tell.</param>
-/// <param name="Log">The end of its log; null where that is as it was told last.</param>
-/// <param name="Sent">What the server has sent since the last line.</param>
-/// <param name="Outcomes">What became of proposals, in words.</param>
+/// <summary>A node's report to the dashboard. <c>Server</c> is null if it did not respond; <c>Log</c> is null if unchanged.</summary>
 internal sealed record NodeView(
     ServerView? Server, IReadOnlyList<EntryView>? Log, IReadOnlyCollection<SentView> Sent, IReadOnlyList<string> Outcomes);
 
-/// <summary>A server's state; times are in milliseconds of the protocol's time.</summary>
+/// <summary>Durations are in milliseconds of protocol time.</summary>
 internal sealed record ServerView(
     string Role,
     long Term,
@@ -40,14 +34,6 @@ internal sealed record ServerView(
     }
 }
 
-/// <summary>An entry of the log.</summary>
-/// <param name="Index">Its index.</param>
-/// <param name="Term">Its term.</param>
-/// <param name="Text">What it carries, for people.</param>
 internal sealed record EntryView(long Index, long Term, string Text);
 
-/// <summary>A message that a server has sent.</summary>
-/// <param name="To">To whom.</param>
-/// <param name="Kind">What it is.</param>
-/// <param name="Refuses">Whether it refuses what it answers.</param>
 internal readonly record struct SentView(string To, string Kind, bool Refuses);

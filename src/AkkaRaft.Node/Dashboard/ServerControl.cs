@@ -1,18 +1,16 @@
 using Akka.Actor;
 using AkkaRaft.Core;
-using AkkaRaft.Server;
+using AkkaRaft.Core.Messages;
+using AkkaRaft.Peers;
 
 namespace AkkaRaft.Node.Dashboard;
 
-/// <summary>Shows the dashboard what a server sends, cuts links, and lets messages take time where time is slow.</summary>
-/// <param name="scheduler">The protocol's time.</param>
-/// <param name="transit">How long a message is on its way, in the protocol's time, unless that is real time.</param>
+/// <summary>Records sent messages for the dashboard, cuts links, and delays messages in slow motion.</summary>
 internal sealed class ServerControl(SlowScheduler scheduler, TimeSpan transit) : IServerControl
 {
-    /// <summary>Nobody can see more between two looks.</summary>
     private const int MostSent = 200;
 
-    /// <summary>The messages that are on their way. Only the server's actor uses it.</summary>
+    /// <summary>Needs no lock: only the server actor uses it.</summary>
     private readonly HashSet<PeerMessage> _delayed = new(ReferenceEqualityComparer.Instance);
 
     private readonly Lock _lock = new();
@@ -20,10 +18,8 @@ internal sealed class ServerControl(SlowScheduler scheduler, TimeSpan transit) :
     private volatile IReadOnlyList<string> _cutOff = [];
     private volatile bool _isWatched;
 
-    /// <inheritdoc />
     public IScheduler Scheduler => scheduler;
 
-    /// <summary>Whether somebody looks on.</summary>
     public bool IsWatched => _isWatched;
 
     public void Obey(NodeOrder order)
@@ -40,7 +36,6 @@ internal sealed class ServerControl(SlowScheduler scheduler, TimeSpan transit) :
         }
     }
 
-    /// <summary>What was sent since the last call; of messages that look alike, one.</summary>
     public IReadOnlyCollection<SentView> TakeSent()
     {
         lock (_lock)
@@ -51,7 +46,6 @@ internal sealed class ServerControl(SlowScheduler scheduler, TimeSpan transit) :
         }
     }
 
-    /// <inheritdoc />
     public void Sent(RaftMessage message)
     {
         if (!_isWatched)
@@ -69,10 +63,8 @@ internal sealed class ServerControl(SlowScheduler scheduler, TimeSpan transit) :
         }
     }
 
-    /// <inheritdoc />
     public bool IsCutOff(ServerId from) => _cutOff.Contains(from.Value);
 
-    /// <inheritdoc />
     public bool Delays(PeerMessage message, IActorRef sender, IActorRef server)
     {
         if (_delayed.Remove(message) || scheduler.IsAtFullSpeed)

@@ -2,10 +2,7 @@ using Microsoft.AspNetCore.Http;
 
 namespace AkkaRaft.Node.Dashboard;
 
-/// <summary>
-/// Keeps pages of other sites from using the dashboard through their reader's browser. A browser names the page's own site in each request
-/// that changes anything (<c>Origin</c>). A name that leads to this machine, but is another site's, is known by <c>Host</c>.
-/// </summary>
+/// <summary>Blocks cross-site requests (by <c>Origin</c>) and DNS rebinding (by <c>Host</c>).</summary>
 internal static class SiteGuard
 {
     private static readonly string[] Names = ["127.0.0.1", "localhost", "[::1]"];
@@ -27,7 +24,7 @@ internal static class SiteGuard
         var isOwn = (origin.Length == 0 || origin == $"http://{request.Host}") && site is "" or "same-origin" or "none";
         return HttpMethods.IsGet(request.Method) || isOwn
             ? next(context)
-            : RefuseAsync(context, $"A page of '{origin}' may not change this cluster.");
+            : RefuseAsync(context, $"A page from '{origin}' may not change this cluster.");
     }
 
     private static Task RefuseAsync(HttpContext context, string why)

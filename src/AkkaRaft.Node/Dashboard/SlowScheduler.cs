@@ -4,8 +4,8 @@ using Akka.Dispatch;
 namespace AkkaRaft.Node.Dashboard;
 
 /// <summary>
-/// Gives a server's protocol a time of its own, which runs slower than real time, or not at all. Timers and time stay in proportion, so
-/// that to the protocol nothing has changed. What is no timer of the protocol's goes to the system's scheduler and keeps real time.
+/// Slows or pauses protocol time. The clock and one-shot message timers scale together, so the protocol behaves the same. All other timers
+/// run in real time.
 /// </summary>
 internal sealed class SlowScheduler : SchedulerBase, IDisposable
 {
@@ -14,12 +14,10 @@ internal sealed class SlowScheduler : SchedulerBase, IDisposable
     private readonly PriorityQueue<Due, (TimeSpan At, long Order)> _queue = new();
     private readonly Timer _timer;
 
-    /// <summary>The protocol's time when its speed changed last, and the real time then.</summary>
+    /// <summary>Protocol time and real time at the last speed change.</summary>
     private (TimeSpan Slow, TimeSpan Real) _changed;
 
-    /// <summary>Where the protocol's time comes to a stand, or null.</summary>
     private TimeSpan? _until;
-
     private double _speed = 1;
     private long _order;
 
@@ -31,13 +29,10 @@ internal sealed class SlowScheduler : SchedulerBase, IDisposable
         _timer = new Timer(_ => Fire());
     }
 
-    /// <summary>Whether time is real time.</summary>
     public bool IsAtFullSpeed => Volatile.Read(ref _speed) == 1;
 
-    /// <inheritdoc />
     public override TimeSpan MonotonicClock => HighResMonotonicClock;
 
-    /// <inheritdoc />
     public override TimeSpan HighResMonotonicClock
     {
         get
@@ -49,12 +44,9 @@ internal sealed class SlowScheduler : SchedulerBase, IDisposable
         }
     }
 
-    /// <inheritdoc />
     protected override DateTimeOffset TimeNow => _real.Now;
 
-    /// <summary>Changes how fast time runs.</summary>
-    /// <param name="speed">1 for real time, 0.1 for a tenth of it, 0 for a standstill.</param>
-    /// <param name="lasting">After so much of the protocol's time it stands still; null for never.</param>
+    /// <summary>Sets the speed (1 is real time, 0 is paused), and pauses after <paramref name="lasting"/> of protocol time.</summary>
     public void Run(double speed, TimeSpan? lasting = null)
     {
         lock (_lock)
@@ -67,10 +59,8 @@ internal sealed class SlowScheduler : SchedulerBase, IDisposable
         }
     }
 
-    /// <inheritdoc />
     public void Dispose() => _timer.Dispose();
 
-    /// <inheritdoc />
     protected override void InternalScheduleTellOnce(
         TimeSpan delay, ICanTell receiver, object message, IActorRef sender, ICancelable? cancelable)
     {
@@ -81,24 +71,19 @@ internal sealed class SlowScheduler : SchedulerBase, IDisposable
         }
     }
 
-    /// <inheritdoc />
     protected override void InternalScheduleTellRepeatedly(
         TimeSpan initialDelay, TimeSpan interval, ICanTell receiver, object message, IActorRef sender, ICancelable? cancelable) =>
         _real.ScheduleTellRepeatedly(initialDelay, interval, receiver, message, sender, cancelable);
 
-    /// <inheritdoc />
     protected override void InternalScheduleOnce(TimeSpan delay, Action action, ICancelable? cancelable) =>
         _real.Advanced.ScheduleOnce(delay, action, cancelable);
 
-    /// <inheritdoc />
     protected override void InternalScheduleOnce(TimeSpan delay, IRunnable action, ICancelable? cancelable) =>
         _real.Advanced.ScheduleOnce(delay, action, cancelable);
 
-    /// <inheritdoc />
     protected override void InternalScheduleRepeatedly(TimeSpan initialDelay, TimeSpan interval, Action action, ICancelable? cancelable) =>
         _real.Advanced.ScheduleRepeatedly(initialDelay, interval, action, cancelable);
 
-    /// <inheritdoc />
     protected override void InternalScheduleRepeatedly(
         TimeSpan initialDelay, TimeSpan interval, IRunnable action, ICancelable? cancelable) =>
         _real.Advanced.ScheduleRepeatedly(initialDelay, interval, action, cancelable);
@@ -109,7 +94,7 @@ internal sealed class SlowScheduler : SchedulerBase, IDisposable
         return now > _until ? _until.Value : now;
     }
 
-    /// <summary>Sends what is due, in order. An actor's mailbox takes a message at once.</summary>
+    /// <summary>Sending under the lock is safe, because Tell does not block.</summary>
     private void Fire()
     {
         lock (_lock)
@@ -131,7 +116,7 @@ internal sealed class SlowScheduler : SchedulerBase, IDisposable
     {
         if (_speed > 0 && _queue.TryPeek(out _, out var next) && !(next.At > _until))
         {
-            // What is due later than that is looked at again then.
+            // If the wait is clamped, Fire sets the timer again.
             var wait = Math.Clamp((next.At - Now()).TotalMilliseconds / _speed, 0, int.MaxValue);
             _timer.Change((int)Math.Ceiling(wait), Timeout.Infinite);
         }

@@ -3,17 +3,16 @@ using System.Threading.Channels;
 
 namespace AkkaRaft.Node.Dashboard;
 
-/// <summary>The pages that are open, as streams of server-sent events.</summary>
+/// <summary>One stream of server-sent events per open page.</summary>
 internal sealed class Viewers
 {
-    /// <summary>A page that is so far behind is disconnected. It connects again by itself, and begins with the present.</summary>
+    /// <summary>A page that lags by more events is disconnected. It reconnects and starts from the current state.</summary>
     private const int MostWaiting = 2000;
 
     private readonly Lock _lock = new();
     private readonly HashSet<Channel<string>> _open = [];
     private bool _isClosed;
 
-    /// <summary>Whether a page is open.</summary>
     public bool Any
     {
         get
@@ -25,12 +24,9 @@ internal sealed class Viewers
         }
     }
 
-    /// <summary>An event as it is sent.</summary>
     public static string EventOf(string name, object data) =>
         $"event: {name}\ndata: {JsonSerializer.Serialize(data, JsonSerializerOptions.Web)}\n\n";
 
-    /// <summary>Adds a page.</summary>
-    /// <param name="present">The events that it begins with.</param>
     public Channel<string> Enter(IEnumerable<string> present)
     {
         var viewer = Channel.CreateBounded<string>(MostWaiting);
@@ -60,7 +56,6 @@ internal sealed class Viewers
         }
     }
 
-    /// <summary>Sends all pages an event.</summary>
     public void Publish(string text)
     {
         lock (_lock)
@@ -75,7 +70,6 @@ internal sealed class Viewers
         }
     }
 
-    /// <summary>Ends all streams.</summary>
     public void Close()
     {
         lock (_lock)

@@ -5,23 +5,14 @@ using Akka.Configuration;
 using Akka.Persistence.Sql;
 using AkkaRaft.Journal;
 using AkkaRaft.KeyValue;
-using AkkaRaft.Node.Configuration;
-using AkkaRaft.Node.Dashboard;
-using AkkaRaft.Node.Http;
-using AkkaRaft.Node.Tls;
+using AkkaRaft.Settings;
 
 namespace AkkaRaft.Node.Hosting;
 
-/// <summary>One node: an actor system with a Raft server of the key-value store, on a data directory of its own.</summary>
 internal static class NodeHost
 {
     private const string DataKey = "data-directory";
 
-    /// <summary>Runs a node until the process is told to stop.</summary>
-    /// <param name="file">The node's configuration.</param>
-    /// <param name="stopWithParent">Whether the node also stops at the end of standard input.</param>
-    /// <returns>The exit code.</returns>
-    /// <exception cref="NodeException">The node cannot start.</exception>
     public static async Task<int> RunAsync(NodeConfiguration file, bool stopWithParent)
     {
         var (config, settings) = Load(file);
@@ -85,7 +76,7 @@ internal static class NodeHost
 
         if (started.Exception?.InnerException is DataDamagedException damage && repair.IsPossible)
         {
-            // The server is down, and its status says why while the node waits.
+            // Keep the system running during the wait, so that the status shows why the server is down.
             await repair.UntilOthersHaveDataAsync(damage, stop);
             await system.Terminate();
             throw damage;
@@ -101,24 +92,22 @@ internal static class NodeHost
         return ExitCodes.Success;
     }
 
-    /// <summary>Stops the server, which transfers its leadership first, and then the system.</summary>
     private static async Task StopAsync(ActorSystem system, IActorRef raft)
     {
         await Raft.StopAsync(raft);
         await system.Terminate();
     }
 
-    /// <summary>A node's settings, with all defaults behind those of its file.</summary>
-    /// <exception cref="NodeConfigurationException">A setting is wrong; the message tells where it stands.</exception>
     internal static (Config Config, RaftSettings Settings) Load(NodeConfiguration file)
     {
         var config = file.Config;
         try
         {
-            config = NodeRemoting.Behind(config).WithKeyValue()
+            config = NodeRemoting.AddTo(config).WithKeyValue()
                 .WithFallback(SqlPersistence.DefaultConfiguration)
                 .WithFallback(RaftLogJournal.DefaultConfig);
-            RefuseMisspelt(config, "akkaraft", [DataKey, NodeRemoting.Key, HttpSettings.Key, OtlpSettings.Key, NodeObserver.Key, DataRepair.Key]);
+            RefuseMisspelt(
+                config, "akkaraft", [DataKey, NodeRemoting.Key, HttpSettings.Key, OtlpSettings.Key, NodeObserver.Key, DataRepair.Key]);
             RefuseMisspelt(config, RaftLogJournalSettings.Plugin, KeysOf(RaftLogJournal.DefaultConfig, RaftLogJournalSettings.Plugin));
             _ = NodeTls.FilesIn(config);
             _ = HttpSettings.In(config);
@@ -127,7 +116,7 @@ internal static class NodeHost
             if (config.GetString("akka-raft.discovery") is var discovery and not "static")
             {
                 throw new RaftConfigurationException(
-                    "akka-raft.discovery", $"'{discovery}'", "static is expected: a node of akkaraft has its members' addresses in its file");
+                    "akka-raft.discovery", $"'{discovery}'", "static is expected: akkaraft reads member addresses from the node's file");
             }
 
             var settings = RaftSettings.From(config);
@@ -157,18 +146,15 @@ internal static class NodeHost
         }
     }
 
-    /// <summary>
-    /// Refuses a key that is a misspelling of a section's own. Other keys are allowed, since the file may substitute them, and Akka has keys
-    /// for each plugin.
-    /// </summary>
+    /// <summary>Rejects only near misses of known keys. Other keys may be used in substitutions or by Akka's plugins.</summary>
     private static void RefuseMisspelt(Config config, string section, IReadOnlyList<string> known)
     {
         foreach (var key in KeysOf(config, section).Except(known))
         {
-            // Two letters make another word of a short one.
+            // Two edits can turn a short key into an unrelated word.
             if (known.FirstOrDefault(each => SettingsChecks.Distance(each, key) <= (each.Length > 4 ? 2 : 1)) is { } nearest)
             {
-                throw new RaftConfigurationException($"{section}.{key}", "not a setting", $"the nearest that is one is {section}.{nearest}");
+                throw new RaftConfigurationException($"{section}.{key}", "not a setting", $"the closest match is {section}.{nearest}");
             }
         }
     }
@@ -176,7 +162,6 @@ internal static class NodeHost
     private static IReadOnlyList<string> KeysOf(Config config, string section) =>
         config.GetValue(section)?.GetObject()?.Items.Keys.ToList() ?? [];
 
-    /// <exception cref="NodeConfigurationException">The node's certificate files cannot be used.</exception>
     private static TlsIdentity? LoadIdentity(NodeConfiguration file, Config config, RaftSettings settings)
     {
         try
@@ -205,7 +190,7 @@ internal static class NodeHost
                 socket.SocketErrorCode == SocketError.AddressAlreadyInUse
                     ? $"The address {endpoint} is in use by another process. Stop that process,"
                         + " or set akka.remote.dot-netty.tcp.port to a free port."
-                    : $"The address {endpoint} cannot be listened on: {socket.Message}. Check akka.remote.dot-netty.tcp.hostname and port.",
+                    : $"Cannot listen on {endpoint}: {socket.Message}. Check akka.remote.dot-netty.tcp.hostname and port.",
                 ExitCodes.Failure,
                 failure);
         }

@@ -3,7 +3,7 @@ using System.Runtime.InteropServices;
 
 namespace AkkaRaft.Node.Hosting;
 
-/// <summary>The signals that stop a process where it stands, and let it go on. Windows has none.</summary>
+/// <summary>SIGSTOP and SIGCONT, which Windows lacks.</summary>
 internal static class ProcessSignals
 {
     private const int NoSuchProcess = 3;
@@ -14,14 +14,10 @@ internal static class ProcessSignals
 
     private static int Continue => OperatingSystem.IsMacOS() ? 19 : 18;
 
-    /// <summary>Stops a process where it stands (SIGSTOP).</summary>
     public static void Pause(int process) => Send(process, Stop);
 
-    /// <summary>Lets a stopped process go on (SIGCONT).</summary>
     public static void Resume(int process) => Send(process, Continue);
 
-    /// <summary>Sends a signal. A process that has ended meanwhile needs none.</summary>
-    /// <exception cref="Win32Exception">The process is another user's.</exception>
     public static void Send(int process, int signal)
     {
         if (Kill(process, signal) != 0 && Marshal.GetLastPInvokeError() != NoSuchProcess)

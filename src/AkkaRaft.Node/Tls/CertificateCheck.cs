@@ -4,23 +4,17 @@ using System.Security.Cryptography.X509Certificates;
 
 namespace AkkaRaft.Node.Tls;
 
-/// <summary>Validates a peer's certificate, and says why it is refused.</summary>
 internal static class CertificateCheck
 {
     private const string ServerAuthentication = "1.3.6.1.5.5.7.3.1";
     private const string ClientAuthentication = "1.3.6.1.5.5.7.3.2";
 
-    /// <summary>Validates a peer's certificate.</summary>
-    /// <param name="certificate">What the peer showed, or null when it showed none.</param>
-    /// <param name="sent">What came with it: the certificates between it and its CA.</param>
-    /// <param name="identity">This side's identity, with the CAs that it trusts.</param>
-    /// <param name="host">The host by which this side reached the peer, or null when the peer connected to this side.</param>
-    /// <returns>Null for a good one; otherwise words that go on with "it".</returns>
+    /// <summary>Null if valid, otherwise a phrase that follows "it". <paramref name="host"/> is null for incoming connections.</summary>
     public static string? WhyRefused(X509Certificate2? certificate, X509Chain? sent, TlsIdentity identity, string? host)
     {
         if (certificate is null)
         {
-            return "shows no certificate";
+            return "presents no certificate";
         }
 
         using var chain = new X509Chain();
@@ -38,28 +32,26 @@ internal static class CertificateCheck
         return (found & ~X509ChainStatusFlags.NotTimeValid) switch
         {
             var other when Has(other, X509ChainStatusFlags.UntrustedRoot | X509ChainStatusFlags.PartialChain) =>
-                $"shows a certificate of another CA ({NameOf(certificate)}, signed by {OneLine(certificate.Issuer)})",
+                $"presents a certificate from another CA ({NameOf(certificate)}, signed by {OneLine(certificate.Issuer)})",
             var other when Has(other, X509ChainStatusFlags.NotValidForUsage) =>
-                $"shows a certificate that is not for TLS {(host is null ? "clients" : "servers")} ({NameOf(certificate)})",
+                $"presents a certificate that is not for TLS {(host is null ? "clients" : "servers")} ({NameOf(certificate)})",
             X509ChainStatusFlags.NoError when WhyNotToday(certificate) is { } why =>
-                $"shows a certificate that {why} ({NameOf(certificate)})",
+                $"presents a certificate that {why} ({NameOf(certificate)})",
             X509ChainStatusFlags.NoError when found != X509ChainStatusFlags.NoError =>
-                $"shows a certificate of a CA that has expired ({NameOf(certificate)}, signed by {OneLine(certificate.Issuer)})",
+                $"presents a certificate from a CA that has expired ({NameOf(certificate)}, signed by {OneLine(certificate.Issuer)})",
             X509ChainStatusFlags.NoError => WhyNotFor(host, certificate, identity),
-            var other => $"shows a certificate that cannot be believed ({NameOf(certificate)}: {other})",
+            var other => $"presents a certificate that cannot be trusted ({NameOf(certificate)}: {other})",
         };
     }
 
-    /// <summary>Why a certificate is not valid now, or null; words that go on with "that".</summary>
     public static string? WhyNotToday(X509Certificate2 certificate)
     {
         var now = DateTime.Now;
-        return now > certificate.NotAfter ? $"expired on {InWords(certificate.NotAfter)}"
-            : now < certificate.NotBefore ? $"is not valid before {InWords(certificate.NotBefore)}"
+        return now > certificate.NotAfter ? $"expired on {ToText(certificate.NotAfter)}"
+            : now < certificate.NotBefore ? $"is not valid before {ToText(certificate.NotBefore)}"
             : null;
     }
 
-    /// <summary>The names that a certificate is for, as people write them.</summary>
     public static string HostsOf(X509Certificate2 certificate)
     {
         var names = certificate.Extensions.OfType<X509SubjectAlternativeNameExtension>()
@@ -71,7 +63,7 @@ internal static class CertificateCheck
     private static string? WhyNotFor(string? host, X509Certificate2 certificate, TlsIdentity identity) =>
         host is null || !identity.ValidateHostName || certificate.MatchesHostname(host.Trim('[', ']'), allowCommonName: false)
             ? null
-            : $"shows a certificate for another host name ({NameOf(certificate)}, for {HostsOf(certificate)}, not for {host})";
+            : $"presents a certificate for another host name ({NameOf(certificate)}, for {HostsOf(certificate)}, not for {host})";
 
     private static bool Has(X509ChainStatusFlags flags, X509ChainStatusFlags any) => (flags & any) != 0;
 
@@ -80,7 +72,6 @@ internal static class CertificateCheck
 
     private static string NameOf(X509Certificate2 certificate) => OneLine(certificate.Subject);
 
-    /// <summary>Reduces a peer's text to one line of bounded length.</summary>
     public static string OneLine(string text)
     {
         const int most = 200;
@@ -88,5 +79,5 @@ internal static class CertificateCheck
         return clean.Length <= most ? clean : clean[..most] + "...";
     }
 
-    private static string InWords(DateTime time) => time.ToUniversalTime().ToString("yyyy-MM-dd HH:mm 'UTC'", CultureInfo.InvariantCulture);
+    private static string ToText(DateTime time) => time.ToUniversalTime().ToString("yyyy-MM-dd HH:mm 'UTC'", CultureInfo.InvariantCulture);
 }

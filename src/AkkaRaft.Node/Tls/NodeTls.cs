@@ -1,9 +1,7 @@
 using Akka.Configuration;
-using AkkaRaft.Node.Configuration;
 
 namespace AkkaRaft.Node.Tls;
 
-/// <summary>The section <c>akkaraft.tls</c> of a node's file.</summary>
 internal static class NodeTls
 {
     private const string Section = "akkaraft.tls";
@@ -12,8 +10,7 @@ internal static class NodeTls
     private const string MutualKey = "akka.remote.dot-netty.tcp.ssl.require-mutual-authentication";
     private static readonly string[] Known = ["ca", "certificate", "key", "validate-host-name"];
 
-    /// <summary>The node's files, or null where it speaks in plaintext or by what Akka.Remote itself is told about certificates.</summary>
-    /// <exception cref="RaftConfigurationException">The section makes no sense.</exception>
+    /// <summary>Null if the node uses plaintext or Akka.Remote's own certificate settings.</summary>
     public static TlsFiles? FilesIn(Config config)
     {
         NodeSection.Check(config, Section, Known);
@@ -34,15 +31,9 @@ internal static class NodeTls
             : throw new RaftConfigurationException($"{Section}.{key}", "missing", "the path of a PEM file is expected");
     }
 
-    /// <summary>Whether a peer must show a certificate when it connects.</summary>
     public static bool IsMutual(Config config) => SwitchReader.Of(config, MutualKey, byDefault: true);
 
-    /// <summary>Reads the files of a node.</summary>
-    /// <param name="files">Where they are.</param>
-    /// <param name="host">Where the node is reached.</param>
-    /// <exception cref="TlsFileException">
-    /// One cannot be used, or the peers, which have the same CA, would refuse this node's certificate.
-    /// </exception>
+    /// <summary>Fails early if peers with the same CA would refuse this node's certificate.</summary>
     public static TlsIdentity Load(TlsFiles files, string? host)
     {
         var identity = TlsIdentity.Load(files);
@@ -55,6 +46,6 @@ internal static class NodeTls
 
         identity.Dispose();
         throw new TlsFileException(
-            files.Certificate!, $"which {why}", $"one is expected that peers with the CA in '{files.Ca.Path}' take for this node's");
+            files.Certificate!, $"which {why}", $"it must be valid for this node under the CA in '{files.Ca.Path}'");
     }
 }

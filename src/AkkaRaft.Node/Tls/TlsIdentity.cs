@@ -3,7 +3,6 @@ using System.Security.Cryptography.X509Certificates;
 
 namespace AkkaRaft.Node.Tls;
 
-/// <summary>The TLS identity of a node or a client: its certificate, and the CAs that it trusts.</summary>
 internal sealed class TlsIdentity : IDisposable
 {
     private static readonly TimeSpan PlaceholderValidity = TimeSpan.FromDays(2);
@@ -19,21 +18,13 @@ internal sealed class TlsIdentity : IDisposable
     /// <summary>The CAs of peers. The machine's own store is not used.</summary>
     public X509Certificate2Collection Authorities { get; }
 
-    /// <summary>The own certificate with its key.</summary>
     public X509Certificate2 Certificate { get; }
 
-    /// <summary>
-    /// Whether the certificate is a placeholder. A client without a certificate needs one to listen with, though no peer connects to it.
-    /// </summary>
+    /// <summary>A client without a certificate still needs one to listen, although no peer connects to it.</summary>
     public bool IsPlaceholder { get; }
 
-    /// <summary>Whether a peer's certificate must be for the host by which it is reached.</summary>
     public bool ValidateHostName { get; }
 
-    /// <summary>Reads the files.</summary>
-    /// <exception cref="TlsFileException">
-    /// One is missing, is not what it should be, the key is another certificate's, or the certificate is not valid today.
-    /// </exception>
     public static TlsIdentity Load(TlsFiles files)
     {
         var authorities = ReadAuthorities(files.Ca);
@@ -42,7 +33,6 @@ internal sealed class TlsIdentity : IDisposable
             : new TlsIdentity(authorities, Placeholder(), isPlaceholder: true, files.ValidateHostName);
     }
 
-    /// <inheritdoc />
     public void Dispose()
     {
         Certificate.Dispose();
@@ -54,7 +44,7 @@ internal sealed class TlsIdentity : IDisposable
 
     private static X509Certificate2Collection ReadAuthorities(TlsFile file)
     {
-        const string expected = "a PEM file with the certificates of one CA or more is expected";
+        const string expected = "a PEM file with one or more CA certificates is expected";
         var authorities = new X509Certificate2Collection();
         try
         {
@@ -71,7 +61,7 @@ internal sealed class TlsIdentity : IDisposable
     private static X509Certificate2 ReadCertificate(TlsFile file, TlsFile keyFile)
     {
         const string expected = "a PEM file with a certificate is expected";
-        const string expectedKey = "a PEM file with the certificate's own key, not encrypted, is expected";
+        const string expectedKey = "a PEM file with the certificate's unencrypted key is expected";
         var text = TextOf(file, expected);
         var key = TextOf(keyFile, expectedKey);
         using var bare = Parse(file, text, expected);
@@ -85,14 +75,14 @@ internal sealed class TlsIdentity : IDisposable
         {
             using var whole = X509Certificate2.CreateFromPem(text, key);
 
-            // Windows takes no key for TLS that was only in memory.
+            // Windows cannot use an in-memory key for TLS.
             return X509CertificateLoader.LoadPkcs12(whole.Export(X509ContentType.Pkcs12), password: null);
         }
         catch (Exception failure) when (failure is CryptographicException or ArgumentException)
         {
             var problem = failure is ArgumentException || failure.InnerException is ArgumentException
                 ? $"which is not the key of the certificate in '{file.Path}'"
-                : $"which holds no key that fits the certificate in '{file.Path}'";
+                : $"which holds no key that matches the certificate in '{file.Path}'";
             throw new TlsFileException(keyFile, problem, expectedKey, failure);
         }
     }
@@ -126,7 +116,7 @@ internal sealed class TlsIdentity : IDisposable
         }
         catch (Exception failure) when (failure is FileNotFoundException or DirectoryNotFoundException)
         {
-            throw new TlsFileException(file, "which is not there", expected, failure);
+            throw new TlsFileException(file, "which does not exist", expected, failure);
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException or NotSupportedException or ArgumentException)
         {

@@ -6,28 +6,19 @@ using Akka.Event;
 
 namespace AkkaRaft.Node.Tls;
 
-/// <summary>
-/// Logs one line for each refused TLS connection. Akka.Remote logs several for each, with a stack trace and, for a peer that does not speak
-/// TLS, with all bytes that it sent; those are filtered out.
-/// </summary>
+/// <summary>Logs one line per refused TLS connection, in place of Akka.Remote's stack traces and byte dumps.</summary>
 internal sealed partial class TlsLog
 {
     private const int MaxRemembered = 256;
     private static readonly TimeSpan Quiet = TimeSpan.FromSeconds(10);
     private const string Unfinished = "did not finish the handshake";
 
-    /// <summary>Akka.Remote reports a connection that this side refused a second time, as one that has ended.</summary>
+    /// <summary>Akka.Remote reports a refused connection a second time, as closed.</summary>
     private static readonly TimeSpan EchoOfRefusal = TimeSpan.FromSeconds(1);
 
     private readonly ConcurrentDictionary<string, long> _writtenAt = new();
     private long _refusedOutgoingAt = Stopwatch.GetTimestamp() - Stopwatch.Frequency;
 
-    /// <summary>Logs why a connection was refused, at most once in ten seconds for the same host and reason.</summary>
-    /// <param name="log">Where it goes.</param>
-    /// <param name="peer">The peer: its endpoint where it connected to this side, its address where this side did.</param>
-    /// <param name="host">The peer's host.</param>
-    /// <param name="isOutgoing">Whether this side connected.</param>
-    /// <param name="why">Why, in words that go on with "it".</param>
     public void Refused(ILoggingAdapter log, string peer, string host, bool isOutgoing, string why)
     {
         var now = Stopwatch.GetTimestamp();
@@ -72,7 +63,7 @@ internal sealed partial class TlsLog
     [GeneratedRegex(@"^Mutual TLS required but .* from (?<remote>\S+)", RegexOptions.CultureInvariant)]
     private static partial Regex NoCertificate();
 
-    /// <summary>Why a handshake failed, or null where the certificate's validation has logged it.</summary>
+    /// <summary>Null if certificate validation has already logged the failure.</summary>
     private static string? WhyFailed(Exception? cause)
     {
         var innermost = cause;
@@ -91,7 +82,6 @@ internal sealed partial class TlsLog
         };
     }
 
-    /// <summary>The host of an endpoint, without the port, which each connection has another of.</summary>
     public static string HostOf(string endpoint) => endpoint[..Math.Max(0, endpoint.LastIndexOf(':'))];
 
     private sealed class Listener : ReceiveActor
@@ -102,7 +92,7 @@ internal sealed partial class TlsLog
         public Listener(TlsLog refusals)
         {
             _refusals = refusals;
-            Receive<Warning>(IsOfRemoting, warning => Tell(warning, NoCertificate(), "shows no certificate"));
+            Receive<Warning>(IsOfRemoting, warning => Tell(warning, NoCertificate(), "presents no certificate"));
             Receive<Error>(IsOfRemoting, error =>
             {
                 if (WhyFailed(error.Cause) is { } why)

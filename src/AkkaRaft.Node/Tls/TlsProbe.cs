@@ -3,21 +3,12 @@ using System.Net.Sockets;
 using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
 using Akka.Actor;
-using AkkaRaft.Node.Hosting;
 
 namespace AkkaRaft.Node.Tls;
 
-/// <summary>
-/// Finds out whether a node does not answer because of certificates. Akka.Remote only reports that an association failed. A handshake of
-/// our own, after a command has failed, shows which side refused what.
-/// </summary>
+/// <summary>Diagnoses TLS failures with a separate handshake, because Akka.Remote only reports that the association failed.</summary>
 internal static class TlsProbe
 {
-    /// <summary>Finds out why a node does not answer.</summary>
-    /// <param name="contact">The path of its server.</param>
-    /// <param name="identity">The client's identity, or null for one without TLS.</param>
-    /// <param name="deadline">Ends the attempt.</param>
-    /// <returns>A sentence, or null when TLS is not the reason, as far as this side can know.</returns>
     public static async Task<string?> WhyUnresponsiveAsync(string contact, TlsIdentity? identity, CancellationToken deadline)
     {
         var address = ActorPath.Parse(contact).Address;
@@ -54,7 +45,7 @@ internal static class TlsProbe
             {
                 speaksTls = true;
                 refusal = identity is null
-                    ? "speaks TLS: give --tls-ca, --tls-cert and --tls-key"
+                    ? "requires TLS: pass --tls-ca, --tls-cert and --tls-key"
                     : CertificateCheck.WhyRefused(certificate as X509Certificate2, chain, identity, host);
                 return refusal is null;
             },
@@ -78,14 +69,11 @@ internal static class TlsProbe
     }
 
     private static string WhyRefusedBy(TlsIdentity identity) => identity.IsPlaceholder
-        ? "takes no client without a certificate: give --tls-cert and --tls-key"
+        ? "requires a client certificate: pass --tls-cert and --tls-key"
         : $"refuses this client's certificate ({identity.Certificate.Subject}, signed by {identity.Certificate.Issuer}):"
-            + " one of the node's CA is expected";
+            + " it must be signed by the node's CA";
 
-    /// <summary>
-    /// Whether the node has closed the connection: in TLS 1.3 it refuses a certificate only after the handshake. One that accepts it waits for
-    /// this side's first message.
-    /// </summary>
+    /// <summary>In TLS 1.3, a server refuses a client certificate only after the handshake, by closing the connection.</summary>
     private static async Task<bool> IsEndedAsync(SslStream tls, CancellationToken deadline)
     {
         try

@@ -5,19 +5,14 @@ using Akka.Actor.Setup;
 using Akka.Configuration;
 using Akka.Event;
 using Akka.Remote.Transport.DotNetty;
-using AkkaRaft.Node.Hosting;
 
 namespace AkkaRaft.Node.Tls;
 
-/// <summary>Starts actor systems that speak TLS.</summary>
 internal static class TlsSetup
 {
     private const string EnableKey = "akka.remote.dot-netty.tcp.enable-ssl";
 
-    /// <summary>
-    /// Akka.Remote 1.5.74 runs the coordinated shutdown, and so ends the whole system, when some TLS handshakes fail. With this setting the
-    /// failure ends the connection only, which is retried.
-    /// </summary>
+    /// <summary>Akka.Remote 1.5.74 runs coordinated shutdown after some failed TLS handshakes. This keeps the system alive.</summary>
     private const string OutliveRefusals =
         """
         akka.coordinated-shutdown {
@@ -26,12 +21,6 @@ internal static class TlsSetup
         }
         """;
 
-    /// <summary>Starts an actor system.</summary>
-    /// <param name="name">Its name.</param>
-    /// <param name="config">Its configuration, which says enable-ssl = on where there is an identity.</param>
-    /// <param name="identity">Its TLS identity, or null where the configuration alone has what Akka.Remote needs.</param>
-    /// <param name="mutual">Whether a peer must show a certificate when it connects, and this side shows its own when it does.</param>
-    /// <param name="more">Further setups.</param>
     public static ActorSystem Start(string name, Config config, TlsIdentity? identity, bool mutual, params IEnumerable<Setup> more)
     {
         if (config.GetBoolean(EnableKey))
@@ -41,7 +30,8 @@ internal static class TlsSetup
 
         if (identity is null)
         {
-            return ActorSystem.Create(name, ActorSystemSetup.Create([BootstrapSetup.Create().WithConfig(config), RemotingLog.Filter(), .. more]));
+            return ActorSystem.Create(
+                name, ActorSystemSetup.Create([BootstrapSetup.Create().WithConfig(config), RemotingLog.Filter(), .. more]));
         }
 
         var refusals = new TlsLog();
@@ -65,10 +55,7 @@ internal static class TlsSetup
         }
     }
 
-    /// <summary>
-    /// Akka.Remote names a peer by its address where this side connected to it, like <c>ssl.tcp://system@host:port</c>, and by its endpoint
-    /// where the peer did.
-    /// </summary>
+    /// <summary>Null for incoming connections, which Akka.Remote names by endpoint instead of <c>ssl.tcp://system@host:port</c>.</summary>
     private static string? HostOf(string peer) => Uri.TryCreate(peer, UriKind.Absolute, out var address) && address.Host.Length > 0
         ? address.Host
         : null;

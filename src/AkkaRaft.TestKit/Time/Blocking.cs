@@ -1,4 +1,4 @@
-namespace AkkaRaft.TestKit;
+namespace AkkaRaft.TestKit.Time;
 
 /// <summary>For the synchronous forms of waits. Unlike <c>Wait</c> and <c>Result</c>, these throw the original exception.</summary>
 internal static class Blocking

@@ -3,11 +3,11 @@ using Akka.Configuration;
 using Akka.Dispatch;
 using Akka.Event;
 
-namespace AkkaRaft.TestKit;
+namespace AkkaRaft.TestKit.Time;
 
 /// <summary>
-/// A scheduler whose time stands still until a test moves it, one due event at a time and in order. Akka's own TestScheduler fires all
-/// that is due within a step at once, so that timers that should run a millisecond apart would race.
+/// A scheduler that fires one event at a time, in order, as the test advances time. Akka's TestScheduler fires all events of a step at
+/// once, so timers a millisecond apart would race.
 /// </summary>
 public sealed class VirtualScheduler : SchedulerBase
 {
@@ -43,7 +43,6 @@ public sealed class VirtualScheduler : SchedulerBase
     /// <inheritdoc />
     protected override DateTimeOffset TimeNow => Origin + MonotonicClock;
 
-    /// <summary>When the next event is due, or null when none is.</summary>
     internal TimeSpan? NextDue
     {
         get
@@ -56,7 +55,6 @@ public sealed class VirtualScheduler : SchedulerBase
         }
     }
 
-    /// <summary>Moves time on to the next event and fires it.</summary>
     internal void FireNext()
     {
         Due due;
@@ -78,7 +76,6 @@ public sealed class VirtualScheduler : SchedulerBase
         due.Fire();
     }
 
-    /// <summary>Moves time on; nothing is due before.</summary>
     internal void MoveTo(TimeSpan elapsed)
     {
         lock (_lock)

@@ -1,6 +1,6 @@
 using Akka.TestKit;
 
-namespace AkkaRaft.TestKit;
+namespace AkkaRaft.TestKit.Time;
 
 /// <summary>The waits of a spec and its probes. They fire one timer at a time, and let all actors become idle in between.</summary>
 internal sealed class VirtualTime(VirtualScheduler scheduler, TestKitSettings settings, Func<Task> settle, Func<string> describe)
@@ -136,7 +136,7 @@ internal sealed class VirtualTime(VirtualScheduler scheduler, TestKitSettings se
         }
     }
 
-    private RaftTestException TimedOut(TimeSpan from, string what) => Failure($"Waited in vain from {from} to {Now} for {what}");
+    private RaftTestException TimedOut(TimeSpan from, string what) => Failure($"Timed out waiting from {from} to {Now} for {what}");
 
     private RaftTestException Failure(string why) => new($"{why}.{Environment.NewLine}{describe()}");
 }

@@ -2,7 +2,7 @@ using Akka.Actor;
 using Akka.TestKit;
 using Akka.TestKit.Xunit2;
 
-namespace AkkaRaft.TestKit;
+namespace AkkaRaft.TestKit.Time;
 
 /// <summary>
 /// A test probe whose <c>ExpectMsg</c> and <c>ExpectNoMsg</c> advance virtual time. Akka's methods are not virtual, so they wait in real
@@ -99,11 +99,11 @@ public sealed class VirtualTimeProbe : TestProbe
     public new ValueTask ExpectNoMsgAsync(CancellationToken cancellationToken = default) =>
         new(_time.Silence(this, null, cancellationToken));
 
-    /// <summary>Advances virtual time for a time, and fails if a message arrives.</summary>
+    /// <summary>Advances virtual time by a duration, and fails if a message arrives.</summary>
     public new void ExpectNoMsg(TimeSpan duration, CancellationToken cancellationToken = default) =>
         _time.Silence(this, duration, cancellationToken).Block();
 
-    /// <summary>Advances virtual time for a time, and fails if a message arrives.</summary>
+    /// <summary>Advances virtual time by a duration, and fails if a message arrives.</summary>
     public new ValueTask ExpectNoMsgAsync(TimeSpan duration, CancellationToken cancellationToken = default) =>
         new(_time.Silence(this, duration, cancellationToken));
 

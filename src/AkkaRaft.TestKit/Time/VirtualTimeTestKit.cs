@@ -2,7 +2,7 @@ using Akka.Actor;
 using Akka.Configuration;
 using Xunit.Abstractions;
 
-namespace AkkaRaft.TestKit;
+namespace AkkaRaft.TestKit.Time;
 
 /// <summary>
 /// Akka's TestKit in virtual time: <c>ExpectMsg</c>, <c>ExpectNoMsg</c>, <c>Within</c> and <c>AwaitAssert</c> advance it. Akka's other
@@ -111,11 +111,11 @@ public abstract class VirtualTimeTestKit : Akka.TestKit.Xunit2.TestKit
     public new ValueTask ExpectNoMsgAsync(CancellationToken cancellationToken = default) =>
         new(_time.Silence(this, null, cancellationToken));
 
-    /// <summary>Advances virtual time for a time, and fails if a message arrives.</summary>
+    /// <summary>Advances virtual time by a duration, and fails if a message arrives.</summary>
     public new void ExpectNoMsg(TimeSpan duration, CancellationToken cancellationToken = default) =>
         _time.Silence(this, duration, cancellationToken).Block();
 
-    /// <summary>Advances virtual time for a time, and fails if a message arrives.</summary>
+    /// <summary>Advances virtual time by a duration, and fails if a message arrives.</summary>
     public new ValueTask ExpectNoMsgAsync(TimeSpan duration, CancellationToken cancellationToken = default) =>
         new(_time.Silence(this, duration, cancellationToken));
 
@@ -195,7 +195,7 @@ public abstract class VirtualTimeTestKit : Akka.TestKit.Xunit2.TestKit
     /// <summary>Advances virtual time until a condition holds.</summary>
     /// <param name="condition">Checked whenever all actors are idle.</param>
     /// <param name="what">What the spec waits for, for the error message.</param>
-    /// <param name="within">The most virtual time. The default is the rest of the enclosing <c>Within</c>, or 30 seconds.</param>
+    /// <param name="within">The timeout in virtual time. The default is the rest of the enclosing <c>Within</c>, or 30 seconds.</param>
     /// <exception cref="RaftTestException">Time ran out, or an invariant was violated.</exception>
     protected Task Await(Func<bool> condition, string what, TimeSpan? within = null) => _time.Await(condition, what, within);
 

@@ -1,9 +1,8 @@
 using Akka.Actor;
-using AkkaRaft.Core;
 
 namespace AkkaRaft.Client;
 
-/// <summary>Takes the servers' answers to the end of a request, or to its next try.</summary>
+/// <summary>Completes or retries requests when servers answer them.</summary>
 internal sealed class AnswerHandler(
     RaftClientSettings settings,
     Contacts contacts,
@@ -23,7 +22,7 @@ internal sealed class AnswerHandler(
 
         var now = port.Now;
         leader.NoteAnswer(now);
-        contacts.Heard(sender.Path.Address, now);
+        contacts.RecordContact(sender.Path.Address, now);
         contacts.NoteHistory(answers.History);
         if (requests.Waiting.Count > 0)
         {
@@ -39,7 +38,6 @@ internal sealed class AnswerHandler(
         }
     }
 
-    /// <summary>Fails what waits where all contact points are of another cluster: nothing would be answered within the timeout.</summary>
     public void FailIfAllAreForeign()
     {
         if (!contacts.AreAllForeign)
@@ -52,7 +50,7 @@ internal sealed class AnswerHandler(
             if (!request.IsDone)
             {
                 var rejected = new Rejected(Term.Zero, null, RejectionReason.WrongCluster);
-                request.Rejections.Last = (rejected, "as all contact points belong to another cluster");
+                request.Rejections.Last = (rejected, "all contact points belong to another cluster");
                 outcomes.Fail(request, request.Rejections.Last.Value.Words, isUnderWay: false);
             }
         }
@@ -86,10 +84,7 @@ internal sealed class AnswerHandler(
         }
     }
 
-    /// <summary>
-    /// A server of another cluster has answered. It did nothing, as each request names the client's cluster; a read that went out before
-    /// that was known changed nothing.
-    /// </summary>
+    /// <summary>Retries after an answer from another cluster. This is safe: only reads are sent before the cluster id is known.</summary>
     private void AskElsewhere(Answers answers)
     {
         var rejected = new Rejected(Term.Zero, null, RejectionReason.WrongCluster);
@@ -97,7 +92,7 @@ internal sealed class AnswerHandler(
         {
             if (requests.RemoveSent(answer.Id) is { } request)
             {
-                request.Rejections.Last = (rejected, RejectionWords.Of(rejected, answers.Server));
+                request.Rejections.Last = (rejected, RejectionText.Of(rejected, answers.Server));
                 Retry(request);
             }
         }
@@ -112,10 +107,10 @@ internal sealed class AnswerHandler(
         switch (answer.Failure)
         {
             case Indeterminate { Reason: IndeterminateReason.StateMachineFailed } halted when request.Kind != RequestKind.Opening:
-                outcomes.Fail(request, $"because {halted.Detail}", halted.Reason);
+                outcomes.Fail(request, $"{halted.Detail}", halted.Reason);
                 break;
             case Indeterminate indeterminate when !request.IsRepeatable:
-                outcomes.Fail(request, $"as {server} lost its leadership before it was", indeterminate.Reason);
+                outcomes.Fail(request, $"{server} lost its leadership before the entry was committed", indeterminate.Reason);
                 break;
             case Indeterminate:
                 request.Tries.MayBeInLog = true;
@@ -129,7 +124,7 @@ internal sealed class AnswerHandler(
 
     private void OnRejected(ServerId server, Request request, Rejected rejected, bool isLeaderAsBefore)
     {
-        var words = RejectionWords.Of(rejected, server);
+        var words = RejectionText.Of(rejected, server);
         request.Rejections.Last = (rejected, words);
         if (request.Kind == RequestKind.Opening)
         {
@@ -160,13 +155,10 @@ internal sealed class AnswerHandler(
         }
     }
 
-    /// <summary>
-    /// Whether another try can be answered in time. One that the deadline ends would leave it in doubt whether the members have changed.
-    /// </summary>
+    /// <summary>A retry that runs into the deadline would turn a rejected change into an indeterminate one.</summary>
     private bool HasTimeForAnother(Request request) =>
         request.Kind != RequestKind.Change || request.Deadline - port.Now > settings.Timeout / 8;
 
-    /// <summary>Whether another try would be refused as well.</summary>
     private static bool IsFinal(RejectionReason reason) => reason
         is RejectionReason.TooLarge or RejectionReason.Unreadable or RejectionReason.InvalidChange or RejectionReason.InvalidCommand
             or RejectionReason.StateMachineFailed or RejectionReason.TransferFailed;

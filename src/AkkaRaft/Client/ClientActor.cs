@@ -1,15 +1,10 @@
+using System.Diagnostics.CodeAnalysis;
+using System.Threading.Channels;
 using Akka.Actor;
-using AkkaRaft.Core;
-using AkkaRaft.Discovery;
-using AkkaRaft.Links;
 
 namespace AkkaRaft.Client;
 
-/// <summary>
-/// Carries all requests of a <see cref="RaftClient"/>, in batches, with a number each. What only the leader can do is sent to it alone,
-/// once it is known. Commands are proposed in a session, so that they may be sent again and still apply once; outside of one, a command
-/// that may have entered a log is never sent again.
-/// </summary>
+/// <summary>Batches, sends and retries the requests of a <see cref="RaftClient"/>.</summary>
 internal sealed class ClientActor : ReceiveActor, IWithTimers
 {
     private readonly RaftClientSettings _settings;
@@ -25,7 +20,8 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
 
     private bool _checkIsScheduled;
 
-    public ClientActor(RaftClientSettings settings, IReadOnlyList<string> contactPaths, IServerNodes? nodes, HeardHistory history, RequestIntake intake)
+    public ClientActor(
+        RaftClientSettings settings, IReadOnlyList<string> contactPaths, IServerNodes? nodes, ObservedHistory history, RequestIntake intake)
     {
         _settings = settings;
         _intake = intake;
@@ -47,17 +43,14 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
         Receive<ConnectionEnded>(OnConnectionEnded);
     }
 
-    /// <inheritdoc />
     public ITimerScheduler Timers { get; set; } = null!;
 
-    /// <inheritdoc />
     protected override void PreStart()
     {
         base.PreStart();
         Context.System.EventStream.Subscribe(Self, typeof(ConnectionEnded));
     }
 
-    /// <inheritdoc />
     protected override void PostStop()
     {
         _intake.Close();
@@ -70,7 +63,7 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
         base.PostStop();
     }
 
-    /// <summary>The next incarnation takes the requests that have not arrived yet.</summary>
+    /// <summary>Skips PostStop, so that the intake stays open for the next incarnation.</summary>
     protected override void PreRestart(Exception reason, object message) => FailAll();
 
     private void FailAll()
@@ -118,7 +111,7 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
         request.Deadline = _port.Now + _settings.Timeout;
         if (_requests.Count >= _settings.MaxPendingRequests)
         {
-            var words = $"as {_settings.MaxPendingRequests} requests wait in this client already: ask more slowly, or raise "
+            var words = $"this client already has {_settings.MaxPendingRequests} pending requests. Reduce the load, or raise "
                 + "akka-raft.client.max-pending-requests";
             request.Rejections.Last = (new Rejected(_contacts.Term, _contacts.Leader, RejectionReason.Overloaded), words);
             _outcomes.Fail(request, words, isUnderWay: false);
@@ -171,7 +164,6 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
         ScheduleCheck();
     }
 
-    /// <summary>The leader may have died. Who comes next is asked for in short steps; what it had under way goes there.</summary>
     private void OnConnectionEnded(ConnectionEnded ended)
     {
         if (!_contacts.Disconnected(ended.Node))
@@ -182,7 +174,7 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
         _leader.NoteDisconnected();
         if (_requests.Count > 0)
         {
-            // The servers do not know yet who leads next; but whoever it is, the connection with it is made meanwhile.
+            // No new leader is known yet, but probing now opens the connection to it during the election.
             _leader.Probe();
             _checkIsScheduled = false;
             ScheduleCheck();
@@ -199,7 +191,7 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
         }
 
         _contacts.OnStatus(answer.Status);
-        _contacts.Heard(Sender.Path.Address, _port.Now);
+        _contacts.RecordContact(Sender.Path.Address, _port.Now);
         if (answer.Status.Role == RaftRole.Leader && answer.Status.Server == _contacts.Leader)
         {
             _leader.NoteAnswer(_port.Now);
@@ -221,9 +213,61 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
         }
     }
 
-    /// <summary>Deadlines and unresponsive servers are to be checked.</summary>
     private sealed class CheckDeadlines
     {
         public static readonly CheckDeadlines Instance = new();
     }
+}
+
+/// <summary>Gives the parts of the client actor access to its clock, timers and request ids.</summary>
+internal sealed class ClientPort(IActorRef self, ITimeProvider scheduler, Func<ITimerScheduler> timers)
+{
+    private long _lastId;
+    private bool _flushIsDue;
+
+    public IActorRef Self => self;
+
+    public TimeSpan Now => scheduler.HighResMonotonicClock;
+
+    public long NextId() => ++_lastId;
+
+    /// <summary>Flushes after the requests already in the mailbox, so that they share a batch.</summary>
+    public void FlushLater()
+    {
+        if (!_flushIsDue)
+        {
+            _flushIsDue = true;
+            self.Tell(Flush.Instance);
+        }
+    }
+
+    public void NoteFlush() => _flushIsDue = false;
+
+    public void StartTimer(object key, object message, TimeSpan after) => timers().StartSingleTimer(key, message, after);
+}
+
+internal sealed class Flush
+{
+    public static readonly Flush Instance = new();
+}
+
+/// <summary>Queues requests outside the mailbox, so that the actor can fail them when it stops instead of losing them.</summary>
+internal sealed class RequestIntake
+{
+    private readonly Channel<object> _requests = Channel.CreateUnbounded<object>(new UnboundedChannelOptions { SingleReader = true });
+
+    public void Add(object request, IActorRef actor)
+    {
+        ObjectDisposedException.ThrowIf(!_requests.Writer.TryWrite(request), typeof(RaftClient));
+        actor.Tell(RequestArrived.Instance, ActorRefs.NoSender);
+    }
+
+    public bool TryTake([MaybeNullWhen(false)] out object request) => _requests.Reader.TryRead(out request);
+
+    public void Close() => _requests.Writer.TryComplete();
+}
+
+internal sealed class RequestArrived
+{
+    public static readonly RequestArrived Instance = new();
 }

@@ -1,18 +1,14 @@
 using Akka.Actor;
-using AkkaRaft.Core;
 
 namespace AkkaRaft.Client;
 
-/// <summary>
-/// The session that commands are proposed in: opened ahead of the first one, opened again where it has expired, closed with the client.
-/// </summary>
+/// <summary>Opens a session before the first command, and a new one when it expires.</summary>
 internal sealed class ClientSession(
     RaftClientSettings settings, Contacts contacts, ClientPort port, RequestQueue requests, RequestOutcomes outcomes)
 {
     private OpenedSession? _session;
     private Request? _opening;
 
-    /// <summary>Why no session was opened when that was tried last.</summary>
     public (Rejected Rejection, string Words)? OpeningRefusal { get; set; }
 
     public bool IsOpening => _opening is not null;
@@ -29,7 +25,7 @@ internal sealed class ClientSession(
         requests.Enqueue(_opening);
     }
 
-    /// <summary>Whether a request may be sent. A command gets a number in the session first, where there is to be one.</summary>
+    /// <summary>Whether the request can be sent now. Assigns a command its sequence number.</summary>
     public bool Admit(Request request)
     {
         if (request.Kind != RequestKind.Proposal || request.Session is not null || !settings.Session)
@@ -60,10 +56,7 @@ internal sealed class ClientSession(
         port.FlushLater();
     }
 
-    /// <summary>
-    /// The session is gone, and this try of the command did not apply. Without an earlier try it has never applied, and may in a session of
-    /// its own.
-    /// </summary>
+    /// <summary>A command can move to a new session only if no earlier attempt may have been applied.</summary>
     public void OnExpired(Request request, string words)
     {
         if (request.Session == _session)
@@ -73,7 +66,7 @@ internal sealed class ClientSession(
 
         if (request.Tries.MayBeInLog)
         {
-            outcomes.Fail(request, $"{words}; an earlier try of the command may have applied before", IndeterminateReason.SessionExpired);
+            outcomes.Fail(request, $"{words}. An earlier attempt may have been applied", IndeterminateReason.SessionExpired);
             return;
         }
 
@@ -88,6 +81,30 @@ internal sealed class ClientSession(
         {
             var closing = new ClientRequest(port.NextId(), Payload.None) { Session = new SessionClosing(session.Id) };
             contacts.TellLeader(new ProposeRequests(null, [closing]) { ClusterId = contacts.ClusterId }, ActorRefs.NoSender);
+        }
+    }
+}
+
+internal sealed class OpenedSession(SessionId id)
+{
+    private readonly HashSet<long> _answered = [];
+    private long _last;
+
+    public SessionId Id { get; } = id;
+
+    /// <summary>All commands up to this sequence number have been answered.</summary>
+    public long Acknowledged { get; private set; }
+
+    public bool HasRoom => _last - Acknowledged < SessionLimits.MaxUnacknowledged;
+
+    public long Next() => ++_last;
+
+    public void Acknowledge(long sequence)
+    {
+        _answered.Add(sequence);
+        while (_answered.Remove(Acknowledged + 1))
+        {
+            Acknowledged++;
         }
     }
 }

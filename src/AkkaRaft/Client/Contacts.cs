@@ -1,24 +1,20 @@
 using Akka.Actor;
 using Akka.Event;
-using AkkaRaft.Core;
-using AkkaRaft.Discovery;
-using AkkaRaft.Links;
 
 namespace AkkaRaft.Client;
 
-/// <summary>The servers that a client knows: its contact points, and the members that they told of.</summary>
+/// <summary>The client's contact points, and the members that they reported.</summary>
 internal sealed class Contacts
 {
-    /// <summary>The most members that are remembered besides the contact points.</summary>
     private const int MaxContacts = 64;
 
-    /// <summary>Contact points that are no member's address are left alone for so long after a member has answered.</summary>
+    /// <summary>How long non-member contact points are skipped after a member has answered.</summary>
     private static readonly TimeSpan MembersSuffice = TimeSpan.FromSeconds(2);
 
     private readonly IActorContext _context;
     private readonly IServerNodes? _nodes;
     private readonly ILoggingAdapter _log;
-    private readonly HeardHistory _history;
+    private readonly ObservedHistory _history;
     private readonly TimeSpan _reconnectAfter;
     private readonly Associations _associations;
     private readonly KnownLeader _leader = new();
@@ -29,7 +25,7 @@ internal sealed class Contacts
     private LogIndex _membersAsOf;
 
     public Contacts(
-        IActorContext context, IEnumerable<string> contactPaths, IServerNodes? nodes, RaftClientSettings settings, HeardHistory history)
+        IActorContext context, IEnumerable<string> contactPaths, IServerNodes? nodes, RaftClientSettings settings, ObservedHistory history)
     {
         _context = context;
         _nodes = nodes;
@@ -45,40 +41,27 @@ internal sealed class Contacts
         }
     }
 
-    /// <summary>The cluster that the client belongs to; empty until it is known.</summary>
     public string ClusterId { get; private set; }
 
-    /// <summary>
-    /// The name of the cluster's history, or 0. Where the cluster was restored or begun anew, what was known of its former history is void.
-    /// </summary>
     public long History
     {
         get => _history.Name;
         private set => _history.Name = value;
     }
 
-    /// <summary>Whether each contact point has answered, and is of another cluster. Where they are discovered, others may come.</summary>
     public bool AreAllForeign => _nodes is null && _byPath.Values.All(contact => contact.OtherCluster is not null);
 
-    /// <summary>Why there is nobody to ask, or null where there is somebody.</summary>
     public string? WhyNobody => _byPath.Count == 0 ? _nodes?.WhyNone : null;
 
-    /// <summary>The leader's path, or null while it is looked for.</summary>
     public string? LeaderPath => _leader.Path;
 
-    /// <summary>Whether the leader itself has said that it leads.</summary>
     public bool LeaderHasSpoken => _leader.HasSpoken;
 
-    /// <summary>The leader, or who was last said to be.</summary>
     public ServerId? Leader => _leader.Id;
 
-    /// <summary>The latest term that any answer named.</summary>
     public Term Term => _leader.Term;
 
-    /// <summary>
-    /// Takes the nodes that run servers now for contact points, where none were given. Where there is no such node any more, the former ones
-    /// are better than nobody.
-    /// </summary>
+    /// <summary>Refreshes discovered contact points. Keeps the old ones if discovery finds none.</summary>
     public void Discover()
     {
         var found = (_nodes?.Current() ?? []).Take(MaxContacts)
@@ -106,8 +89,8 @@ internal sealed class Contacts
     public void TellLeader(object message, IActorRef? sender) => Add(LeaderPath!).Target.Tell(message, sender);
 
     /// <summary>
-    /// Asks the servers that are known. A contact point that is no member's address may be another name of a member's node, and what is sent
-    /// there would cut the association with that: it is asked only while no member answers.
+    /// A non-member contact point may be an alias of a member's node, and using it would break that association. It is asked only while no
+    /// member answers.
     /// </summary>
     public void TellAll(GetStatus message, TimeSpan now, IActorRef sender, int most = int.MaxValue)
     {
@@ -116,7 +99,7 @@ internal sealed class Contacts
         foreach (var contact in _byPath.Values.Where(
             contact => contact.IsMember || !(membersSuffice || _associations.HasAliasOf(contact.Address))).Take(most))
         {
-            contact.AskedAt ??= now;
+            contact.AskedAt = now;
             if (contact.IsMember || _memberAnsweredAt is null)
             {
                 _associations.NoteRequest(contact.Watch, contact.Address, now);
@@ -126,10 +109,7 @@ internal sealed class Contacts
         }
     }
 
-    /// <summary>
-    /// Whether a server that has spoken is of the client's cluster; the first that speaks decides which that is. What another says is not
-    /// heeded: it may lead in a later term, and what is written there is written to the wrong place.
-    /// </summary>
+    /// <summary>Unless the cluster id is configured, the first server that answers determines it.</summary>
     public bool IsOfCluster(string clusterId, IActorRef server)
     {
         if (ClusterId.Length == 0)
@@ -139,11 +119,12 @@ internal sealed class Contacts
 
         var isForeign = clusterId != ClusterId;
         var from = server.Path.ToStringWithAddress(((ExtendedActorSystem)_context.System).Provider.DefaultAddress);
-        foreach (var (path, contact) in _byPath.Where(pair => from == pair.Key || from.StartsWith($"{pair.Key}/", StringComparison.Ordinal)))
+        foreach (var (path, contact) in _byPath.Where(
+            pair => from == pair.Key || from.StartsWith($"{pair.Key}/", StringComparison.Ordinal)))
         {
             if (isForeign && contact.OtherCluster != clusterId)
             {
-                _log.Warning("{0} belongs to the cluster '{1}', and this client to '{2}': it is not used.", path, clusterId, ClusterId);
+                _log.Warning("{0} belongs to the cluster '{1}', but this client uses '{2}'. Ignoring it.", path, clusterId, ClusterId);
             }
 
             contact.OtherCluster = isForeign ? clusterId : null;
@@ -156,20 +137,16 @@ internal sealed class Contacts
         return !isForeign;
     }
 
-    /// <summary>Notes that a server at an address has spoken.</summary>
-    public void Heard(Address address, TimeSpan now)
+    public void RecordContact(Address address, TimeSpan now)
     {
         foreach (var contact in _byPath.Values.Where(contact => contact.Address == address))
         {
-            contact.Watch.Heard();
+            contact.Watch.RecordContact();
             _memberAnsweredAt = contact.IsMember ? now : _memberAnsweredAt;
         }
     }
 
-    /// <summary>
-    /// A server to read from, another with each try: of those that owe no answer, or of all when each does. A client stays with one that
-    /// answers.
-    /// </summary>
+    /// <summary>Prefers responsive servers, and moves to the next one only on a retry.</summary>
     public string PathToRead(int tries)
     {
         if (tries > 0)
@@ -188,11 +165,9 @@ internal sealed class Contacts
 
     public void Tell(string path, object message, IActorRef sender) => Add(path).Target.Tell(message, sender);
 
-    /// <summary>Forgets who leads, so that it is asked for.</summary>
     public void LeaderLost() => _leader.Forget();
 
-    /// <summary>Takes note that the connection with a node has ended.</summary>
-    /// <returns>Whether it was the leader's.</returns>
+    /// <summary>Returns whether the node was the leader's.</summary>
     public bool Disconnected(Address node)
     {
         if (LeaderPath is not { } path || Add(path).Address != node)
@@ -216,7 +191,7 @@ internal sealed class Contacts
             }
         }
 
-        // One that catches up may know only members of long ago, in the term of today.
+        // A server that is catching up may report an old membership with the current term.
         if (NoteHistory(status.History) && members.Count > 0 && status.CommitIndex >= _membersAsOf)
         {
             _membersAsOf = status.CommitIndex;
@@ -251,11 +226,12 @@ internal sealed class Contacts
         }
     }
 
-    public RequestFacts Facts(TimeSpan elapsed)
+    public RequestFacts Facts(TimeSpan askedAt, TimeSpan now)
     {
-        var unanswered = _byPath.Where(pair => pair.Value.AskedAt is not null).Select(pair => pair.Key);
+        // A contact that was last asked long before this request may have recovered since.
+        var unanswered = _byPath.Where(pair => pair.Value.AskedAt >= askedAt - MembersSuffice).Select(pair => pair.Key);
         var unresponsive = _leader.UnresponsiveMembers.Select(member => member.Value);
-        return new RequestFacts(_leader.LastAnswer, Term, Leader, [.. unanswered, .. unresponsive], elapsed)
+        return new RequestFacts(_leader.LastAnswer, Term, Leader, [.. unanswered, .. unresponsive], now - askedAt)
         {
             OfOtherClusters =
             [
@@ -266,7 +242,7 @@ internal sealed class Contacts
         };
     }
 
-    /// <summary>A later history makes what is known of terms and members void; what a server of an earlier one says is not heeded.</summary>
+    /// <summary>A newer history invalidates the known term and members. Returns false for an older history.</summary>
     public bool NoteHistory(long history)
     {
         if (history > History)
@@ -280,13 +256,10 @@ internal sealed class Contacts
             History = history;
         }
 
-        // One that has just begun may not know its cluster's history yet.
+        // A server that has just started may not have a history yet.
         return history == History || history == 0;
     }
 
-    /// <summary>
-    /// Members come and go; who has gone is neither asked nor missed. What the user gave stays, unless it is a member's node by a wrong name.
-    /// </summary>
     private void ForgetFormerMembers(IReadOnlyList<RaftMember> members)
     {
         foreach (var (path, contact) in _byPath)
@@ -314,23 +287,20 @@ internal sealed class Contacts
 
     private sealed class Contact(ActorSelection target, Address address, ContactGapWatch watch)
     {
-        /// <summary>A selection of the path: a reference by path alone would go on to an actor that is gone.</summary>
+        /// <summary>A selection, because a resolved reference would keep pointing to a stopped actor.</summary>
         public ActorSelection Target { get; } = target;
 
         public Address Address { get; } = address;
 
         public ContactGapWatch Watch { get; } = watch;
 
-        /// <summary>Whether a member is known by this path.</summary>
         public bool IsMember { get; set; }
 
-        /// <summary>Whether it is one of the client's contact points.</summary>
         public bool IsGiven { get; set; }
 
-        /// <summary>Since when it owes an answer, or null.</summary>
+        /// <summary>When the oldest unanswered probe was sent.</summary>
         public TimeSpan? AskedAt { get; set; }
 
-        /// <summary>The cluster that it has said it belongs to, where that is not the client's; else null.</summary>
         public string? OtherCluster { get; set; }
     }
 }

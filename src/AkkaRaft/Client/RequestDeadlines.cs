@@ -1,8 +1,6 @@
-using AkkaRaft.Core;
-
 namespace AkkaRaft.Client;
 
-/// <summary>Sends unanswered requests again, and fails those whose time is up or whose leader was followed by another.</summary>
+/// <summary>Resends unanswered requests, and fails those that time out or lose their leader.</summary>
 internal sealed class RequestDeadlines(
     RaftClientSettings settings,
     Contacts contacts,
@@ -12,16 +10,14 @@ internal sealed class RequestDeadlines(
     ClientSession session,
     LeaderProbe leader)
 {
-    /// <summary>The longest wait before a request is sent again is so many times the shortest.</summary>
     public const int MaxResendFactor = 8;
 
     public void SendAgain(TimeSpan now) => SendAgain(requests.Sent.Where(
         request => request.IsRepeatable && !request.Tries.WaitsAtServer && now - request.Tries.SentAt >= Patience(request)));
 
     /// <summary>
-    /// Another term has a leader. A leader of an earlier term that still ran would have answered what it was sent; as it was asked long ago
-    /// and did not, or its connection has ended, waiting longer for it would only delay the news. A transfer is what changes the term: its
-    /// answer may be on its way.
+    /// Stops waiting for a former leader, which would have answered by now if it were running. Transfers are exempt: they cause the term
+    /// change, so their answer may still arrive.
     /// </summary>
     public void GiveUpOnEarlierTerms()
     {
@@ -37,7 +33,7 @@ internal sealed class RequestDeadlines(
             requests.RemoveSent(request.Id);
             outcomes.Fail(
                 request,
-                $"as the leader of term {request.Tries.Term}, which had it, was followed by another without answering",
+                $"the leader of term {request.Tries.Term} was replaced before it answered",
                 IndeterminateReason.LeadershipLost);
         }
     }
@@ -48,15 +44,15 @@ internal sealed class RequestDeadlines(
         {
             requests.RemoveSent(request.Id);
             var asked = request.Tries.SentTo ?? contacts.Leader?.Value ?? "the leader";
-            var before = request.Rejections.Last is { } refused ? $"; a try before was refused, {refused.Words}" : "";
-            outcomes.Fail(request, $"as {asked}, which was asked, did not answer in time{before}", isUnderWay: true);
+            var before = request.Rejections.Last is { } refused ? $". An earlier attempt was rejected: {refused.Words}" : "";
+            outcomes.Fail(request, $"{asked} did not answer in time{before}", isUnderWay: true);
         }
 
         requests.Pass(request =>
         {
             if (request.Deadline <= now && !request.IsDone)
             {
-                // A command that waits for a session was refused when the session was.
+                // A command that is waiting for a session reports why the session was rejected.
                 request.Rejections.Last ??= request.Session is null && request.Kind == RequestKind.Proposal ? session.OpeningRefusal : null;
                 outcomes.Fail(request, request.Rejections.Last?.Words ?? WhyNotSent(request), isUnderWay: false);
             }
@@ -65,7 +61,6 @@ internal sealed class RequestDeadlines(
         });
     }
 
-    /// <summary>Fails all requests and closes the session, as the client stops.</summary>
     public void FailAll()
     {
         foreach (var request in requests.Waiting.Where(request => !request.IsDone))
@@ -81,7 +76,7 @@ internal sealed class RequestDeadlines(
         session.Close();
     }
 
-    /// <summary>Where answers take long, sending again adds to the load: the waits grow.</summary>
+    /// <summary>Backs off, because resending adds load to a slow server.</summary>
     private TimeSpan Patience(Request request) =>
         settings.QueryResendAfter * Math.Min(MaxResendFactor, 1 << Math.Min(request.Tries.Count - 1, 8));
 
@@ -101,7 +96,7 @@ internal sealed class RequestDeadlines(
 
     private string WhyNotSent(Request request) =>
         contacts.WhyNobody is { } why ? why
-        : contacts.LeaderPath is null ? "as no leader was found: an election is under way, or most of the members cannot be reached"
-        : session.IsOpening && request.Session is null ? $"as {contacts.Leader} opened no session for it in time"
-        : $"as {contacts.Leader}, who leads as far as known, has been unresponsive";
+        : contacts.LeaderPath is null ? "no leader was found. An election is in progress, or a majority of the members is unreachable"
+        : session.IsOpening && request.Session is null ? $"{contacts.Leader} did not open a session in time"
+        : $"{contacts.Leader}, the last known leader, is not responding";
 }

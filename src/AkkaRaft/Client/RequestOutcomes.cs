@@ -1,11 +1,8 @@
-using AkkaRaft.Core;
-
 namespace AkkaRaft.Client;
 
-/// <summary>Ends requests: with a result, or with the exception that tells what is known of their outcome.</summary>
 internal sealed class RequestOutcomes(Contacts contacts, ClientPort port)
 {
-    public const string ClientStopped = "as the client was stopped";
+    public const string ClientStopped = "the client was stopped";
 
     public void Succeed(Request request, Outcome outcome)
     {
@@ -13,16 +10,10 @@ internal sealed class RequestOutcomes(Contacts contacts, ClientPort port)
         request.LeaveSession();
     }
 
-    /// <summary>Fails a request: a command that was sent and not answered may be committed, any other was not.</summary>
-    /// <param name="request">The request.</param>
-    /// <param name="words">Why, to be read behind "rejected, ".</param>
-    /// <param name="isUnderWay">Whether its last try is with a server and unanswered.</param>
+    /// <summary>The outcome is indeterminate if any attempt is unanswered or may be in the log.</summary>
     public void Fail(Request request, string words, bool isUnderWay) => Fail(
         request, words, request.Tries.MayBeInLog || isUnderWay ? IndeterminateReason.TimedOut : null);
 
-    /// <param name="request">The request.</param>
-    /// <param name="words">Why.</param>
-    /// <param name="doubt">Why its outcome is unknown, or null when it entered no log.</param>
     public void Fail(Request request, string words, IndeterminateReason? doubt)
     {
         if (request.Kind == RequestKind.Opening)
@@ -50,12 +41,11 @@ internal sealed class RequestOutcomes(Contacts contacts, ClientPort port)
         request.LeaveSession();
     }
 
-    /// <summary>Fails a request that is done, and whose result cannot be told.</summary>
     public void FailWithoutResult(Request request, NoResultAnswer answer)
     {
         var facts = FactsOf(request.AskedAt);
         request.Completion.TrySetException(request.Kind == RequestKind.Query
-            ? new QueryFailedException($"as {answer.Why}", facts) { TimedOut = answer.TimedOut, IsFinal = !answer.TimedOut }
+            ? new QueryFailedException(answer.Why, facts) { TimedOut = answer.TimedOut, IsFinal = !answer.TimedOut }
             : new ResultUnavailableException(answer.Index, answer.Why, facts));
         request.LeaveSession();
     }
@@ -67,5 +57,5 @@ internal sealed class RequestOutcomes(Contacts contacts, ClientPort port)
     private void Fail(StatusRequest request, string words) =>
         request.Completion.TrySetException(new ContactUnreachableException($"{request.ContactPath} {words}", FactsOf(request.AskedAt)));
 
-    private RequestFacts FactsOf(TimeSpan askedAt) => contacts.Facts(port.Now - askedAt);
+    private RequestFacts FactsOf(TimeSpan askedAt) => contacts.Facts(askedAt, port.Now);
 }

@@ -1,12 +1,10 @@
 namespace AkkaRaft.Client;
 
-/// <summary>The requests of a client: those that wait to be sent, and those that are with a server.</summary>
 internal sealed class RequestQueue
 {
     private readonly Queue<Request> _waiting = new();
     private readonly Dictionary<long, Request> _sent = [];
 
-    /// <summary>In the order in which they are sent.</summary>
     public IReadOnlyCollection<Request> Waiting => _waiting;
 
     public IReadOnlyCollection<Request> Sent => _sent.Values;
@@ -17,8 +15,7 @@ internal sealed class RequestQueue
 
     public bool TryDequeue(out Request request) => _waiting.TryDequeue(out request!);
 
-    /// <summary>Takes each waiting request out once; one that is to wait on is put back.</summary>
-    /// <param name="waitsOn">Whether a request waits on.</param>
+    /// <summary>Visits each waiting request once, and keeps those for which the callback returns true.</summary>
     public void Pass(Func<Request, bool> waitsOn)
     {
         for (var left = _waiting.Count; left > 0; left--)

@@ -1,8 +1,5 @@
-using AkkaRaft.Core;
-
 namespace AkkaRaft.Client;
 
-/// <summary>Sends the requests that wait, in batches.</summary>
 internal sealed class RequestSender(
     RaftClientSettings settings, Contacts contacts, ClientPort port, RequestQueue requests, ClientSession session, LeaderProbe leader)
 {
@@ -60,10 +57,7 @@ internal sealed class RequestSender(
         }
     }
 
-    /// <summary>
-    /// While all goes well nothing else tells of new members. All that were known before may be gone when the leader is. The others are asked
-    /// too: whoever leads next is then connected already.
-    /// </summary>
+    /// <summary>Refreshes the members before they are all replaced, and keeps a connection open to the next leader.</summary>
     private void AskForMembersIfDue(TimeSpan now)
     {
         if (!(now - _askedForMembers < settings.MembersInterval))
@@ -140,4 +134,31 @@ internal sealed class RequestSender(
             ? new SessionOpening(settings.SessionTimeout)
             : request.Session is { } joined ? new SessionStep(joined.Id, request.Sequence, joined.Acknowledged) : null,
     };
+}
+
+internal static class RequestBatches
+{
+    /// <summary>A request larger than the limit gets its own batch.</summary>
+    public static IEnumerable<IReadOnlyList<ClientRequest>> Cut(IReadOnlyList<ClientRequest> requests, int maxRequests, int maxBytes)
+    {
+        var batch = new List<ClientRequest>();
+        var sizeBytes = 0;
+        foreach (var request in requests)
+        {
+            if (batch.Count > 0 && (batch.Count >= maxRequests || sizeBytes + request.SizeBytes > maxBytes))
+            {
+                yield return batch;
+                batch = [];
+                sizeBytes = 0;
+            }
+
+            batch.Add(request);
+            sizeBytes += request.SizeBytes;
+        }
+
+        if (batch.Count > 0)
+        {
+            yield return batch;
+        }
+    }
 }

@@ -1,6 +1,5 @@
 namespace AkkaRaft.Client;
 
-/// <summary>Requests for the status of one server each, which are sent again until they are answered.</summary>
 internal sealed class StatusRequests(RaftClientSettings settings, Contacts contacts, ClientPort port, RequestOutcomes outcomes)
 {
     private readonly Dictionary<long, StatusRequest> _pending = [];
@@ -16,7 +15,6 @@ internal sealed class StatusRequests(RaftClientSettings settings, Contacts conta
         Send(id, request);
     }
 
-    /// <summary>Takes an answer; the requests of the client's own for who leads are not here.</summary>
     public void OnAnswer(StatusAnswer answer)
     {
         if (_pending.Remove(answer.Id, out var request))
@@ -50,7 +48,6 @@ internal sealed class StatusRequests(RaftClientSettings settings, Contacts conta
         }
     }
 
-    /// <summary>Fails all, as the client stops.</summary>
     public void FailAll()
     {
         foreach (var request in _pending.Values)
@@ -59,12 +56,15 @@ internal sealed class StatusRequests(RaftClientSettings settings, Contacts conta
         }
     }
 
-    /// <summary>A server that starts reads nothing yet, and what is sent to it then is lost.</summary>
+    /// <summary>Schedules a resend, because a server that is still starting loses messages.</summary>
     private void Send(long id, StatusRequest request)
     {
         request.NextTry = port.Now + (settings.ProbeInterval * Math.Min(RequestDeadlines.MaxResendFactor, 2 << request.Tries));
         request.Tries = Math.Min(request.Tries + 1, RequestDeadlines.MaxResendFactor);
-        var getStatus = new GetStatus(id, request.WithDigest) { WantedSnapshot = request.WantedSnapshot, FormWithout = request.FormWithout };
+        var getStatus = new GetStatus(id, request.WithDigest)
+        {
+            WantedSnapshot = request.WantedSnapshot, FormWithout = request.FormWithout,
+        };
         contacts.Tell(request.ContactPath, getStatus, port.Self);
     }
 }

@@ -3,10 +3,7 @@ using System.Diagnostics.Metrics;
 
 namespace AkkaRaft.Diagnostics;
 
-/// <summary>
-/// All instruments of AkkaRaft, named by OpenTelemetry's conventions. The servers of a process share them;
-/// <see cref="ServerDiagnostics"/> adds the attributes that tell servers apart. An observable instrument reads what each server has published, and nothing else of it.
-/// </summary>
+/// <summary>The instruments, shared by all servers in a process. Names follow OpenTelemetry's conventions.</summary>
 internal static class RaftMetrics
 {
     private static readonly Meter Meter = new(RaftDiagnostics.MeterName, RaftDiagnostics.Version);
@@ -39,7 +36,7 @@ internal static class RaftMetrics
     private static readonly ConcurrentDictionary<ServerDiagnostics, bool> Servers = new();
 
     public static readonly Counter<long> Starts = Meter.CreateCounter<long>(
-        "raft.server.starts", "{start}", "How often the server was started, by its supervisor too.");
+        "raft.server.starts", "{start}", "Server starts, including restarts by the supervisor.");
 
     public static readonly Counter<long> ElectionsStarted = Meter.CreateCounter<long>(
         "raft.elections.started", "{election}", "Elections in which the server asked for votes.");
@@ -48,42 +45,42 @@ internal static class RaftMetrics
         "raft.elections.won", "{election}", "Elections that the server won.");
 
     public static readonly Counter<long> LeaderChanges = Meter.CreateCounter<long>(
-        "raft.leader.changes", "{change}", "How often the server has come to know a leader, be it one of a later term.");
+        "raft.leader.changes", "{change}", "Leader changes seen by the server, including re-elections.");
 
     public static readonly Histogram<double> CommitDuration = Meter.CreateHistogram(
-        "raft.proposal.commit.duration", "s", "From a proposal's arrival at the leader to its commit.", null, Durations);
+        "raft.proposal.commit.duration", "s", "Time from a proposal's arrival at the leader to its commit.", null, Durations);
 
     public static readonly Histogram<double> ApplyDuration = Meter.CreateHistogram(
-        "raft.apply.duration", "s", "From the commit of a batch of entries until the state machine has applied it.", null, Durations);
+        "raft.apply.duration", "s", "Time from the commit of a batch until the state machine has applied it.", null, Durations);
 
     public static readonly Counter<long> ProposalsRejected = Meter.CreateCounter<long>(
-        "raft.proposals.rejected", "{proposal}", "Proposals that entered no log.");
+        "raft.proposals.rejected", "{proposal}", "Proposals rejected before they entered the log.");
 
     public static readonly Counter<long> ProposalsIndeterminate = Meter.CreateCounter<long>(
-        "raft.proposals.indeterminate", "{proposal}", "Proposals whose outcome the server could not tell.");
+        "raft.proposals.indeterminate", "{proposal}", "Proposals whose outcome is unknown to the server.");
 
     public static readonly Counter<long> Reads = Meter.CreateCounter<long>("raft.reads", "{read}", "Queries that the server has served.");
 
     public static readonly Histogram<double> WriteDuration = Meter.CreateHistogram(
-        "raft.journal.write.duration", "s", "From giving a write to the journal until it is durable.", null, Durations);
+        "raft.journal.write.duration", "s", "Time until a journal write is durable.", null, Durations);
 
     public static readonly Histogram<long> WriteEntries = Meter.CreateHistogram(
-        "raft.journal.write.entries", "{entry}", "Entries of one write to the journal.", null, Counts);
+        "raft.journal.write.entries", "{entry}", "Entries per journal write.", null, Counts);
 
     public static readonly Histogram<long> WriteSize = Meter.CreateHistogram(
-        "raft.journal.write.size", "By", "Bytes of the entries of one write to the journal.", null, Sizes);
+        "raft.journal.write.size", "By", "Entry bytes per journal write.", null, Sizes);
 
     public static readonly Counter<long> WriteStalls = Meter.CreateCounter<long>(
-        "raft.journal.write.stalls", "{stall}", "How often the journal confirmed nothing for longer than akka-raft.max-write-stall.");
+        "raft.journal.write.stalls", "{stall}", "Journal stalls longer than akka-raft.max-write-stall.");
 
     public static readonly Histogram<long> AppendEntries = Meter.CreateHistogram(
-        "raft.append_entries.entries", "{entry}", "Entries of one AppendEntries that was sent; heartbeats do not count.", null, Counts);
+        "raft.append_entries.entries", "{entry}", "Entries per AppendEntries sent, excluding heartbeats.", null, Counts);
 
     public static readonly Histogram<long> AppendSize = Meter.CreateHistogram(
-        "raft.append_entries.size", "By", "Bytes of the entries of one AppendEntries that was sent.", null, Sizes);
+        "raft.append_entries.size", "By", "Entry bytes per AppendEntries sent.", null, Sizes);
 
     public static readonly Histogram<double> SnapshotDuration = Meter.CreateHistogram(
-        "raft.snapshot.duration", "s", "The time that a snapshot took to be written, or to be received.", null, LongDurations);
+        "raft.snapshot.duration", "s", "Time to write or receive a snapshot.", null, LongDurations);
 
     public static readonly Histogram<long> SnapshotSize = Meter.CreateHistogram(
         "raft.snapshot.size", "By", "The size of a snapshot that was written or received.", null, FileSizes);
@@ -91,21 +88,22 @@ internal static class RaftMetrics
     public static readonly Counter<long> SnapshotSent = Meter.CreateCounter<long>(
         "raft.snapshot.sent", "By", "Bytes of snapshots that were sent to followers.");
 
-    /// <summary>One observable instrument tells whether any is listened to: listeners take a meter as a whole.</summary>
+    /// <summary>Listeners subscribe to a whole meter, so this gauge shows whether any gauge is enabled.</summary>
     private static readonly ObservableGauge<long> Term = Gauge("raft.server.term", "{term}", "The server's term.", gauges => gauges.Term);
 
     static RaftMetrics()
     {
-        Gauge("raft.leader.known", "{leader}", "1 where the server knows a leader, else 0.", gauges => gauges.KnowsLeader ? 1 : 0);
+        Gauge("raft.leader.known", "{leader}", "1 if the server has a leader, else 0.", gauges => gauges.KnowsLeader ? 1 : 0);
         Gauge("raft.log.last_index", "{entry}", "The index of the last entry in the log.", gauges => gauges.LastIndex);
         Gauge("raft.log.commit_index", "{entry}", "The index of the last entry known to be committed.", gauges => gauges.CommitIndex);
         Gauge("raft.log.applied_index", "{entry}", "The index of the last entry that was applied.", gauges => gauges.AppliedIndex);
         Gauge("raft.log.entries", "{entry}", "Entries of the log in memory.", gauges => gauges.LogEntries);
         Gauge("raft.apply.backlog", "{entry}", "Committed entries that the state machine has not applied.", gauges => gauges.Unapplied);
         Gauge("raft.journal.writes.pending", "{write}", "Writes that the journal has not confirmed.", gauges => gauges.PendingWrites);
-        Gauge("raft.sessions", "{session}", "Open sessions of clients.", gauges => gauges.StateMachine.Sessions);
+        Gauge("raft.sessions", "{session}", "Open client sessions.", gauges => gauges.StateMachine.Sessions);
         Gauge("raft.state.rules", "{version}", "The active version of the state machine's rules.", gauges => gauges.StateMachine.Rules);
-        Gauge("raft.state.failed_index", "{entry}", "The entry that cannot be applied, or 0.", gauges => gauges.StateMachine.FailedAt.Value);
+        Gauge(
+            "raft.state.failed_index", "{entry}", "The entry that cannot be applied, or 0.", gauges => gauges.StateMachine.FailedAt.Value);
         Gauge(
             "raft.state.diverged_index",
             "{entry}",
@@ -123,7 +121,6 @@ internal static class RaftMetrics
             "At a leader: entries that a member is not known to have on disk.");
     }
 
-    /// <summary>Whether anybody listens to the observable instruments.</summary>
     public static bool GaugesEnabled => Term.Enabled;
 
     public static void Add(ServerDiagnostics server) => Servers.TryAdd(server, true);

@@ -1,15 +1,10 @@
 using System.Diagnostics.Metrics;
-using AkkaRaft.Core;
 
 namespace AkkaRaft.Diagnostics;
 
-/// <summary>
-/// What one server's actors measure and trace. Everything but <see cref="Published"/> and the measurements of gauges belongs to the server's
-/// actor; what the state machine's actor records goes to an instrument, which is safe on any thread. Without a listener each method is one comparison.
-/// </summary>
+/// <summary>One server's metrics and traces. Other threads may only read <see cref="Published"/> and record to instruments.</summary>
 internal sealed class ServerDiagnostics : IDisposable
 {
-    /// <summary>Gauges are no older than this while the server gets any input, which heartbeats are.</summary>
     private static readonly TimeSpan PublishInterval = TimeSpan.FromMilliseconds(100);
 
     private static readonly (RaftRole Role, string Name)[] Roles =
@@ -43,28 +38,19 @@ internal sealed class ServerDiagnostics : IDisposable
         RaftMetrics.Starts.Add(1, Attributes);
     }
 
-    /// <summary>The attributes of each measurement of this server's.</summary>
     public KeyValuePair<string, object?>[] Attributes { get; }
 
-    /// <summary>The server's state as it last published it, or null before it has.</summary>
     public ServerGauges? Published => _published;
 
-    /// <summary>The traces of writes.</summary>
     public WriteTraces Traces { get; }
 
     public (int Sessions, int Rules, LogIndex FailedAt, LogIndex? DivergedAt) StateMachine { get; set; } = (0, 1, LogIndex.Zero, null);
 
     public void Dispose() => RaftMetrics.Remove(this);
 
-    /// <summary>Whether the gauges are to be published: somebody listens, and they are old.</summary>
     public bool MustPublish(TimeSpan now) => RaftMetrics.GaugesEnabled && now - PublishInterval >= _publishedAt;
 
-    /// <summary>Publishes the gauges.</summary>
-    /// <param name="now">The time.</param>
-    /// <param name="status">The core's state.</param>
-    /// <param name="pendingWrites">How many writes the journal has not confirmed.</param>
-    /// <param name="waited">How long the journal has confirmed none of them.</param>
-    public void Publish(TimeSpan now, Core.RaftStatus status, int pendingWrites, TimeSpan waited)
+    public void Publish(TimeSpan now, ProtocolStatus status, int pendingWrites, TimeSpan waited)
     {
         _publishedAt = now;
         NoteStall(waited);
@@ -104,13 +90,10 @@ internal sealed class ServerDiagnostics : IDisposable
         }
     }
 
-    /// <summary>A proposal of this server's is committed.</summary>
     public void Committed(TimeSpan after) => RaftMetrics.CommitDuration.Record(after.TotalSeconds, Attributes);
 
-    /// <summary>The state machine's actor has applied a batch of entries.</summary>
     public void Applied(TimeSpan after) => RaftMetrics.ApplyDuration.Record(after.TotalSeconds, Attributes);
 
-    /// <summary>A proposal has failed here.</summary>
     public void Failed(RequestFailure failure)
     {
         switch (failure)
@@ -124,12 +107,10 @@ internal sealed class ServerDiagnostics : IDisposable
         }
     }
 
-    /// <summary>A proposal was rejected here.</summary>
     public void Rejected(RejectionReason reason) => RaftMetrics.ProposalsRejected.Add(1, _byRejection[(int)reason]);
 
     public void ReadsServed(ReadConsistency consistency, int count) => RaftMetrics.Reads.Add(count, _byConsistency[(int)consistency]);
 
-    /// <summary>The journal has confirmed a write.</summary>
     public void Written(Persist persist, TimeSpan took)
     {
         if (!RaftMetrics.WriteDuration.Enabled)
@@ -164,7 +145,6 @@ internal sealed class ServerDiagnostics : IDisposable
 
     public void SnapshotTaken(SnapshotMetadata snapshot, TimeSpan took) => RecordSnapshot("take", snapshot, took);
 
-    /// <summary>A part of a snapshot has come; the time of a reception begins with the first.</summary>
     public void SnapshotPartReceived(SnapshotMetadata snapshot, TimeSpan now)
     {
         if (_receiving?.Snapshot != snapshot)
@@ -179,13 +159,11 @@ internal sealed class ServerDiagnostics : IDisposable
         _receiving = null;
     }
 
-    /// <summary>A measurement for each role.</summary>
     public IEnumerable<Measurement<int>> RoleMeasurements() => Published is not { } gauges
         ? []
         : Roles.Select(each => new Measurement<int>(
             gauges.Role == each.Role ? 1 : 0, [.. Attributes, new KeyValuePair<string, object?>("raft.role", each.Name)]));
 
-    /// <summary>A measurement for each other member, at a leader.</summary>
     public IEnumerable<Measurement<long>> BacklogMeasurements() => Published is not { } gauges
         ? []
         : gauges.Backlogs.Select(each => new Measurement<long>(
@@ -202,7 +180,7 @@ internal sealed class ServerDiagnostics : IDisposable
         return sizeBytes;
     }
 
-    /// <summary>A counter that nobody has counted with is 0, and not absent: rates and alerts need the first step too.</summary>
+    /// <summary>Starts counters at 0, so that rates and alerts see the first increment.</summary>
     private void BeginCounters()
     {
         foreach (var counter in (Counter<long>[])
@@ -252,7 +230,7 @@ internal sealed class ServerDiagnostics : IDisposable
         }
     }
 
-    /// <summary>For each value of an enumeration that begins at 0: the attributes with that value.</summary>
+    /// <summary>Indexed by the enum's values, which must count up from 0.</summary>
     private KeyValuePair<string, object?>[][] AttributesOf<T>(string key)
         where T : struct, Enum =>
         [.. Enum.GetNames<T>().Select(name => (KeyValuePair<string, object?>[])[.. Attributes, new(key, SnakeCase.Of(name))])];

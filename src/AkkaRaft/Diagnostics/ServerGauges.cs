@@ -1,8 +1,6 @@
-using AkkaRaft.Core;
-
 namespace AkkaRaft.Diagnostics;
 
-/// <summary>What observable instruments tell of a server, as it was between two inputs. Other threads read it, so it never changes.</summary>
+/// <summary>An immutable copy of a server's state, for other threads to read.</summary>
 internal sealed record ServerGauges
 {
     public required RaftRole Role { get; init; }
@@ -25,6 +23,5 @@ internal sealed record ServerGauges
 
     public required (int Sessions, int Rules, LogIndex FailedAt, LogIndex? DivergedAt) StateMachine { get; init; }
 
-    /// <summary>At a leader: how many entries each other member lacks.</summary>
     public required IReadOnlyList<(ServerId Peer, long Entries)> Backlogs { get; init; }
 }

@@ -1,12 +1,10 @@
 using Akka.Actor;
-using AkkaRaft.Client;
-using AkkaRaft.Core;
 
 namespace AkkaRaft.Diagnostics;
 
 /// <summary>
-/// The health of a process's server. It is live unless a fault has stopped the server. It is ready when the server is a full member, knows a
-/// leader, and has applied what was committed when it started: it has served a linearizable read itself.
+/// A server is live unless a fault has stopped it. It is ready when it is a full member, has a leader, and has served a linearizable read
+/// since it started.
 /// </summary>
 internal sealed class ServerHealth : IExtension
 {
@@ -17,30 +15,30 @@ internal sealed class ServerHealth : IExtension
     private volatile string? _fault;
     private volatile bool _hasCaughtUp;
 
-    /// <summary>The server runs from now on.</summary>
     public void Watch(IActorRef raft) => _raft = raft;
 
-    /// <summary>The server was stopped by what it does not know of itself.</summary>
     public void Fail(string why) => _fault = why;
 
-    /// <summary>Whether the server is live.</summary>
-    public async Task<IReadOnlyList<HealthCheck>> LiveAsync() => [(await LookAsync().ConfigureAwait(false)).Check];
+    public async Task<IReadOnlyList<HealthCheck>> LiveAsync() => [(await PollAsync().ConfigureAwait(false)).Check];
 
-    /// <summary>Whether the server is ready.</summary>
     public async Task<IReadOnlyList<HealthCheck>> ReadyAsync()
     {
-        var (server, status) = await LookAsync().ConfigureAwait(false);
+        var (server, status) = await PollAsync().ConfigureAwait(false);
         if (status is null)
         {
-            return [new HealthCheck(ServerCheck, server.Failure ?? "it is starting"), NotAsked("member"), NotAsked("leader"), NotAsked("applied")];
+            return
+            [
+                new HealthCheck(ServerCheck, server.Failure ?? "it is starting"),
+                NotAsked("member"), NotAsked("leader"), NotAsked("applied"),
+            ];
         }
 
         // A rolling restart must not stop the next member before this one counts.
         var member = new HealthCheck("member", status switch
         {
-            { Formation: { } formation } => $"{status.Server} {FormationWords.Of(status.Server, formation)}",
-            { Membership: Membership.None } => $"{status.Server} waits until it is added to a cluster",
-            { Membership: Membership.Joining } => $"{status.Server} gets the cluster's data, and does not vote yet",
+            { Formation: { } formation } => $"{status.Server} {FormationText.Of(status.Server, formation)}",
+            { Membership: MembershipStatus.None } => $"{status.Server} is waiting to be added to a cluster",
+            { Membership: MembershipStatus.Joining } => $"{status.Server} is receiving the cluster's data and does not vote yet",
             _ => null,
         });
 
@@ -52,13 +50,13 @@ internal sealed class ServerHealth : IExtension
         }
 
         var leader = new HealthCheck(
-            "leader", status.Leader is null ? $"{status.Server} knows no leader (role {status.Role}, term {status.Term})" : null);
+            "leader", status.Leader is null ? $"{status.Server} has no leader (role {status.Role}, term {status.Term})" : null);
         return [server, member, leader, leader.Failure is null ? await AppliedAsync(status).ConfigureAwait(false) : NotAsked("applied")];
     }
 
-    private static HealthCheck NotAsked(string name) => new(name, "not checked, as an earlier check failed");
+    private static HealthCheck NotAsked(string name) => new(name, "not checked because an earlier check failed");
 
-    private async Task<(HealthCheck Check, RaftStatus? Status)> LookAsync()
+    private async Task<(HealthCheck Check, RaftStatus? Status)> PollAsync()
     {
         if (_fault is not null || _raft is not { } raft)
         {
@@ -78,7 +76,6 @@ internal sealed class ServerHealth : IExtension
         }
     }
 
-    /// <summary>Asks this server for a read that knows all that is committed now, until it has served one.</summary>
     private async Task<HealthCheck> AppliedAsync(RaftStatus status)
     {
         const string name = "applied";
@@ -95,23 +92,20 @@ internal sealed class ServerHealth : IExtension
             };
             var answer = (await raft.Ask<Answers>(read, Patience).ConfigureAwait(false)).Items[0];
             _hasCaughtUp = answer is ResultAnswer;
-            return new HealthCheck(name, _hasCaughtUp ? null : WordsOf(answer, status));
+            return new HealthCheck(name, _hasCaughtUp ? null : TextOf(answer, status));
         }
         catch (AskTimeoutException)
         {
             return new HealthCheck(
-                name, $"a read did not see all that is committed within {Patience.TotalSeconds:0} s, applied is {status.LastApplied}");
+                name, $"a linearizable read timed out after {Patience.TotalSeconds:0} s; the applied index is {status.LastApplied}");
         }
     }
 
-    private static string WordsOf(Answer answer, RaftStatus status) => answer switch
+    private static string TextOf(Answer answer, RaftStatus status) => answer switch
     {
-        FailureAnswer { Failure: Rejected rejected } => $"a read was rejected, {RejectionWords.Of(rejected, status.Server)}",
-        _ => $"a read had the answer {answer.GetType().Name}",
+        FailureAnswer { Failure: Rejected rejected } => $"a read was rejected: {RejectionText.Of(rejected, status.Server)}",
+        _ => $"a read returned an unexpected {answer.GetType().Name}",
     };
 }
 
-/// <summary>One check of a server's health.</summary>
-/// <param name="Name">What was looked at.</param>
-/// <param name="Failure">What is wrong, in words, or null.</param>
 internal sealed record HealthCheck(string Name, string? Failure);

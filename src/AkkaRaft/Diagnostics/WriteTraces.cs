@@ -1,32 +1,20 @@
 using System.Diagnostics;
-using AkkaRaft.Core;
 
 namespace AkkaRaft.Diagnostics;
 
-/// <summary>
-/// Gives writes to the journal, and messages with entries, the traces of the proposals in them. A batch has one span: it belongs to the
-/// trace of the first proposal that is traced, and links to the others.
-/// </summary>
+/// <summary>Traces journal writes. A batch has one span, which belongs to its first traced proposal and links to the others.</summary>
 internal sealed class WriteTraces(ServerDiagnostics server)
 {
-    /// <summary>Batches that are traced and not committed; more are not told to followers.</summary>
+    /// <summary>Traces of further uncommitted batches are not passed to followers.</summary>
     private const int MaxBatches = 64;
 
     private readonly List<(LogIndex First, LogIndex Last, ActivityContext Context)> _uncommitted = [];
 
-    /// <summary>The traces of what the present step is about; the first one is the parent.</summary>
     private IReadOnlyList<ActivityContext> _current = [];
-
-    /// <summary>The index of the first entry of the present step, at a leader.</summary>
     private LogIndex _first;
 
-    /// <summary>The present step is about traced proposals, or entries.</summary>
-    /// <param name="contexts">Their traces.</param>
-    /// <param name="first">At a leader: the index of the first entry that the step may append.</param>
     public void Begin(IReadOnlyList<ActivityContext> contexts, LogIndex first = default) => (_current, _first) = (contexts, first);
 
-    /// <summary>The step is over.</summary>
-    /// <param name="last">At a leader: the index of its last entry now.</param>
     public void End(LogIndex last = default)
     {
         if (_current.Count > 0 && _first > LogIndex.Zero && last >= _first && _uncommitted.Count < MaxBatches)
@@ -37,7 +25,6 @@ internal sealed class WriteTraces(ServerDiagnostics server)
         _current = [];
     }
 
-    /// <summary>Begins the span of a write of the present step's entries; null where nothing is traced.</summary>
     public Activity? StartWrite(Persist persist)
     {
         var entries = _current.Count == 0 ? 0 : persist.Events.OfType<EntriesAppended>().Sum(appended => appended.Entries.Count);
@@ -52,7 +39,6 @@ internal sealed class WriteTraces(ServerDiagnostics server)
         return span;
     }
 
-    /// <summary>What a message with entries says of their trace, or null.</summary>
     public string? TraceParentOf(RaftMessage message)
     {
         if ((_current.Count == 0 && _uncommitted.Count == 0) || message is not AppendEntries { Entries: { Count: > 0 } entries })
@@ -71,7 +57,7 @@ internal sealed class WriteTraces(ServerDiagnostics server)
         return _current.Count > 0 && entries[^1].Index >= _first ? Write(_current[0]) : null;
     }
 
-    /// <summary>Forgets what is committed: a follower that is behind writes it later, without a span.</summary>
+    /// <summary>A lagging follower writes committed entries without a span.</summary>
     public void Committed(LogIndex upTo)
     {
         if (_uncommitted.Count > 0)
@@ -80,7 +66,6 @@ internal sealed class WriteTraces(ServerDiagnostics server)
         }
     }
 
-    /// <summary>Forgets all, as the leadership is over.</summary>
     public void Clear() => _uncommitted.Clear();
 
     private static string Write(ActivityContext context) => $"00-{context.TraceId.ToHexString()}-{context.SpanId.ToHexString()}-01";

@@ -1,25 +1,22 @@
 using Akka.Configuration;
 
-namespace AkkaRaft;
+namespace AkkaRaft.Settings;
 
-/// <summary>What <c>akka-raft.discovery = cluster</c> needs of the rest of the configuration.</summary>
 internal static class DiscoveryChecks
 {
     private const string Setting = "akka-raft.discovery = cluster";
     private const string RolesKey = "akka.cluster.roles";
 
-    /// <summary>Checks that the system is a node of an Akka.Cluster.</summary>
     public static void CheckProvider(Config config)
     {
         var provider = config.GetString("akka.actor.provider", "local");
         if (!provider.Contains("cluster", StringComparison.OrdinalIgnoreCase))
         {
             throw new RaftConfigurationException(
-                "akka.actor.provider", $"'{provider}'", $"it must be 'cluster' for {Setting}, which finds servers by Akka.Cluster");
+                "akka.actor.provider", $"'{provider}'", $"it must be 'cluster' for {Setting}, which finds servers through Akka.Cluster");
         }
     }
 
-    /// <summary>Checks that the others find this server, and that its members have no addresses that nobody would use.</summary>
     public static void CheckServer(SettingsReader reader, RaftSettings settings)
     {
         CheckProvider(reader.Config);
@@ -34,13 +31,13 @@ internal static class DiscoveryChecks
             throw new RaftConfigurationException(
                 RolesKey,
                 $"[{string.Join(", ", roles)}]",
-                $"it must have '{settings.DiscoveryRole}' (akka-raft.discovery-role): by that role the other servers find this one");
+                $"it must have '{settings.DiscoveryRole}' (akka-raft.discovery-role): the other servers find this one by that role");
         }
 
         if (settings.Members.FirstOrDefault(member => member.Address.Length > 0) is { } located)
         {
             throw reader.Wrong(
-                "akka-raft.members", $"with {Setting} it has ids alone, such as [node1, node2, node3], and {located.Id} has an address");
+                "akka-raft.members", $"with {Setting} it must list only ids, such as [node1, node2, node3]; {located.Id} has an address");
         }
     }
 }

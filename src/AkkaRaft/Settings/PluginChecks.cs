@@ -1,8 +1,7 @@
 using System.Data.Common;
 
-namespace AkkaRaft;
+namespace AkkaRaft.Settings;
 
-/// <summary>Checks what the settings name in other parts of the configuration: the journal, the snapshot store and the dispatchers.</summary>
 internal static class PluginChecks
 {
     private const string DefaultJournal = "akka.persistence.journal.inmem";
@@ -10,7 +9,6 @@ internal static class PluginChecks
     private static readonly string[] VolatileJournals = ["MemoryJournal", "SharedMemoryJournal"];
     private static readonly string[] SqliteSources = ["Data Source", "DataSource", "Filename", "FullUri"];
 
-    /// <summary>The path of the journal's section.</summary>
     public static string JournalOf(Akka.Configuration.Config config, RaftSettings settings)
     {
         var plugin = settings.JournalPluginId.Length > 0
@@ -25,14 +23,14 @@ internal static class PluginChecks
         var plugin = JournalOf(config, settings);
         if (!config.HasPath(plugin))
         {
-            throw new RaftConfigurationException("akka-raft.journal-plugin-id", $"'{plugin}'", "no such section is in the configuration");
+            throw new RaftConfigurationException("akka-raft.journal-plugin-id", $"'{plugin}'", "the configuration has no such section");
         }
 
         var className = (config.GetString($"{plugin}.class", "") ?? "").Split(',')[0].Trim();
         if (className.Length == 0)
         {
             throw new RaftConfigurationException(
-                $"{plugin}.class", "missing", "the journal's class is expected: its package's defaults are to be merged in");
+                $"{plugin}.class", "missing", "the journal's class is expected. Add its package's default configuration as a fallback");
         }
 
         var isAllowed = reader.Switch("akka-raft.allow-volatile-journal");
@@ -41,8 +39,8 @@ internal static class PluginChecks
             throw new RaftConfigurationException(
                 "akka-raft.journal-plugin-id",
                 $"'{plugin}', a journal in memory",
-                "a server on it forgets its vote and its log when it stops: name a durable journal here or in "
-                + "akka.persistence.journal.plugin, or say akka-raft.allow-volatile-journal = on in a test");
+                "a server that uses it forgets its vote and its log when it stops. Name a durable journal here or in "
+                + "akka.persistence.journal.plugin, or set akka-raft.allow-volatile-journal = on in a test");
         }
 
         var connection = config.GetString($"{plugin}.connection-string", "") ?? "";
@@ -52,7 +50,7 @@ internal static class PluginChecks
             throw new RaftConfigurationException(
                 $"{plugin}.connection-string",
                 $"'{connection}'",
-                $"{why}: the path of a file is expected as its Data Source, or akka-raft.allow-volatile-journal = on in a test");
+                $"{why}. Set Data Source to the path of a file, or set akka-raft.allow-volatile-journal = on in a test");
         }
 
         CheckSegmentSize(config, $"{plugin}.segment-size", settings);
@@ -69,7 +67,7 @@ internal static class PluginChecks
         }
     }
 
-    /// <summary>A raft-log writes its last segment again at each start, also on a disk that counts as full.</summary>
+    /// <summary>The raft-log journal rewrites its last segment at each start, even if the disk counts as full.</summary>
     private static void CheckSegmentSize(Akka.Configuration.Config config, string key, RaftSettings settings)
     {
         try
@@ -88,10 +86,7 @@ internal static class PluginChecks
         }
     }
 
-    /// <summary>
-    /// Why SQLite keeps nothing of what it writes to a connection, or null when it does: <c>:memory:</c> and <c>Mode=Memory</c> are
-    /// databases in memory, and one without a name is a file that goes with the connection.
-    /// </summary>
+    /// <summary>Null if the SQLite database is durable. An unnamed database is deleted with its connection.</summary>
     private static string? WhyVolatile(string connection)
     {
         var parts = new DbConnectionStringBuilder();
@@ -101,7 +96,7 @@ internal static class PluginChecks
         }
         catch (ArgumentException cause)
         {
-            return $"it is no connection string ({cause.Message})";
+            return $"it is not a valid connection string ({cause.Message})";
         }
 
         var mode = parts.TryGetValue("Mode", out var value) ? value.ToString() : "";
@@ -109,13 +104,13 @@ internal static class PluginChecks
             .FirstOrDefault(named => named is not null)?.Trim() ?? "";
         if (source.Length == 0)
         {
-            return "it names no file, and what is written goes when the connection does";
+            return "it names no file, so the data is lost when the connection closes";
         }
 
         return source.Contains(":memory:", StringComparison.OrdinalIgnoreCase)
             || source.Contains("mode=memory", StringComparison.OrdinalIgnoreCase)
             || string.Equals(mode, "Memory", StringComparison.OrdinalIgnoreCase)
-            ? "a server on a database in memory forgets its vote and its log when it stops"
+            ? "a server with a database in memory forgets its vote and its log when it stops"
             : null;
     }
 
@@ -127,7 +122,6 @@ internal static class PluginChecks
         CheckSection(reader, "akka-raft.snapshot-dispatcher", settings.SnapshotDispatcher, "type");
     }
 
-    /// <summary>Checks that a setting names a section of the configuration, which has a certain field.</summary>
     public static void CheckSection(SettingsReader reader, string key, string section, string field)
     {
         var config = reader.Config
@@ -135,7 +129,7 @@ internal static class PluginChecks
             .WithFallback(Akka.Configuration.ConfigurationFactory.Default());
         if (section.Length == 0 || !config.HasPath($"{section}.{field}"))
         {
-            throw reader.Wrong(key, $"{SettingsTable.Of<TextSetting>(key).Expected}, which has a `{field}`, and there is none");
+            throw reader.Wrong(key, $"{SettingsTable.Of<TextSetting>(key).Expected}, and no such section with a `{field}` exists");
         }
     }
 }

@@ -1,19 +1,14 @@
 using System.Reflection;
 using Akka.Actor;
 
-namespace AkkaRaft;
+namespace AkkaRaft.Settings;
 
-/// <summary>
-/// Checks, ahead of the first actor, that the packages are there which a journal's configuration needs. Akka and linq2db find that out
-/// later, one exception at a time.
-/// </summary>
+/// <summary>Reports missing journal packages at startup. Akka and linq2db would report them later, one exception at a time.</summary>
 internal static class PluginPackages
 {
     private const string SqlJournals = "Akka.Persistence.Sql";
 
-    /// <summary>
-    /// By how linq2db's names of providers begin: the packages of which one must be there, and which are called as their assemblies are.
-    /// </summary>
+    /// <summary>By linq2db provider prefix. One of the packages is required; each has an assembly of the same name.</summary>
     private static readonly (string Provider, string[] Packages)[] Providers =
     [
         ("SQLite.MS", ["Microsoft.Data.Sqlite"]),
@@ -24,7 +19,6 @@ internal static class PluginPackages
         ("MariaDB", ["MySqlConnector", "MySql.Data"]),
     ];
 
-    /// <exception cref="RaftConfigurationException">A package is missing; the message names it.</exception>
     public static void Check(ActorSystem system, RaftSettings settings)
     {
         var config = system.Settings.Config.WithFallback(Akka.Persistence.Persistence.DefaultConfig());
@@ -38,14 +32,13 @@ internal static class PluginPackages
         }
     }
 
-    /// <exception cref="RaftConfigurationException">No package is there that the provider needs.</exception>
     internal static void CheckProvider(string key, string provider)
     {
         var packages = Providers.FirstOrDefault(each => provider.StartsWith(each.Provider, StringComparison.OrdinalIgnoreCase)).Packages;
         if (packages is not null && !Array.Exists(packages, IsThere))
         {
             throw new RaftConfigurationException(
-                key, $"'{provider}'", $"{packages[0]} is not there: add the package {string.Join(", or ", packages)}");
+                key, $"'{provider}'", $"{packages[0]} is missing: add the package {string.Join(", or ", packages)}");
         }
     }
 
@@ -68,10 +61,10 @@ internal static class PluginPackages
             key,
             $"'{className}'",
             assembly.Length == 0
-                ? "its assembly is missing: 'Namespace.Class, Assembly' is expected"
+                ? "the assembly name is missing: 'Namespace.Class, Assembly' is expected"
                 : IsThere(assembly)
                     ? $"the assembly {assembly} has no such class"
-                    : $"{assembly} is not there: add the package {assembly}");
+                    : $"{assembly} is missing: add the package {assembly}");
     }
 
     private static bool IsThere(string assembly)

@@ -1,24 +1,19 @@
 using System.Net;
 using Akka.Actor;
 using Akka.Configuration;
-using AkkaRaft.Core;
 using Akka.Configuration.Hocon;
-using AkkaRaft.Links;
 
-namespace AkkaRaft;
+namespace AkkaRaft.Settings;
 
-/// <summary>What settings must fulfil beyond being well formed.</summary>
 internal static class SettingsChecks
 {
-    /// <summary>What surrounds entries in a frame: the envelopes of Akka.Remote and of AkkaRaft, with paths and names.</summary>
+    /// <summary>Frame space reserved for the envelopes of Akka.Remote and AkkaRaft.</summary>
     public const int EnvelopeBytes = 4096;
 
-    /// <summary>What an entry of the log counts beyond its command.</summary>
+    /// <summary>The overhead of a log entry.</summary>
     public const int EntryBytes = 24;
 
-    /// <summary>What <see cref="IsName"/> takes.</summary>
-    public const string NameInWords = "a name of 1 to 64 letters, digits, '-', '_' and '.' that has a letter or a digit";
-
+    public const string NameText = "a name of 1 to 64 letters, digits, '-', '_' and '.' that has a letter or a digit";
     public const string FrameKey = "akka.remote.dot-netty.tcp.maximum-frame-size";
     private const string HostKey = "akka.remote.dot-netty.tcp.hostname";
     private const string PublicHostKey = "akka.remote.dot-netty.tcp.public-hostname";
@@ -27,14 +22,11 @@ internal static class SettingsChecks
     /// <summary>Akka's default.</summary>
     public const int DefaultFrameBytes = 128_000;
 
-    /// <summary>
-    /// The largest command where the frame has room for it: 1.5 MiB, the largest request of etcd, in a value, and its key.
-    /// </summary>
+    /// <summary>A value of 1.5 MiB (etcd's request limit) plus its key.</summary>
     private const int LargestCommandBytes = 1540 * 1024;
 
     private const string CommandKey = "akka-raft.max-command-size";
 
-    /// <summary>The largest command: what is set, or what fits into a frame.</summary>
     public static int CommandBytes(SettingsReader reader) => reader.Text(CommandKey) == "auto"
         ? Math.Clamp(FrameBytes(reader) - EnvelopeBytes, 1, LargestCommandBytes)
         : (int)reader.Size(CommandKey);
@@ -54,9 +46,7 @@ internal static class SettingsChecks
         CheckNetwork(reader, settings);
     }
 
-    /// <summary>
-    /// Refuses a key that <c>reference.conf</c> does not have: a misspelt one would silently leave its default in force.
-    /// </summary>
+    /// <summary>A misspelled key would silently leave the default in effect.</summary>
     public static void RefuseUnknownKeys(Config config)
     {
         if (config.HasPath("akka-raft"))
@@ -78,7 +68,7 @@ internal static class SettingsChecks
                 }
 
                 var nearest = knownKeys.MinBy(candidate => Distance(candidate, key));
-                throw new RaftConfigurationException($"{path}.{key}", "not a setting", $"the nearest that is one is {path}.{nearest}");
+                throw new RaftConfigurationException($"{path}.{key}", "not a setting", $"the closest match is {path}.{nearest}");
             }
 
             var child = $"{path}.{key}";
@@ -89,19 +79,19 @@ internal static class SettingsChecks
         }
     }
 
-    // Not GetConfig: where a fallback has no object at the path, Akka cannot make a section of it.
+    // GetConfig fails if a fallback has no object at the path.
     private static Dictionary<string, HoconValue> FieldsOf(Config config, string path) => config.GetValue(path)?.GetObject()?.Items ?? [];
 
     private static void CheckNames(SettingsReader reader, RaftSettings settings)
     {
         if (!IsName(settings.ClusterId))
         {
-            throw reader.Wrong("akka-raft.cluster-id", $"{NameInWords} is expected");
+            throw reader.Wrong("akka-raft.cluster-id", $"{NameText} is expected");
         }
 
         if (!IsName(settings.ServerId.Value))
         {
-            throw reader.Wrong("akka-raft.server-id", $"{NameInWords} is expected");
+            throw reader.Wrong("akka-raft.server-id", $"{NameText} is expected");
         }
     }
 
@@ -110,12 +100,12 @@ internal static class SettingsChecks
         const string key = "akka-raft.members";
         if (settings.Members.FirstOrDefault(member => !IsName(member.Id.Value)) is { } nameless)
         {
-            throw reader.Wrong(key, $"'{nameless.Id}' is not {NameInWords}");
+            throw reader.Wrong(key, $"'{nameless.Id}' is not {NameText}");
         }
 
         if (settings.Members.GroupBy(member => member.Id).FirstOrDefault(group => group.Count() > 1) is { } same)
         {
-            throw reader.Wrong(key, $"{same.Key} stands there more than once; each server needs an id of its own");
+            throw reader.Wrong(key, $"{same.Key} appears more than once. Give each server its own id");
         }
 
         if (settings.Discovery == MemberDiscovery.Cluster)
@@ -127,7 +117,7 @@ internal static class SettingsChecks
             CheckAddresses(reader, key, settings.Members);
             if (settings.AutoJoin)
             {
-                throw reader.Wrong("akka-raft.auto-join", "it needs akka-raft.discovery = cluster: else no server is discovered that may join");
+                throw reader.Wrong("akka-raft.auto-join", "it needs akka-raft.discovery = cluster to discover new servers");
             }
         }
 
@@ -153,7 +143,7 @@ internal static class SettingsChecks
             if (!ActorPath.TryParse(member.ServerPath, out _))
             {
                 throw reader.Wrong(
-                    key, $"'{member.Address}', where {member.Id} is to be reached, is no address such as akka.tcp://raft@127.0.0.1:5001");
+                    key, $"the address '{member.Address}' of {member.Id} is invalid. Use the form akka.tcp://raft@127.0.0.1:5001");
             }
 
             CheckAddress(reader, member);
@@ -167,7 +157,7 @@ internal static class SettingsChecks
         var addresses = members.Select(member => ActorPath.Parse(member.ServerPath).Address).Distinct().ToList();
         if (addresses.FirstOrDefault(one => addresses.Exists(other => NodeAddress.IsAlias(one, other))) is { } alias)
         {
-            throw reader.Wrong(key, $"{alias.Host}:{alias.Port} is there under two names: a node has one protocol and one system's name");
+            throw reader.Wrong(key, $"{alias.Host}:{alias.Port} appears under two names. Use one protocol and system name per node");
         }
     }
 
@@ -192,12 +182,12 @@ internal static class SettingsChecks
         var protocol = reader.Config.GetBoolean(TlsKey) ? "akka.ssl.tcp" : "akka.tcp";
         if (address.Protocol != protocol)
         {
-            throw reader.Wrong("akka-raft.members", $"with {TlsKey} as it is the address of {member.Id} must begin with {protocol}://");
+            throw reader.Wrong("akka-raft.members", $"{TlsKey} requires the address of {member.Id} to begin with {protocol}://");
         }
     }
 
     private static string NamesIn(IReadOnlyList<RaftMember> members) =>
-        members.Count == 0 ? "nobody" : string.Join(", ", members.Select(member => member.Id));
+        members.Count == 0 ? "an empty list" : string.Join(", ", members.Select(member => member.Id));
 
     private static void CheckTimes(SettingsReader reader, RaftSettings settings)
     {
@@ -212,7 +202,7 @@ internal static class SettingsChecks
             "akka-raft.max-write-stall", protocol.MaxWriteStall, "akka-raft.election-timeout-max", protocol.ElectionTimeoutMax);
         if (protocol is { LeaseReads: LeaseReads.On, CheckQuorum: false })
         {
-            throw reader.Wrong("akka-raft.lease-reads", "it needs akka-raft.check-quorum = on: else a leader's lease binds nobody");
+            throw reader.Wrong("akka-raft.lease-reads", "it needs akka-raft.check-quorum = on, or other servers ignore the lease");
         }
 
         if (protocol.ElectionTimeoutMin < 2 * protocol.HeartbeatInterval)
@@ -220,11 +210,11 @@ internal static class SettingsChecks
             throw reader.Wrong(
                 "akka-raft.election-timeout-min",
                 "it must be at least two heartbeats, and akka-raft.heartbeat-interval is "
-                + SettingsReader.InWords(protocol.HeartbeatInterval));
+                + SettingsReader.ToText(protocol.HeartbeatInterval));
         }
     }
 
-    /// <summary>Akka.Remote drops what does not fit into a frame, so nothing may be let in that does not.</summary>
+    /// <summary>Akka.Remote drops messages that exceed the frame size.</summary>
     public static void CheckFrame(SettingsReader reader, int maxBatchBytes, int maxCommandBytes, int snapshotChunkBytes = 0)
     {
         var room = FrameBytes(reader) - EnvelopeBytes;
@@ -237,12 +227,12 @@ internal static class SettingsChecks
             if (sizeBytes > room)
             {
                 throw reader.Wrong(
-                    key, $"it must not be above {room} bytes, which is {FrameKey} less {EnvelopeBytes} bytes for what surrounds it");
+                    key, $"it must not be above {room} bytes, which is {FrameKey} minus {EnvelopeBytes} bytes of overhead");
             }
         }
     }
 
-    /// <summary>With less room than one entry takes, that command would be told to come again for ever.</summary>
+    /// <summary>A limit smaller than one entry would reject that command as overloaded forever.</summary>
     private static void CheckBounds(SettingsReader reader, RaftSettings settings)
     {
         var least = (long)settings.Protocol.MaxCommandBytes + EntryBytes;
@@ -254,7 +244,7 @@ internal static class SettingsChecks
             if (sizeBytes < least)
             {
                 throw reader.Wrong(
-                    key, $"it must not be below {least} bytes: akka-raft.max-command-size and {EntryBytes} bytes for the entry around it");
+                    key, $"it must not be below {least} bytes: akka-raft.max-command-size plus {EntryBytes} bytes of overhead");
             }
         }
     }
@@ -281,7 +271,7 @@ internal static class SettingsChecks
             && !provider.Contains("cluster", StringComparison.OrdinalIgnoreCase))
         {
             throw new RaftConfigurationException(
-                "akka.actor.provider", $"'{provider}'", "it must be 'remote' for members on other addresses to be reached");
+                "akka.actor.provider", $"'{provider}'", "it must be 'remote' to reach members at other addresses");
         }
 
         if (HostOf(self) is { } host)
@@ -290,14 +280,16 @@ internal static class SettingsChecks
         }
     }
 
-    /// <summary>Akka.Remote listens on all interfaces where <c>hostname</c> is missing, and says nothing.</summary>
+    /// <summary>Akka.Remote silently listens on all interfaces if <c>hostname</c> is missing.</summary>
     private static void CheckHosts(SettingsReader reader, ServerId self, string host)
     {
         var bound = reader.Config.GetString(HostKey) ?? "";
         if (bound.Length == 0)
         {
             throw new RaftConfigurationException(
-                HostKey, "missing or empty", "the address to listen on is expected, such as 127.0.0.1: Akka.Remote would listen on all");
+                HostKey,
+                "missing or empty",
+                "the address to listen on is expected, such as 127.0.0.1: Akka.Remote would listen on all interfaces");
         }
 
         if (NodeAddress.WhyNotNormal(bound) is { } why)
@@ -311,7 +303,7 @@ internal static class SettingsChecks
             throw new RaftConfigurationException(
                 TlsKey,
                 "off",
-                $"{self} listens on {bound} and is reached at {host}, which is not loopback: turn TLS on, or say"
+                $"{self} listens on {bound} and is reached at {host}, which is not loopback. Turn TLS on, or set"
                 + " akka-raft.allow-plaintext = on");
         }
     }
@@ -325,7 +317,7 @@ internal static class SettingsChecks
         text.Length is > 0 and <= 64 && text.Any(char.IsAsciiLetterOrDigit)
         && text.All(character => char.IsAsciiLetterOrDigit(character) || character is '-' or '_' or '.');
 
-    /// <summary>The number of single-character edits between two words (Levenshtein).</summary>
+    /// <summary>Levenshtein distance.</summary>
     public static int Distance(string left, string right)
     {
         var row = Enumerable.Range(0, right.Length + 1).ToArray();

@@ -1,18 +1,14 @@
 using System.Globalization;
 using Akka.Configuration;
 using Akka.Configuration.Hocon;
-using AkkaRaft.Core;
 
-namespace AkkaRaft;
+namespace AkkaRaft.Settings;
 
-/// <summary>
-/// Reads values and turns whatever is wrong with one into a <see cref="RaftConfigurationException"/> that names its key.
-/// </summary>
 internal sealed class SettingsReader(Config config)
 {
     public Config Config { get; } = config;
 
-    public string Text(string key) => Read(key, () => Config.GetString(key) ?? "", "a text is expected");
+    public string Text(string key) => Read(key, () => Config.GetString(key) ?? "", "a string is expected");
 
     public bool Switch(string key) => Read(key, () => Config.GetBoolean(key), SettingsTable.Of<SwitchSetting>(key).Expected);
 
@@ -46,7 +42,6 @@ internal sealed class SettingsReader(Config config)
         return Bounded(setting, () => IsBeyondAll(Config.GetString(key)) ? -1 : Config.GetByteSize(key) ?? -1, setting.Least, setting.Most);
     }
 
-    /// <summary>A size of a key that is not AkkaRaft's, and has no row in the table.</summary>
     public long ForeignSize(string key)
     {
         const string expected = "a size above zero is expected, such as 128000b";
@@ -58,18 +53,17 @@ internal sealed class SettingsReader(Config config)
     {
         if (value < other)
         {
-            throw Wrong(key, $"it must not be below {otherKey}, which is {InWords(other)}");
+            throw Wrong(key, $"it must not be below {otherKey}, which is {ToText(other)}");
         }
     }
 
-    /// <summary>Members in any of the notations, in the order written; without an address where there is only an id.</summary>
     public IReadOnlyList<RaftMember> Members(string key)
     {
         return Read(key, ReadMembers, SettingsTable.Of<TextSetting>(key).Expected);
 
         IReadOnlyList<RaftMember> ReadMembers()
         {
-            // A list that is set behind an object does not replace it in Akka's configuration: the value is both, and the last counts.
+            // In Akka's HOCON, a list set after an object does not replace it. The value holds both, so use the last.
             return Config.GetValue(key)?.Values.LastOrDefault(part => part is HoconObject or HoconArray) switch
             {
                 HoconObject members =>
@@ -77,7 +71,7 @@ internal sealed class SettingsReader(Config config)
                 HoconArray list => [.. list.Select(element => element.IsString()
                     ? new RaftMember(new ServerId(element.GetString()), "")
                     : new RaftMember(new ServerId(TextOf(element.GetObject(), "id")), TextOf(element.GetObject(), "address")))],
-                _ => throw new FormatException("A text is no list of members."),
+                _ => throw new FormatException("The members must be a list or an object, not a string."),
             };
         }
 
@@ -87,10 +81,10 @@ internal sealed class SettingsReader(Config config)
 
     public RaftConfigurationException Wrong(string key, string expected, Exception? cause = null) => new(key, Raw(key), expected, cause);
 
-    public static string InWords(TimeSpan time) =>
+    public static string ToText(TimeSpan time) =>
         time.TotalSeconds >= 1 ? $"{time.TotalSeconds:0.###}s" : $"{time.TotalMilliseconds:0.###}ms";
 
-    /// <summary>Whether a size is so large that Akka's arithmetic would wrap around, and give a small one.</summary>
+    /// <summary>Detects sizes that would overflow in Akka's parser and come out small.</summary>
     private static bool IsBeyondAll(string? text)
     {
         var number = new string([.. (text ?? "").Trim().TakeWhile(character => char.IsAsciiDigit(character) || character == '.')]);

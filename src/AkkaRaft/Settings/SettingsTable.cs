@@ -1,23 +1,19 @@
-namespace AkkaRaft;
+namespace AkkaRaft.Settings;
 
-/// <summary>
-/// Every key of <c>reference.conf</c> with the smallest and the largest value that it takes. What is read is checked against this table,
-/// and <c>docs/guide/settings.md</c> prints it.
-/// </summary>
+/// <summary>The valid values of every key in <c>reference.conf</c>. The documentation prints this table.</summary>
 internal static class SettingsTable
 {
     private const long KiB = 1024;
     private const long TiB = KiB * KiB * KiB * KiB;
 
-    /// <summary>Akka's timers go no finer than this by much; anything shorter is a slip of the unit.</summary>
+    /// <summary>Anything shorter is probably a mistake in the unit.</summary>
     private static readonly TimeSpan Millisecond = TimeSpan.FromMilliseconds(1);
 
-    /// <summary>Longer than anything waits, and far from where sums of times would overflow.</summary>
+    /// <summary>Longer than any useful wait, and safe from overflow.</summary>
     private static readonly TimeSpan Day = TimeSpan.FromDays(1);
 
     private static readonly TextSetting Dispatcher = new("", "the path of a dispatcher's section");
 
-    /// <summary>Settings that had another name, by it; a node that still uses the old one is told the new one.</summary>
     public static readonly IReadOnlyDictionary<string, string> Renamed = new Dictionary<string, string>
     {
         ["akka-raft.clock-interval"] = "akka-raft.time-entry-interval",
@@ -26,11 +22,12 @@ internal static class SettingsTable
     /// <summary>The settings, in the order of <c>reference.conf</c>.</summary>
     public static readonly IReadOnlyList<Setting> All =
     [
-        new TextSetting("cluster-id", SettingsChecks.NameInWords),
-        new TextSetting("server-id", SettingsChecks.NameInWords) { Beyond = "one of `members`" },
+        new TextSetting("cluster-id", SettingsChecks.NameText),
+        new TextSetting("server-id", SettingsChecks.NameText) { Beyond = "one of `members`" },
         new TextSetting("members", "{ id = address, ... } or [ { id = ..., address = ... }, ... ] or [ id, ... ]")
         {
-            Beyond = "ids alone with `discovery = cluster`, and only then; each id and each address once; one spelling of each host; `akka.ssl.tcp` with TLS and `akka.tcp` without",
+            Beyond = "ids alone with `discovery = cluster`, and only then; each id and each address once;"
+                + " one spelling of each host; `akka.ssl.tcp` with TLS and `akka.tcp` without",
         },
         new SwitchSetting("join"),
         new ChoiceSetting("discovery", "static", "cluster") { Beyond = "`cluster` needs `akka.actor.provider = cluster`" },
@@ -106,7 +103,6 @@ internal static class SettingsTable
 
     private static readonly Dictionary<string, Setting> ByPath = All.ToDictionary(setting => setting.Path);
 
-    /// <summary>The setting of a full path.</summary>
     public static T Of<T>(string path)
         where T : Setting => (T)ByPath[path];
 

@@ -1,13 +1,10 @@
-namespace AkkaRaft;
+namespace AkkaRaft.Settings;
 
-/// <summary>The longest time that timers of .NET take; they throw an exception for a longer one.</summary>
+/// <summary>.NET timers throw for a delay of more than about 49 days.</summary>
 internal static class TimerLimit
 {
     private static readonly TimeSpan Longest = TimeSpan.FromDays(49);
 
-    /// <summary>
-    /// The time, or the longest that a timer takes. A caller for whom the difference matters reads the clock when the timer is due, and starts
-    /// it again.
-    /// </summary>
+    /// <summary>Caps the delay. To wait longer, check the clock when the timer fires and restart it.</summary>
     public static TimeSpan ForTimer(this TimeSpan time) => time < Longest ? time : Longest;
 }

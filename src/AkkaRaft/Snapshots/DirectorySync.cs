@@ -3,9 +3,7 @@ using System.Runtime.InteropServices;
 
 namespace AkkaRaft.Snapshots;
 
-/// <summary>
-/// Makes the names in a directory durable: without it a renamed file may have its old name after a power loss. Windows does so by itself.
-/// </summary>
+/// <summary>Syncs a directory so that a rename survives a power loss. Windows does not need this.</summary>
 internal static class DirectorySync
 {
     private const int ReadOnly = 0;

@@ -1,15 +1,11 @@
 using System.Security.Cryptography;
-using AkkaRaft.Server;
 
 namespace AkkaRaft.Snapshots;
 
-/// <summary>
-/// A file that comes to be under a temporary name and gets its own only when all of it is on the disk; its SHA-256 is taken on the way.
-/// What is not brought to its end is deleted.
-/// </summary>
+/// <summary>Writes and hashes a temporary file. Keep syncs and renames it; otherwise Dispose deletes it.</summary>
 internal sealed class DurableFile : ForwardStream
 {
-    /// <summary>So many bytes at a time are brought to the disk, so that no other file's fsync has to wait for many more.</summary>
+    /// <summary>Frequent syncs keep a large backlog from delaying the fsync of other files.</summary>
     private const int SyncEachBytes = 4 * 1024 * 1024;
 
     private readonly string _temporaryPath;
@@ -46,10 +42,9 @@ internal sealed class DurableFile : ForwardStream
         }
     }
 
-    /// <summary>The SHA-256 of what was written, in lower-case hexadecimal digits; nothing can be written behind it.</summary>
+    /// <summary>Resets the hash, so call it once, after the last write.</summary>
     public string Checksum() => Convert.ToHexStringLower(_hash.GetHashAndReset());
 
-    /// <summary>Brings all of it to the disk and gives it its name.</summary>
     public void Keep(string path)
     {
         CrashPoint.Reached(CrashPoint.AfterSnapshotWrite);
@@ -63,7 +58,7 @@ internal sealed class DurableFile : ForwardStream
         DirectorySync.Flush(folder);
         if (Path.GetDirectoryName(folder) is { } parent)
         {
-            // A sync of the folder says nothing of its own name, without which all that is in it is lost with the power.
+            // The folder's own name is durable only after its parent is synced.
             DirectorySync.Flush(parent);
         }
 

@@ -1,6 +1,5 @@
 namespace AkkaRaft.Snapshots;
 
-/// <summary>A stream that only goes forward.</summary>
 internal abstract class ForwardStream : Stream
 {
     public override bool CanSeek => false;
@@ -33,5 +32,40 @@ internal abstract class ForwardStream : Stream
 
     public override void Flush()
     {
+    }
+}
+
+/// <summary>Throws once its owner has stopped, which aborts background reads and writes.</summary>
+internal sealed class StoppableStream(Stream inner, StopSignal owner) : ForwardStream
+{
+    public override bool CanRead => inner.CanRead;
+
+    public override bool CanWrite => inner.CanWrite;
+
+    public override int Read(Span<byte> buffer)
+    {
+        owner.ThrowIfStopped();
+        return inner.Read(buffer);
+    }
+
+    public override void Write(ReadOnlySpan<byte> buffer)
+    {
+        owner.ThrowIfStopped();
+        inner.Write(buffer);
+    }
+}
+
+internal sealed class StopSignal
+{
+    private volatile bool _hasStopped;
+
+    public void Stop() => _hasStopped = true;
+
+    public void ThrowIfStopped()
+    {
+        if (_hasStopped)
+        {
+            throw new OperationCanceledException("The server has stopped.");
+        }
     }
 }

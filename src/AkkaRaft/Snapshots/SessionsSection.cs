@@ -1,11 +1,8 @@
-using AkkaRaft.Client;
-using AkkaRaft.Core.Sessions;
-using AkkaRaft.Serialization;
 using Google.Protobuf;
 
 namespace AkkaRaft.Snapshots;
 
-/// <summary>The clients' sessions in a snapshot: each session, and behind it its answers, one at a time, as they may be many.</summary>
+/// <summary>Stores each session followed by its answers. Answers are separate messages, because there can be many.</summary>
 internal static class SessionsSection
 {
     public static void Write(SessionsCapture<Answer> capture, Stream target)
@@ -17,7 +14,7 @@ internal static class SessionsSection
             foreach (var (sequence, answer) in session.Answers.OrderBy(pair => pair.Key))
             {
                 output.WriteMessage(
-                    new Serialization.Proto.SnapshotAnswer { Sequence = sequence, Answer = AnswerSchema.WriteAnswer(answer) });
+                    new Wire.Proto.SnapshotAnswer { Sequence = sequence, Answer = AnswerSchema.WriteAnswer(answer) });
             }
         }
     }
@@ -27,7 +24,7 @@ internal static class SessionsSection
         var sessions = new List<SessionCapture<Answer>>();
         while (TryReadMessage(source, out var bytes))
         {
-            var session = Serialization.Proto.SnapshotSession.Parser.ParseFrom(bytes);
+            var session = Wire.Proto.SnapshotSession.Parser.ParseFrom(bytes);
             var answers = new Dictionary<long, Answer>();
             for (var left = Checked.Number(session.Answers); left > 0; left--)
             {
@@ -36,7 +33,7 @@ internal static class SessionsSection
                     throw new InvalidDataException($"Answers of session {session.Id} are missing in the snapshot.");
                 }
 
-                var kept = Serialization.Proto.SnapshotAnswer.Parser.ParseFrom(bytes);
+                var kept = Wire.Proto.SnapshotAnswer.Parser.ParseFrom(bytes);
                 answers.Add(Checked.Number(kept.Sequence), AnswerSchema.ReadAnswer(Checked.Present(kept.Answer)));
             }
 
@@ -51,9 +48,9 @@ internal static class SessionsSection
         return new SessionsCapture<Answer>(clock, sessions);
     }
 
-    private static Serialization.Proto.SnapshotSession HeadOf(SessionCapture<Answer> session)
+    private static Wire.Proto.SnapshotSession HeadOf(SessionCapture<Answer> session)
     {
-        var head = new Serialization.Proto.SnapshotSession
+        var head = new Wire.Proto.SnapshotSession
         {
             Id = session.Id.Value,
             Timeout = session.Timeout.Ticks,
@@ -82,7 +79,7 @@ internal static class SessionsSection
 
             if (value < 0 || shift > 28)
             {
-                throw new InvalidDataException("The sessions of the snapshot are cut short.");
+                throw new InvalidDataException("The sessions in the snapshot are truncated.");
             }
 
             length |= (value & 0x7f) << shift;

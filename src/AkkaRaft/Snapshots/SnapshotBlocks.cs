@@ -1,9 +1,8 @@
 using System.Buffers.Binary;
-using AkkaRaft.Serialization;
 
 namespace AkkaRaft.Snapshots;
 
-/// <summary>What a block of a snapshot's file is part of; the numbers are in the files.</summary>
+/// <summary>These values are stored on disk.</summary>
 internal enum SnapshotBlock : byte
 {
     Header = 1,
@@ -12,12 +11,11 @@ internal enum SnapshotBlock : byte
     End = 4,
 }
 
-/// <summary>The layout of a snapshot's file (<c>snapshot.proto</c> describes it).</summary>
+/// <summary>See <c>snapshot.proto</c> for the file format.</summary>
 internal static class SnapshotLayout
 {
     public const int FormatVersion = 1;
 
-    /// <summary>The most bytes in a block: so many are in memory at a time.</summary>
     public const int MaxBlockBytes = 64 * 1024;
 
     public const int BlockHeadBytes = 1 + sizeof(int);
@@ -27,7 +25,6 @@ internal static class SnapshotLayout
     public static ReadOnlySpan<byte> Magic => "AKRFSNAP"u8;
 }
 
-/// <summary>Writes blocks.</summary>
 internal sealed class SnapshotBlockWriter(Stream file)
 {
     private readonly byte[] _block = new byte[SnapshotLayout.BlockHeadBytes + SnapshotLayout.MaxBlockBytes + SnapshotLayout.ChecksumBytes];
@@ -60,7 +57,7 @@ internal sealed class SnapshotBlockWriter(Stream file)
         Write(SnapshotBlock.End, count);
     }
 
-    /// <summary>A stream whose bytes become blocks of a kind; the last when it is disposed.</summary>
+    /// <summary>Disposing the stream writes the section's last block.</summary>
     public Stream Section(SnapshotBlock kind) => new BufferedStream(new SectionStream(this, kind), SnapshotLayout.MaxBlockBytes);
 
     private sealed class SectionStream(SnapshotBlockWriter writer, SnapshotBlock kind) : ForwardStream
@@ -83,38 +80,34 @@ internal sealed class SnapshotBlockWriter(Stream file)
     }
 }
 
-/// <summary>Reads blocks and checks each of them.</summary>
 internal sealed class SnapshotBlockReader(Stream file)
 {
     private readonly byte[] _block = new byte[SnapshotLayout.BlockHeadBytes + SnapshotLayout.MaxBlockBytes + SnapshotLayout.ChecksumBytes];
     private int _length;
     private long _blocks;
 
-    /// <summary>The kind of the block that was read last.</summary>
     public SnapshotBlock Kind { get; private set; }
 
     public ReadOnlySpan<byte> Content => _block.AsSpan(SnapshotLayout.BlockHeadBytes, _length);
 
-    /// <exception cref="InvalidDataException">It is no snapshot, or of a newer version.</exception>
     public void ReadFileHead()
     {
         Span<byte> head = stackalloc byte[SnapshotLayout.FileHeadBytes];
         Fill(head);
         if (!head.StartsWith(SnapshotLayout.Magic))
         {
-            throw new InvalidDataException("The file is no snapshot of AkkaRaft's.");
+            throw new InvalidDataException("The file is not an AkkaRaft snapshot.");
         }
 
         var version = BinaryPrimitives.ReadInt32LittleEndian(head[SnapshotLayout.Magic.Length..]);
         if (version is < 1 or > SnapshotLayout.FormatVersion)
         {
             throw new InvalidDataException(
-                $"The snapshot is in format {version}, and this version of AkkaRaft reads up to {SnapshotLayout.FormatVersion}: "
+                $"The snapshot is in format {version}, but this version of AkkaRaft reads up to {SnapshotLayout.FormatVersion}: "
                 + "it was written by a newer one.");
         }
     }
 
-    /// <exception cref="InvalidDataException">The block is damaged.</exception>
     public void Read()
     {
         const int head = SnapshotLayout.BlockHeadBytes;
@@ -129,23 +122,21 @@ internal sealed class SnapshotBlockReader(Stream file)
         var checksum = BinaryPrimitives.ReadUInt32LittleEndian(_block.AsSpan(head + _length));
         if (checksum != Crc32C.Of(_block.AsSpan(0, head + _length)))
         {
-            throw new InvalidDataException($"Block {_blocks} of the snapshot is damaged: its checksum is not that of its bytes.");
+            throw new InvalidDataException($"Block {_blocks} of the snapshot is damaged: its checksum does not match.");
         }
 
         Kind = (SnapshotBlock)_block[0];
         _blocks++;
     }
 
-    /// <summary>The blocks of a kind from the present one on, as a stream.</summary>
     public Stream Section(SnapshotBlock kind) => new SectionStream(this, kind);
 
-    /// <exception cref="InvalidDataException">The file does not end here as it should.</exception>
     public void ExpectEnd()
     {
         if (Kind != SnapshotBlock.End || _length != sizeof(long)
             || BinaryPrimitives.ReadInt64LittleEndian(Content) != _blocks - 1 || file.ReadByte() >= 0)
         {
-            throw new InvalidDataException($"The snapshot does not end behind its {_blocks} blocks as it should.");
+            throw new InvalidDataException($"The snapshot does not end correctly after {_blocks} blocks.");
         }
     }
 
@@ -157,7 +148,7 @@ internal sealed class SnapshotBlockReader(Stream file)
         }
         catch (EndOfStreamException cause)
         {
-            throw new InvalidDataException($"The snapshot is cut short behind block {_blocks}.", cause);
+            throw new InvalidDataException($"The snapshot is truncated after block {_blocks}.", cause);
         }
     }
 

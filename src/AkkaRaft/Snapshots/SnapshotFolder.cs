@@ -1,15 +1,10 @@
 using System.Runtime.Serialization;
 using System.Security.Cryptography;
-using AkkaRaft.Core;
-using AkkaRaft.Server;
 using Google.Protobuf;
 
 namespace AkkaRaft.Snapshots;
 
-/// <summary>
-/// The folder that holds a server's snapshots, one file each. One server at a time may use it. A file is named after what is in it, so
-/// that two of them never share a name; what has not come to its end has another ending and is deleted at the next start.
-/// </summary>
+/// <summary>Holds one file per snapshot, named after its content. A lock file keeps other servers out.</summary>
 internal sealed class SnapshotFolder : IDisposable
 {
     public const string Ending = ".snapshot";
@@ -26,9 +21,6 @@ internal sealed class SnapshotFolder : IDisposable
         _lock = lockFile;
     }
 
-    /// <summary>Takes the folder, which is made if it is not there.</summary>
-    /// <exception cref="IOException">Another server uses it, or it cannot be used.</exception>
-    /// <exception cref="UnauthorizedAccessException">It cannot be written to.</exception>
     public static SnapshotFolder Open(string path)
     {
         var fullPath = Path.GetFullPath(path);
@@ -40,7 +32,7 @@ internal sealed class SnapshotFolder : IDisposable
         }
         catch (IOException cause)
         {
-            throw new IOException($"The folder {fullPath} is in use by another server: each needs one of its own.", cause);
+            throw new IOException($"The folder {fullPath} is in use by another server: each needs its own.", cause);
         }
     }
 
@@ -54,14 +46,10 @@ internal sealed class SnapshotFolder : IDisposable
     public DurableFile BeginReceived(SnapshotMetadata snapshot) =>
         new(Path.Combine(_path, Path.ChangeExtension(NameOf(snapshot), ReceivedEnding)));
 
-    /// <summary>Opens a snapshot's file; it may be deleted meanwhile.</summary>
     public static FileStream OpenToRead(string path) =>
         new(path, FileMode.Open, FileAccess.Read, FileShare.Read | FileShare.Delete, bufferSize: 0);
 
-    /// <summary>Why snapshots that the journal does not tell of must not be deleted as the rest of a killed server's, or null.</summary>
-    /// <param name="clusterId">The server's cluster.</param>
-    /// <param name="known">The snapshots that the journal tells of.</param>
-    /// <param name="journalIsEmpty">Whether the journal tells of nothing at all.</param>
+    /// <summary>Why unrecorded snapshots must not be deleted as leftovers of a crash, or null if they can be.</summary>
     public string? WhyForeign(string clusterId, IReadOnlyList<SnapshotMetadata> known, bool journalIsEmpty)
     {
         var names = known.Select(NameOf).ToHashSet();
@@ -69,21 +57,20 @@ internal sealed class SnapshotFolder : IDisposable
         {
             if (journalIsEmpty)
             {
-                return $"a folder without snapshots is expected, as the journal is empty, and {file} is there. Check that the journal's"
+                return $"the journal is empty, but the folder contains the snapshot {file}. Check that the journal's"
                     + " settings point to this server's journal. If that is lost, move the snapshots aside: the server gets its data from"
                     + " the other members. Keep the snapshots until then, as they may be the last copy";
             }
 
             if (ClusterOf(file) is { } found && found != clusterId)
             {
-                return $"{file} is a snapshot of the cluster '{found}', and the server is of '{clusterId}'";
+                return $"{file} is a snapshot of the cluster '{found}', but the server belongs to '{clusterId}'";
             }
         }
 
         return null;
     }
 
-    /// <summary>Deletes what a server that was killed has left behind, and all snapshots that its journal does not tell of.</summary>
     public void DeleteOrphans(IReadOnlyList<SnapshotMetadata> known)
     {
         var names = known.Select(NameOf).ToHashSet();
@@ -93,9 +80,7 @@ internal sealed class SnapshotFolder : IDisposable
         }
     }
 
-    /// <summary>
-    /// Deletes snapshots that are no longer needed. One of the newest index or a later one stays: the server may not know about it yet.
-    /// </summary>
+    /// <summary>Also keeps snapshots at or after the newest needed index, because the server may not have recorded them yet.</summary>
     public void DeleteAllBut(IReadOnlyList<SnapshotMetadata> needed)
     {
         if (needed.Count == 0)
@@ -115,8 +100,6 @@ internal sealed class SnapshotFolder : IDisposable
         }
     }
 
-    /// <summary>Reads the whole file of a snapshot and compares it with what the journal says of it.</summary>
-    /// <returns>What is wrong with it, in words, or null when it is good.</returns>
     public string? WhatIsWrongWith(SnapshotMetadata snapshot)
     {
         var path = PathOf(snapshot);
@@ -143,7 +126,6 @@ internal sealed class SnapshotFolder : IDisposable
 
     public void Dispose() => _lock.Dispose();
 
-    /// <summary>The cluster that a snapshot is of, or null where its file does not say that.</summary>
     private static string? ClusterOf(string path)
     {
         using var file = OpenToRead(path);

@@ -1,13 +1,9 @@
 using System.Diagnostics;
 using Akka.Actor;
-using AkkaRaft.Core;
 
 namespace AkkaRaft.Snapshots;
 
-/// <summary>
-/// Does all that touches snapshots' files, on a thread of its own, so that no mailbox waits for a disk: the server's goes on while parts
-/// are read and stored here. A snapshot of the server's own is written beside that, on another thread, as it takes long.
-/// </summary>
+/// <summary>Handles snapshot files on its own thread. Writing a new snapshot is slow, so that runs on a separate thread.</summary>
 internal sealed class SnapshotStoreActor : ReceiveActor
 {
     private readonly string _path;
@@ -16,7 +12,7 @@ internal sealed class SnapshotStoreActor : ReceiveActor
     private readonly StopSignal _stopped = new();
     private readonly Dictionary<SnapshotMetadata, FileStream> _sent = [];
 
-    /// <summary>Snapshots that were sent to their end: a follower that asks from the beginning again may have found one damaged.</summary>
+    /// <summary>If a follower requests one of these again, the file may be damaged, so it is verified again.</summary>
     private readonly HashSet<SnapshotMetadata> _sentToEnd = [];
 
     private SnapshotFolder? _folder;
@@ -33,16 +29,15 @@ internal sealed class SnapshotStoreActor : ReceiveActor
         Receive<DeleteUnneeded>(OnDelete);
     }
 
-    private SnapshotFolder Folder => _folder ?? throw new InvalidOperationException("The snapshots' folder is not open.");
+    private SnapshotFolder Folder => _folder ?? throw new InvalidOperationException("The snapshot folder is not open.");
 
     public static Props PropsOf(RaftSettings settings, SnapshotInWriting inWriting) =>
         Props.Create(() => new SnapshotStoreActor(settings.SnapshotDirectory, settings.ClusterId, inWriting))
             .WithDispatcher(settings.SnapshotDispatcher).WithMailbox("akka-raft.guarded-mailbox");
 
-    /// <inheritdoc />
     protected override void PostStop()
     {
-        // The next life must find neither the folder locked nor a writer in it.
+        // A restarted server must not find the folder locked or a writer still running.
         _stopped.Stop();
         _writing.Wait();
         _received?.File.Dispose();
@@ -62,16 +57,15 @@ internal sealed class SnapshotStoreActor : ReceiveActor
             }
 
             _folder.DeleteOrphans(open.Known);
+            List<string> faults = [.. open.Known.Reverse().Select(_folder.WhatIsWrongWith).TakeWhile(why => why is not null).OfType<string>()];
+            var latest = open.Known.SkipLast(faults.Count).LastOrDefault();
+            using var file = latest is null ? null : SnapshotFolder.OpenToRead(_folder.PathOf(latest));
+            Sender.Tell(new SnapshotsOpened(null, faults, file is null ? 1 : new SnapshotFileReader(file).Header.Rules));
         }
-        catch (Exception cause) when (cause is IOException or UnauthorizedAccessException)
+        catch (Exception cause) when (cause is IOException or UnauthorizedAccessException or InvalidDataException)
         {
             Sender.Tell(new SnapshotsOpened(cause.Message, []));
-            return;
         }
-
-        var faults = open.Known.Reverse().Select(_folder.WhatIsWrongWith).TakeWhile(fault => fault is not null).OfType<string>().ToList();
-        using var good = faults.Count < open.Known.Count ? SnapshotFolder.OpenToRead(_folder.PathOf(open.Known[^(faults.Count + 1)])) : null;
-        Sender.Tell(new SnapshotsOpened(null, faults, good is null ? 1 : new SnapshotFileReader(good).Header.Rules));
     }
 
     private void OnWrite(WriteSnapshot request)
@@ -102,7 +96,7 @@ internal sealed class SnapshotStoreActor : ReceiveActor
         }
         catch (Exception cause)
         {
-            // Whatever the state machine or the disk has met, the server can do without this snapshot, and says so.
+            // The server can continue without this snapshot, whatever the cause.
             return new SnapshotNotWritten(cause.Message);
         }
         finally
@@ -139,7 +133,6 @@ internal sealed class SnapshotStoreActor : ReceiveActor
         }
     }
 
-    /// <summary>The file of a snapshot that is being sent; all of it is checked before the first part goes out.</summary>
     private FileStream Sent(SnapshotMetadata snapshot)
     {
         if (!_sent.TryGetValue(snapshot, out var file))
@@ -180,7 +173,7 @@ internal sealed class SnapshotStoreActor : ReceiveActor
             var checksum = file.Checksum();
             if (checksum != chunk.Snapshot.Checksum)
             {
-                throw new InvalidDataException($"it has come with the SHA-256 {checksum} instead of {chunk.Snapshot.Checksum}");
+                throw new InvalidDataException($"its SHA-256 is {checksum} instead of {chunk.Snapshot.Checksum}");
             }
 
             file.Keep(Folder.PathOf(chunk.Snapshot));
@@ -194,7 +187,6 @@ internal sealed class SnapshotStoreActor : ReceiveActor
         }
     }
 
-    /// <summary>The file that a part belongs to; the first part begins it anew, in the place of what came before.</summary>
     private DurableFile Received(StoreSnapshotChunk chunk)
     {
         if (chunk.Offset == 0)
@@ -205,7 +197,7 @@ internal sealed class SnapshotStoreActor : ReceiveActor
 
         return _received is { } received && received.Snapshot == chunk.Snapshot && received.File.SizeBytes == chunk.Offset
             ? received.File
-            : throw new InvalidDataException($"what lies ahead of byte {chunk.Offset} has not come");
+            : throw new InvalidDataException($"the data before byte {chunk.Offset} has not arrived");
     }
 
     private void ForgetReceived()
@@ -240,4 +232,50 @@ internal sealed class SnapshotStoreActor : ReceiveActor
             }
         }
     }
+}
+
+/// <summary>Each snapshot request from the server's actor gets exactly one outcome.</summary>
+internal interface ISnapshotOutcome;
+
+/// <summary>Known lists the snapshots in the journal, oldest first.</summary>
+internal sealed record OpenSnapshots(IReadOnlyList<SnapshotMetadata> Known, bool JournalIsEmpty);
+
+/// <summary>Faults lists the unusable snapshots, newest first, up to the first good one.</summary>
+internal sealed record SnapshotsOpened(string? Refusal, IReadOnlyList<string> Faults, int Rules = 1);
+
+/// <summary>The receiver disposes the capture.</summary>
+internal sealed record WriteSnapshot(SnapshotHeader Header, SessionsCapture<Answer> Sessions, IStateCapture Capture);
+
+internal sealed record SnapshotWritten(SnapshotMetadata Snapshot, TimeSpan Took) : ISnapshotOutcome;
+
+internal sealed record SnapshotNotWritten(string Why) : ISnapshotOutcome;
+
+internal sealed record ReadChunk(SendSnapshotChunk Chunk);
+
+internal sealed record ChunkRead(SendSnapshotChunk Chunk, byte[] Data) : ISnapshotOutcome;
+
+internal sealed record ChunkNotRead(SendSnapshotChunk Chunk, string Why) : ISnapshotOutcome;
+
+internal sealed record StoreChunk(StoreSnapshotChunk Chunk);
+
+internal sealed record ChunkStored(SnapshotMetadata Snapshot, long UpTo) : ISnapshotOutcome;
+
+internal sealed record SnapshotStored(SnapshotMetadata Snapshot) : ISnapshotOutcome;
+
+internal sealed record SnapshotNotStored(SnapshotMetadata Snapshot, string Why) : ISnapshotOutcome;
+
+internal sealed record UnneededDeleted(string? Failure) : ISnapshotOutcome;
+
+internal sealed record DeleteUnneeded(IReadOnlyList<SnapshotMetadata> Needed);
+
+/// <summary>Exposes the progress of a snapshot write to other threads.</summary>
+internal sealed class SnapshotInWriting
+{
+    private volatile DurableFile? _file;
+
+    public long? WrittenBytes => _file?.SizeBytes;
+
+    public void Begin(DurableFile file) => _file = file;
+
+    public void End() => _file = null;
 }

@@ -1,6 +1,3 @@
-using AkkaRaft.Core;
-using AkkaRaft.Server;
-
 namespace AkkaRaft.StateMachine;
 
 /// <summary>
@@ -8,7 +5,7 @@ namespace AkkaRaft.StateMachine;
 /// Otherwise the server keeps voting and replicating until fixed code is deployed or the entry is skipped.
 /// </summary>
 internal sealed class PoisonedEntry(
-    ServerCore server, StateReports reports, StateMachineQueue queue, LeadershipTransfers transfers, RaftServerLogger log)
+    ServerCore server, StateReports reports, StateMachineQueue queue, TransferRequests transfers, RaftServerLogger log)
 {
     private (ApplyFailedException Cause, TimeSpan At, long Round)? _failure;
 
@@ -29,7 +26,6 @@ internal sealed class PoisonedEntry(
         }
     }
 
-    /// <exception cref="ApplyFailedException">The fault is this server's.</exception>
     public void Review()
     {
         if (_failure is not var (cause, at, round))
@@ -40,12 +36,13 @@ internal sealed class PoisonedEntry(
         var members = server.Configuration.Members.Union([reports.Self]).Order().ToList();
         var voters = server.Configuration.Voters;
 
-        // Members that skipped the entry are past it too. If this server lags behind them, the decision may still be on its way.
+        // Members that skipped the entry are past it too. If this server is lagging, the decision may not have arrived yet.
         var applied = voters.Where(voter => reports.Of(voter, round)?.LastApplied >= cause.Index).ToList();
         var isLagging = applied.Exists(voter => reports.Of(voter)!.LastApplied > server.CommitIndex) && reports.Failure is not null;
         if (applied.Count > voters.Length / 2 && !isLagging && !queue.IsRestoring)
         {
-            server.Failures.ReportFailure($"{cause.Message}; {string.Join(", ", applied)} applied it, so the fault is this server's", cause);
+            server.Failures.ReportFailure(
+                $"{cause.Message}; {string.Join(", ", applied)} applied it, so the fault is this server's", cause);
             throw cause;
         }
 

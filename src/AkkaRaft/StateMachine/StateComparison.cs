@@ -1,11 +1,8 @@
 using Akka.Actor;
-using AkkaRaft.Client;
-using AkkaRaft.Core;
-using AkkaRaft.Server;
 
 namespace AkkaRaft.StateMachine;
 
-/// <summary>Requests a <see cref="CompareStates"/> entry when one is due, and compares the digests that the members compute there.</summary>
+/// <summary>Requests <see cref="CompareStates"/> entries and compares the members' digests at those entries.</summary>
 internal sealed class StateComparison(
     RaftSettings settings, IServerPort server, StateReports reports, StateMachineDecisions decisions, Action<ServerId, LogIndex> reinstall,
     RaftServerLogger log)
@@ -87,8 +84,7 @@ internal sealed class StateComparison(
         }
     }
 
-    /// <summary>Judges by the latest index for which enough digests have arrived.</summary>
-    /// <param name="isOverdue">Whether to stop waiting for members that have not reported the latest digest.</param>
+    /// <summary>Compares at the latest index for which enough digests have arrived.</summary>
     public void Review(bool isOverdue)
     {
         var (members, voters) = (server.Configuration.Members.ToList(), server.Configuration.Voters);

@@ -1,18 +1,15 @@
 using Akka.Actor;
-using AkkaRaft.Core;
-using AkkaRaft.Json;
 
 namespace AkkaRaft.StateMachine;
 
 internal sealed record StateDigest(LogIndex Index, string Value) : IMonitorMessage;
 
-/// <summary>Computes digests for the monitor. A digest of a captured state is computed in the background, one at a time.</summary>
+/// <summary>Computes state digests. Captured states are hashed in the background, one at a time.</summary>
 internal sealed class StateDigests(IActorRef server)
 {
     private Task _running = Task.CompletedTask;
     private Task _queued = Task.CompletedTask;
 
-    /// <summary>The digest of the current state, or null if the state machine has neither a digest nor snapshots.</summary>
     public static string? Of(IStateMachine machine) => machine switch
     {
         IStateDigest own => own.Digest,
@@ -24,12 +21,12 @@ internal sealed class StateDigests(IActorRef server)
     {
         if (machine is IStateDigest own)
         {
-            // It is hashed again because a user's digest can have any length.
+            // Hash it again, because a user's digest can have any length.
             server.Tell(new StateDigest(index, $"{ValueDigest.Of(own.Digest):x32}"), ActorRefs.NoSender);
         }
         else if (machine is ISnapshotStateMachine snapshots && _running.IsCompleted)
         {
-            // With one running and one queued, this index is left out.
+            // At most one digest runs and one is queued; further indexes are skipped.
             var capture = snapshots.Capture();
             _running = _queued;
             _queued = _queued.ContinueWith(
@@ -40,7 +37,6 @@ internal sealed class StateDigests(IActorRef server)
         }
     });
 
-    /// <summary>The digest for a status, or null if there is none.</summary>
     public string? ForStatus(IStateMachine machine)
     {
         string? digest = null;

@@ -1,7 +1,4 @@
 using Akka.Actor;
-using AkkaRaft.Client;
-using AkkaRaft.Core;
-using AkkaRaft.Server;
 
 namespace AkkaRaft.StateMachine;
 
@@ -15,7 +12,7 @@ internal sealed class StateMachineDecisions(
 {
     private (DecideRequest Request, IActorRef Client, TimeSpan AskedAt, long Round)? _pending;
 
-    /// <summary>The round that asked which rules the members support. An older report may be of code that was rolled back since.</summary>
+    /// <summary>The round that asked for supported rules. Older reports may come from code that has since been rolled back.</summary>
     private long? _askedForRules;
 
     public void Submit(DecideRequest request, IActorRef client)
@@ -49,7 +46,7 @@ internal sealed class StateMachineDecisions(
     public void OnTick()
     {
         if (settings.ActivateRules && server.Role == RaftRole.Leader && reports.IsCurrent && reports.FailedAt == LogIndex.Zero
-            && reports.Of(reports.Self)!.LatestRules > reports.Applied.Rules)
+            && reports.LatestRules > reports.Applied.Rules)
         {
             reports.Exchange();
             _askedForRules = reports.Round;
@@ -85,7 +82,8 @@ internal sealed class StateMachineDecisions(
         _pending = null;
         var why = missing.Length > 0
             ? $"every member must agree, but there is no answer from {missing}: start or remove {missing} first"
-            : server.Configuration.Members.Select(member => WhyNot(request.Decision, reports.Of(member)!)).OfType<string>().FirstOrDefault();
+            : server.Configuration.Members.Select(member => WhyNot(request.Decision, reports.Of(member)!))
+                .OfType<string>().FirstOrDefault();
         if (why is null)
         {
             proposals.Propose(request.Decision, client, request.Id);

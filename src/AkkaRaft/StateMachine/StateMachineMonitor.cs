@@ -1,5 +1,3 @@
-using AkkaRaft.Server;
-
 namespace AkkaRaft.StateMachine;
 
 internal interface IMonitorMessage;
@@ -15,8 +13,13 @@ internal sealed class StateMachineMonitor(
 
     public void Start() => server.StartTimer(nameof(StateMachineMonitor), new Tick(), Interval);
 
-    public RaftStatus AddTo(RaftStatus status) =>
-        status with { StateMachineFailure = reports.Failure, Divergence = comparison.Divergence, Rules = reports.Applied.Rules };
+    public RaftStatus AddTo(RaftStatus status) => status with
+    {
+        StateMachineFailure = reports.Failure,
+        Divergence = comparison.Divergence,
+        Rules = reports.Applied.Rules,
+        LatestRules = reports.LatestRules,
+    };
 
     public void OnRoleChanged() => reports.InheritedUpTo = server.LastLogIndex;
 
@@ -78,7 +81,6 @@ internal sealed class StateMachineMonitor(
 
 internal sealed record ApplyFailed(ApplyFailedException Cause) : IMonitorMessage;
 
-/// <summary>The state was restored from a snapshot, or reinstalled from another member.</summary>
 internal sealed record StateReplaced(Core.LogIndex Index, bool IsReinstalled) : IMonitorMessage;
 
 internal sealed record ComparisonFailed(string What, Exception Cause) : IMonitorMessage;

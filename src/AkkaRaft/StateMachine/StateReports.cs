@@ -1,29 +1,16 @@
-using AkkaRaft.Client;
-using AkkaRaft.Core;
-using AkkaRaft.Serialization;
-using AkkaRaft.Server;
-
 namespace AkkaRaft.StateMachine;
 
-/// <summary>What a member reports about its state machine.</summary>
-/// <param name="Route">The cluster, the member and the receiver.</param>
-/// <param name="History">The member's history. Indexes of different histories cannot be compared.</param>
-/// <param name="LastApplied">The last entry that it has applied.</param>
-/// <param name="FailedAt">The entry that it failed to apply, or 0.</param>
-/// <param name="LatestRules">The latest version of the rules that its code supports.</param>
-/// <param name="Digests">Its latest digests, oldest first.</param>
-/// <param name="WantsReply">Whether the receiver must reply with its own report.</param>
+/// <summary>A member's report on its state machine. Indexes are comparable only within one history.</summary>
 internal sealed record StateReport(
-    Forwarding Route, long History, LogIndex LastApplied, LogIndex FailedAt, int LatestRules, IReadOnlyList<StateDigest> Digests, bool WantsReply)
+    Forwarding Route, long History, LogIndex LastApplied, LogIndex FailedAt, int LatestRules, IReadOnlyList<StateDigest> Digests,
+    bool WantsReply)
     : IRaftWireMessage, IMonitorMessage;
 
-/// <summary>Holds what is known about each member's state machine, and exchanges it with the other members.</summary>
 internal sealed class StateReports(
     RaftSettings settings, IServerPort server, PeerDirectory directory, MessageFilter filter, StateMachineFactory stateMachines)
 {
     private readonly Dictionary<ServerId, (StateReport Report, long Round)> _received = [];
 
-    /// <summary>Counts the exchanges.</summary>
     public long Round { get; private set; }
 
     public EntriesApplied Applied { get; set; } = new(LogIndex.Zero, NeedsTime: false, Sessions: 0);
@@ -39,19 +26,18 @@ internal sealed class StateReports(
     /// <summary>The end of the log when the role or the leader last changed.</summary>
     public LogIndex InheritedUpTo { get; set; }
 
-    /// <summary>Whether the replay of earlier terms is over.</summary>
     public bool IsCurrent => Applied.UpTo >= InheritedUpTo;
+
+    public int LatestRules => stateMachines.LatestRules;
 
     public ServerId Self => settings.ServerId;
 
     public IEnumerable<ServerId> OtherMembers => server.Configuration.Members.Where(member => member != Self);
 
-    /// <summary>A member's latest report, if it arrived in or after a round.</summary>
     public StateReport? Of(ServerId member, long since = 0) => member == Self ? ReportTo(Self, wantsReply: false)
         : _received.TryGetValue(member, out var latest) && latest.Round >= since ? latest.Report
         : null;
 
-    /// <summary>Sends this server's report to all other members, and asks for theirs.</summary>
     public void Exchange()
     {
         Round++;
@@ -66,7 +52,6 @@ internal sealed class StateReports(
         }
     }
 
-    /// <returns>Whether the report comes from a member.</returns>
     public bool Accept(StateReport report)
     {
         if (report.History != server.History || !server.Configuration.IsMember(report.Route.From) || !filter.Accepts(report.Route))

@@ -1,5 +1,5 @@
 using AkkaRaft.Core;
-using AkkaRaft.Node.Hosting;
+using AkkaRaft.Node.Commands;
 
 namespace AkkaRaft.Benchmarks.Clusters;
 
@@ -8,7 +8,7 @@ internal sealed class AkkaRaftCluster : BenchmarkCluster
 {
     private static readonly TimeSpan StatusPatience = TimeSpan.FromSeconds(2);
     private readonly List<string> _files = [];
-    private readonly Lazy<ClientSession> _session;
+    private readonly Lazy<ClusterConnection> _session;
     private readonly Scraper? _scraper;
 
     public AkkaRaftCluster(SystemUnderTest system, ClusterSettings settings)
@@ -43,7 +43,7 @@ internal sealed class AkkaRaftCluster : BenchmarkCluster
         }
 
         _scraper = system.IsScraped ? new Scraper(httpPorts) : null;
-        _session = new Lazy<ClientSession>(() => ClientSession.Start(Contacts, StatusPatience));
+        _session = new Lazy<ClusterConnection>(() => ClusterConnection.Start(Contacts, StatusPatience));
     }
 
     public override IReadOnlyList<string> Contacts { get; }

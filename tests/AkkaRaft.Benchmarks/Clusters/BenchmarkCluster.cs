@@ -123,7 +123,7 @@ internal abstract class BenchmarkCluster : IAsyncDisposable
             cancellation.ThrowIfCancellationRequested();
             if (_processes.FirstOrDefault(process => process is { IsRunning: false }) is { } ended)
             {
-                throw new BenchmarkException($"A node of {System.Label} has ended: {ended.LastWords}");
+                throw new BenchmarkException($"A node of {System.Label} has ended: {ended.LastOutput}");
             }
 
             try

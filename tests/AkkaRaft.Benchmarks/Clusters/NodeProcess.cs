@@ -43,7 +43,7 @@ internal sealed class NodeProcess : IDisposable
     public bool IsRunning => !_process.HasExited;
 
     /// <summary>What it printed last, in one line.</summary>
-    public string LastWords => string.Join(" / ", _lastLines);
+    public string LastOutput => string.Join(" / ", _lastLines);
 
     /// <summary>Ends the process at once, as <c>kill -9</c> does.</summary>
     public void Kill()

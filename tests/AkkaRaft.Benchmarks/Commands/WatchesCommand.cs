@@ -3,7 +3,7 @@ using AkkaRaft.Benchmarks.Clusters;
 using AkkaRaft.Benchmarks.Load;
 using AkkaRaft.Benchmarks.Machine;
 using AkkaRaft.Benchmarks.Reports;
-using AkkaRaft.Node.Hosting;
+using AkkaRaft.Node.Commands;
 
 namespace AkkaRaft.Benchmarks.Commands;
 
@@ -32,7 +32,7 @@ internal static class WatchesCommand
         await using var watched = await BenchmarkCluster.StartAsync(system, settings, cancellation);
         await using var quietLoad = await LoadProcess.StartAsync(quiet, keys: 1000, valueBytes: 256, cancellation);
         await using var watchedLoad = await LoadProcess.StartAsync(watched, keys: 1000, valueBytes: 256, cancellation);
-        await using var session = ClientSession.Start(await watched.LoadContactsAsync(cancellation), StoreClient.Timeout);
+        await using var session = ClusterConnection.Start(await watched.LoadContactsAsync(cancellation), StoreClient.Timeout);
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         await MeasureAsync(quiet, quietLoad);
         await MeasureAsync(watched, watchedLoad);
@@ -65,7 +65,7 @@ internal static class WatchesCommand
         }
     }
 
-    private static async Task WatchAsync(ClientSession session, string prefix, CancellationToken stop)
+    private static async Task WatchAsync(ClusterConnection session, string prefix, CancellationToken stop)
     {
         try
         {

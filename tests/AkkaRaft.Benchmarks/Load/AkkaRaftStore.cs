@@ -1,12 +1,12 @@
 using AkkaRaft.KeyValue;
-using AkkaRaft.Node.Hosting;
+using AkkaRaft.Node.Commands;
 
 namespace AkkaRaft.Benchmarks.Load;
 
 /// <summary>A <see cref="KeyValueClient"/> with the settings that any user gets, but for the timeout.</summary>
 internal sealed class AkkaRaftStore(IReadOnlyList<string> contacts) : IStoreClient
 {
-    private readonly ClientSession _session = ClientSession.Start(contacts, StoreClient.Timeout);
+    private readonly ClusterConnection _session = ClusterConnection.Start(contacts, StoreClient.Timeout);
 
     public async Task<long> SetAsync(string key, byte[] value, CancellationToken cancellation) =>
         (await _session.KeyValue.SetAsync(key, value, cancellationToken: cancellation)).Revision;

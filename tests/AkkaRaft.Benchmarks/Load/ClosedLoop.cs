@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
-using AkkaRaft.Node.Bench;
+using AkkaRaft.Node.Commands.Keys;
 
 namespace AkkaRaft.Benchmarks.Load;
 

@@ -1,6 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
-using AkkaRaft.Node.Bench;
+using AkkaRaft.Node.Commands.Keys;
 
 namespace AkkaRaft.Benchmarks.Load;
 

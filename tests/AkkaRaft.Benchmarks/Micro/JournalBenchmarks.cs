@@ -1,6 +1,6 @@
 using Akka.Actor;
 using Akka.Persistence;
-using AkkaRaft.Core;
+using AkkaRaft.Core.Log;
 using BenchmarkDotNet.Attributes;
 
 namespace AkkaRaft.Benchmarks.Micro;

@@ -1,7 +1,7 @@
 using Akka.Actor.Setup;
 using Akka.Configuration;
 using AkkaRaft.KeyValue;
-using AkkaRaft.Node.Hosting;
+using AkkaRaft.Node.Storage;
 
 namespace AkkaRaft.Benchmarks.Micro;
 

@@ -1,8 +1,10 @@
 using Akka.Actor;
 using AkkaRaft.Client;
 using AkkaRaft.Core;
-using AkkaRaft.Serialization;
-using AkkaRaft.Server;
+using AkkaRaft.Core.Log;
+using AkkaRaft.Core.Messages;
+using AkkaRaft.Peers;
+using AkkaRaft.Wire;
 using BenchmarkDotNet.Attributes;
 
 namespace AkkaRaft.Benchmarks.Micro;

@@ -35,7 +35,7 @@ internal static class Story
     public static Command Put(string text) => new(1, "put", System.Text.Encoding.UTF8.GetBytes(text));
 
     /// <summary>A log with an entry for each term given, from index 1 on.</summary>
-    public static IReadOnlyList<LogEntry> Log(params long[] terms) => LogFrom(1, terms);
+    public static IReadOnlyList<LogEntry> LogOfTerms(params long[] terms) => LogFrom(1, terms);
 
     /// <summary>
     /// Entries with an entry for each term given, from an index on. Entries of one index and term are equal wherever they are made.
@@ -59,7 +59,7 @@ internal static class Story
 
         if (log.Length > 0)
         {
-            state.Replay(new EntriesAppended(Log(log)));
+            state.Replay(new EntriesAppended(LogOfTerms(log)));
         }
 
         return state;

@@ -1,5 +1,4 @@
 using System.Text;
-using AkkaRaft.Core.Sessions;
 
 namespace AkkaRaft.Core.Tests.Sessions;
 
@@ -73,7 +72,7 @@ public sealed class SessionTableTests
     }
 
     [Fact]
-    public void No_more_answers_are_kept_than_the_limit()
+    public void Stored_answers_do_not_exceed_the_limit()
     {
         for (var sequence = 1; sequence <= SessionLimits.MaxUnacknowledged; sequence++)
         {
@@ -179,7 +178,7 @@ public sealed class SessionTableTests
     }
 
     [Fact]
-    public void Scenario_21_a_restored_table_knows_what_was_applied_before_the_snapshot()
+    public void A_restored_table_knows_what_was_applied_before_the_snapshot()
     {
         Apply(_table, 1, 0, "a");
         _table.AdvanceTime(TimeSpan.FromSeconds(40));

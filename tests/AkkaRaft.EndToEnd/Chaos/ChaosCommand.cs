@@ -3,7 +3,7 @@ using System.Runtime.InteropServices;
 using AkkaRaft.EndToEnd.Links;
 using AkkaRaft.EndToEnd.PowerLoss;
 using AkkaRaft.EndToEnd.Replacement;
-using AkkaRaft.Node.Hosting;
+using AkkaRaft.Node.Storage;
 
 namespace AkkaRaft.EndToEnd.Chaos;
 

@@ -1,4 +1,4 @@
-using AkkaRaft.Node.Hosting;
+using AkkaRaft.Node.Storage;
 
 namespace AkkaRaft.EndToEnd.Chaos;
 

@@ -1,6 +1,6 @@
 using System.Globalization;
 using System.Text;
-using AkkaRaft.Node.Hosting;
+using AkkaRaft.Node.Storage;
 
 namespace AkkaRaft.EndToEnd.Chaos;
 

@@ -1,5 +1,5 @@
+using AkkaRaft.Diagnostics;
 using AkkaRaft.EndToEnd.Harness;
-using AkkaRaft.Server;
 
 namespace AkkaRaft.EndToEnd.Chaos;
 

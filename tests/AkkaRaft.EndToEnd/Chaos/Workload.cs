@@ -1,5 +1,6 @@
 using AkkaRaft.KeyValue;
-using AkkaRaft.Node.Hosting;
+using AkkaRaft.KeyValue.Messages;
+using AkkaRaft.Node.Commands;
 using AkkaRaft.TestKit.Linearizability;
 
 namespace AkkaRaft.EndToEnd.Chaos;
@@ -17,7 +18,7 @@ internal sealed class Workload : IAsyncDisposable
 
     private readonly Lock _lock = new();
     private readonly CancellationTokenSource _stop = new();
-    private readonly List<ClientSession> _sessions = [];
+    private readonly List<ClusterConnection> _sessions = [];
     private readonly List<Chapter> _chapters = [new Chapter(0)];
     private readonly Availability _availability;
     private readonly Func<TimeSpan> _now;
@@ -34,7 +35,7 @@ internal sealed class Workload : IAsyncDisposable
         {
             if (client % ClientsPerSession == 0)
             {
-                _sessions.Add(ClientSession.Start(contacts, RequestTimeout));
+                _sessions.Add(ClusterConnection.Start(contacts, RequestTimeout));
             }
 
             var (session, name, random) = (_sessions[^1], $"client{client + 1}", new Random((seed * 1000) + client));

@@ -48,16 +48,16 @@ public sealed class ArgumentsTests
 
     /// <summary>The first four ended in a stack trace and exit code 134.</summary>
     [Theory]
-    [InlineData("Leave out what stands ahead of the host", "get", "k", "--contact", "http://127.0.0.1:4051")]
+    [InlineData("Remove the scheme before the host", "get", "k", "--contact", "http://127.0.0.1:4051")]
     [InlineData("Separate several by spaces", "get", "k", "--contact", "a:1,b:2")]
-    [InlineData("'abc' for --timeout is no number from 0.001 to 3600", "get", "k", "--timeout", "abc")]
+    [InlineData("'abc' for --timeout is not a number from 0.001 to 3600", "get", "k", "--timeout", "abc")]
     [InlineData("stale:200ms", "get", "k", "--consistency", "stale:0.00001ms")]
-    [InlineData("is another name of the node", "get", "k", "--contact", "127.0.0.1:1", "akka.tcp://other@127.0.0.1:1")]
+    [InlineData("is an alias of the node", "get", "k", "--contact", "127.0.0.1:1", "akka.tcp://other@127.0.0.1:1")]
     [InlineData("FILE must not be empty", "backup", "")]
     [InlineData("NODE must not be empty", "transfer", "")]
-    [InlineData("'abc' for --nodes is no whole number from 1 to 9", "cluster", "--nodes", "abc")]
-    [InlineData("'99999' for --port is no whole number from 1 to 65535", "node", "--config", "x", "--port", "99999")]
-    [InlineData("--contact takes all words behind it", "get", "--contact", "127.0.0.1:1", "k")]
+    [InlineData("'abc' for --nodes is not a whole number from 1 to 9", "cluster", "--nodes", "abc")]
+    [InlineData("'99999' for --port is not a whole number from 1 to 65535", "node", "--config", "x", "--port", "99999")]
+    [InlineData("--contact takes all arguments up to the next option", "get", "--contact", "127.0.0.1:1", "k")]
     [InlineData("akkaraft transfer [NODE]", "transfer", "a", "b")]
     public async Task Wrong_arguments_are_told_with_what_would_be_right(string words, params string[] arguments)
     {
@@ -80,7 +80,7 @@ public sealed class ArgumentsTests
 
         Assert.Equal(ExitCodes.WrongUse, exitCode);
         Assert.Contains($"{option} and", error);
-        Assert.Contains("exclude each other", error);
+        Assert.Contains("cannot be combined", error);
     }
 
     [Fact]
@@ -128,7 +128,7 @@ public sealed class ArgumentsTests
         var (exitCode, error) = await RunAsync(["get", null!]);
 
         Assert.Equal(ExitCodes.Fault, exitCode);
-        Assert.Contains("fault of akkaraft", error);
+        Assert.Contains("internal error", error);
         Assert.Contains("'get'", error);
         Assert.Single(error.Split('\n', StringSplitOptions.RemoveEmptyEntries));
     }

@@ -9,7 +9,7 @@ namespace AkkaRaft.EndToEnd.Commands;
 public sealed class BenchTests
 {
     [Fact]
-    public async Task It_counts_what_it_did_and_leaves_no_key_behind()
+    public async Task The_benchmark_counts_its_operations_and_removes_its_keys()
     {
         await using var cluster = TestCluster.Start();
         string[] contact = ["--timeout", "60", "--contact", .. cluster.Contacts];

@@ -1,5 +1,6 @@
 using AkkaRaft.EndToEnd.Harness;
 using AkkaRaft.Node.Hosting;
+using AkkaRaft.Node.Storage;
 
 namespace AkkaRaft.EndToEnd.Commands;
 
@@ -25,8 +26,8 @@ public sealed class ProgressTests
 
         var backup = await CommandLineRun.OnTerminalAsync(["backup", seen, .. contact]);
         Assert.True(backup.ExitCode == ExitCodes.Success, backup.Output);
-        Assert.Matches(@"gets the backup.*100%.*[0-9.]+ MiB/s.*[0-9]+:[0-9]+:[0-9]+", OneLine(backup));
-        Assert.Contains("reads the state", backup.Output);
+        Assert.Matches(@"downloading the backup.*100%.*[0-9.]+ MiB/s.*[0-9]+:[0-9]+:[0-9]+", OneLine(backup));
+        Assert.Contains("reading the state", backup.Output);
         Assert.Contains("read back and checked.", backup.Output);
 
         var piped = await CommandLineRun.RunAsync(["backup", silent, .. contact]);
@@ -38,12 +39,12 @@ public sealed class ProgressTests
         var json = await CommandLineRun.OnTerminalAsync(["snapshot", "take", "--json", .. contact]);
         Assert.Contains("{\"node\":\"node1\"", json.Output);
         Assert.DoesNotContain("MiB/s", json.Output);
-        Assert.DoesNotContain("takes a snapshot", json.Output);
+        Assert.DoesNotContain("is taking a snapshot", json.Output);
 
         await using var restored = TestCluster.Prepare(new TestClusterOptions { Nodes = 1, ClusterId = "restored" });
         var restore = await CommandLineRun.OnTerminalAsync("restore", seen, "--config", restored.Nodes[0].ConfigFile);
         Assert.True(restore.ExitCode == ExitCodes.Success, restore.Output);
-        Assert.Contains("writes the state", restore.Output);
+        Assert.Contains("writing the state", restore.Output);
     }
 
     private static string OneLine(CommandLineRun run) => run.Output.ReplaceLineEndings(" ");

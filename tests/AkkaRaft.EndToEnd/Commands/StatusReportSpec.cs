@@ -1,6 +1,7 @@
 using System.Text.Json;
 using AkkaRaft.Core;
-using AkkaRaft.Node.Commands;
+using AkkaRaft.Core.Leader;
+using AkkaRaft.Node.Commands.Monitoring;
 using Spectre.Console;
 
 namespace AkkaRaft.EndToEnd.Commands;
@@ -20,13 +21,13 @@ public sealed class StatusReportSpec
     }
 
     [Fact]
-    public void A_cluster_with_a_leader_says_who_leads_and_how_much_is_committed()
+    public void A_cluster_with_a_leader_shows_the_leader_and_how_much_is_committed()
     {
         NodeReport[] reports = [Report("node1", RaftRole.Leader, term: 3), Report("node2", RaftRole.Follower, term: 3), Silent("node3")];
 
         Assert.Equal(
-            "Cluster test: node1 leads in term 3, 2 of 3 voters answer. Entries committed a second: 120.",
-            ClusterSummary.Of(reports).InWords(120.4));
+            "Cluster test: node1 leads in term 3, 2 of 3 voters answer. Entries committed per second: 120.",
+            ClusterSummary.Of(reports).ToText(120.4));
         var cluster = JsonDocument.Parse(StatusReport.ToJson(reports)).RootElement.GetProperty("cluster");
         Assert.True(cluster.GetProperty("quorum").GetBoolean());
         Assert.Equal("node1", cluster.GetProperty("leader").GetString());
@@ -38,7 +39,7 @@ public sealed class StatusReportSpec
         var summary = ClusterSummary.Of([Report("node1", RaftRole.Leader, term: 3), Silent("node2"), Silent("node3")]);
 
         Assert.False(summary.HasQuorum);
-        Assert.Equal("Cluster test: no quorum. 1 of 3 voters answers, and 2 are needed: writes wait.", summary.InWords());
+        Assert.Equal("Cluster test: no quorum. 1 of 3 voters answers, and 2 are needed: writes wait.", summary.ToText());
     }
 
     [Fact]
@@ -46,7 +47,7 @@ public sealed class StatusReportSpec
     {
         var summary = ClusterSummary.Of([Report("node1", RaftRole.Candidate, term: 4), Report("node2", RaftRole.Follower, term: 3)]);
 
-        Assert.Equal("Cluster test: no leader in term 4. 2 of 3 voters answer: an election is to follow.", summary.InWords());
+        Assert.Equal("Cluster test: no leader in term 4. 2 of 3 voters answer: an election will follow.", summary.ToText());
     }
 
     [Fact]
@@ -57,12 +58,12 @@ public sealed class StatusReportSpec
 
         var summary = ClusterSummary.Of([candidate, Report("node2", RaftRole.Follower, term: 4), Silent("node3")]);
 
-        Assert.StartsWith("Cluster test: no leader in term 4. 2 of 3 voters answer, but node1 cannot reach node2: ", summary.InWords());
+        Assert.StartsWith("Cluster test: no leader in term 4. 2 of 3 voters answer, but node1 cannot reach node2: ", summary.ToText());
     }
 
     [Fact]
     public void A_cluster_of_which_no_node_answers_has_no_name() =>
-        Assert.Equal("No node answers.", ClusterSummary.Of([Silent("node1")]).InWords());
+        Assert.Equal("No node answers.", ClusterSummary.Of([Silent("node1")]).ToText());
 
     [Fact]
     public void A_followers_lag_is_what_the_leader_has_and_the_follower_has_not_confirmed()
@@ -88,7 +89,7 @@ public sealed class StatusReportSpec
         var (roomy, full) = (Report("node1", RaftRole.Leader, term: 3), Report("node2", RaftRole.Follower, term: 3));
         roomy = roomy with { Status = roomy.Status! with { FreeDiskBytes = 12_345_678_901 } };
         full = full with { Status = full.Status! with { FreeDiskBytes = 1000, IsDiskFull = true, LastFailure = "the journal was locked" } };
-        var ended = Silent("node3") with { Ended = "ended with 2", LastWords = "akkaraft: there is no file node3.conf" };
+        var ended = Silent("node3") with { Ended = "ended with 2", LastOutput = "akkaraft: there is no file node3.conf" };
 
         var rows = Rendered(StatusReport.ToTable([roomy, full, ended])).Split('\n');
 
@@ -131,7 +132,7 @@ public sealed class StatusReportSpec
             ClusterId = "test",
             Server = new ServerId(name),
             History = 1,
-            Membership = Membership.Voter,
+            Membership = MembershipStatus.Voter,
             Role = role,
             Term = new Term(term),
             LastLogIndex = LogIndex.Zero,

@@ -1,5 +1,6 @@
 using AkkaRaft.EndToEnd.Harness;
 using AkkaRaft.Node.Hosting;
+using AkkaRaft.Node.Storage;
 
 namespace AkkaRaft.EndToEnd.Configuration;
 

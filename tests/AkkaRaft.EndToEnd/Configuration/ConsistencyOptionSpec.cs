@@ -1,5 +1,5 @@
 using AkkaRaft.Core;
-using AkkaRaft.Node.Commands;
+using AkkaRaft.Node.Commands.Keys;
 
 namespace AkkaRaft.EndToEnd.Configuration;
 

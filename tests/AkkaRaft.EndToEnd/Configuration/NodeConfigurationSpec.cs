@@ -32,7 +32,7 @@ public sealed class NodeConfigurationSpec : IDisposable
     }
 
     [Fact]
-    public void A_file_wins_over_what_it_included_before_and_loses_to_what_it_includes_behind()
+    public void A_file_overrides_earlier_includes_and_is_overridden_by_later_ones()
     {
         Write("cluster.conf", "a { x = 2, y = 2, list = [3] }\nb = 2");
         var before = Write("before.conf", "include \"cluster.conf\"\na.x = 3, a.list = [4]\nb = 3");
@@ -107,20 +107,20 @@ public sealed class NodeConfigurationSpec : IDisposable
     [InlineData("a { b = 1 }\n}\nc = 2", "line 2, column 1", "a key is expected, not }")]
     [InlineData("{ a = 1 }", "line 1, column 1", "a key is expected, not {")]
     [InlineData("a = 1\nb = \"open\nc = 2", "line 2, column 5", "a value for b")]
-    [InlineData("a b c\nd = 1", "line 1, column 3", "'=' or '{' behind the key a")]
+    [InlineData("a b c\nd = 1", "line 1, column 3", "'=' or '{' after the key a")]
     [InlineData("a.b. = 1", "line 1, column 1", "a key without empty parts")]
     [InlineData("a =\nb = 2", "line 1, column 4", "a value for a")]
     [InlineData("a = [1, 2\nb = 3", "line 2, column 3", "',' or ']' in the list a")]
     [InlineData("a = [1, 2", "line 1, column 10", "',' or ']' in the list a")]
     [InlineData("a = ]", "line 1, column 5", "a value for a")]
-    [InlineData("a = 1\na += 2", "line 2, column 3", "'=' or '{' behind the key a")]
+    [InlineData("a = 1\na += 2", "line 2, column 3", "'=' or '{' after the key a")]
     [InlineData("a = 1, b = ${?HOME}", "line 1, column 12", "--set b=VALUE")]
-    [InlineData("a { x = 1 }\nb = ${a} { y = 2 }", "line 2, column 10", "a new line behind the value of b")]
-    [InlineData("a { x = 1 }, b = 2", "line 1, column 12", "a new line behind the value of a")]
-    [InlineData("a = akka.tcp://x@h:1", "line 1, column 13", "a new line behind the value of a")]
+    [InlineData("a { x = 1 }\nb = ${a} { y = 2 }", "line 2, column 10", "a new line after the value of b")]
+    [InlineData("a { x = 1 }, b = 2", "line 1, column 12", "a new line after the value of a")]
+    [InlineData("a = akka.tcp://x@h:1", "line 1, column 13", "a new line after the value of a")]
     [InlineData("a = 1\nb = ${no.such.value}", "line 2, column 5", "no.such.value")]
-    [InlineData("x { include \"cluster.conf\" }", "line 1, column 13", "'=' or '{' behind the key x.include")]
-    [InlineData("include file(\"cluster.conf\")", "line 1, column 9", "'=' or '{' behind the key include")]
+    [InlineData("x { include \"cluster.conf\" }", "line 1, column 13", "'=' or '{' after the key x.include")]
+    [InlineData("include file(\"cluster.conf\")", "line 1, column 9", "'=' or '{' after the key include")]
     public void What_Akka_would_take_for_something_else_is_refused(string text, string place, string expected)
     {
         var node = Write("node.conf", text);

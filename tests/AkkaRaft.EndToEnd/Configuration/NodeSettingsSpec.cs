@@ -39,7 +39,7 @@ public sealed class NodeSettingsSpec
     [InlineData("akka.remote.dot-netty.tcp.enable-ssl=on", false)]
     public void A_node_has_an_event_loop_unless_it_is_told_not_to_or_has_TLS(string setting, bool expected)
     {
-        var config = NodeRemoting.Behind(File(setting).Config);
+        var config = NodeRemoting.AddTo(File(setting).Config);
 
         Assert.Equal(expected, config.HasPath("akka.remote.dot-netty.tcp.transport-class"));
         Assert.Equal(expected, config.HasPath("akka-raft.state-machine-dispatcher"));

@@ -1,5 +1,7 @@
 using AkkaRaft.EndToEnd.Harness;
 using AkkaRaft.Node.Hosting;
+using AkkaRaft.Node.Inspection;
+using AkkaRaft.Node.Storage;
 
 namespace AkkaRaft.EndToEnd.Disks;
 

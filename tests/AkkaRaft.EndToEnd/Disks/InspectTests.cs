@@ -1,5 +1,6 @@
 using AkkaRaft.EndToEnd.Harness;
 using AkkaRaft.Node.Hosting;
+using AkkaRaft.Node.Inspection;
 
 namespace AkkaRaft.EndToEnd.Disks;
 
@@ -105,7 +106,7 @@ public sealed class InspectTests(NodeData data) : IClassFixture<NodeData>
     }
 
     [Fact]
-    public void An_older_snapshot_that_the_server_has_deleted_is_no_fault()
+    public void An_older_snapshot_that_the_server_has_deleted_is_not_a_fault()
     {
         using var folder = new TemporaryFolder();
         NodeData.Copy(data.Settled, folder.Path);

@@ -1,5 +1,6 @@
 using AkkaRaft.EndToEnd.Harness;
 using AkkaRaft.Node.Hosting;
+using AkkaRaft.Node.Inspection;
 
 namespace AkkaRaft.EndToEnd.Disks;
 
@@ -51,7 +52,7 @@ public sealed class JournalEndTests(NodeData data) : IClassFixture<NodeData>
     }
 
     [Fact]
-    public async Task A_journal_of_another_server_is_refused_and_is_no_damage()
+    public async Task A_journal_of_another_server_is_refused_and_not_treated_as_damage()
     {
         using var folder = new TemporaryFolder();
         NodeData.Copy(data.Killed, folder.Path);
@@ -71,6 +72,6 @@ public sealed class JournalEndTests(NodeData data) : IClassFixture<NodeData>
 
         var faults = DataDirectoryInspection.Of(folder.Path).Faults;
         Assert.Contains(faults, fault => fault.Contains("'node1' of the cluster 'end-to-end'", StringComparison.Ordinal));
-        Assert.Contains(faults, fault => fault.Contains(".snapshot: it is of the cluster 'end-to-end'", StringComparison.Ordinal));
+        Assert.Contains(faults, fault => fault.Contains(".snapshot: it belongs to the cluster 'end-to-end'", StringComparison.Ordinal));
     }
 }

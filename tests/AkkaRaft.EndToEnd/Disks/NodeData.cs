@@ -2,6 +2,8 @@ using Akka.Configuration;
 using AkkaRaft.EndToEnd.Harness;
 using AkkaRaft.Node.Configuration;
 using AkkaRaft.Node.Hosting;
+using AkkaRaft.Node.Inspection;
+using AkkaRaft.Node.Storage;
 using Microsoft.Data.Sqlite;
 
 namespace AkkaRaft.EndToEnd.Disks;

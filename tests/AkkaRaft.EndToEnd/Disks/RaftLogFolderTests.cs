@@ -1,6 +1,8 @@
 using AkkaRaft.EndToEnd.Harness;
 using AkkaRaft.Journal;
 using AkkaRaft.Node.Hosting;
+using AkkaRaft.Node.Inspection;
+using AkkaRaft.Node.Storage;
 
 namespace AkkaRaft.EndToEnd.Disks;
 
@@ -81,11 +83,11 @@ public sealed class RaftLogFolderTests(RaftLogData data) : IClassFixture<RaftLog
     }
 
     [Theory]
-    [InlineData("no folder", "missing or empty, and the data directory is not new", "There is no journal")]
-    [InlineData("no segments", "missing or empty, and the data directory is not new", "There is no journal")]
-    [InlineData("the first is missing", "segments are missing", "begins behind record")]
-    [InlineData("one between is missing", "is missing, and a later segment is there", "is missing, and a later segment is there")]
-    [InlineData("the last is cut short", "bytes long, and was made with", "bytes long, and was made with")]
+    [InlineData("no folder", "missing or empty, but the data directory is not new", "There is no journal")]
+    [InlineData("no segments", "missing or empty, but the data directory is not new", "There is no journal")]
+    [InlineData("the first is missing", "segments are missing", "begins after record")]
+    [InlineData("one between is missing", "is missing, but a later segment exists", "is missing, but a later segment exists")]
+    [InlineData("the last is cut short", "bytes long, but was created with", "bytes long, but was created with")]
     [InlineData("the last is empty", "does not begin with ARAFTLOG", "does not begin with ARAFTLOG")]
     [InlineData("the last is garbage", "does not begin with ARAFTLOG", "does not begin with ARAFTLOG")]
     [InlineData("two are exchanged", "it was renamed", "it was renamed")]
@@ -103,7 +105,7 @@ public sealed class RaftLogFolderTests(RaftLogData data) : IClassFixture<RaftLog
     }
 
     [Fact]
-    public async Task The_journal_folder_of_another_server_is_refused_and_is_no_damage()
+    public async Task The_journal_folder_of_another_server_is_refused_and_not_treated_as_damage()
     {
         using var folder = new TemporaryFolder();
         var directory = data.CopyTo(folder);
@@ -115,7 +117,7 @@ public sealed class RaftLogFolderTests(RaftLogData data) : IClassFixture<RaftLog
     }
 
     [Fact]
-    public async Task A_segment_of_another_server_is_refused_and_is_no_damage()
+    public async Task A_segment_of_another_server_is_refused_and_not_treated_as_damage()
     {
         using var folder = new TemporaryFolder();
         var directory = data.CopyTo(folder);
@@ -123,7 +125,7 @@ public sealed class RaftLogFolderTests(RaftLogData data) : IClassFixture<RaftLog
 
         var refusal = await Assert.ThrowsAsync<NodeException>(() => RaftLogData.StartOnAsync(directory));
 
-        Assert.Contains("is of the persistence id 'node9'", refusal.Message);
+        Assert.Contains("belongs to the persistence id 'node9'", refusal.Message);
         Assert.Contains(FaultsOf(directory), fault => fault.Contains("is a segment of 'node9'", StringComparison.Ordinal));
     }
 
@@ -140,7 +142,7 @@ public sealed class RaftLogFolderTests(RaftLogData data) : IClassFixture<RaftLog
     }
 
     [Fact]
-    public async Task Scenario_38_a_flipped_bit_in_an_earlier_segment_stops_the_server_and_its_status_says_where()
+    public async Task A_flipped_bit_in_an_earlier_segment_stops_the_server_and_its_status_says_where()
     {
         await using var cluster = TestCluster.Prepare(new TestClusterOptions { Nodes = 1, Journal = JournalKind.RaftLog });
         NodeData.Copy(data.Killed, cluster.DataFolder(0));
@@ -174,18 +176,18 @@ public sealed class RaftLogFolderTests(RaftLogData data) : IClassFixture<RaftLog
     }
 
     [Fact]
-    public async Task A_server_does_not_begin_anew_beside_its_journal_of_another_kind()
+    public async Task A_server_refuses_to_start_if_it_has_a_journal_of_another_kind()
     {
         using var folder = new TemporaryFolder();
         var directory = data.CopyTo(folder);
         var wanted = await Assert.ThrowsAsync<NodeException>(() =>
             RaftLogData.StartOnAsync(directory, "akka.persistence.journal.plugin=akka.persistence.journal.sql"));
-        Assert.Contains("in a raft-log, and the configuration wants akka.persistence.journal.sql", wanted.Message);
+        Assert.Contains("in a raft-log, but the configuration selects akka.persistence.journal.sql", wanted.Message);
 
         Directory.Delete(RaftLogSource.PathIn(directory), recursive: true);
         await File.WriteAllTextAsync(SqliteJournalSource.PathIn(directory), "SQLite format 3");
         var refused = await Assert.ThrowsAsync<NodeException>(() => RaftLogData.StartOnAsync(directory));
-        Assert.Contains("in SQLite, and the configuration wants akka.persistence.journal.raft-log", refused.Message);
+        Assert.Contains("in SQLite, but the configuration selects akka.persistence.journal.raft-log", refused.Message);
         Assert.False(Directory.Exists(RaftLogSource.PathIn(directory)), "A log was made.");
     }
 
@@ -198,7 +200,7 @@ public sealed class RaftLogFolderTests(RaftLogData data) : IClassFixture<RaftLog
         Directory.Move(RaftLogSource.PathIn(directory), elsewhere);
 
         var refusal = Assert.Throws<NodeException>(() => DataDirectoryInspection.Of(directory));
-        Assert.Contains("say --journal with its folder", refusal.Message);
+        Assert.Contains("pass --journal with its raft-log folder", refusal.Message);
         Assert.Empty(DataDirectoryInspection.Of(directory, elsewhere).Faults);
         Assert.Empty(DataDirectoryInspection.Of(directory, Path.Combine(elsewhere, RaftLogData.ServerId)).Faults);
         await RaftLogData.StartOnAsync(directory, $"akka.persistence.journal.raft-log.directory={elsewhere}");

@@ -2,9 +2,8 @@ using System.Threading.Channels;
 using Akka.Actor;
 using Akka.Configuration;
 using AkkaRaft.Client;
-using AkkaRaft.Core;
 using AkkaRaft.KeyValue;
-using AkkaRaft.Serialization;
+using AkkaRaft.Wire;
 
 namespace AkkaRaft.EndToEnd.Harness;
 

@@ -1,6 +1,9 @@
 using AkkaRaft.EndToEnd.Network;
 using AkkaRaft.KeyValue;
+using AkkaRaft.KeyValue.Messages;
+using AkkaRaft.Node.Commands;
 using AkkaRaft.Node.Hosting;
+using AkkaRaft.Node.Storage;
 
 namespace AkkaRaft.EndToEnd.Harness;
 
@@ -92,12 +95,12 @@ internal sealed class TestCluster : IAsyncDisposable
     public TestNetwork Network => _network ?? throw new InvalidOperationException("The cluster was started without a network.");
 
     /// <summary>A client of all nodes.</summary>
-    public ClientSession Session { get; }
+    public ClusterConnection Session { get; }
 
     public RaftClient Client => Session.Client;
 
     /// <summary>Starts another client of all nodes.</summary>
-    public ClientSession StartSession(TimeSpan timeout) => ClientSession.Start(Contacts, timeout, _options.Tls?.Identity());
+    public ClusterConnection StartSession(TimeSpan timeout) => ClusterConnection.Start(Contacts, timeout, _options.Tls?.Identity());
 
     /// <summary>
     /// Sets a key, again where it is not known whether the write happened: on a busy machine a leader may lose its lead.

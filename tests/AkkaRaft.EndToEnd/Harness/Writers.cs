@@ -1,7 +1,8 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
 using AkkaRaft.KeyValue;
-using AkkaRaft.Node.Hosting;
+using AkkaRaft.KeyValue.Messages;
+using AkkaRaft.Node.Commands;
 
 namespace AkkaRaft.EndToEnd.Harness;
 
@@ -13,7 +14,7 @@ internal sealed class Writers : IAsyncDisposable
     private readonly ConcurrentDictionary<string, string> _acknowledged = new();
     private readonly ConcurrentQueue<long> _acknowledgedAt = new();
     private readonly Lock _lock = new();
-    private readonly List<ClientSession> _sessions = [];
+    private readonly List<ClusterConnection> _sessions = [];
     private long _lastAcknowledgement = Stopwatch.GetTimestamp();
     private TimeSpan _longestGap;
     private readonly bool _withoutPause;

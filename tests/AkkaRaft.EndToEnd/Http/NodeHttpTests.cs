@@ -1,9 +1,9 @@
 using System.Net;
 using System.Net.Sockets;
 using System.Text.RegularExpressions;
-using AkkaRaft.Core;
 using AkkaRaft.EndToEnd.Harness;
 using AkkaRaft.Node.Hosting;
+using AkkaRaft.Node.Storage;
 
 namespace AkkaRaft.EndToEnd.Http;
 
@@ -15,12 +15,12 @@ public sealed partial class NodeHttpTests : IDisposable
     public void Dispose() => _http.Dispose();
 
     [Fact]
-    public async Task A_node_is_live_at_once_and_ready_with_a_leader_and_its_metrics_tell_of_a_leader_that_was_killed()
+    public async Task A_node_is_live_at_once_and_ready_with_a_leader_and_its_metrics_show_a_failover()
     {
         await using var cluster = Prepare(out var ports);
         cluster.StartNode(0);
         await AwaitAsync(ports[0], "/livez", HttpStatusCode.OK, "ok\n");
-        await AwaitAsync(ports[0], "/readyz", HttpStatusCode.ServiceUnavailable, "[-]leader failed: node1 knows no leader");
+        await AwaitAsync(ports[0], "/readyz", HttpStatusCode.ServiceUnavailable, "[-]leader failed: node1 has no leader");
         Assert.Contains("[+]server ok", await TextAsync(ports[0], "/readyz?verbose"));
 
         cluster.StartNode(1);

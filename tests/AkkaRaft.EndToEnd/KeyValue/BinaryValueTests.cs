@@ -1,5 +1,6 @@
 using System.Text.Json;
 using AkkaRaft.EndToEnd.Harness;
+using AkkaRaft.Node.Commands;
 using AkkaRaft.Node.Hosting;
 
 namespace AkkaRaft.EndToEnd.KeyValue;
@@ -26,7 +27,7 @@ public sealed class BinaryValueTests
         Assert.Equal(AllBytes, Succeeded(await CommandLineRun.RunAsync(["get", "from-file", "--raw", .. contact])).OutputBytes);
         var shown = Succeeded(await CommandLineRun.RunAsync(["get", "from-input", .. contact]));
         Assert.Equal("//4=\n", shown.Output);
-        Assert.Contains("no text: its 2 bytes are shown in base64", shown.Error);
+        Assert.Contains("not text: its 2 bytes are shown in base64", shown.Error);
         var json = JsonDocument.Parse(Succeeded(await CommandLineRun.RunAsync(["get", "from-input", "--json", .. contact])).Output);
         Assert.Equal("//4=", json.RootElement.GetProperty("valueBase64").GetString());
         Assert.False(json.RootElement.TryGetProperty("value", out _));
@@ -45,9 +46,9 @@ public sealed class BinaryValueTests
     [InlineData("set", "k", "\\0377\\0376")]
     [InlineData("get", "\\0377")]
     [InlineData("list", "\\0303")]
-    public async Task An_argument_whose_bytes_are_no_text_is_refused_before_anything_is_asked(params string[] arguments) =>
+    public async Task An_argument_that_is_not_text_is_refused_before_any_request(params string[] arguments) =>
         (await CommandLineRun.RunEscapedAsync([.. arguments, "--contact", "127.0.0.1:1"]))
-            .AssertRefused(ExitCodes.WrongUse, $"Argument {arguments.Length} is no text", "--file");
+            .AssertRefused(ExitCodes.WrongUse, $"Argument {arguments.Length} is not text", "--file");
 
     [Fact]
     public async Task A_value_may_begin_as_the_parser_s_response_files_do()
@@ -62,7 +63,7 @@ public sealed class BinaryValueTests
     [Theory]
     [InlineData("either VALUE or --file", "set", "k", "v", "--file", "f")]
     [InlineData("cannot be read", "set", "k", "--file", "no-such-file")]
-    [InlineData("do not go together", "get", "k", "--raw", "--json")]
+    [InlineData("cannot be combined", "get", "k", "--raw", "--json")]
     public async Task Wrong_use_is_told_in_one_line(string words, params string[] arguments) =>
         (await CommandLineRun.RunAsync(arguments)).AssertRefused(ExitCodes.WrongUse, words);
 

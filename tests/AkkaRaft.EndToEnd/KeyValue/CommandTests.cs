@@ -1,6 +1,6 @@
 using System.Text.Json;
 using AkkaRaft.EndToEnd.Harness;
-using AkkaRaft.Node.Hosting;
+using AkkaRaft.Node.Commands;
 
 namespace AkkaRaft.EndToEnd.KeyValue;
 
@@ -51,7 +51,7 @@ public sealed class CommandTests
         Assert.Contains("'nothing' has no value", (await RunAsync(cluster, 1, "get", "nothing")).Error);
         Assert.Contains("'nothing' had no value", (await RunAsync(cluster, 0, "delete", "nothing")).Output);
         Assert.Equal(
-            "akkaraft: Nothing was changed: nobody is no member; the members are node1.",
+            "akkaraft: Nothing was changed: nobody is not a member; the members are node1.",
             (await RunAsync(cluster, 1, "member", "remove", "nobody")).Error.Trim());
         (await CommandLineRun.RunAsync("get", "nothing", "--contact", $"localhost:{port}", "--timeout", "60"))
             .AssertRefused(1, "'nothing' has no value");
@@ -80,7 +80,7 @@ public sealed class CommandTests
     [Theory]
     [InlineData("one of --if-value", "cas", "k", "v")]
     [InlineData("either VALUE or --delete", "cas", "k", "--absent")]
-    [InlineData("is no time", "lease", "grant", "soon")]
+    [InlineData("is not a duration", "lease", "grant", "soon")]
     [InlineData("akkaraft lease grant TTL", "lease", "grant")]
     public async Task Wrong_use_is_told_in_one_line(string words, params string[] arguments) =>
         (await CommandLineRun.RunAsync(arguments)).AssertRefused(2, words);

@@ -1,5 +1,4 @@
-using AkkaRaft.KeyValue;
-using Tree = AkkaRaft.KeyValue.CopyOnWriteTree<string, string, AkkaRaft.KeyValue.OrdinalOrder>;
+using Tree = AkkaRaft.KeyValue.Store.CopyOnWriteTree<string, string, AkkaRaft.KeyValue.Store.OrdinalOrder>;
 
 namespace AkkaRaft.EndToEnd.KeyValue;
 

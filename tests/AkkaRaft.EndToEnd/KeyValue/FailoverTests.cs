@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using AkkaRaft.EndToEnd.Harness;
 using AkkaRaft.KeyValue;
-using AkkaRaft.Node.Hosting;
+using AkkaRaft.Node.Commands;
 
 namespace AkkaRaft.EndToEnd.KeyValue;
 
@@ -15,7 +15,7 @@ public sealed class FailoverTests
         const int writes = 60;
         await using var cluster = TestCluster.Start();
         var leader = await ClusterChecks.LeaderAsync(cluster);
-        await using var watcher = ClientSession.Start(cluster.Contacts, TimeSpan.FromSeconds(60));
+        await using var watcher = ClusterConnection.Start(cluster.Contacts, TimeSpan.FromSeconds(60));
         using var stop = new CancellationTokenSource(TimeSpan.FromMinutes(1));
         var seen = new List<KeyEvent>();
         var watching = WatchAsync(watcher.KeyValue, seen, $"w/{writes - 1}", stop.Token);
@@ -69,7 +69,7 @@ public sealed class FailoverTests
         await second.DisposeAsync();
         await third.DisposeAsync();
 
-        ClientSession Session() => ClientSession.Start(cluster.Contacts, TimeSpan.FromSeconds(60));
+        ClusterConnection Session() => ClusterConnection.Start(cluster.Contacts, TimeSpan.FromSeconds(60));
     }
 
     [Fact]

@@ -1,5 +1,7 @@
 using AkkaRaft.Core;
 using AkkaRaft.KeyValue;
+using AkkaRaft.KeyValue.Messages;
+using AkkaRaft.KeyValue.Store;
 
 namespace AkkaRaft.EndToEnd.KeyValue;
 
@@ -126,7 +128,7 @@ public sealed class KeyValueStoreSpec
     }
 
     [Fact]
-    public void A_key_that_is_set_anew_leaves_its_former_lease()
+    public void A_key_that_is_set_again_leaves_its_former_lease()
     {
         var (first, second) = (Grant(10), Grant(10));
         Apply(new SetKey("a", "1", first));

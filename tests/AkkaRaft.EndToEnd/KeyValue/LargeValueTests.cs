@@ -4,6 +4,7 @@ using Akka.Configuration;
 using AkkaRaft.Core;
 using AkkaRaft.EndToEnd.Harness;
 using AkkaRaft.KeyValue;
+using AkkaRaft.Node.Commands;
 using AkkaRaft.Node.Hosting;
 
 namespace AkkaRaft.EndToEnd.KeyValue;
@@ -48,7 +49,7 @@ public sealed class LargeValueTests
     }
 
     [Fact]
-    public async Task A_larger_value_is_refused_as_too_large_and_the_cluster_goes_on()
+    public async Task An_oversized_value_is_refused_and_the_cluster_continues()
     {
         await using var cluster = TestCluster.Start();
         await cluster.SetAsync("before", "kept");
@@ -71,7 +72,7 @@ public sealed class LargeValueTests
     }
 
     [Fact]
-    public async Task A_client_with_a_small_frame_is_told_so_and_goes_on()
+    public async Task A_client_with_a_small_frame_gets_an_error_and_continues()
     {
         await using var cluster = TestCluster.Start();
         await cluster.Session.KeyValue.SetAsync("large", Bytes(1));
@@ -88,7 +89,7 @@ public sealed class LargeValueTests
         using var store = KeyValueClient.Create(system, cluster.Contacts);
 
         var refused = await Assert.ThrowsAsync<QueryFailedException>(() => store.GetAsync("large"));
-        Assert.Contains("123904 fit into a frame of the client: raise its akka.remote.dot-netty.tcp.maximum-frame-size", refused.Message);
+        Assert.Contains("123904 fit into the client's frame: raise its akka.remote.dot-netty.tcp.maximum-frame-size", refused.Message);
         var rejected = await Assert.ThrowsAsync<ProposalRejectedException>(() => store.SetAsync("large", Bytes(2)));
         Assert.Contains("akka-raft.max-command-size is 123904", rejected.Message);
         await Eventually.IsTrueAsync("a small write of the same client", async () =>

@@ -2,8 +2,9 @@ using System.Runtime.Serialization;
 using Akka.Actor;
 using AkkaRaft.Client;
 using AkkaRaft.KeyValue;
-using AkkaRaft.Node.Hosting;
-using AkkaRaft.Serialization;
+using AkkaRaft.KeyValue.Messages;
+using AkkaRaft.KeyValue.Store;
+using AkkaRaft.Wire;
 
 namespace AkkaRaft.EndToEnd.KeyValue;
 
@@ -64,7 +65,7 @@ public sealed class SerializerSpec : IDisposable
     }
 
     [Fact]
-    public void A_key_that_is_no_text_is_refused_and_not_replaced_by_another()
+    public void A_key_that_is_not_text_is_refused_and_not_altered()
     {
         const string key = "half \ud800 a pair";
         IKeyValueMessage[] messages =
@@ -77,7 +78,7 @@ public sealed class SerializerSpec : IDisposable
     }
 
     [Fact]
-    public void A_request_without_a_command_is_no_command_to_a_server_that_knows_only_those()
+    public void An_empty_payload_cannot_be_decoded_as_a_command()
     {
         using var system = ActorSystem.Create("server", KeyValueConfiguration.DefaultConfig);
         Assert.Throws<SerializationException>(() => new PayloadCodec(system, allowJson: false).Decode(Payload.None));

@@ -1,5 +1,7 @@
 using AkkaRaft.Core;
 using AkkaRaft.KeyValue;
+using AkkaRaft.KeyValue.Messages;
+using AkkaRaft.KeyValue.Store;
 
 namespace AkkaRaft.EndToEnd.KeyValue;
 
@@ -12,7 +14,7 @@ public sealed class SnapshotSpec
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]
-    public void A_restored_store_goes_on_as_the_captured_one_does(int seed)
+    public void A_restored_store_behaves_like_the_captured_one(int seed)
     {
         var script = new StoreScript(seed);
         var original = new KeyValueStore(SmallLimits);
@@ -28,7 +30,7 @@ public sealed class SnapshotSpec
     }
 
     [Fact]
-    public void A_capture_is_written_as_it_was_taken_while_commands_go_on()
+    public void A_capture_is_unaffected_by_later_commands()
     {
         var script = new StoreScript(4);
         var store = new KeyValueStore(SmallLimits);
@@ -41,7 +43,7 @@ public sealed class SnapshotSpec
     }
 
     [Fact]
-    public void A_watcher_goes_on_at_a_restored_store_where_it_was()
+    public void A_watcher_resumes_at_its_position_on_a_restored_store()
     {
         var store = new KeyValueStore(SmallLimits);
         for (var i = 1; i <= 1_000; i++)

@@ -1,4 +1,6 @@
 using AkkaRaft.KeyValue;
+using AkkaRaft.KeyValue.Messages;
+using AkkaRaft.KeyValue.Store;
 
 namespace AkkaRaft.EndToEnd.KeyValue;
 

@@ -1,4 +1,5 @@
 using AkkaRaft.KeyValue;
+using AkkaRaft.KeyValue.Messages;
 
 namespace AkkaRaft.EndToEnd.KeyValue;
 

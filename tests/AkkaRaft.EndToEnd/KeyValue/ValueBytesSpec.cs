@@ -1,5 +1,7 @@
 using AkkaRaft.Core;
 using AkkaRaft.KeyValue;
+using AkkaRaft.KeyValue.Messages;
+using AkkaRaft.KeyValue.Store;
 using AkkaRaft.Node.Commands;
 
 namespace AkkaRaft.EndToEnd.KeyValue;
@@ -10,14 +12,14 @@ public sealed class ValueBytesSpec
     private static readonly byte[] NoText = [0xff, 0xfe];
 
     [Fact]
-    public void Bytes_that_are_no_text_are_kept_and_never_read_as_text()
+    public void Binary_values_are_kept_and_never_read_as_text()
     {
         var store = new KeyValueStore();
         store.Apply(new LogIndex(1), new SetKey("k", NoText));
 
         var read = Assert.IsType<KeyRead>(store.Query(new GetKey("k")));
         Assert.Equal(NoText, read.Value.ToArray());
-        Assert.Contains("2 bytes are no UTF-8", Assert.Throws<ValueNotTextException>(() => read.Value.Text).Message);
+        Assert.Contains("2 bytes are not valid UTF-8", Assert.Throws<ValueNotTextException>(() => read.Value.Text).Message);
         Assert.False(read.Value.TryGetText(out _));
         Assert.Equal("base64 //4=", read.Value.ToString());
     }

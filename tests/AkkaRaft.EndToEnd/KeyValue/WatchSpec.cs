@@ -1,5 +1,7 @@
 using AkkaRaft.Core;
 using AkkaRaft.KeyValue;
+using AkkaRaft.KeyValue.Messages;
+using AkkaRaft.KeyValue.Store;
 
 namespace AkkaRaft.EndToEnd.KeyValue;
 
@@ -121,7 +123,7 @@ public sealed class WatchSpec
     }
 
     [Fact]
-    public void A_watcher_of_a_quiet_prefix_is_told_how_far_it_is_before_the_history_leaves_it_behind()
+    public void A_watcher_of_a_quiet_prefix_advances_before_its_revision_is_compacted()
     {
         _store = new KeyValueStore(SmallLimits);
         var next = (Revision: 1L, Skip: 0);

@@ -1,7 +1,8 @@
 using System.Diagnostics;
 using AkkaRaft.EndToEnd.Harness;
 using AkkaRaft.KeyValue;
-using AkkaRaft.Node.Hosting;
+using AkkaRaft.KeyValue.Messages;
+using AkkaRaft.Node.Commands;
 
 namespace AkkaRaft.EndToEnd.Measures;
 
@@ -27,7 +28,7 @@ internal sealed class LoadMeasure(string folder, int seconds, int size, string o
             new TestClusterOptions { Folder = Path.GetFullPath(folder), Overrides = overrides });
         await ClusterChecks.LeaderAsync(cluster);
         Console.WriteLine($"New nodes have {string.Join(", ", cluster.Nodes.Select((_, node) => $"{Mebibytes(cluster, node)} MiB"))}.");
-        await using var session = ClientSession.Start(cluster.Contacts, TimeSpan.FromMinutes(1));
+        await using var session = ClusterConnection.Start(cluster.Contacts, TimeSpan.FromMinutes(1));
         var loads = Clients.Where(clients => (long)clients * size <= MostBytes).ToList();
         await LoadAsync("warm-up", Math.Min(64, loads[^1]), key => session.Client.ProposeAsync<KeyWritten>(new SetKey(key, _value)));
         foreach (var clients in loads)

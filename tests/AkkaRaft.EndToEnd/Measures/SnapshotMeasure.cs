@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using AkkaRaft.Core;
+using AkkaRaft.Core.Leader;
 using AkkaRaft.EndToEnd.Harness;
 
 namespace AkkaRaft.EndToEnd.Measures;

@@ -1,14 +1,15 @@
 using System.Diagnostics;
 using AkkaRaft.EndToEnd.Harness;
 using AkkaRaft.KeyValue;
-using AkkaRaft.Node.Hosting;
+using AkkaRaft.KeyValue.Messages;
+using AkkaRaft.Node.Commands;
 
 namespace AkkaRaft.EndToEnd.Measures;
 
 /// <summary>Writes through one client, with so many at a time on their way.</summary>
 internal sealed class WriteLoad(TestCluster cluster, int keys, int size) : IAsyncDisposable
 {
-    private readonly ClientSession _session = ClientSession.Start(cluster.Contacts, TimeSpan.FromMinutes(2));
+    private readonly ClusterConnection _session = ClusterConnection.Start(cluster.Contacts, TimeSpan.FromMinutes(2));
     private readonly string _filling = new('v', Math.Max(0, size - 16));
     private long _done;
     private long _unknown;

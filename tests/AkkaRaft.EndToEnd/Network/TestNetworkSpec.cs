@@ -36,7 +36,7 @@ public sealed class TestNetworkSpec : IDisposable
     }
 
     [Fact]
-    public async Task Who_is_no_node_is_a_client()
+    public async Task A_peer_that_is_not_a_node_is_a_client()
     {
         using var ends = await ConnectAsync(originPort: 1);
 

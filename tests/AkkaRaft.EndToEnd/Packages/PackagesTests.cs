@@ -4,7 +4,7 @@ using System.Text.RegularExpressions;
 using System.Xml.Linq;
 using AkkaRaft.EndToEnd.Harness;
 using AkkaRaft.KeyValue;
-using AkkaRaft.Node.Hosting;
+using AkkaRaft.Node.Commands;
 
 namespace AkkaRaft.EndToEnd.Packages;
 
@@ -123,7 +123,7 @@ public sealed partial class PackagesTests(PackageFeed feed) : IClassFixture<Pack
             Assert.True(workers.ExitCode == 0, $"{workers.Output}{workers.Error}");
             Assert.Equal(4, Done().Count(workers.Output));
             Assert.Matches(
-                "bob: write the report\r?\nann, who was paused: refused, as token [0-9]+ is older than [0-9]+\r?\n$", workers.Output);
+                "bob: write the report\r?\nann, who was paused: refused because token [0-9]+ is older than [0-9]+\r?\n$", workers.Output);
             await JoinAsync(port);
             Signals.Terminate(cluster.Id);
             await cluster.WaitForExitAsync().WaitAsync(Patience);
@@ -168,7 +168,7 @@ public sealed partial class PackagesTests(PackageFeed feed) : IClassFixture<Pack
             await Task.WhenAll(nodes.Select(node => LineOf(node, "This node is up.")));
             nodes[2].Kill();
 
-            await using var session = ClientSession.Start([$"akka.tcp://app@127.0.0.1:{feed.LeaseMajorityPort}/user/raft"], Patience);
+            await using var session = ClusterConnection.Start([$"akka.tcp://app@127.0.0.1:{feed.LeaseMajorityPort}/user/raft"], Patience);
             using var deadline = new CancellationTokenSource(Patience);
             await foreach (var acquired in session.KeyValue.WatchAsync("akka-lease/", fromRevision: 1, deadline.Token))
             {

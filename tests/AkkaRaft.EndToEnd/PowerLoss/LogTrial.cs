@@ -3,6 +3,8 @@ using AkkaRaft.EndToEnd.Harness;
 using AkkaRaft.Journal;
 using AkkaRaft.Node.Configuration;
 using AkkaRaft.Node.Hosting;
+using AkkaRaft.Node.Inspection;
+using AkkaRaft.Node.Storage;
 
 namespace AkkaRaft.EndToEnd.PowerLoss;
 

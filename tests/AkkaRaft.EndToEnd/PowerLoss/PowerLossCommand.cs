@@ -1,5 +1,5 @@
 using System.CommandLine;
-using AkkaRaft.Node.Hosting;
+using AkkaRaft.Node.Storage;
 
 namespace AkkaRaft.EndToEnd.PowerLoss;
 

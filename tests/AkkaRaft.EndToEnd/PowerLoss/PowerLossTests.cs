@@ -1,5 +1,5 @@
 using AkkaRaft.EndToEnd.Harness;
-using AkkaRaft.Node.Hosting;
+using AkkaRaft.Node.Storage;
 
 namespace AkkaRaft.EndToEnd.PowerLoss;
 
@@ -29,7 +29,7 @@ public sealed class PowerLossTests(PowerLossTests.Recorded recorded) : IClassFix
     [TheoryWith(SystemPackage.Strace)]
     [InlineData(nameof(SyncFault.NoSyncs))]
     [InlineData(nameof(SyncFault.LastSyncIsLate))]
-    public async Task A_node_that_acknowledged_ahead_of_its_sync_would_be_found(string fault)
+    public async Task A_node_that_acknowledges_before_its_sync_is_detected(string fault)
     {
         const int states = 10;
         var trial = new PowerLossTrial(recorded.Recording, Seed, Enum.Parse<SyncFault>(fault));

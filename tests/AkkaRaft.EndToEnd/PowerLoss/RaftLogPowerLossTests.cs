@@ -1,5 +1,5 @@
 using AkkaRaft.EndToEnd.Harness;
-using AkkaRaft.Node.Hosting;
+using AkkaRaft.Node.Storage;
 
 namespace AkkaRaft.EndToEnd.PowerLoss;
 
@@ -42,7 +42,7 @@ public sealed class RaftLogPowerLossTests(RaftLogPowerLossTests.Recorded recorde
     [TheoryWith(SystemPackage.Strace)]
     [InlineData(nameof(SyncFault.NoSyncs))]
     [InlineData(nameof(SyncFault.LastSyncIsLate))]
-    public async Task A_log_that_acknowledged_ahead_of_its_sync_would_be_found(string fault)
+    public async Task A_log_that_acknowledges_before_its_sync_is_detected(string fault)
     {
         const int states = 50;
         var trial = new LogTrial(recorded.Recording, Seed, Enum.Parse<SyncFault>(fault));

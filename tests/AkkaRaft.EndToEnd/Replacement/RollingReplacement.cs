@@ -1,8 +1,9 @@
 using System.Diagnostics;
 using AkkaRaft.Core;
+using AkkaRaft.Core.Membership;
 using AkkaRaft.EndToEnd.Harness;
 using AkkaRaft.Node.Commands;
-using AkkaRaft.Node.Hosting;
+using AkkaRaft.Node.Commands.Monitoring;
 
 namespace AkkaRaft.EndToEnd.Replacement;
 
@@ -47,7 +48,7 @@ internal sealed class RollingReplacement(TestCluster cluster, Writers writers)
     /// <summary>Waits until a server that was started to be added runs.</summary>
     public static Task AwaitWaitingAsync(TestCluster cluster, int node) =>
         Eventually.IsTrueAsync($"{cluster.Nodes[node].Name} to wait to be added", async () =>
-            await ClusterChecks.TryStatusAsync(cluster, cluster.Nodes[node].Contact) is { Down: null, Membership: Membership.None });
+            await ClusterChecks.TryStatusAsync(cluster, cluster.Nodes[node].Contact) is { Down: null, Membership: MembershipStatus.None });
 
     /// <summary>A server that runs is added, and the return waits until it votes.</summary>
     public static async Task AddAsync(TestCluster cluster, int node)

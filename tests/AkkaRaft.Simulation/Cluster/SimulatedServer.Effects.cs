@@ -1,5 +1,4 @@
 using AkkaRaft.Core;
-using AkkaRaft.Core.Sessions;
 using AkkaRaft.TestKit.Linearizability;
 
 namespace AkkaRaft.Simulation;

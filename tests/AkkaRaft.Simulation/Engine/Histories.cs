@@ -1,5 +1,3 @@
-using AkkaRaft.Core;
-
 namespace AkkaRaft.Simulation;
 
 /// <summary>The histories of the cluster. Clients and the administrator believe in the latest.</summary>

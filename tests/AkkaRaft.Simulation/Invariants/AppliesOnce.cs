@@ -1,4 +1,3 @@
-using AkkaRaft.Core;
 using AkkaRaft.TestKit.Linearizability;
 
 namespace AkkaRaft.Simulation;

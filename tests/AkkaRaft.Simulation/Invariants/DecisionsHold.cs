@@ -1,5 +1,3 @@
-using AkkaRaft.Core;
-
 namespace AkkaRaft.Simulation;
 
 /// <summary>No server applies an entry that the cluster has skipped, and every server applies an entry with the rules of its time.</summary>

@@ -1,5 +1,3 @@
-using AkkaRaft.Core;
-
 namespace AkkaRaft.Simulation;
 
 /// <summary>What is committed was asked for by a client, as it is, and nobody has promised that client that it never would be.</summary>

@@ -1,5 +1,3 @@
-using AkkaRaft.Core;
-
 namespace AkkaRaft.Simulation;
 
 /// <summary>A seed says everything: two runs of it are the same, byte for byte.</summary>

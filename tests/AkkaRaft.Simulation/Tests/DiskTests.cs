@@ -146,7 +146,7 @@ public class DiskTests
     }
 
     [Fact]
-    public void A_trimmed_journal_keeps_the_record_of_the_oldest_snapshot_and_all_entries_behind_it()
+    public void A_trimmed_journal_keeps_the_record_of_the_oldest_snapshot_and_all_later_entries()
     {
         var disk = new SimulatedDisk(new SimulationRandom(1));
         Write(disk, 1, Entry(1), Entry(2));

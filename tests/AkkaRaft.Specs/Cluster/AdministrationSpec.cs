@@ -1,4 +1,5 @@
 using AkkaRaft.Core;
+using AkkaRaft.Core.Messages;
 using AkkaRaft.TestKit;
 
 namespace AkkaRaft.Specs.Cluster;
@@ -9,7 +10,7 @@ public sealed class AdministrationSpec() : RaftTestKit(stateMachine: () => new C
     private ServerId Fourth => Servers[3];
 
     [Fact]
-    public async Task The_lead_goes_to_the_server_that_is_named()
+    public async Task Leadership_goes_to_the_server_that_is_named()
     {
         using var client = CreateClient();
         await Finish(client.ProposeAsync<long>(1L));
@@ -23,7 +24,7 @@ public sealed class AdministrationSpec() : RaftTestKit(stateMachine: () => new C
     }
 
     [Fact]
-    public async Task Scenario_35_no_write_is_lost_or_done_twice_when_the_lead_is_handed_over_under_load()
+    public async Task No_write_is_lost_or_repeated_when_leadership_is_transferred_under_load()
     {
         using var client = CreateClient();
         await Finish(client.ProposeAsync<long>(0L));
@@ -41,7 +42,7 @@ public sealed class AdministrationSpec() : RaftTestKit(stateMachine: () => new C
     }
 
     [Fact]
-    public async Task A_transfer_to_a_server_that_is_no_voter_is_refused_with_the_voters_names()
+    public async Task A_transfer_to_a_non_voter_is_refused_with_the_names_of_the_voters()
     {
         using var client = CreateClient();
         await Finish(client.ProposeAsync<long>(1L));
@@ -51,7 +52,7 @@ public sealed class AdministrationSpec() : RaftTestKit(stateMachine: () => new C
         var failure = await Assert.ThrowsAsync<AdministrationRejectedException>(() => transfer);
 
         Assert.Equal(RejectionReason.TransferFailed, failure.Reason);
-        Assert.Contains("no voter", failure.Message);
+        Assert.Contains("not a voter", failure.Message);
     }
 
     [Fact]

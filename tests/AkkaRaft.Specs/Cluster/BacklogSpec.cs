@@ -7,7 +7,7 @@ namespace AkkaRaft.Specs.Cluster;
 public sealed class BacklogSpec() : RaftTestKit(config: "akka-raft { max-unapplied-entries = 50, max-batch-entries = 4 }")
 {
     [Fact]
-    public async Task Proposals_are_refused_when_the_state_machine_is_too_far_behind_and_taken_again_when_it_goes_on()
+    public async Task Proposals_are_refused_while_the_state_machine_lags_and_accepted_when_it_resumes()
     {
         var leader = await AwaitLeader();
         await AwaitAnswer(Propose(leader, "first"));

@@ -61,7 +61,7 @@ public sealed class ClientSpec() : RaftTestKit(stateMachine: () => new Counter()
     }
 
     [Fact]
-    public async Task A_client_goes_on_with_the_next_leader_when_one_crashes()
+    public async Task A_client_continues_with_the_next_leader_after_a_crash()
     {
         using var client = CreateClient();
         await Await(client.ProposeAsync<long>(1L));
@@ -110,7 +110,7 @@ public sealed class ClientSpec() : RaftTestKit(stateMachine: () => new Counter()
     }
 
     [Fact]
-    public async Task Scenario_25_without_a_quorum_the_error_names_who_does_not_answer()
+    public async Task Without_a_quorum_the_error_names_who_does_not_answer()
     {
         using var client = CreateClient();
         var leader = await AwaitLeader();
@@ -127,7 +127,7 @@ public sealed class ClientSpec() : RaftTestKit(stateMachine: () => new Counter()
     }
 
     [Fact]
-    public async Task Scenario_47_a_megabyte_is_rejected_by_the_client_itself()
+    public async Task A_megabyte_is_rejected_by_the_client_itself()
     {
         using var client = CreateClient();
 

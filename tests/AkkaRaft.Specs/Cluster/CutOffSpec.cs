@@ -1,4 +1,5 @@
 using AkkaRaft.Core;
+using AkkaRaft.Core.Log;
 using AkkaRaft.TestKit;
 
 namespace AkkaRaft.Specs.Cluster;
@@ -65,7 +66,7 @@ public sealed class CutOffSpec : RaftTestKit
     }
 
     [Fact]
-    public async Task A_leader_that_hears_but_cannot_speak_is_replaced_and_so_is_one_that_speaks_but_cannot_hear()
+    public async Task A_leader_that_can_only_send_or_only_receive_is_replaced()
     {
         var mute = await AwaitLeader();
         foreach (var other in Servers.Where(server => server != mute))

@@ -1,4 +1,6 @@
 using AkkaRaft.Core;
+using AkkaRaft.Core.Log;
+using AkkaRaft.Core.Messages;
 using AkkaRaft.TestKit;
 
 namespace AkkaRaft.Specs.Cluster;
@@ -7,15 +9,15 @@ namespace AkkaRaft.Specs.Cluster;
 public sealed class DiskSpec : RaftTestKit
 {
     [Fact]
-    public async Task Scenario_45_a_failed_write_answers_nothing_and_the_server_starts_again_from_its_journal() =>
+    public async Task A_failed_write_answers_nothing_and_the_server_starts_again_from_its_journal() =>
         await AWriteThatGoesWrong(journal => journal.FailNext());
 
     [Fact]
-    public async Task Scenario_45_a_rejected_write_answers_nothing_and_the_server_starts_again_from_its_journal() =>
+    public async Task A_rejected_write_answers_nothing_and_the_server_starts_again_from_its_journal() =>
         await AWriteThatGoesWrong(journal => journal.RejectNext());
 
     [Fact]
-    public async Task Scenario_41_a_slow_disk_costs_no_election_and_a_stuck_one_costs_the_lead()
+    public async Task A_slow_disk_causes_no_election_and_a_stuck_one_ends_leadership()
     {
         var leader = await AwaitLeader();
         var term = Status(leader).Term;

@@ -1,6 +1,8 @@
 using Akka.Actor;
 using AkkaRaft.Core;
-using AkkaRaft.Links;
+using AkkaRaft.Core.Log;
+using AkkaRaft.Core.Messages;
+using AkkaRaft.Peers;
 using AkkaRaft.TestKit;
 
 namespace AkkaRaft.Specs.Cluster;

@@ -8,15 +8,15 @@ namespace AkkaRaft.Specs.Cluster;
 public sealed class ErrorSpec() : RaftTestKit(servers: 1)
 {
     [Theory]
-    [InlineData(RejectionReason.NoLeaderKnown, "knows no leader")]
+    [InlineData(RejectionReason.NoLeaderKnown, "has no leader")]
     [InlineData(RejectionReason.NotLeader, "forward-to-leader")]
     [InlineData(RejectionReason.Overloaded, "max-uncommitted-entries")]
     [InlineData(RejectionReason.TooLarge, "max-command-size")]
     [InlineData(RejectionReason.Unreadable, "serializer")]
-    [InlineData(RejectionReason.NotAMember, "ask a member")]
-    [InlineData(RejectionReason.ShuttingDown, "does not run")]
-    [InlineData(RejectionReason.LeaderNotReady, "begun to lead")]
-    [InlineData(RejectionReason.DiskFull, "make room")]
+    [InlineData(RejectionReason.NotAMember, "Ask a member")]
+    [InlineData(RejectionReason.ShuttingDown, "is not running")]
+    [InlineData(RejectionReason.LeaderNotReady, "just become leader")]
+    [InlineData(RejectionReason.DiskFull, "Free some space")]
     public async Task A_refused_proposal_says_why(RejectionReason reason, string words)
     {
         using var client = ClientOf((_, _) => ScriptedServer.Refuse(reason, "some detail"), session: false);
@@ -28,7 +28,7 @@ public sealed class ErrorSpec() : RaftTestKit(servers: 1)
     }
 
     [Theory]
-    [InlineData(RejectionReason.NotCaughtUp, "ask another server")]
+    [InlineData(RejectionReason.NotCaughtUp, "ask the leader or another server")]
     [InlineData(RejectionReason.Overloaded, "max-pending-reads")]
     public async Task A_refused_query_says_why(RejectionReason reason, string words)
     {
@@ -42,8 +42,8 @@ public sealed class ErrorSpec() : RaftTestKit(servers: 1)
 
     [Theory]
     [InlineData(RejectionReason.InvalidChange, "is not possible")]
-    [InlineData(RejectionReason.ChangeInProgress, "another change")]
-    [InlineData(RejectionReason.LeaderNotReady, "begun to lead")]
+    [InlineData(RejectionReason.ChangeInProgress, "another membership change")]
+    [InlineData(RejectionReason.LeaderNotReady, "just become leader")]
     public async Task A_refused_change_of_members_says_why(RejectionReason reason, string words)
     {
         using var client = ClientOf((_, _) => ScriptedServer.Refuse(reason, "node9 has a used data directory"));

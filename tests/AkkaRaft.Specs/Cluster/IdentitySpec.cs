@@ -66,7 +66,7 @@ public sealed class IdentitySpec() : RaftTestKit(servers: 1)
     }
 
     [Fact]
-    public async Task A_client_that_knows_a_later_term_finds_a_cluster_that_was_begun_anew()
+    public async Task A_client_that_knows_a_later_term_finds_a_recreated_cluster()
     {
         var cluster = new ScriptedCluster { Id = "c", Term = new Term(6), History = 100 };
         using var client = ClientOf("c", Start("a", cluster));

@@ -1,5 +1,6 @@
 using System.Threading.Channels;
 using AkkaRaft.Core;
+using AkkaRaft.Core.Messages;
 using AkkaRaft.TestKit;
 
 namespace AkkaRaft.Specs.Cluster;
@@ -13,7 +14,7 @@ public sealed class LeadershipSpec : RaftTestKit
     public LeadershipSpec() => Sys.EventStream.Subscribe(TestActor, typeof(LeadershipEvent));
 
     [Fact]
-    public async Task A_lead_is_told_and_its_end_too_when_another_leads()
+    public async Task Leadership_is_told_and_its_end_too_when_another_leads()
     {
         var first = await AwaitLeader();
         var term = Status(first).Term;
@@ -31,7 +32,7 @@ public sealed class LeadershipSpec : RaftTestKit
     }
 
     [Fact]
-    public async Task A_lead_is_not_told_before_an_entry_of_its_term_is_applied()
+    public async Task Leadership_is_not_told_before_an_entry_of_its_term_is_applied()
     {
         var lost = Network.Drop<AppendEntriesReply>();
         await Await(() => Servers.Any(server => Status(server).Role == RaftRole.Leader), "a server to lead");
@@ -46,7 +47,7 @@ public sealed class LeadershipSpec : RaftTestKit
     }
 
     [Fact]
-    public async Task A_server_that_stops_tells_the_end_of_its_lead()
+    public async Task A_server_that_stops_tells_the_end_of_leadership()
     {
         var leader = await AwaitLeader();
         var term = Status(leader).Term;
@@ -58,7 +59,7 @@ public sealed class LeadershipSpec : RaftTestKit
     }
 
     [Fact]
-    public async Task A_server_that_fails_tells_the_end_of_its_lead()
+    public async Task A_server_that_fails_tells_the_end_of_leadership()
     {
         var leader = await AwaitLeader();
         var term = Status(leader).Term;
@@ -91,7 +92,7 @@ public sealed class LeadershipSpec : RaftTestKit
     [Fact]
     public async Task A_stream_ends_when_its_reader_does_and_a_reader_that_is_behind_keeps_the_last_events()
     {
-        var feed = new AkkaRaft.Server.LeadershipFeed(Sys.EventStream, "c", Servers[0]);
+        var feed = new AkkaRaft.Node.LeadershipFeed(Sys.EventStream, "c", Servers[0]);
         var reader = feed.Subscribe();
         for (var term = 1; term <= 100; term++)
         {
@@ -102,7 +103,7 @@ public sealed class LeadershipSpec : RaftTestKit
         feed.End();
 
         var read = await ReadAllAsync(reader.Reader);
-        Assert.Equal(AkkaRaft.Server.LeadershipFeed.MaxUnread, read.Count);
+        Assert.Equal(AkkaRaft.Node.LeadershipFeed.MaxUnread, read.Count);
         Assert.Equal(new LeadershipLost("c", Servers[0], new Term(100)), read[^1]);
         Assert.Empty(await ReadAllAsync(feed.Subscribe().Reader));
 

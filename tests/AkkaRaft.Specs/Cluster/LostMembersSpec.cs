@@ -16,7 +16,7 @@ public sealed class LostMembersSpec() : RaftTestKit(config: Rare)
         """;
 
     [Fact]
-    public async Task A_leader_names_members_that_were_not_heard_for_a_minute()
+    public async Task A_leader_names_members_that_have_not_replied_for_a_minute()
     {
         var leader = await AwaitLeader();
         var lost = Servers.First(server => server != leader);
@@ -33,7 +33,7 @@ public sealed class LostMembersSpec() : RaftTestKit(config: Rare)
     }
 
     [Fact]
-    public async Task A_new_leader_misses_nobody_whom_it_had_no_time_to_hear()
+    public async Task A_new_leader_gives_members_time_to_reply_before_it_reports_them()
     {
         var former = await AwaitLeader();
         await Advance(TimeSpan.FromMinutes(2));

@@ -1,6 +1,8 @@
 using Akka.Actor;
 using AkkaRaft.Core;
-using AkkaRaft.Server;
+using AkkaRaft.Core.Membership;
+using AkkaRaft.Core.Messages;
+using AkkaRaft.Requests;
 using AkkaRaft.TestKit;
 
 namespace AkkaRaft.Specs.Cluster;
@@ -18,7 +20,7 @@ public sealed class MembershipSpec() : RaftTestKit(servers: 3, joining: 2, confi
         await AwaitLeader();
         await Advance(TimeSpan.FromSeconds(5));
 
-        Assert.Equal(Membership.None, Status(Fourth).Membership);
+        Assert.Equal(MembershipStatus.None, Status(Fourth).Membership);
         Assert.Empty(Status(Fourth).Members);
         Assert.Equal(Term.Zero, Status(Fourth).Term);
         Assert.DoesNotContain(Network.Captured<PreVote>(), vote => vote.From == Fourth);
@@ -42,7 +44,7 @@ public sealed class MembershipSpec() : RaftTestKit(servers: 3, joining: 2, confi
 
         Assert.True(after.Succeeded);
         await Await(() => Applied(Fourth).Count == 2, "the new server to have applied both commands");
-        Assert.Equal(Membership.Voter, Status(Fourth).Membership);
+        Assert.Equal(MembershipStatus.Voter, Status(Fourth).Membership);
         Assert.Equal(AddressOf(Fourth), Status(Servers[0]).Members.Single(member => member.Id == Fourth).Address);
     }
 
@@ -81,7 +83,7 @@ public sealed class MembershipSpec() : RaftTestKit(servers: 3, joining: 2, confi
 
     /// <summary>It asks the candidate what it has promised itself, though that is no member as far as it knows.</summary>
     [Fact]
-    public async Task A_server_that_was_down_votes_for_a_member_that_it_has_not_heard_of()
+    public async Task A_server_that_was_down_votes_for_a_member_that_it_does_not_know_yet()
     {
         var leader = await AwaitLeader();
         var away = Servers.Take(3).First(server => server != leader);
@@ -101,7 +103,7 @@ public sealed class MembershipSpec() : RaftTestKit(servers: 3, joining: 2, confi
     }
 
     [Fact]
-    public async Task Scenario_31_a_removed_server_disturbs_nobody()
+    public async Task A_removed_server_disturbs_nobody()
     {
         var leader = await AwaitLeader();
         var removed = Servers.Take(3).First(server => server != leader);
@@ -120,7 +122,7 @@ public sealed class MembershipSpec() : RaftTestKit(servers: 3, joining: 2, confi
     }
 
     [Fact]
-    public async Task Scenario_31_a_leader_that_is_removed_hands_over_and_leaves()
+    public async Task A_leader_that_is_removed_hands_over_and_leaves()
     {
         var leader = await AwaitLeader();
         var removal = ChangeMembers(leader, new RemoveMember(leader));
@@ -134,7 +136,7 @@ public sealed class MembershipSpec() : RaftTestKit(servers: 3, joining: 2, confi
     }
 
     [Fact]
-    public async Task Scenario_32_whoever_does_not_answer_is_another_or_of_another_cluster_is_refused_before_the_configuration_changes()
+    public async Task An_unresponsive_or_wrong_server_is_refused_before_the_configuration_changes()
     {
         var leader = await AwaitLeader();
         await Crash(Fifth);
@@ -142,7 +144,7 @@ public sealed class MembershipSpec() : RaftTestKit(servers: 3, joining: 2, confi
         await AssertRefused(leader, new AddMember(Fifth, AddressOf(Fifth), 0, false), "no server answers at", AddressOf(Fifth));
         await AssertRefused(leader, new AddMember(Fifth, AddressOf(Fourth), 0, false), "is node4, not node5");
         await AssertRefused(leader, new AddMember(Fifth, AddressOf(leader), 0, false), $"is the address of {leader}");
-        await AssertRefused(leader, new AddMember(Fifth, "nonsense", 0, false), "is no address such as");
+        await AssertRefused(leader, new AddMember(Fifth, "nonsense", 0, false), "is not an address such as");
 
         var foreign = RaftOf(Fourth).Path.Name + "-foreign";
         await StartedForeigner(foreign);
@@ -150,7 +152,7 @@ public sealed class MembershipSpec() : RaftTestKit(servers: 3, joining: 2, confi
     }
 
     [Fact]
-    public async Task Scenario_32_a_used_data_directory_is_refused_before_the_configuration_changes()
+    public async Task A_used_data_directory_is_refused_before_the_configuration_changes()
     {
         var leader = await AwaitLeader();
         await AwaitAnswer(ChangeMembers(leader, Add(Fourth)));
@@ -161,7 +163,7 @@ public sealed class MembershipSpec() : RaftTestKit(servers: 3, joining: 2, confi
     }
 
     [Fact]
-    public async Task Scenario_35_a_leader_that_is_told_to_stop_hands_over_first()
+    public async Task A_leader_that_is_told_to_stop_hands_over_first()
     {
         var leader = await AwaitLeader();
         var toldAt = Elapsed;

@@ -106,7 +106,7 @@ public sealed class MetricsSpec() : RaftTestKit(config: $"akka-raft {{ cluster-i
     }
 
     [Fact]
-    public async Task A_server_that_is_gone_is_observed_no_more()
+    public async Task A_stopped_server_is_no_longer_observed()
     {
         using var measured = new MeasurementLog(Cluster);
         var leader = await AwaitLeader();

@@ -1,4 +1,5 @@
 using AkkaRaft.Core;
+using AkkaRaft.Core.Messages;
 using AkkaRaft.TestKit;
 
 namespace AkkaRaft.Specs.Cluster;
@@ -58,7 +59,7 @@ public sealed class ReadSpec() : RaftTestKit(stateMachine: () => new Counter())
         var read = await Await(client.QueryAsync<long>("value", Consistency.AtIndex(written.Index), cutOff));
 
         Assert.Equal(RejectionReason.NotCaughtUp, refused.Reason);
-        Assert.Contains("not come as far", refused.Message);
+        Assert.Contains("has not applied the requested index", refused.Message);
         Assert.Equal(7, read);
     }
 

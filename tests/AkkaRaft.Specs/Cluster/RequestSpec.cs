@@ -1,5 +1,6 @@
 using Akka.Actor;
 using AkkaRaft.Core;
+using AkkaRaft.Core.Log;
 using AkkaRaft.TestKit;
 
 namespace AkkaRaft.Specs.Cluster;
@@ -97,8 +98,8 @@ public sealed class RequestSpec() : RaftTestKit(stateMachine: () => new TypeTell
 
         Assert.Equal((RejectionReason.NoLeaderKnown, RejectionReason.NoLeaderKnown), (rejected.Reason, failed.Reason));
         Assert.Equal((alone, Status(alone).Term, null), (rejected.Facts.Server, rejected.Facts.Term, rejected.Facts.Leader));
-        AssertTells(rejected.Message, "The proposal was rejected, as", "knows no leader", $"in term {Status(alone).Term}", "leader unknown");
-        AssertTells(failed.Message, "The query failed, as", "knows no leader");
+        AssertTells(rejected.Message, "The proposal was rejected: ", "has no leader", $"in term {Status(alone).Term}", "leader unknown");
+        AssertTells(failed.Message, "The query failed: ", "has no leader");
     }
 
     [Fact]
@@ -125,7 +126,7 @@ public sealed class RequestSpec() : RaftTestKit(stateMachine: () => new TypeTell
 
         Assert.Equal((RejectionReason.Unreadable, RejectionReason.Unreadable), (rejected.Reason, failed.Reason));
         AssertTells(rejected.Message, nameof(Bare), "akka.actor.serialization-bindings");
-        AssertTells(failed.Message, "null is no command");
+        AssertTells(failed.Message, "a command or query cannot be null");
     }
 
     [Fact]
@@ -242,7 +243,7 @@ public sealed class RequestSpec() : RaftTestKit(stateMachine: () => new TypeTell
     }
 
     [Fact]
-    public async Task An_answer_that_nobody_waits_for_is_no_reply()
+    public async Task An_answer_that_nobody_waits_for_produces_no_reply()
     {
         var leader = await AwaitLeader();
         Network.CutOff(leader);

@@ -1,6 +1,7 @@
 using Akka.Actor;
 using AkkaRaft.Client;
 using AkkaRaft.Core;
+using AkkaRaft.Core.Messages;
 using AkkaRaft.Core.Sessions;
 using AkkaRaft.TestKit;
 
@@ -10,7 +11,7 @@ namespace AkkaRaft.Specs.Cluster;
 public sealed class SessionSpec() : RaftTestKit(stateMachine: () => new Counter())
 {
     [Fact]
-    public async Task Scenario_21_a_command_whose_leader_crashed_behind_its_commit_applies_once()
+    public async Task A_command_whose_leader_crashed_after_the_commit_applies_once()
     {
         using var client = CreateClient();
         await Finish(client.ProposeAsync<long>(1L));
@@ -28,7 +29,7 @@ public sealed class SessionSpec() : RaftTestKit(stateMachine: () => new Counter(
     }
 
     [Fact]
-    public async Task Scenario_21_hundreds_of_commands_under_way_at_a_failover_apply_once_each()
+    public async Task Hundreds_of_commands_under_way_at_a_failover_apply_once_each()
     {
         using var client = CreateClient();
         await Finish(client.ProposeAsync<long>(0L));
@@ -45,7 +46,7 @@ public sealed class SessionSpec() : RaftTestKit(stateMachine: () => new Counter(
     }
 
     [Fact]
-    public async Task Scenario_21_a_retry_at_the_next_leader_and_after_a_restart_of_all_gets_the_first_answer()
+    public async Task A_retry_at_the_next_leader_and_after_a_restart_of_all_gets_the_first_answer()
     {
         var leader = await AwaitLeader();
         var session = await Open(leader, TimeSpan.FromMinutes(1));
@@ -74,7 +75,7 @@ public sealed class SessionSpec() : RaftTestKit(stateMachine: () => new Counter(
     }
 
     [Fact]
-    public async Task Scenario_22_a_retry_after_a_lost_answer_gets_the_first_answer()
+    public async Task A_retry_after_a_lost_answer_gets_the_first_answer()
     {
         var leader = await AwaitLeader();
         var session = await Open(leader, TimeSpan.FromMinutes(1));

@@ -1,5 +1,8 @@
 using AkkaRaft.Client;
 using AkkaRaft.Core;
+using AkkaRaft.Core.Leader;
+using AkkaRaft.Core.Membership;
+using AkkaRaft.Core.Messages;
 using AkkaRaft.Core.Sessions;
 using AkkaRaft.Snapshots;
 using AkkaRaft.TestKit;
@@ -55,7 +58,7 @@ public sealed class SnapshotSpec : RaftTestKit
 
     /// <summary>A question that came twice once had a second snapshot taken, of an entry that nobody had asked for.</summary>
     [Fact]
-    public async Task One_that_is_asked_for_again_is_not_taken_anew()
+    public async Task A_repeated_request_does_not_take_another_snapshot()
     {
         await WriteAsync(5);
         await AwaitConvergence();
@@ -75,7 +78,7 @@ public sealed class SnapshotSpec : RaftTestKit
     }
 
     [Fact]
-    public async Task Scenario_30_a_follower_that_the_log_does_not_reach_any_more_gets_a_snapshot()
+    public async Task A_follower_that_the_log_does_not_reach_any_more_gets_a_snapshot()
     {
         await WithoutNode3Async(60);
         Assert.True(Status(Node1).LastIncludedIndex > new LogIndex(5), "the leader has what node3 lacks");
@@ -102,7 +105,7 @@ public sealed class SnapshotSpec : RaftTestKit
     }
 
     [Fact]
-    public async Task Entries_go_on_to_others_while_a_snapshot_is_on_its_way_and_to_its_receiver_behind_it()
+    public async Task During_an_install_entries_reach_the_others_and_afterwards_the_receiver()
     {
         await WithoutNode3Async(60);
         var held = Network.Drop<InstallSnapshot>(when: part => part.Offset > 0);
@@ -117,7 +120,7 @@ public sealed class SnapshotSpec : RaftTestKit
     }
 
     [Fact]
-    public async Task Scenario_38_a_damaged_last_snapshot_falls_back_to_the_one_before()
+    public async Task A_damaged_last_snapshot_falls_back_to_the_one_before()
     {
         await WriteAsync(35);
         await AwaitConvergence();
@@ -131,7 +134,7 @@ public sealed class SnapshotSpec : RaftTestKit
     }
 
     [Fact]
-    public async Task Scenario_38_a_server_without_a_good_snapshot_says_so_and_the_others_go_on()
+    public async Task A_server_without_a_good_snapshot_reports_it_and_the_others_continue()
     {
         await WriteAsync(35);
         await AwaitConvergence();
@@ -193,7 +196,7 @@ public sealed class SnapshotSpec : RaftTestKit
         await StartNode3Async();
         await Await(() => Status(Node3).Down is not null, "node3 to refuse to run");
 
-        Assert.Contains("were written, and the last that can be read is", Status(Node3).Down);
+        Assert.Contains("were written, but the last readable record is", Status(Node3).Down);
         Assert.Contains("with an empty data directory", Status(Node3).Down);
     }
 

@@ -1,4 +1,5 @@
 using AkkaRaft.Core;
+using AkkaRaft.Core.Log;
 using AkkaRaft.TestKit;
 
 namespace AkkaRaft.Specs.Cluster;
@@ -12,7 +13,7 @@ public sealed class StopSpec() : RaftTestKit(servers: 1, config: "akka-raft.max-
     private ServerId Only => Servers[0];
 
     [Fact]
-    public async Task A_server_that_is_told_to_stop_does_so_behind_its_last_write()
+    public async Task A_server_stops_only_after_its_last_write()
     {
         await AwaitLeader();
         Journal(Only).Delay(TimeSpan.FromSeconds(1));
@@ -25,7 +26,7 @@ public sealed class StopSpec() : RaftTestKit(servers: 1, config: "akka-raft.max-
     }
 
     [Fact]
-    public async Task A_server_that_stops_takes_no_more_requests()
+    public async Task A_stopping_server_accepts_no_new_requests()
     {
         await AwaitLeader();
         Journal(Only).Delay(TimeSpan.FromSeconds(1));
@@ -48,7 +49,7 @@ public sealed class StopSpec() : RaftTestKit(servers: 1, config: "akka-raft.max-
         var proposals = await ProposeThree();
         var before = Elapsed;
 
-        await EventFilter.Warning(contains: "stops with 3 writes that its journal has not confirmed within 4000 ms")
+        await EventFilter.Warning(contains: "stopping with 3 writes that its journal has not confirmed within 4000 ms")
             .ExpectOneAsync(() => Stop(Only));
 
         Assert.InRange(Elapsed - before, TimeSpan.FromSeconds(4), TimeSpan.FromSeconds(10));

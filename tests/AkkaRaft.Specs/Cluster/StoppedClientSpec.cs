@@ -3,6 +3,7 @@ using Akka.Configuration;
 using AkkaRaft.Client;
 using AkkaRaft.Core;
 using AkkaRaft.KeyValue;
+using AkkaRaft.KeyValue.Messages;
 
 namespace AkkaRaft.Specs.Cluster;
 

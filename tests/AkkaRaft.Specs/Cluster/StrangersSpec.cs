@@ -1,7 +1,9 @@
 using Akka.Actor;
 using AkkaRaft.Client;
 using AkkaRaft.Core;
-using AkkaRaft.Server;
+using AkkaRaft.Core.Log;
+using AkkaRaft.Core.Messages;
+using AkkaRaft.Peers;
 using AkkaRaft.TestKit;
 
 namespace AkkaRaft.Specs.Cluster;
@@ -10,7 +12,7 @@ namespace AkkaRaft.Specs.Cluster;
 public sealed class StrangersSpec : RaftTestKit
 {
     [Fact]
-    public async Task Scenario_49_messages_from_another_cluster_from_strangers_and_for_others_are_dropped_and_counted()
+    public async Task Messages_from_another_cluster_from_strangers_and_for_others_are_dropped_and_counted()
     {
         var leader = await AwaitLeader();
         var follower = Servers.First(server => server != leader);
@@ -50,14 +52,14 @@ public sealed class StrangersSpec : RaftTestKit
         await Advance(TimeSpan.FromSeconds(10));
 
         Assert.Contains("leads in the same term", Status(victim).Down);
-        Assert.DoesNotContain("started again", Status(victim).Down);
+        Assert.DoesNotContain("restarted", Status(victim).Down);
         var proposal = Propose(leader, "the others continue");
         await AwaitAnswer(proposal);
         Assert.True(proposal.Succeeded);
     }
 
     [Fact]
-    public async Task Scenario_50_a_poison_pill_and_a_kill_are_ignored()
+    public async Task A_poison_pill_and_a_kill_are_ignored()
     {
         var leader = await AwaitLeader();
         var raft = RaftOf(leader);
@@ -75,7 +77,7 @@ public sealed class StrangersSpec : RaftTestKit
     }
 
     [Fact]
-    public async Task Scenario_50_a_command_in_json_that_names_a_type_is_rejected_before_the_log_and_nothing_is_built()
+    public async Task A_command_in_json_that_names_a_type_is_rejected_before_the_log_and_nothing_is_built()
     {
         var leader = await AwaitLeader();
         var json = System.Text.Encoding.UTF8.GetBytes($$"""{"$type":"{{typeof(Tripwire).AssemblyQualifiedName}}"}""");
@@ -90,7 +92,7 @@ public sealed class StrangersSpec : RaftTestKit
     }
 
     [Fact]
-    public async Task Scenario_47_a_command_larger_than_the_limit_is_rejected_before_the_log()
+    public async Task A_command_larger_than_the_limit_is_rejected_before_the_log()
     {
         var leader = await AwaitLeader();
         var last = Status(leader).LastLogIndex;

@@ -19,7 +19,7 @@ public sealed class SupervisorSpec() : RaftTestKit(servers: 1, config: "akka-raf
     }
 
     [Fact]
-    public async Task The_waits_double_up_to_the_longest_and_begin_anew_after_a_good_run()
+    public async Task The_backoff_doubles_up_to_the_maximum_and_resets_after_a_good_run()
     {
         await AwaitLeader();
 

@@ -60,11 +60,11 @@ public sealed class WaitingQuerySpec() : RaftTestKit(
         var failure = await Assert.ThrowsAsync<QueryFailedException>(() => Await(waiting));
 
         Assert.True(failure.TimedOut);
-        Assert.Contains("has not come within 20s", failure.Message);
+        Assert.Contains("did not happen within 20s", failure.Message);
     }
 
     [Fact]
-    public async Task A_query_goes_on_waiting_at_the_next_leader()
+    public async Task A_query_keeps_waiting_at_the_next_leader()
     {
         using var client = CreateClient();
         await Await(client.ProposeAsync<long>(1L));
@@ -78,7 +78,7 @@ public sealed class WaitingQuerySpec() : RaftTestKit(
     }
 
     [Fact]
-    public async Task No_more_queries_wait_than_the_limit()
+    public async Task Waiting_queries_do_not_exceed_the_limit()
     {
         using var client = CreateClient();
         await Await(client.ProposeAsync<long>(1L));

@@ -91,7 +91,7 @@ public sealed class LeaseLossSpec : LeaseTestKit
     }
 
     [Fact]
-    public async Task A_process_that_was_paused_for_less_goes_on_as_the_holder()
+    public async Task A_briefly_paused_process_remains_the_holder()
     {
         var (a, b) = (LeaseOf("a"), LeaseOf("b"));
         Assert.True(await Acquire(a));

@@ -1,5 +1,6 @@
 using Akka.Coordination;
 using AkkaRaft.KeyValue;
+using AkkaRaft.KeyValue.Messages;
 
 namespace AkkaRaft.Specs.Coordination;
 

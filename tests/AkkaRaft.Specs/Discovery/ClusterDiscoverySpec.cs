@@ -4,6 +4,7 @@ using Akka.Coordination;
 using AkkaRaft.Coordination;
 using AkkaRaft.Core;
 using AkkaRaft.KeyValue;
+using AkkaRaft.KeyValue.Messages;
 using AkkaRaft.Specs.Coordination;
 using AkkaRaft.Specs.Links;
 
@@ -90,7 +91,7 @@ public sealed class ClusterDiscoverySpec
         var other = cluster.StartNode(5, $"akka-raft.server-id = node4\n{joining}");
         var refusal = await AwaitRefusalAsync(other);
         Assert.Equal("akka-raft.server-id", refusal.Key);
-        Assert.Contains($"the server at {cluster.AddressOf(4)} has that id already", refusal.Message);
+        Assert.Contains($"the server at {cluster.AddressOf(4)} is already running with that id", refusal.Message);
 
         await cluster.StopAsync(4);
         await cluster.DownAsync(cluster.AddressOf(4));
@@ -107,7 +108,7 @@ public sealed class ClusterDiscoverySpec
 
         var failure = await Assert.ThrowsAsync<ProposalRejectedException>(() => client.ProposeAsync<long>(1L));
 
-        Assert.Contains("the Akka.Cluster has no node with the role 'raft'", failure.Message);
+        Assert.Contains("sees no node with the role 'raft' in the Akka.Cluster", failure.Message);
     }
 
     private static async Task<RaftConfigurationException> AwaitRefusalAsync(IActorRef raft)

@@ -1,8 +1,9 @@
 using System.Collections.Immutable;
 using Akka.Actor;
 using AkkaRaft.Core;
-using AkkaRaft.Discovery;
-using AkkaRaft.Server;
+using AkkaRaft.Core.Membership;
+using AkkaRaft.Peers.Discovery;
+using AkkaRaft.Requests;
 
 namespace AkkaRaft.Specs.Discovery;
 

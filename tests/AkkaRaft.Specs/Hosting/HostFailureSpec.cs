@@ -3,7 +3,7 @@ using Akka.Event;
 using Akka.Hosting;
 using AkkaRaft.Core;
 using AkkaRaft.Hosting;
-using AkkaRaft.Server;
+using AkkaRaft.Node;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace AkkaRaft.Specs.Hosting;

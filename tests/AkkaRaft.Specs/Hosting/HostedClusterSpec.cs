@@ -29,7 +29,7 @@ public sealed class HostedClusterSpec : IDisposable
             Assert.Equal(HealthStatus.Healthy, (await nodes[0].HealthAsync("live")).Status);
             var (status, words) = await nodes[0].HealthAsync("ready");
             Assert.Equal(HealthStatus.Unhealthy, status);
-            Assert.Contains("node1 knows no leader", words);
+            Assert.Contains("node1 has no leader", words);
 
             await Task.WhenAll(nodes.Skip(1).Select(node => node.StartAsync()));
             await HostedNode.EventuallyAsync("all nodes to be ready", async () =>

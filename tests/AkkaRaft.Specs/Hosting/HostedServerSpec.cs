@@ -5,7 +5,9 @@ using Akka.Coordination;
 using Akka.Hosting;
 using AkkaRaft.Core;
 using AkkaRaft.Hosting;
+using AkkaRaft.Journal;
 using AkkaRaft.KeyValue;
+using AkkaRaft.KeyValue.Messages;
 using AkkaRaft.Specs.Cluster;
 using Microsoft.Data.Sqlite;
 using Microsoft.Extensions.DependencyInjection;
@@ -35,7 +37,7 @@ public sealed class HostedServerSpec : IDisposable
     }
 
     [Fact]
-    public async Task A_server_is_started_ahead_of_what_follows_with_options_over_HOCON_and_services_and_a_fault_makes_it_unhealthy()
+    public async Task A_server_starts_first_with_its_options_and_services_and_a_fault_makes_it_unhealthy()
     {
         RaftStatus? atStart = null;
         await using var node = new HostedNode(
@@ -105,7 +107,7 @@ public sealed class HostedServerSpec : IDisposable
         akka => akka.WithRaft(_ => new Tally(new Step(1)), Configure).WithRaft(_ => new Tally(new Step(1)), Configure), "called twice");
 
     [Fact]
-    public Task A_journal_that_would_grow_for_ever_is_refused_unless_the_application_says_so() => AssertRefusedAsync(
+    public Task An_unbounded_journal_is_refused_unless_the_application_allows_it() => AssertRefusedAsync(
         akka => akka.WithRaft(_ => new Tally(new Step(1)), raft =>
         {
             Configure(raft);

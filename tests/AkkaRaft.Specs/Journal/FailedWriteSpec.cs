@@ -8,7 +8,7 @@ public sealed class FailedWriteSpec : JournalProbe
     private const string Id = "node1";
 
     [Fact]
-    public void What_was_sent_behind_a_failed_write_is_refused_until_a_replay_so_that_the_log_has_no_gap()
+    public void Writes_after_a_failed_write_are_refused_until_a_replay_so_that_the_log_has_no_gap()
     {
         WriteTexts(Id, 1, 2);
         var folder = LogFolder(Id);
@@ -24,7 +24,7 @@ public sealed class FailedWriteSpec : JournalProbe
         var refused = Writer.ExpectMsg<Akka.Persistence.WriteMessagesFailed>();
         Writer.ExpectMsg<Akka.Persistence.WriteMessageFailure>();
 
-        Assert.Contains("The write before this one has failed", refused.Cause.Message);
+        Assert.Contains("The previous write failed", refused.Cause.Message);
         Assert.Equal([1L, 2L], Replay(Id).Replayed.Select(message => message.Number));
         WriteTexts(Id, 3, 4);
         Assert.Equal([1L, 2L, 3L, 4L], Replay(Id).Replayed.Select(message => message.Number));
@@ -46,7 +46,7 @@ public sealed class FailedWriteSpec : JournalProbe
     }
 
     [Fact]
-    public void More_bytes_than_a_frame_may_have_are_refused_and_the_log_goes_on()
+    public void An_oversized_frame_is_refused_and_the_log_stays_usable()
     {
         var directory = Directory.CreateTempSubdirectory("akkaraft-log-");
         try
@@ -67,7 +67,7 @@ public sealed class FailedWriteSpec : JournalProbe
     }
 
     [Fact]
-    public void A_persistence_id_that_is_no_text_or_too_long_for_a_folder_is_refused()
+    public void A_persistence_id_that_is_not_text_or_too_long_for_a_folder_is_refused()
     {
         Refused("half a character: \ud800", "");
         Refused(new string('n', 201), "needs 201 characters");
@@ -91,7 +91,7 @@ public sealed class FailedWriteSpec : JournalProbe
             RandomAccess.SetLength(file, RandomAccess.GetLength(file) / 2);
         });
 
-        Assert.Contains("was made with 65536", Assert.Throws<JournalDamagedException>(() => Replay(Id)).Message);
+        Assert.Contains("was created with 65536", Assert.Throws<JournalDamagedException>(() => Replay(Id)).Message);
     }
 
     [Fact]
@@ -101,6 +101,6 @@ public sealed class FailedWriteSpec : JournalProbe
 
         Reopen(() => File.Copy(Segments(Id)[0], Path.Combine(LogFolder(Id), "1.segment")));
 
-        Assert.Contains("a number of ten digits is expected", Assert.Throws<JournalDamagedException>(() => Replay(Id)).Message);
+        Assert.Contains("a ten-digit number is expected", Assert.Throws<JournalDamagedException>(() => Replay(Id)).Message);
     }
 }

@@ -158,7 +158,7 @@ public sealed class RaftLogJournalSpec : JournalProbe
         Send(Id, 3, ["of another"]);
 
         var failed = Writer.ExpectMsg<WriteMessagesFailed>();
-        Assert.Contains("two actors write with one persistence id", failed.Cause.Message);
+        Assert.Contains("Do two actors share this persistence id?", failed.Cause.Message);
         Writer.ExpectMsg<WriteMessageFailure>();
         WriteTexts(Id, 4, 4);
         Assert.Equal([1L, 2L, 3L, 4L], Replay(Id).Replayed.Select(message => message.Number));

@@ -12,7 +12,7 @@ public sealed class SegmentSpec : JournalProbe
     private static readonly int HeaderLength = new SegmentHeader(0, 1, 0, 0, Id).Length;
 
     [Fact]
-    public void Wherever_the_last_frame_was_torn_the_log_ends_before_it_and_goes_on()
+    public void A_torn_last_frame_is_dropped_at_any_offset_and_the_log_stays_usable()
     {
         WriteTexts(Id, 1, 3);
         var end = EndOf(Segments(Id)[0]);
@@ -142,9 +142,9 @@ public sealed class SegmentSpec : JournalProbe
         Reopen(() => whole = File.ReadAllBytes(Segments(Id)[0]));
 
         Refused<IOException>("in format 2", segment => OfFormat(2, segment));
-        Refused<JournalDamagedException>("the checksum of its head is wrong", segment => [.. segment[..8], 2, .. segment[9..]]);
+        Refused<JournalDamagedException>("the checksum of its header is wrong", segment => [.. segment[..8], 2, .. segment[9..]]);
         Refused<JournalDamagedException>("does not begin with ARAFTLOG", segment => [(byte)'x', .. segment[1..]]);
-        Refused<IOException>("is of the persistence id 'other'", _ => Alone(1, "other"));
+        Refused<IOException>("belongs to the persistence id 'other'", _ => Alone(1, "other"));
         Refused<JournalDamagedException>("it was renamed", _ => Alone(2, Id));
 
         void Refused<T>(string why, Func<byte[], byte[]> change)

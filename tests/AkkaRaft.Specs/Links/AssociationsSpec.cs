@@ -3,7 +3,7 @@ using System.Diagnostics;
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.Remote;
-using AkkaRaft.Links;
+using AkkaRaft.Peers;
 
 namespace AkkaRaft.Specs.Links;
 
@@ -120,10 +120,10 @@ public sealed class AssociationsSpec : IAsyncLifetime
             await Task.Delay(10);
         }
 
-        Assert.False(associations.RenewUnheard(There, patience));
+        Assert.False(associations.RenewUnanswered(There, patience));
         await Task.Delay(10);
-        Assert.True(associations.RenewUnheard(There, TimeSpan.FromMilliseconds(4)));
-        Assert.False(associations.RenewUnheard(There, patience));
+        Assert.True(associations.RenewUnanswered(There, TimeSpan.FromMilliseconds(4)));
+        Assert.False(associations.RenewUnanswered(There, patience));
     }
 
     private static int UidOf(ActorSystem system) => AddressUidExtension.Uid(system);

@@ -1,4 +1,4 @@
-using AkkaRaft.Links;
+using AkkaRaft.Peers;
 
 namespace AkkaRaft.Specs.Links;
 
@@ -26,13 +26,13 @@ public sealed class ContactGapWatchSpec
             Assert.True(Asked(at) is ContactGap.None or ContactGap.Short);
             if (at % 900 == 0)
             {
-                _watch.Heard();
+                _watch.RecordContact();
             }
         }
     }
 
     [Fact]
-    public void A_time_without_questions_is_no_silence()
+    public void Time_without_requests_does_not_count_as_silence()
     {
         Assert.Equal(ContactGap.None, Asked(0));
         Assert.Equal(ContactGap.None, Asked(60_000));
@@ -65,7 +65,7 @@ public sealed class ContactGapWatchSpec
             Asked(at);
         }
 
-        _watch.Heard();
+        _watch.RecordContact();
 
         Assert.Equal(ContactGap.None, Asked(5_000));
         Assert.Equal(ContactGap.Short, Asked(5_900));
@@ -73,7 +73,7 @@ public sealed class ContactGapWatchSpec
     }
 
     [Fact]
-    public void A_node_is_told_that_it_is_not_heard_when_a_fresh_association_has_brought_nothing_for_half_the_patience()
+    public void A_node_is_notified_when_a_new_association_stays_silent_for_half_the_timeout()
     {
         var unheard = new List<int>();
         for (var at = 0; at < 2_000; at += 100)
@@ -86,7 +86,7 @@ public sealed class ContactGapWatchSpec
         }
 
         Assert.Equal([1500, 1600, 1700, 1800, 1900], unheard);
-        _watch.Heard();
+        _watch.RecordContact();
         Asked(2_000);
         Assert.False(_watch.IsUnheard);
     }

@@ -12,7 +12,7 @@ public sealed class KnownLeaderSpec
     private static readonly ServerId Follower = new("node2");
 
     [Fact]
-    public void Followers_who_have_not_noticed_yet_are_not_believed_that_it_leads_on()
+    public void Stale_reports_from_followers_do_not_restore_a_lost_leader()
     {
         var known = Disconnected();
 
@@ -22,7 +22,7 @@ public sealed class KnownLeaderSpec
     }
 
     [Fact]
-    public void Its_own_word_is_believed_and_then_that_of_others()
+    public void A_reply_from_the_leader_itself_restores_trust_in_reports_from_others()
     {
         var known = Disconnected();
 

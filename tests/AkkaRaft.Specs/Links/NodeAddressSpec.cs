@@ -1,5 +1,5 @@
 using Akka.Actor;
-using AkkaRaft.Links;
+using AkkaRaft.Peers;
 
 namespace AkkaRaft.Specs.Links;
 

@@ -10,7 +10,7 @@ public sealed class RemoteRequestSpec : IAsyncLifetime
     private const string Guarded =
         """
         akka.actor {
-          serializers.json = "AkkaRaft.Serialization.RefusedJsonSerializer, AkkaRaft"
+          serializers.json = "AkkaRaft.Wire.RefusedJsonSerializer, AkkaRaft"
           serialization-settings.allow-unregistered-types = off
         }
         akka.remote { untrusted-mode = on, trusted-selection-paths = ["/user/raft", "/user/raft/server"] }

@@ -82,7 +82,7 @@ public sealed class EventLoopSpec : IDisposable
     }
 
     [Fact]
-    public async Task A_connection_that_takes_no_more_says_so_and_goes_on_when_the_other_side_reads()
+    public async Task A_full_connection_reports_it_and_resumes_when_the_peer_reads()
     {
         var (near, far) = await PairAsync();
         var connection = Connected(near, new Received(), maxFrameBytes: 1 << 20);
@@ -121,7 +121,7 @@ public sealed class EventLoopSpec : IDisposable
     }
 
     [Fact]
-    public async Task What_was_written_ahead_of_the_end_arrives()
+    public async Task Data_written_before_the_close_arrives()
     {
         var (near, far) = await PairAsync();
         var connection = Connected(near, new Received());
@@ -148,7 +148,7 @@ public sealed class EventLoopSpec : IDisposable
 
             var count = random.Next(step % 100 == 0 ? queue.Count + 1 : Math.Min(queue.Count, 3000) + 1);
             Assert.True(queue.Bytes[..count].SequenceEqual(expected.Take(count).ToArray()));
-            queue.Take(count);
+            queue.Discard(count);
             for (var taken = 0; taken < count; taken++)
             {
                 expected.Dequeue();

@@ -175,7 +175,7 @@ public sealed class EventLoopTransportSpec : IAsyncLifetime
     }
 
     [Theory]
-    [InlineData("byte-order = big-endian", "byte-order = big-endian: the event loop knows little-endian alone")]
+    [InlineData("byte-order = big-endian", "byte-order = big-endian: the event loop supports only little-endian")]
     [InlineData("enable-ssl = on", "enable-ssl = on: the event loop has no TLS")]
     public void What_only_Akkas_own_transport_does_is_refused(string setting, string expected)
     {

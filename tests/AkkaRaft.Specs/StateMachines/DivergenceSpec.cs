@@ -1,4 +1,5 @@
 using AkkaRaft.Core;
+using AkkaRaft.Core.Log;
 using AkkaRaft.TestKit;
 
 namespace AkkaRaft.Specs.StateMachines;

@@ -1,4 +1,3 @@
-using AkkaRaft.Client;
 using AkkaRaft.Core;
 using AkkaRaft.TestKit;
 

@@ -6,7 +6,7 @@ using System.Runtime.Serialization;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization;
-using AkkaRaft.Json;
+using AkkaRaft.Wire.Json;
 
 namespace AkkaRaft.Specs.StateMachines;
 

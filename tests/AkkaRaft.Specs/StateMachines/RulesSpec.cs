@@ -41,7 +41,7 @@ public sealed class RulesSpec : LedgerKit
         await AddNewcomer();
         await Await(() => Status(Newcomer).Down?.EndsWith(advice) == true, "the newcomer to refuse");
         await Upgrade(Newcomer, () => new Ledger(latestRules: 2));
-        await Await(() => Status(Newcomer).Membership == Membership.Voter, "the newcomer to vote");
+        await Await(() => Status(Newcomer).Membership == MembershipStatus.Voter, "the newcomer to vote");
         await Await(Client.TransferLeadershipAsync(Newcomer));
         Assert.Equal(1 + 2, await Deposit(1));
 
@@ -61,6 +61,7 @@ public sealed class ManualActivationSpec() : LedgerKit("akka-raft.activate-rules
 
         await Upgrade(Members[0], () => new Ledger());
         Assert.Equal(1, await BalanceOn(Members[0]));
+        Assert.Equal([(1, 1), (1, 2), (1, 2)], Members.Select(server => (Status(server).Rules, Status(server).LatestRules)));
         Assert.Contains("node1 supports only version 1", await Refusal(2));
 
         await Upgrade(Members[0], () => new Ledger(latestRules: 2));

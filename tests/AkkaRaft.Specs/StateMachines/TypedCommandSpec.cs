@@ -1,6 +1,7 @@
 using System.Runtime.Serialization;
 using Akka.Actor;
 using AkkaRaft.Core;
+using AkkaRaft.Core.Log;
 
 namespace AkkaRaft.Specs.StateMachines;
 
@@ -48,6 +49,18 @@ public sealed class TypedCommandSpec() : LedgerKit(latestRules: 2)
             Assert.Equal(RejectionReason.InvalidCommand, Assert.IsType<Rejected>(request.Failure).Reason);
             return request.Failure.Detail;
         }
+    }
+
+    [Fact]
+    public async Task An_error_does_not_blame_a_server_that_was_down_long_before_the_request()
+    {
+        await AwaitLeader();
+        await Crash(Members[2]);
+        await Deposit(1);
+        await Restart(Members[2]);
+        await Advance(TimeSpan.FromSeconds(3));
+
+        Assert.DoesNotContain("no answer from", (await Assert.ThrowsAsync<ProposalRejectedException>(() => Deposit(-1))).Message);
     }
 
     [Fact]

@@ -1,5 +1,6 @@
 using Akka.Actor;
 using AkkaRaft.Core;
+using AkkaRaft.Core.Log;
 using AkkaRaft.TestKit;
 
 namespace AkkaRaft.Specs.TestKit;
@@ -52,7 +53,7 @@ public sealed class InvariantsSpec : IDisposable
     }
 
     [Fact]
-    public void Logs_that_differ_behind_entries_that_agree_are_found()
+    public void Logs_that_differ_after_matching_entries_are_detected()
     {
         LogEntry[] left = [Entry(1, 1), Entry(2, 1), Entry(3, 3)];
         LogEntry[] right = [Entry(1, 1), Entry(2, 2), Entry(3, 3)];

@@ -1,4 +1,6 @@
 using AkkaRaft.Core;
+using AkkaRaft.Core.Log;
+using AkkaRaft.Core.Messages;
 using AkkaRaft.TestKit;
 
 namespace AkkaRaft.Specs.TestKit;
@@ -93,7 +95,7 @@ public sealed class NetworkSpec : RaftTestKit
     }
 
     [Fact]
-    public async Task A_wait_in_vain_says_what_it_waited_for_and_how_the_servers_are()
+    public async Task A_wait_that_times_out_reports_its_condition_and_the_state_of_the_servers()
     {
         var leader = await AwaitLeader();
 

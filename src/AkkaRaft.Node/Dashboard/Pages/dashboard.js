@@ -1,4 +1,4 @@
-// The page: it follows the stream of the cluster's events, and sends what its buttons ask for.
+// Renders the cluster's event stream and posts the user's actions.
 
 import { Logs } from './logs.js';
 import { Ring } from './ring.js';
@@ -6,7 +6,7 @@ import { ClusterTime } from './time.js';
 import { answers, headline, leaderOf, roleChange, stateChange } from './words.js';
 
 const silentAfter = 1500;
-const gone = 'The cluster does not answer: ./run-cluster.sh has ended, or is being started.';
+const gone = 'The cluster does not answer: ./run-cluster.sh has exited or is still starting.';
 const mostLines = 60;
 const by = id => document.getElementById(id);
 const time = new ClusterTime();
@@ -53,7 +53,7 @@ function show(node = undefined) {
   }
 }
 
-/** Marks the speed that time has, which another page or a script may have changed. */
+/** Another page or a script may have changed the speed. */
 function showSpeed() {
   document.querySelectorAll('input[name=speed]').forEach(input => {
     input.checked = Number(input.value) === cluster.speed;
@@ -62,7 +62,7 @@ function showSpeed() {
 
 function begin(first) {
   const names = first.nodes.map(node => node.name);
-  first.nodes.forEach(node => nodes.set(node.name, { ...node, heard: performance.now() }));
+  first.nodes.forEach(node => nodes.set(node.name, { ...node, seenAt: performance.now() }));
   ring = new Ring(by('ring'), names, time, (one, other, cut) => post(`links/${one}/${other}/${cut ? 'cut' : 'mend'}`));
   logs = new Logs(by('logs'), names, first.canPause, (name, action) => post(`nodes/${name}/${action}`));
   by('proposal').elements.node.append(...names.map(name => new Option(name, name)));
@@ -79,11 +79,11 @@ function onCluster(next) {
     return;
   }
 
-  for (const { name, state, lastWords } of next.nodes) {
+  for (const { name, state, lastOutput } of next.nodes) {
     const node = nodes.get(name);
     if (node.state !== state) {
       const was = node.state;
-      Object.assign(node, { state, lastWords, heard: performance.now(), isSilent: false });
+      Object.assign(node, { state, lastOutput, seenAt: performance.now(), isSilent: false });
       if (was === 'killed' || was === 'ended') {
         node.server = undefined;
       }
@@ -108,7 +108,7 @@ function onCluster(next) {
 
 function onNode({ name, view }) {
   const node = nodes.get(name);
-  Object.assign(node, { heard: performance.now(), isSilent: false });
+  Object.assign(node, { seenAt: performance.now(), isSilent: false });
   view.outcomes.forEach(outcome => tell(outcome));
   if (view.server) {
     const before = node.server;
@@ -126,7 +126,7 @@ function onNode({ name, view }) {
 
 function lookForSilence() {
   for (const node of nodes.values()) {
-    if (node.state === 'running' && !node.isSilent && performance.now() - node.heard > silentAfter) {
+    if (node.state === 'running' && !node.isSilent && performance.now() - node.seenAt > silentAfter) {
       node.isSilent = true;
       show(node);
     }

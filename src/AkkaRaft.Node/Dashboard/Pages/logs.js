@@ -1,4 +1,4 @@
-// The servers' logs, below each other: the same index is in the same column.
+// One row per server's log, aligned by index.
 
 import { answers, describe } from './words.js';
 
@@ -18,7 +18,7 @@ export class Logs {
   #isDue = false;
   #canPause;
 
-  /** @param act is called with a node's name and what is to be done to it. */
+  /** @param act is called with a node name and an action. */
   constructor(root, names, canPause, act) {
     this.#canPause = canPause;
     const head = element('div', 'row head', element('div', 'who', 'Index'), this.#head);
@@ -27,7 +27,6 @@ export class Logs {
     new ResizeObserver(() => this.#plan()).observe(this.#head);
   }
 
-  /** Shows the nodes. */
   update(nodes) {
     this.#nodes = nodes;
     this.#plan();
@@ -47,7 +46,7 @@ export class Logs {
     return row;
   }
 
-  /** Draws with the next frame, however many nodes have changed until then. */
+  /** Coalesces updates into one redraw per frame. */
   #plan() {
     if (!this.#isDue) {
       this.#isDue = true;
@@ -74,7 +73,7 @@ export class Logs {
     row.classList.toggle('leads', answers(node) && node.server.role === 'Leader');
     state.textContent = describe(node);
 
-    // "Start" is not where "Kill" was: whoever clicks twice does not mean it.
+    // "Start" does not replace "Kill", so a double click cannot restart the node.
     this.#label(pause, !runs ? 'Start' : isPaused ? 'Continue' : 'Pause', node.name, !runs || this.#canPause);
     this.#label(kill, 'Kill', node.name, runs);
     const commit = node.server?.commit ?? 0;
@@ -105,7 +104,6 @@ export class Logs {
     button.setAttribute('aria-label', `${word} ${name}`);
   }
 
-  /** Replaces a list's items, if they are others than before. */
   #show(list, key, items) {
     if (list.dataset.key !== key) {
       list.dataset.key = key;

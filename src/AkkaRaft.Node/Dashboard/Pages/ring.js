@@ -1,4 +1,4 @@
-// The servers on a ring, the links between them, and the messages on their way.
+// Draws the servers on a ring, their links, and the messages in flight.
 
 import { answers, roleOf } from './words.js';
 
@@ -18,7 +18,7 @@ function svg(name, attributes = {}, parent = undefined) {
   return element;
 }
 
-/** Where the servers are, and the size of the smallest drawing that holds them. */
+/** Returns the server positions and the size of their bounding box. */
 function arrange(count) {
   const [across, down] = count > 5 ? [250, 210] : [240, count === 3 ? 185 : 140];
   const places = Array.from({ length: count }, (_, i) => {
@@ -43,7 +43,7 @@ export class Ring {
   #messages;
   #isCalm = matchMedia('(prefers-reduced-motion: reduce)');
 
-  /** @param toggleLink is called with two names and whether their link is to be cut. */
+  /** @param toggleLink is called with two node names and whether to cut their link. */
   constructor(element, names, time, toggleLink) {
     this.#time = time;
     const { places, size } = arrange(names.length);
@@ -61,7 +61,6 @@ export class Ring {
     requestAnimationFrame(() => this.#draw());
   }
 
-  /** Shows a server's state. */
   update(node) {
     const { group, role, term } = this.#servers.get(node.name);
     const shown = answers(node);
@@ -73,7 +72,6 @@ export class Ring {
       : undefined;
   }
 
-  /** Shows which links are cut. */
   updateLinks(cut) {
     for (const [key, link] of this.#links) {
       link.isCut = cut.some(([a, b]) => key === `${a} ${b}`);
@@ -85,7 +83,6 @@ export class Ring {
     }
   }
 
-  /** Lets a message fly. */
   send(from, { to, kind, refuses }, transit, arrives) {
     const key = `${from} ${to} ${kind}`;
     const isReal = this.#time.isReal;
@@ -108,7 +105,6 @@ export class Ring {
     });
   }
 
-  /** Forgets the messages on their way: time has changed. */
   clear() {
     this.#flights.forEach(flight => flight.dot.remove());
     this.#flights.clear();
@@ -123,7 +119,7 @@ export class Ring {
     button.className = 'link-button';
     button.append(document.createElement('span'));
 
-    // Links that cross in the middle have their buttons beside it.
+    // Offset the buttons of links that cross at the center, so they do not overlap.
     const crosses = Math.hypot((a.x + b.x - size.width) / 2, (a.y + b.y - size.height) / 2) < 1;
     const part = crosses ? 0.36 : 0.5;
     button.style.left = `${((a.x + (b.x - a.x) * part) / size.width) * 100}%`;
@@ -167,7 +163,7 @@ export class Ring {
       return;
     }
 
-    // Each direction keeps to its side of the link, and ends at the servers' rims.
+    // Each direction uses its own side of the link and ends at the edge of the server.
     const { from, to, dot } = flight;
     const [dx, dy] = [to.x - from.x, to.y - from.y];
     const length = Math.hypot(dx, dy);

@@ -1,6 +1,6 @@
-// The cluster's time, as the servers have it: it may run slower than real time, or for a moment only.
+// Mirrors the servers' clock, which can be slowed, paused or stepped.
 
-/** The protocol's time in milliseconds. Its beginning means nothing. */
+/** Protocol time in milliseconds, from an arbitrary origin. */
 export class ClusterTime {
   #speed = 1;
   #since = performance.now();
@@ -15,7 +15,7 @@ export class ClusterTime {
     return Math.min(this.#until, this.#elapsed + (performance.now() - this.#since) * this.#speed);
   }
 
-  /** Changes how fast time runs; after `lasting` milliseconds of it, it stands still. */
+  /** Sets the speed, and pauses after `lasting` milliseconds of protocol time. */
   run(speed, lasting = Infinity) {
     this.#elapsed = this.now;
     this.#since = performance.now();

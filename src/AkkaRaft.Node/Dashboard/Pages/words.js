@@ -1,20 +1,16 @@
-// What the page says in words.
+// The page's status messages.
 
 const roles = { Follower: 'follower', PreCandidate: 'pre-candidate', Candidate: 'candidate', Leader: 'leader' };
 
-/** The role of a server, or why it has none. */
 export function roleOf(node) {
   return node.state !== 'running' ? node.state : node.isSilent ? 'no answer' : node.server ? roles[node.server.role] : 'starting';
 }
 
-/** Whether a server answers. */
 export const answers = node => node.state === 'running' && !node.isSilent && node.server != null;
 
-/** The leader of the latest term among those that answer, or undefined. */
 export const leaderOf = nodes =>
   nodes.filter(node => answers(node) && node.server.role === 'Leader').sort((a, b) => b.server.term - a.server.term)[0];
 
-/** The cluster in a sentence or two. */
 export function headline(nodes, speed) {
   const up = nodes.filter(answers);
   const latest = up.reduce((best, node) => (best && best.server.term >= node.server.term ? best : node), undefined);
@@ -37,7 +33,6 @@ export function headline(nodes, speed) {
     : `No leader in term ${latest.server.term}. ${count}: an election follows.${standing}`;
 }
 
-/** A server's state, beside its log. */
 export function describe(node) {
   const { server } = node;
   if (!answers(node)) {
@@ -45,7 +40,7 @@ export function describe(node) {
     return why ?? (node.isSilent ? 'does not answer' : 'is starting');
   }
 
-  const vote = server.votedFor ? `voted for ${server.votedFor}` : 'knows no leader';
+  const vote = server.votedFor ? `voted for ${server.votedFor}` : 'has no leader';
 
   switch (server.role) {
     case 'Leader':
@@ -59,7 +54,7 @@ export function describe(node) {
   }
 }
 
-/** What a change of a server's role means, or undefined where it is not worth a line. */
+/** Returns undefined if the change is not worth reporting. */
 export function roleChange(node, before) {
   const { server } = node;
   if (before?.role === server.role && before.term === server.term) {
@@ -72,17 +67,16 @@ export function roleChange(node, before) {
     case 'Candidate':
       return `${node.name} campaigns in term ${server.term}.`;
     case 'PreCandidate':
-      return before?.role === 'PreCandidate' ? undefined : `${node.name} hears no leader: who would vote for it?`;
+      return before?.role === 'PreCandidate' ? undefined : `${node.name} has no leader and starts a pre-vote.`;
     default:
-      return before?.role === 'Leader' ? `${node.name} leads no more.` : undefined;
+      return before?.role === 'Leader' ? `${node.name} is no longer the leader.` : undefined;
   }
 }
 
-/** What a change of a process's state means. */
 export const stateChange = (node, before) =>
   ({
     killed: `${node.name} was killed.`,
-    ended: `${node.name} has ended by itself: ${node.lastWords}`,
+    ended: `${node.name} exited: ${node.lastOutput}`,
     paused: `${node.name} was paused.`,
-    running: `${node.name} ${before === 'paused' ? 'goes on' : 'starts'}.`,
+    running: `${node.name} ${before === 'paused' ? 'resumes' : 'starts'}.`,
   })[node.state];

@@ -1,0 +1,153 @@
+namespace AkkaRaft.Core.Leader;
+
+/// <summary>
+/// Linearizable reads with ReadIndex (dissertation, section 6.4). A quorum must acknowledge a heartbeat sent after the read arrived, which
+/// proves that no newer leader had committed anything. A heartbeat lease (section 6.4.1) or a <see cref="LogLease"/> avoids this round
+/// trip.
+/// </summary>
+internal sealed class LeaderReads(
+    ServerState state,
+    ProgressTracker progress,
+    Replicator replicator,
+    ProposalTracker proposals,
+    SnapshotKeeper keeper,
+    HeartbeatSequence sequence,
+    LogLease logLease)
+{
+    private readonly ReadQueue _queue = new();
+    private readonly Queue<(long Sequence, TimeSpan SentAt)> _leaseHeartbeats = new();
+    private TimeSpan _leaseUntil;
+    private bool _leaseIsOff;
+
+    private bool HasLease => state.Options.LeaseReads != LeaseReads.Off
+        && proposals.HasCommittedInItsTerm
+        && !_leaseIsOff
+        && state.Rules.LeaseRuns(state.Now, logLease.IsUsed ? logLease.Until : _leaseUntil);
+
+    public bool NeedEntry() => logLease.NeedsEntryForReads() && proposals.HasCommittedInItsTerm && !_leaseIsOff;
+
+    public void OnRead(PendingRead read)
+    {
+        if (state.Rules.MayAnswerAtOnce(HasLease))
+        {
+            Answer(read, state.Commits.CommitIndex);
+        }
+        else if (_queue.Count < state.Options.MaxPendingReads)
+        {
+            _queue.Add(read);
+            SendHeartbeatsIfReadsWait();
+        }
+        else if (read.Request is { } request)
+        {
+            state.Reject(request, RejectionReason.Overloaded);
+        }
+    }
+
+    public void OnHeartbeatTimer()
+    {
+        if (_queue.AnyWaiting && proposals.KnowsCommitIndex)
+        {
+            SendHeartbeatsForReads();
+        }
+        else
+        {
+            SendHeartbeats();
+            ServeConfirmed();
+        }
+    }
+
+    /// <summary>A read cannot share an outstanding heartbeat, because that was sent before the read arrived.</summary>
+    public void SendHeartbeatsIfReadsWait()
+    {
+        if (_queue.AnyWaiting && !_queue.AnyOutstanding && proposals.KnowsCommitIndex)
+        {
+            SendHeartbeatsForReads();
+        }
+    }
+
+    public void ServeConfirmed()
+    {
+        if (!_queue.AnyOutstanding && _leaseHeartbeats.Count == 0)
+        {
+            return;
+        }
+
+        var answered = progress.QuorumSequence;
+        ExtendLease(answered);
+        while (_queue.TryDequeue(answered, out var batch))
+        {
+            foreach (var read in batch.Reads)
+            {
+                Answer(read, batch.ReadIndex);
+            }
+        }
+
+        SendHeartbeatsIfReadsWait();
+    }
+
+    public void EndLease() => _leaseIsOff = state.Rules.LeaseEndsWithTransfer;
+
+    public void Abandon()
+    {
+        _leaseHeartbeats.Clear();
+        foreach (var read in _queue.Drain())
+        {
+            if (read.Request is { } request)
+            {
+                state.Reject(request, state.Term.Leader is null ? RejectionReason.NoLeaderKnown : RejectionReason.NotLeader);
+            }
+        }
+    }
+
+    private void SendHeartbeatsForReads()
+    {
+        _queue.Begin(sequence.Next(), state.Commits.CommitIndex);
+        SendHeartbeats();
+        ServeConfirmed();
+    }
+
+    private void SendHeartbeats()
+    {
+        if (state.Options.LeaseReads == LeaseReads.On)
+        {
+            _leaseHeartbeats.Enqueue((sequence.Next(), state.Now));
+        }
+
+        keeper.ReplaceUnreadable();
+        replicator.SendHeartbeats();
+    }
+
+    private void Answer(PendingRead read, LogIndex readIndex)
+    {
+        if (read.Request is { } early && readIndex > state.Commits.LastIssued)
+        {
+            state.Reject(early, RejectionReason.NotCaughtUp, "a decision to skip an entry is not committed yet");
+        }
+        else if (read.Request is { } request)
+        {
+            state.Step.Emit(new Serve(request, readIndex));
+        }
+        else if (read.From is { } from)
+        {
+            if (progress.Of(from) is { } peer)
+            {
+                replicator.TellCommitNow(peer);
+            }
+
+            state.Outbox.Post(new ReadIndexReply(state.Id, from, state.Term.CurrentTerm, read.ReadContext, readIndex));
+        }
+    }
+
+    /// <summary>
+    /// After a heartbeat, voters refuse other candidates for one election timeout. Their clocks may run faster than ours.
+    /// </summary>
+    private void ExtendLease(long answeredSequence)
+    {
+        while (_leaseHeartbeats.TryPeek(out var heartbeat) && heartbeat.Sequence <= answeredSequence)
+        {
+            _leaseHeartbeats.Dequeue();
+            var drift = state.Options.MaxClockDrift;
+            _leaseUntil = heartbeat.SentAt + (state.Options.ElectionTimeoutMin * ((1 - drift) / (1 + drift)));
+        }
+    }
+}

@@ -1,0 +1,121 @@
+namespace AkkaRaft.Core.Leader;
+
+/// <summary>Chooses the leader's next configuration: one change at a time, by joint consensus (dissertation, chapter 4).</summary>
+internal sealed class MembershipChanges(
+    ServerState state, ProgressTracker progress, LeadershipTransfers transfers, ProposalTracker proposals)
+{
+    private RequestId? _request;
+
+    private bool MayChange =>
+        proposals.HasCommittedInItsTerm && !state.IsChangingMembers && transfers.Current is null && !state.Writes.DiskIsFull;
+
+    public ClusterConfiguration? Accept(ChangeMembers change)
+    {
+        if (!proposals.HasCommittedInItsTerm)
+        {
+            state.Reject(change.Request, RejectionReason.LeaderNotReady);
+        }
+        else if (state.IsChangingMembers || transfers.Current is not null)
+        {
+            var what = transfers.Current is null
+                ? $"the change to {state.Configuration} is not complete"
+                : "a leadership transfer is under way";
+            state.Reject(change.Request, RejectionReason.ChangeInProgress, what);
+        }
+        else if (state.Writes.DiskIsFull)
+        {
+            state.Reject(change.Request, RejectionReason.DiskFull);
+        }
+        else if (MembershipArithmetic.Apply(state.Configuration, change.Changes, out var why) is not { } target)
+        {
+            state.Reject(change.Request, RejectionReason.InvalidChange, why);
+        }
+        else if (!target.Voters.SequenceEqual(state.Configuration.Voters) && !HasQuorum(target, out why))
+        {
+            state.Reject(change.Request, RejectionReason.InvalidChange, why);
+        }
+        else
+        {
+            return MembershipArithmetic.StepTowards(state.Configuration, target);
+        }
+
+        return null;
+    }
+
+    public LogEntry EntryOf(ClusterConfiguration configuration, RequestId? request)
+    {
+        var entry = new LogEntry(state.Log.LastIndex.Next, state.Term.CurrentTerm, new ConfigurationChange(configuration));
+        _request = configuration.IsJoint ? request : null;
+        proposals.Track(entry, configuration.IsJoint ? null : request);
+        return entry;
+    }
+
+    /// <summary>Appended even on a full disk: the entry is small, and needing two majorities reduces availability.</summary>
+    public LogEntry? EntryAfterJoint() =>
+        state.Configuration.IsJoint ? EntryOf(MembershipArithmetic.Leave(state.Configuration), _request) : null;
+
+    /// <summary>A learner catches up in rounds, and is promoted when one takes less than an election timeout (section 4.2.1).</summary>
+    public ClusterConfiguration? NoteCatchingUp(Progress peer)
+    {
+        if (!state.Configuration.Promotable.Contains(peer.Id)
+            || (peer.CatchUp.UpTo > LogIndex.Zero && peer.MatchIndex < peer.CatchUp.UpTo))
+        {
+            return null;
+        }
+
+        var hasCaughtUp =
+            peer.CatchUp.UpTo > LogIndex.Zero && state.Now - peer.CatchUp.Since < state.Options.ElectionTimeoutMin;
+        if (hasCaughtUp && MayChange)
+        {
+            return MembershipArithmetic.StepTowards(state.Configuration, MembershipArithmetic.Promote(state.Configuration, peer.Id));
+        }
+
+        peer.CatchUp = (state.Log.LastIndex, state.Now);
+        return null;
+    }
+
+    /// <summary>Readmits a member that lost its data as a learner, but only once its previous incarnation has stopped responding.</summary>
+    public ClusterConfiguration? Readmission()
+    {
+        if (!MayChange)
+        {
+            return null;
+        }
+
+        foreach (var (member, incarnation) in state.UnadmittedMembers)
+        {
+            if (progress.Of(member) is { } peer && progress.IsSilent(peer))
+            {
+                var target = state.Rules.ReadmitsAsLearner
+                    ? MembershipArithmetic.Readmit(state.Configuration, member, incarnation)
+                    : MembershipArithmetic.WithIncarnation(state.Configuration, member, incarnation);
+                return HasQuorum(target, out _) ? MembershipArithmetic.StepTowards(state.Configuration, target) : null;
+            }
+        }
+
+        return null;
+    }
+
+    /// <summary>Replaces the old history id in restored data. The members do not change, so this need not wait for a commit.</summary>
+    public ClusterConfiguration? NamingHistory() => state.Configuration.History == state.History || state.Configuration.IsJoint
+        ? null
+        : state.Configuration with { History = state.History };
+
+    public void Abandon()
+    {
+        if (_request is { } change)
+        {
+            _request = null;
+            state.ReportIndeterminate(change);
+        }
+    }
+
+    private bool HasQuorum(ClusterConfiguration target, out string why)
+    {
+        var unresponsive = target.Voters
+            .Where(id => id != state.Id && !(progress.Of(id) is { } peer && progress.IsResponsive(peer)))
+            .ToList();
+        why = $"of the resulting voters, {string.Join(", ", unresponsive)} cannot be reached, so nothing could be committed";
+        return target.Voters.Length - unresponsive.Count >= Quorum.Majority(target.Voters.Length);
+    }
+}

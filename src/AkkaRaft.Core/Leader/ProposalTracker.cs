@@ -1,0 +1,94 @@
+namespace AkkaRaft.Core.Leader;
+
+/// <summary>Limits a leader's pending proposals, and matches committed entries to their requests.</summary>
+internal sealed class ProposalTracker(ServerState state) : IProposers
+{
+    private readonly Queue<(LogIndex Index, RequestId Request)> _requests = new();
+    private long _uncommittedBytes;
+
+    public LogIndex FirstOwnIndex { get; } = state.Log.LastIndex.Next;
+
+    /// <summary>Until then, the leader's commit index may be out of date (dissertation, section 6.4).</summary>
+    public bool HasCommittedInItsTerm => state.Commits.CommitIndex >= FirstOwnIndex;
+
+    /// <summary>A leader that waits out a <see cref="LogLease"/> also knows it if its whole log was committed at its election.</summary>
+    public bool KnowsCommitIndex => HasCommittedInItsTerm
+        || (state.Options.LeaseReads == LeaseReads.Log && state.Commits.CommitIndex == FirstOwnIndex.Previous);
+
+    public LogEntry EmptyEntry()
+    {
+        var entry = new LogEntry(state.Log.LastIndex.Next, state.Term.CurrentTerm, NoOp.Instance);
+        Track(entry, null);
+        return entry;
+    }
+
+    public List<LogEntry> EntriesOf(Propose propose)
+    {
+        List<LogEntry> entries = new(propose.Proposals.Count);
+        var unappliedBytes = state.Commits.UnappliedBytes(state.Log.LastIndex);
+        foreach (var proposal in propose.Proposals)
+        {
+            if (proposal.Payload.SizeBytes > state.Options.MaxCommandBytes)
+            {
+                state.Reject(proposal.Request, RejectionReason.TooLarge);
+                continue;
+            }
+
+            if (state.Writes.DiskIsFull)
+            {
+                state.Reject(proposal.Request, RejectionReason.DiskFull);
+                continue;
+            }
+
+            var entry = new LogEntry(state.Log.LastIndex + (entries.Count + 1), state.Term.CurrentTerm, proposal.Payload);
+            if (proposal.Payload is not SkipEntry && (!HasRoomFor(entry) || !StateMachineKeepsUp(entry, unappliedBytes)))
+            {
+                state.Reject(proposal.Request, RejectionReason.Overloaded);
+                continue;
+            }
+
+            entries.Add(entry);
+            unappliedBytes += entry.SizeBytes;
+            Track(entry, proposal.Request);
+        }
+
+        return entries;
+    }
+
+    public void Track(LogEntry entry, RequestId? request)
+    {
+        _uncommittedBytes += entry.SizeBytes;
+        if (request is { } waiting)
+        {
+            _requests.Enqueue((entry.Index, waiting));
+        }
+    }
+
+    public RequestId? TakeRequest(LogEntry entry)
+    {
+        if (entry.Index > FirstOwnIndex)
+        {
+            _uncommittedBytes -= entry.SizeBytes;
+        }
+
+        return _requests.TryPeek(out var waiting) && waiting.Index == entry.Index ? _requests.Dequeue().Request : null;
+    }
+
+    public void Abandon()
+    {
+        while (_requests.TryDequeue(out var waiting))
+        {
+            state.ReportIndeterminate(waiting.Request);
+        }
+    }
+
+    /// <summary>Counts only this term's entries, because a new leader cannot tell how many older ones are uncommitted.</summary>
+    private bool HasRoomFor(LogEntry entry) =>
+        entry.Index - LogIndex.Max(state.Commits.CommitIndex, FirstOwnIndex.Previous) <= state.Options.MaxUncommittedEntries
+        && _uncommittedBytes + entry.SizeBytes <= state.Options.MaxUncommittedBytes;
+
+    /// <summary>Backpressure must apply before the append, because a committed entry cannot be rejected.</summary>
+    private bool StateMachineKeepsUp(LogEntry entry, long unappliedBytes) =>
+        entry.Index - state.Commits.AppliedOrRestored <= state.Options.MaxUnappliedEntries
+        && unappliedBytes + entry.SizeBytes <= state.Options.MaxUnappliedBytes;
+}

@@ -1,0 +1,175 @@
+namespace AkkaRaft.Core.Log;
+
+internal readonly record struct WaitingRead(RequestId Request, TimeSpan Since);
+
+internal interface IProposers
+{
+    RequestId? TakeRequest(LogEntry entry);
+}
+
+/// <summary>Tracks the commit index and passes committed entries to the state machine (Raft paper, section 5.3).</summary>
+internal sealed class CommitState(ServerState state, LogIndex commitIndex)
+{
+    private readonly List<SnapshotMetadata> _restoring = [];
+    private readonly List<(LogIndex Index, WaitingRead Read)> _waiting = [];
+    private LogIndex _applyBase = commitIndex;
+
+    /// <summary>Unlike LastIssued, this does not move back when the state machine restarts from a snapshot.</summary>
+    private LogIndex _highestIssued = commitIndex;
+
+    private LogIndex? _skippedLate;
+    private IProposers? _waitingProposers;
+
+    public LogIndex CommitIndex { get; private set; } = commitIndex;
+
+    /// <summary>The last entry passed to the state machine. Later committed entries are waiting for a decision to skip.</summary>
+    public LogIndex LastIssued { get; private set; } = commitIndex;
+
+    public LogIndex LastApplied { get; private set; }
+
+    public LogIndex AppliedOrRestored =>
+        LogIndex.Max(LastApplied, _restoring.Count == 0 ? LogIndex.Zero : _restoring[^1].LastIncludedIndex);
+
+    public IReadOnlyList<SnapshotMetadata> Restoring => _restoring;
+
+    public int WaitingReads => _waiting.Count;
+
+    public long UnappliedBytes(LogIndex upTo) => state.Log.BytesBetween(AppliedOrRestored, upTo);
+
+    public void CommitTo(LogIndex index, IProposers? proposers = null)
+    {
+        if (index <= CommitIndex)
+        {
+            return;
+        }
+
+        state.Require(index <= state.Log.LastIndex, $"{index} cannot be committed");
+        _skippedLate ??= state.Skips.FirstSkipped(CommitIndex, index, _applyBase, LastIssued);
+        CommitIndex = index;
+        if (_skippedLate is null)
+        {
+            Issue(proposers);
+        }
+        else
+        {
+            _waitingProposers = proposers;
+        }
+    }
+
+    /// <summary>Restarts the state machine from a snapshot if it has already received an entry that is now skipped.</summary>
+    public void LeaveOutSkipped(SnapshotKeeper snapshots)
+    {
+        if (_skippedLate is not { } skipped)
+        {
+            return;
+        }
+
+        var begin = snapshots.Last ?? new SnapshotMetadata(LogIndex.Zero, Term.Zero, state.Configurations.At(LogIndex.Zero), 0, "");
+        state.Require(
+            begin.LastIncludedIndex < skipped,
+            $"the cluster has decided to skip entry {skipped}, but {begin} already includes it: move the data directory aside");
+        _skippedLate = null;
+        snapshots.DropPending();
+        (LastIssued, _applyBase) = (begin.LastIncludedIndex, begin.LastIncludedIndex);
+        Restore(begin);
+        Issue(_waitingProposers);
+        _waitingProposers = null;
+    }
+
+    private void Issue(IProposers? proposers)
+    {
+        var end = state.Rules.LastToApply(state.Skips, CommitIndex, CommitIndex);
+        var next = state.Rules.NextToApply(LastIssued);
+        while (next <= end)
+        {
+            var last = LogIndex.Min(end, next.Previous + state.Options.MaxBatchEntries);
+            state.Step.Emit(new Apply(TakeCommitted(next, last, proposers)));
+            next = last.Next;
+        }
+
+        LastIssued = LogIndex.Max(LastIssued, end);
+        ServeReads();
+    }
+
+    public void CommitSnapshot(SnapshotMetadata snapshot)
+    {
+        CommitIndex = snapshot.LastIncludedIndex;
+        (LastIssued, _applyBase, _highestIssued) = (CommitIndex, CommitIndex, CommitIndex);
+        Restore(snapshot);
+        ServeReads();
+    }
+
+    public void Restore(SnapshotMetadata snapshot)
+    {
+        _restoring.Add(snapshot);
+        state.Step.Emit(new RestoreSnapshot(snapshot));
+    }
+
+    public void NoteApplied(LogIndex upTo)
+    {
+        state.Require(upTo <= _highestIssued, $"{upTo} was applied and only {_highestIssued} handed out");
+        LastApplied = LogIndex.Max(LastApplied, upTo);
+        _restoring.RemoveAll(snapshot => snapshot.LastIncludedIndex <= LastApplied);
+    }
+
+    public void ServeAfter(LogIndex index, WaitingRead read)
+    {
+        if (index <= LastIssued)
+        {
+            state.Step.Emit(new Serve(read.Request, index));
+        }
+        else
+        {
+            _waiting.Add((index, read));
+        }
+    }
+
+    public void RejectReadsBefore(TimeSpan oldest)
+    {
+        foreach (var (_, read) in _waiting)
+        {
+            if (read.Since < oldest)
+            {
+                state.Reject(
+                    read.Request,
+                    RejectionReason.NotCaughtUp,
+                    $"{CommitIndex} is the last entry that {state.Id} knows to be committed");
+            }
+        }
+
+        _waiting.RemoveAll(waiting => waiting.Read.Since < oldest);
+    }
+
+    private void ServeReads()
+    {
+        if (_waiting.Count == 0)
+        {
+            return;
+        }
+
+        foreach (var (index, read) in _waiting)
+        {
+            if (index <= LastIssued)
+            {
+                state.Step.Emit(new Serve(read.Request, index));
+            }
+        }
+
+        _waiting.RemoveAll(waiting => waiting.Index <= LastIssued);
+    }
+
+    private CommittedEntry[] TakeCommitted(LogIndex first, LogIndex last, IProposers? proposers)
+    {
+        var committed = new CommittedEntry[last - first + 1];
+        for (var i = 0; i < committed.Length; i++)
+        {
+            var entry = state.Log[first + i];
+            var request = entry.Index > _highestIssued ? proposers?.TakeRequest(entry) : null;
+            committed[i] = new CommittedEntry(
+                state.Skips.IsSkipped(entry.Index, CommitIndex) ? entry with { Payload = NoOp.Instance } : entry, request);
+        }
+
+        _highestIssued = LogIndex.Max(_highestIssued, last);
+        return committed;
+    }
+}

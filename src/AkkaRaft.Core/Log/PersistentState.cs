@@ -1,0 +1,156 @@
+namespace AkkaRaft.Core.Log;
+
+/// <summary>A server's durable state (Raft paper, figure 2), rebuilt by replaying its journal.</summary>
+/// <remarks>A trimmed journal starts in the middle of the log. A snapshot recorded later in it covers the missing entries.</remarks>
+public sealed class PersistentState
+{
+    private readonly List<LogEntry> _entries = [];
+    private readonly List<SnapshotMetadata> _snapshots = [];
+    private long _history;
+
+    /// <summary>The latest term that the server has seen.</summary>
+    public Term CurrentTerm { get; private set; }
+
+    /// <summary>The candidate that got the server's vote in <see cref="CurrentTerm"/>, or null.</summary>
+    public ServerId? VotedFor { get; private set; }
+
+    /// <summary>The history id. 0 if the journal is empty, or if it was restored and no new history has started yet.</summary>
+    public long History => IsEmpty ? 0 : _history;
+
+    /// <summary>The initial configuration, or null if the journal is empty or trimmed.</summary>
+    public ClusterConfiguration? Bootstrap { get; private set; }
+
+    /// <summary>Whether the journal has neither an initial configuration nor a snapshot.</summary>
+    public bool IsEmpty => Bootstrap is null && _snapshots.Count == 0;
+
+    /// <summary>The snapshots on disk, oldest first; at most two.</summary>
+    public IReadOnlyList<SnapshotMetadata> Snapshots => _snapshots;
+
+    /// <summary>The snapshot that the state machine starts from, or null.</summary>
+    public SnapshotMetadata? Snapshot => _snapshots.Count == 0 ? null : _snapshots[^1];
+
+    /// <summary>Index of the last discarded entry, or 0 if none was discarded.</summary>
+    public LogIndex LastIncludedIndex { get; private set; }
+
+    /// <summary>Index of the last entry, or of the snapshot if none follows it.</summary>
+    public LogIndex LastIndex => LastIncludedIndex + _entries.Count;
+
+    /// <summary>The consecutive entries after <see cref="LastIncludedIndex"/>.</summary>
+    public IReadOnlyList<LogEntry> Entries => _entries;
+
+    /// <summary>Applies the journal's next event.</summary>
+    /// <exception cref="InvariantViolationException">The event cannot follow the previous ones; the journal is corrupt.</exception>
+    public void Replay(RaftEvent raftEvent)
+    {
+        switch (raftEvent)
+        {
+            case Bootstrapped bootstrapped when Bootstrap is null:
+                Bootstrap = bootstrapped.Configuration;
+                break;
+            case TermAndVote termAndVote when termAndVote.CurrentTerm > CurrentTerm || IsFirstVote(termAndVote):
+                CurrentTerm = termAndVote.CurrentTerm;
+                VotedFor = termAndVote.VotedFor;
+                _history = termAndVote.History;
+                break;
+            case EntriesAppended { Entries: [{ Index: var at }, ..] } appended when CanFollow(at):
+                Append(at, appended.Entries);
+                break;
+            case SnapshotRecorded recorded when recorded.Installed || recorded.Snapshot.LastIncludedIndex <= LastIndex || BeginsTrimmed:
+                Record(recorded);
+                break;
+            default:
+                throw new InvariantViolationException(
+                    $"The journal cannot be replayed: {raftEvent}{At(raftEvent)} after term {CurrentTerm} "
+                    + $"and entries from {LastIncludedIndex} to {LastIndex}.");
+        }
+    }
+
+    /// <summary>Ends the replay and discards the entries that the oldest snapshot covers.</summary>
+    /// <exception cref="InvariantViolationException">Entries are missing and no snapshot covers them.</exception>
+    public void Complete()
+    {
+        // An installed snapshot replaced the log, so the log no longer connects to the previous snapshot.
+        while (_snapshots.Count > 1 && _snapshots[0].LastIncludedIndex < LastIncludedIndex)
+        {
+            _snapshots.RemoveAt(0);
+        }
+
+        if (_snapshots.Count > 0 && _snapshots[0].LastIncludedIndex > LastIncludedIndex)
+        {
+            TrimTo(_snapshots[0].LastIncludedIndex);
+        }
+
+        if (LastIncludedIndex > LogIndex.Zero && !_snapshots.Exists(snapshot => snapshot.LastIncludedIndex == LastIncludedIndex))
+        {
+            throw new InvariantViolationException(
+                $"The journal starts after entry {LastIncludedIndex}, but no snapshot covers the missing entries.");
+        }
+    }
+
+    /// <summary>Falls back from an unreadable snapshot to the previous one. Returns false if none connects to the log.</summary>
+    public bool FallBack()
+    {
+        if (_snapshots.Count < 2 || LastIncludedIndex > _snapshots[0].LastIncludedIndex)
+        {
+            return false;
+        }
+
+        _snapshots.RemoveAt(1);
+        return true;
+    }
+
+    private bool BeginsTrimmed => Bootstrap is null && _snapshots.Count == 0;
+
+    private bool IsAnchored => Bootstrap is not null || _snapshots.Exists(snapshot => snapshot.LastIncludedIndex >= LastIncludedIndex);
+
+    private bool IsFirstVote(TermAndVote termAndVote) =>
+        termAndVote.CurrentTerm == CurrentTerm && (VotedFor is null || termAndVote.VotedFor == VotedFor);
+
+    private static string At(RaftEvent raftEvent) => raftEvent is EntriesAppended { Entries: [{ Index: var at }, ..] } ? $" at {at}" : "";
+
+    private bool CanFollow(LogIndex at) =>
+        at >= new LogIndex(1)
+        && ((at > LastIncludedIndex && at <= LastIndex.Next)
+            || (BeginsTrimmed && _entries.Count == 0)
+            || (at <= LastIncludedIndex && !IsAnchored));
+
+    private void Append(LogIndex at, IReadOnlyList<LogEntry> entries)
+    {
+        if ((_entries.Count == 0 && BeginsTrimmed) || at <= LastIncludedIndex)
+        {
+            // A later write may overwrite a trimmed journal's first entries, starting at an earlier index.
+            _entries.Clear();
+            LastIncludedIndex = at.Previous;
+        }
+
+        var kept = (int)(at.Previous - LastIncludedIndex);
+        _entries.RemoveRange(kept, _entries.Count - kept);
+        _entries.AddRange(entries);
+    }
+
+    private void Record(SnapshotRecorded recorded)
+    {
+        var snapshot = recorded.Snapshot;
+        if (recorded.Installed || _entries.Count == 0 || snapshot.LastIncludedIndex > LastIndex)
+        {
+            // At the start of a trimmed journal, the covered entries are gone even if the snapshot was taken locally.
+            _entries.Clear();
+            LastIncludedIndex = snapshot.LastIncludedIndex;
+        }
+
+        // A snapshot that is not newer than the previous ones was taken because they were unreadable.
+        _snapshots.RemoveAll(other => other.LastIncludedIndex >= snapshot.LastIncludedIndex);
+        _snapshots.Add(snapshot);
+        if (_snapshots.Count > 2)
+        {
+            _snapshots.RemoveAt(0);
+        }
+    }
+
+    private void TrimTo(LogIndex index)
+    {
+        var gone = Math.Min(_entries.Count, (int)(index - LastIncludedIndex));
+        _entries.RemoveRange(0, gone);
+        LastIncludedIndex = index;
+    }
+}

@@ -1,0 +1,23 @@
+namespace AkkaRaft.Core.Log;
+
+/// <summary>A journal record. Replaying the records in order rebuilds the persistent state (Raft paper, figure 2).</summary>
+public abstract record RaftEvent;
+
+/// <summary>Starts the log with the initial configuration. Only term records can precede it.</summary>
+public sealed record Bootstrapped(ClusterConfiguration Configuration) : RaftEvent;
+
+/// <summary>The current term and vote.</summary>
+/// <param name="CurrentTerm">The latest term that the server has seen.</param>
+/// <param name="VotedFor">The candidate that got the server's vote in this term, or null.</param>
+/// <param name="History">The history id. 0 after a restore or recovery, until a new history starts.</param>
+public sealed record TermAndVote(Term CurrentTerm, ServerId? VotedFor, long History = 0) : RaftEvent;
+
+/// <summary>One or more consecutive entries. They replace all existing entries at or after their first index.</summary>
+public sealed record EntriesAppended(IReadOnlyList<LogEntry> Entries) : RaftEvent;
+
+/// <summary>Records a durable snapshot. The term, vote and history are rewritten with it, so older records can be trimmed.</summary>
+/// <param name="Snapshot">The snapshot.</param>
+/// <param name="Installed">
+/// Whether it replaces the whole log: it came from the leader, and the log did not hold the entry at its index (Raft paper, section 7).
+/// </param>
+public sealed record SnapshotRecorded(SnapshotMetadata Snapshot, bool Installed) : RaftEvent;

@@ -1,0 +1,124 @@
+using System.Collections.Immutable;
+
+namespace AkkaRaft.Core.Membership;
+
+/// <summary>The voters and learners of a cluster (dissertation, chapter 4).</summary>
+/// <remarks>
+/// In a joint configuration, elections and commits need separate majorities of <see cref="Voters"/> and <see cref="OutgoingVoters"/>
+/// (section 4.3).
+/// </remarks>
+public sealed record ClusterConfiguration
+{
+    /// <summary>The configuration of a server that is waiting to be added to a cluster.</summary>
+    public static readonly ClusterConfiguration Empty = new([], [], [], ImmutableSortedDictionary<ServerId, string>.Empty);
+
+    /// <summary>Creates a configuration. Sorts each set and removes duplicates.</summary>
+    /// <param name="voters">The voting members.</param>
+    /// <param name="outgoingVoters">The previous voters; empty unless the configuration is joint.</param>
+    /// <param name="learners">The members that receive the log but do not vote.</param>
+    /// <param name="addresses">The members' addresses.</param>
+    /// <param name="promotable">The learners that become voters once they have caught up.</param>
+    /// <param name="incarnations">The ids of the members' data directories, where known.</param>
+    /// <exception cref="ArgumentException">A voter is also a learner, or a promotable server is not a learner.</exception>
+    public ClusterConfiguration(
+        IEnumerable<ServerId> voters,
+        IEnumerable<ServerId> outgoingVoters,
+        IEnumerable<ServerId> learners,
+        IEnumerable<KeyValuePair<ServerId, string>> addresses,
+        IEnumerable<ServerId>? promotable = null,
+        IEnumerable<KeyValuePair<ServerId, long>>? incarnations = null)
+    {
+        Promotable = [.. (promotable ?? []).Distinct().Order()];
+        Incarnations = (incarnations ?? []).ToImmutableSortedDictionary();
+        Voters = [.. voters.Distinct().Order()];
+        OutgoingVoters = [.. outgoingVoters.Distinct().Order()];
+        Learners = [.. learners.Distinct().Order()];
+        Addresses = addresses.ToImmutableSortedDictionary();
+        foreach (var learner in Learners)
+        {
+            if (Voters.Contains(learner))
+            {
+                throw new ArgumentException($"{learner} is both a voter and a learner.", nameof(learners));
+            }
+        }
+
+        if (Promotable.Except(Learners).Any())
+        {
+            throw new ArgumentException("Only a learner can be promoted.", nameof(promotable));
+        }
+    }
+
+    /// <summary>The voting members, sorted.</summary>
+    public ImmutableArray<ServerId> Voters { get; }
+
+    /// <summary>The previous voters, sorted; empty unless the configuration is joint.</summary>
+    public ImmutableArray<ServerId> OutgoingVoters { get; }
+
+    /// <summary>The members that receive the log but do not vote, sorted.</summary>
+    public ImmutableArray<ServerId> Learners { get; }
+
+    /// <summary>The members' addresses, in a format that the shell defines. A member may have none.</summary>
+    public ImmutableSortedDictionary<ServerId, string> Addresses { get; }
+
+    /// <summary>The learners that become voters automatically once they have caught up, sorted (section 4.2.1).</summary>
+    public ImmutableArray<ServerId> Promotable { get; }
+
+    /// <summary>
+    /// The ids of the members' data directories, where known. A server that returns with a different id has lost its data, so it must not
+    /// vote or count toward a quorum.
+    /// </summary>
+    public ImmutableSortedDictionary<ServerId, long> Incarnations { get; }
+
+    /// <summary>
+    /// Identifies the cluster's history: everything agreed since the cluster was formed, restored or recovered. Later histories have larger
+    /// ids.
+    /// </summary>
+    public long History { get; init; }
+
+    /// <summary>Whether two majorities are needed.</summary>
+    public bool IsJoint => OutgoingVoters.Length > 0;
+
+    /// <summary>All voters and learners, sorted and without duplicates.</summary>
+    public IEnumerable<ServerId> Members => Voters.Concat(OutgoingVoters).Concat(Learners).Distinct().Order();
+
+    /// <summary>The size that counts against byte limits.</summary>
+    public int SizeBytes =>
+        Members.Sum(member => member.Value.Length + 16 + (Addresses.TryGetValue(member, out var address) ? address.Length : 0));
+
+    /// <summary>A configuration of voters only.</summary>
+    public static ClusterConfiguration Of(params IEnumerable<ServerId> voters) =>
+        new(voters, [], [], ImmutableSortedDictionary<ServerId, string>.Empty);
+
+    /// <summary>Whether the server's vote counts.</summary>
+    public bool IsVoter(ServerId server) => Voters.Contains(server) || OutgoingVoters.Contains(server);
+
+    /// <summary>Whether the server belongs to the cluster, as a voter or a learner.</summary>
+    public bool IsMember(ServerId server) => IsVoter(server) || Learners.Contains(server);
+
+    /// <summary>Compares by content.</summary>
+    public bool Equals(ClusterConfiguration? other) =>
+        other is not null && Voters.SequenceEqual(other.Voters) && OutgoingVoters.SequenceEqual(other.OutgoingVoters)
+        && Learners.SequenceEqual(other.Learners) && Addresses.SequenceEqual(other.Addresses)
+        && Promotable.SequenceEqual(other.Promotable) && Incarnations.SequenceEqual(other.Incarnations)
+        && History == other.History;
+
+    /// <inheritdoc />
+    public override int GetHashCode()
+    {
+        var hash = new HashCode();
+        foreach (var member in Members)
+        {
+            hash.Add(member);
+        }
+
+        hash.Add(Voters.Length);
+        return hash.ToHashCode();
+    }
+
+    /// <inheritdoc />
+    public override string ToString() =>
+        $"voters {{{string.Join(", ", Voters)}}}"
+        + (IsJoint ? $", outgoing {{{string.Join(", ", OutgoingVoters)}}}" : "")
+        + (Learners.Length > 0 ? $", learners {{{string.Join(", ", Learners)}}}" : "")
+        + (Promotable.Length > 0 ? $", to be promoted {{{string.Join(", ", Promotable)}}}" : "");
+}

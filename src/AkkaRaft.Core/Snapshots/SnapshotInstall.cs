@@ -1,0 +1,49 @@
+namespace AkkaRaft.Core.Snapshots;
+
+internal sealed class SnapshotInstall(SnapshotMetadata snapshot, TimeSpan now)
+{
+    /// <summary>After a resend, accept the next reply even if it reports less progress.</summary>
+    private bool _isResent;
+
+    public SnapshotMetadata Snapshot => snapshot;
+
+    public long StoredBytes { get; private set; }
+
+    public long SentBytes { get; private set; }
+
+    public TimeSpan LastProgress { get; private set; } = now;
+
+    public void Stored(long bytes, TimeSpan time)
+    {
+        if (bytes > StoredBytes)
+        {
+            StoredBytes = bytes;
+            SentBytes = Math.Max(SentBytes, bytes);
+            LastProgress = time;
+            _isResent = false;
+        }
+        else if (bytes < StoredBytes && (bytes == 0 || _isResent))
+        {
+            // The follower restarted or discarded its chunks, or a late reply overstated its progress.
+            CoverageMark.Hit("InstallTests.A_follower_that_was_restarted_in_the_middle_gets_it_from_the_beginning");
+            SendAgainFrom(bytes, time);
+            _isResent = false;
+        }
+    }
+
+    public void SentChunk(int bytes) => SentBytes += bytes;
+
+    /// <summary>If everything is stored, resends the last chunk as a probe: the follower may have lost the snapshot since.</summary>
+    public void Resend(int chunkBytes, TimeSpan time)
+    {
+        SendAgainFrom(StoredBytes < snapshot.SizeBytes ? StoredBytes : Math.Max(0, snapshot.SizeBytes - chunkBytes), time);
+        _isResent = true;
+    }
+
+    private void SendAgainFrom(long offset, TimeSpan time)
+    {
+        StoredBytes = offset;
+        SentBytes = offset;
+        LastProgress = time;
+    }
+}

@@ -1,0 +1,73 @@
+using Akka.Actor;
+using Akka.Configuration;
+using AkkaRaft.KeyValue;
+using AkkaRaft.Remote;
+
+namespace AkkaRaft.Node.Commands;
+
+/// <summary>A cluster client with its own actor system, for the duration of one command.</summary>
+internal sealed class ClusterConnection : IAsyncDisposable
+{
+    private readonly ActorSystem _system;
+    private readonly TlsIdentity? _identity;
+
+    private ClusterConnection(ActorSystem system, TlsIdentity? identity, KeyValueClient keyValue, int maxRequestBytes)
+    {
+        MaxRequestBytes = maxRequestBytes;
+        _system = system;
+        _identity = identity;
+        KeyValue = keyValue;
+    }
+
+    public RaftClient Client => KeyValue.RaftClient;
+
+    public int MaxRequestBytes { get; }
+
+    public KeyValueClient KeyValue { get; }
+
+    /// <summary>Takes ownership of the identity. With <paramref name="isForOneCommand"/>, no Raft session is opened.</summary>
+    public static ClusterConnection Start(
+        IReadOnlyList<string> contacts, TimeSpan timeout, TlsIdentity? identity = null, string clusterId = "", bool isForOneCommand = false)
+    {
+        var config = ConfigurationFactory.ParseString(
+            $$"""
+            akka {
+              loglevel = OFF
+              stdout-loglevel = OFF
+              log-dead-letters = off
+              actor {
+                provider = remote
+                serializers.json = "AkkaRaft.Wire.RefusedJsonSerializer, AkkaRaft"
+                serialization-settings.allow-unregistered-types = off
+              }
+              remote {
+                untrusted-mode = on
+                retry-gate-closed-for = 200 ms
+                dot-netty.tcp { hostname = "127.0.0.1", port = 0, enable-ssl = {{(identity is null ? "off" : "on")}} }
+              }
+            }
+            """).WithEventLoop().WithKeyValue();
+        var system = TlsSetup.Start(ContactPoint.SystemName + "-client", config, identity, mutual: identity is { IsPlaceholder: false });
+        var settings = RaftClientSettings.From(system.Settings.Config) with
+        {
+            ClusterId = clusterId, Timeout = timeout, Session = !isForOneCommand, AsksOneFirst = isForOneCommand,
+        };
+        try
+        {
+            return new ClusterConnection(system, identity, KeyValueClient.Create(system, settings, contacts), settings.MaxCommandBytes);
+        }
+        catch
+        {
+            _ = system.Terminate();
+            identity?.Dispose();
+            throw;
+        }
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        KeyValue.Dispose();
+        await _system.Terminate();
+        _identity?.Dispose();
+    }
+}

@@ -1,0 +1,67 @@
+using AkkaRaft.Core;
+
+namespace AkkaRaft.Node.Commands.Monitoring;
+
+internal sealed record ClusterSummary(string? ClusterId, ServerId? Leader, Term Term, int Voters, int Answering)
+{
+    public bool IsForming { get; private init; }
+
+    /// <summary>A candidate and a member that it cannot reach, although this client can.</summary>
+    public (ServerId Candidate, ServerId Member)? CutOff { get; private init; }
+
+    public int Majority => (Voters / 2) + 1;
+
+    public bool HasQuorum => Voters > 0 && Answering >= Majority;
+
+    public static ClusterSummary Of(IReadOnlyList<NodeReport> reports)
+    {
+        var up = reports.Select(report => report.Status).OfType<RaftStatus>().Where(status => status.Down is null).ToList();
+        var leader = up.Where(status => status.Role == RaftRole.Leader).MaxBy(status => status.Term);
+        if ((leader ?? up.MaxBy(status => (status.History != 0, status.Term))) is not { } best)
+        {
+            return new ClusterSummary(
+                reports.FirstOrDefault(report => report.Status is not null)?.Status!.ClusterId, null, Term.Zero, 0, 0);
+        }
+
+        var voters = best.Members.Select(member => member.Id).Except(best.Learners).ToHashSet();
+        var answering = up.Where(status => status.History != 0 && status.History == best.History && voters.Contains(status.Server))
+            .Select(status => status.Server).Distinct();
+        return new ClusterSummary(best.ClusterId, leader?.Server, best.Term, voters.Count, answering.Count())
+        {
+            IsForming = up.TrueForAll(status => status.History == 0),
+            CutOff = CutOffOf(up),
+        };
+    }
+
+    public string ToText(double? entriesPerSecond = null)
+    {
+        if (ClusterId is null)
+        {
+            return "No node answers.";
+        }
+
+        var answer = $"{Answering} of {Voters} voters {(Answering == 1 ? "answers" : "answer")}";
+        var rate = entriesPerSecond is { } known ? $" Entries committed per second: {known:0}." : "";
+        return $"Cluster {ClusterId}: " + (this switch
+        {
+            { Voters: 0 } => "no node is a member yet.",
+            { IsForming: true } => "not formed yet. All members have to start first.",
+            { HasQuorum: false } => $"no quorum. {answer}, and {Majority} are needed: writes wait.",
+            { Leader: { } leader } => $"{leader} leads in term {Term}, {answer}.{rate}",
+            { CutOff: var (candidate, member) } =>
+                $"no leader in term {Term}. {answer}, but {candidate} cannot reach {member}: compare the address of"
+                + $" {member} in akka-raft.members of {candidate} with its own, and check the network between them.",
+            _ => $"no leader in term {Term}. {answer}: an election will follow.",
+        });
+    }
+
+    /// <summary>Checks only candidates, because followers do not contact every member.</summary>
+    private static (ServerId Candidate, ServerId Member)? CutOffOf(List<RaftStatus> up)
+    {
+        var servers = up.Select(status => status.Server).ToHashSet();
+        return up.Where(status => status.Role is RaftRole.Candidate or RaftRole.PreCandidate)
+            .SelectMany(status => status.UnresponsiveMembers.Where(servers.Contains),
+                (status, member) => ((ServerId, ServerId)?)(status.Server, member))
+            .FirstOrDefault();
+    }
+}

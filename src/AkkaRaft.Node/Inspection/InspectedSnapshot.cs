@@ -1,0 +1,35 @@
+using System.Security.Cryptography;
+using AkkaRaft.KeyValue;
+using AkkaRaft.Snapshots;
+
+namespace AkkaRaft.Node.Inspection;
+
+internal sealed record InspectedSnapshot(
+    string Path, long SizeBytes, string Checksum, SnapshotHeader? Header, string? Digest, string? Fault)
+{
+    public static InspectedSnapshot Read(string path, WorkProgress? progress = null)
+    {
+        SnapshotHeader? header = null;
+        var (sizeBytes, checksum) = (0L, "");
+        try
+        {
+            using (var file = SnapshotFolder.OpenToRead(path))
+            {
+                sizeBytes = file.Length;
+                checksum = Convert.ToHexStringLower(SHA256.HashData((progress ?? WorkProgress.None).Watch(file, "checking the file")));
+            }
+
+            using var source = SnapshotFolder.OpenToRead(path);
+            var reader = new SnapshotFileReader((progress ?? WorkProgress.None).Watch(source, "reading the state"));
+            header = reader.Header;
+            var store = new KeyValueStore();
+            reader.ReadState(store.Restore);
+            return new InspectedSnapshot(path, sizeBytes, checksum, header, store.Digest, null);
+        }
+        catch (Exception fault)
+        {
+            // Damaged bytes can cause any exception.
+            return new InspectedSnapshot(path, sizeBytes, checksum, header, null, fault.Message);
+        }
+    }
+}

@@ -1,0 +1,110 @@
+using Akka.Configuration;
+using AkkaRaft.Core;
+using AkkaRaft.Journal;
+using Microsoft.Data.Sqlite;
+
+namespace AkkaRaft.Node.Storage;
+
+/// <summary>Renames a damaged journal and snapshots so that the node can resync, once a majority of voters has the data.</summary>
+internal sealed class DataRepair(Config config, RaftSettings settings, Func<TlsIdentity?> identity)
+{
+    public const string Key = "repair";
+    private const string Mark = ".damaged-";
+
+    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);
+
+    private bool _othersHaveData;
+
+    private IReadOnlyList<string> Others =>
+        [.. settings.Members.Where(member => member.Id != settings.ServerId).Select(member => member.ContactPath)];
+
+    /// <summary>The other members must be able to form a majority. A journal on a database server is left to its operator.</summary>
+    public bool IsPossible => SwitchReader.Of(config, $"akkaraft.{Key}", byDefault: true)
+        && 2 * Others.Count > settings.Members.Count
+        && (SqliteJournal.IsUsedBy(config) || NodeStorage.PluginOf(config) == RaftLogJournalSettings.Plugin);
+
+    public static bool IsSetAside(string path) => Path.GetFileName(path).Contains(Mark, StringComparison.Ordinal);
+
+    public async Task UntilOthersHaveDataAsync(DataDamagedException damage, CancellationToken cancellation)
+    {
+        if (_othersHaveData)
+        {
+            return;
+        }
+
+        Console.Error.WriteLine(
+            $"{settings.ServerId}: {damage.Message} It will repair itself once a majority of the members is running with intact data.");
+        await using var session = ClusterConnection.Start(Others, Patience, identity());
+        while (!HaveData(settings.ServerId, await StatusesAsync(session.Client, cancellation)))
+        {
+            await Task.Delay(Interval, cancellation);
+        }
+
+        _othersHaveData = true;
+    }
+
+    public void SetAside(DateTimeOffset now)
+    {
+        _othersHaveData = false;
+
+        // A pooled connection would keep using the renamed file.
+        SqliteConnection.ClearAllPools();
+        var suffix = $"{Mark}{now.UtcDateTime:yyyyMMdd-HHmmss}";
+        foreach (var path in Paths().Where(path => File.Exists(path) || Directory.Exists(path)))
+        {
+            try
+            {
+                Directory.Move(path, path + suffix);
+            }
+            catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+            {
+                throw new NodeException($"{path} cannot be renamed to {path}{suffix}: {failure.Message}", ExitCodes.Failure, failure);
+            }
+
+            Console.Error.WriteLine(
+                $"{settings.ServerId}: renamed {path} to {Path.GetFileName(path)}{suffix}. Keep it until this node votes again.");
+        }
+    }
+
+    internal static bool HaveData(ServerId self, IEnumerable<RaftStatus> statuses)
+    {
+        var histories = statuses.Where(status => status is { Down: null, History: not 0 } && status.Server != self)
+            .ToLookup(status => status.History);
+        return histories.Any(members =>
+        {
+            var voters = members.MaxBy(status => status.CommitIndex)!;
+            var all = voters.Members.Select(member => member.Id).Except(voters.Learners).ToList();
+            return 2 * members.Count(status => status.Membership == MembershipStatus.Voter && all.Contains(status.Server)) > all.Count;
+        });
+    }
+
+    private async Task<IEnumerable<RaftStatus>> StatusesAsync(RaftClient client, CancellationToken cancellation)
+    {
+        var statuses = await Task.WhenAll(
+            Others.Select(contact => StatusReport.AskAsync(client, contact, withDigest: false, cancellation)));
+        cancellation.ThrowIfCancellationRequested();
+        return statuses.OfType<RaftStatus>();
+    }
+
+    private IEnumerable<string> Paths()
+    {
+        yield return DataDirectory.IdentityFileIn(config.GetString("akkaraft.data-directory"));
+        if (settings.SnapshotDirectory.Length > 0)
+        {
+            yield return Path.GetFullPath(settings.SnapshotDirectory);
+        }
+
+        if (SqliteJournal.IsUsedBy(config))
+        {
+            var file = Path.GetFullPath(SqliteJournal.FileOf(config));
+            yield return $"{file}-wal";
+            yield return $"{file}-shm";
+            yield return file;
+        }
+        else
+        {
+            yield return Path.GetFullPath(LogFolder.Of(RaftLogStorage.SettingsOf(config).Directory, settings.ServerId.Value));
+        }
+    }
+}

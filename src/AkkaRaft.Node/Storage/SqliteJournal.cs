@@ -1,0 +1,54 @@
+using Akka.Actor;
+using Akka.Actor.Setup;
+using Akka.Configuration;
+using Akka.Persistence.Sql.Config;
+using AkkaRaft.Journal.Sqlite;
+
+namespace AkkaRaft.Node.Storage;
+
+internal static class SqliteJournal
+{
+    private const string Plugin = "akka.persistence.journal.sql";
+
+    public static bool IsUsedBy(Config config) =>
+        NodeStorage.PluginOf(config) == Plugin
+        && config.GetString($"{Plugin}.provider-name") is { } provider
+        && provider.StartsWith("SQLite", StringComparison.OrdinalIgnoreCase);
+
+    public static void Open(Config config, string serverId, bool isNew)
+    {
+        var connectionString = ConnectionStringOf(config);
+        var file = SqliteFile.NameOf(connectionString);
+        if (!isNew && new FileInfo(file) is not { Exists: true, Length: > 0 })
+        {
+            throw new DataDamagedException($"The journal {file} is missing or empty, but the data directory is not new.");
+        }
+
+        SqliteFile.Prepare(connectionString);
+        SqliteFile.Check(connectionString, serverId);
+    }
+
+    public static ActorSystemSetup SetupOf(Config config)
+    {
+        var (prepared, setups) = SystemOf(config);
+        return ActorSystemSetup.Create([BootstrapSetup.Create().WithConfig(prepared), .. setups]);
+    }
+
+    public static (Config Config, IReadOnlyList<Setup> Setups) SystemOf(Config config)
+    {
+        if (!IsUsedBy(config))
+        {
+            return (config, []);
+        }
+
+        // The tables already exist. Initializing would take the write lock and recreate the plugin's indexes.
+        var prepared = ConfigurationFactory.ParseString($"{Plugin}.auto-initialize = off").WithFallback(config);
+        var connections = new MultiDataOptionsSetup();
+        connections.AddDataOptions(Plugin, SqliteFile.OptionsOf(config.GetString($"{Plugin}.provider-name"), ConnectionStringOf(config)));
+        return (prepared, [connections]);
+    }
+
+    public static string FileOf(Config config) => SqliteFile.NameOf(ConnectionStringOf(config));
+
+    private static string ConnectionStringOf(Config config) => config.GetString($"{Plugin}.connection-string");
+}

@@ -1,0 +1,45 @@
+namespace AkkaRaft.Client;
+
+/// <summary>The cause of a rejection and its remedy: the text after "The proposal was rejected: ".</summary>
+internal static class RejectionText
+{
+    public static string Of(Rejected rejected, ServerId server)
+    {
+        var words = rejected.Reason switch
+        {
+            RejectionReason.NoLeaderKnown =>
+                $"{server} has no leader. An election is in progress, or a majority of the members is unreachable",
+            RejectionReason.NotLeader =>
+                $"{server} is not the leader and did not forward the request. Set akka-raft.forward-to-leader = on, or ask the leader",
+            RejectionReason.Overloaded =>
+                $"{server} is overloaded. Reduce the load, or raise akka-raft.max-uncommitted-entries, "
+                + "max-uncommitted-size, max-unapplied-entries, max-unapplied-size, max-pending-reads, max-waiting-queries "
+                + "or max-pending-requests",
+            RejectionReason.TooLarge =>
+                $"the request is too large for {server}. Split it, or raise akka-raft.max-command-size "
+                + "(if it is auto, akka.remote.dot-netty.tcp.maximum-frame-size) on all servers and clients",
+            RejectionReason.Unreadable =>
+                $"the request is unreadable on {server}. Servers and clients need the same type and the same serializer",
+            RejectionReason.NotAMember => $"{server} does not belong to the cluster. Ask a member",
+            RejectionReason.ShuttingDown => $"{server} is not running",
+            RejectionReason.LeaderNotReady =>
+                $"{server} has just become leader and has not committed an entry in its term yet. Try again in a moment",
+            RejectionReason.ChangeInProgress => "another membership change is in progress. Try again when it has finished",
+            RejectionReason.InvalidChange => "it is not possible",
+            RejectionReason.MemberUnresponsive => "the new member does not respond",
+            RejectionReason.InvalidCommand => "the state machine cannot apply it",
+            RejectionReason.StateMachineFailed => "the state machine cannot apply an earlier command",
+            RejectionReason.TransferFailed => $"{server} could not transfer leadership",
+            RejectionReason.DiskFull =>
+                $"the disk of {server} is full, so it serves only reads. Free some space, or lower akka-raft.min-free-disk",
+            RejectionReason.NotCaughtUp =>
+                $"{server} has not applied the requested index yet. Try again, or ask the leader or another server",
+            RejectionReason.SessionExpired =>
+                "the client's session has expired. Raise akka-raft.client.session-timeout if clients are idle for long periods",
+            RejectionReason.WrongCluster =>
+                $"{server} belongs to another cluster. Correct the contact points or akka-raft.client.cluster-id",
+            _ => $"{server} gave a reason that this version does not know ({(int)rejected.Reason})",
+        };
+        return rejected.Detail is { } detail ? $"{words} ({detail})" : words;
+    }
+}

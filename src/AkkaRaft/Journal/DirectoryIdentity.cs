@@ -1,0 +1,34 @@
+using System.Text.Json;
+
+namespace AkkaRaft.Journal;
+
+/// <summary>Names the owner of a data directory, for <c>akkaraft inspect</c> and <c>recover</c>.</summary>
+internal sealed record DirectoryIdentity(int Format, string Cluster, string Server)
+{
+    public const int LatestFormat = 1;
+    public const string FileName = "identity.json";
+
+    public void WriteIfMissing(string directory)
+    {
+        var file = Path.Combine(directory, FileName);
+        if (File.Exists(file))
+        {
+            return;
+        }
+
+        // This file implies that a journal exists, so the journal's name must be durable first.
+        DirectorySync.Flush(directory);
+        DirectorySync.Flush(Path.GetDirectoryName(directory) ?? directory);
+        CrashPoint.Reached(CrashPoint.BeforeWrite);
+        using (var stream = new FileStream(file + ".tmp", FileMode.Create, FileAccess.Write))
+        {
+            stream.Write(JsonSerializer.SerializeToUtf8Bytes(this));
+            stream.Flush(flushToDisk: true);
+        }
+
+        CrashPoint.Reached(CrashPoint.AfterWrite);
+        File.Move(file + ".tmp", file, overwrite: true);
+        CrashPoint.Reached(CrashPoint.AfterRename);
+        DirectorySync.Flush(directory);
+    }
+}

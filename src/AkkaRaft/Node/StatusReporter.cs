@@ -1,0 +1,115 @@
+using Akka.Actor;
+
+namespace AkkaRaft.Node;
+
+internal sealed class StatusReporter(
+    RaftSettings settings,
+    IServerPort server,
+    PeerDirectory directory,
+    MemberResponsiveness contact,
+    PeerTransport peers,
+    MessageFilter filter,
+    ServerJournal journal,
+    SnapshotCoordinator snapshots,
+    DiskMonitor disk,
+    StateMachineQueue stateMachine,
+    StateMachineMonitor monitor,
+    PreviousFailure previous)
+{
+    public void OnGetStatus(GetStatus getStatus, IActorRef client)
+    {
+        if (getStatus.WantedSnapshot > SnapshotIndexOf(server.Status()) && snapshots.TakesSnapshots)
+        {
+            server.Step(new SnapshotWanted(server.Now));
+        }
+
+        var refusal = getStatus.FormWithout.Count > 0 ? FormWithout(getStatus.FormWithout) : null;
+        var answer = new StatusAnswer(getStatus.Id, monitor.AddTo(Collect())) { Refusal = refusal };
+        if (getStatus.WithDigest)
+        {
+            stateMachine.Tell(new AddDigest(client, answer));
+        }
+        else
+        {
+            client.Tell(answer);
+        }
+    }
+
+    public void OnProbe(MemberProbe probe, IActorRef prober) =>
+        prober.Tell(new MemberProbeAnswer(probe.Number, settings.ClusterId, settings.ServerId)
+        {
+            Incarnation = journal.Identity.Incarnation,
+            LastLogIndex = server.LastLogIndex,
+            IsWaiting = !server.Configuration.Members.Any(),
+        });
+
+    /// <summary>Returns why the cluster cannot be formed, or null if it is formed.</summary>
+    private string? FormWithout(IReadOnlyList<ServerId> absent)
+    {
+        if (server.Status().Formation is null)
+        {
+            return server.Configuration.Members.Any() ? null : $"{settings.ServerId} is waiting to be added to a cluster";
+        }
+
+        if (server.WhyNotFormWithout(absent) is { } why)
+        {
+            return why;
+        }
+
+        server.Step(new FormCluster(server.Now, absent));
+        return null;
+    }
+
+    private RaftStatus Collect()
+    {
+        var core = server.Status();
+        return new RaftStatus
+        {
+            ClusterId = settings.ClusterId,
+            Server = settings.ServerId,
+            Role = server.Role,
+            Term = server.CurrentTerm,
+            LastLogIndex = server.LastLogIndex,
+            CommitIndex = server.CommitIndex,
+            LastApplied = server.LastApplied,
+            Leader = server.Leader,
+            Members = core.Formation is null ? directory.Members(server.Configuration) : settings.Members,
+            UnresponsiveMembers = contact.Unresponsive(),
+            LostMembers = contact.Lost(),
+            PendingWrites = journal.Writer.PendingWrites,
+            DroppedMessages = filter.Dropped,
+            UnappliedEntries = core.UnappliedEntries,
+            UnappliedBytes = core.UnappliedBytes,
+            Learners = core.Configuration.Learners,
+            Membership = core.Membership,
+            Formation = core.Formation,
+            MembersWithoutData = core.MembersWithoutData,
+            OtherHistories = core.OtherHistories,
+            IsChangingMembers = core.IsChangingMembers,
+            History = core.History,
+            SnapshotIndex = SnapshotIndexOf(core),
+            TakesSnapshots = snapshots.TakesSnapshots,
+            SnapshotSizeBytes = core.Snapshot?.SizeBytes ?? 0,
+            SnapshotWrittenBytes = snapshots.WrittenBytes,
+            IsSnapshotUnreadable = core.IsSnapshotUnreadable,
+            LastIncludedIndex = core.LastIncludedIndex,
+            SnapshotWork = snapshots.Work + journal.Trimmer.Work,
+            LongestLeaderContactGap = server.Role == RaftRole.Leader ? TimeSpan.Zero : peers.LongestContactGap,
+            IsDiskFull = disk.IsFull,
+            FreeDiskBytes = disk.FreeBytes,
+            LastFailure = server.Now - previous.RestartedAt <= settings.RestartBackoffMax ? previous.Why : null,
+            Progress = [.. core.Members.Select(ProgressOf)],
+        };
+    }
+
+    private static LogIndex SnapshotIndexOf(ProtocolStatus core) => core.Snapshot?.LastIncludedIndex ?? LogIndex.Zero;
+
+    private RaftMemberProgress ProgressOf(MemberStatus member) => new(member.Id, member.MatchIndex)
+    {
+        InstallingIndex = member.Installing?.LastIncludedIndex ?? LogIndex.Zero,
+        InstalledBytes = member.InstalledBytes,
+        SnapshotBytes = member.Installing?.SizeBytes ?? 0,
+    };
+}
+
+internal sealed record PreviousFailure(string? Why, TimeSpan RestartedAt);

@@ -1,0 +1,143 @@
+using Akka.Actor;
+using Akka.Event;
+
+namespace AkkaRaft.Peers;
+
+internal sealed class PeerTransport(
+    RaftSettings settings,
+    IServerPort server,
+    PeerDirectory directory,
+    MessageFilter filter,
+    JournalIdentity identity,
+    FailureReporter failures,
+    RaftServerLogger log)
+{
+    private readonly LeaderContact _leaderContact = new();
+    private StartCheck? _startCheck;
+    private (ServerId Leader, Term Term)? _lost;
+
+    public ServerId Id => settings.ServerId;
+
+    public TimeSpan LongestContactGap => _leaderContact.LongestGap;
+
+    public StartCheck StartCheck
+    {
+        get => _startCheck ?? throw new InvalidOperationException("The server has not read its journal yet.");
+        set => _startCheck = value;
+    }
+
+    public void Send(RaftMessage message)
+    {
+        var peerMessage = new PeerMessage(settings.ClusterId, message)
+        {
+            Incarnation = identity.Incarnation,
+            Start = StartCheck.Start,
+            History = server.History,
+            IsUnheard = directory.IsUnheard(message.To),
+            TraceParent = server.Diagnostics.Traces.TraceParentOf(message),
+        };
+        server.Diagnostics.Sent(message);
+        settings.Control?.Sent(message);
+        CrashPoint.Reached(CrashPoint.BeforeSend);
+        directory.Tell(message.To, server.Configuration, peerMessage, server.Self, server.Now);
+        CrashPoint.Reached(CrashPoint.AfterSend);
+    }
+
+    public void OnMessage(PeerMessage peerMessage, IActorRef sender)
+    {
+        if (AcceptsFrom(peerMessage, sender))
+        {
+            var message = peerMessage.Message;
+            _leaderContact.RecordContact(message, server.Now);
+            var received = new MessageReceived(server.Now, message)
+            {
+                Incarnation = peerMessage.Incarnation, History = peerMessage.History,
+            };
+            if (RaftTracing.Read(peerMessage.TraceParent) is not { } trace)
+            {
+                server.Step(received);
+                return;
+            }
+
+            // Attribute the writes of this step to the message's trace.
+            server.Diagnostics.Traces.Begin([trace]);
+            server.Step(received);
+            server.Diagnostics.Traces.End();
+        }
+    }
+
+    public void OnConnectionEnded(ConnectionEnded ended)
+    {
+        if (server.Leader is { } leader && leader != Id && directory.IsOn(leader, server.Configuration, ended.Node))
+        {
+            if (_lost != (leader, server.CurrentTerm))
+            {
+                // Akka.Remote reports a disconnect more than once.
+                log.LosesLeader(server.CurrentTerm, leader);
+                _lost = (leader, server.CurrentTerm);
+            }
+
+            server.Step(new PeerDisconnected(server.Now, leader));
+        }
+    }
+
+    public bool AcceptsFrom(PeerMessage peerMessage, IActorRef sender)
+    {
+        var message = peerMessage.Message;
+        if (settings.Control?.Delays(peerMessage, sender, server.Self) == true
+            || !filter.AcceptsFrom(peerMessage, sender, MayComeFromStranger(message)))
+        {
+            return false;
+        }
+
+        directory.RecordContact(message.From, server.Configuration, sender, peerMessage.IsUnheard, server.Now);
+        return PassesStartCheck(peerMessage);
+    }
+
+    /// <summary>
+    /// The entry that adds a server may not have arrived yet, and an election may depend on that server (dissertation, section 4.2.3).
+    /// StartAcknowledged must pass too, because no other message from that server is accepted before it.
+    /// </summary>
+    private static bool MayComeFromStranger(RaftMessage message) =>
+        message is AppendEntries or InstallSnapshot or PreVote or RequestVote or TimeoutNow
+            or StartAnnounced or StartAcknowledged or JoinRequest or JoinReply;
+
+    private bool PassesStartCheck(PeerMessage peerMessage)
+    {
+        var reception = StartCheck.Receive(peerMessage.Message, peerMessage.Incarnation, peerMessage.Start);
+        if (reception.Proof is { } proof)
+        {
+            failures.Refuse(
+                "akka-raft.journal-plugin-id",
+                $"'{settings.JournalPluginId}'",
+                $"{proof}. The data directory is an outdated copy. Restore the latest one. If there is none, move this one"
+                + " aside and start the server with an empty data directory: it gets its data from the other members. Writes that none of"
+                + " them has are lost");
+        }
+
+        if (reception.Reply is { } reply)
+        {
+            Send(reply);
+        }
+
+        return reception.IsInput;
+    }
+}
+
+internal sealed record PeerMessage(string ClusterId, RaftMessage Message) : IRaftWireMessage, IDeadLetterSuppression
+{
+    /// <summary>Identifies the sender's data directory.</summary>
+    public long Incarnation { get; init; }
+
+    /// <summary>Identifies the sender's current run.</summary>
+    public long Start { get; init; }
+
+    public long History { get; init; }
+
+    /// <summary>True if the sender's recent requests to this receiver got no reply.</summary>
+    public bool IsUnheard { get; init; }
+
+    public int Version { get; init; } = ProtocolVersion.Current;
+
+    public string? TraceParent { get; init; }
+}

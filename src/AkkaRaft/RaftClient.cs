@@ -1,0 +1,334 @@
+using System.Diagnostics;
+using System.Runtime.Serialization;
+using Akka.Actor;
+
+namespace AkkaRaft;
+
+/// <summary>
+/// Sends commands and queries to a cluster from any actor system. It finds the leader and retries until the timeout. A session ensures that
+/// each command applies exactly once despite lost replies and failovers; without one, a command that may be in the log is never resent. The
+/// client is thread-safe and supports concurrent requests.
+/// </summary>
+public sealed class RaftClient : IDisposable
+{
+    private static readonly TimeSpan SnapshotPollInterval = TimeSpan.FromMilliseconds(50);
+
+    private static long _clients;
+
+    private readonly RaftClientSettings _settings;
+    private readonly PayloadCodec _codec;
+    private readonly IActorRef _actor;
+    private readonly ObservedHistory _history = new();
+    private readonly RequestIntake _intake = new();
+
+    private RaftClient(ActorSystem system, RaftClientSettings settings, IReadOnlyList<string> contactPoints, IServerNodes? nodes)
+    {
+        System = system;
+        _settings = settings;
+        _codec = new PayloadCodec(system, settings.AllowJsonPayloads);
+        var (history, intake) = (_history, _intake);
+        _actor = system.ActorOf(
+            Props.Create(() => new ClientActor(settings, contactPoints, nodes, history, intake)).WithDispatcher(settings.Dispatcher),
+            $"raft-client-{Interlocked.Increment(ref _clients)}");
+    }
+
+    /// <summary>
+    /// The latest known id of the cluster's history, or 0. It changes when the cluster is restored, recovered or formed again, which
+    /// invalidates all earlier indexes.
+    /// </summary>
+    public long History => _history.Name;
+
+    internal ActorSystem System { get; }
+
+    internal IActorRef Actor => _actor;
+
+    /// <summary>Creates a client with the settings under <c>akka-raft.client</c>.</summary>
+    /// <param name="system">The client's own system; it needs remoting unless the servers are in it.</param>
+    /// <param name="contactPoints">
+    /// Server addresses, as <c>akka.tcp://system@host:port</c> with an optional path. If empty, the client uses <c>akka-raft.members</c>,
+    /// or Akka.Cluster with <c>akka-raft.discovery = cluster</c>.
+    /// </param>
+    /// <exception cref="ArgumentException">The contact points are missing or invalid, or two are aliases of one node.</exception>
+    /// <exception cref="RaftConfigurationException">A setting is invalid.</exception>
+    public static RaftClient Create(ActorSystem system, params IEnumerable<string> contactPoints) =>
+        Create(system, RaftClientSettings.From(system.Settings.Config), contactPoints);
+
+    /// <summary>Creates a client with the given settings.</summary>
+    /// <param name="system">The client's own system; it needs remoting unless the servers are in it.</param>
+    /// <param name="settings">The client's settings.</param>
+    /// <param name="contactPoints">
+    /// Server addresses, as <c>akka.tcp://system@host:port</c> with an optional path. If empty, the client uses <c>akka-raft.members</c>,
+    /// or Akka.Cluster with <c>akka-raft.discovery = cluster</c>.
+    /// </param>
+    /// <exception cref="ArgumentException">The contact points are missing or invalid, or two are aliases of one node.</exception>
+    public static RaftClient Create(ActorSystem system, RaftClientSettings settings, IEnumerable<string> contactPoints)
+    {
+        string[] paths = [.. contactPoints.Select(PathOf).Distinct()];
+        IServerNodes? nodes = null;
+        if (paths.Length == 0)
+        {
+            var known = KnownServers.Of(system);
+            (paths, nodes) = ([.. known.ContactPoints.Select(PathOf)], known.Nodes);
+            settings = settings.ClusterId.Length > 0 ? settings : settings with { ClusterId = known.ClusterId };
+        }
+
+        if (paths.Length == 0 && nodes is null)
+        {
+            throw new ArgumentException(
+                "At least one contact point is needed. Pass one, or set akka-raft.members or akka-raft.discovery.",
+                nameof(contactPoints));
+        }
+
+        var addresses = paths.Select(path => ActorPath.Parse(path).Address).Append(((ExtendedActorSystem)system).Provider.DefaultAddress);
+        foreach (var path in paths)
+        {
+            if (addresses.FirstOrDefault(other => NodeAddress.IsAlias(other, ActorPath.Parse(path).Address)) is { } alias)
+            {
+                throw new ArgumentException(
+                    $"'{path}' is an alias of the node {alias}. Use one address per node, or messages get lost.", nameof(contactPoints));
+            }
+        }
+
+        Raft.Prepare(system);
+        return new RaftClient(system, settings, paths, nodes);
+    }
+
+    /// <summary>Proposes a command, and returns the result that it declares once it is committed and applied.</summary>
+    /// <inheritdoc cref="ProposeAsync{T}(object, CancellationToken)" />
+    public async Task<T> ProposeAsync<T>(IReturns<T> command, CancellationToken cancellationToken = default) =>
+        (await ProposeAsync<T>((object)command, cancellationToken).ConfigureAwait(false)).Result;
+
+    /// <summary>Proposes a command that declares no result, and returns its log index once it is committed and applied.</summary>
+    /// <inheritdoc cref="ProposeAsync{T}(object, CancellationToken)" />
+    public async Task<LogIndex> ProposeAsync(object command, CancellationToken cancellationToken = default) =>
+        (await ProposeAsync<object?>(command, cancellationToken).ConfigureAwait(false)).Index;
+
+    /// <summary>Runs a linearizable query, and returns the result that it declares.</summary>
+    /// <inheritdoc cref="QueryAsync{T}(object, CancellationToken)" />
+    public Task<T> QueryAsync<T>(IReturns<T> query, CancellationToken cancellationToken = default) =>
+        QueryAsync<T>((object)query, cancellationToken);
+
+    /// <summary>Runs a query with a given consistency, and returns the result that it declares.</summary>
+    /// <inheritdoc cref="QueryAsync{T}(object, Consistency, string?, CancellationToken)" />
+    public Task<T> QueryAsync<T>(
+        IReturns<T> query, Consistency consistency, string? contactPoint = null, CancellationToken cancellationToken = default) =>
+        QueryAsync<T>((object)query, consistency, contactPoint, cancellationToken);
+
+    /// <summary>Proposes a command and waits until it is committed and applied. With sessions, it applies exactly once.</summary>
+    /// <typeparam name="T">The result type; nullable if the state machine can return null.</typeparam>
+    /// <param name="command">The command; its type is listed with <c>[JsonDerivedType]</c>, or has an Akka serializer.</param>
+    /// <param name="cancellationToken">Cancels the wait. The command may still be committed.</param>
+    /// <exception cref="ProposalRejectedException">The command did not enter the log.</exception>
+    /// <exception cref="ProposalIndeterminateException">
+    /// The command may or may not be committed: the request timed out, the session expired between attempts, or the leader was lost while
+    /// sessions were off.
+    /// </exception>
+    /// <exception cref="ResultUnavailableException">The command is committed, but its result cannot be delivered.</exception>
+    /// <exception cref="SerializationException">The command or its result cannot be serialized. Nothing was sent.</exception>
+    public async Task<Committed<T>> ProposeAsync<T>(object command, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(command);
+        var payload = _codec.Encode(command);
+        if (WhyTooLarge(payload) is { } why)
+        {
+            throw new ProposalRejectedException(RejectionReason.TooLarge, why, NothingAsked);
+        }
+
+        using var span = RaftTracing.StartProposal();
+        var outcome = await AskTracedAsync(payload, span, cancellationToken).ConfigureAwait(false);
+        try
+        {
+            return new Committed<T>(outcome.Index, Decode<T>(outcome.Result));
+        }
+        catch (SerializationException cause)
+        {
+            throw new ResultUnavailableException(outcome.Index, cause.Message, outcome.Facts, cause);
+        }
+    }
+
+    /// <summary>Runs a linearizable query: the result reflects every command committed before the request.</summary>
+    /// <typeparam name="T">The result type; nullable if the state machine can return null.</typeparam>
+    /// <param name="query">The query; its type is listed with <c>[JsonDerivedType]</c>, or has an Akka serializer.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    /// <exception cref="QueryFailedException">There was no answer in time, or the state machine threw an exception.</exception>
+    /// <exception cref="SerializationException">The query or its result cannot be serialized. Nothing was sent.</exception>
+    public Task<T> QueryAsync<T>(object query, CancellationToken cancellationToken = default) =>
+        QueryAsync<T>(query, Consistency.Linearizable, cancellationToken: cancellationToken);
+
+    /// <summary>Runs a query with the given consistency.</summary>
+    /// <typeparam name="T">The result type; nullable if the state machine can return null.</typeparam>
+    /// <param name="query">The query; its type is listed with <c>[JsonDerivedType]</c>, or has an Akka serializer.</param>
+    /// <param name="consistency">How fresh the result must be.</param>
+    /// <param name="contactPoint">The server to query; null for any. Ignored for <see cref="Consistency.Linearizable"/>.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    /// <exception cref="QueryFailedException">There was no answer in time, or the state machine threw an exception.</exception>
+    /// <exception cref="SerializationException">The query or its result cannot be serialized. Nothing was sent.</exception>
+    public async Task<T> QueryAsync<T>(
+        object query, Consistency consistency, string? contactPoint = null, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(query);
+        var payload = _codec.Encode(query);
+        if (WhyTooLarge(payload) is { } why)
+        {
+            throw new QueryFailedException(why, NothingAsked, RejectionReason.TooLarge) { IsFinal = true };
+        }
+
+        var request = new Request(RequestKind.Query, payload)
+        {
+            Target = new QueryTarget(consistency, contactPoint is null ? null : PathOf(contactPoint)),
+        };
+        var outcome = await AskAsync(request, cancellationToken).ConfigureAwait(false);
+        try
+        {
+            return Decode<T>(outcome.Result);
+        }
+        catch (SerializationException cause)
+        {
+            throw new QueryFailedException($"its result cannot be read: {cause.Message}", outcome.Facts, cause: cause)
+            {
+                IsFinal = true,
+            };
+        }
+    }
+
+    /// <summary>Gets one server's status.</summary>
+    /// <param name="contactPoint">The server: <c>akka.tcp://system@host:port/user/raft</c>, or the address without the path.</param>
+    /// <param name="withDigest">Whether to include the state digest, which is computed after the queued entries are applied.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    /// <exception cref="ContactUnreachableException">The server did not answer in time.</exception>
+    public Task<RaftStatus> StatusAsync(string contactPoint, bool withDigest = false, CancellationToken cancellationToken = default) =>
+        AskAsync(new StatusRequest(PathOf(contactPoint), withDigest), cancellationToken);
+
+    /// <summary>Makes one server take a snapshot now and compact its log.</summary>
+    /// <param name="contactPoint">The server: <c>akka.tcp://system@host:port/user/raft</c>, or the address without the path.</param>
+    /// <param name="cancellationToken">Cancels the wait. The snapshot may still be taken.</param>
+    /// <returns>The server's status, once a snapshot covers everything applied before the call.</returns>
+    /// <exception cref="ContactUnreachableException">The server did not answer in time.</exception>
+    /// <exception cref="InvalidOperationException">The server is down, or has no folder for snapshots.</exception>
+    public async Task<RaftStatus> TakeSnapshotAsync(string contactPoint, CancellationToken cancellationToken = default)
+    {
+        var path = PathOf(contactPoint);
+        var first = await AskAsync(new StatusRequest(path, withDigest: false), cancellationToken).ConfigureAwait(false);
+        for (var status = first; ; await Task.Delay(SnapshotPollInterval, cancellationToken).ConfigureAwait(false))
+        {
+            if (status.Down is { } down)
+            {
+                throw new InvalidOperationException($"{status.Server} is down: {down}.");
+            }
+
+            if (!status.TakesSnapshots)
+            {
+                throw new InvalidOperationException($"{status.Server} takes no snapshots: akka-raft.snapshot-directory is not set there.");
+            }
+
+            if (status.SnapshotIndex >= first.LastApplied)
+            {
+                return status;
+            }
+
+            var wanted = new StatusRequest(path, withDigest: false, first.LastApplied);
+            status = await AskAsync(wanted, cancellationToken).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>
+    /// Forms a new cluster without members that will not start soon; they must join later. Normally, all members must first confirm that
+    /// they have no data. If an absent member does have data, the new cluster will not contain it.
+    /// </summary>
+    /// <param name="contactPoint">The address of a member that is waiting to form the cluster.</param>
+    /// <param name="absent">The members to leave out.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    /// <returns>The server's status; it has a <see cref="RaftStatus.History"/> once the cluster is formed.</returns>
+    /// <exception cref="ContactUnreachableException">The server did not answer in time.</exception>
+    /// <exception cref="InvalidOperationException">The cluster exists, or an absent server responds or is not a member.</exception>
+    public Task<RaftStatus> FormClusterWithoutAsync(
+        string contactPoint, IEnumerable<ServerId> absent, CancellationToken cancellationToken = default) =>
+        AskAsync(new StatusRequest(PathOf(contactPoint), withDigest: false) { FormWithout = [.. absent] }, cancellationToken);
+
+    /// <summary>Writes a consistent backup that includes every command committed before the call. The cluster stays available.</summary>
+    /// <param name="target">Receives the backup, in the snapshot file format.</param>
+    /// <param name="contactPoint">The server that takes the backup, preferably a follower.</param>
+    /// <param name="cancellationToken">Cancels the backup.</param>
+    /// <exception cref="QueryFailedException">The server did not answer or cannot take a backup. Discard the output.</exception>
+    /// <exception cref="InvalidDataException">The received data differs from what the server wrote.</exception>
+    public Task<BackupSummary> BackupAsync(Stream target, string contactPoint, CancellationToken cancellationToken = default) =>
+        new BackupDownload(this, contactPoint).WriteToAsync(target, written: null, cancellationToken);
+
+    /// <summary>Stops the client. Pending requests fail, and new ones throw <see cref="ObjectDisposedException"/>.</summary>
+    public void Dispose()
+    {
+        _intake.Close();
+        System.Stop(_actor);
+    }
+
+    private Task<RaftStatus> AskAsync(StatusRequest request, CancellationToken cancellationToken) =>
+        AskAsync(request, request.Completion.Task, cancellationToken);
+
+    internal Task<Outcome> AskAsync(Request request, CancellationToken cancellationToken) =>
+        AskAsync(request, request.Completion.Task, cancellationToken);
+
+    private async Task<T> AskAsync<T>(object request, Task<T> completion, CancellationToken cancellationToken)
+    {
+        _intake.Add(request, _actor);
+        if (!cancellationToken.CanBeCanceled)
+        {
+            return await completion.ConfigureAwait(false);
+        }
+
+        await using var registration = cancellationToken.Register(() => _actor.Tell(new CancelRequest(request), ActorRefs.NoSender));
+        return await completion.WaitAsync(cancellationToken).ConfigureAwait(false);
+    }
+
+    private static RequestFacts NothingAsked => new(null, Term.Zero, null, [], TimeSpan.Zero);
+
+    private string? WhyTooLarge(Payload payload) => payload.Data.Length <= _settings.MaxCommandBytes
+        ? null
+        : $"it has {payload.Data.Length} bytes and akka-raft.max-command-size is {_settings.MaxCommandBytes}. Split it, or raise "
+            + "that setting (if it is auto, akka.remote.dot-netty.tcp.maximum-frame-size) on all servers and clients";
+
+    private static string PathOf(string contactPoint)
+    {
+        var path = NodeAddress.Normal(new RaftMember(default, contactPoint).ContactPath);
+        return ActorPath.TryParse(path, out _)
+            ? path
+            : throw new ArgumentException(
+                $"'{contactPoint}' is not a contact point. Use the form akka.tcp://raft@127.0.0.1:5001/user/raft.", nameof(contactPoint));
+    }
+
+    private async Task<Outcome> AskTracedAsync(Payload payload, Activity? span, CancellationToken cancellationToken)
+    {
+        try
+        {
+            var request = new Request(RequestKind.Proposal, payload) { TraceParent = RaftTracing.TraceParentOf(span) };
+            var outcome = await AskAsync(request, cancellationToken).ConfigureAwait(false);
+            span?.SetTag("raft.log.index", outcome.Index.Value);
+            return outcome;
+        }
+        catch (Exception cause) when (span is not null)
+        {
+            span.SetStatus(ActivityStatusCode.Error, cause.Message);
+            throw;
+        }
+    }
+
+    private T Decode<T>(Payload? result)
+    {
+        var value = result is null ? null : _codec.Decode(result, typeof(T) == typeof(object) ? null : typeof(T));
+        return value switch
+        {
+            T typed => typed,
+            null when default(T) is null => default!,
+            _ => throw new SerializationException($"it is {value?.GetType().ToString() ?? "null"} and not {typeof(T)}"),
+        };
+    }
+}
+
+/// <summary>The log index and the result of a committed and applied command.</summary>
+public readonly record struct Committed<T>(LogIndex Index, T Result);
+
+/// <summary>A backup of a cluster's state.</summary>
+/// <param name="Index">The last entry included in the backup.</param>
+/// <param name="Term">That entry's term.</param>
+/// <param name="SizeBytes">The backup's size in bytes.</param>
+/// <param name="Checksum">The backup's SHA-256, in lower-case hexadecimal.</param>
+public sealed record BackupSummary(LogIndex Index, Term Term, long SizeBytes, string Checksum);

@@ -1,0 +1,49 @@
+using Akka.Event;
+
+namespace AkkaRaft;
+
+/// <summary>Lets a client wait for its cluster.</summary>
+public static class RaftClientReadiness
+{
+    private static readonly TimeSpan ShortestAttempt = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan LogInterval = TimeSpan.FromSeconds(4);
+
+    /// <summary>
+    /// Waits until the cluster has a leader that a majority follows and that has applied everything committed. There is no timeout: after
+    /// each <c>akka-raft.client.timeout</c>, the client logs what it is waiting for and tries again.
+    /// </summary>
+    /// <exception cref="ObjectDisposedException">The client has stopped.</exception>
+    /// <exception cref="QueryFailedException">The cluster has a failure that waiting cannot resolve.</exception>
+    public static async Task WhenReadyAsync(this RaftClient client, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(client);
+        var log = Logging.GetLogger(client.System, typeof(RaftClient));
+        var nextLine = TimeSpan.MinValue;
+        while (true)
+        {
+            try
+            {
+                // A query without a payload does not reach the state machine.
+                var read = new Request(RequestKind.Query, Payload.None) { Target = new QueryTarget(Consistency.Linearizable, null) };
+                await client.AskAsync(read, cancellationToken).ConfigureAwait(false);
+                return;
+            }
+            catch (QueryFailedException failure) when (!failure.IsFinal)
+            {
+                var why = failure.Facts is { NoAnswerFrom: [_, ..] silent, Leader: null, OfOtherClusters: [] }
+                    ? $"no leader, and no answer from {string.Join(", ", silent)}"
+                    : failure.Message;
+                if (client.System.Scheduler.MonotonicClock is var now && now >= nextLine)
+                {
+                    log.Info("Waiting for the cluster: {Why}", why);
+                    nextLine = now + LogInterval;
+                }
+
+                if (failure.Facts.Elapsed < ShortestAttempt)
+                {
+                    await Task.Delay(ShortestAttempt, cancellationToken).ConfigureAwait(false);
+                }
+            }
+        }
+    }
+}

@@ -1,0 +1,98 @@
+using Akka.Configuration;
+
+namespace AkkaRaft;
+
+/// <summary>The settings of a <see cref="RaftClient"/>, from <c>akka-raft.client</c>; each is described in <c>reference.conf</c>.</summary>
+public sealed record RaftClientSettings
+{
+    /// <summary>The client's cluster; empty to use the cluster of the first server that answers.</summary>
+    public string ClusterId { get; init; } = "";
+
+    /// <summary>The total time allowed for a request, including retries.</summary>
+    public required TimeSpan Timeout { get; init; }
+
+    /// <summary>The initial delay before a rejected request is retried.</summary>
+    public required TimeSpan RetryBackoffMin { get; init; }
+
+    /// <summary>The maximum delay before a rejected request is retried.</summary>
+    public required TimeSpan RetryBackoffMax { get; init; }
+
+    /// <summary>How long requests may stay unanswered before the client probes for the leader.</summary>
+    public required TimeSpan ProbeInterval { get; init; }
+
+    /// <summary>How long a server may be unresponsive before the client reconnects.</summary>
+    public TimeSpan ReconnectAfter { get; init; } = TimeSpan.FromSeconds(1);
+
+    /// <summary>Whether the quarantine of a server's node is lifted in an actor system with Akka.Cluster.</summary>
+    public bool LiftQuarantine { get; init; }
+
+    /// <summary>How often an active client refreshes the member list.</summary>
+    public TimeSpan MembersInterval { get; init; } = TimeSpan.FromSeconds(5);
+
+    /// <summary>How long a query, or a command in a session, may go without an answer before it is sent again.</summary>
+    public required TimeSpan QueryResendAfter { get; init; }
+
+    /// <summary>Whether commands are proposed in a session, and so apply exactly once.</summary>
+    public bool Session { get; init; } = true;
+
+    /// <summary>How long an idle session lives, in replicated time.</summary>
+    public TimeSpan SessionTimeout { get; init; } = TimeSpan.FromMinutes(10);
+
+    /// <summary>Probes only one contact point at first. For a one-shot client, connections cost more than a short wait.</summary>
+    internal bool AsksOneFirst { get; init; }
+
+    /// <summary>The maximum number of pending requests.</summary>
+    public required int MaxPendingRequests { get; init; }
+
+    /// <summary>The dispatcher of the client's actor.</summary>
+    public string Dispatcher { get; init; } = Akka.Dispatch.Dispatchers.DefaultDispatcherId;
+
+    /// <summary>The maximum size of a serialized command in bytes.</summary>
+    public required int MaxCommandBytes { get; init; }
+
+    /// <summary>The maximum size of an answer in bytes, limited by the frame size.</summary>
+    public int MaxAnswerBytes { get; init; } = SettingsChecks.DefaultFrameBytes - SettingsChecks.EnvelopeBytes;
+
+    /// <summary>The maximum size in bytes of the commands or queries in one message.</summary>
+    public required int MaxBatchBytes { get; init; }
+
+    /// <summary>Whether commands, queries and results may use Akka's JSON serializer.</summary>
+    public required bool AllowJsonPayloads { get; init; }
+
+    /// <summary>Reads and checks the settings.</summary>
+    /// <param name="config">A system's whole configuration.</param>
+    /// <exception cref="RaftConfigurationException">A value is invalid; the message names its key.</exception>
+    public static RaftClientSettings From(Config config)
+    {
+        var reader = new SettingsReader(config.WithFallback(Raft.DefaultConfig));
+        SettingsChecks.RefuseUnknownKeys(config);
+        var settings = new RaftClientSettings
+        {
+            ClusterId = reader.Text("akka-raft.client.cluster-id"),
+            Timeout = reader.Time("akka-raft.client.timeout"),
+            RetryBackoffMin = reader.Time("akka-raft.client.retry-backoff-min"),
+            RetryBackoffMax = reader.Time("akka-raft.client.retry-backoff-max"),
+            ProbeInterval = reader.Time("akka-raft.client.probe-interval"),
+            ReconnectAfter = reader.Time("akka-raft.reconnect-after"),
+            LiftQuarantine = reader.Switch("akka-raft.lift-quarantine"),
+            MembersInterval = reader.Time("akka-raft.client.members-interval"),
+            QueryResendAfter = reader.Time("akka-raft.client.query-resend-after"),
+            Session = reader.Switch("akka-raft.client.session"),
+            SessionTimeout = reader.Time("akka-raft.client.session-timeout"),
+            MaxPendingRequests = reader.Number("akka-raft.client.max-pending-requests"),
+            Dispatcher = reader.Text("akka-raft.client.dispatcher"),
+            MaxCommandBytes = SettingsChecks.CommandBytes(reader),
+            MaxBatchBytes = (int)reader.Size("akka-raft.max-batch-size"),
+            MaxAnswerBytes = SettingsChecks.FrameBytes(reader) - SettingsChecks.EnvelopeBytes,
+            AllowJsonPayloads = reader.Switch("akka-raft.allow-json-payloads"),
+        };
+        reader.NotBelow(
+            "akka-raft.client.retry-backoff-max",
+            settings.RetryBackoffMax,
+            "akka-raft.client.retry-backoff-min",
+            settings.RetryBackoffMin);
+        SettingsChecks.CheckFrame(reader, settings.MaxBatchBytes, settings.MaxCommandBytes);
+        PluginChecks.CheckSection(reader, "akka-raft.client.dispatcher", settings.Dispatcher, "type");
+        return settings;
+    }
+}

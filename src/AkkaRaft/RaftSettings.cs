@@ -1,0 +1,214 @@
+using Akka.Actor;
+using Akka.Configuration;
+
+namespace AkkaRaft;
+
+/// <summary>The settings of a server, from <c>akka-raft</c>; each is described in <c>reference.conf</c>.</summary>
+public sealed record RaftSettings
+{
+    /// <summary>The cluster's name.</summary>
+    public required string ClusterId { get; init; }
+
+    /// <summary>This server's name, also used as its persistence id.</summary>
+    public required ServerId ServerId { get; init; }
+
+    /// <summary>The initial members, including this server.</summary>
+    public required IReadOnlyList<RaftMember> Members { get; init; }
+
+    /// <summary>Whether a server with an empty journal waits to be added to a cluster instead of forming one.</summary>
+    public required bool Join { get; init; }
+
+    /// <summary>Where the addresses of members come from.</summary>
+    public required MemberDiscovery Discovery { get; init; }
+
+    /// <summary>The Akka.Cluster role of the nodes that run servers.</summary>
+    public required string DiscoveryRole { get; init; }
+
+    /// <summary>Whether the leader adds discovered servers that are waiting to join.</summary>
+    public required bool AutoJoin { get; init; }
+
+    /// <summary>Whether the quarantine of a member's node is lifted in an actor system with Akka.Cluster.</summary>
+    public bool LiftQuarantine { get; init; }
+
+    /// <summary>Whether the leader activates a new version of the rules as soon as every member supports it.</summary>
+    public bool ActivateRules { get; init; }
+
+    /// <summary>Whether a server whose state differs from the majority's replaces it with theirs.</summary>
+    public bool ReinstallDivergedState { get; init; }
+
+    /// <summary>How long a peer may be silent before the server reconnects.</summary>
+    public required TimeSpan ReconnectAfter { get; init; }
+
+    /// <summary>How long a new member has to answer the leader's probe.</summary>
+    public required TimeSpan MemberProbeTimeout { get; init; }
+
+    /// <summary>A directory on the disk whose free space is monitored; empty for none.</summary>
+    public required string DiskDirectory { get; init; }
+
+    /// <summary>The free disk space in bytes below which the server refuses entries; 0 disables the check.</summary>
+    public required long MinFreeDiskBytes { get; init; }
+
+    /// <summary>The protocol's settings.</summary>
+    public required RaftOptions Protocol { get; init; }
+
+    /// <summary>The journal plugin's configuration path; empty for Akka's default one.</summary>
+    public required string JournalPluginId { get; init; }
+
+    /// <summary>The snapshot store's configuration path.</summary>
+    public required string SnapshotPluginId { get; init; }
+
+    /// <summary>The folder of this server's snapshots; empty for none.</summary>
+    public required string SnapshotDirectory { get; init; }
+
+    /// <summary>The dispatcher of the actor that reads and writes snapshots.</summary>
+    public required string SnapshotDispatcher { get; init; }
+
+    /// <summary>Whether commands, queries and results may use Akka's JSON serializer.</summary>
+    public required bool AllowJsonPayloads { get; init; }
+
+    /// <summary>The initial delay before a failed server restarts.</summary>
+    public required TimeSpan RestartBackoffMin { get; init; }
+
+    /// <summary>The maximum delay before a failed server restarts.</summary>
+    public required TimeSpan RestartBackoffMax { get; init; }
+
+    /// <summary>The dispatcher of the server's actor.</summary>
+    public required string Dispatcher { get; init; }
+
+    /// <summary>The dispatcher of the state machine's actor.</summary>
+    public required string StateMachineDispatcher { get; init; }
+
+    /// <summary>The maximum size of an answer in bytes, limited by the frame size.</summary>
+    public required int MaxAnswerBytes { get; init; }
+
+    /// <summary>How often the leader appends a time entry while replicated time is in use.</summary>
+    public required TimeSpan TimeEntryInterval { get; init; }
+
+    /// <summary>How long a blocking query may wait.</summary>
+    public required TimeSpan QueryWaitMax { get; init; }
+
+    /// <summary>The maximum number of blocking queries.</summary>
+    public required int MaxWaitingQueries { get; init; }
+
+    /// <summary>The timeout for requests that actors send directly to the server.</summary>
+    public required TimeSpan RequestTimeout { get; init; }
+
+    /// <summary>The maximum number of pending requests that actors sent directly to the server.</summary>
+    public required int MaxPendingRequests { get; init; }
+
+    /// <summary>Seeds the election timeouts. Tests replace it.</summary>
+    internal Func<ulong> Seed { get; init; } = () => (ulong)Random.Shared.NextInt64();
+
+    /// <summary>Generates an id that is unique across clusters and histories. Tests replace it.</summary>
+    internal Func<long> NewId { get; init; } = () => Random.Shared.NextInt64(1, SessionLimits.HighestId);
+
+    internal IServerControl? Control { get; init; }
+
+    internal Action? OnFatalFailure { get; init; }
+
+    /// <summary>Reads and checks the settings.</summary>
+    /// <param name="config">The system's whole configuration. Remoting and persistence settings are checked too.</param>
+    /// <exception cref="RaftConfigurationException">A value is invalid or a key is unknown; the message names the key.</exception>
+    public static RaftSettings From(Config config)
+    {
+        var reader = new SettingsReader(config.WithFallback(Raft.DefaultConfig));
+        SettingsChecks.RefuseUnknownKeys(config);
+        var settings = new RaftSettings
+        {
+            ClusterId = reader.Text("akka-raft.cluster-id"),
+            ServerId = new ServerId(reader.Text("akka-raft.server-id")),
+            Members = reader.Members("akka-raft.members"),
+            Join = reader.Switch("akka-raft.join"),
+            Discovery = Enum.Parse<MemberDiscovery>(reader.Choice("akka-raft.discovery"), ignoreCase: true),
+            DiscoveryRole = reader.Text("akka-raft.discovery-role"),
+            AutoJoin = reader.Switch("akka-raft.auto-join"),
+            ReconnectAfter = reader.Time("akka-raft.reconnect-after"),
+            LiftQuarantine = reader.Switch("akka-raft.lift-quarantine"),
+            ActivateRules = reader.Switch("akka-raft.activate-rules"),
+            ReinstallDivergedState = reader.Switch("akka-raft.reinstall-diverged-state"),
+            MemberProbeTimeout = reader.Time("akka-raft.member-probe-timeout"),
+            DiskDirectory = reader.Text("akka-raft.disk-directory"),
+            MinFreeDiskBytes = reader.Size("akka-raft.min-free-disk"),
+            Protocol = ReadProtocol(reader),
+            JournalPluginId = reader.Text("akka-raft.journal-plugin-id"),
+            SnapshotPluginId = reader.Text("akka-raft.snapshot-plugin-id"),
+            SnapshotDirectory = reader.Text("akka-raft.snapshot-directory"),
+            SnapshotDispatcher = reader.Text("akka-raft.snapshot-dispatcher"),
+            AllowJsonPayloads = reader.Switch("akka-raft.allow-json-payloads"),
+            RestartBackoffMin = reader.Time("akka-raft.restart-backoff-min"),
+            RestartBackoffMax = reader.Time("akka-raft.restart-backoff-max"),
+            Dispatcher = reader.Text("akka-raft.dispatcher"),
+            StateMachineDispatcher = reader.Text("akka-raft.state-machine-dispatcher"),
+            TimeEntryInterval = reader.Time("akka-raft.time-entry-interval"),
+            QueryWaitMax = reader.Time("akka-raft.query-wait-max"),
+            MaxWaitingQueries = reader.Number("akka-raft.max-waiting-queries"),
+            RequestTimeout = reader.Time("akka-raft.request-timeout"),
+            MaxPendingRequests = reader.Number("akka-raft.max-pending-requests"),
+            MaxAnswerBytes = SettingsChecks.FrameBytes(reader) - SettingsChecks.EnvelopeBytes,
+        };
+        SettingsChecks.Check(reader, settings);
+        return settings;
+    }
+
+    internal IScheduler SchedulerOf(ActorSystem system) => Control?.Scheduler ?? system.Scheduler;
+
+    private static RaftOptions ReadProtocol(SettingsReader reader) => new()
+    {
+        ElectionTimeoutMin = reader.Time("akka-raft.election-timeout-min"),
+        ElectionTimeoutMax = reader.Time("akka-raft.election-timeout-max"),
+        HeartbeatInterval = reader.Time("akka-raft.heartbeat-interval"),
+        CommitNoticeDelay = reader.Time("akka-raft.commit-notice-delay"),
+        PreVote = reader.Switch("akka-raft.pre-vote"),
+        CheckQuorum = reader.Switch("akka-raft.check-quorum"),
+        ForwardToLeader = reader.Switch("akka-raft.forward-to-leader"),
+        MaxBatchEntries = reader.Number("akka-raft.max-batch-entries"),
+        MaxBatchBytes = (int)reader.Size("akka-raft.max-batch-size"),
+        MaxInFlight = reader.Number("akka-raft.max-in-flight"),
+        MaxCommandBytes = SettingsChecks.CommandBytes(reader),
+        MaxUncommittedEntries = reader.Number("akka-raft.max-uncommitted-entries"),
+        MaxUncommittedBytes = reader.Size("akka-raft.max-uncommitted-size"),
+        MaxUnappliedEntries = reader.Number("akka-raft.max-unapplied-entries"),
+        MaxUnappliedBytes = reader.Size("akka-raft.max-unapplied-size"),
+        MaxPendingReads = reader.Number("akka-raft.max-pending-reads"),
+        SnapshotEntries = reader.Number("akka-raft.snapshot-entries"),
+        SnapshotBytes = reader.Size("akka-raft.snapshot-size"),
+        SnapshotGrowth = reader.Fraction("akka-raft.snapshot-growth"),
+        SnapshotCatchUpEntries = reader.Number("akka-raft.snapshot-catch-up-entries"),
+        SnapshotChunkBytes = (int)reader.Size("akka-raft.snapshot-chunk-size"),
+        MaxSnapshotChunksInFlight = reader.Number("akka-raft.max-snapshot-chunks-in-flight"),
+        MaxInFlightBytes = reader.Size("akka-raft.max-in-flight-size"),
+        MaxLocalReads = reader.Number("akka-raft.max-local-reads"),
+        MaxWriteStall = reader.Time("akka-raft.max-write-stall"),
+        LeaseReads = Enum.Parse<LeaseReads>(reader.Choice("akka-raft.lease-reads"), ignoreCase: true),
+        LeaseDuration = reader.Time("akka-raft.lease-duration"),
+        MaxClockDrift = reader.Fraction("akka-raft.max-clock-drift"),
+        Priority = reader.Number("akka-raft.priority"),
+    };
+}
+
+/// <summary>Where to find member addresses that are not in the log.</summary>
+public enum MemberDiscovery
+{
+    /// <summary>The settings list each member's address.</summary>
+    Static,
+
+    /// <summary>Akka.Cluster supplies the addresses; the settings list only ids.</summary>
+    Cluster,
+}
+
+/// <summary>A member of the cluster and its address.</summary>
+/// <param name="Id">Its name.</param>
+/// <param name="Address">
+/// The address of its actor system (<c>akka.tcp://system@host:port</c>), or the path of the actor that <see cref="Raft"/> started there.
+/// </param>
+public sealed record RaftMember(ServerId Id, string Address)
+{
+    private const string UsualPath = "/user/raft";
+
+    internal string ContactPath =>
+        Address.Contains("/user/", StringComparison.Ordinal) ? Address.TrimEnd('/') : Address.TrimEnd('/') + UsualPath;
+
+    internal string ServerPath => ContactPath + "/server";
+
+    internal static string AddressIn(Address system, string path) => path == UsualPath ? $"{system}" : $"{system}{path}";
+}

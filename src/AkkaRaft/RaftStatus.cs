@@ -1,0 +1,185 @@
+namespace AkkaRaft;
+
+/// <summary>A server's status, as reported by that server.</summary>
+public sealed record RaftStatus
+{
+    /// <summary>The cluster's name.</summary>
+    public required string ClusterId { get; init; }
+
+    /// <summary>The server's name.</summary>
+    public required ServerId Server { get; init; }
+
+    /// <summary>Its role.</summary>
+    public required RaftRole Role { get; init; }
+
+    /// <summary>The latest term it has seen.</summary>
+    public required Term Term { get; init; }
+
+    /// <summary>Index of the last entry in its log.</summary>
+    public required LogIndex LastLogIndex { get; init; }
+
+    /// <summary>Index of the last entry that it knows to be committed.</summary>
+    public required LogIndex CommitIndex { get; init; }
+
+    /// <summary>Index of the last entry that its state machine has applied.</summary>
+    public required LogIndex LastApplied { get; init; }
+
+    /// <summary>The number of journal writes that are not yet durable. If it never drops, the disk has stalled.</summary>
+    public required int PendingWrites { get; init; }
+
+    /// <summary>
+    /// The number of committed entries that are not yet applied. A leader rejects proposals when these and the uncommitted entries reach
+    /// <c>akka-raft.max-unapplied-entries</c> or <c>max-unapplied-size</c>.
+    /// </summary>
+    public long UnappliedEntries { get; init; }
+
+    /// <summary>The size of the unapplied entries in bytes.</summary>
+    public long UnappliedBytes { get; init; }
+
+    /// <summary>The leader, or null if unknown.</summary>
+    public required ServerId? Leader { get; init; }
+
+    /// <summary>The members and their addresses. An unknown address is empty.</summary>
+    public required IReadOnlyList<RaftMember> Members { get; init; }
+
+    /// <summary>Members that have been silent for twice the maximum election timeout. Only leaders and candidates report them.</summary>
+    public required IReadOnlyList<ServerId> UnresponsiveMembers { get; init; }
+
+    /// <summary>Members that have been silent for a minute and should be repaired or removed. Only the leader reports them.</summary>
+    public IReadOnlyList<ServerId> LostMembers { get; init; } = [];
+
+    /// <summary>Messages dropped since the server started, because of a wrong cluster, unknown sender or wrong recipient.</summary>
+    public required long DroppedMessages { get; init; }
+
+    /// <summary>The <see cref="Members"/> that receive the log but do not vote.</summary>
+    public IReadOnlyList<ServerId> Learners { get; init; } = [];
+
+    /// <summary>The server's own membership state.</summary>
+    public MembershipStatus Membership { get; init; }
+
+    /// <summary>What the server is waiting for before it can form or join a cluster; null once it has a history.</summary>
+    public FormationStatus? Formation { get; init; }
+
+    /// <summary>Members that lost their data. They do not count toward a quorum until they are readmitted and have caught up.</summary>
+    public IReadOnlyList<ServerId> MembersWithoutData { get; init; } = [];
+
+    /// <summary>Servers with this cluster's id that belong to other histories. They and this server refuse each other's messages.</summary>
+    public IReadOnlyList<HistoryFound> OtherHistories { get; init; } = [];
+
+    /// <summary>Whether a membership change is in progress.</summary>
+    public bool IsChangingMembers { get; init; }
+
+    /// <summary>
+    /// The id of the cluster's history, or 0 if the server has none. It increases when the cluster is restored, recovered or formed again
+    /// from empty directories. Terms and indexes are comparable only within one history.
+    /// </summary>
+    public long History { get; init; }
+
+    /// <summary>Whether the server has a snapshot directory. Older versions do not report this.</summary>
+    public bool TakesSnapshots { get; init; }
+
+    /// <summary>Index of the last entry in the server's last snapshot; 0 when it has none.</summary>
+    public LogIndex SnapshotIndex { get; init; }
+
+    /// <summary>The size of the server's last snapshot in bytes; 0 when it has none.</summary>
+    public long SnapshotSizeBytes { get; init; }
+
+    /// <summary>Bytes written so far of the snapshot in progress; null if there is none.</summary>
+    public long? SnapshotWrittenBytes { get; init; }
+
+    /// <summary>Index of the last entry discarded from memory; 0 if the server has the whole log.</summary>
+    public LogIndex LastIncludedIndex { get; init; }
+
+    /// <summary>The number of snapshot, chunk and journal-trimming operations in progress.</summary>
+    public int SnapshotWork { get; init; }
+
+    /// <summary>
+    /// The longest gap between messages from the current leader; zero on the leader. It should be well below the election timeout.
+    /// </summary>
+    public TimeSpan LongestLeaderContactGap { get; init; }
+
+    /// <summary>Whether the last snapshot was found to be damaged while sending it, and is being replaced.</summary>
+    public bool IsSnapshotUnreadable { get; init; }
+
+    /// <summary>An entry that the state machine cannot apply; null if there is none.</summary>
+    public StateMachineFailure? StateMachineFailure { get; init; }
+
+    /// <summary>A difference between the members' states; null if none is known.</summary>
+    public StateDivergence? Divergence { get; init; }
+
+    /// <summary>The version of the state machine's rules that is active (<see cref="IVersionedStateMachine"/>).</summary>
+    public int Rules { get; init; } = 1;
+
+    /// <summary>The latest version of the rules that this server's code supports.</summary>
+    public int LatestRules { get; init; } = 1;
+
+    /// <summary>Whether the server refuses entries because its disk is full.</summary>
+    public bool IsDiskFull { get; init; }
+
+    /// <summary>Free disk space in bytes; null if it is unknown or <c>akka-raft.disk-directory</c> is not set.</summary>
+    public long? FreeDiskBytes { get; init; }
+
+    /// <summary>The replication progress of the other members. Only the leader reports it.</summary>
+    public IReadOnlyList<RaftMemberProgress> Progress { get; init; } = [];
+
+    /// <summary>The state machine's digest, if it was asked for and the state machine has one (<see cref="IStateDigest"/>).</summary>
+    public string? Digest { get; init; }
+
+    /// <summary>The index whose state <see cref="Digest"/> describes.</summary>
+    public LogIndex DigestIndex { get; init; }
+
+    /// <summary>The failure that caused the last restart, if any. Cleared after <c>akka-raft.restart-backoff-max</c>.</summary>
+    public string? LastFailure { get; init; }
+
+    /// <summary>Why the server is not running; null if it is. If set, only the server id and the cluster id are meaningful.</summary>
+    public string? Down { get; init; }
+}
+
+/// <summary>A member's replication progress, as tracked by the leader.</summary>
+/// <param name="Id">The member.</param>
+/// <param name="MatchIndex">The highest index known to be durably replicated on the member.</param>
+public sealed record RaftMemberProgress(ServerId Id, LogIndex MatchIndex)
+{
+    /// <summary>The last index of the snapshot being sent to the member; 0 if there is none.</summary>
+    public LogIndex InstallingIndex { get; init; }
+
+    /// <summary>How many bytes of that snapshot the member has stored.</summary>
+    public long InstalledBytes { get; init; }
+
+    /// <summary>The size of that snapshot in bytes.</summary>
+    public long SnapshotBytes { get; init; }
+}
+
+/// <summary>
+/// An entry that the state machine cannot apply. The server keeps voting and replicating, and applies nothing from this entry on. Deploy
+/// code that can apply it, or call <see cref="RaftAdministration.SkipEntryAsync"/>.
+/// </summary>
+/// <param name="Index">The entry.</param>
+/// <param name="Error">The type and message of the exception, and the type of the command.</param>
+/// <param name="Servers">The servers that have reported a failure at this entry.</param>
+/// <param name="Members">The number of members in the cluster.</param>
+public sealed record StateMachineFailure(LogIndex Index, string Error, IReadOnlyList<ServerId> Servers, int Members)
+{
+    /// <inheritdoc />
+    public override string ToString() =>
+        $"the state machine failed on {Servers.Count} of {Members} servers at entry {Index}: {Error}. Deploy code that can apply the"
+        + $" entry, or leave it out: akkaraft skip {Index}";
+}
+
+/// <summary>Servers have different states after applying the same entries.</summary>
+/// <param name="LastEqual">The last index at which the states were known to be equal, or 0.</param>
+/// <param name="FirstDifferent">The first index at which they were found to differ.</param>
+/// <param name="Servers">The servers that differ from the majority. Without a majority, all servers that were compared.</param>
+/// <param name="Majority">A majority of the voters that have equal states; empty if there is none.</param>
+public sealed record StateDivergence(
+    LogIndex LastEqual, LogIndex FirstDifferent, IReadOnlyList<ServerId> Servers, IReadOnlyList<ServerId> Majority)
+{
+    internal const string LikelyCauses =
+        "Likely causes: Random, DateTime.Now, Guid.NewGuid, the order of a Dictionary or HashSet, data that snapshots leave out, or a rule"
+        + " that changed without a new version";
+
+    /// <inheritdoc />
+    public override string ToString() => $"states diverged between entries {LastEqual} and {FirstDifferent}: " + (Majority.Count > 0
+        ? $"the state on {string.Join(", ", Servers)} differs from the majority ({string.Join(", ", Majority)}). {LikelyCauses}"
+        : $"no majority agrees among {string.Join(", ", Servers)}. {LikelyCauses}");
+}

@@ -1,0 +1,313 @@
+using System.Runtime.Serialization;
+using System.Security.Cryptography;
+using Akka.Actor;
+
+namespace AkkaRaft.Requests;
+
+/// <summary>Translates messages sent to <c>/user/raft</c> into client requests. Each gets exactly one reply, in bounded time.</summary>
+internal sealed class PublicRequests(
+    RaftSettings settings, PayloadCodec codec, IActorRef self, Func<ITimerScheduler> timers, Func<TimeSpan> clock)
+{
+    private static readonly TimeSpan FactsTimeout = TimeSpan.FromMilliseconds(500);
+
+    private readonly PublicRequestEncoder _encoder = new(codec, settings.Protocol.MaxCommandBytes, settings.MaxAnswerBytes);
+    private readonly Dictionary<long, PendingRequest> _pending = [];
+
+    // Any sender could forge an answer, so ids start at a random number that cannot be guessed.
+    private long _lastId = BitConverter.ToInt64(RandomNumberGenerator.GetBytes(8)) >>> 2;
+
+    private bool _isTicking;
+
+    private TimeSpan SendAgainAfter => settings.RequestTimeout / 5;
+
+    public void OnRequest(Raft.Request request, IActorRef asker) => OnRequest(_encoder.Encode(request), asker);
+
+    public void OnRequest(PublicRequest request, IActorRef asker)
+    {
+        var pending = new PendingRequest(request, asker, clock(), clock() + settings.RequestTimeout);
+        if (_pending.Count >= settings.MaxPendingRequests)
+        {
+            Refuse(
+                pending, RejectionReason.Overloaded, $"akka-raft.max-pending-requests is {settings.MaxPendingRequests}", Unknown(pending));
+            return;
+        }
+
+        if ((request.Refusal ?? WhyRefused(request)) is { } refusal)
+        {
+            pending.Ending = (refusal, null);
+            Ask(pending, id => new GetStatus(id, WithDigest: false));
+            return;
+        }
+
+        pending.SendAgainAt = request.Kind == PublicRequestKind.Query ? pending.AskedAt + SendAgainAfter : TimeSpan.MaxValue;
+        Ask(pending, id => MessageOf(request, id));
+    }
+
+    public void OnAnswers(Answers answers)
+    {
+        foreach (var answer in answers.Items)
+        {
+            if (answer is WaitingAnswer waiting)
+            {
+                if (_pending.TryGetValue(answer.Id, out var waits))
+                {
+                    waits.Deadline = clock() + waiting.AtMost + settings.RequestTimeout;
+                    waits.SendAgainAt = TimeSpan.MaxValue;
+                }
+            }
+            else if (answer is FailureAnswer { Failure: Rejected { Reason: RejectionReason.NoLeaderKnown } }
+                && _pending.GetValueOrDefault(answer.Id) is { WasSentAgain: true } again)
+            {
+                // The unresponsive leader is gone. A new one may be elected before the deadline.
+                again.SendAgainAt = clock();
+            }
+            else if (_pending.Remove(answer.Id, out var pending))
+            {
+                OnAnswer(answers, answer, pending);
+            }
+        }
+    }
+
+    public void OnStatus(StatusAnswer answer)
+    {
+        if (!_pending.Remove(answer.Id, out var pending))
+        {
+            return;
+        }
+
+        if (pending.Ending is null)
+        {
+            pending.Asker.Tell(new Raft.StatusReply(answer.Status), self);
+            return;
+        }
+
+        var status = answer.Status;
+        var facts = new RequestFacts(
+            status.Server, status.Term, status.Leader, Names(status.UnresponsiveMembers), clock() - pending.AskedAt);
+        var address = status.Members.FirstOrDefault(member => member.Id == status.Leader)?.Address;
+        End(pending, facts, string.IsNullOrEmpty(address) ? null : address);
+    }
+
+    /// <summary>Fails expired requests. It fetches the server's status first, to include it in the error.</summary>
+    public void OnTick()
+    {
+        _isTicking = false;
+        var now = clock();
+        SendQueriesAgain(now);
+        foreach (var (id, pending) in _pending.Where(pair => pair.Value.Deadline <= now).ToList())
+        {
+            _pending.Remove(id);
+            if (pending.Ending is not null)
+            {
+                End(pending, Unknown(pending), leaderAddress: null);
+                continue;
+            }
+
+            var why = $"no answer came within {SettingsReader.ToText(now - pending.AskedAt)}";
+            pending.Ending = pending.Request.Kind == PublicRequestKind.Status
+                ? (new PublicRefusal(RejectionReason.ShuttingDown, why), null)
+                : (null, why);
+            pending.Deadline = now + FactsTimeout;
+            Ask(pending, next => new GetStatus(next, WithDigest: false));
+        }
+
+        Tick();
+    }
+
+    public void End()
+    {
+        foreach (var pending in _pending.Values)
+        {
+            pending.Ending ??= pending.Request.Kind == PublicRequestKind.Status
+                ? (new PublicRefusal(RejectionReason.ShuttingDown, "it has stopped"), null)
+                : (null, $"{settings.ServerId} has stopped");
+            End(pending, Unknown(pending), leaderAddress: null);
+        }
+
+        _pending.Clear();
+    }
+
+    /// <summary>A forwarded query can be lost when a connection drops. Queries change nothing, so resending is safe.</summary>
+    private void SendQueriesAgain(TimeSpan now)
+    {
+        foreach (var (id, pending) in _pending.Where(pair => pair.Value.SendAgainAt <= now && pair.Value.Ending is null))
+        {
+            pending.SendAgainAt = now + (now - pending.AskedAt) + SendAgainAfter;
+            pending.WasSentAgain = true;
+            self.Tell(MessageOf(pending.Request, id), self);
+        }
+    }
+
+    private static IReadOnlyList<string> Names(IEnumerable<ServerId> servers) => [.. servers.Select(server => server.Value)];
+
+    private PublicRefusal? WhyRefused(PublicRequest request)
+    {
+        if (request.ClusterId.Length > 0 && request.ClusterId != settings.ClusterId)
+        {
+            return new PublicRefusal(
+                RejectionReason.WrongCluster, $"its cluster is '{settings.ClusterId}', but the request is for '{request.ClusterId}'");
+        }
+
+        var maxBytes = settings.Protocol.MaxCommandBytes;
+        return request.Payload.Data.Length > maxBytes
+            ? PublicRequestEncoder.TooLarge(request.Payload.Data.Length, maxBytes)
+            : null;
+    }
+
+    private IRaftWireMessage MessageOf(PublicRequest request, long id)
+    {
+        if (request.Kind == PublicRequestKind.Status)
+        {
+            return new GetStatus(id, request.WithDigest);
+        }
+
+        // The result passes through this system, so it must fit both frame sizes.
+        var itsFrame =
+            request.MaxAnswerBytes > 0 ? request.MaxAnswerBytes : SettingsChecks.DefaultFrameBytes - SettingsChecks.EnvelopeBytes;
+        var client = new ClientRequest(id, request.Payload) { MaxAnswerBytes = Math.Min(itsFrame, settings.MaxAnswerBytes) };
+        return request.Kind == PublicRequestKind.Propose
+            ? new ProposeRequests(null, [client]) { ClusterId = settings.ClusterId }
+            : new QueryRequests(null, [client]) { ClusterId = settings.ClusterId, Consistency = request.Consistency };
+    }
+
+    private void Ask(PendingRequest pending, Func<long, IRaftWireMessage> message)
+    {
+        var id = ++_lastId;
+        _pending.Add(id, pending);
+        self.Tell(message(id), self);
+        Tick();
+    }
+
+    private void Tick()
+    {
+        if (!_isTicking && _pending.Count > 0)
+        {
+            _isTicking = true;
+            var interval = TimeSpan.FromTicks(Math.Max(TimeSpan.TicksPerMillisecond, settings.RequestTimeout.Ticks / 10));
+            timers().StartSingleTimer(RequestsTick.Instance, RequestsTick.Instance, interval);
+        }
+    }
+
+    private void OnAnswer(Answers answers, Answer answer, PendingRequest pending)
+    {
+        var isQuery = pending.Request.Kind == PublicRequestKind.Query;
+        switch (answer)
+        {
+            case ResultAnswer result:
+                Succeed(pending, result, new RequestFacts(answers.Server, answers.Term, answers.Server, [], clock() - pending.AskedAt));
+                break;
+            case NoResultAnswer none when isQuery:
+                var known = new RequestFacts(answers.Server, answers.Term, null, [], clock() - pending.AskedAt);
+                pending.Asker.Tell(QueryFailed(none.Why, known) with { TimedOut = none.TimedOut, IsFinal = !none.TimedOut }, self);
+                break;
+            case NoResultAnswer none:
+                pending.Asker.Tell(new Raft.Committed(none.Index, null) { NoResult = none.Why }, self);
+                break;
+            case FailureAnswer failure:
+                Fail(pending, answers.Server, failure);
+                break;
+        }
+    }
+
+    private void Succeed(PendingRequest pending, ResultAnswer answer, RequestFacts facts)
+    {
+        object? result = null;
+        string? noResult = null;
+        try
+        {
+            // A remote asker gets the bytes as they are.
+            result =
+                answer.Result is { } payload && pending.Asker is not Akka.Remote.RemoteActorRef ? codec.Decode(payload) : answer.Result;
+        }
+        catch (SerializationException cause)
+        {
+            noResult = $"its result cannot be read: {cause.Message}";
+        }
+
+        Raft.Reply reply = (pending.Request.Kind, noResult) switch
+        {
+            (PublicRequestKind.Propose, _) => new Raft.Committed(answer.Index, result) { NoResult = noResult },
+            (_, null) => new Raft.Answered(answer.Index, result),
+            _ => QueryFailed(noResult, facts) with { IsFinal = true },
+        };
+        pending.Asker.Tell(reply, self);
+    }
+
+    private void Fail(PendingRequest pending, ServerId server, FailureAnswer answer)
+    {
+        var (failure, elapsed) = (answer.Failure, clock() - pending.AskedAt);
+        var facts = new RequestFacts(server, failure.Term, failure.Leader, Names(answer.UnresponsiveMembers), elapsed);
+        if (failure is Rejected rejected)
+        {
+            Refuse(pending, rejected.Reason, rejected.Detail, facts, answer.LeaderAddress);
+        }
+        else
+        {
+            var why = failure.Detail ?? $"{server} lost its leadership before the entry was committed";
+            Doubt(pending, ((Indeterminate)failure).Reason, why, facts, answer.LeaderAddress);
+        }
+    }
+
+    private void End(PendingRequest pending, RequestFacts facts, string? leaderAddress)
+    {
+        if (pending.Ending!.Value.Refusal is { } refusal)
+        {
+            Refuse(pending, refusal.Reason, refusal.Detail, facts, leaderAddress);
+        }
+        else
+        {
+            Doubt(pending, IndeterminateReason.TimedOut, pending.Ending.Value.Doubt!, facts, leaderAddress);
+        }
+    }
+
+    private void Refuse(
+        PendingRequest pending, RejectionReason reason, string? detail, RequestFacts facts, string? leaderAddress = null)
+    {
+        var rejected = new Rejected(facts.Term, facts.Leader, reason) { Detail = detail };
+        var words = RejectionText.Of(rejected, facts.Server ?? settings.ServerId);
+        var what = pending.Request.Kind == PublicRequestKind.Propose ? "proposal" : "request";
+        pending.Asker.Tell(
+            pending.Request.Kind == PublicRequestKind.Query
+                ? new Raft.QueryFailed(reason, $"The query failed: {words} ({facts}).", facts) { LeaderAddress = leaderAddress }
+                : new Raft.Rejected(reason, $"The {what} was rejected: {words} ({facts}).", facts) { LeaderAddress = leaderAddress },
+            self);
+    }
+
+    private void Doubt(PendingRequest pending, IndeterminateReason reason, string why, RequestFacts facts, string? leaderAddress) =>
+        pending.Asker.Tell(
+            pending.Request.Kind == PublicRequestKind.Query
+                ? QueryFailed(why, facts) with { LeaderAddress = leaderAddress }
+                : new Raft.Indeterminate(reason, $"It is not known whether the proposal is committed: {why} ({facts}).", facts)
+                {
+                    LeaderAddress = leaderAddress,
+                },
+            self);
+
+    private static Raft.QueryFailed QueryFailed(string why, RequestFacts facts) =>
+        new(null, $"The query failed: {why} ({facts}).", facts);
+
+    private RequestFacts Unknown(PendingRequest pending) => new(settings.ServerId, Term.Zero, null, [], clock() - pending.AskedAt);
+
+    private sealed class PendingRequest(PublicRequest request, IActorRef asker, TimeSpan askedAt, TimeSpan deadline)
+    {
+        public PublicRequest Request => request;
+
+        public IActorRef Asker => asker;
+
+        public TimeSpan AskedAt => askedAt;
+
+        public TimeSpan Deadline { get; set; } = deadline;
+
+        public TimeSpan SendAgainAt { get; set; } = TimeSpan.MaxValue;
+
+        public bool WasSentAgain { get; set; }
+
+        /// <summary>The failure to report once the server's status arrives; null while the request can still succeed.</summary>
+        public (PublicRefusal? Refusal, string? Doubt)? Ending { get; set; }
+    }
+}
+
+internal sealed class RequestsTick
+{
+    public static readonly RequestsTick Instance = new();
+}

@@ -1,0 +1,57 @@
+using System.Globalization;
+using System.Runtime.CompilerServices;
+using System.Text;
+using System.Text.RegularExpressions;
+using Akka.Configuration;
+
+namespace AkkaRaft.Settings;
+
+/// <summary>Writes properties as HOCON, and remembers which property belongs to which key. Nulls and empty lists are left out.</summary>
+internal sealed class HoconLines(string optionsClass = "")
+{
+    private readonly StringBuilder _text = new();
+    private readonly Dictionary<string, (string Name, bool IsSet)> _properties = [];
+
+    public HoconLines Add(string key, object? value, [CallerArgumentExpression(nameof(value))] string property = "")
+    {
+        var text = TextOf(value);
+        _properties[key] = ($"{optionsClass}.{property}", text is not null);
+        if (text is not null)
+        {
+            _text.Append(key).Append(" = ").Append(text).Append('\n');
+        }
+
+        return this;
+    }
+
+    public Config ToConfig() => _text.Length == 0 ? Config.Empty : ConfigurationFactory.ParseString(_text.ToString());
+
+    /// <summary>Replaces the keys in an error with their properties, except for keys that the user has set in HOCON.</summary>
+    public string NameProperties(string error, Config config) => Regex.Replace(error, @"(akka-raft(?:\.[a-z-]+)+)( = \w+)?", match =>
+    {
+        var key = match.Groups[1].Value;
+        return !_properties.TryGetValue(key, out var property) || !(property.IsSet || HasDefault(config, key))
+            ? match.Value
+            : property.Name + match.Groups[2].Value switch
+            {
+                " = on" => " = true",
+                " = cluster" => $" = {nameof(MemberDiscovery)}.{MemberDiscovery.Cluster}",
+                var other => other,
+            };
+    });
+
+    public static bool HasDefault(Config config, string key) =>
+        !config.HasPath(key) || config.GetValue(key).ToString() == Raft.DefaultConfig.GetValue(key)?.ToString();
+
+    private static string? TextOf(object? value) => value switch
+    {
+        null => null,
+        string text => $"\"{text.Replace("\\", "\\\\", StringComparison.Ordinal).Replace("\"", "\\\"", StringComparison.Ordinal)}\"",
+        bool isOn => isOn ? "on" : "off",
+        Enum choice => choice.ToString().ToLowerInvariant(),
+        TimeSpan time => $"{TextOf(time.TotalMilliseconds)}ms",
+        RaftMember member => $"{{ id = {TextOf(member.Id.Value)}, address = {TextOf(member.Address)} }}",
+        IEnumerable<object> items => items.Any() ? $"[{string.Join(", ", items.Select(TextOf))}]" : null,
+        _ => Convert.ToString(value, CultureInfo.InvariantCulture),
+    };
+}

@@ -1,0 +1,105 @@
+using Akka.Actor;
+
+namespace AkkaRaft.Snapshots;
+
+/// <summary>Connects the core to the actors that capture, write and read snapshots.</summary>
+internal sealed class SnapshotCoordinator(
+    IServerPort server, PeerTransport peers, IActorRef stateMachine, IActorRef? store, SnapshotInWriting inWriting, RaftServerLogger log)
+{
+    private long _failedChunks;
+
+    /// <summary>The number of unanswered requests.</summary>
+    public int Work { get; private set; }
+
+    public bool TakesSnapshots => store is not null;
+
+    public long? WrittenBytes => inWriting.WrittenBytes;
+
+    public void Capture(TakeSnapshot take) => Ask(stateMachine, new CaptureState(take.AtLeast, store!));
+
+    public void ReadChunk(SendSnapshotChunk chunk) => Ask(store!, new ReadChunk(chunk));
+
+    public void Store(StoreSnapshotChunk chunk)
+    {
+        if (store is not null)
+        {
+            server.Diagnostics.SnapshotPartReceived(chunk.Snapshot, server.Now);
+            Ask(store, new StoreChunk(chunk));
+        }
+        else
+        {
+            Ask(server.Self, new SnapshotNotStored(chunk.Snapshot, "akka-raft.snapshot-directory is not set"));
+        }
+    }
+
+    public void Free(Compact compact)
+    {
+        if (store is not null)
+        {
+            Ask(store, new DeleteUnneeded(compact.Keep));
+        }
+    }
+
+    public void OnOutcome(ISnapshotOutcome outcome)
+    {
+        Work--;
+        switch (outcome)
+        {
+            case SnapshotWritten written:
+                server.Diagnostics.SnapshotTaken(written.Snapshot, written.Took);
+                log.SnapshotTaken(server.CurrentTerm, written.Snapshot, written.Took);
+                server.Step(new SnapshotTaken(server.Now, written.Snapshot));
+                break;
+            case SnapshotNotWritten unwritten:
+                log.SnapshotFailed(server.CurrentTerm, unwritten.Why);
+                server.Step(new SnapshotFailed(server.Now));
+                break;
+            case StateNotCaptured:
+                log.CannotSnapshot(server.CurrentTerm);
+                break;
+            case ChunkRead read:
+                SendChunk(read);
+                break;
+            case ChunkNotRead unread:
+                CountFailedChunk($"cannot send a chunk of a {unread.Chunk.Snapshot}: {unread.Why}");
+                server.Step(new SnapshotUnreadable(server.Now, unread.Chunk.Snapshot));
+                break;
+            case ChunkStored stored:
+                server.Step(new SnapshotChunkStored(server.Now, stored.Snapshot, stored.UpTo));
+                break;
+            case SnapshotStored stored:
+                server.Diagnostics.SnapshotReceived(stored.Snapshot, server.Now);
+                log.SnapshotReceived(server.CurrentTerm, stored.Snapshot, server.Leader);
+                server.Step(new SnapshotReceived(server.Now, stored.Snapshot));
+                break;
+            case SnapshotNotStored unstored:
+                CountFailedChunk($"cannot store a {unstored.Snapshot}: {unstored.Why}");
+                server.Step(new SnapshotReceptionFailed(server.Now, unstored.Snapshot));
+                break;
+            case UnneededDeleted { Failure: { } failure }:
+                log.SnapshotsNotDeleted(server.CurrentTerm, failure);
+                break;
+        }
+    }
+
+    private void SendChunk(ChunkRead read)
+    {
+        var (to, snapshot, offset, _, term, round) = read.Chunk;
+        peers.Send(new InstallSnapshot(peers.Id, to, term, snapshot, offset, read.Data, round));
+    }
+
+    private void CountFailedChunk(string why)
+    {
+        _failedChunks++;
+        if (long.IsPow2(_failedChunks))
+        {
+            log.ChunkFailed(server.CurrentTerm, why, _failedChunks);
+        }
+    }
+
+    private void Ask(IActorRef actor, object work)
+    {
+        Work++;
+        actor.Tell(work);
+    }
+}

@@ -1,0 +1,279 @@
+using System.Diagnostics;
+using System.Runtime.Serialization;
+using Akka.Actor;
+
+namespace AkkaRaft.StateMachine;
+
+/// <summary>
+/// Runs the user's state machine on its own mailbox and replies to clients directly. A query is queued after the entries that it must see.
+/// </summary>
+internal sealed class StateMachineActor : ReceiveActor, IWithTimers, IWithUnboundedStash
+{
+    private readonly ServerDiagnostics _diagnostics;
+    private readonly ITimeProvider _time;
+    private readonly StateDigests _digests = new(Context.Parent);
+    private readonly ReplicatedState _state;
+    private readonly StateReplies _replies;
+    private readonly QueryRunner _queries;
+    private readonly WaitingQueries _waiting;
+    private readonly SnapshotRestorer _restorer;
+
+    /// <summary>Null unless the state machine has failed.</summary>
+    private UnansweredRequests? _unanswered;
+
+    public StateMachineActor(RaftSettings settings, StateMachineFactory stateMachines, ServerDiagnostics diagnostics)
+    {
+        var self = Self;
+        _diagnostics = diagnostics;
+        _time = settings.SchedulerOf(Context.System);
+        var results = new ResultEncoder(settings, stateMachines.Codec);
+        _state = new ReplicatedState(stateMachines, settings.ClusterId, results);
+        _replies = new StateReplies(new ReplyBatcher(settings), Context.Parent);
+        var backups = new BackupService(settings, _state, () => self.Tell(BackupWritten.Instance, self));
+        _queries = new QueryRunner(_state, backups, results, stateMachines);
+        _waiting = new WaitingQueries(settings, _queries, _state, _replies, self, Context.System.Scheduler, () => Timers);
+        _restorer = new SnapshotRestorer(settings, stateMachines);
+        Receive<ApplyEntries>(OnApply);
+        Receive<ServeQueries>(OnServe);
+        Receive<WaitIsOver>(_ => _waiting.OnWaitOver());
+        Receive<RunWaitingQueries>(_ => _waiting.OnRunDue());
+        Receive<StateMachineFailure>(failure => _unanswered?.Explain(failure.ToString()));
+        Receive<ReinstallState>(OnReinstall);
+        Receive<AddDigest>(OnAddDigest);
+        Receive<StateBegins>(OnBegins);
+        Receive<CaptureState>(OnCapture);
+        Receive<RestoreState>(OnRestore);
+        Receive<BackupWritten>(_ => _waiting.Run());
+    }
+
+    public ITimerScheduler Timers { get; set; } = null!;
+
+    public IStash Stash { get; set; } = null!;
+
+    public static Props PropsOf(RaftSettings settings, StateMachineFactory stateMachines, ServerDiagnostics diagnostics) =>
+        Props.Create(() => new StateMachineActor(settings, stateMachines, diagnostics))
+            .WithDispatcher(settings.StateMachineDispatcher).WithMailbox("akka-raft.guarded-mailbox");
+
+    protected override void PostStop()
+    {
+        _restorer.Stop();
+        _queries.Stop();
+        base.PostStop();
+    }
+
+    private void OnBegins(StateBegins begins)
+    {
+        _state.Begin(begins.Configuration);
+        _replies.History = _state.History;
+    }
+
+    private void OnApply(ApplyEntries apply)
+    {
+        _replies.Term = apply.Term;
+        if (_unanswered is { } unanswered)
+        {
+            unanswered.Add(apply.Entries);
+            return;
+        }
+
+        CrashPoint.Reached(CrashPoint.BeforeApply);
+        try
+        {
+            Apply(apply);
+        }
+        catch (ApplyFailedException failed)
+        {
+            OnFailed(failed, apply.Entries);
+        }
+
+        _replies.Flush();
+        CrashPoint.Reached(CrashPoint.AfterAnswer);
+        TellApplied();
+    }
+
+    private void Apply(ApplyEntries apply)
+    {
+        foreach (var (entry, proposal) in apply.Entries)
+        {
+            var span = proposal?.Span is { } replicated
+                ? RaftTracing.Start("raft.apply", ActivityKind.Internal, replicated.Context, _diagnostics)
+                : null;
+            var answer = _state.Apply(entry, proposal, apply.Term);
+            RaftTracing.End(span);
+            _replies.History = _state.History;
+            if (proposal is not null)
+            {
+                _replies.Add(proposal.Client, proposal.Request.Id, answer!, proposal.Request.MaxAnswerBytes);
+            }
+
+            // A replay can hold many such entries, and only the last one matters.
+            if (entry.Payload is CompareStates
+                && apply.Entries.Last(each => each.Entry.Payload is CompareStates).Entry.Index == entry.Index)
+            {
+                _digests.Compute(_state.Machine, entry.Index);
+            }
+
+            ReinstallIfReached();
+        }
+
+        if (RaftMetrics.ApplyDuration.Enabled)
+        {
+            _diagnostics.Applied(_time.HighResMonotonicClock - apply.CommittedAt);
+        }
+
+        CrashPoint.Reached(CrashPoint.AfterApply);
+        _waiting.RunLater();
+    }
+
+    /// <summary>The entry may be partly applied, so the state is no longer used for queries or snapshots.</summary>
+    private void OnFailed(ApplyFailedException failed, IReadOnlyList<EntryToApply> entries)
+    {
+        _unanswered = new UnansweredRequests(_replies);
+        _unanswered.Add(entries.Where(entry => entry.Entry.Index >= failed.Index));
+        _waiting.Clear();
+        Context.Parent.Tell(new ApplyFailed(failed));
+    }
+
+    private void TellApplied() => Context.Parent.Tell(_unanswered is null ? _state.Progress : _state.Progress with { NeedsTime = false });
+
+    private void OnServe(ServeQueries serve)
+    {
+        _replies.Term = serve.Term;
+        if (_unanswered is { } unanswered)
+        {
+            unanswered.Add(serve.Queries);
+            return;
+        }
+
+        if (_state.LastApplied < serve.ReadIndex)
+        {
+            throw new InvariantViolationException(
+                $"Queries that must see {serve.ReadIndex} arrived when only {_state.LastApplied} was applied.");
+        }
+
+        foreach (var query in serve.Queries)
+        {
+            _replies.Add(query.Client, query.Id, AnswerTo(query), query.MaxAnswerBytes);
+        }
+
+        _replies.Flush();
+    }
+
+    private Answer AnswerTo(PendingQuery query)
+    {
+        // An empty query, such as ServerHealth's, only requests the applied index.
+        if (query.Payload == Payload.None)
+        {
+            return new ResultAnswer(0, _state.LastApplied, null);
+        }
+
+        try
+        {
+            var decoded = _queries.Decode(query.Payload);
+            return _queries.Run(decoded, out var blocking) ?? _waiting.Add(query, decoded, blocking!);
+        }
+        catch (SerializationException cause)
+        {
+            return new NoResultAnswer(0, _state.LastApplied, cause.Message);
+        }
+    }
+
+    private void OnAddDigest(AddDigest request)
+    {
+        var applied = _state.LastApplied;
+        var digest = _unanswered is null ? _digests.ForStatus(_state.Machine) : null;
+        var status = request.Answer.Status with { Digest = digest, DigestIndex = applied, LastApplied = applied };
+        request.Client.Tell(request.Answer with { Status = status }, Context.Parent);
+    }
+
+    private void OnCapture(CaptureState request)
+    {
+        if (!_state.HasSnapshots)
+        {
+            Context.Parent.Tell(StateNotCaptured.Instance);
+            return;
+        }
+
+        if (_state.LastApplied < request.AtLeast || _unanswered is not null)
+        {
+            Context.Parent.Tell(new SnapshotNotWritten($"the state machine has applied only up to entry {_state.LastApplied}"));
+            return;
+        }
+
+        try
+        {
+            request.Store.Tell(_state.Capture(), Context.Parent);
+        }
+        catch (Exception cause)
+        {
+            // The state did not change, so commands can still be applied. The server tries again later.
+            Context.Parent.Tell(new SnapshotNotWritten($"the state cannot be captured: {cause.GetType().Name}: {cause.Message}"));
+        }
+    }
+
+    private void OnRestore(RestoreState request) => PauseUntil(_restorer.RestoreAsync(request.Snapshot), restoring =>
+    {
+        Replace(restoring.GetAwaiter().GetResult(), isReinstalled: false);
+        CrashPoint.Reached(CrashPoint.AfterRestore);
+    });
+
+    /// <summary>Nothing is applied during the download, so the other member's state is not older than this one.</summary>
+    private void OnReinstall(ReinstallState request)
+    {
+        if (_state.ReplacedAt >= request.DifferedAt || _state.Replacement is not null || _unanswered is not null)
+        {
+            return;
+        }
+
+        PauseUntil(_restorer.DownloadAsync(Context.System, request.Source), download =>
+        {
+            _state.Replacement = download.IsCompletedSuccessfully ? download.Result : null;
+            if (download.Exception is { } cause)
+            {
+                Context.Parent.Tell(new ComparisonFailed($"cannot reinstall its state from {request.Source}", cause));
+            }
+
+            ReinstallIfReached();
+        });
+    }
+
+    private void ReinstallIfReached()
+    {
+        if (_state.Replacement is { } replacement && replacement.Header.LastIncludedIndex == _state.LastApplied)
+        {
+            Replace(replacement, isReinstalled: true);
+        }
+    }
+
+    private void PauseUntil(Task<StateRestored> reading, Action<Task<StateRestored>> then)
+    {
+        var self = Self;
+        reading.ContinueWith(done => self.Tell(done, ActorRefs.NoSender), TaskScheduler.Default);
+        BecomeStacked(() =>
+        {
+            Receive<Task<StateRestored>>(done =>
+            {
+                then(done);
+                UnbecomeStacked();
+                Stash.UnstashAll();
+            });
+            ReceiveAny(_ => Stash.Stash());
+        });
+    }
+
+    private void Replace(StateRestored restored, bool isReinstalled)
+    {
+        _state.Replace(restored);
+        _unanswered?.Explain("the state machine failed, and has been restored since");
+        _unanswered = null;
+        Context.Parent.Tell(new StateReplaced(_state.LastApplied, isReinstalled));
+        _replies.History = _state.History;
+        _waiting.RunAll();
+        TellApplied();
+    }
+
+    private sealed class BackupWritten
+    {
+        public static readonly BackupWritten Instance = new();
+    }
+}

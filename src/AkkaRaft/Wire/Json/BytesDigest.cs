@@ -1,0 +1,77 @@
+using System.IO.Compression;
+using System.IO.Hashing;
+using System.Runtime.InteropServices;
+using System.Text.Json;
+
+namespace AkkaRaft.Wire.Json;
+
+/// <summary>
+/// Hashes a snapshot in a format that only the state machine knows. Any part of it may be a dictionary in arbitrary order, so order never
+/// counts. JSON is hashed by its structure, gzip by its content, and any other format by how often each byte value occurs.
+/// </summary>
+internal sealed class BytesDigest : ForwardStream
+{
+    private const int MaxJsonBytes = 64 << 20;
+    private const byte Gzip = 0x1f;
+
+    private readonly long[] _counts = new long[256];
+    private MemoryStream? _content = new();
+
+    public override bool CanRead => false;
+
+    public override bool CanWrite => true;
+
+    public static UInt128 Of(Action<Stream> write)
+    {
+        using var digest = new BytesDigest();
+        write(digest);
+        try
+        {
+            switch (digest._content?.ToArray())
+            {
+                case [Gzip, 0x8b, ..] compressed:
+                    using (var content = new GZipStream(new MemoryStream(compressed), CompressionMode.Decompress))
+                    {
+                        return Of(content.CopyTo);
+                    }
+
+                case { } json:
+                    using (var document = JsonDocument.Parse(json))
+                    {
+                        return Of(document.RootElement);
+                    }
+            }
+        }
+        catch (Exception cause) when (cause is JsonException or InvalidDataException)
+        {
+            // Another format that happens to start with the same byte.
+        }
+
+        return XxHash128.HashToUInt128(MemoryMarshal.AsBytes(digest._counts.AsSpan()));
+    }
+
+    public static UInt128 Of(JsonElement json) => json.ValueKind switch
+    {
+        JsonValueKind.Object => json.EnumerateObject()
+            .Aggregate(UInt128.Zero, (sum, member) => sum + ValueDigest.Combine(ValueDigest.Of(member.Name), Of(member.Value))),
+        JsonValueKind.Array => json.EnumerateArray().Aggregate(UInt128.One, (sum, item) => sum + ValueDigest.Combine(1, Of(item))),
+        _ => XxHash128.HashToUInt128(JsonMarshal.GetRawUtf8Value(json)),
+    };
+
+    public override int Read(Span<byte> buffer) => throw new NotSupportedException();
+
+    public override void Write(ReadOnlySpan<byte> buffer)
+    {
+        foreach (var value in buffer)
+        {
+            _counts[value]++;
+        }
+
+        _content?.Write(buffer);
+        if (_content is { Length: > 0 } && _content.GetBuffer()[0] is not Gzip and var first
+            && (first is not ((byte)'{' or (byte)'[') || _content.Length > MaxJsonBytes))
+        {
+            _content = null;
+        }
+    }
+}

@@ -1,0 +1,120 @@
+using System.Collections.Immutable;
+using System.Text;
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using System.Text.Json.Serialization.Metadata;
+
+namespace AkkaRaft.Wire.Json;
+
+/// <summary>Converts local times to UTC. Otherwise each server would read them in its own time zone.</summary>
+internal sealed class UtcDateTimeConverter : JsonConverter<DateTime>
+{
+    private static readonly JsonConverter<DateTime> Standard = JsonMetadataServices.DateTimeConverter;
+
+    public override DateTime Read(ref Utf8JsonReader reader, Type type, JsonSerializerOptions options) => Utc(reader.GetDateTime());
+
+    public override void Write(Utf8JsonWriter writer, DateTime value, JsonSerializerOptions options) => writer.WriteStringValue(Utc(value));
+
+    public override DateTime ReadAsPropertyName(ref Utf8JsonReader reader, Type type, JsonSerializerOptions options) =>
+        Utc(Standard.ReadAsPropertyName(ref reader, type, options));
+
+    public override void WriteAsPropertyName(Utf8JsonWriter writer, DateTime value, JsonSerializerOptions options) =>
+        Standard.WriteAsPropertyName(writer, Utc(value), options);
+
+    private static DateTime Utc(DateTime time) => time.Kind == DateTimeKind.Local ? time.ToUniversalTime() : time;
+}
+
+/// <summary>Refuses unpaired surrogates, which System.Text.Json replaces with U+FFFD.</summary>
+internal sealed class ExactStringConverter : JsonConverter<string>
+{
+    private static readonly UTF8Encoding Throwing = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
+
+    public override string? Read(ref Utf8JsonReader reader, Type type, JsonSerializerOptions options) => reader.GetString();
+
+    public override void Write(Utf8JsonWriter writer, string value, JsonSerializerOptions options) => writer.WriteStringValue(Valid(value));
+
+    public override string ReadAsPropertyName(ref Utf8JsonReader reader, Type type, JsonSerializerOptions options) => reader.GetString()!;
+
+    public override void WriteAsPropertyName(Utf8JsonWriter writer, string value, JsonSerializerOptions options) =>
+        writer.WritePropertyName(Valid(value));
+
+    private static string Valid(string text)
+    {
+        _ = Throwing.GetByteCount(text);
+        return text;
+    }
+}
+
+/// <summary>Reads sorted collections of strings in ordinal order. Otherwise each server would sort them by its own culture.</summary>
+internal sealed class OrdinalOrderConverter : JsonConverterFactory
+{
+    private static readonly Type[] Sorted =
+    [
+        typeof(SortedDictionary<,>), typeof(SortedList<,>), typeof(ImmutableSortedDictionary<,>), typeof(SortedSet<>),
+        typeof(ImmutableSortedSet<>),
+    ];
+
+    public static bool Handles(Type type) =>
+        type.IsGenericType && Sorted.Contains(type.GetGenericTypeDefinition()) && type.GenericTypeArguments[0] == typeof(string);
+
+    public override bool CanConvert(Type type) => Handles(type);
+
+    public override JsonConverter CreateConverter(Type type, JsonSerializerOptions options) => (JsonConverter)Activator.CreateInstance(
+        type.GenericTypeArguments is [_, var value] ? typeof(Map<,>).MakeGenericType(type, value) : typeof(Set<>).MakeGenericType(type))!;
+
+    private sealed class Map<T, TValue> : JsonConverter<T>
+        where T : IReadOnlyDictionary<string, TValue>
+    {
+        public override T Read(ref Utf8JsonReader reader, Type type, JsonSerializerOptions options)
+        {
+            var items = new Dictionary<string, TValue>();
+            while (reader.Read() && reader.TokenType != JsonTokenType.EndObject)
+            {
+                items.Add(reader.GetString()!, JsonSerializer.Deserialize<TValue>(ref reader, options)!);
+            }
+
+            return (T)(type == typeof(ImmutableSortedDictionary<string, TValue>)
+                ? items.ToImmutableSortedDictionary(StringComparer.Ordinal)
+                : Activator.CreateInstance(type, items, StringComparer.Ordinal)!);
+        }
+
+        public override void Write(Utf8JsonWriter writer, T items, JsonSerializerOptions options)
+        {
+            var keys = new ExactStringConverter();
+            writer.WriteStartObject();
+            foreach (var (key, value) in items)
+            {
+                keys.WriteAsPropertyName(writer, key, options);
+                JsonSerializer.Serialize(writer, value, options);
+            }
+
+            writer.WriteEndObject();
+        }
+    }
+
+    private sealed class Set<T> : JsonConverter<T>
+        where T : IEnumerable<string>
+    {
+        public override T Read(ref Utf8JsonReader reader, Type type, JsonSerializerOptions options)
+        {
+            var items = new SortedSet<string>(StringComparer.Ordinal);
+            while (reader.Read() && reader.TokenType != JsonTokenType.EndArray)
+            {
+                items.Add(reader.GetString()!);
+            }
+
+            return items is T mutable ? mutable : (T)(object)items.ToImmutableSortedSet(StringComparer.Ordinal);
+        }
+
+        public override void Write(Utf8JsonWriter writer, T items, JsonSerializerOptions options)
+        {
+            writer.WriteStartArray();
+            foreach (var item in items)
+            {
+                JsonSerializer.Serialize(writer, item, options);
+            }
+
+            writer.WriteEndArray();
+        }
+    }
+}

@@ -1,0 +1,126 @@
+using System.Collections;
+using System.Collections.Concurrent;
+using System.IO.Hashing;
+using System.Reflection;
+using System.Runtime.InteropServices;
+using System.Runtime.Serialization;
+using System.Text.Json;
+using System.Text.Json.Serialization.Metadata;
+
+namespace AkkaRaft.Wire.Json;
+
+/// <summary>
+/// Hashes what JSON keeps of a value, in a canonical form. The order of dictionaries, sets and members does not count. Neither do members
+/// that are null, zero or empty, so old and new code agree until a new member is used.
+/// </summary>
+internal static class ValueDigest
+{
+    private const int MaxDepth = 64;
+
+    private static readonly ConcurrentDictionary<Type, (bool IsUnordered, PropertyInfo? Comparer, object? ReadBack)> Collections = new();
+
+    /// <exception cref="SerializationException">A collection has a comparer that a snapshot would lose.</exception>
+    public static UInt128 Of(object? value, Type declared) => Of(value, declared, 0);
+
+    public static UInt128 Combine(UInt128 first, UInt128 second) => XxHash128.HashToUInt128(MemoryMarshal.AsBytes([first, second]));
+
+    public static UInt128 Of(string text) => text.Length == 0 ? 0 : XxHash128.HashToUInt128(MemoryMarshal.AsBytes(text.AsSpan()));
+
+    private static UInt128 Of(object? value, Type declared, int depth)
+    {
+        switch (value)
+        {
+            case null or false or 0m:
+                return 0;
+            case string text:
+                return Of(text);
+            case decimal number:
+                return Of(number.ToString("G29", System.Globalization.CultureInfo.InvariantCulture));
+            case DateTimeOffset time:
+                return (ulong)time.UtcTicks;
+            case not null when depth > MaxDepth:
+                throw new SerializationException($"{JsonShape.NameOf(declared)} is nested more than {MaxDepth} levels deep.");
+        }
+
+        var info = RaftJson.States.GetTypeInfo(Nullable.GetUnderlyingType(declared) ?? declared);
+        if (info.Kind == JsonTypeInfoKind.Object)
+        {
+            return OfObject(value, info, depth + 1);
+        }
+
+        var element = OrdinalOrderConverter.Handles(info.Type) ? info.Type.GenericTypeArguments[^1] : info.ElementType;
+        return element is not null && value is IEnumerable items ? OfCollection(items, info.Type, element, depth + 1) : OfJson(value, info);
+    }
+
+    private static UInt128 OfJson(object value, JsonTypeInfo info) =>
+        JsonSerializer.SerializeToUtf8Bytes(value, info) is not [(byte)'0'] and var json ? XxHash128.HashToUInt128(json) : 0;
+
+    private static UInt128 OfObject(object value, JsonTypeInfo declared, int depth)
+    {
+        var type = value.GetType();
+        var info = type == declared.Type ? declared : RaftJson.States.GetTypeInfo(type);
+        var sum = Of($"{declared.PolymorphismOptions?.DerivedTypes.FirstOrDefault(each => each.DerivedType == type).TypeDiscriminator}");
+        JsonElement? json = null;
+        foreach (var property in info.Properties)
+        {
+            if (property.Get is { } get && get(value) is var member && property.ShouldSerialize?.Invoke(value, member) != false)
+            {
+                var hash = member is null || property.CustomConverter is null
+                    ? Of(member, property.PropertyType, depth)
+                    : BytesDigest.Of((json ??= JsonSerializer.SerializeToElement(value, info)).GetProperty(property.Name));
+                sum += hash == 0 && property.ShouldSerialize is null ? 0 : Combine(Of(property.Name), hash);
+            }
+        }
+
+        return sum;
+    }
+
+    private static UInt128 OfCollection(IEnumerable items, Type declared, Type element, int depth)
+    {
+        var (isUnordered, comparer, readBack) = Collections.GetOrAdd(items.GetType(), Describe);
+        if (comparer?.GetValue(items) is { } used and not IEquivalentComparer
+            && !used.Equals(readBack) && !used.Equals(StringComparer.Ordinal))
+        {
+            throw new SerializationException(
+                $"A snapshot would lose the comparer of a {JsonShape.NameOf(declared)}. Use StringComparer.Ordinal for sorted strings, and"
+                + " otherwise the default comparer.");
+        }
+
+        UInt128 hash = 0;
+        if (items is IDictionary map)
+        {
+            foreach (DictionaryEntry entry in map)
+            {
+                hash += Combine(Of(entry.Key, entry.Key.GetType(), depth), Of(entry.Value, element, depth));
+            }
+
+            return hash;
+        }
+
+        foreach (var item in items)
+        {
+            hash = isUnordered ? hash + Combine(1, Of(item, element, depth)) : Combine(hash, Of(item, element, depth));
+        }
+
+        return hash;
+    }
+
+    private static (bool, PropertyInfo?, object?) Describe(Type type)
+    {
+        var isSet = type.GetInterfaces().Any(each => each.IsGenericType && each.GetGenericTypeDefinition() == typeof(ISet<>));
+        if ((type.GetProperty("KeyComparer") ?? type.GetProperty("Comparer")) is not { PropertyType.IsGenericType: true } comparer)
+        {
+            return (isSet, null, null);
+        }
+
+        var standard = comparer.PropertyType.GetGenericTypeDefinition() == typeof(IComparer<>)
+            ? typeof(Comparer<>)
+            : typeof(EqualityComparer<>);
+        return (isSet, comparer, OrdinalOrderConverter.Handles(type)
+            ? StringComparer.Ordinal
+            : standard.MakeGenericType(comparer.PropertyType.GenericTypeArguments).GetProperty("Default")!.GetValue(null));
+    }
+}
+
+/// <summary>A comparer that differs from the default only in its hash codes, as the default does in another process.</summary>
+internal interface IEquivalentComparer;

@@ -1,0 +1,196 @@
+using System.Collections.Concurrent;
+using System.Runtime.InteropServices;
+using System.Runtime.Serialization;
+using System.Text.Json;
+using Akka.Actor;
+using Akka.Serialization;
+
+namespace AkkaRaft.Wire;
+
+/// <summary>
+/// Serializes commands, queries and results: with the Akka serializer that is bound to a type, and otherwise with System.Text.Json. All
+/// methods throw <see cref="SerializationException"/>, and no other exception.
+/// </summary>
+internal sealed class PayloadCodec(ActorSystem system, bool allowJson)
+{
+    /// <summary>Akka's fallback for types without a binding. Its bytes name the type to create, so it is refused by default.</summary>
+    public const int JsonSerializerId = 1;
+
+    /// <summary>System.Text.Json. The manifest is a discriminator of a <see cref="TypeSet"/>, or the name of a result's type.</summary>
+    public const int TypedJsonId = 21066;
+
+    /// <summary>For replies to an Ask, which do not refer to their request. A name from the network never loads a type.</summary>
+    private static readonly ConcurrentDictionary<string, Type> ResultTypes = new(
+        new[] { typeof(bool), typeof(decimal), typeof(double), typeof(Guid) }.ToDictionary(type => type.ToString()));
+
+    private readonly ConcurrentDictionary<Type, RequestFormat> _requests = new();
+    private readonly ConcurrentDictionary<Type, Serializer?> _serializers = new();
+
+    /// <summary>Checks that a command or query of a type, and its result, can be serialized.</summary>
+    public void Check(Type request) => FormatOf(request);
+
+    public Payload Encode(object request)
+    {
+        var format = FormatOf(request.GetType());
+        return Write(request, format.Serializer, request.GetType(), format.Name, RaftJson.Commands);
+    }
+
+    /// <param name="result">The result.</param>
+    /// <param name="request">The command or query that it answers, if known.</param>
+    public Payload EncodeResult(object result, object? request)
+    {
+        var declared = request is null ? null : FormatOf(request.GetType()).Result;
+        var type = declared?.IsInstanceOfType(result) == true ? declared : result.GetType();
+
+        var serializer = declared is null ? BoundTo(type) ?? Fallback() : type == declared ? BoundTo(result.GetType()) : null;
+        if (serializer is null)
+        {
+            JsonShape.Check(type);
+        }
+
+        var payload = Write(result, serializer, type, (declared ?? type).ToString(), RaftJson.Results);
+        try
+        {
+            // Another type is acceptable if its JSON converts, as 0 does to 0m.
+            _ = declared is null || type == declared ? null : Read(payload.Data, declared, RaftJson.Commands);
+            return payload;
+        }
+        catch (SerializationException cause)
+        {
+            throw new SerializationException(
+                $"the state machine returned {JsonShape.NameOf(type)} for {request!.GetType().Name}, which declares"
+                + $" IReturns<{JsonShape.NameOf(declared!)}>", cause);
+        }
+    }
+
+    /// <summary>Reads a result.</summary>
+    /// <param name="payload">The result.</param>
+    /// <param name="expected">The type that the caller expects, if known.</param>
+    public object Decode(Payload payload, Type? expected = null) => payload.SerializerId == TypedJsonId
+        ? Read(payload.Data, expected ?? ResultTypes.GetValueOrDefault(payload.Manifest, typeof(JsonElement)), RaftJson.Results)
+        : Decode(payload.SerializerId, payload.Manifest, payload.Data);
+
+    /// <summary>Reads what an Akka serializer wrote.</summary>
+    public object Decode(int serializerId, string manifest, ReadOnlyMemory<byte> data)
+    {
+        if (serializerId == JsonSerializerId && !allowJson)
+        {
+            throw new SerializationException(
+                $"Refused a JSON payload that names the type to create ('{manifest}'), because akka-raft.allow-json-payloads = off.");
+        }
+
+        try
+        {
+            var isWhole = MemoryMarshal.TryGetArray(data, out var segment) && segment.Count == segment.Array!.Length;
+            var value = system.Serialization.Deserialize(isWhole ? segment.Array : data.ToArray(), serializerId, manifest)
+                ?? throw new SerializationException($"A payload of serializer {serializerId} is null.");
+
+            // Akka passes a byte[] through, and a state machine that changed it would change the log.
+            return ReferenceEquals(value, segment.Array) ? data.ToArray() : value;
+        }
+        catch (Exception cause) when (cause is not SerializationException)
+        {
+            throw new SerializationException(
+                $"A payload of serializer {serializerId}, '{manifest}', cannot be read: {cause.Message}", cause);
+        }
+    }
+
+    public static object Read(ReadOnlyMemory<byte> json, Type type, JsonSerializerOptions options)
+    {
+        try
+        {
+            return JsonSerializer.Deserialize(json.Span, type, options) ?? throw new JsonException("it is null");
+        }
+        catch (Exception cause)
+        {
+            throw new SerializationException($"{JsonShape.NameOf(type)} cannot be read: {cause.Message}", cause);
+        }
+    }
+
+    private Payload Write(object value, Serializer? serializer, Type type, string name, JsonSerializerOptions options)
+    {
+        try
+        {
+            if (serializer is null)
+            {
+                return new Payload(TypedJsonId, name, JsonSerializer.SerializeToUtf8Bytes(value, type, options));
+            }
+
+            var bytes = system.Serialization.Serialize(value);
+            var manifest = Akka.Serialization.Serialization.ManifestFor(serializer, value);
+            return new Payload(serializer.Identifier, manifest, ReferenceEquals(bytes, value) ? bytes.AsSpan().ToArray() : bytes);
+        }
+        catch (Exception cause) when (cause is not SerializationException)
+        {
+            throw new SerializationException($"{value.GetType()} cannot be serialized: {cause.Message}", cause);
+        }
+    }
+
+    private RequestFormat FormatOf(Type type) => _requests.GetOrAdd(type, static (type, codec) => codec.CreateFormat(type), this);
+
+    private RequestFormat CreateFormat(Type type)
+    {
+        var result = type.GetInterfaces()
+            .FirstOrDefault(each => each.IsGenericType && each.GetGenericTypeDefinition() == typeof(IReturns<>))
+            ?.GenericTypeArguments[0];
+        if (result is not null && BoundTo(result) is null)
+        {
+            try
+            {
+                JsonShape.Check(result);
+            }
+            catch (SerializationException cause)
+            {
+                throw new SerializationException($"The result of {type.Name} cannot be serialized. {cause.Message}", cause);
+            }
+        }
+
+        if (result is not null)
+        {
+            ResultTypes[result.ToString()] = result;
+        }
+
+        var sets = TypeSet.Above(type);
+        if ((BoundTo(type) ?? (sets.Count == 0 ? Fallback() : null)) is { } serializer)
+        {
+            return new RequestFormat(serializer, "", result);
+        }
+
+        var names = sets.SelectMany(set => set.ByName).Where(known => known.Value == type).Select(known => known.Key).Distinct().ToList();
+        if (names is not [var name])
+        {
+            throw new SerializationException(sets.Count == 0
+                ? $"{type} has no serializer. List it on its base type with {TypeSet.Example(type)}, or bind it to an Akka serializer in"
+                    + " akka.actor.serialization-bindings."
+                : $"{type} needs exactly one {TypeSet.Example(type)} on {sets[^1].BaseType.Name}. The known types are {sets[^1]}.");
+        }
+
+        JsonShape.Check(type);
+        return new RequestFormat(null, name, result);
+    }
+
+    // Akka creates all serializers again when an extension adds configuration, so instances cannot be compared.
+    private Serializer? BoundTo(Type type) =>
+        Find(type) is { } found && found.Identifier != Find(typeof(object))?.Identifier ? found : null;
+
+    private Serializer? Fallback() =>
+        Find(typeof(object)) is { } found && (allowJson || found.Identifier != JsonSerializerId) ? found : null;
+
+    private Serializer? Find(Type type) => _serializers.GetOrAdd(
+        type,
+        static (type, system) =>
+        {
+            try
+            {
+                return system.Serialization.FindSerializerForType(type);
+            }
+            catch (SerializationException)
+            {
+                // With allow-unregistered-types = off, Akka throws for a type without a binding.
+                return null;
+            }
+        },
+        system);
+
+    private sealed record RequestFormat(Serializer? Serializer, string Name, Type? Result);
+}

@@ -1,0 +1,42 @@
+using System.Runtime.Serialization;
+using Akka.Actor;
+using Akka.Configuration;
+using Akka.Serialization;
+
+namespace AkkaRaft.Wire;
+
+/// <summary>
+/// Replaces Akka's fallback JSON serializer, which lets anyone who can reach the port create any type. This one refuses to read or write.
+/// Set it as <c>akka.actor.serializers.json</c> if all your types have serializers.
+/// </summary>
+public sealed class RefusedJsonSerializer : SerializerWithStringManifest
+{
+    /// <summary>Called by Akka.</summary>
+    public RefusedJsonSerializer(ExtendedActorSystem system)
+        : base(system)
+    {
+    }
+
+    /// <summary>Called by Akka if the serializer's name has settings, as <c>json</c> does by default.</summary>
+    public RefusedJsonSerializer(ExtendedActorSystem system, Config settings)
+        : this(system)
+    {
+    }
+
+    /// <inheritdoc />
+    public override int Identifier => 1;
+
+    /// <inheritdoc />
+    public override string Manifest(object o) => "";
+
+    /// <inheritdoc />
+    /// <exception cref="SerializationException">Always.</exception>
+    public override byte[] ToBinary(object obj) => throw new SerializationException(
+        $"{obj.GetType()} has no serializer of its own, and JSON is refused: bind the type to one under "
+        + "akka.actor.serialization-bindings.");
+
+    /// <inheritdoc />
+    /// <exception cref="SerializationException">Always.</exception>
+    public override object FromBinary(byte[] bytes, string manifest) =>
+        throw new SerializationException("Refused an incoming JSON message, because it names the type to create.");
+}
