@@ -61,7 +61,7 @@ public sealed partial class EmbeddedClientTests
     /// <summary>The text that docs/guide/locks-and-leases.md gives to Akka's parser.</summary>
     private static Config ConfigOfTheRecipes()
     {
-        var page = File.ReadAllText(Path.Combine(AppContext.BaseDirectory, "locks-and-leases.md"));
+        var page = ReadmeProgram.Read("docs/guide/locks-and-leases.md");
         return ConfigurationFactory.ParseString(Parsed().Match(page).Groups[1].Value);
     }
 

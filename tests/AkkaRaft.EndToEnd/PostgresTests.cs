@@ -26,7 +26,7 @@ public sealed class PostgresTests
             Overrides = server.Overrides,
             Output = (node, line) => lines.Enqueue($"{node}: {line}"),
         });
-        await LineAsync(lines, "all nodes to wait for PostgreSQL", count: 3, "waits", "does not answer", "refused");
+        await LineAsync(lines, "all nodes to wait for PostgreSQL", count: 3, "is waiting", "does not answer", "refused");
         await server.StartAsync();
         await cluster.SetAsync("colour", "blue");
         foreach (var node in cluster.Nodes)

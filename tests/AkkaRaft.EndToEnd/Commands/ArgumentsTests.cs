@@ -52,7 +52,7 @@ public sealed class ArgumentsTests
     [InlineData("Separate several by spaces", "get", "k", "--contact", "a:1,b:2")]
     [InlineData("'abc' for --timeout is not a number from 0.001 to 3600", "get", "k", "--timeout", "abc")]
     [InlineData("stale:200ms", "get", "k", "--consistency", "stale:0.00001ms")]
-    [InlineData("is an alias of the node", "get", "k", "--contact", "127.0.0.1:1", "akka.tcp://other@127.0.0.1:1")]
+    [InlineData("is an alias of the node", "get", "k", "--contact", "one@127.0.0.1:1", "akka.tcp://other@127.0.0.1:1")]
     [InlineData("FILE must not be empty", "backup", "")]
     [InlineData("NODE must not be empty", "transfer", "")]
     [InlineData("'abc' for --nodes is not a whole number from 1 to 9", "cluster", "--nodes", "abc")]
