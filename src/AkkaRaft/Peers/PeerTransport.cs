@@ -15,6 +15,7 @@ internal sealed class PeerTransport(
     private readonly LeaderContact _leaderContact = new();
     private StartCheck? _startCheck;
     private (ServerId Leader, Term Term)? _lost;
+    private PeerMessage? _heldVoteRequest;
 
     public ServerId Id => settings.ServerId;
 
@@ -91,7 +92,7 @@ internal sealed class PeerTransport(
         }
 
         directory.RecordContact(message.From, server.Configuration, sender, peerMessage.IsUnheard, server.Now);
-        return PassesStartCheck(peerMessage);
+        return PassesStartCheck(peerMessage, sender);
     }
 
     /// <summary>
@@ -102,7 +103,7 @@ internal sealed class PeerTransport(
         message is AppendEntries or InstallSnapshot or PreVote or RequestVote or TimeoutNow
             or StartAnnounced or StartAcknowledged or JoinRequest or JoinReply;
 
-    private bool PassesStartCheck(PeerMessage peerMessage)
+    private bool PassesStartCheck(PeerMessage peerMessage, IActorRef sender)
     {
         var reception = StartCheck.Receive(peerMessage.Message, peerMessage.Incarnation, peerMessage.Start);
         if (reception.Proof is { } proof)
@@ -118,6 +119,17 @@ internal sealed class PeerTransport(
         if (reception.Reply is { } reply)
         {
             Send(reply);
+        }
+
+        // A member that joined after our start has not been asked yet. The target of a leadership transfer sends its request only once.
+        if (peerMessage.Message is RequestVote && reception is { IsInput: false, Reply: StartAnnounced })
+        {
+            _heldVoteRequest = peerMessage;
+        }
+        else if (_heldVoteRequest?.Message.From == peerMessage.Message.From && StartCheck.IsAnsweredBy([peerMessage.Message.From]))
+        {
+            server.Self.Tell(_heldVoteRequest, sender);
+            _heldVoteRequest = null;
         }
 
         return reception.IsInput;
