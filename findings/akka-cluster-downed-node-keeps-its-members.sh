@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Akka.Cluster 1.5.74: a node that was downed goes on showing the members of that moment, as up and reachable.
+# Akka.Cluster 1.5.75: a node that was downed goes on showing the members of that moment, as up and reachable.
 #
 # Guess: Cluster.State of a node that was removed from its cluster shows no other member, or shows them as unreachable, as the subscribers of
 # member events are told that each was removed.
@@ -12,7 +12,7 @@ cd "$folder"
 cat >finding.csproj <<'CSPROJ'
 <Project Sdk="Microsoft.NET.Sdk">
   <PropertyGroup><OutputType>Exe</OutputType><TargetFramework>net10.0</TargetFramework><ImplicitUsings>enable</ImplicitUsings><Nullable>enable</Nullable></PropertyGroup>
-  <ItemGroup><PackageReference Include="Akka.Cluster" Version="[1.5.74]" /></ItemGroup>
+  <ItemGroup><PackageReference Include="Akka.Cluster" Version="[1.5.75]" /></ItemGroup>
 </Project>
 CSPROJ
 cat >Program.cs <<'CSHARP'

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Akka.Hosting 1.5.74: an actor system with remoting says in its configuration that it has none.
+# Akka.Hosting 1.5.75: an actor system with remoting says in its configuration that it has none.
 #
 # Guess: after WithRemoting, akka.actor.provider in system.Settings.Config names the remote provider, as it does where HOCON chose it.
 # Seen: it is Akka's default, "Akka.Actor.LocalActorRefProvider", while the system listens and has a RemoteActorRefProvider. WithRemoting names
@@ -14,7 +14,7 @@ cat >finding.csproj <<'CSPROJ'
 <Project Sdk="Microsoft.NET.Sdk">
   <PropertyGroup><OutputType>Exe</OutputType><TargetFramework>net10.0</TargetFramework><ImplicitUsings>enable</ImplicitUsings><Nullable>enable</Nullable></PropertyGroup>
   <ItemGroup>
-    <PackageReference Include="Akka.Remote.Hosting" Version="[1.5.74]" />
+    <PackageReference Include="Akka.Remote.Hosting" Version="[1.5.75]" />
     <PackageReference Include="Microsoft.Extensions.Hosting" Version="[10.0.15]" />
   </ItemGroup>
 </Project>

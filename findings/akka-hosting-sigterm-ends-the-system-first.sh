@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Akka.Hosting 1.5.74 on .NET 10: on SIGTERM the actor system ends ahead of the hosted services that use it.
+# Akka.Hosting 1.5.75 on .NET 10: on SIGTERM the actor system ends ahead of the hosted services that use it.
 #
 # Guess: a host stops its services in the reverse order in which they were added, so one that was added behind AddAkka ends while the actor system runs.
 # Seen: that is so when the host is told to stop by StopApplication. On SIGTERM, and on Ctrl-C, Akka.NET's own handler of the signal runs first: it
@@ -14,7 +14,7 @@ cat >finding.csproj <<'CSPROJ'
 <Project Sdk="Microsoft.NET.Sdk">
   <PropertyGroup><OutputType>Exe</OutputType><TargetFramework>net10.0</TargetFramework><ImplicitUsings>enable</ImplicitUsings><Nullable>enable</Nullable></PropertyGroup>
   <ItemGroup>
-    <PackageReference Include="Akka.Hosting" Version="[1.5.74]" />
+    <PackageReference Include="Akka.Hosting" Version="[1.5.75]" />
     <PackageReference Include="Microsoft.Extensions.Hosting" Version="[10.0.15]" />
   </ItemGroup>
 </Project>

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Akka.Persistence 1.5.74: actors that block the default dispatcher hold up the writes of persistent actors, although the persistent actor
+# Akka.Persistence 1.5.75: actors that block the default dispatcher hold up the writes of persistent actors, although the persistent actor
 # and its journal have dispatchers of their own.
 #
 # Guess: with plugin-dispatcher and the actor's dispatcher set to threads of their own, a write is confirmed whatever others do.
@@ -13,7 +13,7 @@ cd "$folder"
 cat >finding.csproj <<'CSPROJ'
 <Project Sdk="Microsoft.NET.Sdk">
   <PropertyGroup><OutputType>Exe</OutputType><TargetFramework>net10.0</TargetFramework><ImplicitUsings>enable</ImplicitUsings><Nullable>enable</Nullable></PropertyGroup>
-  <ItemGroup><PackageReference Include="Akka.Persistence" Version="[1.5.74]" /></ItemGroup>
+  <ItemGroup><PackageReference Include="Akka.Persistence" Version="[1.5.75]" /></ItemGroup>
 </Project>
 CSPROJ
 cat >Program.cs <<'CSHARP'

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Akka.Persistence 1.5.74: a graceful stop of a persistent actor drops the PersistAsync events that it has not handed to its journal yet,
+# Akka.Persistence 1.5.75: a graceful stop of a persistent actor drops the PersistAsync events that it has not handed to its journal yet,
 # and answers true.
 #
 # Guess: GracefulStop sends a PoisonPill, which stands behind all commands in the mailbox, so all that they persisted is written.
@@ -13,7 +13,7 @@ cd "$folder"
 cat >finding.csproj <<'CSPROJ'
 <Project Sdk="Microsoft.NET.Sdk">
   <PropertyGroup><OutputType>Exe</OutputType><TargetFramework>net10.0</TargetFramework><ImplicitUsings>enable</ImplicitUsings><Nullable>enable</Nullable></PropertyGroup>
-  <ItemGroup><PackageReference Include="Akka.Persistence" Version="[1.5.74]" /></ItemGroup>
+  <ItemGroup><PackageReference Include="Akka.Persistence" Version="[1.5.75]" /></ItemGroup>
 </Project>
 CSPROJ
 cat >Program.cs <<'CSHARP'

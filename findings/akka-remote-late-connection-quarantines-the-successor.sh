@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Akka.Remote 1.5.74: a connection of a dead process that is handled late quarantines the living process that took over its address.
+# Akka.Remote 1.5.75: a connection of a dead process that is handled late quarantines the living process that took over its address.
 #
 # Guess: a system that already talks with the living process drops a connection of its dead predecessor, or lets it pass by.
 # Seen: it takes the uid that it knows for the old one and quarantines it, without a check of which is newer. From then on no message passes
@@ -19,8 +19,8 @@ cat >finding.csproj <<'CSPROJ'
 <Project Sdk="Microsoft.NET.Sdk">
   <PropertyGroup><OutputType>Exe</OutputType><TargetFramework>net10.0</TargetFramework><ImplicitUsings>enable</ImplicitUsings><Nullable>enable</Nullable></PropertyGroup>
   <ItemGroup>
-    <PackageReference Include="Akka" Version="[1.5.74]" />
-    <PackageReference Include="Akka.Remote" Version="[1.5.74]" />
+    <PackageReference Include="Akka" Version="[1.5.75]" />
+    <PackageReference Include="Akka.Remote" Version="[1.5.75]" />
   </ItemGroup>
 </Project>
 CSPROJ
