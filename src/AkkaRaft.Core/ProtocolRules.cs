@@ -16,8 +16,6 @@ internal class ProtocolRules
 
     public virtual bool ReadmitsAsLearner => true;
 
-    public virtual bool CommitsBeforeDurable => false;
-
     public virtual bool LeaseEndsWithTransfer => true;
 
     /// <summary>Commit rule: a leader counts replicas only for entries from its current term (section 5.4.2, figure 8).</summary>

@@ -119,8 +119,19 @@ public sealed class RaftServer : ITransitions
         var before = new Before(CurrentTerm, VotedFor, CommitIndex, LastApplied);
         _state.Step.Begin(input.Now);
         _state.Require(_started || input is Started, $"the first input is {input}");
-        _role.CheckExpiry();
+
+        // Check first, so that a paused leader does not count the replies that queued up during the pause.
+        if (_role is LeaderState leader && (leader.HasExpired() || _state.Writes.HasStalled))
+        {
+            StepDown(leader, handsOver: _state.Writes.HasStalled);
+        }
+
         Dispatch(input);
+        if (_role is LeaderState { IsRemoved: true } removed)
+        {
+            StepDown(removed, handsOver: true);
+        }
+
         _state.Commits.LeaveOutSkipped(_snapshots);
         AssertInvariants(before);
         return TakeEffects();
@@ -172,6 +183,16 @@ public sealed class RaftServer : ITransitions
         Become(next);
         _state.Timer.Reset();
         return next;
+    }
+
+    private void StepDown(LeaderState leader, bool handsOver)
+    {
+        if (handsOver)
+        {
+            leader.HandOver();
+        }
+
+        BecomeFollower(CurrentTerm, null);
     }
 
     private void BeginCampaign(RoleState next)

@@ -17,18 +17,13 @@ internal sealed class LeaderReads(
     private readonly ReadQueue _queue = new();
     private readonly Queue<(long Sequence, TimeSpan SentAt)> _leaseHeartbeats = new();
     private TimeSpan _leaseUntil;
-    private bool _leaseIsOff;
 
     private bool HasLease => state.Options.LeaseReads != LeaseReads.Off
-        && proposals.HasCommittedInItsTerm
-        && !_leaseIsOff
         && state.Rules.LeaseRuns(state.Now, logLease.IsUsed ? logLease.Until : _leaseUntil);
 
-    public bool NeedEntry() => logLease.NeedsEntryForReads() && proposals.HasCommittedInItsTerm && !_leaseIsOff;
-
-    public void OnRead(PendingRead read)
+    public void OnRead(PendingRead read, bool mayUseLease)
     {
-        if (state.Rules.MayAnswerAtOnce(HasLease))
+        if (state.Rules.MayAnswerAtOnce(mayUseLease && HasLease))
         {
             Answer(read, state.Commits.CommitIndex);
         }
@@ -85,11 +80,8 @@ internal sealed class LeaderReads(
         SendHeartbeatsIfReadsWait();
     }
 
-    public void EndLease() => _leaseIsOff = state.Rules.LeaseEndsWithTransfer;
-
     public void Abandon()
     {
-        _leaseHeartbeats.Clear();
         foreach (var read in _queue.Drain())
         {
             if (read.Request is { } request)

@@ -1,13 +1,15 @@
 namespace AkkaRaft.Core.Leader;
 
 /// <summary>Leadership transfer (dissertation, section 3.10): brings the target up to date, then sends it TimeoutNow.</summary>
-internal sealed class LeadershipTransfers(ServerState state, ProgressTracker progress, Replicator replicator, LeaderReads reads)
+internal sealed class LeadershipTransfers(ServerState state, ProgressTracker progress, Replicator replicator, ProposalTracker proposals)
 {
     private TimeSpan _since = state.Now;
 
     public LeadershipTransfer? Current { get; private set; }
 
-    public TimeSpan SinceLast => state.Now - _since;
+    public bool HasSentTimeoutNow { get; private set; }
+
+    private TimeSpan SinceLast => state.Now - _since;
 
     public void OnRequest(TransferLeadership transfer)
     {
@@ -47,13 +49,6 @@ internal sealed class LeadershipTransfers(ServerState state, ProgressTracker pro
         }
     }
 
-    public LeadershipTransfer? Remove()
-    {
-        var transfer = Current;
-        Current = null;
-        return transfer;
-    }
-
     /// <summary>Returns the held-back proposals if the transfer has timed out.</summary>
     public Propose? GiveUpIfLate()
     {
@@ -62,7 +57,7 @@ internal sealed class LeadershipTransfers(ServerState state, ProgressTracker pro
             return null;
         }
 
-        Remove();
+        Current = null;
         transfer.Answer(state);
         return new Propose(state.Now, transfer.HeldBack);
     }
@@ -76,12 +71,11 @@ internal sealed class LeadershipTransfers(ServerState state, ProgressTracker pro
         }
     }
 
-    /// <summary>TimeoutNow can arrive late and overrides leases, so leases stay off for the rest of the term.</summary>
     public void AskToCampaign(ServerId? target)
     {
         if (target is { } id)
         {
-            reads.EndLease();
+            HasSentTimeoutNow = true;
             state.Outbox.Post(new TimeoutNow(state.Id, id, state.Term.CurrentTerm));
         }
     }
@@ -97,10 +91,10 @@ internal sealed class LeadershipTransfers(ServerState state, ProgressTracker pro
         .FirstOrDefault()?.Id;
 
     /// <summary>Rate-limited, because each attempt delays proposals.</summary>
-    public void BeginIfAnotherShouldLead(bool hasCommittedInItsTerm)
+    public void BeginIfAnotherShouldLead()
     {
         if (Current is not null
-            || !hasCommittedInItsTerm
+            || !proposals.HasCommittedInItsTerm
             || state.IsChangingMembers
             || SinceLast < 10 * state.Options.ElectionTimeoutMax
             || BestPlaced() is not { } best
@@ -123,10 +117,10 @@ internal sealed class LeadershipTransfers(ServerState state, ProgressTracker pro
         }
     }
 
-    public void TransferBecauseSnapshotIsDamaged(bool hasCommittedInItsTerm, TimeSpan pause)
+    public void TransferBecauseSnapshotIsDamaged(TimeSpan pause)
     {
         if (Current is null
-            && hasCommittedInItsTerm
+            && proposals.HasCommittedInItsTerm
             && !state.IsChangingMembers
             && SinceLast >= pause
             && progress.Peers.Any(peer => peer.NextIndex <= state.Log.LastIncludedIndex)

@@ -82,8 +82,6 @@ internal sealed class ProgressTracker
 
     public void RemoveFormerMembers() => Peers = [.. Peers.Where(peer => _state.Configuration.IsMember(peer.Id))];
 
-    public void Clear() => Peers = [];
-
     public IReadOnlyList<MemberStatus> Statuses() =>
     [
         .. Peers.Select(peer => new MemberStatus(peer.Id, peer.MatchIndex, peer.NextIndex, _state.Now - peer.Contact.Last)

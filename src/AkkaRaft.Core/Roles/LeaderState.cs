@@ -1,6 +1,10 @@
 namespace AkkaRaft.Core.Roles;
 
 /// <summary>Accepts, replicates and commits commands (Raft paper, sections 5.3 and 5.4).</summary>
+/// <remarks>
+/// Calls go one way: from an input to the collaborators, which emit effects or return entries. Only this class appends and commits. It
+/// does not end its own role: <see cref="RaftServer"/> checks <see cref="HasExpired"/> before an input and <see cref="IsRemoved"/> after.
+/// </remarks>
 internal sealed class LeaderState : RoleState
 {
     private readonly SnapshotKeeper _keeper;
@@ -9,11 +13,9 @@ internal sealed class LeaderState : RoleState
     private readonly Replicator _replicator;
     private readonly ProposalTracker _proposals;
     private readonly LogLease _lease;
-    private readonly LeaderCommits _commits;
     private readonly LeaderReads _reads;
     private readonly LeadershipTransfers _transfers;
     private readonly MembershipChanges _membership;
-    private bool _isOver;
 
     public LeaderState(ServerState state, ITransitions transitions, SnapshotKeeper keeper, HeartbeatSequence sequence, bool isTransfer)
         : base(state, transitions)
@@ -24,9 +26,8 @@ internal sealed class LeaderState : RoleState
         _replicator = new Replicator(state, _progress, sequence, _snapshots);
         _proposals = new ProposalTracker(state);
         _lease = new LogLease(state, isTransfer);
-        _commits = new LeaderCommits(state, _progress, _proposals, _lease);
+        _transfers = new LeadershipTransfers(state, _progress, _replicator, _proposals);
         _reads = new LeaderReads(state, _progress, _replicator, _proposals, keeper, sequence, _lease);
-        _transfers = new LeadershipTransfers(state, _progress, _replicator, _reads);
         _membership = new MembershipChanges(state, _progress, _transfers, _proposals);
     }
 
@@ -37,6 +38,9 @@ internal sealed class LeaderState : RoleState
     public override IEnumerable<SnapshotMetadata> Installing => _snapshots.Installing;
 
     public override LogIndex FirstIndexNeeded => _snapshots.FirstIndexNeeded;
+
+    /// <summary>A leader that is not in C-new leads until C-new commits (dissertation, section 4.2.2).</summary>
+    public bool IsRemoved => _proposals.HasCommittedInItsTerm && !State.IsChangingMembers && !State.Configuration.IsVoter(State.Id);
 
     /// <summary>Appends a no-op to learn which entries are committed (sections 5.4.2 and 8).</summary>
     public void Begin()
@@ -49,9 +53,7 @@ internal sealed class LeaderState : RoleState
 
     public override LeadershipTransfer? Leave()
     {
-        _isOver = true;
-        _progress.Clear();
-        var transfer = _transfers.Remove();
+        var transfer = _transfers.Current;
         if (State.Term.Leader is not null || State.Term.CurrentTerm == transfer?.Term)
         {
             transfer?.Answer(State);
@@ -65,15 +67,19 @@ internal sealed class LeaderState : RoleState
         return transfer;
     }
 
-    /// <summary>Runs before every input, so that a paused leader does not count the replies that queued up during the pause.</summary>
-    public override void CheckExpiry()
+    /// <summary>Check-quorum: true if no quorum has replied for an election timeout (dissertation, section 6.2).</summary>
+    public bool HasExpired()
     {
-        if (HasExpired() || State.Writes.HasStalled)
+        if (!State.Rules.StepsDownWithoutQuorum(State.Options) || State.Now < State.Timer.Deadline)
         {
-            _transfers.AskToCampaign(State.Writes.HasStalled ? _transfers.Successor() : null);
-            Transitions.BecomeFollower(State.Term.CurrentTerm, null);
+            return false;
         }
+
+        State.Timer.Postpone(_progress.LastQuorumContact + State.Options.ElectionTimeoutMax);
+        return State.Now >= State.Timer.Deadline;
     }
+
+    public void HandOver() => _transfers.AskToCampaign(_transfers.Successor());
 
     public override void OnMessage(MessageReceived received)
     {
@@ -113,7 +119,13 @@ internal sealed class LeaderState : RoleState
     public override void OnHeartbeatTimer()
     {
         State.Step.Emit(new SetTimer(RaftTimer.Heartbeat, _lease.NextHeartbeat));
-        Govern();
+        if (_transfers.GiveUpIfLate() is { Proposals.Count: > 0 } heldBack)
+        {
+            OnPropose(heldBack);
+        }
+
+        AppendConfiguration(_membership.Readmission(), null);
+        _transfers.BeginIfAnotherShouldLead();
         _reads.OnHeartbeatTimer();
         if (_lease.IsUsed)
         {
@@ -160,25 +172,13 @@ internal sealed class LeaderState : RoleState
     {
         if (_keeper.LastIsUnreadable && _keeper.LastReadable is null)
         {
-            _transfers.TransferBecauseSnapshotIsDamaged(_proposals.HasCommittedInItsTerm, _keeper.ReplacementPause);
+            _transfers.TransferBecauseSnapshotIsDamaged(_keeper.ReplacementPause);
         }
     }
 
     public override IReadOnlyList<MemberStatus> MemberStatuses() => _progress.Statuses();
 
     public override void AssertInvariants() => _progress.AssertInvariants();
-
-    /// <summary>Check-quorum: true if no quorum has replied for an election timeout (dissertation, section 6.2).</summary>
-    private bool HasExpired()
-    {
-        if (!State.Rules.StepsDownWithoutQuorum(State.Options) || State.Now < State.Timer.Deadline)
-        {
-            return false;
-        }
-
-        State.Timer.Postpone(_progress.LastQuorumContact + State.Options.ElectionTimeoutMax);
-        return State.Now >= State.Timer.Deadline;
-    }
 
     private void OnAppendEntriesReply(AppendEntriesReply reply)
     {
@@ -194,8 +194,10 @@ internal sealed class LeaderState : RoleState
             var match = LogIndex.Min(reply.MatchIndex, State.Log.LastIndex);
             OnMatch(peer, reply.HeartbeatSequence, match);
             State.Rules.AfterMatch(peer, match);
+            return;
         }
-        else if (!peer.IsStaleReply(reply.HeartbeatSequence, reply.RejectedIndex))
+
+        if (!peer.IsStaleReply(reply.HeartbeatSequence, reply.RejectedIndex))
         {
             _replicator.OnAppendRejected(peer, reply);
         }
@@ -213,8 +215,10 @@ internal sealed class LeaderState : RoleState
         if (reply.Installed)
         {
             OnMatch(peer, reply.HeartbeatSequence, reply.SnapshotIndex);
+            return;
         }
-        else if (peer.Installing?.LastIncludedIndex == reply.SnapshotIndex)
+
+        if (peer.Installing?.LastIncludedIndex == reply.SnapshotIndex)
         {
             _snapshots.OnStored(peer, reply.NextOffset);
         }
@@ -226,16 +230,14 @@ internal sealed class LeaderState : RoleState
     {
         var hasRisen = peer.Accepted(sequence, match);
         var hasCommitted = hasRisen && AdvanceCommit();
-        if (_isOver)
+        if (hasCommitted && IsRemoved)
         {
-            // The commit removed this server from the cluster.
             CoverageMark.Hit(
                 "MembershipTests.A_leader_that_is_removed_leads_until_it_is_committed_without_counting_itself_then_hands_over_and_leaves");
             return;
         }
 
         AppendConfiguration(_membership.NoteCatchingUp(peer), null);
-
         _replicator.SendEntries(peer);
         _transfers.AskTargetIfCaughtUp(peer);
         if (hasCommitted)
@@ -246,12 +248,16 @@ internal sealed class LeaderState : RoleState
         {
             _replicator.TellCommitIfIdle(peer);
         }
+
+        _reads.ServeConfirmed();
     }
 
     private void EnqueueRead(PendingRead read)
     {
-        _reads.OnRead(read);
-        if (_transfers.Current is null && _reads.NeedEntry())
+        // TimeoutNow can arrive late and overrides leases, so leases stay off for the rest of the term.
+        var mayUseLease = _proposals.HasCommittedInItsTerm && !(_transfers.HasSentTimeoutNow && State.Rules.LeaseEndsWithTransfer);
+        _reads.OnRead(read, mayUseLease);
+        if (_transfers.Current is null && _lease.NeedsEntryForReads() && mayUseLease)
         {
             Append([_proposals.EmptyEntry()]);
         }
@@ -263,10 +269,6 @@ internal sealed class LeaderState : RoleState
         State.Append(entries);
         _progress.Update();
         _replicator.SendEntries();
-        if (State.Rules.CommitsBeforeDurable)
-        {
-            CommitWhatIsWritten();
-        }
     }
 
     private void AppendConfiguration(ClusterConfiguration? next, RequestId? request)
@@ -279,19 +281,28 @@ internal sealed class LeaderState : RoleState
 
     private void CommitWhatIsWritten()
     {
-        if (AdvanceCommit())
+        if (AdvanceCommit() && !IsRemoved)
         {
             AnnounceCommit();
         }
     }
 
+    /// <summary>
+    /// The commit rule (sections 5.3 and 5.4.2, figure 8): commits up to the last entry that a quorum has on disk, if it is from the
+    /// current term and earlier leases have expired.
+    /// </summary>
     private bool AdvanceCommit()
     {
-        if (!_commits.Advance())
+        var reached = _progress.QuorumMatch;
+        if (reached <= State.Commits.CommitIndex
+            || !State.Rules.MayCommit(State.Log.TermAt(reached), State.Term.CurrentTerm)
+            || !_lease.MayCommit)
         {
             return false;
         }
 
+        State.Commits.CommitTo(reached, _proposals);
+        _lease.NoteCommitted();
         MoveChangeOn();
         return true;
     }
@@ -302,9 +313,7 @@ internal sealed class LeaderState : RoleState
         _replicator.TellCommit();
     }
 
-    /// <summary>
-    /// Appends C-new once C-old,new commits. A removed leader steps down once C-new commits (dissertation, section 4.2.2).
-    /// </summary>
+    /// <summary>Appends C-new once C-old,new commits, and drops the former members once C-new commits.</summary>
     private void MoveChangeOn()
     {
         if (State.Configurations.LatestIndex > State.Commits.CommitIndex)
@@ -319,22 +328,5 @@ internal sealed class LeaderState : RoleState
         }
 
         _replicator.DismissFormerMembers();
-        if (!State.Configuration.IsVoter(State.Id))
-        {
-            _transfers.AskToCampaign(_transfers.Successor());
-            Transitions.BecomeFollower(State.Term.CurrentTerm, null);
-        }
-    }
-
-    private void Govern()
-    {
-        if (_transfers.GiveUpIfLate() is { Proposals.Count: > 0 } heldBack)
-        {
-            OnPropose(heldBack);
-        }
-
-        AppendConfiguration(_membership.Readmission(), null);
-
-        _transfers.BeginIfAnotherShouldLead(_proposals.HasCommittedInItsTerm);
     }
 }

@@ -27,10 +27,6 @@ internal abstract class RoleState(ServerState state, ITransitions transitions) :
         || !State.Rules.ChecksIncarnations
         || State.IncarnationOf(received.Message.From) == received.Incarnation;
 
-    public virtual void CheckExpiry()
-    {
-    }
-
     public virtual void OnMessage(MessageReceived received)
     {
         switch (received.Message)

@@ -16,9 +16,6 @@ internal sealed class FaultyRules(RaftFault faults) : ProtocolRules
     public override bool ReadmitsAsLearner => !Has(RaftFault.ReadmitAsVoter);
 
     /// <inheritdoc />
-    public override bool CommitsBeforeDurable => Has(RaftFault.LeaderCountsUnwrittenEntries);
-
-    /// <inheritdoc />
     public override bool LeaseEndsWithTransfer => !Has(RaftFault.LeaseOutlivesTransfer);
 
     /// <inheritdoc />
