@@ -1,5 +1,3 @@
-using System.Collections.Immutable;
-
 namespace AkkaRaft.Core.Membership;
 
 /// <summary>Configuration changes as pure functions (dissertation, chapter 4).</summary>
@@ -28,7 +26,7 @@ internal static class MembershipArithmetic
                 return null;
             }
 
-            target = changed with { History = current.History };
+            target = changed;
         }
 
         if (target.Voters.IsEmpty)
@@ -44,75 +42,31 @@ internal static class MembershipArithmetic
     public static ClusterConfiguration StepTowards(ClusterConfiguration current, ClusterConfiguration target) =>
         current.Voters.SequenceEqual(target.Voters)
             ? target
-            : new ClusterConfiguration(
-                target.Voters,
-                current.Voters,
-                target.Learners,
-                target.Addresses.Union(current.Addresses.Where(pair => !target.Addresses.ContainsKey(pair.Key))),
-                target.Promotable,
-                target.Incarnations.Union(current.Incarnations.Where(pair => !target.Incarnations.ContainsKey(pair.Key))))
-            {
-                History = current.History,
-            };
+            : target.With(
+                outgoingVoters: current.Voters,
+                addresses: current.Addresses.SetItems(target.Addresses),
+                incarnations: current.Incarnations.SetItems(target.Incarnations));
 
     /// <summary>Moves from C-old,new to C-new.</summary>
     public static ClusterConfiguration Leave(ClusterConfiguration joint)
     {
-        return new ClusterConfiguration(
-            joint.Voters,
-            [],
-            joint.Learners,
-            joint.Addresses.Where(pair => Stays(pair.Key)),
-            joint.Promotable,
-            joint.Incarnations.Where(pair => Stays(pair.Key)))
-        {
-            History = joint.History,
-        };
+        return joint.With(
+            addresses: joint.Addresses.Where(pair => Stays(pair.Key)), incarnations: joint.Incarnations.Where(pair => Stays(pair.Key)));
 
         bool Stays(ServerId id) => joint.Voters.Contains(id) || joint.Learners.Contains(id);
     }
 
-    public static ClusterConfiguration Promote(ClusterConfiguration current, ServerId learner) => new(
-        current.Voters.Add(learner),
-        [],
-        current.Learners.Remove(learner),
-        current.Addresses,
-        current.Promotable.Remove(learner),
-        current.Incarnations)
-    {
-        History = current.History,
-    };
+    public static ClusterConfiguration Promote(ClusterConfiguration current, ServerId learner) => current.With(
+        voters: current.Voters.Add(learner), learners: current.Learners.Remove(learner), promotable: current.Promotable.Remove(learner));
 
-    public static ClusterConfiguration Readmit(ClusterConfiguration current, ServerId member, long incarnation)
-    {
-        if (!current.Voters.Contains(member))
-        {
-            return WithIncarnation(current, member, incarnation);
-        }
-
-        return new(
-            current.Voters.Remove(member),
-            [],
-            current.Learners.Add(member),
-            current.Addresses,
-            current.Promotable.Add(member),
-            current.Incarnations.SetItem(member, incarnation))
-        {
-            History = current.History,
-        };
-    }
+    public static ClusterConfiguration Readmit(ClusterConfiguration current, ServerId member, long incarnation) =>
+        current.Voters.Contains(member)
+            ? WithIncarnation(current, member, incarnation).With(
+                voters: current.Voters.Remove(member), learners: current.Learners.Add(member), promotable: current.Promotable.Add(member))
+            : WithIncarnation(current, member, incarnation);
 
     public static ClusterConfiguration WithIncarnation(ClusterConfiguration current, ServerId member, long incarnation) =>
-        new(
-            current.Voters,
-            [],
-            current.Learners,
-            current.Addresses,
-            current.Promotable,
-            current.Incarnations.SetItem(member, incarnation))
-        {
-            History = current.History,
-        };
+        current.With(incarnations: current.Incarnations.SetItem(member, incarnation));
 
     private static ClusterConfiguration? Apply(ClusterConfiguration current, MemberChange change, out string why)
     {
@@ -127,39 +81,49 @@ internal static class MembershipArithmetic
 
         switch (change)
         {
-            case AddMember add:
-                return new ClusterConfiguration(
-                    current.Voters,
-                    [],
-                    current.Learners.Add(id),
-                    current.Addresses.SetItem(id, add.Address),
-                    add.AsLearner ? current.Promotable : current.Promotable.Add(id),
-                    add.Incarnation == 0 ? current.Incarnations.Remove(id) : current.Incarnations.SetItem(id, add.Incarnation));
+            case AddMember { Incarnation: var incarnation } add:
+                return current.With(
+                    learners: current.Learners.Add(id),
+                    addresses: current.Addresses.SetItem(id, add.Address),
+                    promotable: add.AsLearner ? current.Promotable : current.Promotable.Add(id),
+                    incarnations: incarnation == 0 ? current.Incarnations.Remove(id) : current.Incarnations.SetItem(id, incarnation));
             case PromoteMember when current.Voters.Contains(id):
                 why = $"{id} is already a voter";
                 return null;
             case PromoteMember:
-                return new ClusterConfiguration(
-                    current.Voters, [], current.Learners, current.Addresses, current.Promotable.Add(id), current.Incarnations);
+                return current.With(promotable: current.Promotable.Add(id));
             case RemoveMember:
-                return new ClusterConfiguration(
-                    current.Voters.Remove(id),
-                    [],
-                    current.Learners.Remove(id),
-                    current.Addresses.Remove(id),
-                    current.Promotable.Remove(id),
-                    current.Incarnations.Remove(id));
+                return current.With(
+                    voters: current.Voters.Remove(id),
+                    learners: current.Learners.Remove(id),
+                    addresses: current.Addresses.Remove(id),
+                    promotable: current.Promotable.Remove(id),
+                    incarnations: current.Incarnations.Remove(id));
             case MoveMember move:
-                return new ClusterConfiguration(
-                    current.Voters,
-                    [],
-                    current.Learners,
-                    current.Addresses.SetItem(id, move.Address),
-                    current.Promotable,
-                    current.Incarnations);
+                return current.With(addresses: current.Addresses.SetItem(id, move.Address));
             default:
                 why = $"{change.GetType().Name} is not known";
                 return null;
         }
     }
+
+    /// <summary>The copy is joint only if <paramref name="outgoingVoters"/> is given.</summary>
+    private static ClusterConfiguration With(
+        this ClusterConfiguration source,
+        IEnumerable<ServerId>? voters = null,
+        IEnumerable<ServerId>? outgoingVoters = null,
+        IEnumerable<ServerId>? learners = null,
+        IEnumerable<KeyValuePair<ServerId, string>>? addresses = null,
+        IEnumerable<ServerId>? promotable = null,
+        IEnumerable<KeyValuePair<ServerId, long>>? incarnations = null) =>
+        new(
+            voters ?? source.Voters,
+            outgoingVoters ?? [],
+            learners ?? source.Learners,
+            addresses ?? source.Addresses,
+            promotable ?? source.Promotable,
+            incarnations ?? source.Incarnations)
+        {
+            History = source.History,
+        };
 }
