@@ -65,7 +65,7 @@ internal class ProtocolRules
     /// <summary>The latest configuration in the log applies, committed or not (dissertation, section 4.1).</summary>
     public virtual ClusterConfiguration ConfigurationInForce(ServerState state) => state.Configurations.Latest;
 
-    public virtual bool LeaseRuns(TimeSpan now, TimeSpan until) => now < until;
+    public virtual bool IsLeaseValid(TimeSpan now, TimeSpan until) => now < until;
 
     public virtual bool FormerLeaseHasEnded(TimeSpan now, TimeSpan until) => now >= until;
 

@@ -16,7 +16,7 @@ public sealed class RaftServer : ITransitions
 
     private bool _started;
     private RoleState _role;
-    private (RaftRole Role, Term Term, ServerId? Leader)? _toldRole;
+    private (RaftRole Role, Term Term, ServerId? Leader)? _reportedRole;
 
     /// <summary>Creates a server from its replayed journal. The first input must be <see cref="Started"/>.</summary>
     /// <param name="id">The server's name.</param>
@@ -134,7 +134,7 @@ public sealed class RaftServer : ITransitions
 
         _state.Commits.LeaveOutSkipped(_snapshots);
         AssertInvariants(before);
-        return TakeEffects();
+        return DrainEffects();
     }
 
     FollowerState ITransitions.BecomeFollower(Term term, ServerId? leader) => BecomeFollower(term, leader);
@@ -264,12 +264,12 @@ public sealed class RaftServer : ITransitions
                 OnDiskSpaceChanged(space.IsFull);
                 break;
             default:
-                TakeOfSnapshots(input);
+                DispatchSnapshotInput(input);
                 break;
         }
     }
 
-    private void TakeOfSnapshots(RaftInput input)
+    private void DispatchSnapshotInput(RaftInput input)
     {
         switch (input)
         {
@@ -379,12 +379,12 @@ public sealed class RaftServer : ITransitions
     }
 
     /// <summary>The role change comes first, then at most one write, so that the disk starts before the network.</summary>
-    private IReadOnlyList<RaftEffect> TakeEffects()
+    private IReadOnlyList<RaftEffect> DrainEffects()
     {
         _state.Writes.Issue(CurrentTerm, VotedFor, History);
-        if (_toldRole != (Role, CurrentTerm, Leader))
+        if (_reportedRole != (Role, CurrentTerm, Leader))
         {
-            _toldRole = (Role, CurrentTerm, Leader);
+            _reportedRole = (Role, CurrentTerm, Leader);
             _state.Step.EmitFirst(new RoleChanged(Role, CurrentTerm, Leader));
         }
 

@@ -89,7 +89,7 @@ internal sealed class ServerState
     /// <summary>
     /// Also true just after a restart, because the server may have granted a lease before it (dissertation, section 6.4.1).
     /// </summary>
-    public bool MustHonourLease =>
+    public bool MustHonorLease =>
         Options.LeaseReads == LeaseReads.On
         && (Now - Term.StartedAt < Options.ElectionTimeoutMin
             || Now - Term.LastLeaderContact < Options.ElectionTimeoutMin);

@@ -19,7 +19,7 @@ internal sealed class LeaderReads(
     private TimeSpan _leaseUntil;
 
     private bool HasLease => state.Options.LeaseReads != LeaseReads.Off
-        && state.Rules.LeaseRuns(state.Now, logLease.IsUsed ? logLease.Until : _leaseUntil);
+        && state.Rules.IsLeaseValid(state.Now, logLease.IsUsed ? logLease.Until : _leaseUntil);
 
     public void OnRead(PendingRead read, bool mayUseLease)
     {
@@ -123,7 +123,7 @@ internal sealed class LeaderReads(
         {
             if (progress.Of(from) is { } peer)
             {
-                replicator.TellCommitNow(peer);
+                replicator.SendCommitNow(peer);
             }
 
             state.Outbox.Post(new ReadIndexReply(state.Id, from, state.Term.CurrentTerm, read.ReadContext, readIndex));

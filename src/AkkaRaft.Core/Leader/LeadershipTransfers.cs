@@ -13,7 +13,7 @@ internal sealed class LeadershipTransfers(ServerState state, ProgressTracker pro
 
     public void OnRequest(TransferLeadership transfer)
     {
-        var target = transfer.Target ?? BestPlaced();
+        var target = transfer.Target ?? PreferredTarget();
         if (target == state.Id)
         {
             LeadershipTransfer.Answer(state, transfer.Request, null);
@@ -80,7 +80,7 @@ internal sealed class LeadershipTransfers(ServerState state, ProgressTracker pro
         }
     }
 
-    public ServerId? BestPlaced() =>
+    public ServerId? PreferredTarget() =>
         PossibleLeaders().OrderByDescending(peer => peer.Contact.Priority).ThenByDescending(peer => peer.MatchIndex).FirstOrDefault()?.Id;
 
     /// <summary>The voter most likely to win an immediate election.</summary>
@@ -97,7 +97,7 @@ internal sealed class LeadershipTransfers(ServerState state, ProgressTracker pro
             || !proposals.HasCommittedInItsTerm
             || state.IsChangingMembers
             || SinceLast < 10 * state.Options.ElectionTimeoutMax
-            || BestPlaced() is not { } best
+            || PreferredTarget() is not { } best
             || progress.Of(best) is not { } peer)
         {
             return;
@@ -111,7 +111,7 @@ internal sealed class LeadershipTransfers(ServerState state, ProgressTracker pro
 
     public void TransferBecauseDiskIsFull()
     {
-        if (Current is null && BestPlaced() is { } best)
+        if (Current is null && PreferredTarget() is { } best)
         {
             Begin(best, null);
         }

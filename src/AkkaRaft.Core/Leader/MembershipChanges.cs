@@ -55,7 +55,7 @@ internal sealed class MembershipChanges(
         state.Configuration.IsJoint ? EntryOf(MembershipArithmetic.Leave(state.Configuration), _request) : null;
 
     /// <summary>A learner catches up in rounds, and is promoted when one takes less than an election timeout (section 4.2.1).</summary>
-    public ClusterConfiguration? NoteCatchingUp(Progress peer)
+    public ClusterConfiguration? PromoteIfCaughtUp(Progress peer)
     {
         if (!state.Configuration.Promotable.Contains(peer.Id)
             || (peer.CatchUp.UpTo > LogIndex.Zero && peer.MatchIndex < peer.CatchUp.UpTo))
@@ -97,7 +97,7 @@ internal sealed class MembershipChanges(
     }
 
     /// <summary>Replaces the old history id in restored data. The members do not change, so this need not wait for a commit.</summary>
-    public ClusterConfiguration? NamingHistory() => state.Configuration.History == state.History || state.Configuration.IsJoint
+    public ClusterConfiguration? WithCurrentHistory() => state.Configuration.History == state.History || state.Configuration.IsJoint
         ? null
         : state.Configuration with { History = state.History };
 

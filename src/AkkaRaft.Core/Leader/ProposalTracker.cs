@@ -64,7 +64,7 @@ internal sealed class ProposalTracker(ServerState state) : IProposers
         }
     }
 
-    public RequestId? TakeRequest(LogEntry entry)
+    public RequestId? RemoveRequest(LogEntry entry)
     {
         if (entry.Index > FirstOwnIndex)
         {

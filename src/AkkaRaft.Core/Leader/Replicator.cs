@@ -64,11 +64,11 @@ internal sealed class Replicator(ServerState state, ProgressTracker progress, He
     }
 
     /// <summary>The notice is delayed because, under load, the next AppendEntries carries the commit index anyway.</summary>
-    public void TellCommitIfIdle(Progress peer)
+    public void SendCommitIfIdle(Progress peer)
     {
         if (state.Options.CommitNoticeDelay == TimeSpan.Zero)
         {
-            TellCommitNow(peer);
+            SendCommitNow(peer);
         }
         else if (!_isNoticeDue && LacksCommit(peer))
         {
@@ -77,7 +77,7 @@ internal sealed class Replicator(ServerState state, ProgressTracker progress, He
         }
     }
 
-    public void TellCommitNow(Progress peer)
+    public void SendCommitNow(Progress peer)
     {
         if (LacksCommit(peer))
         {
@@ -90,15 +90,15 @@ internal sealed class Replicator(ServerState state, ProgressTracker progress, He
         _isNoticeDue = false;
         foreach (var peer in progress.Peers)
         {
-            TellCommitNow(peer);
+            SendCommitNow(peer);
         }
     }
 
-    public void TellCommit()
+    public void SendCommit()
     {
         foreach (var peer in progress.Peers)
         {
-            TellCommitIfIdle(peer);
+            SendCommitIfIdle(peer);
         }
     }
 

@@ -4,7 +4,7 @@ internal readonly record struct WaitingRead(RequestId Request, TimeSpan Since);
 
 internal interface IProposers
 {
-    RequestId? TakeRequest(LogEntry entry);
+    RequestId? RemoveRequest(LogEntry entry);
 }
 
 /// <summary>Tracks the commit index and passes committed entries to the state machine (Raft paper, section 5.3).</summary>
@@ -83,7 +83,7 @@ internal sealed class CommitState(ServerState state, LogIndex commitIndex)
         while (next <= end)
         {
             var last = LogIndex.Min(end, next.Previous + state.Options.MaxBatchEntries);
-            state.Step.Emit(new Apply(TakeCommitted(next, last, proposers)));
+            state.Step.Emit(new Apply(CollectCommitted(next, last, proposers)));
             next = last.Next;
         }
 
@@ -158,13 +158,13 @@ internal sealed class CommitState(ServerState state, LogIndex commitIndex)
         _waiting.RemoveAll(waiting => waiting.Index <= LastIssued);
     }
 
-    private CommittedEntry[] TakeCommitted(LogIndex first, LogIndex last, IProposers? proposers)
+    private CommittedEntry[] CollectCommitted(LogIndex first, LogIndex last, IProposers? proposers)
     {
         var committed = new CommittedEntry[last - first + 1];
         for (var i = 0; i < committed.Length; i++)
         {
             var entry = state.Log[first + i];
-            var request = entry.Index > _highestIssued ? proposers?.TakeRequest(entry) : null;
+            var request = entry.Index > _highestIssued ? proposers?.RemoveRequest(entry) : null;
             committed[i] = new CommittedEntry(
                 state.Skips.IsSkipped(entry.Index, CommitIndex) ? entry with { Payload = NoOp.Instance } : entry, request);
         }

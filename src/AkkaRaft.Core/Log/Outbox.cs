@@ -41,7 +41,7 @@ internal sealed class Outbox(ServerState state)
             {
                 CoverageMark.Hit("FormationTests.A_server_that_has_joined_a_history_no_longer_confirms_that_it_has_none");
             }
-            else if (IsOvertaken(held.Message))
+            else if (IsObsolete(held.Message))
             {
                 CoverageMark.Hit("DurabilityTests.Requests_for_votes_that_waited_for_the_disk_are_not_sent_once_a_leader_is_followed");
             }
@@ -54,7 +54,7 @@ internal sealed class Outbox(ServerState state)
         _held.RemoveRange(kept, _held.Count - kept);
     }
 
-    private bool IsOvertaken(RaftMessage message) => message is PreVote or RequestVote
+    private bool IsObsolete(RaftMessage message) => message is PreVote or RequestVote
         && (message.Term != state.Term.CurrentTerm
             || state.Term.Role != (message is PreVote ? RaftRole.PreCandidate : RaftRole.Candidate)
             || !state.MayBeNeededAsLeader);

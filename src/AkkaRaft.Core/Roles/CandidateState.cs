@@ -36,7 +36,7 @@ internal sealed class CandidateState(ServerState state, ITransitions transitions
 
     public override void OnElectionTimer()
     {
-        if (!State.Timer.DeadlineHasCome())
+        if (!State.Timer.CheckDeadline())
         {
             return;
         }

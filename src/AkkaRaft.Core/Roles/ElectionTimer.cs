@@ -54,7 +54,7 @@ internal sealed class ElectionTimer(StepContext step, RaftOptions options, Seede
 
     public void Fired() => _due = null;
 
-    public bool DeadlineHasCome()
+    public bool CheckDeadline()
     {
         if (step.Now >= Deadline)
         {

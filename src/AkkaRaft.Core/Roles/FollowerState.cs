@@ -45,7 +45,7 @@ internal sealed class FollowerState(
 
     public override void OnElectionTimer()
     {
-        if (State.Timer.DeadlineHasCome())
+        if (State.Timer.CheckDeadline())
         {
             EndTransfer();
             State.LeaveHistoryIfNew();
@@ -123,7 +123,7 @@ internal sealed class FollowerState(
     {
         State.Require(
             State.Term.Leader is null || State.Term.Leader == leader, $"{leader} leads in the same term as {State.Term.Leader}");
-        State.Term.HearLeader(leader, State.Now);
+        State.Term.RecordLeaderContact(leader, State.Now);
         State.Timer.Reset();
         EndTransfer();
     }

@@ -48,7 +48,7 @@ internal sealed class LeaderState : RoleState
         State.Timer.SetDeadline(State.Now + State.Options.ElectionTimeoutMax);
         State.Step.Emit(new SetTimer(RaftTimer.Heartbeat, _lease.NextHeartbeat));
         Append([new LogEntry(State.Log.LastIndex.Next, State.Term.CurrentTerm, NoOp.Instance)]);
-        AppendConfiguration(_membership.NamingHistory(), null);
+        AppendConfiguration(_membership.WithCurrentHistory(), null);
     }
 
     public override LeadershipTransfer? Leave()
@@ -129,13 +129,13 @@ internal sealed class LeaderState : RoleState
         _reads.OnHeartbeatTimer();
         if (_lease.IsUsed)
         {
-            CommitWhatIsWritten();
+            CommitAndAnnounce();
         }
     }
 
     public override void OnCommitNoticeTimer() => _replicator.OnCommitNoticeTimer();
 
-    public override void OnPersisted() => CommitWhatIsWritten();
+    public override void OnPersisted() => CommitAndAnnounce();
 
     public override void OnPropose(Propose propose)
     {
@@ -237,7 +237,7 @@ internal sealed class LeaderState : RoleState
             return;
         }
 
-        AppendConfiguration(_membership.NoteCatchingUp(peer), null);
+        AppendConfiguration(_membership.PromoteIfCaughtUp(peer), null);
         _replicator.SendEntries(peer);
         _transfers.AskTargetIfCaughtUp(peer);
         if (hasCommitted)
@@ -246,7 +246,7 @@ internal sealed class LeaderState : RoleState
         }
         else
         {
-            _replicator.TellCommitIfIdle(peer);
+            _replicator.SendCommitIfIdle(peer);
         }
 
         _reads.ServeConfirmed();
@@ -279,7 +279,7 @@ internal sealed class LeaderState : RoleState
         }
     }
 
-    private void CommitWhatIsWritten()
+    private void CommitAndAnnounce()
     {
         if (AdvanceCommit() && !IsRemoved)
         {
@@ -303,18 +303,18 @@ internal sealed class LeaderState : RoleState
 
         State.Commits.CommitTo(reached, _proposals);
         _lease.NoteCommitted();
-        MoveChangeOn();
+        ContinueMembershipChange();
         return true;
     }
 
     private void AnnounceCommit()
     {
         _reads.SendHeartbeatsIfReadsWait();
-        _replicator.TellCommit();
+        _replicator.SendCommit();
     }
 
     /// <summary>Appends C-new once C-old,new commits, and drops the former members once C-new commits.</summary>
-    private void MoveChangeOn()
+    private void ContinueMembershipChange()
     {
         if (State.Configurations.LatestIndex > State.Commits.CommitIndex)
         {

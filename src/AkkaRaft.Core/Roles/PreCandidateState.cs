@@ -33,7 +33,7 @@ internal sealed class PreCandidateState(ServerState state, ITransitions transiti
 
     public override void OnElectionTimer()
     {
-        if (State.Timer.DeadlineHasCome())
+        if (State.Timer.CheckDeadline())
         {
             Campaign();
         }

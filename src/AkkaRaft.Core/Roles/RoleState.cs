@@ -137,7 +137,7 @@ internal abstract class RoleState(ServerState state, ITransitions transitions) :
             && State.Rules.IsUpToDate(State.Log, request.LastLogIndex, request.LastLogTerm)
             && !State.Writes.HasStalled
             && State.MayVoteAs(request.ToIncarnation);
-        var granted = couldVote && !HasLiveLeader && !State.MustHonourLease;
+        var granted = couldVote && !HasLiveLeader && !State.MustHonorLease;
         State.Outbox.Post(new PreVoteReply(State.Id, request.From, State.Term.CurrentTerm, request.Term, granted));
         if (granted)
         {

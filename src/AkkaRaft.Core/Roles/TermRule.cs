@@ -25,7 +25,7 @@ internal static class TermRule
 
         if (message is RequestVote { LeadershipTransfer: false }
             && state.Options.CheckQuorum
-            && (role.HasLiveLeader || state.MustHonourLease))
+            && (role.HasLiveLeader || state.MustHonorLease))
         {
             // A server with a live leader ignores disruptive candidates (dissertation, section 4.2.3).
             CoverageMark.Hit("CheckQuorumTests.A_follower_with_an_active_leader_ignores_the_term_of_a_candidate");

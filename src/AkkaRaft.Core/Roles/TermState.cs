@@ -22,7 +22,7 @@ internal sealed class TermState(Term currentTerm, ServerId? votedFor)
 
     public void NoteEntries(TimeSpan now) => LastEntryAt = now;
 
-    public void HearLeader(ServerId leader, TimeSpan now)
+    public void RecordLeaderContact(ServerId leader, TimeSpan now)
     {
         Leader = leader;
         LastLeaderContact = now;

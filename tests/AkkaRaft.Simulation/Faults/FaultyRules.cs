@@ -104,7 +104,7 @@ internal sealed class FaultyRules(RaftFault faults) : ProtocolRules
         : base.ConfigurationInForce(state);
 
     /// <inheritdoc />
-    public override bool LeaseRuns(TimeSpan now, TimeSpan until) =>
+    public override bool IsLeaseValid(TimeSpan now, TimeSpan until) =>
         now < until || (Has(RaftFault.LeaseWithoutBound) && until > TimeSpan.Zero);
 
     /// <inheritdoc />
