@@ -40,8 +40,6 @@ internal static class CommandLine
 
     internal static ParseResult Parse(string[] arguments) => Root().Parse(arguments, Configuration);
 
-    internal static ParseResult Parse(string line) => Root().Parse(line, Configuration);
-
     // A RootCommand would use the assembly name, which differs from the program name.
     private static Command Root() =>
         new("akkaraft", "A durable, linearizable key-value store on three or more nodes, built on Raft and Akka.NET.")
@@ -68,8 +66,6 @@ internal static class CommandLine
             RecoveryCommands.CreateRecover(),
             InspectCommand.Create(),
             BenchCommand.Create(),
-            CompletionCommand.Create(),
-            CompletionCommand.CreateComplete(),
             new HelpOption { Recursive = true },
             new VersionOption(),
         };
@@ -84,8 +80,7 @@ internal static class CommandLine
         var commands = parsed.RootCommandResult.Command.Subcommands;
         if (!arguments[0].StartsWith('-') && commands.All(command => command.Name != arguments[0]))
         {
-            return $"Unknown command '{arguments[0]}'. The commands are:"
-                + $" {string.Join(", ", commands.Where(child => !child.Hidden).Select(child => child.Name))}.";
+            return $"Unknown command '{arguments[0]}'. The commands are: {string.Join(", ", commands.Select(child => child.Name))}.";
         }
 
         var greedy = parsed.CommandResult.Children.OfType<OptionResult>()

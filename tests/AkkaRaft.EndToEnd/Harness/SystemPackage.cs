@@ -3,7 +3,6 @@ namespace AkkaRaft.EndToEnd.Harness;
 /// <summary>What some tests need besides the .NET SDK.</summary>
 public enum SystemPackage
 {
-    Bash,
     Chromium,
     Mount,
     PostgreSql,
