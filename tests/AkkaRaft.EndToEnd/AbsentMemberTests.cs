@@ -1,7 +1,10 @@
 using System.Collections.Concurrent;
 using AkkaRaft.Core;
+using AkkaRaft.Core.Membership;
 using AkkaRaft.EndToEnd.Harness;
 using AkkaRaft.KeyValue;
+using AkkaRaft.Node.Commands.Monitoring;
+using AkkaRaft.Node.Hosting;
 
 namespace AkkaRaft.EndToEnd;
 
@@ -64,6 +67,23 @@ public sealed class AbsentMemberTests
         cluster.StartNode(0);
 
         await patient;
+    }
+
+    [Fact]
+    public async Task A_membership_change_that_cannot_commit_ends_in_doubt_at_the_timeout()
+    {
+        await using var cluster = TestCluster.Start(nodes: 2, overrides: "akka-raft.check-quorum = off");
+        await cluster.SetAsync("k", "kept");
+        await using var session = cluster.StartSession(TimeSpan.FromSeconds(2));
+        var view = new ClusterView(session.Client, cluster.Contacts, TimeSpan.FromSeconds(5));
+        using var deadline = new CancellationTokenSource(TimeSpan.FromSeconds(30));
+        var follower = (await view.LeaderStatusAsync(deadline.Token)).Server.Value == cluster.Nodes[0].Name ? 1 : 0;
+        await cluster.KillAsync(follower);
+
+        var failure = await Assert.ThrowsAsync<NodeException>(
+            () => view.ChangeAsync(new RemoveMember(new ServerId(cluster.Nodes[follower].Name)), deadline.Token));
+
+        Assert.Equal(ExitCodes.InDoubt, failure.ExitCode);
     }
 
     private static async Task RunAsync(TestCluster cluster, params string[] arguments)

@@ -50,7 +50,7 @@ internal sealed class ClusterView(RaftClient client, IReadOnlyList<string> conta
                 when (waited.Elapsed < patience && (mayBeDone || failure is AdministrationIndeterminateException))
             {
                 mayBeDone = true;
-                if (IsDone(change, await SettledStatusAsync(cancellation)))
+                if (IsDone(change, await SettledStatusAsync(waited, cancellation)))
                 {
                     return;
                 }
@@ -96,14 +96,24 @@ internal sealed class ClusterView(RaftClient client, IReadOnlyList<string> conta
         }
     }
 
-    private async Task<RaftStatus> SettledStatusAsync(CancellationToken cancellation)
+    private async Task<RaftStatus> SettledStatusAsync(Stopwatch waited, CancellationToken cancellation)
     {
         while (true)
         {
-            var status = await LeaderStatusAsync(cancellation);
-            if (!status.IsChangingMembers)
+            if (await TryLeaderStatusAsync(cancellation) is { IsChangingMembers: false } status)
             {
                 return status;
+            }
+
+            if (waited.Elapsed > patience)
+            {
+                throw new NodeException(
+                    $"No leader confirmed the change within {patience.TotalSeconds:0.#} seconds. It may still take effect."
+                    + " Check with akkaraft member list.",
+                    ExitCodes.InDoubt)
+                {
+                    Unresponsive = [.. _unresponsive],
+                };
             }
 
             await Task.Delay(Interval, cancellation);
