@@ -23,7 +23,8 @@ public sealed class AbsentMemberTests
         await LineAsync("node1 term 0: is new, without data");
         await LineAsync("node1 term 0: is waiting for node3 to start");
 
-        await RunAsync(cluster, "form", "--without", "node3");
+        var formed = await RunAsync(cluster, "form", "--without", "node3", "--json");
+        Assert.Equal("""{"cluster":"end-to-end","without":["node3"]}""", formed.Trim());
         await cluster.SetAsync("k", "kept");
         cluster.StartNode(2);
 
@@ -86,9 +87,10 @@ public sealed class AbsentMemberTests
         Assert.Equal(ExitCodes.InDoubt, failure.ExitCode);
     }
 
-    private static async Task RunAsync(TestCluster cluster, params string[] arguments)
+    private static async Task<string> RunAsync(TestCluster cluster, params string[] arguments)
     {
         var run = await CommandLineRun.RunAsync([.. arguments, "--timeout", "50", "--contact", cluster.Contacts[0]]);
         Assert.True(run.ExitCode == 0, run.Output + run.Error);
+        return run.Output;
     }
 }

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.Text.Json;
 using AkkaRaft.Core;
 using AkkaRaft.Core.Log;
 using Command = System.CommandLine.Command;
@@ -31,7 +32,9 @@ internal static class FormCommand
             var contacts = options.Contacts(parsed);
             ServerId[] absent = [.. parsed.GetRequiredValue(without).Select(name => new ServerId(name))];
             var status = await FormAsync(session.Client, contacts, absent, options.Timeout(parsed), cancellation);
-            Console.WriteLine($"The cluster '{status.ClusterId}' was formed without {string.Join(", ", absent)}.");
+            Console.WriteLine(options.Json(parsed)
+                ? JsonSerializer.Serialize(new { cluster = status.ClusterId, without = absent.Select(id => id.Value) })
+                : $"The cluster '{status.ClusterId}' was formed without {string.Join(", ", absent)}.");
             return ExitCodes.Success;
         });
         return command;
