@@ -87,6 +87,19 @@ public sealed class AbsentMemberTests
         Assert.Equal(ExitCodes.InDoubt, failure.ExitCode);
     }
 
+    [Fact]
+    public async Task Taking_a_snapshot_fails_on_a_node_that_has_applied_nothing()
+    {
+        await using var cluster = TestCluster.Prepare(new TestClusterOptions());
+        cluster.StartNode(0);
+        await Eventually.IsTrueAsync(
+            "node1 to start", async () => await ClusterChecks.TryStatusAsync(cluster, cluster.Contacts[0]) is { Down: null });
+
+        var run = await CommandLineRun.RunAsync("snapshot", "take", "--timeout", "50", "--contact", cluster.Contacts[0]);
+
+        run.AssertRefused(ExitCodes.Failure, "node1 took no snapshot");
+    }
+
     private static async Task<string> RunAsync(TestCluster cluster, params string[] arguments)
     {
         var run = await CommandLineRun.RunAsync([.. arguments, "--timeout", "50", "--contact", cluster.Contacts[0]]);

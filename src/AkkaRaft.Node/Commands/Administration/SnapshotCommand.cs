@@ -71,6 +71,10 @@ internal static class SnapshotCommand
             }
         }
 
-        return await taken;
+        var result = await taken;
+        return result.SnapshotIndex.Value > 0
+            ? result
+            : throw new InvalidOperationException(
+                $"{result.Server} took no snapshot because it has not applied any entries. Try again once it has a leader.");
     }
 }
