@@ -4,6 +4,7 @@ using AkkaRaft.EndToEnd.Harness;
 using AkkaRaft.KeyValue;
 using AkkaRaft.KeyValue.Messages;
 using AkkaRaft.Node.Commands;
+using AkkaRaft.Node.Hosting;
 using AkkaRaft.Node.Storage;
 
 namespace AkkaRaft.EndToEnd;
@@ -11,6 +12,21 @@ namespace AkkaRaft.EndToEnd;
 /// <summary>Disks that run full: nothing is lost, everybody is told, and nobody has to restart anything.</summary>
 public sealed class FullDiskTests
 {
+    [Trait("Lane", "process")]
+    [FactWith(SystemPackage.Mount)]
+    public void A_full_disk_is_not_reported_as_a_directory_in_use()
+    {
+        using var disk = new SmallDisk();
+        disk.Fill(leaveBytes: 0);
+        Assert.Contains("cannot be written: No space left", Assert.Throws<NodeException>(Open).Message);
+
+        disk.Empty();
+        using var first = Open();
+        Assert.Contains("is in use", Assert.Throws<NodeException>(Open).Message);
+
+        DataDirectory Open() => DataDirectory.Open(disk.Path, "test", "node1");
+    }
+
     [Trait("Lane", "process")]
     [Fact]
     public async Task Full_disks_refuse_writes_but_serve_reads_and_recover_when_space_is_freed()

@@ -22,6 +22,9 @@ internal sealed class DataDirectory : IDisposable
 
     public bool IsNew { get; private set; }
 
+    // .NET has no exception type for a locked file. It reports ERROR_SHARING_VIOLATION or the platform's EWOULDBLOCK.
+    private static int LockedError => OperatingSystem.IsWindows() ? unchecked((int)0x80070020) : OperatingSystem.IsLinux() ? 11 : 35;
+
     public static DataDirectory Open(string path, string clusterId, string serverId)
     {
         var fullPath = System.IO.Path.GetFullPath(path);
@@ -115,25 +118,26 @@ internal sealed class DataDirectory : IDisposable
     private static FileStream Lock(string path)
     {
         var lockPath = System.IO.Path.Combine(path, LockFileName);
+        FileStream? file = null;
         try
         {
-            var file = new FileStream(lockPath, FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None);
-            file.SetLength(0);
+            file = new FileStream(lockPath, FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None, bufferSize: 0);
             file.Write(System.Text.Encoding.ASCII.GetBytes($"{Environment.ProcessId}\n"));
-            file.Flush();
+            file.SetLength(file.Position);
             return file;
         }
-        catch (UnauthorizedAccessException failure)
-        {
-            throw new NodeException($"The data directory {path} cannot be written: {failure.Message}", ExitCodes.Failure, failure);
-        }
-        catch (IOException failure)
+        catch (IOException failure) when (failure.HResult == LockedError)
         {
             throw new NodeException(
                 $"The data directory {path} is in use by another process."
                 + " Stop that process, or give this node a data directory of its own.",
                 ExitCodes.Failure,
                 failure);
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        {
+            file?.Dispose();
+            throw new NodeException($"The data directory {path} cannot be written: {failure.Message}", ExitCodes.Failure, failure);
         }
     }
 
