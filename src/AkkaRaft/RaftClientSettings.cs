@@ -11,12 +11,6 @@ public sealed record RaftClientSettings
     /// <summary>The total time allowed for a request, including retries.</summary>
     public required TimeSpan Timeout { get; init; }
 
-    /// <summary>The initial delay before a rejected request is retried.</summary>
-    public required TimeSpan RetryBackoffMin { get; init; }
-
-    /// <summary>The maximum delay before a rejected request is retried.</summary>
-    public required TimeSpan RetryBackoffMax { get; init; }
-
     /// <summary>How long requests may stay unanswered before the client probes for the leader.</summary>
     public required TimeSpan ProbeInterval { get; init; }
 
@@ -25,9 +19,6 @@ public sealed record RaftClientSettings
 
     /// <summary>Whether the quarantine of a server's node is lifted in an actor system with Akka.Cluster.</summary>
     public bool LiftQuarantine { get; init; }
-
-    /// <summary>How often an active client refreshes the member list.</summary>
-    public TimeSpan MembersInterval { get; init; } = TimeSpan.FromSeconds(5);
 
     /// <summary>How long a query, or a command in a session, may go without an answer before it is sent again.</summary>
     public required TimeSpan QueryResendAfter { get; init; }
@@ -59,6 +50,13 @@ public sealed record RaftClientSettings
     /// <summary>Whether commands, queries and results may use Akka's JSON serializer.</summary>
     public required bool AllowJsonPayloads { get; init; }
 
+    internal TimeSpan RetryBackoffMin { get; } = TimeSpan.FromMilliseconds(20);
+
+    internal TimeSpan RetryBackoffMax { get; } = TimeSpan.FromMilliseconds(500);
+
+    /// <summary>An active client refreshes the member list, so that it can outlive its contact points.</summary>
+    internal TimeSpan MembersInterval { get; init; } = TimeSpan.FromSeconds(5);
+
     /// <summary>Reads and checks the settings.</summary>
     /// <param name="config">A system's whole configuration.</param>
     /// <exception cref="RaftConfigurationException">A value is invalid; the message names its key.</exception>
@@ -70,12 +68,9 @@ public sealed record RaftClientSettings
         {
             ClusterId = reader.Text("akka-raft.client.cluster-id"),
             Timeout = reader.Time("akka-raft.client.timeout"),
-            RetryBackoffMin = reader.Time("akka-raft.client.retry-backoff-min"),
-            RetryBackoffMax = reader.Time("akka-raft.client.retry-backoff-max"),
             ProbeInterval = reader.Time("akka-raft.client.probe-interval"),
             ReconnectAfter = reader.Time("akka-raft.reconnect-after"),
             LiftQuarantine = reader.Switch("akka-raft.lift-quarantine"),
-            MembersInterval = reader.Time("akka-raft.client.members-interval"),
             QueryResendAfter = reader.Time("akka-raft.client.query-resend-after"),
             Session = reader.Switch("akka-raft.client.session"),
             SessionTimeout = reader.Time("akka-raft.client.session-timeout"),
@@ -86,11 +81,6 @@ public sealed record RaftClientSettings
             MaxAnswerBytes = SettingsChecks.FrameBytes(reader) - SettingsChecks.EnvelopeBytes,
             AllowJsonPayloads = reader.Switch("akka-raft.allow-json-payloads"),
         };
-        reader.NotBelow(
-            "akka-raft.client.retry-backoff-max",
-            settings.RetryBackoffMax,
-            "akka-raft.client.retry-backoff-min",
-            settings.RetryBackoffMin);
         SettingsChecks.CheckFrame(reader, settings.MaxBatchBytes, settings.MaxCommandBytes);
         PluginChecks.CheckSection(reader, "akka-raft.client.dispatcher", settings.Dispatcher, "type");
         return settings;

@@ -54,9 +54,6 @@ public sealed record RaftSettings
     /// <summary>The journal plugin's configuration path; empty for Akka's default one.</summary>
     public required string JournalPluginId { get; init; }
 
-    /// <summary>The snapshot store's configuration path.</summary>
-    public required string SnapshotPluginId { get; init; }
-
     /// <summary>The folder of this server's snapshots; empty for none.</summary>
     public required string SnapshotDirectory { get; init; }
 
@@ -102,6 +99,8 @@ public sealed record RaftSettings
     /// <summary>Generates an id that is unique across clusters and histories. Tests replace it.</summary>
     internal Func<long> NewId { get; init; } = () => Random.Shared.NextInt64(1, SessionLimits.HighestId);
 
+    internal string SnapshotPluginId { get; } = "akka-raft.no-snapshot-store";
+
     internal IServerControl? Control { get; init; }
 
     internal Action? OnFatalFailure { get; init; }
@@ -131,7 +130,6 @@ public sealed record RaftSettings
             MinFreeDiskBytes = reader.Size("akka-raft.min-free-disk"),
             Protocol = ReadProtocol(reader),
             JournalPluginId = reader.Text("akka-raft.journal-plugin-id"),
-            SnapshotPluginId = reader.Text("akka-raft.snapshot-plugin-id"),
             SnapshotDirectory = reader.Text("akka-raft.snapshot-directory"),
             SnapshotDispatcher = reader.Text("akka-raft.snapshot-dispatcher"),
             AllowJsonPayloads = reader.Switch("akka-raft.allow-json-payloads"),
@@ -176,8 +174,7 @@ public sealed record RaftSettings
         SnapshotCatchUpEntries = reader.Number("akka-raft.snapshot-catch-up-entries"),
         SnapshotChunkBytes = (int)reader.Size("akka-raft.snapshot-chunk-size"),
         MaxSnapshotChunksInFlight = reader.Number("akka-raft.max-snapshot-chunks-in-flight"),
-        MaxInFlightBytes = reader.Size("akka-raft.max-in-flight-size"),
-        MaxLocalReads = reader.Number("akka-raft.max-local-reads"),
+        MaxLocalReads = reader.Number("akka-raft.max-pending-reads"),
         MaxWriteStall = reader.Time("akka-raft.max-write-stall"),
         LeaseReads = Enum.Parse<LeaseReads>(reader.Choice("akka-raft.lease-reads"), ignoreCase: true),
         LeaseDuration = reader.Time("akka-raft.lease-duration"),

@@ -116,7 +116,6 @@ internal static class PluginChecks
 
     public static void CheckPlugins(SettingsReader reader, RaftSettings settings)
     {
-        CheckSection(reader, "akka-raft.snapshot-plugin-id", settings.SnapshotPluginId, "class");
         CheckSection(reader, "akka-raft.dispatcher", settings.Dispatcher, "type");
         CheckSection(reader, "akka-raft.state-machine-dispatcher", settings.StateMachineDispatcher, "type");
         CheckSection(reader, "akka-raft.snapshot-dispatcher", settings.SnapshotDispatcher, "type");
