@@ -73,16 +73,16 @@ public sealed record RaftClientSettings
             LiftQuarantine = reader.Switch("akka-raft.lift-quarantine"),
             QueryResendAfter = reader.Time("akka-raft.client.query-resend-after"),
             Session = reader.Switch("akka-raft.client.session"),
-            SessionTimeout = reader.Time("akka-raft.client.session-timeout"),
+            SessionTimeout = reader.Time("akka-raft.client.session-timeout", maxDays: 365),
             MaxPendingRequests = reader.Number("akka-raft.client.max-pending-requests"),
             Dispatcher = reader.Text("akka-raft.client.dispatcher"),
             MaxCommandBytes = SettingsChecks.CommandBytes(reader),
-            MaxBatchBytes = (int)reader.Size("akka-raft.max-batch-size"),
+            MaxBatchBytes = (int)reader.Size("akka-raft.max-batch-size", max: int.MaxValue),
             MaxAnswerBytes = SettingsChecks.FrameBytes(reader) - SettingsChecks.EnvelopeBytes,
             AllowJsonPayloads = reader.Switch("akka-raft.allow-json-payloads"),
         };
         SettingsChecks.CheckFrame(reader, settings.MaxBatchBytes, settings.MaxCommandBytes);
-        PluginChecks.CheckSection(reader, "akka-raft.client.dispatcher", settings.Dispatcher, "type");
+        PluginChecks.CheckDispatcher(reader, "akka-raft.client.dispatcher", settings.Dispatcher);
         return settings;
     }
 }

@@ -2,7 +2,6 @@ using System.Runtime.CompilerServices;
 using Akka.Configuration;
 using AkkaRaft.Core;
 using AkkaRaft.Core.Log;
-using AkkaRaft.Settings;
 
 namespace AkkaRaft.Specs;
 
@@ -110,12 +109,12 @@ public sealed class SettingsTableSpec
     public static TheoryData<string> Keys => [.. Rows.Select(row => row.Key)];
 
     [Fact]
-    public void Each_key_of_the_reference_has_a_row_here_and_one_in_the_table()
+    public void Each_key_of_the_reference_has_a_row_here_and_one_on_the_page()
     {
         var keys = LeavesOf(Raft.DefaultConfig.GetConfig("akka-raft"), "").ToList();
 
         Assert.Equal(keys, Rows.Select(row => row.Key));
-        Assert.Equal(keys, SettingsTable.All.Select(setting => setting.Key));
+        Assert.Equal(keys, PageRows().Select(cells => cells[0].Trim('`')));
     }
 
     [Theory]
@@ -192,13 +191,22 @@ public sealed class SettingsTableSpec
     public void The_page_of_settings_is_what_the_code_says()
     {
         var defaults = Raft.DefaultConfig.GetConfig("akka-raft");
-        var table = string.Join('\n', SettingsTable.All.Select(setting =>
-            $"| `{setting.Key}` | {DefaultOf(defaults, setting.Key)} | {setting.Values} | {setting.Beyond} |"));
-
-        var page = File.ReadAllText(Path.Combine(Path.GetDirectoryName(SourceFile())!, "../../docs/guide/settings.md")).ReplaceLineEndings("\n");
-
-        Assert.True(page.Contains(table, StringComparison.Ordinal), $"docs/guide/settings.md should have this table:\n{table}");
+        foreach (var (row, cells) in Rows.Zip(PageRows()))
+        {
+            Assert.Equal(DefaultOf(defaults, row.Key), cells[1]);
+            if (row is { IsAnyKey: false, Refused: [var invalid, ..] })
+            {
+                var refusal = Assert.Throws<RaftConfigurationException>(() => Read(row, invalid, row.With));
+                Assert.Contains($" {cells[2]} is expected", refusal.Message);
+            }
+        }
     }
+
+    private static IEnumerable<string[]> PageRows() =>
+        File.ReadLines(Path.Combine(Path.GetDirectoryName(SourceFile())!, "../../docs/guide/settings.md"))
+            .SkipWhile(line => !line.StartsWith("| `", StringComparison.Ordinal))
+            .TakeWhile(line => line.Length > 0)
+            .Select(line => line.Split('|', StringSplitOptions.TrimEntries)[1..]);
 
     private static Row Dispatcher(string key) =>
         new(key, "\"akka.actor.default-dispatcher\"", "\"akka-raft.default-server-dispatcher\"", ["\"\"", "nowhere", "akka-raft"]);

@@ -114,21 +114,21 @@ internal static class PluginChecks
             : null;
     }
 
-    public static void CheckPlugins(SettingsReader reader, RaftSettings settings)
+    public static void CheckDispatchers(SettingsReader reader, RaftSettings settings)
     {
-        CheckSection(reader, "akka-raft.dispatcher", settings.Dispatcher, "type");
-        CheckSection(reader, "akka-raft.state-machine-dispatcher", settings.StateMachineDispatcher, "type");
-        CheckSection(reader, "akka-raft.snapshot-dispatcher", settings.SnapshotDispatcher, "type");
+        CheckDispatcher(reader, "akka-raft.dispatcher", settings.Dispatcher);
+        CheckDispatcher(reader, "akka-raft.state-machine-dispatcher", settings.StateMachineDispatcher);
+        CheckDispatcher(reader, "akka-raft.snapshot-dispatcher", settings.SnapshotDispatcher);
     }
 
-    public static void CheckSection(SettingsReader reader, string key, string section, string field)
+    public static void CheckDispatcher(SettingsReader reader, string key, string section)
     {
         var config = reader.Config
             .WithFallback(Akka.Persistence.Persistence.DefaultConfig())
             .WithFallback(Akka.Configuration.ConfigurationFactory.Default());
-        if (section.Length == 0 || !config.HasPath($"{section}.{field}"))
+        if (section.Length == 0 || !config.HasPath($"{section}.type"))
         {
-            throw reader.Wrong(key, $"{SettingsTable.Of<TextSetting>(key).Expected}, and no such section with a `{field}` exists");
+            throw reader.Wrong(key, "the path of a dispatcher's section is expected, and no such section with a `type` exists");
         }
     }
 }

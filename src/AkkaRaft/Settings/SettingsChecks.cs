@@ -13,7 +13,7 @@ internal static class SettingsChecks
     /// <summary>The overhead of a log entry.</summary>
     public const int EntryBytes = 24;
 
-    public const string NameText = "a name of 1 to 64 letters, digits, '-', '_' and '.' that has a letter or a digit";
+    public const string NameText = "a name of 1 to 64 letters, digits, '-', '_' or '.' with at least one letter or digit";
     public const string FrameKey = "akka.remote.dot-netty.tcp.maximum-frame-size";
     private const string HostKey = "akka.remote.dot-netty.tcp.hostname";
     private const string PublicHostKey = "akka.remote.dot-netty.tcp.public-hostname";
@@ -29,7 +29,7 @@ internal static class SettingsChecks
 
     public static int CommandBytes(SettingsReader reader) => reader.Text(CommandKey) == "auto"
         ? Math.Clamp(FrameBytes(reader) - EnvelopeBytes, 1, LargestCommandBytes)
-        : (int)reader.Size(CommandKey);
+        : (int)reader.Size(CommandKey, max: int.MaxValue, what: "auto or a size");
 
     public static int FrameBytes(SettingsReader reader) =>
         reader.Config.HasPath(FrameKey) ? (int)reader.ForeignSize(FrameKey) : DefaultFrameBytes;
@@ -42,7 +42,7 @@ internal static class SettingsChecks
         CheckFrame(reader, settings.Protocol.MaxBatchBytes, settings.Protocol.MaxCommandBytes, settings.Protocol.SnapshotChunkBytes);
         CheckBounds(reader, settings);
         PluginChecks.CheckJournal(reader, settings);
-        PluginChecks.CheckPlugins(reader, settings);
+        PluginChecks.CheckDispatchers(reader, settings);
         CheckNetwork(reader, settings);
     }
 
@@ -62,9 +62,10 @@ internal static class SettingsChecks
         {
             if (!knownKeys.Contains(key))
             {
-                if (SettingsTable.Renamed.TryGetValue($"{path}.{key}", out var newName))
+                if ((path, key) is ("akka-raft", "clock-interval"))
                 {
-                    throw new RaftConfigurationException($"{path}.{key}", "an old name", $"the setting is now called {newName}");
+                    throw new RaftConfigurationException(
+                        $"{path}.{key}", "an old name", $"the setting is now called {path}.time-entry-interval");
                 }
 
                 var nearest = knownKeys.MinBy(candidate => Distance(candidate, key));

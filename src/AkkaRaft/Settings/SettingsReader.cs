@@ -6,41 +6,52 @@ namespace AkkaRaft.Settings;
 
 internal sealed class SettingsReader(Config config)
 {
+    public const long TiB = 1L << 40;
+
+    private static readonly Dictionary<string, string[]> Choices = new()
+    {
+        ["akka-raft.discovery"] = ["static", "cluster"],
+        ["akka-raft.lease-reads"] = ["on", "off", "log"],
+    };
+
     public Config Config { get; } = config;
 
     public string Text(string key) => Read(key, () => Config.GetString(key) ?? "", "a string is expected");
 
-    public bool Switch(string key) => Read(key, () => Config.GetBoolean(key), SettingsTable.Of<SwitchSetting>(key).Expected);
+    public bool Switch(string key) => Read(key, () => Config.GetBoolean(key), "on or off is expected");
 
     public string Choice(string key)
     {
-        var setting = SettingsTable.Of<ChoiceSetting>(key);
-        return setting.Find(Text(key)) ?? throw Wrong(key, setting.Expected);
+        var choices = Choices[key];
+        var word = Text(key) switch
+        {
+            "true" or "yes" => "on",
+            "false" or "no" => "off",
+            var text => text,
+        };
+        return choices.Contains(word) ? word : throw Wrong(key, $"{string.Join(", ", choices[..^1])} or {choices[^1]} is expected");
     }
 
-    public TimeSpan Time(string key)
-    {
-        var setting = SettingsTable.Of<TimeSetting>(key);
-        return Bounded(setting, () => Config.GetTimeSpan(key), setting.Least, setting.Most);
-    }
+    /// <summary>Less than a millisecond is probably a mistake in the unit. A day is longer than any useful wait.</summary>
+    public TimeSpan Time(string key, int minMilliseconds = 1, int maxDays = 1) => Bounded(
+        key,
+        () => Config.GetTimeSpan(key),
+        TimeSpan.FromMilliseconds(minMilliseconds),
+        TimeSpan.FromDays(maxDays),
+        $"a duration from {minMilliseconds}ms to {maxDays}d is expected, such as 150ms or 5s");
 
-    public int Number(string key)
-    {
-        var setting = SettingsTable.Of<NumberSetting>(key);
-        return Bounded(setting, () => Config.GetInt(key), setting.Least, setting.Most);
-    }
+    public int Number(string key, int min = 1) =>
+        Bounded(key, () => Config.GetInt(key), min, int.MaxValue, $"a whole number from {min} to {int.MaxValue} is expected");
 
-    public double Fraction(string key)
-    {
-        var setting = SettingsTable.Of<FractionSetting>(key);
-        return Bounded(setting, () => Config.GetDouble(key), 0, setting.Most);
-    }
+    public double Fraction(string key, double max) =>
+        Bounded(key, () => Config.GetDouble(key), 0, max, $"a number from 0 to {max} is expected");
 
-    public long Size(string key)
-    {
-        var setting = SettingsTable.Of<SizeSetting>(key);
-        return Bounded(setting, () => IsBeyondAll(Config.GetString(key)) ? -1 : Config.GetByteSize(key) ?? -1, setting.Least, setting.Most);
-    }
+    public long Size(string key, long min = 1024, long max = TiB, string what = "a size") => Bounded(
+        key,
+        () => WouldOverflow(Config.GetString(key)) ? -1 : Config.GetByteSize(key) ?? -1,
+        min,
+        max,
+        $"{what} from {SizeText(min)} to {SizeText(max)} is expected, such as 64KiB");
 
     public long ForeignSize(string key)
     {
@@ -59,7 +70,7 @@ internal sealed class SettingsReader(Config config)
 
     public IReadOnlyList<RaftMember> Members(string key)
     {
-        return Read(key, ReadMembers, SettingsTable.Of<TextSetting>(key).Expected);
+        return Read(key, ReadMembers, "{ id = address, ... } or [ { id = ..., address = ... }, ... ] or [ id, ... ] is expected");
 
         IReadOnlyList<RaftMember> ReadMembers()
         {
@@ -85,7 +96,7 @@ internal sealed class SettingsReader(Config config)
         time.TotalSeconds >= 1 ? $"{time.TotalSeconds:0.###}s" : $"{time.TotalMilliseconds:0.###}ms";
 
     /// <summary>Detects sizes that would overflow in Akka's parser and come out small.</summary>
-    private static bool IsBeyondAll(string? text)
+    private static bool WouldOverflow(string? text)
     {
         var number = new string([.. (text ?? "").Trim().TakeWhile(character => char.IsAsciiDigit(character) || character == '.')]);
         var unit = (text ?? "").Trim()[number.Length..].Trim();
@@ -94,11 +105,20 @@ internal sealed class SettingsReader(Config config)
             && value * Math.Pow(1000, power) > 1e18;
     }
 
-    private T Bounded<T>(Setting setting, Func<T> read, T least, T most)
+    private static string SizeText(long bytes) => bytes switch
+    {
+        0 => "0",
+        _ when bytes % TiB == 0 => $"{bytes / TiB}TiB",
+        _ when bytes % 1024 == 0 => $"{bytes / 1024}KiB",
+        _ => $"{bytes}B",
+    };
+
+    private T Bounded<T>(string key, Func<T> read, T min, T max, FormattableString expected)
         where T : IComparable<T>
     {
-        var value = Read(setting.Path, read, setting.Expected);
-        return value.CompareTo(least) >= 0 && value.CompareTo(most) <= 0 ? value : throw Wrong(setting.Path, setting.Expected);
+        var text = FormattableString.Invariant(expected);
+        var value = Read(key, read, text);
+        return value.CompareTo(min) >= 0 && value.CompareTo(max) <= 0 ? value : throw Wrong(key, text);
     }
 
     private T Read<T>(string key, Func<T> read, string expected)
