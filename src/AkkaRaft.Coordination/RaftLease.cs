@@ -209,6 +209,7 @@ public sealed class RaftLease : Lease
 
     private void EndHeld()
     {
+        // A lost lease must expire instead: a singleton manager releases it before the singleton has stopped.
         if (_held is { } held && held.End())
         {
             Interlocked.Exchange(ref _unreleased, held.Taken.Lease);

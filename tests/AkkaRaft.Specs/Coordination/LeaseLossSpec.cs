@@ -147,6 +147,22 @@ public sealed class LeaseLossSpec : LeaseTestKit
     }
 
     [Fact]
+    public async Task Releasing_a_lost_lease_leaves_its_holder_the_remaining_time_to_stop()
+    {
+        var (a, b) = (LeaseOf("a"), LeaseOf("b"));
+        Assert.True(await Acquire(a));
+        await Crash(Servers[0]);
+        await Crash(Servers[1]);
+        await Await(() => !a.CheckLease(), "the lease to be lost");
+        await Restart(Servers[0]);
+        await Restart(Servers[1]);
+
+        Assert.True(await Finish(a.Release()));
+
+        Assert.False(await Acquire(b));
+    }
+
+    [Fact]
     public async Task A_crash_of_the_leader_within_an_acquire_costs_time_only()
     {
         var a = LeaseOf("a");
