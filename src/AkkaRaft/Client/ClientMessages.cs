@@ -118,6 +118,8 @@ internal sealed record FailureAnswer(
 {
     public override int SizeBytes =>
         256 + (80 * UnresponsiveMembers.Count) + (3 * (Failure.Detail?.Length ?? 0));
+
+    public static FailureAnswer Refusal(Term term, RejectionReason reason) => new(0, new Rejected(term, null, reason), null, []);
 }
 
 internal sealed record GetStatus(long Id, bool WithDigest) : IRaftWireMessage, Akka.Event.IDeadLetterSuppression

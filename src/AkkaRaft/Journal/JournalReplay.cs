@@ -1,12 +1,12 @@
+using Akka.Persistence;
+
 namespace AkkaRaft.Journal;
 
 /// <summary>Replays the journal, and refuses one that belongs to another server or has a gap.</summary>
 internal sealed class JournalReplay(
-    RaftSettings settings, JournalPort journal, JournalIdentity identity, JournalExtent extent, FailureReporter failures)
+    RaftSettings settings, Eventsourced journal, JournalIdentity identity, JournalExtent extent, ServerCore server)
 {
     public PersistentState State { get; private set; } = new();
-
-    public Term Term => State.CurrentTerm;
 
     public long FirstRecord { get; private set; }
 
@@ -17,7 +17,7 @@ internal sealed class JournalReplay(
     public void Replay(JournalOwner owner)
     {
         Note(owner);
-        var record = journal.LastSequenceNr();
+        var record = journal.LastSequenceNr;
         if (owner.TrimmedUpTo >= record)
         {
             throw new InvariantViolationException($"record {record} says that the journal was trimmed up to {owner.TrimmedUpTo}");
@@ -28,12 +28,13 @@ internal sealed class JournalReplay(
         if (owner.ClusterId != settings.ClusterId)
         {
             var owned = $"the journal of {owner.ServerId} belongs to the cluster '{owner.ClusterId}'";
-            failures.Refuse("akka-raft.cluster-id", $"'{settings.ClusterId}'", owned);
+            server.Failures.Refuse("akka-raft.cluster-id", $"'{settings.ClusterId}'", owned);
         }
 
         if (owner.ServerId != settings.ServerId)
         {
-            failures.Refuse("akka-raft.server-id", $"'{settings.ServerId}'", $"the journal belongs to the server '{owner.ServerId}'");
+            server.Failures.Refuse(
+                "akka-raft.server-id", $"'{settings.ServerId}'", $"the journal belongs to the server '{owner.ServerId}'");
         }
     }
 
@@ -46,15 +47,16 @@ internal sealed class JournalReplay(
         }
 
         State.Replay(raftEvent);
+        server.ReplayedTerm = State.CurrentTerm;
     }
 
     public void Complete()
     {
         // Akka now reports the highest sequence number ever written, including records that the plugin did not replay.
-        var written = journal.LastSequenceNr();
+        var written = journal.LastSequenceNr;
         if (written != LastRecord)
         {
-            failures.RefuseDamaged(
+            server.Failures.RefuseDamaged(
                 $"The journal is truncated: records up to {written} were written, but the last readable record is {LastRecord}.");
         }
 
@@ -65,7 +67,7 @@ internal sealed class JournalReplay(
 
         if (FirstRecord - 1 > extent.TrimmedUpTo)
         {
-            failures.RefuseDamaged(
+            server.Failures.RefuseDamaged(
                 $"The journal begins with record {FirstRecord}, but was trimmed only up to {extent.TrimmedUpTo}: records are missing.");
         }
 
@@ -75,7 +77,7 @@ internal sealed class JournalReplay(
         }
         catch (InvariantViolationException cause)
         {
-            failures.RefuseDamaged(cause.Message, cause);
+            server.Failures.RefuseDamaged(cause.Message, cause);
         }
     }
 
@@ -89,7 +91,7 @@ internal sealed class JournalReplay(
     // Without this check, a missing record goes unnoticed if the remaining entries happen to be contiguous.
     private void Note(object record)
     {
-        var number = journal.LastSequenceNr();
+        var number = journal.LastSequenceNr;
         if (FirstRecord == 0)
         {
             FirstRecord = number;
@@ -103,7 +105,7 @@ internal sealed class JournalReplay(
         extent.Note(number, record);
     }
 
-    private void RefuseForeign() => failures.Refuse(
+    private void RefuseForeign() => server.Failures.Refuse(
         "akka-raft.journal-plugin-id",
         $"'{settings.JournalPluginId}'",
         "the journal does not begin with a server's name: it was not written by AkkaRaft");

@@ -4,7 +4,7 @@ namespace AkkaRaft.Journal;
 
 /// <summary>Deletes records that a snapshot covers. It works in small batches, because a deletion blocks journal writes.</summary>
 internal sealed class JournalTrimmer(
-    JournalPort journal, JournalWriter writer, JournalIdentity identity, JournalExtent extent, IServerPort server, RaftServerLogger log)
+    Eventsourced journal, JournalWriter writer, JournalIdentity identity, JournalExtent extent, ServerCore server)
 {
     private const int RecordsAtATime = 256;
 
@@ -30,7 +30,7 @@ internal sealed class JournalTrimmer(
         writer.WriteOwner(identity.Record(upTo), written =>
         {
             _announcing--;
-            extent.Note(journal.LastSequenceNr(), written);
+            extent.Note(journal.LastSequenceNr, written);
             Trim(upTo);
         });
     }
@@ -48,7 +48,7 @@ internal sealed class JournalTrimmer(
         CrashPoint.Reached(CrashPoint.AfterJournalTrim);
         if (extent.TakeStep(_trimTo, RecordsAtATime, BytesAtATime) is { } step)
         {
-            journal.Delete(step);
+            journal.DeleteMessages(step);
         }
         else
         {
@@ -60,7 +60,7 @@ internal sealed class JournalTrimmer(
     public void OnNotTrimmed(DeleteMessagesFailure failure)
     {
         _isTrimming = false;
-        log.NotTrimmed(server.CurrentTerm, failure.ToSequenceNr, failure.Cause);
+        server.Log.NotTrimmed(server.CurrentTerm, failure.ToSequenceNr, failure.Cause);
     }
 
     private void Trim(long upTo)

@@ -1,7 +1,8 @@
+using Akka.Persistence;
+
 namespace AkkaRaft.Journal;
 
-internal sealed class JournalWriter(
-    JournalPort journal, JournalExtent extent, IServerPort server, Action confirmed)
+internal sealed class JournalWriter(Eventsourced journal, JournalExtent extent, ServerCore server, Action confirmed)
 {
     /// <summary>When the journal last confirmed a write, or received one while idle. Null if metrics are off.</summary>
     private TimeSpan? _progressAt;
@@ -18,9 +19,9 @@ internal sealed class JournalWriter(
         PendingWrites++;
         var span = server.Diagnostics.Traces.StartWrite(persist);
         CrashPoint.Reached(CrashPoint.BeforePersist);
-        journal.PersistAll(persist.Events, written =>
+        journal.PersistAllAsync<object>(persist.Events, written =>
         {
-            extent.Note(journal.LastSequenceNr(), written);
+            extent.Note(journal.LastSequenceNr, written);
             waitingFor--;
             if (waitingFor == 0)
             {
@@ -42,7 +43,7 @@ internal sealed class JournalWriter(
     public void WriteOwner(JournalOwner owner, Action<object> written)
     {
         PendingWrites++;
-        journal.Persist(owner, record =>
+        journal.PersistAsync(owner, record =>
         {
             PendingWrites--;
             written(record);

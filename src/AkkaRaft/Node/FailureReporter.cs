@@ -4,11 +4,11 @@ using Akka.Actor;
 namespace AkkaRaft.Node;
 
 /// <summary>Logs why the server stops, and tells the supervisor whether a restart can help.</summary>
-internal sealed class FailureReporter(IActorRef supervisor, RaftServerLogger log, Func<Term> term)
+internal sealed class FailureReporter(IActorRef supervisor, ServerCore server)
 {
     public void ReportFailure(string why, Exception cause, bool ofJournal = false)
     {
-        log.Stops(term(), why, cause);
+        server.Log.Stops(server.CurrentTerm, why, cause);
         var isFinal = cause is InvariantViolationException or DataDamagedException or SerializationException or RulesUnsupportedException;
         supervisor.Tell(isFinal ? new ServerRefused(cause) : new ServerFailed(why, ofJournal));
     }

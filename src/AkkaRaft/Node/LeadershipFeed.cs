@@ -93,14 +93,14 @@ internal sealed class GetLeadershipFeed
 /// Announces leadership once the first entry of the term is applied. Only then has a majority accepted the leader, and its state includes
 /// everything that earlier leaders committed.
 /// </summary>
-internal sealed class LeadershipAnnouncer(IServerPort server, LeadershipFeed feed, RaftServerLogger log)
+internal sealed class LeadershipAnnouncer(ServerCore server, LeadershipFeed feed)
 {
     private (Term Term, LogIndex From)? _unannounced;
     private Term? _leads;
 
     public void OnRoleChanged(RoleChanged changed)
     {
-        log.RoleChanged(changed.Role, changed.Term, changed.Leader);
+        server.Log.RoleChanged(changed.Role, changed.Term, changed.Leader);
         Term? leads = changed.Role == RaftRole.Leader ? changed.Term : null;
         if (leads == _leads)
         {

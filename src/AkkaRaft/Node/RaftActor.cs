@@ -1,70 +1,42 @@
 using Akka.Actor;
-using Akka.Event;
 using Akka.Persistence;
 
 namespace AkkaRaft.Node;
 
 /// <summary>
-/// The shell around <see cref="RaftServer"/>, which makes all decisions. The actor routes messages to its collaborators and carries out the
-/// core's effects. It never blocks, so it keeps processing messages during disk writes.
+/// The shell around <see cref="RaftServer"/>: requests → core → effects → journal, peers and state machine. It never blocks, so it
+/// keeps processing messages during disk writes. Each part uses only the parts that are listed before it.
 /// </summary>
-internal sealed class RaftActor : ReceivePersistentActor, IWithTimers, IEffectHandler
+internal sealed class RaftActor : ReceivePersistentActor, IEffectHandler
 {
-    private readonly ServerCore _core;
-    private readonly ServerJournal _journal;
-    private readonly PeerTransport _peers;
-    private readonly ServerStart _start;
-    private readonly ClientRequestHandler _clients;
-    private readonly StateMachineQueue _stateMachine;
-    private readonly SnapshotCoordinator _snapshots;
-    private readonly LeadershipAnnouncer _leadership;
-    private readonly DiskMonitor _disk;
-    private readonly GracefulStop _stop;
-    private readonly StatusReporter _status;
+    private readonly ServerCore _core;                  // Turns each input into effects, which Interpret carries out.
+    private readonly ServerJournal _journal;            // Makes the term, the vote and the log durable.
+    private readonly PeerTransport _peers;              // Sends messages to other servers, and checks theirs.
+    private readonly ClientRequestHandler _requests;    // Batches client requests, and holds them until the core decides.
+    private readonly StateMachineDriver _stateMachine;  // Passes committed entries and queries to the user's code.
+    private readonly SnapshotCoordinator _snapshots;    // Takes, sends and stores snapshots.
+    private readonly StatusReporter _status;            // Reports the server's status and leadership.
+    private readonly ServerStart _start;                // Starts the protocol after the replay.
+
+    private readonly RaftOptions _options;
+    private bool _isFinishing;
 
     public RaftActor(
         RaftSettings settings, StateMachineFactory stateMachines, IMemberDiscovery discovery, LeadershipFeed leadership,
         string? lastFailure)
     {
         (JournalPluginId, SnapshotPluginId) = (settings.JournalPluginId, settings.SnapshotPluginId);
-
-        var log = new RaftServerLogger(Context.GetLogger(), settings.ClusterId, settings.ServerId);
-        var failures = new FailureReporter(Context.Parent, log, () => _core!.CurrentTerm);
-        var scheduler = settings.SchedulerOf(Context.System);
-        var raftTimers = new ServerTimers(scheduler, Self, new PauseWatch(log, settings.Protocol.ElectionTimeoutMin / 2));
-        var diagnostics = new ServerDiagnostics(settings.ClusterId, settings.ServerId, settings.Protocol.MaxWriteStall);
-        _core = new ServerCore(
-            settings.ServerId, Self, scheduler, () => Timers, raftTimers, () => _journal!.Replay.Term, failures, diagnostics, this);
-        _journal = OpenJournal(settings, failures, log);
-        var directory = new PeerDirectory(
-            Context, settings, discovery, (peer, silence) => log.Responds(_core.CurrentTerm, peer, silence));
-        var filter = new MessageFilter(settings, _core, directory, log);
-        var contact = new MemberResponsiveness(settings, _core, directory);
-        _peers = new PeerTransport(settings, _core, directory, filter, _journal.Identity, failures, log);
-
-        var machine = Context.Watch(Context.ActorOf(StateMachineActor.PropsOf(settings, stateMachines, diagnostics), "state-machine"));
-        _stateMachine = new StateMachineQueue(machine, 4L * settings.Protocol.MaxBatchEntries);
-        _clients = ClientRequestHandler.Create(Context, settings, _core, stateMachines, _stateMachine, directory, filter, contact, log);
-        var inWriting = new SnapshotInWriting();
-        var store = settings.SnapshotDirectory.Length > 0
-            ? Context.ActorOf(SnapshotStoreActor.PropsOf(settings, inWriting), "snapshots")
-            : null;
-        _snapshots = new SnapshotCoordinator(_core, _peers, machine, store, inWriting, log);
-        _leadership = new LeadershipAnnouncer(_core, leadership, log);
-        _disk = new DiskMonitor(DiskSpace.Of(settings), _core, log);
-        _stop = new GracefulStop(settings, _core, _journal.Writer, Context.Parent, log, _clients.Submit, () => Become(Finishing));
-        _start = new ServerStart(
-            settings,
-            _core,
-            _journal,
-            _peers,
-            stateMachines,
-            log,
-            new StartActors(Context.Parent, machine, store, Context.System.Scheduler),
-            new StartBehaviours(() => Become(Opening), () => Become(Asking), BecomeReady));
-        _status = new StatusReporter(
-            settings, _core, directory, contact, _peers, filter, _journal, _snapshots, _disk, _stateMachine, _clients.StateMachines,
-            new PreviousFailure(lastFailure, _core.Now));
+        _options = settings.Protocol;
+        _core = new ServerCore(Context, settings, this);
+        _journal = ServerJournal.Of(this, settings, _core, confirmed: ReportIfFinished);
+        _peers = new PeerTransport(settings, _core, new PeerDirectory(Context, settings, _core, discovery), _journal.Identity);
+        var reports = new StateReports(settings, _core, _peers, stateMachines);
+        _requests = new ClientRequestHandler(Context, settings, _core, _peers, stateMachines, reports);
+        var machine = Context.ActorOf(StateMachineActor.PropsOf(settings, stateMachines, _core.Diagnostics), "state-machine");
+        _stateMachine = new StateMachineDriver(Context.Watch(machine), settings, _core, _peers.Directory, reports, _requests);
+        _snapshots = SnapshotCoordinator.Start(Context, settings, _core, _peers, machine);
+        _status = new StatusReporter(settings, _core, _journal, _peers, _stateMachine, _snapshots, leadership, lastFailure);
+        _start = new ServerStart(Context, settings, _core, _journal, _peers, stateMachines, machine, _snapshots.StoreActor, Enter);
 
         Recover<JournalOwner>(_journal.Replay.Replay);
         Recover<RaftEvent>(_journal.Replay.Replay);
@@ -101,25 +73,25 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers, IEffectHa
                 _start.Report(effect);
                 break;
             case Apply apply:
-                _stateMachine.Tell(new ApplyEntries(_core.CurrentTerm, _core.Now, _clients.Prepare(apply.Entries)));
+                _stateMachine.Queue.Tell(new ApplyEntries(_core.CurrentTerm, _core.Now, _requests.Pending.Commit(apply.Entries)));
                 break;
             case Serve serve:
-                _stateMachine.Tell(new ServeQueries(_core.CurrentTerm, serve.ReadIndex, _clients.TakeQueries(serve.Request)));
+                _stateMachine.Queue.Tell(new ServeQueries(_core.CurrentTerm, serve.ReadIndex, _requests.Pending.Serve(serve.Request)));
                 break;
-            case Reply reply when !_stop.EndTransfer(reply.Request):
-                _clients.Fail(reply.Request, reply.Failure);
+            case Reply reply:
+                _requests.Pending.Fail(reply.Request, reply.Failure);
                 break;
-            case Done done when !_stop.EndTransfer(done.Request):
-                _clients.Complete(done.Request);
+            case Done done:
+                _requests.Pending.Complete(done.Request);
                 break;
             case Forward forward:
-                _clients.Forward(forward.Request, forward.Leader);
+                _requests.Pending.Forward(forward.Request, forward.Leader);
                 break;
             case TakeSnapshot take:
                 _snapshots.Capture(take);
                 break;
             case RestoreSnapshot restore:
-                _stateMachine.Tell(new RestoreState(restore.Snapshot));
+                _stateMachine.Queue.Tell(new RestoreState(restore.Snapshot));
                 break;
             case SendSnapshotChunk chunk:
                 _snapshots.ReadChunk(chunk);
@@ -137,8 +109,6 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers, IEffectHa
             case RoleChanged changed:
                 ChangeRole(changed);
                 break;
-            case Reply or Done:
-                break;
             default:
                 throw new InvariantViolationException($"The shell does not know the effect {effect.GetType().Name}.");
         }
@@ -146,7 +116,7 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers, IEffectHa
 
     void IEffectHandler.EndStep()
     {
-        _clients.EndStep();
+        _requests.Pending.Flush();
         if (RaftMetrics.GaugesEnabled && _core.Diagnostics.MustPublish(_core.Now))
         {
             _core.Diagnostics.Publish(_core.Now, _core.Status(), _journal.Writer.PendingWrites, _journal.Writer.Waited);
@@ -163,7 +133,7 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers, IEffectHa
     protected override void PostStop()
     {
         _core.CancelRaftTimers();
-        _leadership.Stop();
+        _status.Leadership.Stop();
         _core.Diagnostics.Dispose();
         base.PostStop();
     }
@@ -252,8 +222,8 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers, IEffectHa
     {
         Command<EntriesApplied>(OnApplied);
         Command<GetStatus>(getStatus => _status.OnGetStatus(getStatus, Sender));
-        Command<ClientMessage>(message => _clients.RefuseAsStopping(message, Sender));
-        Command<WritesTakeTooLong>(_ => _stop.OnWritesTakeTooLong());
+        Command<ClientMessage>(message => _requests.OnMessage(message, Sender));
+        Command<WritesTakeTooLong>(_ => StopUnfinished());
         CommandAny(_ => { });
     }
 
@@ -272,26 +242,20 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers, IEffectHa
         Command<ISnapshotOutcome>(_snapshots.OnOutcome);
         Command<DeleteMessagesSuccess>(_ => _journal.Trimmer.OnTrimmed());
         Command<DeleteMessagesFailure>(_journal.Trimmer.OnNotTrimmed);
-        Command<ClientMessage>(message => _clients.RefuseAsStopping(message, Sender), _ => _stop.IsStopping);
-        Command<ProposeRequests>(requests => _clients.OnProposals(requests, Sender));
-        Command<QueryRequests>(requests => _clients.OnQueries(requests, Sender));
-        Command<SubmitRequests>(_ => _clients.Submit());
-        Command<TransferRequest>(request => _clients.OnTransfer(request, Sender));
+        Command<ClientMessage>(message => _requests.OnMessage(message, Sender));
+        Command<SubmitRequests>(_ => _requests.Submit());
         Command<EntriesApplied>(OnApplied);
-        Command<DecideRequest>(request => _clients.OnDecision(request, Sender));
-        Command<IMonitorMessage>(_clients.StateMachines.OnMessage);
-        Command<TimeEntryDue>(_ => _clients.Time.OnDue());
+        Command<IMonitorMessage>(_stateMachine.OnMessage);
         Command<GetStatus>(getStatus => _status.OnGetStatus(getStatus, Sender));
-        Command<ChangeMembersRequest>(request => _clients.OnMemberChange(request, Sender));
         Command<MemberProbe>(probe => _status.OnProbe(probe, Sender));
         Command<DescribeServer>(asked => Sender.Tell(_core.Describe(asked)));
-        Command<DiskMeasured>(_disk.OnMeasured);
-        Command<MeasureDisk>(_ => _disk.Measure());
-        Command<PrepareToStop>(_ => _stop.Begin());
-        Command<TransferEnded>(_ => _stop.FinishWrites());
-        Command<MemberProbeAnswer>(_clients.Members.OnProbeAnswer);
-        Command<ProbeAgain>(_clients.Members.OnProbeAgain);
-        Command<ReviewMembers>(review => _clients.Members.OnReview(review, Sender));
+        Command<DiskMeasured>(_journal.Disk.OnMeasured);
+        Command<MeasureDisk>(_ => _journal.Disk.Measure());
+        Command<PrepareToStop>(_ => BeginStop());
+        Command<TransferEnded>(_ => FinishWrites());
+        Command<MemberProbeAnswer>(_requests.Members.OnProbeAnswer);
+        Command<ProbeAgain>(_ => _requests.Members.OnProbeAgain());
+        Command<ReviewMembers>(review => _requests.Members.OnReview(review, Sender));
         Command<AskedLongEnough>(_ => _start.AskAgain());
         Command<Terminated>(_ => throw new InvalidOperationException("The state machine's actor has stopped."));
     }
@@ -300,30 +264,33 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers, IEffectHa
 
     private void OnApplied(EntriesApplied applied)
     {
-        _stateMachine.Applied(applied.UpTo);
-        _core.Step(new Applied(_core.Now, applied.UpTo));
-        _clients.NoteApplied(applied);
-        _leadership.OnApplied();
-        _clients.Time.Update();
-        _stop.ReportIfFinished();
+        _stateMachine.OnApplied(applied);
+        _status.Leadership.OnApplied();
+        ReportIfFinished();
     }
 
-    private void BecomeReady()
+    private void Enter(StartPhase phase)
     {
+        if (phase != StartPhase.Ready)
+        {
+            Become(phase == StartPhase.Opening ? Opening : (Action)Asking);
+            return;
+        }
+
         Become(Follower);
         Context.System.EventStream.Subscribe(Self, typeof(ConnectionEnded));
         _start.Start();
-        _clients.StateMachines.Start();
-        _disk.Measure();
+        _stateMachine.Start();
+        _journal.Disk.Measure();
         _journal.Trimmer.Resume(_journal.Replay.FirstRecord);
         Stash.UnstashAll();
     }
 
     private void ChangeRole(RoleChanged changed)
     {
-        _leadership.OnRoleChanged(changed);
-        _clients.OnRoleChanged();
-        if (_stop.IsFinishing)
+        _status.Leadership.OnRoleChanged(changed);
+        _stateMachine.OnRoleChanged();
+        if (_isFinishing)
         {
             return;
         }
@@ -338,20 +305,51 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers, IEffectHa
         });
     }
 
-    private ServerJournal OpenJournal(RaftSettings settings, FailureReporter failures, RaftServerLogger log)
+    private void BeginStop()
     {
-        var port = new JournalPort(
-            () => LastSequenceNr,
-            (events, written) => PersistAllAsync(events, written),
-            (record, written) => PersistAsync(record, written),
-            DeleteMessages);
-        var identity = new JournalIdentity(settings);
-        var extent = new JournalExtent();
-        var writer = new JournalWriter(port, extent, _core, () => _stop.ReportIfFinished());
-        return new ServerJournal(
-            identity,
-            new JournalReplay(settings, port, identity, extent, failures),
-            writer,
-            new JournalTrimmer(port, writer, identity, extent, _core, log));
+        if (_requests.IsClosed)
+        {
+            return;
+        }
+
+        _core.Log.StopsOnPurpose(_core.CurrentTerm);
+        _requests.Close();
+        if (_core.Role != RaftRole.Leader)
+        {
+            FinishWrites();
+            return;
+        }
+
+        // A message, so that the stop continues after the remaining effects of the step, which may include writes.
+        var transfer = _requests.Pending.Add(new OwnRequest(_ => Self.Tell(new TransferEnded())));
+        Timers.StartSingleTimer(nameof(PrepareToStop), new TransferEnded(), 2 * _options.ElectionTimeoutMax);
+        _core.Step(new TransferLeadership(_core.Now, transfer, Target: null, Forwarded: true));
     }
+
+    /// <summary>A persistent actor that is simply stopped loses every write queued after the one in flight.</summary>
+    private void FinishWrites()
+    {
+        _isFinishing = true;
+        Timers.StartSingleTimer(nameof(PrepareToStop), new WritesTakeTooLong(), _options.MaxWriteStall);
+        Become(Finishing);
+        ReportIfFinished();
+    }
+
+    private void ReportIfFinished()
+    {
+        if (_isFinishing && _journal.Writer.PendingWrites == 0 && _core.LastApplied == _core.CommitIndex)
+        {
+            Context.Parent.Tell(ReadyToStop.Instance);
+        }
+    }
+
+    private void StopUnfinished()
+    {
+        _core.Log.StopsUnfinished(_core.CurrentTerm, _journal.Writer.PendingWrites, _options.MaxWriteStall);
+        Context.Parent.Tell(ReadyToStop.Instance);
+    }
+
+    private sealed record TransferEnded;
+
+    private sealed record WritesTakeTooLong;
 }

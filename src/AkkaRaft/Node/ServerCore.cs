@@ -1,33 +1,40 @@
 using Akka.Actor;
+using Akka.Event;
 
 namespace AkkaRaft.Node;
 
 /// <summary>Feeds inputs to the core one at a time and passes its effects to the handler.</summary>
-internal sealed class ServerCore(
-    ServerId id,
-    IActorRef self,
-    IScheduler scheduler,
-    Func<ITimerScheduler> timers,
-    ServerTimers raftTimers,
-    Func<Term> recoveredTerm,
-    FailureReporter failures,
-    ServerDiagnostics diagnostics,
-    IEffectHandler effects) : IServerPort
+internal sealed class ServerCore
 {
+    private readonly IEffectHandler _actor;
+    private readonly IScheduler _scheduler;
+    private readonly ServerTimers _raftTimers;
     private RaftServer? _server;
-    private long _lastRequest;
 
-    public ServerId Id => id;
+    public ServerCore(IActorContext context, RaftSettings settings, IEffectHandler actor)
+    {
+        (Id, Self, _actor, _scheduler) = (settings.ServerId, context.Self, actor, settings.SchedulerOf(context.System));
+        Log = new RaftServerLogger(context.GetLogger(), settings.ClusterId, Id);
+        Diagnostics = new ServerDiagnostics(settings.ClusterId, Id, settings.Protocol.MaxWriteStall);
+        Failures = new FailureReporter(context.Parent, this);
+        _raftTimers = new ServerTimers(_scheduler, Self, new PauseWatch(Log, settings.Protocol.ElectionTimeoutMin / 2));
+    }
 
-    public FailureReporter Failures => failures;
+    public ServerId Id { get; }
 
-    public IActorRef Self => self;
+    public IActorRef Self { get; }
 
-    public ServerDiagnostics Diagnostics => diagnostics;
+    public RaftServerLogger Log { get; }
 
-    public TimeSpan Now => scheduler.HighResMonotonicClock;
+    public ServerDiagnostics Diagnostics { get; }
 
-    public Term CurrentTerm => _server?.CurrentTerm ?? recoveredTerm();
+    public FailureReporter Failures { get; }
+
+    public TimeSpan Now => _scheduler.HighResMonotonicClock;
+
+    public Term ReplayedTerm { private get; set; }
+
+    public Term CurrentTerm => _server?.CurrentTerm ?? ReplayedTerm;
 
     public RaftRole Role => Server.Role;
 
@@ -57,8 +64,6 @@ internal sealed class ServerCore(
 
     public ServerPicture Describe(DescribeServer asked) => ServerPicture.Of(Server, Now, asked.Entries);
 
-    public RequestId NextRequest() => new(++_lastRequest);
-
     public void Step(RaftInput input)
     {
         IReadOnlyList<RaftEffect> todo;
@@ -68,7 +73,7 @@ internal sealed class ServerCore(
         }
         catch (InvariantViolationException cause)
         {
-            failures.ReportFailure(cause.Message, cause);
+            Failures.ReportFailure(cause.Message, cause);
             throw;
         }
 
@@ -77,76 +82,34 @@ internal sealed class ServerCore(
             if (todo[i] is RoleChanged changed)
             {
                 RoleSince = Now;
-                diagnostics.RoleChanged(changed);
-                raftTimers.OnRoleChanged();
+                Diagnostics.RoleChanged(changed);
+                _raftTimers.OnRoleChanged();
             }
 
-            effects.Interpret(todo[i]);
+            _actor.Interpret(todo[i]);
         }
 
-        effects.EndStep();
+        _actor.EndStep();
     }
 
-    public void SetTimer(SetTimer timer) => raftTimers.Set(timer.Timer, timer.After);
+    public void SetTimer(SetTimer timer) => _raftTimers.Set(timer.Timer, timer.After);
 
     public void OnTimer(TimerTick tick)
     {
-        if (raftTimers.TakesCurrent(tick, CurrentTerm))
+        if (_raftTimers.TakesCurrent(tick, CurrentTerm))
         {
             Step(new TimerElapsed(Now, tick.Timer));
         }
     }
 
-    public void CancelRaftTimers() => raftTimers.CancelAll();
+    public void CancelRaftTimers() => _raftTimers.CancelAll();
 
-    public void StartTimer(object key, object message, TimeSpan after) => timers().StartSingleTimer(key, message, after);
+    public void StartTimer(object key, object message, TimeSpan after) => _actor.Timers.StartSingleTimer(key, message, after);
 
-    public void CancelTimer(object key) => timers().Cancel(key);
+    public void CancelTimer(object key) => _actor.Timers.Cancel(key);
 }
 
-/// <summary>Gives the collaborators of the server's actor access to the core.</summary>
-internal interface IServerPort
-{
-    IActorRef Self { get; }
-
-    ServerDiagnostics Diagnostics { get; }
-
-    /// <summary>Monotonic time.</summary>
-    TimeSpan Now { get; }
-
-    Term CurrentTerm { get; }
-
-    RaftRole Role { get; }
-
-    TimeSpan RoleSince { get; }
-
-    ServerId? Leader { get; }
-
-    ClusterConfiguration Configuration { get; }
-
-    LogIndex LastLogIndex { get; }
-
-    LogIndex CommitIndex { get; }
-
-    LogIndex LastApplied { get; }
-
-    /// <summary>Identifies the cluster's history; 0 if the server has none.</summary>
-    long History { get; }
-
-    ProtocolStatus Status();
-
-    string? WhyNotFormWithout(IReadOnlyList<ServerId> absent);
-
-    RequestId NextRequest();
-
-    void Step(RaftInput input);
-
-    void StartTimer(object key, object message, TimeSpan after);
-
-    void CancelTimer(object key);
-}
-
-internal interface IEffectHandler
+internal interface IEffectHandler : IWithTimers
 {
     void Interpret(RaftEffect effect);
 

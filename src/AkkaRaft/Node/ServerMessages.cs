@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Akka.Actor;
 
 namespace AkkaRaft.Node;
@@ -31,22 +30,7 @@ internal sealed class ReadyToStop
     public static readonly ReadyToStop Instance = new();
 }
 
-/// <summary>Sent to self, so that a batch includes all requests that are already in the mailbox.</summary>
-internal sealed class SubmitRequests
-{
-    public static readonly SubmitRequests Instance = new();
-}
-
 internal sealed record TimerTick(RaftTimer Timer, long Generation);
-
-internal sealed record PendingProposal(IActorRef Client, ClientRequest Request, object? Decoded)
-{
-    public TimeSpan? SubmittedAt { get; init; }
-
-    public Activity? Span { get; init; }
-}
-
-internal readonly record struct PendingQuery(IActorRef Client, long Id, Payload Payload, int MaxAnswerBytes);
 
 internal sealed record ApplyEntries(Term Term, TimeSpan CommittedAt, IReadOnlyList<EntryToApply> Entries);
 
@@ -67,8 +51,6 @@ internal sealed record EntriesApplied(LogIndex UpTo, bool NeedsTime, int Session
 internal sealed record ServeQueries(Term Term, LogIndex ReadIndex, IReadOnlyList<PendingQuery> Queries);
 
 internal sealed record AddDigest(IActorRef Client, StatusAnswer Answer);
-
-internal sealed record PendingMemberChange(IActorRef Client, long Id, IReadOnlyList<MemberChange> Changes, bool Forwarded);
 
 internal sealed record StateBegins(ClusterConfiguration Configuration);
 

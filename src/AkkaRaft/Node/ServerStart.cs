@@ -4,14 +4,15 @@ namespace AkkaRaft.Node;
 
 /// <summary>Runs after the replay: opens the snapshots, creates the core and performs the start check.</summary>
 internal sealed class ServerStart(
+    IActorContext context,
     RaftSettings settings,
     ServerCore core,
     ServerJournal journal,
     PeerTransport peers,
     StateMachineFactory stateMachines,
-    RaftServerLogger log,
-    StartActors actors,
-    StartBehaviours behaviours)
+    IActorRef stateMachine,
+    IActorRef? snapshots,
+    Action<StartPhase> enter)
 {
     private const int HistoryChanceBits = 20;
 
@@ -22,9 +23,9 @@ internal sealed class ServerStart(
     {
         var replay = journal.Replay;
         replay.Complete();
-        if (actors.Snapshots is { } snapshots)
+        if (snapshots is not null)
         {
-            behaviours.Opening();
+            enter(StartPhase.Opening);
             snapshots.Tell(new OpenSnapshots([.. replay.State.Snapshots], JournalIsEmpty: replay.IsEmpty));
         }
         else if (replay.State.Snapshot is { } snapshot)
@@ -54,7 +55,7 @@ internal sealed class ServerStart(
                     $"{string.Join("; ", opened.Faults)}. The journal does not hold the entries that the snapshot covers.");
             }
 
-            log.FellBack(state.CurrentTerm, fault, state.Snapshot!);
+            core.Log.FellBack(state.CurrentTerm, fault, state.Snapshot!);
         }
 
         Begin(opened.Rules);
@@ -67,13 +68,13 @@ internal sealed class ServerStart(
         if (peers.StartCheck.IsAnsweredBy(OtherVoters))
         {
             core.CancelTimer(AskedLongEnough.Instance);
-            behaviours.Ready();
+            enter(StartPhase.Ready);
         }
     }
 
     public void OnAskedLongEnough()
     {
-        behaviours.Ready();
+        enter(StartPhase.Ready);
         AskAgain();
     }
 
@@ -91,25 +92,25 @@ internal sealed class ServerStart(
         core.Step(new Started(core.Now));
         if (settings.Join && !core.Configuration.Members.Any())
         {
-            log.WaitsToBeAdded(core.CurrentTerm);
+            core.Log.WaitsToBeAdded(core.CurrentTerm);
         }
     }
 
     public void OnJoined(Joined joined)
     {
-        log.Joined(core.CurrentTerm, joined.Configuration, joined.History);
-        actors.StateMachine.Tell(new StateBegins(joined.Configuration));
+        core.Log.Joined(core.CurrentTerm, joined.Configuration, joined.History);
+        stateMachine.Tell(new StateBegins(joined.Configuration));
     }
 
     public void Report(RaftEffect effect)
     {
         if (effect is FormationChanged formation)
         {
-            log.Waits(core.CurrentTerm, FormationText.Of(settings.ServerId, formation.Status));
+            core.Log.Waits(core.CurrentTerm, FormationText.Of(settings.ServerId, formation.Status));
         }
         else if (effect is OtherHistoryFound found)
         {
-            log.OtherHistory(core.CurrentTerm, found.Other, core.History);
+            core.Log.OtherHistory(core.CurrentTerm, found.Other, core.History);
         }
     }
 
@@ -124,15 +125,15 @@ internal sealed class ServerStart(
 
         if (state.IsEmpty)
         {
-            log.StartsWithoutData(state.CurrentTerm, settings.Join ? [] : settings.Members);
+            core.Log.StartsWithoutData(state.CurrentTerm, settings.Join ? [] : settings.Members);
         }
         else
         {
-            log.Starting(state.CurrentTerm, state.LastIndex, state.VotedFor, state.Snapshot);
-            actors.StateMachine.Tell(new StateBegins(state.Bootstrap ?? ClusterConfiguration.Empty));
+            core.Log.Starting(state.CurrentTerm, state.LastIndex, state.VotedFor, state.Snapshot);
+            stateMachine.Tell(new StateBegins(state.Bootstrap ?? ClusterConfiguration.Empty));
         }
 
-        var options = actors.Snapshots is null ? settings.Protocol with { SnapshotEntries = 0, SnapshotBytes = 0 } : settings.Protocol;
+        var options = snapshots is null ? settings.Protocol with { SnapshotEntries = 0, SnapshotBytes = 0 } : settings.Protocol;
         var onDisk = new Promise(state.CurrentTerm, state.LastIndex);
         peers.StartCheck = new StartCheck(settings.ServerId, UnixMilliseconds(), onDisk, state.IsEmpty);
         core.Open(new RaftServer(
@@ -151,13 +152,13 @@ internal sealed class ServerStart(
         }
 
         // Peers identify the server by its incarnation, so it must be durable before the first message is sent.
-        behaviours.Opening();
+        enter(StartPhase.Opening);
         journal.Writer.WriteOwner(journal.Identity.Record(), _ => BeginChecked());
     }
 
     private void BeginChecked()
     {
-        actors.Supervisor.Tell(new ServerStarted(core.CurrentTerm));
+        context.Parent.Tell(new ServerStarted(core.CurrentTerm));
         AskForPromises();
     }
 
@@ -165,11 +166,11 @@ internal sealed class ServerStart(
     {
         if (peers.StartCheck.IsAnsweredBy(OtherVoters))
         {
-            behaviours.Ready();
+            enter(StartPhase.Ready);
             return;
         }
 
-        behaviours.Asking();
+        enter(StartPhase.Asking);
         Ask(settings.Protocol.ElectionTimeoutMin);
     }
 
@@ -187,12 +188,15 @@ internal sealed class ServerStart(
     private long NewHistory() =>
         (UnixMilliseconds() << HistoryChanceBits) | (settings.NewId() & ((1 << HistoryChanceBits) - 1));
 
-    private long UnixMilliseconds() => actors.Scheduler.Now.ToUnixTimeMilliseconds();
+    private long UnixMilliseconds() => context.System.Scheduler.Now.ToUnixTimeMilliseconds();
 }
 
-internal sealed record StartActors(IActorRef Supervisor, IActorRef StateMachine, IActorRef? Snapshots, ITimeProvider Scheduler);
-
-internal sealed record StartBehaviours(Action Opening, Action Asking, Action Ready);
+internal enum StartPhase
+{
+    Opening,
+    Asking,
+    Ready,
+}
 
 internal sealed class AskedLongEnough
 {

@@ -4,18 +4,18 @@ namespace AkkaRaft.Node;
 
 internal sealed class StatusReporter(
     RaftSettings settings,
-    IServerPort server,
-    PeerDirectory directory,
-    MemberResponsiveness contact,
-    PeerTransport peers,
-    MessageFilter filter,
+    ServerCore server,
     ServerJournal journal,
+    PeerTransport peers,
+    StateMachineDriver stateMachine,
     SnapshotCoordinator snapshots,
-    DiskMonitor disk,
-    StateMachineQueue stateMachine,
-    StateMachineMonitor monitor,
-    PreviousFailure previous)
+    LeadershipFeed leadership,
+    string? lastFailure)
 {
+    private readonly TimeSpan _startedAt = server.Now;
+
+    public LeadershipAnnouncer Leadership { get; } = new(server, leadership);
+
     public void OnGetStatus(GetStatus getStatus, IActorRef client)
     {
         if (getStatus.WantedSnapshot > SnapshotIndexOf(server.Status()) && snapshots.TakesSnapshots)
@@ -24,10 +24,10 @@ internal sealed class StatusReporter(
         }
 
         var refusal = getStatus.FormWithout.Count > 0 ? FormWithout(getStatus.FormWithout) : null;
-        var answer = new StatusAnswer(getStatus.Id, monitor.AddTo(Collect())) { Refusal = refusal };
+        var answer = new StatusAnswer(getStatus.Id, stateMachine.AddTo(Collect())) { Refusal = refusal };
         if (getStatus.WithDigest)
         {
-            stateMachine.Tell(new AddDigest(client, answer));
+            stateMachine.Queue.Tell(new AddDigest(client, answer));
         }
         else
         {
@@ -73,11 +73,11 @@ internal sealed class StatusReporter(
             CommitIndex = server.CommitIndex,
             LastApplied = server.LastApplied,
             Leader = server.Leader,
-            Members = core.Formation is null ? directory.Members(server.Configuration) : settings.Members,
-            UnresponsiveMembers = contact.Unresponsive(),
-            LostMembers = contact.Lost(),
+            Members = core.Formation is null ? peers.Directory.Members() : settings.Members,
+            UnresponsiveMembers = peers.Directory.Unresponsive(),
+            LostMembers = peers.Directory.Lost(),
             PendingWrites = journal.Writer.PendingWrites,
-            DroppedMessages = filter.Dropped,
+            DroppedMessages = peers.Filter.Dropped,
             UnappliedEntries = core.UnappliedEntries,
             UnappliedBytes = core.UnappliedBytes,
             Learners = core.Configuration.Learners,
@@ -95,9 +95,9 @@ internal sealed class StatusReporter(
             LastIncludedIndex = core.LastIncludedIndex,
             SnapshotWork = snapshots.Work + journal.Trimmer.Work,
             LongestLeaderContactGap = server.Role == RaftRole.Leader ? TimeSpan.Zero : peers.LongestContactGap,
-            IsDiskFull = disk.IsFull,
-            FreeDiskBytes = disk.FreeBytes,
-            LastFailure = server.Now - previous.RestartedAt <= settings.RestartBackoffMax ? previous.Why : null,
+            IsDiskFull = journal.Disk.IsFull,
+            FreeDiskBytes = journal.Disk.FreeBytes,
+            LastFailure = server.Now - _startedAt <= settings.RestartBackoffMax ? lastFailure : null,
             Progress = [.. core.Members.Select(ProgressOf)],
         };
     }
@@ -111,5 +111,3 @@ internal sealed class StatusReporter(
         SnapshotBytes = member.Installing?.SizeBytes ?? 0,
     };
 }
-
-internal sealed record PreviousFailure(string? Why, TimeSpan RestartedAt);

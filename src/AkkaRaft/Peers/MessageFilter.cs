@@ -2,7 +2,7 @@ using Akka.Actor;
 
 namespace AkkaRaft.Peers;
 
-internal sealed class MessageFilter(RaftSettings settings, IServerPort server, PeerDirectory directory, RaftServerLogger log)
+internal sealed class MessageFilter(RaftSettings settings, ServerCore server, PeerDirectory directory)
 {
     public long Dropped { get; private set; }
 
@@ -25,7 +25,7 @@ internal sealed class MessageFilter(RaftSettings settings, IServerPort server, P
         Dropped++;
         if (long.IsPow2(Dropped))
         {
-            log.Dropped(server.CurrentTerm, why, Dropped);
+            server.Log.Dropped(server.CurrentTerm, why, Dropped);
         }
 
         return false;
@@ -53,7 +53,7 @@ internal sealed class MessageFilter(RaftSettings settings, IServerPort server, P
             return $"from {from} because the link to it is cut";
         }
 
-        return sender is null || directory.IsAt(from, server.Configuration, sender)
+        return sender is null || directory.IsAt(from, sender)
             ? null
             : $"that claims to be from {from} but came from {sender.Path}";
     }

@@ -7,10 +7,12 @@ namespace AkkaRaft.Peers;
 /// responsive peer is addressed by its sender reference, and a silent one by a selection: the remote side caches the actor that a path-only
 /// reference resolved to, even after that actor is replaced.
 /// </summary>
-internal sealed class PeerDirectory(
-    IActorContext context, RaftSettings settings, IMemberDiscovery discovery, Action<ServerId, TimeSpan?> report)
+internal sealed class PeerDirectory(IActorContext context, RaftSettings settings, ServerCore server, IMemberDiscovery discovery)
 {
     private static readonly TimeSpan ReportInterval = TimeSpan.FromMinutes(1);
+
+    /// <summary>Long enough to rule out a restart.</summary>
+    private static readonly TimeSpan LostAfter = TimeSpan.FromMinutes(1);
 
     /// <summary>Limits tracked non-members, because any sender can claim to be one.</summary>
     private const int MaxStrangers = 64;
@@ -20,16 +22,16 @@ internal sealed class PeerDirectory(
     private ClusterConfiguration? _known;
     private int _revision;
 
-    public string? AddressOf(ServerId id, ClusterConfiguration configuration) =>
-        discovery.AddressOf(id, configuration.Addresses.GetValueOrDefault(id));
+    public string? AddressOf(ServerId id) => discovery.AddressOf(id, server.Configuration.Addresses.GetValueOrDefault(id));
 
-    public void Tell(ServerId id, ClusterConfiguration configuration, object message, IActorRef sender, TimeSpan now)
+    public void Tell(ServerId id, object message, IActorRef sender)
     {
-        if (PeerOf(id, configuration) is not { } peer)
+        if (PeerOf(id) is not { } peer)
         {
             return;
         }
 
+        var now = server.Now;
         var target = peer.TargetAt(now - settings.Protocol.ElectionTimeoutMax);
         if (WantsAnswer(message) && target is not null && peer.Address is { } address)
         {
@@ -37,7 +39,7 @@ internal sealed class PeerDirectory(
             if (peer.Watch.UnresponsiveFor >= settings.ReconnectAfter && !(now - peer.ReportedAt < ReportInterval))
             {
                 peer.ReportedAt = now;
-                report(id, peer.Watch.UnresponsiveFor);
+                server.Log.Responds(server.CurrentTerm, id, peer.Watch.UnresponsiveFor);
             }
         }
 
@@ -46,52 +48,59 @@ internal sealed class PeerDirectory(
 
     public bool IsUnheard(ServerId id) => _peers.TryGetValue(id, out var peer) && peer.Watch.IsUnheard;
 
-    public bool IsAt(ServerId id, ClusterConfiguration configuration, IActorRef sender)
+    public bool IsAt(ServerId id, IActorRef sender)
     {
-        var expected = PeerOf(id, configuration)?.Address;
-        return expected is null || !expected.HasGlobalScope || expected == sender.Path.Address || !configuration.IsMember(id);
+        var expected = PeerOf(id)?.Address;
+        return expected is null || !expected.HasGlobalScope || expected == sender.Path.Address || !server.Configuration.IsMember(id);
     }
 
-    public bool IsOn(ServerId id, ClusterConfiguration configuration, Address node) => PeerOf(id, configuration)?.Address == node;
+    public bool IsOn(ServerId id, Address node) => PeerOf(id)?.Address == node;
 
     /// <summary>Replies to a non-member go to the sender: the entry that adds it may not have arrived yet.</summary>
-    public void RecordContact(ServerId id, ClusterConfiguration configuration, IActorRef sender, bool reportsNoReplies, TimeSpan now)
+    public void RecordContact(ServerId id, IActorRef sender, bool reportsNoReplies)
     {
         if (reportsNoReplies)
         {
             _associations.RenewUnanswered(sender.Path.Address, settings.ReconnectAfter);
         }
 
-        var peer = PeerOf(id, configuration);
+        var peer = PeerOf(id);
         if (peer is null)
         {
-            ForgetStrangers(configuration);
+            ForgetStrangers();
             peer = _peers[id] = new Peer(null, null, null, settings.ReconnectAfter);
         }
 
-        peer.RecordContact(sender, now);
+        peer.RecordContact(sender, server.Now);
         if (peer.ReportedAt is not null)
         {
             peer.ReportedAt = null;
-            report(id, null);
+            server.Log.Responds(server.CurrentTerm, id, null);
         }
     }
 
-    public IReadOnlyList<ServerId> UnresponsiveSince(TimeSpan time, ClusterConfiguration configuration) =>
+    /// <summary>Always empty on a follower, which sends no requests to other members.</summary>
+    public IReadOnlyList<ServerId> Unresponsive() =>
+        server.Role == RaftRole.Follower ? [] : UnresponsiveSince(server.Now - (2 * settings.Protocol.ElectionTimeoutMax));
+
+    public IReadOnlyList<ServerId> Lost() =>
+        server.Role == RaftRole.Leader && server.Now - server.RoleSince >= LostAfter ? UnresponsiveSince(server.Now - LostAfter) : [];
+
+    public IReadOnlyList<RaftMember> Members() =>
+        [.. server.Configuration.Members.Select(member => new RaftMember(member, AddressOf(member) ?? ""))];
+
+    private IReadOnlyList<ServerId> UnresponsiveSince(TimeSpan time) =>
     [
-        .. configuration.Members.Where(
-            member => member != settings.ServerId && (PeerOf(member, configuration)?.LastContact ?? TimeSpan.MinValue) < time),
+        .. server.Configuration.Members.Where(
+            member => member != settings.ServerId && (PeerOf(member)?.LastContact ?? TimeSpan.MinValue) < time),
     ];
 
-    public IReadOnlyList<RaftMember> Members(ClusterConfiguration configuration) =>
-        [.. configuration.Members.Select(member => new RaftMember(member, AddressOf(member, configuration) ?? ""))];
-
-    private Peer? PeerOf(ServerId id, ClusterConfiguration configuration)
+    private Peer? PeerOf(ServerId id)
     {
-        if (!ReferenceEquals(configuration, _known) || discovery.Revision != _revision)
+        if (!ReferenceEquals(server.Configuration, _known) || discovery.Revision != _revision)
         {
-            (_known, _revision) = (configuration, discovery.Revision);
-            ForgetMoved(configuration);
+            (_known, _revision) = (server.Configuration, discovery.Revision);
+            ForgetMoved();
         }
 
         if (_peers.TryGetValue(id, out var known))
@@ -99,7 +108,7 @@ internal sealed class PeerDirectory(
             return known;
         }
 
-        if (AddressOf(id, configuration) is not { } address)
+        if (AddressOf(id) is not { } address)
         {
             return null;
         }
@@ -118,20 +127,20 @@ internal sealed class PeerDirectory(
     private static bool WantsAnswer(object message) =>
         message is PeerMessage { Message: AppendEntries or InstallSnapshot or PreVote or RequestVote };
 
-    private void ForgetMoved(ClusterConfiguration configuration)
+    private void ForgetMoved()
     {
         foreach (var (id, peer) in _peers)
         {
-            if (AddressOf(id, configuration) is { } address && address != peer.Where)
+            if (AddressOf(id) is { } address && address != peer.Where)
             {
                 _peers.Remove(id);
             }
         }
     }
 
-    private void ForgetStrangers(ClusterConfiguration configuration)
+    private void ForgetStrangers()
     {
-        var strangers = _peers.Where(pair => !configuration.IsMember(pair.Key)).ToList();
+        var strangers = _peers.Where(pair => !server.Configuration.IsMember(pair.Key)).ToList();
         if (strangers.Count >= MaxStrangers)
         {
             _peers.Remove(strangers.MinBy(pair => pair.Value.LastContact).Key);

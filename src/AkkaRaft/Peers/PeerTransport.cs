@@ -3,21 +3,16 @@ using Akka.Event;
 
 namespace AkkaRaft.Peers;
 
-internal sealed class PeerTransport(
-    RaftSettings settings,
-    IServerPort server,
-    PeerDirectory directory,
-    MessageFilter filter,
-    JournalIdentity identity,
-    FailureReporter failures,
-    RaftServerLogger log)
+internal sealed class PeerTransport(RaftSettings settings, ServerCore server, PeerDirectory directory, JournalIdentity identity)
 {
     private readonly LeaderContact _leaderContact = new();
     private StartCheck? _startCheck;
     private (ServerId Leader, Term Term)? _lost;
     private PeerMessage? _heldVoteRequest;
 
-    public ServerId Id => settings.ServerId;
+    public PeerDirectory Directory => directory;
+
+    public MessageFilter Filter { get; } = new(settings, server, directory);
 
     public TimeSpan LongestContactGap => _leaderContact.LongestGap;
 
@@ -40,7 +35,7 @@ internal sealed class PeerTransport(
         server.Diagnostics.Sent(message);
         settings.Control?.Sent(message);
         CrashPoint.Reached(CrashPoint.BeforeSend);
-        directory.Tell(message.To, server.Configuration, peerMessage, server.Self, server.Now);
+        directory.Tell(message.To, peerMessage, server.Self);
         CrashPoint.Reached(CrashPoint.AfterSend);
     }
 
@@ -69,12 +64,12 @@ internal sealed class PeerTransport(
 
     public void OnConnectionEnded(ConnectionEnded ended)
     {
-        if (server.Leader is { } leader && leader != Id && directory.IsOn(leader, server.Configuration, ended.Node))
+        if (server.Leader is { } leader && leader != server.Id && directory.IsOn(leader, ended.Node))
         {
             if (_lost != (leader, server.CurrentTerm))
             {
                 // Akka.Remote reports a disconnect more than once.
-                log.LosesLeader(server.CurrentTerm, leader);
+                server.Log.LosesLeader(server.CurrentTerm, leader);
                 _lost = (leader, server.CurrentTerm);
             }
 
@@ -86,12 +81,12 @@ internal sealed class PeerTransport(
     {
         var message = peerMessage.Message;
         if (settings.Control?.Delays(peerMessage, sender, server.Self) == true
-            || !filter.AcceptsFrom(peerMessage, sender, MayComeFromStranger(message)))
+            || !Filter.AcceptsFrom(peerMessage, sender, MayComeFromStranger(message)))
         {
             return false;
         }
 
-        directory.RecordContact(message.From, server.Configuration, sender, peerMessage.IsUnheard, server.Now);
+        directory.RecordContact(message.From, sender, peerMessage.IsUnheard);
         return PassesStartCheck(peerMessage, sender);
     }
 
@@ -108,7 +103,7 @@ internal sealed class PeerTransport(
         var reception = StartCheck.Receive(peerMessage.Message, peerMessage.Incarnation, peerMessage.Start);
         if (reception.Proof is { } proof)
         {
-            failures.Refuse(
+            server.Failures.Refuse(
                 "akka-raft.journal-plugin-id",
                 $"'{settings.JournalPluginId}'",
                 $"{proof}. The data directory is an outdated copy. Restore the latest one. If there is none, move this one"

@@ -1,10 +1,10 @@
 namespace AkkaRaft.Requests;
 
-internal sealed class MemberInspection(RequestId request, IReadOnlyDictionary<long, RaftMember> candidates, TimeSpan deadline)
+internal sealed class MemberInspection(PendingMemberChange change, IReadOnlyDictionary<long, RaftMember> candidates, TimeSpan deadline)
 {
     private readonly Dictionary<ServerId, MemberProbeAnswer> _answers = [];
 
-    public RequestId Request => request;
+    public PendingMemberChange Change => change;
 
     public TimeSpan Deadline => deadline;
 

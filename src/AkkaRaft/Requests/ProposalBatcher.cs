@@ -4,11 +4,9 @@ using Akka.Actor;
 namespace AkkaRaft.Requests;
 
 /// <summary>Batches the proposals in the mailbox into one input, one write and one replication round.</summary>
-internal sealed class ProposalBatcher(
-    RaftSettings settings, IServerPort server, ProposalValidator validator, ClientReplies replies, RequestForwarder forwarder)
+internal sealed class ProposalBatcher(RaftSettings settings, ServerCore server, ProposalValidator validator, PendingRequests pending)
 {
     private readonly List<(IActorRef Client, ClientRequest Request, bool Forwarded)> _batch = [];
-    private readonly Dictionary<RequestId, PendingProposal> _pending = [];
 
     public int Add(ProposeRequests requests, IActorRef client)
     {
@@ -36,13 +34,12 @@ internal sealed class ProposalBatcher(
             if (validator.WhyRejected(request, out var decoded) is var (reason, detail))
             {
                 server.Diagnostics.Rejected(reason);
-                replies.Refuse(client, request.Id, reason, detail);
+                pending.Refuse(client, request.Id, reason, detail);
                 continue;
             }
 
-            var id = server.NextRequest();
             var span = StartSpan(request, ref traces);
-            _pending.Add(id, new PendingProposal(client, request, decoded) { SubmittedAt = now, Span = span });
+            var id = pending.Add(new PendingProposal(client, request, decoded) { SubmittedAt = now, Span = span });
             proposals.Add(new Proposal(id, EntryOf(request), forwarded));
         }
 
@@ -57,27 +54,6 @@ internal sealed class ProposalBatcher(
         {
             server.Diagnostics.Traces.End(server.LastLogIndex);
         }
-    }
-
-    public void Propose(EntryPayload payload, IActorRef client, long request)
-    {
-        var id = server.NextRequest();
-        _pending.Add(id, new PendingProposal(client, new ClientRequest(request, Payload.None), null));
-        server.Step(new Propose(server.Now, [new Proposal(id, payload, Forwarded: true)]));
-    }
-
-    public PendingProposal? Remove(RequestId id) => _pending.Remove(id, out var proposal) ? proposal : null;
-
-    public bool Forward(RequestId id, ServerId leader)
-    {
-        if (Remove(id) is not { } proposal)
-        {
-            return false;
-        }
-
-        RaftTracing.End(proposal.Span, "forwarded");
-        forwarder.AddProposal(leader, proposal.Client, proposal.Request);
-        return true;
     }
 
     private Activity? StartSpan(ClientRequest request, ref List<ActivityContext>? traces)

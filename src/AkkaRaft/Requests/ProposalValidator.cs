@@ -3,7 +3,7 @@ using System.Runtime.Serialization;
 namespace AkkaRaft.Requests;
 
 /// <summary>Keeps commands that cannot be applied out of the leader's log.</summary>
-internal sealed class ProposalValidator(RaftSettings settings, IServerPort server, StateMachineFactory stateMachines, StateReports reports)
+internal sealed class ProposalValidator(RaftSettings settings, ServerCore server, StateMachineFactory stateMachines, StateReports reports)
 {
     /// <summary>Returns null for oversized proposals and on followers: the core rejects or forwards those.</summary>
     public (RejectionReason Reason, string? Detail)? WhyRejected(ClientRequest request, out object? decoded)
@@ -50,7 +50,7 @@ internal sealed class ProposalValidator(RaftSettings settings, IServerPort serve
 
         // The first commands of a new cluster wait for the latest rules, and a new leader must first find out which rules are active.
         var (required, active) = (stateMachines.RulesFor(command), reports.Applied.Rules);
-        var isNew = reports.Applied.LastCommand == LogIndex.Zero && server.Now - server.RoleSince < StateMachineMonitor.Interval;
+        var isNew = reports.Applied.LastCommand == LogIndex.Zero && server.Now - server.RoleSince < StateMachineDriver.Interval;
         if ((isNew && settings.ActivateRules && stateMachines.LatestRules > active) || (required > active && !reports.IsCurrent))
         {
             return (RejectionReason.LeaderNotReady, null);

@@ -11,7 +11,7 @@ internal sealed class PublicRequests(
     private static readonly TimeSpan FactsTimeout = TimeSpan.FromMilliseconds(500);
 
     private readonly PublicRequestEncoder _encoder = new(codec, settings.Protocol.MaxCommandBytes, settings.MaxAnswerBytes);
-    private readonly Dictionary<long, PendingRequest> _pending = [];
+    private readonly Dictionary<long, PendingAsk> _pending = [];
 
     // Any sender could forge an answer, so ids start at a random number that cannot be guessed.
     private long _lastId = BitConverter.ToInt64(RandomNumberGenerator.GetBytes(8)) >>> 2;
@@ -24,7 +24,7 @@ internal sealed class PublicRequests(
 
     public void OnRequest(PublicRequest request, IActorRef asker)
     {
-        var pending = new PendingRequest(request, asker, clock(), clock() + settings.RequestTimeout);
+        var pending = new PendingAsk(request, asker, clock(), clock() + settings.RequestTimeout);
         if (_pending.Count >= settings.MaxPendingRequests)
         {
             Refuse(
@@ -170,7 +170,7 @@ internal sealed class PublicRequests(
             : new QueryRequests(null, [client]) { ClusterId = settings.ClusterId, Consistency = request.Consistency };
     }
 
-    private void Ask(PendingRequest pending, Func<long, IRaftWireMessage> message)
+    private void Ask(PendingAsk pending, Func<long, IRaftWireMessage> message)
     {
         var id = ++_lastId;
         _pending.Add(id, pending);
@@ -188,7 +188,7 @@ internal sealed class PublicRequests(
         }
     }
 
-    private void OnAnswer(Answers answers, Answer answer, PendingRequest pending)
+    private void OnAnswer(Answers answers, Answer answer, PendingAsk pending)
     {
         var isQuery = pending.Request.Kind == PublicRequestKind.Query;
         switch (answer)
@@ -209,7 +209,7 @@ internal sealed class PublicRequests(
         }
     }
 
-    private void Succeed(PendingRequest pending, ResultAnswer answer, RequestFacts facts)
+    private void Succeed(PendingAsk pending, ResultAnswer answer, RequestFacts facts)
     {
         object? result = null;
         string? noResult = null;
@@ -233,7 +233,7 @@ internal sealed class PublicRequests(
         pending.Asker.Tell(reply, self);
     }
 
-    private void Fail(PendingRequest pending, ServerId server, FailureAnswer answer)
+    private void Fail(PendingAsk pending, ServerId server, FailureAnswer answer)
     {
         var (failure, elapsed) = (answer.Failure, clock() - pending.AskedAt);
         var facts = new RequestFacts(server, failure.Term, failure.Leader, Names(answer.UnresponsiveMembers), elapsed);
@@ -248,7 +248,7 @@ internal sealed class PublicRequests(
         }
     }
 
-    private void End(PendingRequest pending, RequestFacts facts, string? leaderAddress)
+    private void End(PendingAsk pending, RequestFacts facts, string? leaderAddress)
     {
         if (pending.Ending!.Value.Refusal is { } refusal)
         {
@@ -261,7 +261,7 @@ internal sealed class PublicRequests(
     }
 
     private void Refuse(
-        PendingRequest pending, RejectionReason reason, string? detail, RequestFacts facts, string? leaderAddress = null)
+        PendingAsk pending, RejectionReason reason, string? detail, RequestFacts facts, string? leaderAddress = null)
     {
         var rejected = new Rejected(facts.Term, facts.Leader, reason) { Detail = detail };
         var words = RejectionText.Of(rejected, facts.Server ?? settings.ServerId);
@@ -273,7 +273,7 @@ internal sealed class PublicRequests(
             self);
     }
 
-    private void Doubt(PendingRequest pending, IndeterminateReason reason, string why, RequestFacts facts, string? leaderAddress) =>
+    private void Doubt(PendingAsk pending, IndeterminateReason reason, string why, RequestFacts facts, string? leaderAddress) =>
         pending.Asker.Tell(
             pending.Request.Kind == PublicRequestKind.Query
                 ? QueryFailed(why, facts) with { LeaderAddress = leaderAddress }
@@ -286,9 +286,9 @@ internal sealed class PublicRequests(
     private static Raft.QueryFailed QueryFailed(string why, RequestFacts facts) =>
         new(null, $"The query failed: {why} ({facts}).", facts);
 
-    private RequestFacts Unknown(PendingRequest pending) => new(settings.ServerId, Term.Zero, null, [], clock() - pending.AskedAt);
+    private RequestFacts Unknown(PendingAsk pending) => new(settings.ServerId, Term.Zero, null, [], clock() - pending.AskedAt);
 
-    private sealed class PendingRequest(PublicRequest request, IActorRef asker, TimeSpan askedAt, TimeSpan deadline)
+    private sealed class PendingAsk(PublicRequest request, IActorRef asker, TimeSpan askedAt, TimeSpan deadline)
     {
         public PublicRequest Request => request;
 

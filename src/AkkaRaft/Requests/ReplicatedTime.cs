@@ -4,19 +4,18 @@ namespace AkkaRaft.Requests;
 /// Proposes time entries, one at a time, while sessions or the state machine need them. Only time that passes during this server's
 /// leadership counts.
 /// </summary>
-internal sealed class ReplicatedTime(RaftSettings settings, IServerPort server)
+internal sealed class ReplicatedTime(RaftSettings settings, ServerCore server, PendingRequests pending)
 {
     private bool _isNeeded;
     private bool _timerIsSet;
     private TimeSpan? _proposedUpTo;
-    private (RequestId Id, TimeSpan From)? _pending;
+    private bool _isPending;
 
     public void OnRoleChanged() => _proposedUpTo = null;
 
-    public void NoteNeed(bool isNeeded) => _isNeeded = isNeeded;
-
-    public void Update()
+    public void Update(bool isNeeded)
     {
+        _isNeeded = isNeeded;
         if (!_isNeeded || server.Role != RaftRole.Leader)
         {
             _proposedUpTo = null;
@@ -34,38 +33,30 @@ internal sealed class ReplicatedTime(RaftSettings settings, IServerPort server)
     public void OnDue()
     {
         _timerIsSet = false;
-        Update();
-        if (_proposedUpTo is not { } from || _pending is not null)
+        Update(_isNeeded);
+        if (_proposedUpTo is not { } from || _isPending)
         {
             return;
         }
 
-        var id = server.NextRequest();
+        var id = pending.Add(new OwnRequest(failure => OnEnded(from, failure)));
         var now = server.Now;
-        _pending = (id, from);
-        _proposedUpTo = now;
-        server.Step(new Propose(server.Now, [new Proposal(id, new TimeEntry(now - from), Forwarded: true)]));
+        (_isPending, _proposedUpTo) = (true, now);
+        server.Step(new Propose(now, [new Proposal(id, new TimeEntry(now - from), Forwarded: true)]));
     }
 
-    /// <summary>Returns false for any other request. If the entry was never appended, the next one includes its time.</summary>
-    public bool End(RequestId id, bool entered)
+    /// <summary>If the entry was never appended, the next one includes its time.</summary>
+    private void OnEnded(TimeSpan from, RequestFailure? failure)
     {
-        if (_pending is not { } pending || pending.Id != id)
+        _isPending = false;
+        if (failure is Rejected && _proposedUpTo is not null)
         {
-            return false;
+            _proposedUpTo = from;
         }
-
-        if (!entered && _proposedUpTo is not null)
-        {
-            _proposedUpTo = pending.From;
-        }
-
-        _pending = null;
-        return true;
     }
 }
 
-internal sealed class TimeEntryDue
+internal sealed class TimeEntryDue : IMonitorMessage
 {
     public static readonly TimeEntryDue Instance = new();
 }

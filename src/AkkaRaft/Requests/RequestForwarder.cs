@@ -2,7 +2,7 @@ using Akka.Actor;
 
 namespace AkkaRaft.Requests;
 
-internal sealed class RequestForwarder(RaftSettings settings, IServerPort server, PeerDirectory directory)
+internal sealed class RequestForwarder(RaftSettings settings, PeerDirectory directory)
 {
     private readonly Dictionary<(ServerId Leader, IActorRef Client), Batch> _batches = [];
 
@@ -10,10 +10,10 @@ internal sealed class RequestForwarder(RaftSettings settings, IServerPort server
 
     public void AddQuery(ServerId leader, IActorRef client, ClientRequest request) => BatchOf(leader, client).Queries.Add(request);
 
-    public void Forward(ServerId leader, IActorRef client, Func<Forwarding, ClientMessage> request) =>
-        directory.Tell(leader, server.Configuration, request(To(leader)), client, server.Now);
+    public void Forward(ServerId leader, IActorRef client, ClientMessage request) =>
+        directory.Tell(leader, request with { Forwarding = new Forwarding(settings.ClusterId, settings.ServerId, leader) }, client);
 
-    public void EndStep()
+    public void Flush()
     {
         if (_batches.Count == 0)
         {
@@ -25,19 +25,17 @@ internal sealed class RequestForwarder(RaftSettings settings, IServerPort server
         {
             foreach (var batch in RequestBatches.Cut(proposals, maxRequests, maxBytes))
             {
-                Forward(leader, client, forwarding => new ProposeRequests(forwarding, batch));
+                Forward(leader, client, new ProposeRequests(null, batch));
             }
 
             foreach (var batch in RequestBatches.Cut(queries, maxRequests, maxBytes))
             {
-                Forward(leader, client, forwarding => new QueryRequests(forwarding, batch));
+                Forward(leader, client, new QueryRequests(null, batch));
             }
         }
 
         _batches.Clear();
     }
-
-    private Forwarding To(ServerId leader) => new(settings.ClusterId, settings.ServerId, leader);
 
     private Batch BatchOf(ServerId leader, IActorRef client)
     {

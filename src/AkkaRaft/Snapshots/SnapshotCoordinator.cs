@@ -4,16 +4,28 @@ namespace AkkaRaft.Snapshots;
 
 /// <summary>Connects the core to the actors that capture, write and read snapshots.</summary>
 internal sealed class SnapshotCoordinator(
-    IServerPort server, PeerTransport peers, IActorRef stateMachine, IActorRef? store, SnapshotInWriting inWriting, RaftServerLogger log)
+    ServerCore server, PeerTransport peers, IActorRef stateMachine, IActorRef? store, SnapshotInWriting inWriting)
 {
     private long _failedChunks;
 
     /// <summary>The number of unanswered requests.</summary>
     public int Work { get; private set; }
 
+    public IActorRef? StoreActor => store;
+
     public bool TakesSnapshots => store is not null;
 
     public long? WrittenBytes => inWriting.WrittenBytes;
+
+    public static SnapshotCoordinator Start(
+        IActorContext context, RaftSettings settings, ServerCore server, PeerTransport peers, IActorRef stateMachine)
+    {
+        var inWriting = new SnapshotInWriting();
+        var store = settings.SnapshotDirectory.Length > 0
+            ? context.ActorOf(SnapshotStoreActor.PropsOf(settings, inWriting), "snapshots")
+            : null;
+        return new SnapshotCoordinator(server, peers, stateMachine, store, inWriting);
+    }
 
     public void Capture(TakeSnapshot take) => Ask(stateMachine, new CaptureState(take.AtLeast, store!));
 
@@ -47,15 +59,15 @@ internal sealed class SnapshotCoordinator(
         {
             case SnapshotWritten written:
                 server.Diagnostics.SnapshotTaken(written.Snapshot, written.Took);
-                log.SnapshotTaken(server.CurrentTerm, written.Snapshot, written.Took);
+                server.Log.SnapshotTaken(server.CurrentTerm, written.Snapshot, written.Took);
                 server.Step(new SnapshotTaken(server.Now, written.Snapshot));
                 break;
             case SnapshotNotWritten unwritten:
-                log.SnapshotFailed(server.CurrentTerm, unwritten.Why);
+                server.Log.SnapshotFailed(server.CurrentTerm, unwritten.Why);
                 server.Step(new SnapshotFailed(server.Now));
                 break;
             case StateNotCaptured:
-                log.CannotSnapshot(server.CurrentTerm);
+                server.Log.CannotSnapshot(server.CurrentTerm);
                 break;
             case ChunkRead read:
                 SendChunk(read);
@@ -69,7 +81,7 @@ internal sealed class SnapshotCoordinator(
                 break;
             case SnapshotStored stored:
                 server.Diagnostics.SnapshotReceived(stored.Snapshot, server.Now);
-                log.SnapshotReceived(server.CurrentTerm, stored.Snapshot, server.Leader);
+                server.Log.SnapshotReceived(server.CurrentTerm, stored.Snapshot, server.Leader);
                 server.Step(new SnapshotReceived(server.Now, stored.Snapshot));
                 break;
             case SnapshotNotStored unstored:
@@ -77,7 +89,7 @@ internal sealed class SnapshotCoordinator(
                 server.Step(new SnapshotReceptionFailed(server.Now, unstored.Snapshot));
                 break;
             case UnneededDeleted { Failure: { } failure }:
-                log.SnapshotsNotDeleted(server.CurrentTerm, failure);
+                server.Log.SnapshotsNotDeleted(server.CurrentTerm, failure);
                 break;
         }
     }
@@ -85,7 +97,7 @@ internal sealed class SnapshotCoordinator(
     private void SendChunk(ChunkRead read)
     {
         var (to, snapshot, offset, _, term, round) = read.Chunk;
-        peers.Send(new InstallSnapshot(peers.Id, to, term, snapshot, offset, read.Data, round));
+        peers.Send(new InstallSnapshot(server.Id, to, term, snapshot, offset, read.Data, round));
     }
 
     private void CountFailedChunk(string why)
@@ -93,7 +105,7 @@ internal sealed class SnapshotCoordinator(
         _failedChunks++;
         if (long.IsPow2(_failedChunks))
         {
-            log.ChunkFailed(server.CurrentTerm, why, _failedChunks);
+            server.Log.ChunkFailed(server.CurrentTerm, why, _failedChunks);
         }
     }
 

@@ -4,8 +4,7 @@ namespace AkkaRaft.StateMachine;
 /// Handles an entry that the state machine failed to apply. If a majority has applied it, the fault is this server's, and it stops.
 /// Otherwise the server keeps voting and replicating until fixed code is deployed or the entry is skipped.
 /// </summary>
-internal sealed class PoisonedEntry(
-    ServerCore server, StateReports reports, StateMachineQueue queue, TransferRequests transfers, RaftServerLogger log)
+internal sealed class PoisonedEntry(ServerCore server, StateReports reports, StateMachineQueue queue, ClientRequestHandler requests)
 {
     private (ApplyFailedException Cause, TimeSpan At, long Round)? _failure;
 
@@ -48,15 +47,15 @@ internal sealed class PoisonedEntry(
 
         if (applied.Count > 0 && server.Role == RaftRole.Leader && !queue.IsRestoring)
         {
-            transfers.Submit(applied[0]);
+            requests.TransferTo(applied[0]);
         }
 
         var failed = members.FindAll(member => reports.Of(member, round)?.FailedAt == cause.Index);
-        var isKnown = failed.Count == members.Count || server.Now - at >= StateMachineMonitor.Interval;
+        var isKnown = failed.Count == members.Count || server.Now - at >= StateMachineDriver.Interval;
         if (isKnown && !queue.IsRestoring && (reports.Failure?.Servers.Count, reports.Failure?.Members) != (failed.Count, members.Count))
         {
             reports.Failure = new StateMachineFailure(cause.Index, cause.Error, failed, members.Count);
-            log.StateMachineFailed(server.CurrentTerm, reports.Failure, cause.InnerException!);
+            server.Log.StateMachineFailed(server.CurrentTerm, reports.Failure, cause.InnerException!);
             queue.Tell(reports.Failure);
         }
     }

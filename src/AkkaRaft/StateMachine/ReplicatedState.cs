@@ -133,9 +133,9 @@ internal sealed class ReplicatedState(StateMachineFactory stateMachines, string 
             case SessionVerdict.Forgotten:
                 return new NoResultAnswer(0, index, "the client has acknowledged its answer");
             case SessionVerdict.TooFarAhead:
-                return StateReplies.Refusal(term, RejectionReason.Overloaded);
+                return FailureAnswer.Refusal(term, RejectionReason.Overloaded);
             default:
-                return StateReplies.Refusal(term, RejectionReason.SessionExpired);
+                return FailureAnswer.Refusal(term, RejectionReason.SessionExpired);
         }
     }
 

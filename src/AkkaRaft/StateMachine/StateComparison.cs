@@ -4,8 +4,8 @@ namespace AkkaRaft.StateMachine;
 
 /// <summary>Requests <see cref="CompareStates"/> entries and compares the members' digests at those entries.</summary>
 internal sealed class StateComparison(
-    RaftSettings settings, IServerPort server, StateReports reports, StateMachineDecisions decisions, Action<ServerId, LogIndex> reinstall,
-    RaftServerLogger log)
+    RaftSettings settings, ServerCore server, StateReports reports, StateMachineQueue queue, ClientRequestHandler requests,
+    PeerDirectory directory)
 {
     private const int KeptDigests = 8;
 
@@ -37,7 +37,7 @@ internal sealed class StateComparison(
     public void OnFailed(ComparisonFailed failed)
     {
         _comparedAt = server.Now;
-        log.ComparisonFailed(server.CurrentTerm, failed.What, failed.Cause);
+        server.Log.ComparisonFailed(server.CurrentTerm, failed.What, failed.Cause);
     }
 
     public void OnReplaced(StateReplaced replaced)
@@ -46,7 +46,7 @@ internal sealed class StateComparison(
         {
             _reinstalledAt = replaced.Index;
             reports.Digests.Clear();
-            log.Reinstalled(server.CurrentTerm, replaced.Index);
+            server.Log.Reinstalled(server.CurrentTerm, replaced.Index);
         }
     }
 
@@ -59,7 +59,7 @@ internal sealed class StateComparison(
             && reports.FailedAt == LogIndex.Zero && server.Now >= _nextRequest)
         {
             _nextRequest = server.Now + RetryInterval;
-            decisions.Submit(new DecideRequest(null, 0, CompareStates.Instance), ActorRefs.Nobody);
+            requests.Decisions.Submit(new DecideRequest(null, 0, CompareStates.Instance), ActorRefs.Nobody);
         }
 
         // Reports can be lost.
@@ -80,7 +80,7 @@ internal sealed class StateComparison(
             && divergence.Servers.Contains(reports.Self) && reports.Digests is [.., var latest] && server.Now >= _nextReinstall)
         {
             _nextReinstall = server.Now + (server.Role == RaftRole.Leader ? TimeSpan.Zero : Interval);
-            reinstall(source, latest.Index);
+            Reinstall(source, latest.Index);
         }
     }
 
@@ -106,7 +106,7 @@ internal sealed class StateComparison(
                     && compared.Count >= Math.Min(2, members.Count))
                 {
                     Divergence = null;
-                    log.Converged(server.CurrentTerm, reports.Digests[i].Index);
+                    server.Log.Converged(server.CurrentTerm, reports.Digests[i].Index);
                 }
 
                 if (compared.Count > 1)
@@ -114,6 +114,19 @@ internal sealed class StateComparison(
                     return;
                 }
             }
+        }
+    }
+
+    /// <summary>A leader cannot pause its state machine for the download, so it transfers leadership first.</summary>
+    private void Reinstall(ServerId source, LogIndex differedAt)
+    {
+        if (server.Role == RaftRole.Leader)
+        {
+            requests.TransferTo(source);
+        }
+        else if (directory.AddressOf(source) is { } address)
+        {
+            queue.Tell(new ReinstallState(address, differedAt));
         }
     }
 
@@ -128,7 +141,7 @@ internal sealed class StateComparison(
         var equal = earlier.FindLast(index => GroupsAt(index) is [{ Count: > 1 } all] && odd.TrueForAll(all.Contains));
         var different = earlier.Find(index => index > equal && GroupsAt(index).Count > 1);
         Divergence = new StateDivergence(Divergence?.LastEqual ?? equal, Divergence?.FirstDifferent ?? different, odd, majority);
-        log.Diverged(server.CurrentTerm, Divergence);
+        server.Log.Diverged(server.CurrentTerm, Divergence);
     }
 
     private List<List<ServerId>> GroupsAt(LogIndex index) =>

@@ -13,7 +13,7 @@ internal sealed class StateMachineActor : ReceiveActor, IWithTimers, IWithUnboun
     private readonly ITimeProvider _time;
     private readonly StateDigests _digests = new(Context.Parent);
     private readonly ReplicatedState _state;
-    private readonly StateReplies _replies;
+    private readonly ReplyBatcher _replies;
     private readonly QueryRunner _queries;
     private readonly WaitingQueries _waiting;
     private readonly SnapshotRestorer _restorer;
@@ -28,7 +28,7 @@ internal sealed class StateMachineActor : ReceiveActor, IWithTimers, IWithUnboun
         _time = settings.SchedulerOf(Context.System);
         var results = new ResultEncoder(settings, stateMachines.Codec);
         _state = new ReplicatedState(stateMachines, settings.ClusterId, results);
-        _replies = new StateReplies(new ReplyBatcher(settings), Context.Parent);
+        _replies = new ReplyBatcher(settings, Context.Parent);
         var backups = new BackupService(settings, _state, () => self.Tell(BackupWritten.Instance, self));
         _queries = new QueryRunner(_state, backups, results, stateMachines);
         _waiting = new WaitingQueries(settings, _queries, _state, _replies, self, Context.System.Scheduler, () => Timers);

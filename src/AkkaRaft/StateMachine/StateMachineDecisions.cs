@@ -6,9 +6,7 @@ namespace AkkaRaft.StateMachine;
 /// Proposes the entries that skip an entry, activate rules or compare states. Before a skip or an activation the leader asks every member:
 /// each must have failed at the entry, or support the version.
 /// </summary>
-internal sealed class StateMachineDecisions(
-    RaftSettings settings, IServerPort server, StateReports reports, ProposalBatcher proposals, ClientReplies replies,
-    RequestForwarder forwarder)
+internal sealed class StateMachineDecisions(RaftSettings settings, ServerCore server, StateReports reports, PendingRequests requests)
 {
     private (DecideRequest Request, IActorRef Client, TimeSpan AskedAt, long Round)? _pending;
 
@@ -21,7 +19,7 @@ internal sealed class StateMachineDecisions(
         {
             if (server.Leader is { } leader && request.Forwarding is null)
             {
-                forwarder.Forward(leader, client, forwarding => request with { Forwarding = forwarding });
+                requests.Forwarder.Forward(leader, client, request);
                 return;
             }
 
@@ -29,7 +27,7 @@ internal sealed class StateMachineDecisions(
         }
         else if (request.Decision is CompareStates)
         {
-            proposals.Propose(request.Decision, client, request.Id);
+            Propose(request.Decision, client, request.Id);
         }
         else if (_pending is not null)
         {
@@ -62,7 +60,7 @@ internal sealed class StateMachineDecisions(
             && supported > reports.Applied.Rules)
         {
             _askedForRules = null;
-            proposals.Propose(new ActivateRules(supported), ActorRefs.Nobody, 0);
+            Propose(new ActivateRules(supported), ActorRefs.Nobody, 0);
         }
 
         if (_pending is var (request, client, askedAt, round))
@@ -74,7 +72,7 @@ internal sealed class StateMachineDecisions(
     private void Decide(DecideRequest request, IActorRef client, TimeSpan askedAt, long round)
     {
         var missing = string.Join(", ", reports.OtherMembers.Where(member => reports.Of(member, round) is null));
-        if (missing.Length > 0 && server.Now - askedAt < StateMachineMonitor.Interval)
+        if (missing.Length > 0 && server.Now - askedAt < StateMachineDriver.Interval)
         {
             return;
         }
@@ -86,7 +84,7 @@ internal sealed class StateMachineDecisions(
                 .OfType<string>().FirstOrDefault();
         if (why is null)
         {
-            proposals.Propose(request.Decision, client, request.Id);
+            Propose(request.Decision, client, request.Id);
         }
         else
         {
@@ -108,9 +106,15 @@ internal sealed class StateMachineDecisions(
         _ => null,
     };
 
+    private void Propose(EntryPayload decision, IActorRef client, long request)
+    {
+        var id = requests.Add(new PendingProposal(client, new ClientRequest(request, Payload.None), null));
+        server.Step(new Propose(server.Now, [new Proposal(id, decision, Forwarded: true)]));
+    }
+
     private void Refuse(DecideRequest request, IActorRef client, RejectionReason reason, string? detail)
     {
-        replies.Refuse(client, request.Id, reason, detail);
-        replies.Flush();
+        requests.Refuse(client, request.Id, reason, detail);
+        requests.Flush();
     }
 }

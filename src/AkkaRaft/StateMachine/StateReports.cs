@@ -6,8 +6,7 @@ internal sealed record StateReport(
     bool WantsReply)
     : IRaftWireMessage, IMonitorMessage;
 
-internal sealed class StateReports(
-    RaftSettings settings, IServerPort server, PeerDirectory directory, MessageFilter filter, StateMachineFactory stateMachines)
+internal sealed class StateReports(RaftSettings settings, ServerCore server, PeerTransport peers, StateMachineFactory stateMachines)
 {
     private readonly Dictionary<ServerId, (StateReport Report, long Round)> _received = [];
 
@@ -54,7 +53,7 @@ internal sealed class StateReports(
 
     public bool Accept(StateReport report)
     {
-        if (report.History != server.History || !server.Configuration.IsMember(report.Route.From) || !filter.Accepts(report.Route))
+        if (report.History != server.History || !server.Configuration.IsMember(report.Route.From) || !peers.Filter.Accepts(report.Route))
         {
             return false;
         }
@@ -69,7 +68,7 @@ internal sealed class StateReports(
     }
 
     private void Send(ServerId member, bool wantsReply) =>
-        directory.Tell(member, server.Configuration, ReportTo(member, wantsReply), server.Self, server.Now);
+        peers.Directory.Tell(member, ReportTo(member, wantsReply), server.Self);
 
     private StateReport ReportTo(ServerId member, bool wantsReply) => new(
         new Forwarding(settings.ClusterId, Self, member), server.History, Applied.UpTo, FailedAt, stateMachines.LatestRules, [.. Digests],

@@ -4,7 +4,7 @@ namespace AkkaRaft.StateMachine;
 /// Requests that reached a failed state machine. They are answered once the other members have reported. If the fault is this server's,
 /// it stops, and its clients retry with the next leader.
 /// </summary>
-internal sealed class UnansweredRequests(StateReplies replies)
+internal sealed class UnansweredRequests(ReplyBatcher replies)
 {
     private readonly List<EntryToApply> _entries = [];
     private readonly List<PendingQuery> _queries = [];

@@ -10,7 +10,7 @@ internal sealed class WaitingQueries(
     RaftSettings settings,
     QueryRunner runner,
     ReplicatedState state,
-    StateReplies replies,
+    ReplyBatcher replies,
     IActorRef self,
     ITimeProvider scheduler,
     Func<ITimerScheduler> timers)
@@ -30,7 +30,7 @@ internal sealed class WaitingQueries(
         if (_waiting.Count >= settings.MaxWaitingQueries)
         {
             blocking.End();
-            return StateReplies.Refusal(replies.Term, RejectionReason.Overloaded);
+            return FailureAnswer.Refusal(replies.Term, RejectionReason.Overloaded);
         }
 
         var waiting = new WaitingQuery(query, decoded, Now + settings.QueryWaitMax);

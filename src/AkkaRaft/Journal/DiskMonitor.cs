@@ -1,9 +1,9 @@
 using Akka.Actor;
 
-namespace AkkaRaft.Node;
+namespace AkkaRaft.Journal;
 
 /// <summary>Detects a full disk before the journal does. The server then refuses new entries but keeps running.</summary>
-internal sealed class DiskMonitor(DiskSpace? disk, IServerPort server, RaftServerLogger log)
+internal sealed class DiskMonitor(DiskSpace? disk, ServerCore server)
 {
     public bool IsFull { get; private set; }
 
@@ -18,7 +18,7 @@ internal sealed class DiskMonitor(DiskSpace? disk, IServerPort server, RaftServe
         if (isFull != IsFull)
         {
             IsFull = isFull;
-            log.DiskSpaceChanged(server.CurrentTerm, isFull, disk.Describe(look));
+            server.Log.DiskSpaceChanged(server.CurrentTerm, isFull, disk.Describe(look));
             server.Step(new DiskSpaceChanged(server.Now, isFull));
         }
 
