@@ -179,42 +179,32 @@ internal sealed class RaftActor : ReceivePersistentActor, IEffectHandler
 
     private void Follower()
     {
-        OnMessage<AppendEntries>();
-        OnMessage<InstallSnapshot>();
-        OnMessage<RequestVote>();
-        OnMessage<PreVote>();
-        OnTimer(RaftTimer.Election);
-        Always();
+        OnMessages(message => message is AppendEntries or InstallSnapshot or RequestVote or PreVote or TimeoutNow or ReadIndexReply);
+        OnTimers(RaftTimer.Election, RaftTimer.Reads);
+        InEveryRole();
     }
 
     private void PreCandidate()
     {
-        OnMessage<PreVoteReply>();
-        OnMessage<PreVote>();
-        OnMessage<RequestVote>();
-        OnMessage<AppendEntries>();
-        OnTimer(RaftTimer.Election);
-        Always();
+        OnMessages(message => message is PreVoteReply or RequestVote or PreVote or AppendEntries or InstallSnapshot);
+        OnTimers(RaftTimer.Election, RaftTimer.Reads);
+        InEveryRole();
     }
 
     private void Candidate()
     {
-        OnMessage<RequestVoteReply>();
-        OnMessage<RequestVote>();
-        OnMessage<PreVote>();
-        OnMessage<AppendEntries>();
-        OnTimer(RaftTimer.Election);
-        Always();
+        OnMessages(message => message is RequestVoteReply or RequestVote or PreVote or AppendEntries or InstallSnapshot);
+        OnTimers(RaftTimer.Election, RaftTimer.Reads);
+        InEveryRole();
     }
 
     private void Leader()
     {
-        OnMessage<AppendEntriesReply>();
-        OnMessage<InstallSnapshotReply>();
-        OnMessage<RequestVote>();
-        OnMessage<PreVote>();
-        OnTimer(RaftTimer.Heartbeat, RaftTimer.CommitNotice, RaftTimer.Election);
-        Always();
+        // AppendEntries and InstallSnapshot in this term prove a second leader, which must stop the server.
+        OnMessages(message => message is AppendEntriesReply or InstallSnapshotReply or ReadIndexRequest or RequestVote or PreVote
+            or AppendEntries or InstallSnapshot);
+        OnTimers(RaftTimer.Heartbeat, RaftTimer.CommitNotice, RaftTimer.Election, RaftTimer.Reads);
+        InEveryRole();
     }
 
     /// <summary>Completes pending work before a stop. Journal confirmations bypass the behavior.</summary>
@@ -227,18 +217,24 @@ internal sealed class RaftActor : ReceivePersistentActor, IEffectHandler
         CommandAny(_ => { });
     }
 
-    private void OnMessage<T>()
-        where T : RaftMessage => Command<PeerMessage>(OnPeerMessage, peerMessage => peerMessage.Message is T);
-
-    private void OnTimer(params RaftTimer[] timers) => Command<TimerTick>(_core.OnTimer, tick => timers.Contains(tick.Timer));
-
-    private void Always()
+    /// <summary>Checks the sender of every message and records the contact. Drops the messages that the role does not handle.</summary>
+    private void OnMessages(Func<RaftMessage, bool> handles) => Command<PeerMessage>(received =>
     {
-        // A message meant for another role is not answered, but its term counts in every role (Raft paper, section 5.1).
-        Command<PeerMessage>(OnPeerMessage);
-        Command<ConnectionEnded>(_peers.OnConnectionEnded);
-        OnTimer(RaftTimer.Reads);
+        if (_peers.AcceptsFrom(received, Sender) && (handles(received.Message) || _peers.ConcernsEveryRole(received)))
+        {
+            _peers.Deliver(received);
+        }
+    });
+
+    private void OnTimers(params RaftTimer[] timers)
+    {
+        Command<TimerTick>(_core.OnTimer, tick => timers.Contains(tick.Timer));
         Command<TimerTick>(_ => { });
+    }
+
+    private void InEveryRole()
+    {
+        Command<ConnectionEnded>(_peers.OnConnectionEnded);
         Command<ISnapshotOutcome>(_snapshots.OnOutcome);
         Command<DeleteMessagesSuccess>(_ => _journal.Trimmer.OnTrimmed());
         Command<DeleteMessagesFailure>(_journal.Trimmer.OnNotTrimmed);
@@ -259,8 +255,6 @@ internal sealed class RaftActor : ReceivePersistentActor, IEffectHandler
         Command<AskedLongEnough>(_ => _start.AskAgain());
         Command<Terminated>(_ => throw new InvalidOperationException("The state machine's actor has stopped."));
     }
-
-    private void OnPeerMessage(PeerMessage peerMessage) => _peers.OnMessage(peerMessage, Sender);
 
     private void OnApplied(EntriesApplied applied)
     {

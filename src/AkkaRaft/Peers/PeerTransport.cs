@@ -39,27 +39,28 @@ internal sealed class PeerTransport(RaftSettings settings, ServerCore server, Pe
         CrashPoint.Reached(CrashPoint.AfterSend);
     }
 
-    public void OnMessage(PeerMessage peerMessage, IActorRef sender)
-    {
-        if (AcceptsFrom(peerMessage, sender))
-        {
-            var message = peerMessage.Message;
-            _leaderContact.RecordContact(message, server.Now);
-            var received = new MessageReceived(server.Now, message)
-            {
-                Incarnation = peerMessage.Incarnation, History = peerMessage.History,
-            };
-            if (RaftTracing.Read(peerMessage.TraceParent) is not { } trace)
-            {
-                server.Step(received);
-                return;
-            }
+    /// <summary>The core applies the term rule (Raft paper, section 5.1) and the identity checks before any role.</summary>
+    public bool ConcernsEveryRole(PeerMessage received) =>
+        received.Message is JoinRequest or JoinReply
+        || received.Message.Term != server.CurrentTerm
+        || received.History != server.History
+        || received.Incarnation != server.Configuration.Incarnations.GetValueOrDefault(received.Message.From);
 
-            // Attribute the writes of this step to the message's trace.
-            server.Diagnostics.Traces.Begin([trace]);
+    public void Deliver(PeerMessage peerMessage)
+    {
+        var message = peerMessage.Message;
+        _leaderContact.RecordContact(message, server.Now);
+        var received = new MessageReceived(server.Now, message) { Incarnation = peerMessage.Incarnation, History = peerMessage.History };
+        if (RaftTracing.Read(peerMessage.TraceParent) is not { } trace)
+        {
             server.Step(received);
-            server.Diagnostics.Traces.End();
+            return;
         }
+
+        // Attribute the writes of this step to the message's trace.
+        server.Diagnostics.Traces.Begin([trace]);
+        server.Step(received);
+        server.Diagnostics.Traces.End();
     }
 
     public void OnConnectionEnded(ConnectionEnded ended)
