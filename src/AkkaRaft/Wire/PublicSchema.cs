@@ -5,64 +5,21 @@ namespace AkkaRaft.Wire;
 
 internal sealed class PublicSchema(PublicRequestEncoder encoder, PayloadCodec codec, int maxAnswerBytes)
 {
-    private const string ProposeManifest = "up";
-    private const string QueryManifest = "uq";
-    private const string StatusManifest = "us";
-    private const string CommittedManifest = "uc";
-    private const string RejectedManifest = "ur";
-    private const string IndeterminateManifest = "ui";
-    private const string AnsweredManifest = "ua";
-    private const string QueryFailedManifest = "uf";
-    private const string StatusReplyManifest = "usr";
+    public IMessage Write(Raft.Committed reply) => WriteResult(reply.Index, reply.Result, reply.NoResult);
 
-    public static bool IsPublic(object message) => message is Raft.Request or PublicRequest or Raft.Reply;
+    public IMessage Write(Raft.Answered reply) => WriteResult(reply.Index, reply.Result, noResult: null);
 
-    public static bool IsPublic(string manifest) => manifest
-        is ProposeManifest or QueryManifest or StatusManifest or CommittedManifest or RejectedManifest or IndeterminateManifest
-        or AnsweredManifest or QueryFailedManifest or StatusReplyManifest;
+    public static IMessage Write(Raft.Rejected reply) => Write((int)reply.Reason, reply.Message, reply.Facts, reply.LeaderAddress);
 
-    public static string ManifestOf(object message) => message switch
+    public static IMessage Write(Raft.Indeterminate reply) => Write((int)reply.Reason, reply.Message, reply.Facts, reply.LeaderAddress);
+
+    public static IMessage Write(Raft.StatusReply reply) => StatusSchema.Write(new StatusAnswer(0, reply.Status));
+
+    public static Raft.StatusReply ReadStatus(Proto.StatusAnswer answer) => new(StatusSchema.Read(answer).Status);
+
+    public IMessage WriteRequest(object message)
     {
-        Raft.Propose or PublicRequest { Kind: PublicRequestKind.Propose } => ProposeManifest,
-        Raft.Query or PublicRequest { Kind: PublicRequestKind.Query } => QueryManifest,
-        Raft.Status or PublicRequest => StatusManifest,
-        Raft.Committed => CommittedManifest,
-        Raft.Rejected => RejectedManifest,
-        Raft.Indeterminate => IndeterminateManifest,
-        Raft.Answered => AnsweredManifest,
-        Raft.QueryFailed => QueryFailedManifest,
-        Raft.StatusReply => StatusReplyManifest,
-        _ => throw new SerializationException($"{message.GetType()} has no schema."),
-    };
-
-    public IMessage Write(object message) => message switch
-    {
-        Raft.Request request => Write(encoder.Encode(request)),
-        PublicRequest request => Write(request),
-        Raft.Committed committed => WriteResult(committed.Index, committed.Result, committed.NoResult),
-        Raft.Answered answered => WriteResult(answered.Index, answered.Result, noResult: null),
-        Raft.Rejected rejected => Write((int)rejected.Reason, rejected.Message, rejected.Facts, rejected.LeaderAddress),
-        Raft.Indeterminate doubt => Write((int)doubt.Reason, doubt.Message, doubt.Facts, doubt.LeaderAddress),
-        Raft.QueryFailed failed => Write(failed),
-        Raft.StatusReply reply => StatusSchema.Write(new StatusAnswer(0, reply.Status)),
-        _ => throw new SerializationException($"{message.GetType()} has no schema."),
-    };
-
-    public object Read(byte[] bytes, string manifest) => manifest switch
-    {
-        ProposeManifest => Read(PublicRequestKind.Propose, Proto.PublicRequest.Parser.ParseFrom(bytes)),
-        QueryManifest => Read(PublicRequestKind.Query, Proto.PublicRequest.Parser.ParseFrom(bytes)),
-        StatusManifest => Read(PublicRequestKind.Status, Proto.PublicRequest.Parser.ParseFrom(bytes)),
-        CommittedManifest => ReadCommitted(Proto.PublicResult.Parser.ParseFrom(bytes)),
-        AnsweredManifest => ReadAnswered(Proto.PublicResult.Parser.ParseFrom(bytes)),
-        RejectedManifest => ReadRejected(Proto.PublicFailure.Parser.ParseFrom(bytes)),
-        IndeterminateManifest => ReadIndeterminate(Proto.PublicFailure.Parser.ParseFrom(bytes)),
-        QueryFailedManifest => ReadQueryFailed(Proto.PublicFailure.Parser.ParseFrom(bytes)),
-        _ => new Raft.StatusReply(StatusSchema.Read(Proto.StatusAnswer.Parser.ParseFrom(bytes)).Status),
-    };
-
-    private static Proto.PublicRequest Write(PublicRequest request)
-    {
+        var request = message as PublicRequest ?? encoder.Encode((Raft.Request)message);
         var result = new Proto.PublicRequest
         {
             ClusterId = request.ClusterId,
@@ -82,7 +39,7 @@ internal sealed class PublicSchema(PublicRequestEncoder encoder, PayloadCodec co
         return result;
     }
 
-    private static PublicRequest Read(PublicRequestKind kind, Proto.PublicRequest request)
+    public static PublicRequest Read(PublicRequestKind kind, Proto.PublicRequest request)
     {
         var refusal = request.Refusal is { } refused ? new PublicRefusal((RejectionReason)refused.Reason, refused.Detail) : null;
         var hasPayload = kind != PublicRequestKind.Status && refusal is null;
@@ -130,13 +87,13 @@ internal sealed class PublicSchema(PublicRequestEncoder encoder, PayloadCodec co
         }
     }
 
-    private Raft.Committed ReadCommitted(Proto.PublicResult result)
+    public Raft.Committed ReadCommitted(Proto.PublicResult result)
     {
         var (value, noResult) = ReadResult(result);
         return new Raft.Committed(Checked.Index(result.Index), value) { NoResult = noResult };
     }
 
-    private Raft.Reply ReadAnswered(Proto.PublicResult result)
+    public Raft.Reply ReadAnswered(Proto.PublicResult result)
     {
         var (value, noResult) = ReadResult(result);
         return noResult is null
@@ -163,7 +120,7 @@ internal sealed class PublicSchema(PublicRequestEncoder encoder, PayloadCodec co
         }
     }
 
-    private static Proto.PublicFailure Write(Raft.QueryFailed failed)
+    public static Proto.PublicFailure Write(Raft.QueryFailed failed)
     {
         var result = Write((int?)failed.Reason, failed.Message, failed.Facts, failed.LeaderAddress);
         (result.TimedOut, result.IsFinal) = (failed.TimedOut, failed.IsFinal);
@@ -198,13 +155,13 @@ internal sealed class PublicSchema(PublicRequestEncoder encoder, PayloadCodec co
         return result;
     }
 
-    private static Raft.Rejected ReadRejected(Proto.PublicFailure failure) =>
+    public static Raft.Rejected ReadRejected(Proto.PublicFailure failure) =>
         new((RejectionReason)failure.Reason, failure.Message, ReadFacts(failure)) { LeaderAddress = AddressIn(failure) };
 
-    private static Raft.Indeterminate ReadIndeterminate(Proto.PublicFailure failure) =>
+    public static Raft.Indeterminate ReadIndeterminate(Proto.PublicFailure failure) =>
         new((IndeterminateReason)failure.Reason, failure.Message, ReadFacts(failure)) { LeaderAddress = AddressIn(failure) };
 
-    private static Raft.QueryFailed ReadQueryFailed(Proto.PublicFailure failure) =>
+    public static Raft.QueryFailed ReadQueryFailed(Proto.PublicFailure failure) =>
         new(failure.HasReason ? (RejectionReason)failure.Reason : null, failure.Message, ReadFacts(failure))
         {
             LeaderAddress = AddressIn(failure),

@@ -11,116 +11,98 @@ public sealed class RaftMessageSerializer : SerializerWithStringManifest
     /// <summary>The serializer's identifier, which is part of each message and of each record in a journal.</summary>
     public const int Id = 120;
 
-    private const string PreVoteManifest = "pv";
-    private const string PreVoteReplyManifest = "pvr";
-    private const string RequestVoteManifest = "rv";
-    private const string RequestVoteReplyManifest = "rvr";
-    private const string AppendEntriesManifest = "ae";
-    private const string AppendEntriesReplyManifest = "aer";
-    private const string InstallSnapshotManifest = "is";
-    private const string InstallSnapshotReplyManifest = "isr";
-    private const string TimeoutNowManifest = "tn";
-    private const string ReadIndexRequestManifest = "ri";
-    private const string ReadIndexReplyManifest = "rir";
-    private const string StartAnnouncedManifest = "san";
-    private const string StartAcknowledgedManifest = "sac";
-    private const string JoinRequestManifest = "jr";
-    private const string JoinReplyManifest = "jrr";
-    private const string JournalOwnerManifest = "jo";
-    private const string BootstrappedManifest = "jb";
-    private const string TermAndVoteManifest = "jt";
-    private const string EntriesAppendedManifest = "je";
-    private const string SnapshotRecordedManifest = "js";
-    private const string ProposeRequestsManifest = "cp";
-    private const string QueryRequestsManifest = "cq";
-    private const string TransferRequestManifest = "ct";
-    private const string ChangeMembersRequestManifest = "cm";
-    private const string DecideRequestManifest = "cd";
-    private const string StateReportManifest = "sr";
-    private const string AnswersManifest = "ca";
-    private const string GetStatusManifest = "cs";
-    private const string StatusAnswerManifest = "csa";
-    private const string MemberProbeManifest = "mp";
-    private const string MemberProbeAnswerManifest = "mpa";
-    private const string TakeBackupManifest = "bt";
-    private const string BackupTakenManifest = "bta";
-    private const string ReadBackupManifest = "br";
-    private const string BackupPartManifest = "bra";
-    private const string DropBackupManifest = "bd";
+    private static readonly Format[] InternalFormats =
+    [
+        Peer<AppendEntries, Proto.AppendEntries>("ae", PeerMessageReader.Read),
+        Peer<AppendEntriesReply, Proto.AppendEntriesReply>("aer", PeerMessageReader.Read),
+        Peer<PreVote, Proto.PreVote>("pv", PeerMessageReader.Read),
+        Peer<PreVoteReply, Proto.PreVoteReply>("pvr", PeerMessageReader.Read),
+        Peer<RequestVote, Proto.RequestVote>("rv", PeerMessageReader.Read),
+        Peer<RequestVoteReply, Proto.RequestVoteReply>("rvr", PeerMessageReader.Read),
+        Peer<InstallSnapshot, Proto.InstallSnapshot>("is", PeerMessageReader.Read),
+        Peer<InstallSnapshotReply, Proto.InstallSnapshotReply>("isr", PeerMessageReader.Read),
+        Peer<TimeoutNow, Proto.TimeoutNow>("tn", PeerMessageReader.Read),
+        Peer<ReadIndexRequest, Proto.ReadIndexRequest>("ri", PeerMessageReader.Read),
+        Peer<ReadIndexReply, Proto.ReadIndexReply>("rir", PeerMessageReader.Read),
+        Peer<StartAnnounced, Proto.StartAnnounced>("san", PeerMessageReader.Read),
+        Peer<StartAcknowledged, Proto.StartAcknowledged>("sac", PeerMessageReader.Read),
+        Peer<JoinRequest, Proto.JoinRequest>("jr", PeerMessageReader.Read),
+        Peer<JoinReply, Proto.JoinReply>("jrr", PeerMessageReader.Read),
+        Stored<EntriesAppended, Proto.EntriesAppended>("je", JournalSchema.Write, JournalSchema.Read),
+        Stored<TermAndVote, Proto.TermAndVote>("jt", JournalSchema.Write, JournalSchema.Read),
+        Stored<Bootstrapped, Proto.Bootstrapped>("jb", JournalSchema.Write, JournalSchema.Read),
+        Stored<SnapshotRecorded, Proto.SnapshotRecorded>("js", JournalSchema.Write, JournalSchema.Read),
+        Stored<JournalOwner, Proto.JournalOwner>("jo", JournalSchema.Write, JournalSchema.Read),
+        Plain<ProposeRequests, Proto.ClientRequests>("cp", RequestSchema.Write, RequestSchema.ReadProposals),
+        Plain<QueryRequests, Proto.ClientRequests>("cq", RequestSchema.Write, RequestSchema.ReadQueries),
+        Plain<TransferRequest, Proto.TransferRequest>("ct", RequestSchema.Write, RequestSchema.Read),
+        Plain<ChangeMembersRequest, Proto.ChangeMembersRequest>("cm", RequestSchema.Write, RequestSchema.Read),
+        Plain<DecideRequest, Proto.DecideRequest>("cd", RequestSchema.Write, RequestSchema.Read),
+        Plain<StateReport, Proto.StateReport>("sr", MemberSchema.Write, MemberSchema.Read),
+        Plain<Answers, Proto.Answers>("ca", AnswerSchema.Write, AnswerSchema.Read),
+        Plain<GetStatus, Proto.GetStatus>("cs", StatusSchema.Write, StatusSchema.Read),
+        Plain<StatusAnswer, Proto.StatusAnswer>("csa", StatusSchema.Write, StatusSchema.Read),
+        Plain<MemberProbe, Proto.MemberProbe>("mp", MemberSchema.Write, MemberSchema.Read),
+        Plain<MemberProbeAnswer, Proto.MemberProbeAnswer>("mpa", MemberSchema.Write, MemberSchema.Read),
+        Plain<TakeBackup, Proto.BackupQuery>("bt", BackupSchema.Write, BackupSchema.ReadTake),
+        Plain<BackupTaken, Proto.BackupTaken>("bta", BackupSchema.Write, BackupSchema.Read),
+        Plain<ReadBackup, Proto.BackupQuery>("br", BackupSchema.Write, BackupSchema.ReadRead),
+        Plain<BackupPart, Proto.BackupPart>("bra", BackupSchema.Write, BackupSchema.Read),
+        Plain<DropBackup, Proto.BackupQuery>("bd", BackupSchema.Write, BackupSchema.ReadDrop),
+    ];
 
-    /// <summary>Lazy, because the system's other serializers do not exist yet.</summary>
-    private readonly Lazy<PublicSchema> _public;
+    private readonly Dictionary<Type, Format> _byType;
+    private readonly Dictionary<string, Format> _byManifest;
 
     /// <summary>Called by Akka.</summary>
     public RaftMessageSerializer(ExtendedActorSystem system)
-        : base(system) => _public = new Lazy<PublicSchema>(() => PublicSchemaOf(system));
+        : base(system)
+    {
+        // Lazy, because the system's other serializers do not exist yet.
+        var schema = new Lazy<PublicSchema>(() => PublicSchemaOf(system));
+        Format[] formats =
+        [
+            .. InternalFormats,
+            Ask<Raft.Propose>("up", PublicRequestKind.Propose),
+            Ask<Raft.Query>("uq", PublicRequestKind.Query),
+            Ask<Raft.Status>("us", PublicRequestKind.Status),
+            Plain<Raft.Committed, Proto.PublicResult>("uc", reply => schema.Value.Write(reply), read => schema.Value.ReadCommitted(read)),
+            Plain<Raft.Answered, Proto.PublicResult>("ua", reply => schema.Value.Write(reply), read => schema.Value.ReadAnswered(read)),
+            Plain<Raft.Rejected, Proto.PublicFailure>("ur", PublicSchema.Write, PublicSchema.ReadRejected),
+            Plain<Raft.Indeterminate, Proto.PublicFailure>("ui", PublicSchema.Write, PublicSchema.ReadIndeterminate),
+            Plain<Raft.QueryFailed, Proto.PublicFailure>("uf", PublicSchema.Write, PublicSchema.ReadQueryFailed),
+            Plain<Raft.StatusReply, Proto.StatusAnswer>("usr", PublicSchema.Write, PublicSchema.ReadStatus),
+        ];
+        (_byType, _byManifest) = (formats.ToDictionary(format => format.Type), formats.ToDictionary(format => format.Manifest));
+
+        Format Ask<T>(string manifest, PublicRequestKind kind) =>
+            Plain<object, Proto.PublicRequest>(manifest, ask => schema.Value.WriteRequest(ask), read => PublicSchema.Read(kind, read))
+                with { Type = typeof(T) };
+    }
 
     /// <inheritdoc />
     public override int Identifier => Id;
 
     /// <inheritdoc />
-    public override string Manifest(object o) => o switch
-    {
-        PeerMessage { Message: AppendEntries } => AppendEntriesManifest,
-        PeerMessage { Message: AppendEntriesReply } => AppendEntriesReplyManifest,
-        PeerMessage { Message: PreVote } => PreVoteManifest,
-        PeerMessage { Message: PreVoteReply } => PreVoteReplyManifest,
-        PeerMessage { Message: RequestVote } => RequestVoteManifest,
-        PeerMessage { Message: RequestVoteReply } => RequestVoteReplyManifest,
-        PeerMessage { Message: InstallSnapshot } => InstallSnapshotManifest,
-        PeerMessage { Message: InstallSnapshotReply } => InstallSnapshotReplyManifest,
-        PeerMessage { Message: TimeoutNow } => TimeoutNowManifest,
-        PeerMessage { Message: ReadIndexRequest } => ReadIndexRequestManifest,
-        PeerMessage { Message: ReadIndexReply } => ReadIndexReplyManifest,
-        PeerMessage { Message: StartAnnounced } => StartAnnouncedManifest,
-        PeerMessage { Message: StartAcknowledged } => StartAcknowledgedManifest,
-        PeerMessage { Message: JoinRequest } => JoinRequestManifest,
-        PeerMessage { Message: JoinReply } => JoinReplyManifest,
-        EntriesAppended => EntriesAppendedManifest,
-        TermAndVote => TermAndVoteManifest,
-        Bootstrapped => BootstrappedManifest,
-        SnapshotRecorded => SnapshotRecordedManifest,
-        JournalOwner => JournalOwnerManifest,
-        ProposeRequests => ProposeRequestsManifest,
-        QueryRequests => QueryRequestsManifest,
-        TransferRequest => TransferRequestManifest,
-        ChangeMembersRequest => ChangeMembersRequestManifest,
-        DecideRequest => DecideRequestManifest,
-        StateReport => StateReportManifest,
-        Answers => AnswersManifest,
-        GetStatus => GetStatusManifest,
-        StatusAnswer => StatusAnswerManifest,
-        MemberProbe => MemberProbeManifest,
-        MemberProbeAnswer => MemberProbeAnswerManifest,
-        TakeBackup => TakeBackupManifest,
-        BackupTaken => BackupTakenManifest,
-        ReadBackup => ReadBackupManifest,
-        BackupPart => BackupPartManifest,
-        DropBackup => DropBackupManifest,
-        _ when PublicSchema.IsPublic(o) => PublicSchema.ManifestOf(o),
-        _ => throw Foreign(o),
-    };
+    public override string Manifest(object o) => FormatOf(o).Manifest;
 
     /// <inheritdoc />
-    public override byte[] ToBinary(object obj) => obj switch
-    {
-        RaftEvent or JournalOwner => JournalRecord.Seal(Schema(obj)),
-        _ when PublicSchema.IsPublic(obj) => _public.Value.Write(obj).ToByteArray(),
-        _ => Schema(obj).ToByteArray(),
-    };
+    public override byte[] ToBinary(object obj) => FormatOf(obj).Write(obj);
 
     /// <inheritdoc />
     /// <exception cref="SerializationException">The manifest is unknown, the bytes are invalid, or a newer version wrote them.</exception>
     public override object FromBinary(byte[] bytes, string manifest) =>
-        PublicSchema.IsPublic(manifest) ? Read(bytes, manifest, _public.Value.Read) : Read(bytes, manifest);
+        Read(bytes, manifest, manifest is not null && _byManifest.TryGetValue(manifest, out var format) ? format : null);
 
-    internal static object Read(byte[] bytes, string manifest) => Read(bytes, manifest, Parse);
+    internal static object Read(byte[] bytes, string manifest) =>
+        Read(bytes, manifest, Array.Find(InternalFormats, format => format.Manifest == manifest));
 
-    private static object Read(byte[] bytes, string manifest, Func<byte[], string, object> parse)
+    private static object Read(byte[] bytes, string? manifest, Format? format)
     {
         try
         {
-            return parse(bytes, manifest);
+            return format?.Read(bytes) ?? throw new SerializationException(
+                $"'{manifest}' is not an AkkaRaft manifest (serializer {Id}): a newer version may have written the message.");
         }
         catch (InvalidProtocolBufferException cause)
         {
@@ -128,68 +110,25 @@ public sealed class RaftMessageSerializer : SerializerWithStringManifest
         }
     }
 
-    private static object Parse(byte[] bytes, string manifest) => manifest switch
-    {
-        AppendEntriesManifest => PeerMessageReader.Read(Proto.AppendEntries.Parser.ParseFrom(bytes)),
-        AppendEntriesReplyManifest => PeerMessageReader.Read(Proto.AppendEntriesReply.Parser.ParseFrom(bytes)),
-        PreVoteManifest => PeerMessageReader.Read(Proto.PreVote.Parser.ParseFrom(bytes)),
-        PreVoteReplyManifest => PeerMessageReader.Read(Proto.PreVoteReply.Parser.ParseFrom(bytes)),
-        RequestVoteManifest => PeerMessageReader.Read(Proto.RequestVote.Parser.ParseFrom(bytes)),
-        RequestVoteReplyManifest => PeerMessageReader.Read(Proto.RequestVoteReply.Parser.ParseFrom(bytes)),
-        InstallSnapshotManifest => PeerMessageReader.Read(Proto.InstallSnapshot.Parser.ParseFrom(bytes)),
-        InstallSnapshotReplyManifest => PeerMessageReader.Read(Proto.InstallSnapshotReply.Parser.ParseFrom(bytes)),
-        TimeoutNowManifest => PeerMessageReader.Read(Proto.TimeoutNow.Parser.ParseFrom(bytes)),
-        ReadIndexRequestManifest => PeerMessageReader.Read(Proto.ReadIndexRequest.Parser.ParseFrom(bytes)),
-        ReadIndexReplyManifest => PeerMessageReader.Read(Proto.ReadIndexReply.Parser.ParseFrom(bytes)),
-        StartAnnouncedManifest => PeerMessageReader.Read(Proto.StartAnnounced.Parser.ParseFrom(bytes)),
-        StartAcknowledgedManifest => PeerMessageReader.Read(Proto.StartAcknowledged.Parser.ParseFrom(bytes)),
-        JoinRequestManifest => PeerMessageReader.Read(Proto.JoinRequest.Parser.ParseFrom(bytes)),
-        JoinReplyManifest => PeerMessageReader.Read(Proto.JoinReply.Parser.ParseFrom(bytes)),
-        EntriesAppendedManifest => JournalSchema.Read(Proto.EntriesAppended.Parser.ParseFrom(JournalRecord.Open(bytes, manifest))),
-        TermAndVoteManifest => JournalSchema.Read(Proto.TermAndVote.Parser.ParseFrom(JournalRecord.Open(bytes, manifest))),
-        BootstrappedManifest => JournalSchema.Read(Proto.Bootstrapped.Parser.ParseFrom(JournalRecord.Open(bytes, manifest))),
-        SnapshotRecordedManifest => JournalSchema.Read(Proto.SnapshotRecorded.Parser.ParseFrom(JournalRecord.Open(bytes, manifest))),
-        JournalOwnerManifest => JournalSchema.Read(Proto.JournalOwner.Parser.ParseFrom(JournalRecord.Open(bytes, manifest))),
-        ProposeRequestsManifest => RequestSchema.ReadProposals(Proto.ClientRequests.Parser.ParseFrom(bytes)),
-        QueryRequestsManifest => RequestSchema.ReadQueries(Proto.ClientRequests.Parser.ParseFrom(bytes)),
-        TransferRequestManifest => RequestSchema.Read(Proto.TransferRequest.Parser.ParseFrom(bytes)),
-        ChangeMembersRequestManifest => RequestSchema.Read(Proto.ChangeMembersRequest.Parser.ParseFrom(bytes)),
-        DecideRequestManifest => RequestSchema.Read(Proto.DecideRequest.Parser.ParseFrom(bytes)),
-        StateReportManifest => MemberSchema.Read(Proto.StateReport.Parser.ParseFrom(bytes)),
-        AnswersManifest => AnswerSchema.Read(Proto.Answers.Parser.ParseFrom(bytes)),
-        GetStatusManifest => StatusSchema.Read(Proto.GetStatus.Parser.ParseFrom(bytes)),
-        StatusAnswerManifest => StatusSchema.Read(Proto.StatusAnswer.Parser.ParseFrom(bytes)),
-        MemberProbeManifest => MemberSchema.Read(Proto.MemberProbe.Parser.ParseFrom(bytes)),
-        MemberProbeAnswerManifest => MemberSchema.Read(Proto.MemberProbeAnswer.Parser.ParseFrom(bytes)),
-        TakeBackupManifest => BackupSchema.ReadTake(Proto.BackupQuery.Parser.ParseFrom(bytes)),
-        BackupTakenManifest => BackupSchema.Read(Proto.BackupTaken.Parser.ParseFrom(bytes)),
-        ReadBackupManifest => BackupSchema.ReadRead(Proto.BackupQuery.Parser.ParseFrom(bytes)),
-        BackupPartManifest => BackupSchema.Read(Proto.BackupPart.Parser.ParseFrom(bytes)),
-        DropBackupManifest => BackupSchema.ReadDrop(Proto.BackupQuery.Parser.ParseFrom(bytes)),
-        _ => throw new SerializationException(
-            $"'{manifest}' is not an AkkaRaft manifest (serializer {Id}): a newer version may have written the message."),
-    };
+    private static Format Plain<T, TProto>(string manifest, Func<T, IMessage> write, Func<TProto, object> read)
+        where TProto : IMessage, new() =>
+        new(manifest, typeof(T), message => write((T)message).ToByteArray(), bytes => read(Parse<TProto>(bytes)));
 
-    private static IMessage Schema(object message) => message switch
+    private static Format Peer<T, TProto>(string manifest, Func<TProto, object> read)
+        where TProto : IMessage, new() => Plain<PeerMessage, TProto>(manifest, PeerMessageWriter.Write, read) with { Type = typeof(T) };
+
+    private static Format Stored<T, TProto>(string manifest, Func<T, IMessage> write, Func<TProto, object> read)
+        where TProto : IMessage, new() => new(
+            manifest, typeof(T), record => JournalRecord.Seal(write((T)record)),
+            bytes => read(Parse<TProto>(JournalRecord.Open(bytes, manifest))));
+
+    private static TProto Parse<TProto>(ReadOnlySpan<byte> bytes)
+        where TProto : IMessage, new()
     {
-        PeerMessage peerMessage => PeerMessageWriter.Write(peerMessage),
-        RaftEvent raftEvent => JournalSchema.Write(raftEvent),
-        JournalOwner owner => JournalSchema.Write(owner),
-        ClientRequests requests => RequestSchema.Write(requests),
-        TransferRequest request => RequestSchema.Write(request),
-        ChangeMembersRequest request => RequestSchema.Write(request),
-        DecideRequest request => RequestSchema.Write(request),
-        StateReport report => MemberSchema.Write(report),
-        Answers answers => AnswerSchema.Write(answers),
-        GetStatus getStatus => StatusSchema.Write(getStatus),
-        StatusAnswer statusAnswer => StatusSchema.Write(statusAnswer),
-        MemberProbe probe => MemberSchema.Write(probe),
-        MemberProbeAnswer answer => MemberSchema.Write(answer),
-        BackupQuery query => BackupSchema.Write(query),
-        BackupTaken taken => BackupSchema.Write(taken),
-        BackupPart part => BackupSchema.Write(part),
-        _ => throw Foreign(message),
-    };
+        var message = new TProto();
+        message.MergeFrom(bytes);
+        return message;
+    }
 
     private static PublicSchema PublicSchemaOf(ExtendedActorSystem system)
     {
@@ -200,8 +139,23 @@ public sealed class RaftMessageSerializer : SerializerWithStringManifest
         return new PublicSchema(encoder, codec, maxAnswerBytes);
     }
 
-    private static SerializationException Foreign(object message) =>
-        new($"{message.GetType()} is not an AkkaRaft message and cannot be written by serializer {Id}.");
+    private Format FormatOf(object message)
+    {
+        var type = message switch
+        {
+            PeerMessage envelope => envelope.Message.GetType(),
+            RaftMessage => null, // It needs its envelope.
+            PublicRequest { Kind: PublicRequestKind.Propose } => typeof(Raft.Propose),
+            PublicRequest { Kind: PublicRequestKind.Query } => typeof(Raft.Query),
+            PublicRequest => typeof(Raft.Status),
+            _ => message.GetType(),
+        };
+        return type is not null && _byType.TryGetValue(type, out var format)
+            ? format
+            : throw new SerializationException($"{message.GetType()} is not an AkkaRaft message and cannot be written by serializer {Id}.");
+    }
+
+    private sealed record Format(string Manifest, Type Type, Func<object, byte[]> Write, Func<byte[], object> Read);
 }
 
 /// <summary>Marks what <see cref="RaftMessageSerializer"/> writes, so that one binding covers it.</summary>
