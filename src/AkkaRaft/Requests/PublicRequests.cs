@@ -27,14 +27,14 @@ internal sealed class PublicRequests(
         var pending = new PendingAsk(request, asker, clock(), clock() + settings.RequestTimeout);
         if (_pending.Count >= settings.MaxPendingRequests)
         {
-            Refuse(
-                pending, RejectionReason.Overloaded, $"akka-raft.max-pending-requests is {settings.MaxPendingRequests}", Unknown(pending));
+            var limit = $"akka-raft.max-pending-requests is {settings.MaxPendingRequests}";
+            Fail(pending, Rejection(RejectionReason.Overloaded, limit), Unknown(pending));
             return;
         }
 
         if ((request.Refusal ?? WhyRefused(request)) is { } refusal)
         {
-            pending.Ending = (refusal, null);
+            pending.Ending = Rejection(refusal.Reason, refusal.Detail);
             Ask(pending, id => new GetStatus(id, WithDigest: false));
             return;
         }
@@ -85,7 +85,7 @@ internal sealed class PublicRequests(
         var facts = new RequestFacts(
             status.Server, status.Term, status.Leader, Names(status.UnresponsiveMembers), clock() - pending.AskedAt);
         var address = status.Members.FirstOrDefault(member => member.Id == status.Leader)?.Address;
-        End(pending, facts, string.IsNullOrEmpty(address) ? null : address);
+        Fail(pending, pending.Ending, facts, string.IsNullOrEmpty(address) ? null : address);
     }
 
     /// <summary>Fails expired requests. It fetches the server's status first, to include it in the error.</summary>
@@ -99,14 +99,12 @@ internal sealed class PublicRequests(
             _pending.Remove(id);
             if (pending.Ending is not null)
             {
-                End(pending, Unknown(pending), leaderAddress: null);
+                Fail(pending, pending.Ending, Unknown(pending));
                 continue;
             }
 
             var why = $"no answer came within {SettingsReader.ToText(now - pending.AskedAt)}";
-            pending.Ending = pending.Request.Kind == PublicRequestKind.Status
-                ? (new PublicRefusal(RejectionReason.ShuttingDown, why), null)
-                : (null, why);
+            pending.Ending = Unanswered(pending, why);
             pending.Deadline = now + FactsTimeout;
             Ask(pending, next => new GetStatus(next, WithDigest: false));
         }
@@ -118,10 +116,8 @@ internal sealed class PublicRequests(
     {
         foreach (var pending in _pending.Values)
         {
-            pending.Ending ??= pending.Request.Kind == PublicRequestKind.Status
-                ? (new PublicRefusal(RejectionReason.ShuttingDown, "it has stopped"), null)
-                : (null, $"{settings.ServerId} has stopped");
-            End(pending, Unknown(pending), leaderAddress: null);
+            var who = pending.Request.Kind == PublicRequestKind.Status ? "it" : settings.ServerId.Value;
+            Fail(pending, pending.Ending ?? Unanswered(pending, $"{who} has stopped"), Unknown(pending));
         }
 
         _pending.Clear();
@@ -203,8 +199,9 @@ internal sealed class PublicRequests(
             case NoResultAnswer none:
                 pending.Asker.Tell(new Raft.Committed(none.Index, null) { NoResult = none.Why }, self);
                 break;
-            case FailureAnswer failure:
-                Fail(pending, answers.Server, failure);
+            case FailureAnswer(_, var failure, var leaderAddress, var unresponsive):
+                var facts = new RequestFacts(answers.Server, failure.Term, failure.Leader, Names(unresponsive), clock() - pending.AskedAt);
+                Fail(pending, failure, facts, leaderAddress);
                 break;
         }
     }
@@ -233,55 +230,31 @@ internal sealed class PublicRequests(
         pending.Asker.Tell(reply, self);
     }
 
-    private void Fail(PendingAsk pending, ServerId server, FailureAnswer answer)
+    private void Fail(PendingAsk pending, RequestFailure failure, RequestFacts facts, string? leaderAddress = null)
     {
-        var (failure, elapsed) = (answer.Failure, clock() - pending.AskedAt);
-        var facts = new RequestFacts(server, failure.Term, failure.Leader, Names(answer.UnresponsiveMembers), elapsed);
-        if (failure is Rejected rejected)
+        var (kind, rejected) = (pending.Request.Kind, failure as Rejected);
+        var what = kind == PublicRequestKind.Propose ? "proposal" : "request";
+        var why = rejected is null
+            ? failure.Detail ?? $"{facts.Server} lost its leadership before the entry was committed"
+            : RejectionText.Of(rejected with { Term = facts.Term, Leader = facts.Leader }, facts.Server ?? settings.ServerId);
+        Raft.Reply reply = (kind, failure) switch
         {
-            Refuse(pending, rejected.Reason, rejected.Detail, facts, answer.LeaderAddress);
-        }
-        else
-        {
-            var why = failure.Detail ?? $"{server} lost its leadership before the entry was committed";
-            Doubt(pending, ((Indeterminate)failure).Reason, why, facts, answer.LeaderAddress);
-        }
+            (PublicRequestKind.Query, _) => QueryFailed(why, facts) with { Reason = rejected?.Reason, LeaderAddress = leaderAddress },
+            (_, Indeterminate doubt) => new Raft.Indeterminate(
+                doubt.Reason, $"It is not known whether the proposal is committed: {why} ({facts}).", facts)
+            {
+                LeaderAddress = leaderAddress,
+            },
+            _ => new Raft.Rejected(rejected!.Reason, $"The {what} was rejected: {why} ({facts}).", facts) { LeaderAddress = leaderAddress },
+        };
+        pending.Asker.Tell(reply, self);
     }
 
-    private void End(PendingAsk pending, RequestFacts facts, string? leaderAddress)
-    {
-        if (pending.Ending!.Value.Refusal is { } refusal)
-        {
-            Refuse(pending, refusal.Reason, refusal.Detail, facts, leaderAddress);
-        }
-        else
-        {
-            Doubt(pending, IndeterminateReason.TimedOut, pending.Ending.Value.Doubt!, facts, leaderAddress);
-        }
-    }
+    private static Rejected Rejection(RejectionReason reason, string detail) => new(Term.Zero, null, reason) { Detail = detail };
 
-    private void Refuse(
-        PendingAsk pending, RejectionReason reason, string? detail, RequestFacts facts, string? leaderAddress = null)
-    {
-        var rejected = new Rejected(facts.Term, facts.Leader, reason) { Detail = detail };
-        var words = RejectionText.Of(rejected, facts.Server ?? settings.ServerId);
-        var what = pending.Request.Kind == PublicRequestKind.Propose ? "proposal" : "request";
-        pending.Asker.Tell(
-            pending.Request.Kind == PublicRequestKind.Query
-                ? new Raft.QueryFailed(reason, $"The query failed: {words} ({facts}).", facts) { LeaderAddress = leaderAddress }
-                : new Raft.Rejected(reason, $"The {what} was rejected: {words} ({facts}).", facts) { LeaderAddress = leaderAddress },
-            self);
-    }
-
-    private void Doubt(PendingAsk pending, IndeterminateReason reason, string why, RequestFacts facts, string? leaderAddress) =>
-        pending.Asker.Tell(
-            pending.Request.Kind == PublicRequestKind.Query
-                ? QueryFailed(why, facts) with { LeaderAddress = leaderAddress }
-                : new Raft.Indeterminate(reason, $"It is not known whether the proposal is committed: {why} ({facts}).", facts)
-                {
-                    LeaderAddress = leaderAddress,
-                },
-            self);
+    private static RequestFailure Unanswered(PendingAsk pending, string why) => pending.Request.Kind == PublicRequestKind.Status
+        ? Rejection(RejectionReason.ShuttingDown, why)
+        : new Indeterminate(Term.Zero, null, IndeterminateReason.TimedOut) { Detail = why };
 
     private static Raft.QueryFailed QueryFailed(string why, RequestFacts facts) =>
         new(null, $"The query failed: {why} ({facts}).", facts);
@@ -303,7 +276,7 @@ internal sealed class PublicRequests(
         public bool WasSentAgain { get; set; }
 
         /// <summary>The failure to report once the server's status arrives; null while the request can still succeed.</summary>
-        public (PublicRefusal? Refusal, string? Doubt)? Ending { get; set; }
+        public RequestFailure? Ending { get; set; }
     }
 }
 
