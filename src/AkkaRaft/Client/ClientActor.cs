@@ -34,7 +34,7 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
         _statuses = new StatusRequests(settings, _contacts, _port, _outcomes);
         _answers = new AnswerHandler(settings, _contacts, _port, _requests, _outcomes, session, _leader);
         var sender = new RequestSender(settings, _contacts, _port, _requests, session, _leader);
-        Receive<RequestArrived>(_ => OnRequestArrived());
+        Receive<RequestsArrived>(_ => OnRequestsArrived(sender));
         Receive<CancelRequest>(OnCancel);
         Receive<Flush>(_ => sender.Flush());
         Receive<CheckDeadlines>(_ => OnCheckDeadlines());
@@ -64,7 +64,11 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
     }
 
     /// <summary>Skips PostStop, so that the intake stays open for the next incarnation.</summary>
-    protected override void PreRestart(Exception reason, object message) => FailAll();
+    protected override void PreRestart(Exception reason, object message)
+    {
+        FailAll();
+        Self.Tell(RequestsArrived.Instance);
+    }
 
     private void FailAll()
     {
@@ -87,21 +91,26 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
         }
     }
 
-    private void OnRequestArrived()
+    private void OnRequestsArrived(RequestSender sender)
     {
-        if (!_intake.TryTake(out var arrived))
+        var hasRequests = false;
+        for (var left = _intake.BeginBatch(); left > 0 && _intake.TryTake(out var arrived); left--)
         {
-            return;
+            if (arrived is Request request)
+            {
+                OnRequest(request);
+                hasRequests = true;
+            }
+            else
+            {
+                _statuses.Add((StatusRequest)arrived);
+                ScheduleCheck();
+            }
         }
 
-        if (arrived is Request request)
+        if (hasRequests)
         {
-            OnRequest(request);
-        }
-        else
-        {
-            _statuses.Add((StatusRequest)arrived);
-            ScheduleCheck();
+            sender.Flush();
         }
     }
 
@@ -119,7 +128,6 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
         }
 
         _requests.Enqueue(request);
-        _port.FlushLater();
         ScheduleCheck();
     }
 
@@ -231,7 +239,7 @@ internal sealed class ClientPort(IActorRef self, ITimeProvider scheduler, Func<I
 
     public long NextId() => ++_lastId;
 
-    /// <summary>Flushes after the requests already in the mailbox, so that they share a batch.</summary>
+    /// <summary>Flushes after the messages already in the mailbox, so that retries share a batch.</summary>
     public void FlushLater()
     {
         if (!_flushIsDue)
@@ -254,12 +262,24 @@ internal sealed class Flush
 /// <summary>Queues requests outside the mailbox, so that the actor can fail them when it stops instead of losing them.</summary>
 internal sealed class RequestIntake
 {
-    private readonly Channel<object> _requests = Channel.CreateUnbounded<object>(new UnboundedChannelOptions { SingleReader = true });
+    private readonly Channel<object> _requests = Channel.CreateUnbounded<object>();
+    private bool _isAnnounced;
 
+    /// <summary>One message announces all requests that arrive before the actor receives it, so they share a batch.</summary>
     public void Add(object request, IActorRef actor)
     {
         ObjectDisposedException.ThrowIf(!_requests.Writer.TryWrite(request), typeof(RaftClient));
-        actor.Tell(RequestArrived.Instance, ActorRefs.NoSender);
+        if (!Interlocked.Exchange(ref _isAnnounced, true))
+        {
+            actor.Tell(RequestsArrived.Instance, ActorRefs.NoSender);
+        }
+    }
+
+    /// <summary>Returns the number of waiting requests. Later ones are announced again.</summary>
+    public int BeginBatch()
+    {
+        Interlocked.Exchange(ref _isAnnounced, false);
+        return _requests.Reader.Count;
     }
 
     public bool TryTake([MaybeNullWhen(false)] out object request) => _requests.Reader.TryRead(out request);
@@ -267,7 +287,7 @@ internal sealed class RequestIntake
     public void Close() => _requests.Writer.TryComplete();
 }
 
-internal sealed class RequestArrived
+internal sealed class RequestsArrived
 {
-    public static readonly RequestArrived Instance = new();
+    public static readonly RequestsArrived Instance = new();
 }
