@@ -6,9 +6,9 @@ namespace AkkaRaft.Peers;
 internal sealed class PeerTransport(RaftSettings settings, ServerCore server, PeerDirectory directory, JournalIdentity identity)
 {
     private readonly LeaderContact _leaderContact = new();
+    private readonly List<PeerMessage> _heldVotes = [];
     private StartCheck? _startCheck;
     private (ServerId Leader, Term Term)? _lost;
-    private PeerMessage? _heldVoteRequest;
 
     public PeerDirectory Directory => directory;
 
@@ -117,18 +117,29 @@ internal sealed class PeerTransport(RaftSettings settings, ServerCore server, Pe
             Send(reply);
         }
 
-        // A member that joined after our start has not been asked yet. The target of a leadership transfer sends its request only once.
-        if (peerMessage.Message is RequestVote && reception is { IsInput: false, Reply: StartAnnounced })
+        if (!reception.IsInput)
         {
-            _heldVoteRequest = peerMessage;
-        }
-        else if (_heldVoteRequest?.Message.From == peerMessage.Message.From && StartCheck.IsAnsweredBy([peerMessage.Message.From]))
-        {
-            server.Self.Tell(_heldVoteRequest, sender);
-            _heldVoteRequest = null;
+            HoldOrReleaseVote(peerMessage, reception, sender);
         }
 
         return reception.IsInput;
+    }
+
+    /// <summary>A member whose name or address was unknown at our start has not been asked yet, and votes are sent only once.</summary>
+    private void HoldOrReleaseVote(PeerMessage peerMessage, Reception reception, IActorRef sender)
+    {
+        var from = peerMessage.Message.From;
+        if (peerMessage.Message is RequestVote or RequestVoteReply && reception.Reply is StartAnnounced)
+        {
+            // Keep one per member and one from a stranger, because any sender can claim a name.
+            _heldVotes.RemoveAll(held => held.Message.From == from || !server.Configuration.IsMember(held.Message.From));
+            _heldVotes.Add(peerMessage);
+        }
+        else if (_heldVotes.Find(held => held.Message.From == from) is { } vote && StartCheck.IsAnsweredBy([from]))
+        {
+            server.Self.Tell(vote, sender);
+            _heldVotes.Remove(vote);
+        }
     }
 }
 
