@@ -57,7 +57,8 @@ internal sealed class SnapshotStoreActor : ReceiveActor
             }
 
             _folder.DeleteOrphans(open.Known);
-            List<string> faults = [.. open.Known.Reverse().Select(_folder.WhatIsWrongWith).TakeWhile(why => why is not null).OfType<string>()];
+            List<string> faults =
+                [.. open.Known.Reverse().Select(_folder.WhatIsWrongWith).TakeWhile(why => why is not null).OfType<string>()];
             var latest = open.Known.SkipLast(faults.Count).LastOrDefault();
             using var file = latest is null ? null : SnapshotFolder.OpenToRead(_folder.PathOf(latest));
             Sender.Tell(new SnapshotsOpened(null, faults, file is null ? 1 : new SnapshotFileReader(file).Header.Rules));
