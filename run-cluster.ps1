@@ -16,7 +16,7 @@ if (Test-Path $program) {
 
 if ($stale) {
     [Console]::Error.WriteLine('Building akkaraft ...')
-    dotnet build src/AkkaRaft.Node -c Release -nologo -v minimal
+    dotnet build src/AkkaRaft.Node -c Release -nologo -v minimal -p:RunAnalyzers=false
     if ($LASTEXITCODE -ne 0) { exit $LASTEXITCODE }
     (Get-Item $program).LastWriteTimeUtc = [DateTime]::UtcNow
 }

@@ -12,7 +12,7 @@ if [ ! -x "$program" ] || [ -n "$(find src Directory.Build.props Directory.Build
     -o -name '*.js' -o -name '*.css' -o -name '*.html' \) \
     -newer "$program" -print | head -n 1)" ]; then
     echo "Building akkaraft ..." >&2
-    dotnet build src/AkkaRaft.Node -c Release -nologo -v minimal >&2
+    dotnet build src/AkkaRaft.Node -c Release -nologo -v minimal -p:RunAnalyzers=false >&2
     touch "$program"
 fi
 
