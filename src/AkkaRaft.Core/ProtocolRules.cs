@@ -67,16 +67,11 @@ internal class ProtocolRules
 
     public virtual bool IsLeaseValid(TimeSpan now, TimeSpan until) => now < until;
 
-    public virtual bool FormerLeaseHasEnded(TimeSpan now, TimeSpan until) => now >= until;
-
-    /// <summary>A lease starts at the append, because the next leader may have had the entry since then.</summary>
-    public virtual TimeSpan LogLeaseBegins(TimeSpan appendedAt, TimeSpan now) => appendedAt;
-
     /// <summary>
     /// Whether a lost connection may trigger an early election. This needs pre-vote to protect a live leader. It is unsafe with heartbeat
     /// leases, which require every server to wait out the election timeout (dissertation, section 6.4.1).
     /// </summary>
-    public virtual bool MayDoubtLeader(RaftOptions options) => options.PreVote && options.LeaseReads != LeaseReads.On;
+    public virtual bool MayDoubtLeader(RaftOptions options) => options.PreVote && !options.LeaseReads;
 
     public virtual bool MayReportSnapshot(Term askedTerm, Term currentTerm) => askedTerm == currentTerm;
 }

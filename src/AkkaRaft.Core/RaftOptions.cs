@@ -90,14 +90,11 @@ public sealed record RaftOptions
     /// <summary>The maximum number of unacknowledged snapshot chunks per follower.</summary>
     public int MaxSnapshotChunksInFlight { get; init; } = 4;
 
-    /// <summary>The lease mode for reads. It must be the same on all servers, and relies on <see cref="MaxClockDrift"/>.</summary>
-    public LeaseReads LeaseReads { get; init; }
-
     /// <summary>
-    /// With <see cref="LeaseReads.Log"/>: how old all entries from earlier terms must be before a new leader commits. A lease lasts this
-    /// long from the append, minus the allowed drift. Must be the same on all servers.
+    /// Whether a leader serves reads from a lease that its heartbeats renew (dissertation, section 6.4.1). Must be the same on all servers.
+    /// Requires <see cref="CheckQuorum"/>, and is safe only within <see cref="MaxClockDrift"/>.
     /// </summary>
-    public TimeSpan LeaseDuration { get; init; } = TimeSpan.FromMilliseconds(300);
+    public bool LeaseReads { get; init; }
 
     /// <summary>The maximum rate at which a server's clock may run fast or slow; 0.1 means 10%.</summary>
     public double MaxClockDrift { get; init; } = 0.1;
@@ -132,33 +129,10 @@ public sealed record RaftOptions
         ArgumentOutOfRangeException.ThrowIfLessThan(MaxSnapshotChunksInFlight, 1);
         ArgumentOutOfRangeException.ThrowIfNegative(MaxClockDrift);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(MaxClockDrift, 0.5);
-        ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(LeaseDuration, TimeSpan.Zero);
-        if (LeaseReads == LeaseReads.On && !CheckQuorum)
+        if (LeaseReads && !CheckQuorum)
         {
             throw new ArgumentException(
                 "Heartbeat leases require check-quorum. Without it, a new leader could be elected before the lease expires.");
         }
     }
-}
-
-/// <summary>
-/// Whether a leader uses a lease to serve linearizable reads without contacting a quorum. All servers must use the same mode. Leases are
-/// safe only within <see cref="RaftOptions.MaxClockDrift"/>.
-/// </summary>
-public enum LeaseReads
-{
-    /// <summary>A quorum confirms each batch of reads (dissertation, section 6.4). Does not depend on clocks.</summary>
-    Off,
-
-    /// <summary>
-    /// Heartbeats grant the lease: after one, a voter refuses other candidates for the minimum election timeout (dissertation, section
-    /// 6.4.1). Requires <see cref="RaftOptions.CheckQuorum"/>.
-    /// </summary>
-    On,
-
-    /// <summary>
-    /// A committed entry grants a lease for <see cref="RaftOptions.LeaseDuration"/> (Davis et al., "LeaseGuard: Raft Leases Done Right").
-    /// Elections do not wait for the lease to expire, but the new leader's commits do.
-    /// </summary>
-    Log,
 }

@@ -153,12 +153,12 @@ public sealed class RaftServer : ITransitions
         next.Begin(isTransfer);
     }
 
-    void ITransitions.BecomeLeader(bool isTransfer)
+    void ITransitions.BecomeLeader()
     {
         _state.Require(Role == RaftRole.Candidate, $"only a candidate becomes leader");
         _state.Require(VotedFor == Id && _state.Writes.TermAndVoteAreDurable, $"a leader has its own vote on disk");
         _state.Term.Leader = Id;
-        var next = new LeaderState(_state, this, _snapshots, _sequence, isTransfer);
+        var next = new LeaderState(_state, this, _snapshots, _sequence);
         Become(next);
         next.Begin();
     }

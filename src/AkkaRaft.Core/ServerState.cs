@@ -90,7 +90,7 @@ internal sealed class ServerState
     /// Also true just after a restart, because the server may have granted a lease before it (dissertation, section 6.4.1).
     /// </summary>
     public bool MustHonorLease =>
-        Options.LeaseReads == LeaseReads.On
+        Options.LeaseReads
         && (Now - Term.StartedAt < Options.ElectionTimeoutMin
             || Now - Term.LastLeaderContact < Options.ElectionTimeoutMin);
 
@@ -190,7 +190,6 @@ internal sealed class ServerState
             Skips.Append(entry);
         }
 
-        Term.NoteEntries(Now);
         Writes.WriteEntries(entries, Log.LastIndex);
     }
 

@@ -176,8 +176,7 @@ public sealed record RaftSettings
         MaxSnapshotChunksInFlight = reader.Number("akka-raft.max-snapshot-chunks-in-flight"),
         MaxLocalReads = reader.Number("akka-raft.max-pending-reads"),
         MaxWriteStall = reader.Time("akka-raft.max-write-stall"),
-        LeaseReads = Enum.Parse<LeaseReads>(reader.Choice("akka-raft.lease-reads"), ignoreCase: true),
-        LeaseDuration = reader.Time("akka-raft.lease-duration"),
+        LeaseReads = reader.Switch("akka-raft.lease-reads"),
         MaxClockDrift = reader.Fraction("akka-raft.max-clock-drift", max: 0.5),
         Priority = reader.Number("akka-raft.priority", min: int.MinValue),
     };

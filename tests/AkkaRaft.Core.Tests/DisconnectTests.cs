@@ -175,7 +175,7 @@ public class DisconnectTests
     [Fact]
     public void With_lease_reads_it_says_nothing()
     {
-        var scene = Scene.FollowerOf(S2, options: Settings with { LeaseReads = LeaseReads.On });
+        var scene = Scene.FollowerOf(S2, options: Settings with { LeaseReads = true });
         scene.Pass(300);
         scene.Receive(scene.Append(S2, 0, 0, Nothing));
 

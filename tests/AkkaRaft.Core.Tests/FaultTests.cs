@@ -116,29 +116,9 @@ public class FaultTests
     [Fact]
     public void Doubt_leader_despite_lease()
     {
-        var scene = With(RaftFault.DoubtLeaderDespiteLease, Scene.FollowerOf(S2, options: Settings with { LeaseReads = LeaseReads.On }));
+        var scene = With(RaftFault.DoubtLeaderDespiteLease, Scene.FollowerOf(S2, options: Settings with { LeaseReads = true }));
 
         scene.Step(new PeerDisconnected(scene.Now, S2)).ShouldBe("timer Election");
-    }
-
-    [Fact]
-    public void Commit_before_former_lease_ends()
-    {
-        var options = Settings with { LeaseReads = LeaseReads.Log, LeaseDuration = TimeSpan.FromSeconds(1) };
-        var scene = With(RaftFault.CommitBeforeFormerLeaseEnds, Scene.Leader(log: [1], options: options));
-
-        Assert.Equal([I(1), I(2)], scene.Accept(S2, 2).Applied());
-    }
-
-    [Fact]
-    public void Log_lease_from_commit()
-    {
-        var scene = With(RaftFault.LogLeaseFromCommit, Scene.Leader(options: Settings with { LeaseReads = LeaseReads.Log }));
-        scene.Pass(199);
-        scene.Accept(S2, 1);
-        scene.Pass(100);
-
-        scene.Read(5).ShouldBe("serve #5 at 1");
     }
 
     private static Scene With(RaftFault fault, Scene scene)

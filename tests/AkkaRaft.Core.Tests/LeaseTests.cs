@@ -6,7 +6,7 @@ namespace AkkaRaft.Core.Tests;
 /// <summary>Reads by a lease (dissertation, section 6.4.1): 200 ms of election timeout and a drift of 10% leave 163 ms.</summary>
 public class LeaseTests
 {
-    private static readonly RaftOptions Leases = Settings with { LeaseReads = LeaseReads.On };
+    private static readonly RaftOptions Leases = Settings with { LeaseReads = true };
 
     [Fact]
     public void A_leader_whom_a_quorum_has_answered_lately_answers_reads_at_once()

@@ -40,7 +40,7 @@ public class ReadTests
     [Fact]
     public void A_leases_round_serves_no_read_before_the_first_commit_of_the_term()
     {
-        var scene = Scene.Leader(members: 3, term: 2, log: [1, 1], options: Settings with { LeaseReads = LeaseReads.On });
+        var scene = Scene.Leader(members: 3, term: 2, log: [1, 1], options: Settings with { LeaseReads = true });
         scene.Read(5).ShouldBe();
         var round = HeartbeatSequence(scene.HeartbeatTimeout());
 

@@ -32,7 +32,6 @@ public class ScenarioScriptTests
     [InlineData(nameof(RaftFault.LeaseWithoutBound), "read-lease.txt")]
     [InlineData(nameof(RaftFault.LeaseOutlivesTransfer), "read-lease-and-transfer.txt")]
     [InlineData(nameof(RaftFault.DoubtLeaderDespiteLease), "leader-disconnected-lease.txt")]
-    [InlineData(nameof(RaftFault.CommitBeforeFormerLeaseEnds), "read-lease-log.txt")]
     [InlineData(nameof(RaftFault.ChangeAtCommit), "joint-consensus.txt")]
     public void A_core_with_a_fault_fails_its_script(string fault, string file)
     {

@@ -127,7 +127,7 @@ public sealed class SettingsSpec
     [InlineData("akka-raft.heartbeat-interval = soon", "akka-raft.heartbeat-interval", "'soon'")]
     [InlineData("akka-raft.heartbeat-interval = 0ms", "akka-raft.heartbeat-interval", "from 1ms to 1d")]
     [InlineData("akka-raft.lease-reads = on, akka-raft.check-quorum = off", "akka-raft.lease-reads", "check-quorum")]
-    [InlineData("akka-raft.lease-reads = maybe", "akka-raft.lease-reads", "on, off or log")]
+    [InlineData("akka-raft.lease-reads = maybe", "akka-raft.lease-reads", "on or off")]
     [InlineData("akka-raft.max-clock-drift = 0.6", "akka-raft.max-clock-drift", "from 0 to 0.5")]
     [InlineData("akka-raft.max-write-stall = 100ms", "akka-raft.max-write-stall", "1s")]
     [InlineData("akka-raft.priority = high", "akka-raft.priority", "'high'")]

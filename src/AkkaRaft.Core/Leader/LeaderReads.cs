@@ -2,8 +2,7 @@ namespace AkkaRaft.Core.Leader;
 
 /// <summary>
 /// Linearizable reads with ReadIndex (dissertation, section 6.4). A quorum must acknowledge a heartbeat sent after the read arrived, which
-/// proves that no newer leader had committed anything. A heartbeat lease (section 6.4.1) or a <see cref="LogLease"/> avoids this round
-/// trip.
+/// proves that no newer leader had committed anything. A lease (section 6.4.1) avoids this round trip.
 /// </summary>
 internal sealed class LeaderReads(
     ServerState state,
@@ -11,15 +10,13 @@ internal sealed class LeaderReads(
     Replicator replicator,
     ProposalTracker proposals,
     SnapshotKeeper keeper,
-    HeartbeatSequence sequence,
-    LogLease logLease)
+    HeartbeatSequence sequence)
 {
     private readonly ReadQueue _queue = new();
     private readonly Queue<(long Sequence, TimeSpan SentAt)> _leaseHeartbeats = new();
     private TimeSpan _leaseUntil;
 
-    private bool HasLease => state.Options.LeaseReads != LeaseReads.Off
-        && state.Rules.IsLeaseValid(state.Now, logLease.IsUsed ? logLease.Until : _leaseUntil);
+    private bool HasLease => state.Options.LeaseReads && state.Rules.IsLeaseValid(state.Now, _leaseUntil);
 
     public void OnRead(PendingRead read, bool mayUseLease)
     {
@@ -40,7 +37,7 @@ internal sealed class LeaderReads(
 
     public void OnHeartbeatTimer()
     {
-        if (_queue.AnyWaiting && proposals.KnowsCommitIndex)
+        if (_queue.AnyWaiting && proposals.HasCommittedInItsTerm)
         {
             SendHeartbeatsForReads();
         }
@@ -54,7 +51,7 @@ internal sealed class LeaderReads(
     /// <summary>A read cannot share an outstanding heartbeat, because that was sent before the read arrived.</summary>
     public void SendHeartbeatsIfReadsWait()
     {
-        if (_queue.AnyWaiting && !_queue.AnyOutstanding && proposals.KnowsCommitIndex)
+        if (_queue.AnyWaiting && !_queue.AnyOutstanding && proposals.HasCommittedInItsTerm)
         {
             SendHeartbeatsForReads();
         }
@@ -100,7 +97,7 @@ internal sealed class LeaderReads(
 
     private void SendHeartbeats()
     {
-        if (state.Options.LeaseReads == LeaseReads.On)
+        if (state.Options.LeaseReads)
         {
             _leaseHeartbeats.Enqueue((sequence.Next(), state.Now));
         }

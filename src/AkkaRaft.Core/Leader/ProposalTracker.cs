@@ -11,17 +11,6 @@ internal sealed class ProposalTracker(ServerState state) : IProposers
     /// <summary>Until then, the leader's commit index may be out of date (dissertation, section 6.4).</summary>
     public bool HasCommittedInItsTerm => state.Commits.CommitIndex >= FirstOwnIndex;
 
-    /// <summary>A leader that waits out a <see cref="LogLease"/> also knows it if its whole log was committed at its election.</summary>
-    public bool KnowsCommitIndex => HasCommittedInItsTerm
-        || (state.Options.LeaseReads == LeaseReads.Log && state.Commits.CommitIndex == FirstOwnIndex.Previous);
-
-    public LogEntry EmptyEntry()
-    {
-        var entry = new LogEntry(state.Log.LastIndex.Next, state.Term.CurrentTerm, NoOp.Instance);
-        Track(entry, null);
-        return entry;
-    }
-
     public List<LogEntry> EntriesOf(Propose propose)
     {
         List<LogEntry> entries = new(propose.Proposals.Count);

@@ -3,13 +3,10 @@ namespace AkkaRaft.Core.Roles;
 /// <summary>Starts a new term and requests votes (Raft paper, section 5.2).</summary>
 internal sealed class CandidateState(ServerState state, ITransitions transitions) : CampaignState(state, transitions)
 {
-    private bool _isTransfer;
-
     public override RaftRole Role => RaftRole.Candidate;
 
     public void Begin(bool isTransfer)
     {
-        _isTransfer = isTransfer;
         State.SetTermAndVote(State.Term.CurrentTerm.Next, State.Id);
         State.Timer.AwaitOutcome();
         foreach (var voter in State.OtherVoters)
@@ -63,5 +60,5 @@ internal sealed class CandidateState(ServerState state, ITransitions transitions
         }
     }
 
-    protected override void Win() => Transitions.BecomeLeader(_isTransfer);
+    protected override void Win() => Transitions.BecomeLeader();
 }

@@ -113,11 +113,7 @@ internal sealed class FollowerState(
 
     /// <summary>A full disk still accepts the few entries that a new leader must commit before it can serve reads.</summary>
     private bool LetsANewLeaderServe(AppendEntries request) => request.Entries.All(
-        entry => entry.Index > request.LeaderCommit && (entry.Term < request.Term || BeginsLeadership(entry)));
-
-    /// <summary>Later no-ops only renew a lease and are not worth the disk space.</summary>
-    private bool BeginsLeadership(LogEntry entry) =>
-        entry.Payload is NoOp && (State.Log.LastTerm < entry.Term || State.Log.Holds(entry.Index, entry.Term));
+        entry => entry.Index > request.LeaderCommit && (entry.Term < request.Term || entry.Payload is NoOp));
 
     private void FollowLeader(ServerId leader)
     {

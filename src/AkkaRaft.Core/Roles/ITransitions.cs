@@ -9,5 +9,5 @@ internal interface ITransitions
 
     void BecomeCandidate(bool isTransfer = false);
 
-    void BecomeLeader(bool isTransfer);
+    void BecomeLeader();
 }

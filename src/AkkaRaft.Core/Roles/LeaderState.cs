@@ -12,12 +12,11 @@ internal sealed class LeaderState : RoleState
     private readonly SnapshotSender _snapshots;
     private readonly Replicator _replicator;
     private readonly ProposalTracker _proposals;
-    private readonly LogLease _lease;
     private readonly LeaderReads _reads;
     private readonly LeadershipTransfers _transfers;
     private readonly MembershipChanges _membership;
 
-    public LeaderState(ServerState state, ITransitions transitions, SnapshotKeeper keeper, HeartbeatSequence sequence, bool isTransfer)
+    public LeaderState(ServerState state, ITransitions transitions, SnapshotKeeper keeper, HeartbeatSequence sequence)
         : base(state, transitions)
     {
         _keeper = keeper;
@@ -25,9 +24,8 @@ internal sealed class LeaderState : RoleState
         _snapshots = new SnapshotSender(state, keeper, _progress, sequence);
         _replicator = new Replicator(state, _progress, sequence, _snapshots);
         _proposals = new ProposalTracker(state);
-        _lease = new LogLease(state, isTransfer);
         _transfers = new LeadershipTransfers(state, _progress, _replicator, _proposals);
-        _reads = new LeaderReads(state, _progress, _replicator, _proposals, keeper, sequence, _lease);
+        _reads = new LeaderReads(state, _progress, _replicator, _proposals, keeper, sequence);
         _membership = new MembershipChanges(state, _progress, _transfers, _proposals);
     }
 
@@ -46,7 +44,7 @@ internal sealed class LeaderState : RoleState
     public void Begin()
     {
         State.Timer.SetDeadline(State.Now + State.Options.ElectionTimeoutMax);
-        State.Step.Emit(new SetTimer(RaftTimer.Heartbeat, _lease.NextHeartbeat));
+        State.Step.Emit(new SetTimer(RaftTimer.Heartbeat, State.Options.HeartbeatInterval));
         Append([new LogEntry(State.Log.LastIndex.Next, State.Term.CurrentTerm, NoOp.Instance)]);
         AppendConfiguration(_membership.WithCurrentHistory(), null);
     }
@@ -118,7 +116,7 @@ internal sealed class LeaderState : RoleState
 
     public override void OnHeartbeatTimer()
     {
-        State.Step.Emit(new SetTimer(RaftTimer.Heartbeat, _lease.NextHeartbeat));
+        State.Step.Emit(new SetTimer(RaftTimer.Heartbeat, State.Options.HeartbeatInterval));
         if (_transfers.GiveUpIfLate() is { Proposals.Count: > 0 } heldBack)
         {
             OnPropose(heldBack);
@@ -127,10 +125,6 @@ internal sealed class LeaderState : RoleState
         AppendConfiguration(_membership.Readmission(), null);
         _transfers.BeginIfAnotherShouldLead();
         _reads.OnHeartbeatTimer();
-        if (_lease.IsUsed)
-        {
-            CommitAndAnnounce();
-        }
     }
 
     public override void OnCommitNoticeTimer() => _replicator.OnCommitNoticeTimer();
@@ -257,15 +251,10 @@ internal sealed class LeaderState : RoleState
         // TimeoutNow can arrive late and overrides leases, so leases stay off for the rest of the term.
         var mayUseLease = _proposals.HasCommittedInItsTerm && !(_transfers.HasSentTimeoutNow && State.Rules.LeaseEndsWithTransfer);
         _reads.OnRead(read, mayUseLease);
-        if (_transfers.Current is null && _lease.NeedsEntryForReads() && mayUseLease)
-        {
-            Append([_proposals.EmptyEntry()]);
-        }
     }
 
     private void Append(IReadOnlyList<LogEntry> entries)
     {
-        _lease.NoteAppended(entries[0].Index);
         State.Append(entries);
         _progress.Update();
         _replicator.SendEntries();
@@ -289,20 +278,17 @@ internal sealed class LeaderState : RoleState
 
     /// <summary>
     /// The commit rule (sections 5.3 and 5.4.2, figure 8): commits up to the last entry that a quorum has on disk, if it is from the
-    /// current term and earlier leases have expired.
+    /// current term.
     /// </summary>
     private bool AdvanceCommit()
     {
         var reached = _progress.QuorumMatch;
-        if (reached <= State.Commits.CommitIndex
-            || !State.Rules.MayCommit(State.Log.TermAt(reached), State.Term.CurrentTerm)
-            || !_lease.MayCommit)
+        if (reached <= State.Commits.CommitIndex || !State.Rules.MayCommit(State.Log.TermAt(reached), State.Term.CurrentTerm))
         {
             return false;
         }
 
         State.Commits.CommitTo(reached, _proposals);
-        _lease.NoteCommitted();
         ContinueMembershipChange();
         return true;
     }

@@ -15,12 +15,7 @@ internal sealed class TermState(Term currentTerm, ServerId? votedFor)
 
     public TimeSpan StartedAt { get; private set; }
 
-    /// <summary>When the last entry arrived. Replayed entries count as arriving at startup.</summary>
-    public TimeSpan LastEntryAt { get; private set; }
-
-    public void Start(TimeSpan now) => (StartedAt, LastEntryAt) = (now, now);
-
-    public void NoteEntries(TimeSpan now) => LastEntryAt = now;
+    public void Start(TimeSpan now) => StartedAt = now;
 
     public void RecordLeaderContact(ServerId leader, TimeSpan now)
     {

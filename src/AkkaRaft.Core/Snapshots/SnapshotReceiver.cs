@@ -100,7 +100,6 @@ internal sealed class SnapshotReceiver(ServerState state, SnapshotKeeper keeper)
             state.Writes.ReplaceLog(state.Commits.CommitIndex, state.Log.LastIndex);
         }
 
-        state.Term.NoteEntries(state.Now);
         state.Configurations.Reset(index, snapshot.Configuration, keepsWhatFollows);
         keeper.Record(snapshot, installed: !keepsWhatFollows, users);
     }

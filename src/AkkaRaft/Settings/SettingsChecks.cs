@@ -201,7 +201,7 @@ internal static class SettingsChecks
             "akka-raft.restart-backoff-max", settings.RestartBackoffMax, "akka-raft.restart-backoff-min", settings.RestartBackoffMin);
         reader.NotBelow(
             "akka-raft.max-write-stall", protocol.MaxWriteStall, "akka-raft.election-timeout-max", protocol.ElectionTimeoutMax);
-        if (protocol is { LeaseReads: LeaseReads.On, CheckQuorum: false })
+        if (protocol is { LeaseReads: true, CheckQuorum: false })
         {
             throw reader.Wrong("akka-raft.lease-reads", "it needs akka-raft.check-quorum = on, or other servers ignore the lease");
         }

@@ -11,7 +11,6 @@ internal sealed class SettingsReader(Config config)
     private static readonly Dictionary<string, string[]> Choices = new()
     {
         ["akka-raft.discovery"] = ["static", "cluster"],
-        ["akka-raft.lease-reads"] = ["on", "off", "log"],
     };
 
     public Config Config { get; } = config;

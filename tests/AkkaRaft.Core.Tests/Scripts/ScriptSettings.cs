@@ -116,13 +116,6 @@ internal static class ScriptSettings
             return value is "on" or "off" ? value == "on" : throw line.Error($"'{value}' is neither on nor off");
         }
 
-        if (type.IsEnum)
-        {
-            return Enum.TryParse(type, value, ignoreCase: true, out var choice)
-                ? choice
-                : throw line.Error($"'{value}' is none of {string.Join(", ", Enum.GetNames(type)).ToLowerInvariant()}");
-        }
-
         if (type == typeof(TimeSpan))
         {
             return line.Time(value);

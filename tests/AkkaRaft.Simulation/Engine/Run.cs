@@ -32,9 +32,9 @@ internal sealed class Run
         var drawnServers = _random.Pick([3, 3, 3, 3, 3, 4, 4, 5, 5, 5, 7]);
         var servers = settings.Servers ?? drawnServers;
         var options = DrawOptions(_random.Fork(), settings.CoreFaults);
-        if (options(0).LeaseReads != LeaseReads.Off || IsOfSnapshots(settings.CoreFaults))
+        if (options(0).LeaseReads || IsOfSnapshots(settings.CoreFaults))
         {
-            planned = FaultPlan.WithTransfers(IsOfTheLog(settings.CoreFaults) ? [] : planned, _random.Fork(), settings.SafetyTime);
+            planned = FaultPlan.WithTransfers(planned, _random.Fork(), settings.SafetyTime);
         }
 
         _plan = [.. planned.Where(fault => settings.OnlyFaults?.Contains(fault.Number) != false)];
@@ -49,7 +49,7 @@ internal sealed class Run
             Trace = trace,
         });
         var first = _world.Servers[0].Options;
-        _world.MaxClockDrift = first.LeaseReads != LeaseReads.Off ? first.MaxClockDrift : null;
+        _world.MaxClockDrift = first.LeaseReads ? first.MaxClockDrift : null;
         _faults = new FaultInjector(_world, _plan);
         SetPace(_random.Fork());
     }
@@ -92,7 +92,7 @@ internal sealed class Run
         {
             PreVote = random.Chance(0.85) && coreFaults != RaftFault.ForgetVoteAtRestart,
             CheckQuorum = checkQuorum,
-            LeaseReads = (checkQuorum && random.Chance(0.3)) || IsOfLeases(coreFaults) ? LeaseReads.On : LeaseReads.Off,
+            LeaseReads = (checkQuorum && random.Chance(0.3)) || IsOfLeases(coreFaults),
             ForwardToLeader = random.Chance(0.8),
             MaxBatchEntries = random.Pick([1, 3, 64, 1024]),
             MaxBatchBytes = random.Pick([100, 1000, 64 * 1024]),
@@ -107,8 +107,6 @@ internal sealed class Run
             ElectionTimeoutMax = TimeSpan.FromMilliseconds(random.Pick([300, 300, 600])),
             MaxSnapshotChunksInFlight = random.Pick([1, 2, 4]),
             MaxWriteStall = TimeSpan.FromMilliseconds(random.Pick([600, 2000])),
-            // A lease that begins late is found only if it is longer by more than clocks may drift.
-            MaxClockDrift = coreFaults == RaftFault.LogLeaseFromCommit ? 0.01 : 0.1,
         };
         var mixed = random.Chance(0.1);
         var differing = random.NextULong();
@@ -118,10 +116,6 @@ internal sealed class Run
         {
             CommitNoticeDelay = IsSet(60) ? TimeSpan.FromMilliseconds(10) : TimeSpan.Zero,
             SnapshotCatchUpEntries = IsSet(61) ? int.MaxValue : IsSet(62) ? 10 : 0,
-            LeaseReads = IsOfTheLog(coreFaults) || (common.LeaseReads == LeaseReads.Off && IsSet(63) && IsSet(59))
-                ? LeaseReads.Log
-                : common.LeaseReads,
-            LeaseDuration = TimeSpan.FromMilliseconds(IsSet(58) || coreFaults == RaftFault.LogLeaseFromCommit ? 300 : 900),
             PreVote = common.PreVote ^ (mixed && IsSet(index)),
             SnapshotEntries = haveDifferentSnapshots && IsSet(index + 40) ? 0 : common.SnapshotEntries,
             Priority = hasPriorities ? (int)(differing >> (2 * index) & 3) : 0,
@@ -134,10 +128,6 @@ internal sealed class Run
     private static bool IsOfLeases(RaftFault coreFaults) =>
         (coreFaults & (RaftFault.LeaseWithoutBound | RaftFault.LeaseOutlivesTransfer | RaftFault.DoubtLeaderDespiteLease)) != 0;
 
-    /// <summary>Likewise where the log is the lease.</summary>
-    private static bool IsOfTheLog(RaftFault coreFaults) =>
-        (coreFaults & (RaftFault.CommitBeforeFormerLeaseEnds | RaftFault.LogLeaseFromCommit)) != 0;
-
     /// <summary>These are found when the leader changes while a snapshot is on its way.</summary>
     private static bool IsOfSnapshots(RaftFault coreFaults) =>
         coreFaults is RaftFault.InstallOverNewerCommit or RaftFault.AnswerFormerLeadersRound;
@@ -147,7 +137,7 @@ internal sealed class Run
     private void SetPace(SimulationRandom random)
     {
         // Leases are judged by what is read while another server leads already: that takes many reads, and clients who wait for neither.
-        var isEager = _world.Servers[0].Options.LeaseReads != LeaseReads.Off;
+        var isEager = _world.Servers[0].Options.LeaseReads;
         var think = isEager
             ? random.Between(5 * Duration.Millisecond, 50 * Duration.Millisecond)
             : random.Between(20 * Duration.Millisecond, 300 * Duration.Millisecond);

@@ -108,13 +108,6 @@ internal sealed class FaultyRules(RaftFault faults) : ProtocolRules
         now < until || (Has(RaftFault.LeaseWithoutBound) && until > TimeSpan.Zero);
 
     /// <inheritdoc />
-    public override bool FormerLeaseHasEnded(TimeSpan now, TimeSpan until) =>
-        Has(RaftFault.CommitBeforeFormerLeaseEnds) || base.FormerLeaseHasEnded(now, until);
-
-    /// <inheritdoc />
-    public override TimeSpan LogLeaseBegins(TimeSpan appendedAt, TimeSpan now) => Has(RaftFault.LogLeaseFromCommit) ? now : appendedAt;
-
-    /// <inheritdoc />
     public override bool MayReportSnapshot(Term askedTerm, Term currentTerm) =>
         askedTerm == currentTerm || Has(RaftFault.AnswerFormerLeadersRound);
 

@@ -77,12 +77,6 @@ internal enum RaftFault
     /// <summary>A follower doubts a leader whose connection has ended although that may rely on a lease.</summary>
     DoubtLeaderDespiteLease = 1 << 23,
 
-    /// <summary>A new leader commits at once, although the one before may have a lease in the log.</summary>
-    CommitBeforeFormerLeaseEnds = 1 << 24,
-
-    /// <summary>A lease in the log counts from when its entry is committed, not from when that was appended.</summary>
-    LogLeaseFromCommit = 1 << 25,
-
     /// <summary>A cluster is formed as soon as a majority of its members has confirmed that it has no data.</summary>
     FormWithMajority = 1 << 26,
 

@@ -6,7 +6,7 @@ namespace AkkaRaft.Simulation;
 /// <summary>Leases, leads that are handed over, and leaders without room on their disks.</summary>
 internal static class LeadScenarios
 {
-    private static readonly RaftOptions Leases = new() { LeaseReads = LeaseReads.On, ElectionTimeoutMax = TimeSpan.FromMilliseconds(1000) };
+    private static readonly RaftOptions Leases = new() { LeaseReads = true, ElectionTimeoutMax = TimeSpan.FromMilliseconds(1000) };
 
     public static readonly Scenario[] All =
     [
