@@ -4,17 +4,20 @@ namespace AkkaRaft.Core;
 /// One Raft server: a deterministic function from inputs to effects (Ongaro and Ousterhout, "In Search of an Understandable Consensus
 /// Algorithm"; Ongaro's dissertation). It has no clock, no thread and no I/O; the same inputs give the same effects.
 /// </summary>
-/// <remarks>Not thread-safe.</remarks>
-public sealed class RaftServer : ITransitions
+/// <remarks>
+/// The paper's rules are in <see cref="RoleState"/> (vote check), <see cref="FollowerState"/> (log matching), <see cref="LeaderState"/>
+/// (commit rule), <see cref="MembershipChanges"/> (joint consensus) and <see cref="LeaderReads"/> (ReadIndex). Not thread-safe.
+/// </remarks>
+public sealed class RaftServer
 {
     private readonly ServerState _state;
     private readonly SnapshotKeeper _snapshots;
     private readonly SnapshotReceiver _receiver;
     private readonly LocalReads _localReads;
-    private readonly HeartbeatSequence _sequence = new();
     private readonly ClusterFormation _formation;
 
     private bool _started;
+    private long _lastHeartbeatSequence;
     private RoleState _role;
     private (RaftRole Role, Term Term, ServerId? Leader)? _reportedRole;
 
@@ -40,8 +43,8 @@ public sealed class RaftServer : ITransitions
         _state.TrimLogTo(_snapshots.MemoryBase);
         _receiver = new SnapshotReceiver(_state, _snapshots);
         _localReads = new LocalReads(_state, firstReadContext);
-        _formation = new ClusterFormation(_state, [.. members.Distinct().Order()]);
-        _role = new FollowerState(_state, this, _receiver, _localReads, _formation, transfer: null);
+        _formation = new ClusterFormation(_state, _state.History.Identity, [.. members.Distinct().Order()]);
+        _role = new FollowerState(_state, this, _receiver, _localReads, _formation);
     }
 
     /// <summary>The server's name.</summary>
@@ -51,13 +54,13 @@ public sealed class RaftServer : ITransitions
     public RaftOptions Options => _state.Options;
 
     /// <summary>The id of the server's data directory.</summary>
-    public long Incarnation => _state.Identity.Incarnation;
+    public long Incarnation => _state.History.Identity.Incarnation;
 
     /// <summary>The server's role.</summary>
-    public RaftRole Role => _role.Role;
+    public RaftRole Role => _state.Term.Role;
 
     /// <summary>The latest term that the server has seen. Never decreases.</summary>
-    public Term CurrentTerm => _state.Term.CurrentTerm;
+    public Term CurrentTerm => _state.CurrentTerm;
 
     /// <summary>The candidate that this server voted for in the current term, or null.</summary>
     public ServerId? VotedFor => _state.Term.VotedFor;
@@ -81,13 +84,15 @@ public sealed class RaftServer : ITransitions
     public ClusterConfiguration Configuration => _state.Configuration;
 
     /// <summary>The history id, or 0 if the server has no data. Every message carries it.</summary>
-    public long History => _state.History;
+    public long History => _state.History.Id;
 
     internal ProtocolRules Rules
     {
         get => _state.Rules;
         set => _state.Rules = value;
     }
+
+    private ProgressTracker? Followers => (_role as LeaderState)?.Followers;
 
     /// <summary>The entry at an index, or null when the log does not hold it.</summary>
     public LogEntry? EntryAt(LogIndex index) => _state.Log.HasEntry(index) ? _state.Log[index] : null;
@@ -97,7 +102,7 @@ public sealed class RaftServer : ITransitions
 
     /// <summary>Returns the server's current status.</summary>
     public ProtocolStatus Status() =>
-        new(Id, Role, CurrentTerm, Leader, LastLogIndex, CommitIndex, LastApplied, Configuration, _role.MemberStatuses())
+        new(Id, Role, CurrentTerm, Leader, LastLogIndex, CommitIndex, LastApplied, Configuration, Followers?.Statuses() ?? [])
         {
             LastIncludedIndex = _state.Log.LastIncludedIndex,
             Snapshot = _snapshots.Last,
@@ -106,8 +111,8 @@ public sealed class RaftServer : ITransitions
             History = History,
             Membership = _state.Membership,
             Formation = _formation.Status(),
-            MembersWithoutData = [.. _state.UnadmittedMembers.Select(member => member.Key).Order()],
-            OtherHistories = [.. _state.OtherHistories],
+            MembersWithoutData = [.. _state.History.UnadmittedMembers.Select(member => member.Key).Order()],
+            OtherHistories = [.. _state.History.Others],
             UnappliedEntries = Math.Max(0, CommitIndex - _state.Commits.AppliedOrRestored),
             UnappliedBytes = _state.Commits.UnappliedBytes(CommitIndex),
         };
@@ -117,7 +122,7 @@ public sealed class RaftServer : ITransitions
     public IReadOnlyList<RaftEffect> Step(RaftInput input)
     {
         var before = new Before(CurrentTerm, VotedFor, CommitIndex, LastApplied);
-        _state.Step.Begin(input.Now);
+        _state.Now = input.Now > _state.Now ? input.Now : _state.Now;
         _state.Require(_started || input is Started, $"the first input is {input}");
 
         // Check first, so that a paused leader does not count the replies that queued up during the pause.
@@ -137,52 +142,54 @@ public sealed class RaftServer : ITransitions
         return DrainEffects();
     }
 
-    FollowerState ITransitions.BecomeFollower(Term term, ServerId? leader) => BecomeFollower(term, leader);
-
-    void ITransitions.BecomePreCandidate()
-    {
-        var next = new PreCandidateState(_state, this);
-        BeginCampaign(next);
-        next.Begin();
-    }
-
-    void ITransitions.BecomeCandidate(bool isTransfer)
-    {
-        var next = new CandidateState(_state, this);
-        BeginCampaign(next);
-        next.Begin(isTransfer);
-    }
-
-    void ITransitions.BecomeLeader()
-    {
-        _state.Require(Role == RaftRole.Candidate, $"only a candidate becomes leader");
-        _state.Require(VotedFor == Id && _state.Writes.TermAndVoteAreDurable, $"a leader has its own vote on disk");
-        _state.Term.Leader = Id;
-        var next = new LeaderState(_state, this, _snapshots, _sequence);
-        Become(next);
-        next.Begin();
-    }
-
-    private FollowerState BecomeFollower(Term term, ServerId? leader)
+    /// <summary>The four Become methods are the only way to change roles (Raft paper, figure 4).</summary>
+    internal RoleState BecomeFollower(Term term, ServerId? leader)
     {
         _state.Require(term >= CurrentTerm, $"cannot follow in the earlier term {term}");
-        _state.Term.Leader = leader;
-        _state.Term.Role = RaftRole.Follower;
+        (_state.Term.Role, _state.Term.Leader) = (RaftRole.Follower, leader);
         if (term > CurrentTerm)
         {
             _state.SetTermAndVote(term, null);
         }
 
-        if (_role is FollowerState follower)
+        // A follower keeps its election timer running: a higher term alone must not delay its campaign.
+        if (_role is not FollowerState)
         {
-            // Keep the election timer running: a higher term alone must not delay this server's campaign.
-            return follower;
+            _lastHeartbeatSequence = Followers?.Sequence ?? _lastHeartbeatSequence;
+            _role = new FollowerState(_state, this, _receiver, _localReads, _formation) { Transfer = (_role as LeaderState)?.Leave() };
+            _snapshots.Followers = null;
+            _state.Timer.Reset();
         }
 
-        var next = new FollowerState(_state, this, _receiver, _localReads, _formation, _role.Leave());
-        Become(next);
-        _state.Timer.Reset();
-        return next;
+        return _role;
+    }
+
+    internal void BecomePreCandidate() => BeginCampaign(RaftRole.PreCandidate).RequestVotes(isTransfer: false);
+
+    internal void BecomeCandidate(bool isTransfer = false)
+    {
+        var candidate = BeginCampaign(RaftRole.Candidate);
+        _state.SetTermAndVote(CurrentTerm.Next, Id);
+        candidate.RequestVotes(isTransfer);
+    }
+
+    internal void BecomeLeader()
+    {
+        _state.Require(Role == RaftRole.Candidate, $"only a candidate becomes leader");
+        _state.Require(VotedFor == Id && _state.Writes.TermAndVoteAreDurable, $"a leader has its own vote on disk");
+        var leader = new LeaderState(_state, this, _snapshots, _lastHeartbeatSequence);
+        (_role, _state.Term.Role, _state.Term.Leader) = (leader, RaftRole.Leader, Id);
+        _snapshots.Followers = leader.Followers;
+        leader.Begin();
+    }
+
+    private CandidateState BeginCampaign(RaftRole role)
+    {
+        _state.Require(Role != RaftRole.Leader, $"a leader does not campaign");
+        _state.Require(_state.MayBeNeededAsLeader, $"a server that does not vote does not campaign");
+        var candidate = new CandidateState(_state, this, isPreVote: role == RaftRole.PreCandidate);
+        (_role, _state.Term.Role, _state.Term.Leader) = (candidate, role, null);
+        return candidate;
     }
 
     private void StepDown(LeaderState leader, bool handsOver)
@@ -195,20 +202,7 @@ public sealed class RaftServer : ITransitions
         BecomeFollower(CurrentTerm, null);
     }
 
-    private void BeginCampaign(RoleState next)
-    {
-        _state.Require(Role != RaftRole.Leader, $"a leader does not campaign");
-        _state.Require(_state.MayBeNeededAsLeader, $"a server that does not vote does not campaign");
-        Become(next);
-        _state.Term.Leader = null;
-    }
-
-    private void Become(RoleState next)
-    {
-        _role = next;
-        _state.Term.Role = next.Role;
-    }
-
+    /// <summary>Does the work that is the same in all roles, and passes the rest to the current role.</summary>
     private void Dispatch(RaftInput input)
     {
         switch (input)
@@ -220,87 +214,57 @@ public sealed class RaftServer : ITransitions
                 OnMessage(received);
                 break;
             case Persisted persisted:
-                OnPersisted(persisted.UpTo);
+                _state.Writes.NoteDurable(persisted.UpTo);
+                _snapshots.CompactIfRecorded();
+                _role.Handle(input);
                 break;
             case Applied applied:
                 _state.Commits.NoteApplied(applied.UpTo);
                 _snapshots.TakeIfDue();
                 break;
-            case Propose propose:
-                _role.OnPropose(propose);
-                break;
             case Read { Consistency: not ReadConsistency.Linearizable } read:
                 _localReads.OnRead(read, _role);
-                break;
-            case Read read:
-                _role.OnRead(read);
                 break;
             case TimerElapsed { Timer: RaftTimer.Reads }:
                 _localReads.OnTimer(_role);
                 break;
-            case TimerElapsed { Timer: RaftTimer.Heartbeat }:
-                _role.OnHeartbeatTimer();
-                break;
-            case TimerElapsed { Timer: RaftTimer.CommitNotice }:
-                _role.OnCommitNoticeTimer();
-                break;
             case TimerElapsed { Timer: RaftTimer.Election }:
                 _state.Timer.Fired();
-                _role.OnElectionTimer();
-                break;
-            case PeerDisconnected disconnected:
-                _role.OnPeerDisconnected(disconnected.Peer);
-                break;
-            case TransferLeadership transfer:
-                _role.OnTransferLeadership(transfer);
-                break;
-            case ChangeMembers change:
-                _role.OnChangeMembers(change);
+                _role.Handle(input);
                 break;
             case FormCluster form:
                 _formation.OnFormCluster(form);
                 break;
             case DiskSpaceChanged space:
-                OnDiskSpaceChanged(space.IsFull);
+                _state.Writes.DiskIsFull = space.IsFull;
+                _role.Handle(input);
                 break;
-            default:
-                DispatchSnapshotInput(input);
-                break;
-        }
-    }
-
-    private void DispatchSnapshotInput(RaftInput input)
-    {
-        switch (input)
-        {
             case SnapshotWanted:
                 _snapshots.OnWanted();
                 break;
             case SnapshotTaken taken:
-                _snapshots.OnTaken(taken.Snapshot, _role);
+                _snapshots.OnTaken(taken.Snapshot);
                 break;
             case SnapshotFailed:
                 _snapshots.OnFailed();
-                _role.OnSnapshotFailed();
+                _role.Handle(input);
                 break;
             case SnapshotUnreadable unreadable:
-                if (_snapshots.MarkUnreadable(unreadable.Snapshot, _role))
-                {
-                    _role.OnSnapshotUnreadable(unreadable.Snapshot);
-                }
-
+                _snapshots.MarkUnreadable(unreadable.Snapshot);
+                _role.Handle(input);
                 break;
             case SnapshotChunkStored stored:
                 _receiver.OnChunkStored(stored);
                 break;
             case SnapshotReceived received:
-                _receiver.OnReceived(received.Snapshot, _role);
+                _receiver.OnReceived(received.Snapshot);
                 break;
             case SnapshotReceptionFailed failed:
                 _receiver.OnFailed(failed.Snapshot);
                 break;
             default:
-                throw _state.Broken($"unexpected input {input}");
+                _role.Handle(input);
+                break;
         }
     }
 
@@ -308,7 +272,7 @@ public sealed class RaftServer : ITransitions
     {
         _state.Require(!_started, $"started twice");
         _started = true;
-        _state.Term.Start(_state.Now);
+        _state.Term.StartedAt = _state.Now;
         if (_snapshots.Last is { } snapshot)
         {
             _state.Commits.Restore(snapshot);
@@ -321,44 +285,29 @@ public sealed class RaftServer : ITransitions
     private void OnMessage(MessageReceived received)
     {
         var message = received.Message;
-        if (message.To != Id || message.From == Id || _formation.Handles(received))
+        var concernsFormation = History == 0 || received.History != History || message is JoinRequest or JoinReply;
+        if (message.To != Id || message.From == Id || (concernsFormation && _formation.Handles(received)))
         {
             return;
         }
 
-        _state.NoteIncarnation(message.From, received.Incarnation);
+        _state.History.NoteIncarnation(message.From, received.Incarnation);
         if (History == 0 && received.History != 0 && message is AppendEntries or InstallSnapshot)
         {
-            _state.JoinHistory(received.History);
+            _state.History.Join(received.History);
         }
 
-        if (_role.AcceptsFrom(received) && TermRule.Passes(message, _role, _state, this))
+        if (IsAdmitted(received) && (message.Term == CurrentTerm || TermRule.Passes(message, _role, _state, this)))
         {
-            _role.OnMessage(received);
+            _role.Handle(received);
         }
     }
 
-    private void OnPersisted(long upTo)
-    {
-        var issued = _state.Writes.IssuedSequence;
-        _state.Require(upTo <= issued, $"write {upTo} is durable and only {issued} were issued");
-        if (_state.Writes.NoteDurable(upTo))
-        {
-            _state.Outbox.Release();
-        }
-
-        _snapshots.CompactIfRecorded(_role);
-        _role.OnPersisted();
-    }
-
-    private void OnDiskSpaceChanged(bool isFull)
-    {
-        _state.Writes.DiskIsFull = isFull;
-        if (isFull)
-        {
-            _role.OnDiskFull();
-        }
-    }
+    /// <summary>Replies count only from the admitted incarnation. Requests pass, because our configuration may be outdated.</summary>
+    private bool IsAdmitted(MessageReceived received) =>
+        received.Message is not (RequestVoteReply or PreVoteReply or AppendEntriesReply or InstallSnapshotReply or ReadIndexRequest)
+        || !Rules.ChecksIncarnations
+        || _state.IncarnationOf(received.Message.From) == received.Incarnation;
 
     private void AssertInvariants(Before before)
     {
@@ -372,10 +321,9 @@ public sealed class RaftServer : ITransitions
             CurrentTerm > before.Term || before.Vote is null || VotedFor == before.Vote, $"the vote of this term was {before.Vote}");
         _state.Require(CommitIndex >= before.Commit, $"the commit index was {before.Commit}");
         _state.Require(CommitIndex <= LastLogIndex, $"the commit index passes the last index");
-        _state.Require(
-            LastApplied >= before.Applied && LastApplied <= CommitIndex, $"applied is {LastApplied} and was {before.Applied}");
+        _state.Require(LastApplied >= before.Applied && LastApplied <= CommitIndex, $"applied is {LastApplied} and was {before.Applied}");
         _state.Require(_state.Writes.DurableIndex <= LastLogIndex, $"durable is {_state.Writes.DurableIndex}");
-        _role.AssertInvariants();
+        Followers?.AssertInvariants();
     }
 
     /// <summary>The role change comes first, then at most one write, so that the disk starts before the network.</summary>
@@ -385,10 +333,10 @@ public sealed class RaftServer : ITransitions
         if (_reportedRole != (Role, CurrentTerm, Leader))
         {
             _reportedRole = (Role, CurrentTerm, Leader);
-            _state.Step.EmitFirst(new RoleChanged(Role, CurrentTerm, Leader));
+            _state.EmitFirst(new RoleChanged(Role, CurrentTerm, Leader));
         }
 
-        return _state.Step.Drain();
+        return _state.DrainEffects();
     }
 
     private readonly record struct Before(Term Term, ServerId? Vote, LogIndex Commit, LogIndex Applied);

@@ -1,67 +1,51 @@
 using System.Runtime.CompilerServices;
+using System.Text;
 
 namespace AkkaRaft.Core;
 
 /// <summary>The state that all roles share.</summary>
 internal sealed class ServerState
 {
-    private readonly HistoryState _history;
+    private List<RaftEffect>? _effects;
 
-    public ServerState(
-        ServerIdentity identity, RaftOptions options, PersistentState persisted, SeededRandom random)
+    public ServerState(ServerIdentity identity, RaftOptions options, PersistentState persisted, SeededRandom random)
     {
-        _history = new HistoryState(identity, persisted);
         Options = options;
-        Step = new StepContext();
+        History = new HistoryState(this, identity, persisted);
+        Term = new TermState { CurrentTerm = persisted.CurrentTerm, VotedFor = persisted.VotedFor };
         var atBase = persisted.Snapshots.FirstOrDefault(snapshot => snapshot.LastIncludedIndex == persisted.LastIncludedIndex);
         Log = new RaftLog(persisted.Entries, persisted.LastIncludedIndex, atBase?.LastIncludedTerm ?? Core.Term.Zero);
-        Configurations = new ConfigurationHistory(
-            persisted.LastIncludedIndex, atBase?.Configuration ?? persisted.Bootstrap ?? ClusterConfiguration.Empty, persisted.Entries);
-        Skips = new SkipDecisions(persisted.Entries);
-        Term = new TermState(persisted.CurrentTerm, persisted.VotedFor);
-        Writes = new DurableWrites(Step, options, Log.LastIndex);
-        Outbox = new Outbox(this);
-        Timer = new ElectionTimer(Step, options, random);
-        Commits = new CommitState(this, persisted.Snapshots.Count == 0 ? LogIndex.Zero : persisted.Snapshots[^1].LastIncludedIndex);
+        Configurations.Add(persisted.LastIncludedIndex, atBase?.Configuration ?? persisted.Bootstrap ?? ClusterConfiguration.Empty);
+        Writes = new DurableWrites(this, Log.LastIndex);
+        Timer = new ElectionTimer(this, random);
+        Commits = new CommitState(this, persisted.Snapshot?.LastIncludedIndex ?? LogIndex.Zero);
+        foreach (var entry in persisted.Entries)
+        {
+            TrackConfigurationOrSkip(entry);
+        }
     }
 
-    public ServerIdentity Identity => _history.Identity;
+    public HistoryState History { get; }
 
-    public ServerId Id => Identity.Id;
-
-    public bool IsNew => _history.IsNew;
-
-    public long History => _history.Current;
+    public ServerId Id => History.Identity.Id;
 
     public RaftOptions Options { get; }
 
     public ProtocolRules Rules { get; set; } = ProtocolRules.Correct;
 
-    public StepContext Step { get; }
-
-    public TimeSpan Now => Step.Now;
+    public TimeSpan Now { get; set; }
 
     public TermState Term { get; }
 
+    public Term CurrentTerm => Term.CurrentTerm;
+
     public RaftLog Log { get; }
 
-    public void TrimLogTo(LogIndex index)
-    {
-        if (index > Log.LastIncludedIndex)
-        {
-            Log.TrimTo(index);
-            Configurations.TrimTo(index);
-            Skips.TrimTo(index);
-        }
-    }
+    public ConfigurationHistory Configurations { get; } = new();
 
-    public ConfigurationHistory Configurations { get; }
-
-    public SkipDecisions Skips { get; }
+    public SkipDecisions Skips { get; } = new();
 
     public DurableWrites Writes { get; }
-
-    public Outbox Outbox { get; }
 
     public CommitState Commits { get; }
 
@@ -84,15 +68,11 @@ internal sealed class ServerState
 
     /// <summary>True until the leader admits this data directory. Meanwhile the server neither votes nor campaigns.</summary>
     public bool HasStaleIncarnation =>
-        Rules.ChecksIncarnations && Configuration.IsMember(Id) && IncarnationOf(Id) != Identity.Incarnation;
+        Rules.ChecksIncarnations && Configuration.IsMember(Id) && IncarnationOf(Id) != History.Identity.Incarnation;
 
-    /// <summary>
-    /// Also true just after a restart, because the server may have granted a lease before it (dissertation, section 6.4.1).
-    /// </summary>
-    public bool MustHonorLease =>
-        Options.LeaseReads
-        && (Now - Term.StartedAt < Options.ElectionTimeoutMin
-            || Now - Term.LastLeaderContact < Options.ElectionTimeoutMin);
+    /// <summary>Also true just after a restart, because the server may have granted a lease (dissertation, section 6.4.1).</summary>
+    public bool MustHonorLease => Options.LeaseReads
+        && (Now - Term.StartedAt < Options.ElectionTimeoutMin || Now - Term.LastLeaderContact < Options.ElectionTimeoutMin);
 
     public MembershipStatus Membership => Configuration switch
     {
@@ -107,74 +87,33 @@ internal sealed class ServerState
 
     public long IncarnationOf(ServerId id) => Configuration.Incarnations.GetValueOrDefault(id);
 
-    public IEnumerable<KeyValuePair<ServerId, long>> UnadmittedMembers => _history.Incarnations.Where(
-        seen => Configuration.IsMember(seen.Key) && IncarnationOf(seen.Key) != seen.Value);
-
-    public IEnumerable<HistoryFound> OtherHistories => _history.Others;
-
-    public void NoteIncarnation(ServerId member, long incarnation)
-    {
-        _history.ForgetOther(member);
-        if (Configuration.IsMember(member))
-        {
-            _history.Note(member, incarnation);
-        }
-    }
-
     /// <summary>A server without data never votes, because the candidate may have lost its data too.</summary>
     public bool MayVoteAs(long incarnation) =>
         !Rules.ChecksIncarnations
-        || (!HasStaleIncarnation && !Configuration.Voters.IsEmpty && incarnation == Identity.Incarnation);
+        || (!HasStaleIncarnation && !Configuration.Voters.IsEmpty && incarnation == History.Identity.Incarnation);
 
-    public bool IsOfOtherHistory(MessageReceived received) => Rules.ChecksHistories && _history.IsOther(received.History);
+    public void Emit(RaftEffect effect) => (_effects ??= []).Add(effect);
 
-    public void NoteOtherHistory(HistoryFound other)
+    public void EmitFirst(RaftEffect effect) => (_effects ??= []).Insert(0, effect);
+
+    public IReadOnlyList<RaftEffect> DrainEffects()
     {
-        if (_history.Note(other))
-        {
-            Step.Emit(new OtherHistoryFound(other));
-        }
+        IReadOnlyList<RaftEffect>? effects = _effects;
+        _effects = null;
+        return effects ?? [];
     }
 
-    public void JoinHistory(long history)
-    {
-        if (history != History)
-        {
-            _history.Current = history;
-            Writes.WriteNewTerm();
-        }
-    }
-
-    /// <summary>Joining is final only once the log begins, because an unresponsive leader's history may be lost entirely.</summary>
-    public void LeaveHistoryIfNew()
-    {
-        if (IsNew && History != 0)
-        {
-            _history.Current = 0;
-            Term.Leader = null;
-        }
-    }
-
-    public void BeginLog(ClusterConfiguration initial, long history)
-    {
-        Require(IsNew && Log.LastIndex == LogIndex.Zero, $"the log has already been started");
-        JoinHistory(history);
-        Configurations.Reset(LogIndex.Zero, initial, keepsWhatFollows: false);
-        Writes.Write(new Bootstrapped(initial));
-        NoteLogBegun();
-        Step.Emit(new Joined(initial, history));
-    }
-
-    public void NoteLogBegun() => _history.IsNew = false;
+    /// <summary>Sends a message once the term, the vote and the entries up to <paramref name="acknowledged"/> are durable.</summary>
+    public void Post(RaftMessage message, LogIndex acknowledged = default) => Writes.SendWhenDurable(message, acknowledged);
 
     public void SetTermAndVote(Term term, ServerId? vote)
     {
         if (term > Term.CurrentTerm)
         {
-            Outbox.Clear();
+            Writes.DropHeldMessages();
         }
 
-        Term.Set(term, vote);
+        (Term.CurrentTerm, Term.VotedFor) = (term, vote);
         Writes.WriteNewTerm();
     }
 
@@ -186,8 +125,7 @@ internal sealed class ServerState
                 entry.Term >= Log.LastTerm && entry.Term <= Term.CurrentTerm,
                 $"entry {entry.Index} of term {entry.Term} after one of term {Log.LastTerm}");
             Log.Append(entry);
-            Configurations.Append(entry);
-            Skips.Append(entry);
+            TrackConfigurationOrSkip(entry);
         }
 
         Writes.WriteEntries(entries, Log.LastIndex);
@@ -202,11 +140,26 @@ internal sealed class ServerState
         Writes.CutFrom(index);
     }
 
-    public void Reject(RequestId request, RejectionReason reason, string? detail = null) =>
-        Step.Emit(new Reply(request, new Rejected(Term.CurrentTerm, Term.Leader, reason) { Detail = detail }));
+    public void TrimLogTo(LogIndex index)
+    {
+        if (index > Log.LastIncludedIndex)
+        {
+            Log.TrimTo(index);
+            Configurations.TrimTo(index);
+            Skips.TrimTo(index);
+        }
+    }
+
+    public void Reject(RequestId? request, RejectionReason reason, string? detail = null)
+    {
+        if (request is { } waiting)
+        {
+            Emit(new Reply(waiting, new Rejected(CurrentTerm, Term.Leader, reason) { Detail = detail }));
+        }
+    }
 
     public void ReportIndeterminate(RequestId request) =>
-        Step.Emit(new Reply(request, new Indeterminate(Term.CurrentTerm, Term.Leader, IndeterminateReason.LeadershipLost)));
+        Emit(new Reply(request, new Indeterminate(Term.CurrentTerm, Term.Leader, IndeterminateReason.LeadershipLost)));
 
     public void ForwardOrReject(RequestId request, bool forwarded)
     {
@@ -216,7 +169,7 @@ internal sealed class ServerState
         }
         else if (Options.ForwardToLeader && !forwarded)
         {
-            Step.Emit(new Forward(request, leader));
+            Emit(new Forward(request, leader));
         }
         else
         {
@@ -234,4 +187,52 @@ internal sealed class ServerState
 
     public InvariantViolationException Broken(string facts) => new(
         $"{Id} ({Term.Role}, term {Term.CurrentTerm}, last index {Log.LastIndex}, commit index {Commits.CommitIndex}): {facts}.");
+
+    private void TrackConfigurationOrSkip(LogEntry entry)
+    {
+        if (entry.Payload is ConfigurationChange change)
+        {
+            Configurations.Add(entry.Index, change.Configuration);
+        }
+        else if (entry.Payload is SkipEntry skip)
+        {
+            Skips.Add(entry.Index, skip.Skipped);
+        }
+    }
+}
+
+/// <summary>Change the term and vote only through <see cref="ServerState.SetTermAndVote"/>, which persists them.</summary>
+internal sealed class TermState
+{
+    public Term CurrentTerm { get; set; }
+
+    public ServerId? VotedFor { get; set; }
+
+    public RaftRole Role { get; set; }
+
+    public ServerId? Leader { get; set; }
+
+    /// <summary>Null if there has been no contact, or the connection has closed since.</summary>
+    public TimeSpan? LastLeaderContact { get; set; }
+
+    public TimeSpan StartedAt { get; set; }
+}
+
+/// <summary>Formats the message only if the invariant is violated.</summary>
+[InterpolatedStringHandler]
+internal readonly ref struct InvariantFacts
+{
+    private readonly StringBuilder? _text;
+
+    public InvariantFacts(int literalLength, int formattedCount, bool condition, out bool isWanted)
+    {
+        isWanted = !condition;
+        _text = isWanted ? new StringBuilder(literalLength + (formattedCount * 8)) : null;
+    }
+
+    public void AppendLiteral(string literal) => _text?.Append(literal);
+
+    public void AppendFormatted<T>(T value) => _text?.Append(value);
+
+    public override string ToString() => _text?.ToString() ?? "";
 }

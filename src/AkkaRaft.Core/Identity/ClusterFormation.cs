@@ -6,7 +6,7 @@ namespace AkkaRaft.Core.Identity;
 /// server waits for that history's leader to admit it.
 /// </summary>
 /// <remarks>Only one history can start: each member confirms one founder, and a member with a history confirms none.</remarks>
-internal sealed class ClusterFormation(ServerState state, IReadOnlyList<ServerId> members)
+internal sealed class ClusterFormation(ServerState state, ServerIdentity identity, IReadOnlyList<ServerId> members)
 {
     private readonly Dictionary<ServerId, Confirmation> _confirmations = [];
     private readonly Dictionary<ServerId, HistoryFound> _found = [];
@@ -16,9 +16,9 @@ internal sealed class ClusterFormation(ServerState state, IReadOnlyList<ServerId
 
     private readonly record struct Confirmation(JoinRequest Request, long Incarnation, TimeSpan At);
 
-    private bool HoldsRestoredData => IsWaiting && !state.IsNew;
+    private bool HoldsRestoredData => IsWaiting && !state.History.IsNew;
 
-    private bool IsWaiting => state.History == 0 && members.Count > 0;
+    private bool IsWaiting => state.History.Id == 0 && members.Count > 0;
 
     /// <summary>The members that must confirm. An operator can exclude a member, but only while it does not respond.</summary>
     private IEnumerable<ServerId> Participants
@@ -31,17 +31,16 @@ internal sealed class ClusterFormation(ServerState state, IReadOnlyList<ServerId
         }
     }
 
-    private IEnumerable<ServerId> Restored => Participants.Where(
-        member => member == state.Id ? !state.IsNew : _confirmations.GetValueOrDefault(member).Request?.LastLogIndex > LogIndex.Zero);
+    private IEnumerable<ServerId> Restored => Participants.Where(member =>
+        member == state.Id ? !state.History.IsNew : _confirmations.GetValueOrDefault(member).Request?.LastLogIndex > LogIndex.Zero);
 
     /// <summary>Null if several members have restored data.</summary>
-    private ServerId? Founder =>
-        Restored.ToList() is { Count: > 0 } restored ? restored.Count == 1 ? restored[0] : null : Participants.First();
+    private ServerId? Founder => Restored.Count() > 1 ? null : Restored.Concat(Participants).First();
 
     private long FounderIncarnation => Founder switch
     {
         null => 0,
-        { } founder when founder == state.Id => state.Identity.Incarnation,
+        { } founder when founder == state.Id => identity.Incarnation,
         { } founder => _confirmations.GetValueOrDefault(founder).Incarnation,
     };
 
@@ -110,20 +109,17 @@ internal sealed class ClusterFormation(ServerState state, IReadOnlyList<ServerId
             case JoinRequest request:
                 OnJoinRequest(request, received.Incarnation);
                 return true;
-            case JoinReply reply when state.IsOfOtherHistory(received):
-                state.NoteOtherHistory(new HistoryFound(reply.From, received.History, reply.Configuration));
+            case JoinReply reply when state.History.IsOther(received.History):
+                state.History.NoteOther(new HistoryFound(reply.From, received.History, reply.Configuration));
                 return true;
             case JoinReply reply:
                 OnJoinReply(reply, received.History);
                 return true;
+            case var _ when state.History.IsOther(received.History):
+                state.History.NoteOther(new HistoryFound(message.From, received.History, ClusterConfiguration.Empty));
+                SendHistoryTo(message.From);
+                return true;
             default:
-                if (state.IsOfOtherHistory(received))
-                {
-                    state.NoteOtherHistory(new HistoryFound(message.From, received.History, ClusterConfiguration.Empty));
-                    SendHistoryTo(message.From);
-                    return true;
-                }
-
                 return HoldsRestoredData;
         }
     }
@@ -132,7 +128,7 @@ internal sealed class ClusterFormation(ServerState state, IReadOnlyList<ServerId
     {
         if (request.LastLogIndex == LogIndex.Zero)
         {
-            state.NoteIncarnation(request.From, incarnation);
+            state.History.NoteIncarnation(request.From, incarnation);
         }
 
         if (IsWaiting && members.Contains(request.From))
@@ -148,7 +144,7 @@ internal sealed class ClusterFormation(ServerState state, IReadOnlyList<ServerId
             BeginIfConfirmed();
             Report();
         }
-        else if (!IsWaiting && !state.IsNew)
+        else if (!IsWaiting && !state.History.IsNew)
         {
             SendHistoryTo(request.From);
         }
@@ -162,13 +158,13 @@ internal sealed class ClusterFormation(ServerState state, IReadOnlyList<ServerId
         }
 
         var configuration = reply.Configuration;
-        if (state.IsNew
+        if (state.History.IsNew
             && reply.Index == LogIndex.Zero
             && configuration.IsVoter(state.Id)
-            && configuration.Incarnations.GetValueOrDefault(state.Id) == state.Identity.Incarnation
+            && configuration.Incarnations.GetValueOrDefault(state.Id) == identity.Incarnation
             && (FounderIncarnation == 0 || configuration.Incarnations.ContainsValue(FounderIncarnation)))
         {
-            state.BeginLog(configuration, history);
+            state.History.BeginLog(configuration, history);
             state.Timer.Reset();
             return;
         }
@@ -181,7 +177,7 @@ internal sealed class ClusterFormation(ServerState state, IReadOnlyList<ServerId
     private void SendHistoryTo(ServerId server)
     {
         var index = state.Log.LastIncludedIndex;
-        state.Outbox.Post(new JoinReply(state.Id, server, state.Term.CurrentTerm, state.Configurations.At(index), index));
+        state.Post(new JoinReply(state.Id, server, state.CurrentTerm, state.Configurations.At(index), index));
     }
 
     private void Report()
@@ -189,7 +185,7 @@ internal sealed class ClusterFormation(ServerState state, IReadOnlyList<ServerId
         if (Status() is { } status && !status.Equals(_reported))
         {
             _reported = status;
-            state.Step.Emit(new FormationChanged(status));
+            state.Emit(new FormationChanged(status));
         }
     }
 
@@ -198,8 +194,8 @@ internal sealed class ClusterFormation(ServerState state, IReadOnlyList<ServerId
 
     private bool Agrees(JoinRequest request) => request.Members.SequenceEqual(members);
 
-    private void Ask(ServerId member) => state.Outbox.Post(new JoinRequest(
-        state.Id, member, state.Term.CurrentTerm, members, _absent, FounderIncarnation, state.Log.LastIndex));
+    private void Ask(ServerId member) => state.Post(new JoinRequest(
+        state.Id, member, state.CurrentTerm, members, _absent, FounderIncarnation, state.Log.LastIndex));
 
     private void BeginIfConfirmed()
     {
@@ -210,14 +206,14 @@ internal sealed class ClusterFormation(ServerState state, IReadOnlyList<ServerId
             return;
         }
 
-        if (state.IsNew)
+        if (state.History.IsNew)
         {
-            state.BeginLog(InitialConfiguration(participants), state.Identity.NewHistory);
+            state.History.BeginLog(InitialConfiguration(participants), identity.NewHistory);
         }
         else
         {
             // In the restored data this server is the only voter. The others must catch up first.
-            state.JoinHistory(state.Identity.NewHistory);
+            state.History.Join(identity.NewHistory);
         }
 
         foreach (var member in participants.Where(member => member != state.Id))
@@ -234,10 +230,9 @@ internal sealed class ClusterFormation(ServerState state, IReadOnlyList<ServerId
     {
         var absent = members.Except(participants).ToList();
         var incarnations = participants.Select(member => KeyValuePair.Create(
-            member, member == state.Id ? state.Identity.Incarnation : _confirmations.GetValueOrDefault(member).Incarnation));
-        return new(participants, [], absent, [], promotable: absent, incarnations) { History = state.Identity.NewHistory };
+            member, member == state.Id ? identity.Incarnation : _confirmations.GetValueOrDefault(member).Incarnation));
+        return new(participants, [], absent, [], promotable: absent, incarnations) { History = identity.NewHistory };
     }
 
-    private bool HasConfirmed(JoinRequest request) =>
-        Agrees(request) && request.FounderIncarnation == state.Identity.Incarnation;
+    private bool HasConfirmed(JoinRequest request) => Agrees(request) && request.FounderIncarnation == identity.Incarnation;
 }

@@ -1,7 +1,7 @@
 namespace AkkaRaft.Core.Identity;
 
 /// <summary>This server's history, and the histories and incarnations that other servers have reported.</summary>
-internal sealed class HistoryState(ServerIdentity identity, PersistentState persisted)
+internal sealed class HistoryState(ServerState state, ServerIdentity identity, PersistentState persisted)
 {
     /// <summary>Limits memory use, because any process can claim to be a member.</summary>
     private const int MaxOthers = 64;
@@ -12,25 +12,60 @@ internal sealed class HistoryState(ServerIdentity identity, PersistentState pers
     public ServerIdentity Identity { get; } = identity;
 
     /// <summary>0 until the server joins a history.</summary>
-    public long Current { get; set; } = persisted.History;
+    public long Id { get; private set; } = persisted.History;
 
     public bool IsNew { get; set; } = persisted.IsEmpty;
 
-    public IReadOnlyDictionary<ServerId, long> Incarnations => _incarnations;
+    public IEnumerable<KeyValuePair<ServerId, long>> UnadmittedMembers =>
+        _incarnations.Where(seen => state.Configuration.IsMember(seen.Key) && state.IncarnationOf(seen.Key) != seen.Value);
 
     public IEnumerable<HistoryFound> Others => _others.Values.OrderBy(other => other.Member);
 
-    public bool IsOther(long history) => history != Current && history != 0 && Current != 0;
+    public bool IsOther(long history) => state.Rules.ChecksHistories && history != Id && history != 0 && Id != 0;
 
-    public void Note(ServerId member, long incarnation) => _incarnations[member] = incarnation;
+    public void Join(long history)
+    {
+        if (history != Id)
+        {
+            Id = history;
+            state.Writes.WriteNewTerm();
+        }
+    }
 
-    public void ForgetOther(ServerId server) => _others.Remove(server);
+    /// <summary>Joining is final only once the log begins, because an unresponsive leader's history may be lost entirely.</summary>
+    public void LeaveIfNew()
+    {
+        if (IsNew && Id != 0)
+        {
+            Id = 0;
+            state.Term.Leader = null;
+        }
+    }
 
-    public bool Note(HistoryFound other)
+    public void BeginLog(ClusterConfiguration initial, long history)
+    {
+        state.Require(IsNew && state.Log.LastIndex == LogIndex.Zero, $"the log has already been started");
+        Join(history);
+        state.Configurations.Reset(LogIndex.Zero, initial, keepsWhatFollows: false);
+        state.Writes.Write(new Bootstrapped(initial));
+        IsNew = false;
+        state.Emit(new Joined(initial, history));
+    }
+
+    public void NoteIncarnation(ServerId member, long incarnation)
+    {
+        _others.Remove(member);
+        if (state.Configuration.IsMember(member))
+        {
+            _incarnations[member] = incarnation;
+        }
+    }
+
+    public void NoteOther(HistoryFound other)
     {
         if (_others.GetValueOrDefault(other.Member)?.History == other.History)
         {
-            return false;
+            return;
         }
 
         if (_others.Count == MaxOthers)
@@ -39,6 +74,6 @@ internal sealed class HistoryState(ServerIdentity identity, PersistentState pers
         }
 
         _others[other.Member] = other;
-        return true;
+        state.Emit(new OtherHistoryFound(other));
     }
 }

@@ -15,33 +15,21 @@ public readonly record struct Reception(bool IsInput, RaftMessage? Reply = null,
 /// Only replies to this start count, so a late message cannot raise a false alarm. A rollback goes undetected unless a peer that received
 /// the promise replies and has not restarted since.
 /// </remarks>
-public sealed class StartCheck
+/// <param name="id">The server.</param>
+/// <param name="start">An increasing start id, such as the time. It is raised if a peer has seen a larger one.</param>
+/// <param name="onDisk">The term and the last index on the disk.</param>
+/// <param name="isNew">Whether the disk is empty. If so, the server asks its peers but does not wait for their replies.</param>
+public sealed class StartCheck(ServerId id, long start, Promise onDisk, bool isNew)
 {
     /// <summary>Limits memory use, because any process can claim to be a member.</summary>
     private const int MaxRemembered = 256;
 
-    private readonly ServerId _id;
-    private readonly Promise _onDisk;
-    private readonly bool _isNew;
     private readonly HashSet<ServerId> _answered = [];
     private readonly Dictionary<ServerId, Remembered> _remembered = [];
     private long _received;
 
-    /// <summary>Creates the check for one start.</summary>
-    /// <param name="id">The server.</param>
-    /// <param name="start">An increasing start id, such as the time. It is raised if a peer has seen a larger one.</param>
-    /// <param name="onDisk">The term and the last index on the disk.</param>
-    /// <param name="isNew">Whether the disk is empty. If so, the server asks its peers but does not wait for their replies.</param>
-    public StartCheck(ServerId id, long start, Promise onDisk, bool isNew)
-    {
-        _id = id;
-        Start = start;
-        _onDisk = onDisk;
-        _isNew = isNew;
-    }
-
     /// <summary>The start id, which every message from this server carries.</summary>
-    public long Start { get; private set; }
+    public long Start { get; private set; } = start;
 
     /// <summary>Whether all the given servers have replied.</summary>
     public bool IsAnsweredBy(IEnumerable<ServerId> servers) => servers.All(IsAnsweredBy);
@@ -59,12 +47,12 @@ public sealed class StartCheck
             return new Reception(false, AcknowledgementTo(message.From, start, sender));
         }
 
-        sender.Note(Promise.Of(message));
+        sender.Promised = Promise.Max(sender.Promised, Promise.Of(message));
         return message switch
         {
             StartAnnounced => new Reception(false, AcknowledgementTo(message.From, start, sender)),
             StartAcknowledged answer => OnAcknowledged(answer),
-            _ when !_answered.Contains(message.From) => new Reception(_isNew, AnnouncementTo(message.From)),
+            _ when !_answered.Contains(message.From) => new Reception(isNew, AnnouncementTo(message.From)),
             _ => new Reception(true),
         };
     }
@@ -84,37 +72,32 @@ public sealed class StartCheck
             return new Reception(false, AnnouncementTo(answer.From));
         }
 
-        if (answer.Promised.CompareTo(_onDisk) > 0)
+        if (answer.Promised.CompareTo(onDisk) > 0)
         {
             return new Reception(false, Proof: WhatIsMissing(answer));
         }
 
-        NoteAnswerOf(answer.From);
-        return new Reception(false);
-    }
-
-    private void NoteAnswerOf(ServerId server)
-    {
         if (_answered.Count == MaxRemembered)
         {
             // The others are asked again.
             _answered.Clear();
         }
 
-        _answered.Add(server);
+        _answered.Add(answer.From);
+        return new Reception(false);
     }
 
     private string WhatIsMissing(StartAcknowledged answer) =>
-        $"{_id} has lost data that it acknowledged to {answer.From}: "
+        $"{id} has lost data that it acknowledged to {answer.From}: "
         + (answer.Promised.Index > LogIndex.Zero ? $"entry {answer.Promised.Index} in " : "") + $"term {answer.Promised.Term}"
-        + $"; its journal ends at entry {_onDisk.Index} in term {_onDisk.Term}";
+        + $"; its journal ends at entry {onDisk.Index} in term {onDisk.Term}";
 
-    private StartAnnounced AnnouncementTo(ServerId server) => new(_id, server, _onDisk.Term, Start);
+    private StartAnnounced AnnouncementTo(ServerId server) => new(id, server, onDisk.Term, Start);
 
-    private bool IsAnsweredBy(ServerId server) => _isNew || server == _id || _answered.Contains(server);
+    private bool IsAnsweredBy(ServerId server) => isNew || server == id || _answered.Contains(server);
 
     private StartAcknowledged AcknowledgementTo(ServerId server, long start, Remembered sender) =>
-        new(_id, server, _onDisk.Term, start, sender.Start, sender.Before);
+        new(id, server, onDisk.Term, start, sender.Start, sender.Before);
 
     private Remembered Remember(ServerId server, long incarnation, long start)
     {
@@ -131,34 +114,48 @@ public sealed class StartCheck
         {
             _remembered[server] = known = new Remembered(incarnation, start);
         }
+        else if (start > known.Start)
+        {
+            (known.Start, known.Before) = (start, known.Promised);
+        }
 
         known.ReceivedAt = ++_received;
-        known.Begin(start);
         return known;
     }
 
     private sealed class Remembered(long incarnation, long start)
     {
-        private Promise _now;
-
         public long Incarnation => incarnation;
 
         /// <summary>A message counter, not a time.</summary>
         public long ReceivedAt { get; set; }
 
-        public long Start { get; private set; } = start;
+        public long Start { get; set; } = start;
+
+        public Promise Promised { get; set; }
 
         /// <summary>The largest promise of all starts before the latest.</summary>
-        public Promise Before { get; private set; }
-
-        public void Begin(long later)
-        {
-            if (later > Start)
-            {
-                (Start, Before, _now) = (later, Promise.Max(Before, _now), default);
-            }
-        }
-
-        public void Note(Promise promise) => _now = Promise.Max(_now, promise);
+        public Promise Before { get; set; }
     }
+}
+
+/// <summary>
+/// A term that a server has reported as durable, and the last index that it acknowledged in that term, or 0. An intact disk never has less,
+/// because a leader never overwrites entries that were acknowledged to it.
+/// </summary>
+public readonly record struct Promise(Term Term, LogIndex Index) : IComparable<Promise>
+{
+    /// <summary>The promise that a message implies. A message is sent only after its term and acknowledged entries are durable.</summary>
+    public static Promise Of(RaftMessage message) => message switch
+    {
+        AppendEntriesReply { Success: true } reply => new Promise(reply.Term, reply.MatchIndex),
+        InstallSnapshotReply { Installed: true } reply => new Promise(reply.Term, reply.SnapshotIndex),
+        _ => new Promise(message.Term, LogIndex.Zero),
+    };
+
+    /// <summary>Orders by term, then by index.</summary>
+    public int CompareTo(Promise other) => Term == other.Term ? Index.CompareTo(other.Index) : Term.CompareTo(other.Term);
+
+    /// <summary>The larger of two promises.</summary>
+    public static Promise Max(Promise one, Promise other) => one.CompareTo(other) >= 0 ? one : other;
 }

@@ -4,15 +4,10 @@ namespace AkkaRaft.Core.Leader;
 /// Linearizable reads with ReadIndex (dissertation, section 6.4). A quorum must acknowledge a heartbeat sent after the read arrived, which
 /// proves that no newer leader had committed anything. A lease (section 6.4.1) avoids this round trip.
 /// </summary>
-internal sealed class LeaderReads(
-    ServerState state,
-    ProgressTracker progress,
-    Replicator replicator,
-    ProposalTracker proposals,
-    SnapshotKeeper keeper,
-    HeartbeatSequence sequence)
+internal sealed class LeaderReads(ServerState state, ProgressTracker progress, Replicator replicator, ProposalTracker proposals)
 {
-    private readonly ReadQueue _queue = new();
+    private readonly Queue<PendingRead> _waiting = new();
+    private readonly Queue<(PendingRead Read, LogIndex ReadIndex, long Sequence)> _outstanding = new();
     private readonly Queue<(long Sequence, TimeSpan SentAt)> _leaseHeartbeats = new();
     private TimeSpan _leaseUntil;
 
@@ -24,54 +19,59 @@ internal sealed class LeaderReads(
         {
             Answer(read, state.Commits.CommitIndex);
         }
-        else if (_queue.Count < state.Options.MaxPendingReads)
+        else if (_waiting.Count + _outstanding.Count < state.Options.MaxPendingReads)
         {
-            _queue.Add(read);
+            _waiting.Enqueue(read);
             SendHeartbeatsIfReadsWait();
-        }
-        else if (read.Request is { } request)
-        {
-            state.Reject(request, RejectionReason.Overloaded);
-        }
-    }
-
-    public void OnHeartbeatTimer()
-    {
-        if (_queue.AnyWaiting && proposals.HasCommittedInItsTerm)
-        {
-            SendHeartbeatsForReads();
         }
         else
         {
-            SendHeartbeats();
-            ServeConfirmed();
+            state.Reject(read.Request, RejectionReason.Overloaded);
         }
+    }
+
+    /// <summary>One round of heartbeats confirms all waiting reads. The current commit index is their read index.</summary>
+    public void SendHeartbeats()
+    {
+        if (_waiting.Count > 0 && proposals.HasCommittedInItsTerm)
+        {
+            var sequence = progress.NextSequence();
+            while (_waiting.TryDequeue(out var read))
+            {
+                _outstanding.Enqueue((read, state.Commits.CommitIndex, sequence));
+            }
+        }
+
+        if (state.Options.LeaseReads)
+        {
+            _leaseHeartbeats.Enqueue((progress.NextSequence(), state.Now));
+        }
+
+        replicator.SendHeartbeats();
+        ServeConfirmed();
     }
 
     /// <summary>A read cannot share an outstanding heartbeat, because that was sent before the read arrived.</summary>
     public void SendHeartbeatsIfReadsWait()
     {
-        if (_queue.AnyWaiting && !_queue.AnyOutstanding && proposals.HasCommittedInItsTerm)
+        if (_waiting.Count > 0 && _outstanding.Count == 0 && proposals.HasCommittedInItsTerm)
         {
-            SendHeartbeatsForReads();
+            SendHeartbeats();
         }
     }
 
     public void ServeConfirmed()
     {
-        if (!_queue.AnyOutstanding && _leaseHeartbeats.Count == 0)
+        if (_outstanding.Count == 0 && _leaseHeartbeats.Count == 0)
         {
             return;
         }
 
         var answered = progress.QuorumSequence;
         ExtendLease(answered);
-        while (_queue.TryDequeue(answered, out var batch))
+        while (_outstanding.TryPeek(out var oldest) && oldest.Sequence <= answered)
         {
-            foreach (var read in batch.Reads)
-            {
-                Answer(read, batch.ReadIndex);
-            }
+            Answer(_outstanding.Dequeue().Read, oldest.ReadIndex);
         }
 
         SendHeartbeatsIfReadsWait();
@@ -79,31 +79,10 @@ internal sealed class LeaderReads(
 
     public void Abandon()
     {
-        foreach (var read in _queue.Drain())
+        foreach (var read in _outstanding.Select(each => each.Read).Concat(_waiting))
         {
-            if (read.Request is { } request)
-            {
-                state.Reject(request, state.Term.Leader is null ? RejectionReason.NoLeaderKnown : RejectionReason.NotLeader);
-            }
+            state.Reject(read.Request, state.Term.Leader is null ? RejectionReason.NoLeaderKnown : RejectionReason.NotLeader);
         }
-    }
-
-    private void SendHeartbeatsForReads()
-    {
-        _queue.Begin(sequence.Next(), state.Commits.CommitIndex);
-        SendHeartbeats();
-        ServeConfirmed();
-    }
-
-    private void SendHeartbeats()
-    {
-        if (state.Options.LeaseReads)
-        {
-            _leaseHeartbeats.Enqueue((sequence.Next(), state.Now));
-        }
-
-        keeper.ReplaceUnreadable();
-        replicator.SendHeartbeats();
     }
 
     private void Answer(PendingRead read, LogIndex readIndex)
@@ -114,7 +93,7 @@ internal sealed class LeaderReads(
         }
         else if (read.Request is { } request)
         {
-            state.Step.Emit(new Serve(request, readIndex));
+            state.Emit(new Serve(request, readIndex));
         }
         else if (read.From is { } from)
         {
@@ -123,7 +102,7 @@ internal sealed class LeaderReads(
                 replicator.SendCommitNow(peer);
             }
 
-            state.Outbox.Post(new ReadIndexReply(state.Id, from, state.Term.CurrentTerm, read.ReadContext, readIndex));
+            state.Post(new ReadIndexReply(state.Id, from, state.CurrentTerm, read.ReadContext, readIndex));
         }
     }
 
@@ -140,3 +119,6 @@ internal sealed class LeaderReads(
         }
     }
 }
+
+/// <summary>A read on the leader, from either a local client (Request) or a peer (From, ReadContext).</summary>
+internal readonly record struct PendingRead(RequestId? Request, ServerId? From = null, long ReadContext = 0);

@@ -9,14 +9,17 @@ internal sealed class LeadershipTransfers(ServerState state, ProgressTracker pro
 
     public bool HasSentTimeoutNow { get; private set; }
 
-    private TimeSpan SinceLast => state.Now - _since;
+    /// <summary>Automatic transfers are rate-limited, because each attempt delays proposals.</summary>
+    private bool MayBeginUnasked => Current is null && proposals.HasCommittedInItsTerm && !state.IsChangingMembers
+        && state.Now - _since >= 10 * state.Options.ElectionTimeoutMax;
 
     public void OnRequest(TransferLeadership transfer)
     {
-        var target = transfer.Target ?? PreferredTarget();
+        var target = transfer.Target ?? PreferredTarget()?.Id;
         if (target == state.Id)
         {
-            LeadershipTransfer.Answer(state, transfer.Request, null);
+            // The target is already the leader, so the transfer succeeds at once.
+            new LeadershipTransfer(state, state.Id, transfer.Request).Answer();
         }
         else if (Current is { } other)
         {
@@ -35,17 +38,17 @@ internal sealed class LeadershipTransfers(ServerState state, ProgressTracker pro
             Begin(id, transfer.Request);
         }
 
-        void Refuse(string why) => LeadershipTransfer.Answer(state, transfer.Request, why);
+        void Refuse(string why) => state.Reject(transfer.Request, RejectionReason.TransferFailed, why);
     }
 
     public void Begin(ServerId target, RequestId? request)
     {
-        Current = new LeadershipTransfer(target, request, state.Term.CurrentTerm, state.Now + state.Options.ElectionTimeoutMax);
+        Current = new LeadershipTransfer(state, target, request);
         _since = state.Now;
         if (progress.Of(target) is { } peer)
         {
             replicator.SendEntries(peer);
-            AskTargetIfCaughtUp(peer);
+            AskTargetIfCaughtUp(Current, peer);
         }
     }
 
@@ -58,13 +61,13 @@ internal sealed class LeadershipTransfers(ServerState state, ProgressTracker pro
         }
 
         Current = null;
-        transfer.Answer(state);
+        transfer.Answer();
         return new Propose(state.Now, transfer.HeldBack);
     }
 
-    public void AskTargetIfCaughtUp(Progress peer)
+    public void AskTargetIfCaughtUp(LeadershipTransfer transfer, Progress peer)
     {
-        if (Current is { IsAsked: false } transfer && transfer.Target == peer.Id && peer.MatchIndex == state.Log.LastIndex)
+        if (!transfer.IsAsked && transfer.Target == peer.Id && peer.MatchIndex == state.Log.LastIndex)
         {
             transfer.IsAsked = true;
             AskToCampaign(peer.Id);
@@ -76,12 +79,12 @@ internal sealed class LeadershipTransfers(ServerState state, ProgressTracker pro
         if (target is { } id)
         {
             HasSentTimeoutNow = true;
-            state.Outbox.Post(new TimeoutNow(state.Id, id, state.Term.CurrentTerm));
+            state.Post(new TimeoutNow(state.Id, id, state.CurrentTerm));
         }
     }
 
-    public ServerId? PreferredTarget() =>
-        PossibleLeaders().OrderByDescending(peer => peer.Contact.Priority).ThenByDescending(peer => peer.MatchIndex).FirstOrDefault()?.Id;
+    private Progress? PreferredTarget() =>
+        PossibleLeaders().OrderByDescending(peer => peer.Contact.Priority).ThenByDescending(peer => peer.MatchIndex).FirstOrDefault();
 
     /// <summary>The voter most likely to win an immediate election.</summary>
     public ServerId? Successor() => PossibleLeaders()
@@ -90,22 +93,12 @@ internal sealed class LeadershipTransfers(ServerState state, ProgressTracker pro
         .ThenByDescending(peer => peer.Contact.Priority)
         .FirstOrDefault()?.Id;
 
-    /// <summary>Rate-limited, because each attempt delays proposals.</summary>
     public void BeginIfAnotherShouldLead()
     {
-        if (Current is not null
-            || !proposals.HasCommittedInItsTerm
-            || state.IsChangingMembers
-            || SinceLast < 10 * state.Options.ElectionTimeoutMax
-            || PreferredTarget() is not { } best
-            || progress.Of(best) is not { } peer)
+        if (MayBeginUnasked && PreferredTarget() is { } best && best.MatchIndex >= state.Commits.CommitIndex
+            && (best.Contact.Priority > state.Options.Priority || state.Writes.DiskIsFull))
         {
-            return;
-        }
-
-        if ((peer.Contact.Priority > state.Options.Priority || state.Writes.DiskIsFull) && peer.MatchIndex >= state.Commits.CommitIndex)
-        {
-            Begin(best, null);
+            Begin(best.Id, null);
         }
     }
 
@@ -113,18 +106,13 @@ internal sealed class LeadershipTransfers(ServerState state, ProgressTracker pro
     {
         if (Current is null && PreferredTarget() is { } best)
         {
-            Begin(best, null);
+            Begin(best.Id, null);
         }
     }
 
-    public void TransferBecauseSnapshotIsDamaged(TimeSpan pause)
+    public void TransferBecauseSnapshotIsDamaged()
     {
-        if (Current is null
-            && proposals.HasCommittedInItsTerm
-            && !state.IsChangingMembers
-            && SinceLast >= pause
-            && progress.Peers.Any(peer => peer.NextIndex <= state.Log.LastIncludedIndex)
-            && Successor() is { } successor)
+        if (MayBeginUnasked && progress.Peers.Any(peer => peer.NextIndex <= state.Log.LastIncludedIndex) && Successor() is { } successor)
         {
             Begin(successor, null);
         }
@@ -136,4 +124,64 @@ internal sealed class LeadershipTransfers(ServerState state, ProgressTracker pro
         && state.Now - peer.Contact.Last < state.Options.ElectionTimeoutMin
         && peer.Contact.Priority >= 0
         && peer.State == ProgressState.Replicate);
+}
+
+/// <summary>A transfer in progress (dissertation, section 3.10). It holds new proposals back for the next leader.</summary>
+internal sealed class LeadershipTransfer(ServerState state, ServerId target, RequestId? request)
+{
+    private readonly List<Proposal> _heldBack = [];
+
+    private long _heldBackBytes;
+
+    public ServerId Target => target;
+
+    public Term Term { get; } = state.CurrentTerm;
+
+    public TimeSpan Deadline { get; } = state.Now + state.Options.ElectionTimeoutMax;
+
+    public bool IsAsked { get; set; }
+
+    public IReadOnlyList<Proposal> HeldBack => _heldBack;
+
+    public void Answer()
+    {
+        var leader = state.Term.Leader;
+        if (leader != target)
+        {
+            var why = leader is null || leader == state.Id
+                ? $"{target} has not become leader within an election timeout"
+                : $"{leader} became leader instead of {target}";
+            state.Reject(request, RejectionReason.TransferFailed, why);
+        }
+        else if (request is { } waiting)
+        {
+            state.Emit(new Done(waiting));
+        }
+    }
+
+    public void HoldBack(Propose propose)
+    {
+        foreach (var proposal in propose.Proposals)
+        {
+            var bytes = _heldBackBytes + proposal.Payload.SizeBytes;
+            if (_heldBack.Count < state.Options.MaxUncommittedEntries && bytes <= state.Options.MaxUncommittedBytes)
+            {
+                _heldBack.Add(proposal);
+                _heldBackBytes = bytes;
+            }
+            else
+            {
+                state.Reject(proposal.Request, RejectionReason.Overloaded);
+            }
+        }
+    }
+
+    public void AnswerAndForward()
+    {
+        Answer();
+        foreach (var proposal in _heldBack)
+        {
+            state.ForwardOrReject(proposal.Request, proposal.Forwarded);
+        }
+    }
 }

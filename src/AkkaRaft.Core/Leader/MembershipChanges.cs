@@ -26,11 +26,8 @@ internal sealed class MembershipChanges(
         {
             state.Reject(change.Request, RejectionReason.DiskFull);
         }
-        else if (MembershipArithmetic.Apply(state.Configuration, change.Changes, out var why) is not { } target)
-        {
-            state.Reject(change.Request, RejectionReason.InvalidChange, why);
-        }
-        else if (!target.Voters.SequenceEqual(state.Configuration.Voters) && !HasQuorum(target, out why))
+        else if (MembershipArithmetic.Apply(state.Configuration, change.Changes, out var why) is not { } target
+            || (!target.Voters.SequenceEqual(state.Configuration.Voters) && !HasQuorum(target, out why)))
         {
             state.Reject(change.Request, RejectionReason.InvalidChange, why);
         }
@@ -44,27 +41,24 @@ internal sealed class MembershipChanges(
 
     public LogEntry EntryOf(ClusterConfiguration configuration, RequestId? request)
     {
-        var entry = new LogEntry(state.Log.LastIndex.Next, state.Term.CurrentTerm, new ConfigurationChange(configuration));
+        var entry = new LogEntry(state.Log.LastIndex.Next, state.CurrentTerm, new ConfigurationChange(configuration));
         _request = configuration.IsJoint ? request : null;
         proposals.Track(entry, configuration.IsJoint ? null : request);
         return entry;
     }
 
     /// <summary>Appended even on a full disk: the entry is small, and needing two majorities reduces availability.</summary>
-    public LogEntry? EntryAfterJoint() =>
-        state.Configuration.IsJoint ? EntryOf(MembershipArithmetic.Leave(state.Configuration), _request) : null;
+    public LogEntry EntryAfterJoint() => EntryOf(MembershipArithmetic.Leave(state.Configuration), _request);
 
     /// <summary>A learner catches up in rounds, and is promoted when one takes less than an election timeout (section 4.2.1).</summary>
     public ClusterConfiguration? PromoteIfCaughtUp(Progress peer)
     {
-        if (!state.Configuration.Promotable.Contains(peer.Id)
-            || (peer.CatchUp.UpTo > LogIndex.Zero && peer.MatchIndex < peer.CatchUp.UpTo))
+        if (peer.MatchIndex < peer.CatchUp.UpTo)
         {
             return null;
         }
 
-        var hasCaughtUp =
-            peer.CatchUp.UpTo > LogIndex.Zero && state.Now - peer.CatchUp.Since < state.Options.ElectionTimeoutMin;
+        var hasCaughtUp = peer.CatchUp.UpTo > LogIndex.Zero && state.Now - peer.CatchUp.Since < state.Options.ElectionTimeoutMin;
         if (hasCaughtUp && MayChange)
         {
             return MembershipArithmetic.StepTowards(state.Configuration, MembershipArithmetic.Promote(state.Configuration, peer.Id));
@@ -82,7 +76,7 @@ internal sealed class MembershipChanges(
             return null;
         }
 
-        foreach (var (member, incarnation) in state.UnadmittedMembers)
+        foreach (var (member, incarnation) in state.History.UnadmittedMembers)
         {
             if (progress.Of(member) is { } peer && progress.IsSilent(peer))
             {
@@ -97,15 +91,14 @@ internal sealed class MembershipChanges(
     }
 
     /// <summary>Replaces the old history id in restored data. The members do not change, so this need not wait for a commit.</summary>
-    public ClusterConfiguration? WithCurrentHistory() => state.Configuration.History == state.History || state.Configuration.IsJoint
+    public ClusterConfiguration? WithCurrentHistory() => state.Configuration.History == state.History.Id || state.Configuration.IsJoint
         ? null
-        : state.Configuration with { History = state.History };
+        : state.Configuration with { History = state.History.Id };
 
     public void Abandon()
     {
         if (_request is { } change)
         {
-            _request = null;
             state.ReportIndeterminate(change);
         }
     }

@@ -12,16 +12,17 @@ internal enum ProgressState
 }
 
 /// <summary>The leader's view of one follower (Raft paper, figure 2, "volatile state on leaders").</summary>
-internal sealed class Progress(ServerId id, long incarnation, LogIndex nextIndex, long sequence, TimeSpan now)
+internal sealed class Progress(ServerId id, long incarnation, LogIndex nextIndex, long firstSequence, TimeSpan now)
 {
-    private readonly InFlightRequests _inFlight = new();
-    private long _probeSinceSequence = sequence;
+    private readonly Queue<(LogIndex Last, long Bytes)> _inFlight = new();
+    private long _inFlightBytes;
+    private long _probeSinceSequence = firstSequence;
 
     public ServerId Id { get; } = id;
 
     public long Incarnation { get; } = incarnation;
 
-    public MemberContact Contact { get; } = new(now);
+    public FollowerContact Contact { get; } = new(now);
 
     public ProgressState State { get; private set; } = ProgressState.Probe;
 
@@ -39,12 +40,12 @@ internal sealed class Progress(ServerId id, long incarnation, LogIndex nextIndex
     /// <summary>The target index and start time of a learner's catch-up round (dissertation, section 4.2.1).</summary>
     public (LogIndex UpTo, TimeSpan Since) CatchUp { get; set; }
 
-    public bool IsIdle => State == ProgressState.Replicate && _inFlight.IsEmpty;
+    public bool IsIdle => State == ProgressState.Replicate && _inFlight.Count == 0;
 
     public bool MaySendEntries(int maxInFlight, long maxInFlightBytes) => State switch
     {
-        ProgressState.Probe => !_inFlight.HasProbe,
-        ProgressState.Replicate => _inFlight.HasRoom(maxInFlight, maxInFlightBytes),
+        ProgressState.Probe => _inFlight.Count == 0,
+        ProgressState.Replicate => _inFlight.Count < maxInFlight && _inFlightBytes < maxInFlightBytes,
         _ => false,
     };
 
@@ -52,19 +53,12 @@ internal sealed class Progress(ServerId id, long incarnation, LogIndex nextIndex
     {
         var last = NextIndex.Previous + count;
         SentCommit = LogIndex.Max(SentCommit, LogIndex.Min(leaderCommit, last));
-        if (count == 0)
+        if (count > 0)
         {
-            return;
+            _inFlight.Enqueue((last, bytes));
+            _inFlightBytes += bytes;
+            NextIndex = State == ProgressState.Probe ? NextIndex : last.Next;
         }
-
-        if (State == ProgressState.Probe)
-        {
-            _inFlight.HasProbe = true;
-            return;
-        }
-
-        NextIndex = last.Next;
-        _inFlight.Add(last, bytes);
     }
 
     /// <summary>Returns whether the match index advanced. A success ends a probe even if it did not, because the logs match.</summary>
@@ -73,16 +67,14 @@ internal sealed class Progress(ServerId id, long incarnation, LogIndex nextIndex
         var risen = matchIndex > MatchIndex;
         MatchIndex = LogIndex.Max(MatchIndex, matchIndex);
         NextIndex = LogIndex.Max(NextIndex, MatchIndex.Next);
-        _inFlight.AnsweredUpTo(MatchIndex);
-
-        if (State == ProgressState.Probe && sequence >= _probeSinceSequence)
+        while (State == ProgressState.Replicate && _inFlight.TryPeek(out var oldest) && oldest.Last <= MatchIndex)
         {
-            State = ProgressState.Replicate;
+            _inFlightBytes -= _inFlight.Dequeue().Bytes;
         }
-        else if (Installing is { } installing && MatchIndex >= installing.LastIncludedIndex)
+
+        if ((State == ProgressState.Probe && sequence >= _probeSinceSequence) || MatchIndex >= Installing?.LastIncludedIndex)
         {
-            Install = null;
-            State = ProgressState.Replicate;
+            Enter(ProgressState.Replicate);
         }
 
         return risen;
@@ -96,65 +88,25 @@ internal sealed class Progress(ServerId id, long incarnation, LogIndex nextIndex
 
     public void Probe(LogIndex prevIndex, long newSequence)
     {
-        State = ProgressState.Probe;
+        Enter(ProgressState.Probe);
         NextIndex = LogIndex.Max(prevIndex, MatchIndex).Next;
-        _inFlight.Clear();
         _probeSinceSequence = newSequence;
     }
 
-    public void BeginInstall(SnapshotMetadata snapshot, TimeSpan time)
-    {
-        State = ProgressState.Snapshot;
-        Install = new SnapshotInstall(snapshot, time);
-        _inFlight.Clear();
-    }
-
-    public void CancelInstall(long newSequence)
-    {
-        Install = null;
-        Probe(NextIndex.Previous, newSequence);
-    }
+    public void BeginInstall(SnapshotMetadata snapshot, TimeSpan time) => Enter(ProgressState.Snapshot, new(snapshot, time));
 
     /// <summary>Only for fault injection through <see cref="ProtocolRules.AfterMatch"/>.</summary>
     public void LetMatchFall(LogIndex matchIndex) => MatchIndex = matchIndex;
-}
 
-internal sealed class InFlightRequests
-{
-    private readonly Queue<(LogIndex Last, long Bytes)> _requests = new();
-
-    private long _bytes;
-
-    public bool HasProbe { get; set; }
-
-    public bool IsEmpty => _requests.Count == 0;
-
-    public bool HasRoom(int maxRequests, long maxBytes) =>
-        _requests.Count < maxRequests && (_bytes < maxBytes || _requests.Count == 0);
-
-    public void Add(LogIndex last, long bytes)
+    private void Enter(ProgressState next, SnapshotInstall? install = null)
     {
-        _requests.Enqueue((last, bytes));
-        _bytes += bytes;
-    }
-
-    public void AnsweredUpTo(LogIndex matchIndex)
-    {
-        while (_requests.TryPeek(out var oldest) && oldest.Last <= matchIndex)
-        {
-            _bytes -= _requests.Dequeue().Bytes;
-        }
-    }
-
-    public void Clear()
-    {
-        _requests.Clear();
-        _bytes = 0;
-        HasProbe = false;
+        (State, Install) = (next, install);
+        _inFlight.Clear();
+        _inFlightBytes = 0;
     }
 }
 
-internal sealed class MemberContact(TimeSpan now)
+internal sealed class FollowerContact(TimeSpan now)
 {
     public long AnsweredSequence { get; private set; }
 
@@ -164,10 +116,105 @@ internal sealed class MemberContact(TimeSpan now)
 
     public int Priority { get; set; }
 
-    public void RecordContact(long sequence, TimeSpan time)
+    public void Record(long sequence, TimeSpan time)
     {
         AnsweredSequence = Math.Max(AnsweredSequence, sequence);
         Last = time;
         HasAnswered = true;
     }
+}
+
+/// <summary>The progress of all followers, and the values that a quorum has reached.</summary>
+internal sealed class ProgressTracker
+{
+    private readonly ServerState _state;
+    private ClusterConfiguration _configuration;
+
+    public ProgressTracker(ServerState state, long lastSequence)
+    {
+        _state = state;
+        Sequence = lastSequence + 1;
+        Peers = [.. state.OtherMembers.Select(ProgressOf)];
+        _configuration = state.Configuration;
+    }
+
+    /// <summary>Sorted by name. Removed members stay until the change is committed.</summary>
+    public Progress[] Peers { get; private set; }
+
+    /// <summary>Numbers the leader's requests. It is not reset between terms, so replies from an earlier term never count.</summary>
+    public long Sequence { get; private set; }
+
+    public TimeSpan LastQuorumContact => TimeSpan.FromTicks(
+        Quorum.Reached(_state.QuorumConfiguration, this, static (tracker, id) => tracker.LastContactOf(id).Ticks));
+
+    public LogIndex QuorumMatch =>
+        new(Quorum.Reached(_state.QuorumConfiguration, this, static (tracker, id) => tracker.MatchOf(id).Value));
+
+    public long QuorumSequence => Quorum.Reached(_state.QuorumConfiguration, this, static (tracker, id) => tracker.SequenceOf(id));
+
+    public long NextSequence() => ++Sequence;
+
+    public Progress? Of(ServerId id)
+    {
+        foreach (var peer in Peers)
+        {
+            if (peer.Id == id)
+            {
+                return peer;
+            }
+        }
+
+        return null;
+    }
+
+    public void AssertInvariants()
+    {
+        foreach (var peer in Peers)
+        {
+            _state.Require(peer.MatchIndex < peer.NextIndex, $"match {peer.MatchIndex} and next {peer.NextIndex} of {peer.Id}");
+            _state.Require(peer.NextIndex <= _state.Log.LastIndex.Next, $"next {peer.NextIndex} of {peer.Id}");
+        }
+    }
+
+    public bool IsResponsive(Progress peer) => peer.Contact.HasAnswered && !IsSilent(peer);
+
+    public bool IsSilent(Progress peer) => _state.Now - peer.Contact.Last >= 2 * _state.Options.ElectionTimeoutMax;
+
+    /// <summary>A member with a new incarnation starts over, because its earlier acknowledgements no longer count.</summary>
+    public void Update()
+    {
+        if (ReferenceEquals(_configuration, _state.Configuration))
+        {
+            return;
+        }
+
+        _configuration = _state.Configuration;
+        var added = _state.OtherMembers.Where(member => Of(member)?.Incarnation != _state.IncarnationOf(member)).ToList();
+        if (added.Count > 0)
+        {
+            NextSequence();
+            Peers = [.. Peers.Where(peer => !added.Contains(peer.Id)).Concat(added.Select(ProgressOf)).OrderBy(peer => peer.Id)];
+        }
+    }
+
+    public void Remove(Progress former) => Peers = [.. Peers.Where(peer => peer != former)];
+
+    public IReadOnlyList<MemberStatus> Statuses() =>
+    [
+        .. Peers.Select(peer => new MemberStatus(peer.Id, peer.MatchIndex, peer.NextIndex, _state.Now - peer.Contact.Last)
+        {
+            Installing = peer.Installing, InstalledBytes = peer.Install?.StoredBytes ?? 0,
+        }),
+    ];
+
+    private Progress ProgressOf(ServerId member) =>
+        new(member, _state.IncarnationOf(member), _state.Log.LastIndex.Next, Sequence, _state.Now);
+
+    private long SequenceOf(ServerId id) => id == _state.Id ? Sequence : Of(id)?.Contact.AnsweredSequence ?? 0;
+
+    private TimeSpan LastContactOf(ServerId id) => id == _state.Id ? _state.Now : Of(id)?.Contact.Last ?? TimeSpan.Zero;
+
+    private LogIndex MatchOf(ServerId id) => id == _state.Id
+        ? _state.Rules.OwnMatch(_state.Writes.DurableIndex, _state.Log.LastIndex)
+        : Of(id)?.MatchIndex ?? LogIndex.Zero;
 }

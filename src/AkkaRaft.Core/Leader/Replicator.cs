@@ -4,17 +4,20 @@ namespace AkkaRaft.Core.Leader;
 /// Sends entries and heartbeats (Raft paper, section 5.3). A heartbeat checks the entry before nextIndex, so it also detects lost requests,
 /// lost replies and restarted followers.
 /// </summary>
-internal sealed class Replicator(ServerState state, ProgressTracker progress, HeartbeatSequence sequence, SnapshotSender snapshots)
+internal sealed class Replicator(ServerState state, ProgressTracker progress, SnapshotKeeper keeper, SnapshotSender snapshots)
 {
-    private static readonly IReadOnlyList<LogEntry> NoEntries = [];
-
     private bool _isNoticeDue;
 
     public void SendHeartbeats()
     {
+        if (keeper.LastIsUnreadable)
+        {
+            keeper.TakeIfDue();
+        }
+
         foreach (var peer in progress.Peers)
         {
-            Send(peer, NoEntries);
+            Send(peer, []);
             snapshots.Resend(peer);
             if (peer.NextIndex <= state.Log.LastIncludedIndex)
             {
@@ -33,7 +36,7 @@ internal sealed class Replicator(ServerState state, ProgressTracker progress, He
 
     public void SendEntries(Progress peer)
     {
-        if (peer.State != ProgressState.Snapshot && snapshots.Needs(peer))
+        if (peer.State != ProgressState.Snapshot && NeedsSnapshot(peer))
         {
             snapshots.Begin(peer);
         }
@@ -50,7 +53,7 @@ internal sealed class Replicator(ServerState state, ProgressTracker progress, He
     public void OnAppendRejected(Progress peer, AppendEntriesReply reply)
     {
         var upTo = LogIndex.Min(reply.ConflictIndex, reply.RejectedIndex.Previous);
-        peer.Probe(state.Log.LastIndexWithTermAtMost(reply.ConflictTerm, upTo) ?? LogIndex.Zero, sequence.Next());
+        peer.Probe(state.Log.LastIndexWithTermAtMost(reply.ConflictTerm, upTo) ?? LogIndex.Zero, progress.NextSequence());
         SendEntries(peer);
     }
 
@@ -58,7 +61,7 @@ internal sealed class Replicator(ServerState state, ProgressTracker progress, He
     {
         foreach (var peer in progress.Peers.Where(peer => peer.Installing == snapshot))
         {
-            peer.CancelInstall(sequence.Next());
+            peer.Probe(peer.NextIndex.Previous, progress.NextSequence());
             SendEntries(peer);
         }
     }
@@ -73,7 +76,7 @@ internal sealed class Replicator(ServerState state, ProgressTracker progress, He
         else if (!_isNoticeDue && LacksCommit(peer))
         {
             _isNoticeDue = true;
-            state.Step.Emit(new SetTimer(RaftTimer.CommitNotice, state.Options.CommitNoticeDelay));
+            state.Emit(new SetTimer(RaftTimer.CommitNotice, state.Options.CommitNoticeDelay));
         }
     }
 
@@ -81,7 +84,7 @@ internal sealed class Replicator(ServerState state, ProgressTracker progress, He
     {
         if (LacksCommit(peer))
         {
-            Send(peer, NoEntries);
+            Send(peer, []);
         }
     }
 
@@ -104,17 +107,30 @@ internal sealed class Replicator(ServerState state, ProgressTracker progress, He
 
     public void DismissFormerMembers()
     {
-        if (!Array.Exists(progress.Peers, peer => !state.Configuration.IsMember(peer.Id)))
+        foreach (var peer in progress.Peers)
         {
-            return;
+            if (!state.Configuration.IsMember(peer.Id))
+            {
+                Send(peer, []);
+                progress.Remove(peer);
+            }
+        }
+    }
+
+    /// <summary>True if the follower's next entry was discarded, or if the snapshot is cheaper to send than the entries.</summary>
+    private bool NeedsSnapshot(Progress peer)
+    {
+        if (keeper.LastReadable is not { } snapshot || keeper.IsRecordPending)
+        {
+            return false;
         }
 
-        foreach (var leaving in progress.Peers.Where(peer => !state.Configuration.IsMember(peer.Id)))
-        {
-            Send(leaving, NoEntries);
-        }
-
-        progress.RemoveFormerMembers();
+        return peer.NextIndex <= state.Log.LastIncludedIndex
+            || (peer.State == ProgressState.Probe
+                && peer.Contact.HasAnswered
+                && peer.NextIndex <= snapshot.LastIncludedIndex
+                && state.Log.BytesBetween(peer.NextIndex.Previous, snapshot.LastIncludedIndex)
+                    > Math.Max(snapshot.SizeBytes, (long)state.Options.MaxInFlight * state.Options.MaxBatchBytes));
     }
 
     private bool LacksCommit(Progress peer) => peer.IsIdle && peer.SentCommit < LogIndex.Min(CommitFor(peer.MatchIndex), peer.MatchIndex);
@@ -124,28 +140,16 @@ internal sealed class Replicator(ServerState state, ProgressTracker progress, He
 
     private void Send(Progress peer, IReadOnlyList<LogEntry> entries)
     {
-        var (previous, term) = peer.Installing is { } installing
-            ? (installing.LastIncludedIndex, installing.LastIncludedTerm)
-            : peer.NextIndex <= state.Log.LastIncludedIndex
-                ? (state.Log.LastIncludedIndex, state.Log.LastIncludedTerm)
-                : (peer.NextIndex.Previous, state.Log.TermAt(peer.NextIndex.Previous));
+        var previous = peer.Installing?.LastIncludedIndex ?? LogIndex.Max(peer.NextIndex.Previous, state.Log.LastIncludedIndex);
+        var term = peer.Installing?.LastIncludedTerm ?? state.Log.TermAt(previous);
         var commit = CommitFor(previous + entries.Count);
-        state.Outbox.Post(new AppendEntries(state.Id, peer.Id, state.Term.CurrentTerm, previous, term, entries, commit, sequence.Current)
+        state.Post(new AppendEntries(state.Id, peer.Id, state.CurrentTerm, previous, term, entries, commit, progress.Sequence)
         {
             Initial = previous == LogIndex.Zero ? state.Configurations.At(LogIndex.Zero) : null,
         });
         if (peer.Installing is null)
         {
-            var bytes = entries.Count == 0 ? 0 : state.Log.BytesBetween(previous, previous + entries.Count);
-            peer.Sent(entries.Count, bytes, commit);
+            peer.Sent(entries.Count, state.Log.BytesBetween(previous, previous + entries.Count), commit);
         }
     }
-}
-
-/// <summary>Numbers a leader's requests. It is not reset between terms, so replies from an earlier term never count.</summary>
-internal sealed class HeartbeatSequence
-{
-    public long Current { get; private set; }
-
-    public long Next() => ++Current;
 }

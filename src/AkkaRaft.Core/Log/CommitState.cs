@@ -83,7 +83,7 @@ internal sealed class CommitState(ServerState state, LogIndex commitIndex)
         while (next <= end)
         {
             var last = LogIndex.Min(end, next.Previous + state.Options.MaxBatchEntries);
-            state.Step.Emit(new Apply(CollectCommitted(next, last, proposers)));
+            state.Emit(new Apply(CollectCommitted(next, last, proposers)));
             next = last.Next;
         }
 
@@ -102,7 +102,7 @@ internal sealed class CommitState(ServerState state, LogIndex commitIndex)
     public void Restore(SnapshotMetadata snapshot)
     {
         _restoring.Add(snapshot);
-        state.Step.Emit(new RestoreSnapshot(snapshot));
+        state.Emit(new RestoreSnapshot(snapshot));
     }
 
     public void NoteApplied(LogIndex upTo)
@@ -116,7 +116,7 @@ internal sealed class CommitState(ServerState state, LogIndex commitIndex)
     {
         if (index <= LastIssued)
         {
-            state.Step.Emit(new Serve(read.Request, index));
+            state.Emit(new Serve(read.Request, index));
         }
         else
         {
@@ -126,15 +126,10 @@ internal sealed class CommitState(ServerState state, LogIndex commitIndex)
 
     public void RejectReadsBefore(TimeSpan oldest)
     {
-        foreach (var (_, read) in _waiting)
+        foreach (var (_, read) in _waiting.Where(waiting => waiting.Read.Since < oldest))
         {
-            if (read.Since < oldest)
-            {
-                state.Reject(
-                    read.Request,
-                    RejectionReason.NotCaughtUp,
-                    $"{CommitIndex} is the last entry that {state.Id} knows to be committed");
-            }
+            state.Reject(
+                read.Request, RejectionReason.NotCaughtUp, $"{CommitIndex} is the last entry that {state.Id} knows to be committed");
         }
 
         _waiting.RemoveAll(waiting => waiting.Read.Since < oldest);
@@ -147,12 +142,9 @@ internal sealed class CommitState(ServerState state, LogIndex commitIndex)
             return;
         }
 
-        foreach (var (index, read) in _waiting)
+        foreach (var (index, read) in _waiting.Where(waiting => waiting.Index <= LastIssued))
         {
-            if (index <= LastIssued)
-            {
-                state.Step.Emit(new Serve(read.Request, index));
-            }
+            state.Emit(new Serve(read.Request, index));
         }
 
         _waiting.RemoveAll(waiting => waiting.Index <= LastIssued);

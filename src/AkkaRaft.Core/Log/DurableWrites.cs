@@ -1,38 +1,35 @@
 namespace AkkaRaft.Core.Log;
 
-/// <summary>Tracks journal writes. They become durable in order, so one sequence number describes the disk's progress.</summary>
-internal sealed class DurableWrites(StepContext step, RaftOptions options, LogIndex durableIndex)
+/// <summary>Tracks journal writes, which become durable in order, and holds the messages that depend on them.</summary>
+internal sealed class DurableWrites(ServerState state, LogIndex durableIndex)
 {
     private readonly List<RaftEvent> _events = [];
+    private readonly List<(long Sequence, RaftMessage Message)> _held = [];
 
     /// <summary>Sorted by sequence. LastIndex never decreases along the list.</summary>
-    private readonly List<PendingWrite> _pending = [];
+    private readonly List<(long Sequence, LogIndex LastIndex)> _pending = [];
 
+    private long _issuedSequence;
+    private long _termSequence;
     private bool _termIsDirty;
     private TimeSpan _lastProgress;
 
-    private readonly record struct PendingWrite(long Sequence, LogIndex LastIndex);
-
-    public long IssuedSequence { get; private set; }
-
     public long DurableSequence { get; private set; }
 
-    public long TermSequence { get; private set; }
-
-    public long NextSequence => IssuedSequence + 1;
+    public long NextSequence => _issuedSequence + 1;
 
     public LogIndex DurableIndex { get; private set; } = durableIndex;
 
     public bool DiskIsFull { get; set; }
 
-    public bool TermAndVoteAreDurable => TermSequence <= DurableSequence;
+    public bool TermAndVoteAreDurable => _termSequence <= DurableSequence;
 
-    public bool HasStalled => DurableSequence < IssuedSequence && step.Now - _lastProgress >= options.MaxWriteStall;
+    public bool HasStalled => DurableSequence < _issuedSequence && state.Now - _lastProgress >= state.Options.MaxWriteStall;
 
     public void WriteNewTerm()
     {
         _termIsDirty = true;
-        TermSequence = NextSequence;
+        _termSequence = NextSequence;
     }
 
     /// <summary>Needed before the record that holds the term and vote is trimmed.</summary>
@@ -43,7 +40,7 @@ internal sealed class DurableWrites(StepContext step, RaftOptions options, LogIn
     public void WriteEntries(IReadOnlyList<LogEntry> entries, LogIndex lastIndex)
     {
         _events.Add(new EntriesAppended(entries));
-        _pending.Add(new PendingWrite(NextSequence, lastIndex));
+        _pending.Add((NextSequence, lastIndex));
     }
 
     public void CutFrom(LogIndex index)
@@ -59,22 +56,19 @@ internal sealed class DurableWrites(StepContext step, RaftOptions options, LogIn
     {
         DurableIndex = LogIndex.Min(DurableIndex, commitIndex);
         _pending.Clear();
-        _pending.Add(new PendingWrite(NextSequence, lastIndex));
+        _pending.Add((NextSequence, lastIndex));
     }
 
-    /// <summary>Returns 0 if the index is already durable.</summary>
-    public long SequenceThatWrites(LogIndex index) =>
-        index <= DurableIndex ? 0 : _pending.Find(write => write.LastIndex >= index).Sequence;
-
-    public bool NoteDurable(long upTo)
+    public void NoteDurable(long upTo)
     {
+        state.Require(upTo <= _issuedSequence, $"write {upTo} is durable and only {_issuedSequence} were issued");
         if (upTo <= DurableSequence)
         {
-            return false;
+            return;
         }
 
         DurableSequence = upTo;
-        _lastProgress = step.Now;
+        _lastProgress = state.Now;
         var written = 0;
         while (written < _pending.Count && _pending[written].Sequence <= upTo)
         {
@@ -83,7 +77,7 @@ internal sealed class DurableWrites(StepContext step, RaftOptions options, LogIn
         }
 
         _pending.RemoveRange(0, written);
-        return true;
+        ReleaseMessages();
     }
 
     public void Issue(Term currentTerm, ServerId? votedFor, long history)
@@ -94,9 +88,61 @@ internal sealed class DurableWrites(StepContext step, RaftOptions options, LogIn
         }
 
         IReadOnlyList<RaftEvent> events = _termIsDirty ? [new TermAndVote(currentTerm, votedFor, history), .. _events] : [.. _events];
-        _lastProgress = IssuedSequence == DurableSequence ? step.Now : _lastProgress;
-        step.EmitFirst(new Persist(++IssuedSequence, events));
+        _lastProgress = _issuedSequence == DurableSequence ? state.Now : _lastProgress;
+        state.EmitFirst(new Persist(++_issuedSequence, events));
         _events.Clear();
         _termIsDirty = false;
     }
+
+    /// <summary>Raft paper, figure 2: "updated on stable storage before responding to RPCs".</summary>
+    public void SendWhenDurable(RaftMessage message, LogIndex acknowledged)
+    {
+        var needed = Math.Max(acknowledged <= DurableIndex ? 0 : SequenceThatWrites(acknowledged), _termSequence);
+        if (!state.Rules.MustWait(needed, DurableSequence))
+        {
+            state.Emit(new Send(message));
+        }
+        else if (_held.Count < state.Options.MaxHeldMessages || message is RequestVote)
+        {
+            // Vote requests are exempt from the limit. Otherwise the same voters would be left out in every term.
+            _held.Add((needed, message));
+        }
+    }
+
+    /// <summary>Called on a new term, in which the entries that a held reply acknowledges may be truncated.</summary>
+    public void DropHeldMessages() => _held.Clear();
+
+    private void ReleaseMessages()
+    {
+        var kept = 0;
+        for (var i = 0; i < _held.Count; i++)
+        {
+            var held = _held[i];
+            if (held.Sequence > DurableSequence)
+            {
+                _held[kept++] = held;
+            }
+            else if (held.Message is JoinRequest && state.History.Id != 0)
+            {
+                CoverageMark.Hit("FormationTests.A_server_that_has_joined_a_history_no_longer_confirms_that_it_has_none");
+            }
+            else if (IsObsolete(held.Message))
+            {
+                CoverageMark.Hit("DurabilityTests.Requests_for_votes_that_waited_for_the_disk_are_not_sent_once_a_leader_is_followed");
+            }
+            else
+            {
+                state.Emit(new Send(held.Message));
+            }
+        }
+
+        _held.RemoveRange(kept, _held.Count - kept);
+    }
+
+    private long SequenceThatWrites(LogIndex index) => _pending.Find(write => write.LastIndex >= index).Sequence;
+
+    private bool IsObsolete(RaftMessage message) => message is PreVote or RequestVote
+        && (message.Term != state.CurrentTerm
+            || state.Term.Role != (message is PreVote ? RaftRole.PreCandidate : RaftRole.Candidate)
+            || !state.MayBeNeededAsLeader);
 }

@@ -55,7 +55,7 @@ public sealed class PersistentState
             case EntriesAppended { Entries: [{ Index: var at }, ..] } appended when CanFollow(at):
                 Append(at, appended.Entries);
                 break;
-            case SnapshotRecorded recorded when recorded.Installed || recorded.Snapshot.LastIncludedIndex <= LastIndex || BeginsTrimmed:
+            case SnapshotRecorded recorded when recorded.Installed || recorded.Snapshot.LastIncludedIndex <= LastIndex || IsEmpty:
                 Record(recorded);
                 break;
             default:
@@ -77,7 +77,8 @@ public sealed class PersistentState
 
         if (_snapshots.Count > 0 && _snapshots[0].LastIncludedIndex > LastIncludedIndex)
         {
-            TrimTo(_snapshots[0].LastIncludedIndex);
+            _entries.RemoveRange(0, Math.Min(_entries.Count, (int)(_snapshots[0].LastIncludedIndex - LastIncludedIndex)));
+            LastIncludedIndex = _snapshots[0].LastIncludedIndex;
         }
 
         if (LastIncludedIndex > LogIndex.Zero && !_snapshots.Exists(snapshot => snapshot.LastIncludedIndex == LastIncludedIndex))
@@ -99,8 +100,6 @@ public sealed class PersistentState
         return true;
     }
 
-    private bool BeginsTrimmed => Bootstrap is null && _snapshots.Count == 0;
-
     private bool IsAnchored => Bootstrap is not null || _snapshots.Exists(snapshot => snapshot.LastIncludedIndex >= LastIncludedIndex);
 
     private bool IsFirstVote(TermAndVote termAndVote) =>
@@ -111,12 +110,12 @@ public sealed class PersistentState
     private bool CanFollow(LogIndex at) =>
         at >= new LogIndex(1)
         && ((at > LastIncludedIndex && at <= LastIndex.Next)
-            || (BeginsTrimmed && _entries.Count == 0)
+            || (IsEmpty && _entries.Count == 0)
             || (at <= LastIncludedIndex && !IsAnchored));
 
     private void Append(LogIndex at, IReadOnlyList<LogEntry> entries)
     {
-        if ((_entries.Count == 0 && BeginsTrimmed) || at <= LastIncludedIndex)
+        if ((_entries.Count == 0 && IsEmpty) || at <= LastIncludedIndex)
         {
             // A later write may overwrite a trimmed journal's first entries, starting at an earlier index.
             _entries.Clear();
@@ -138,19 +137,17 @@ public sealed class PersistentState
             LastIncludedIndex = snapshot.LastIncludedIndex;
         }
 
-        // A snapshot that is not newer than the previous ones was taken because they were unreadable.
-        _snapshots.RemoveAll(other => other.LastIncludedIndex >= snapshot.LastIncludedIndex);
-        _snapshots.Add(snapshot);
-        if (_snapshots.Count > 2)
-        {
-            _snapshots.RemoveAt(0);
-        }
+        AddSnapshot(_snapshots, snapshot);
     }
 
-    private void TrimTo(LogIndex index)
+    internal static void AddSnapshot(List<SnapshotMetadata> snapshots, SnapshotMetadata snapshot)
     {
-        var gone = Math.Min(_entries.Count, (int)(index - LastIncludedIndex));
-        _entries.RemoveRange(0, gone);
-        LastIncludedIndex = index;
+        // A snapshot that is not newer than the previous ones was taken because they were unreadable.
+        snapshots.RemoveAll(other => other.LastIncludedIndex >= snapshot.LastIncludedIndex);
+        snapshots.Add(snapshot);
+        if (snapshots.Count > 2)
+        {
+            snapshots.RemoveAt(0);
+        }
     }
 }

@@ -3,17 +3,15 @@ namespace AkkaRaft.Core.Log;
 /// <summary>The in-memory log (Raft paper, section 5.3). Terms never decrease along it.</summary>
 internal sealed class RaftLog
 {
-    private readonly List<LogEntry> _entries;
+    private readonly List<LogEntry> _entries = [];
 
     /// <summary>Prefix sums of entry sizes, so that the size of a range is one subtraction.</summary>
-    private readonly List<long> _bytesBefore;
+    private readonly List<long> _bytesBefore = [];
 
     public RaftLog(IReadOnlyList<LogEntry> entries, LogIndex lastIncludedIndex = default, Term lastIncludedTerm = default)
     {
         LastIncludedIndex = lastIncludedIndex;
         LastIncludedTerm = lastIncludedTerm;
-        _entries = new List<LogEntry>(entries.Count);
-        _bytesBefore = new List<long>(entries.Count);
         foreach (var entry in entries)
         {
             Append(entry);
@@ -126,4 +124,71 @@ internal sealed class RaftLog
     }
 
     private int PositionOf(LogIndex index) => (int)(index - LastIncludedIndex) - 1;
+}
+
+/// <summary>The <see cref="SkipEntry"/> entries in the log. Their targets wait until the decision is committed or truncated.</summary>
+internal sealed class SkipDecisions
+{
+    private readonly List<(LogIndex At, LogIndex Skipped)> _decisions = [];
+    private LogIndex _lastSkippedInSnapshot;
+
+    public void Add(LogIndex at, LogIndex skipped)
+    {
+        // A client that retries can put the same decision into the log twice. Only the first one counts.
+        if (skipped > _lastSkippedInSnapshot && !IsSkipped(skipped, at))
+        {
+            _decisions.Add((at, skipped));
+        }
+    }
+
+    public void CutFrom(LogIndex index) => _decisions.RemoveAll(decision => decision.At >= index);
+
+    public void TrimTo(LogIndex index)
+    {
+        while (_decisions is [var (at, skipped), ..] && at <= index)
+        {
+            _lastSkippedInSnapshot = LogIndex.Max(_lastSkippedInSnapshot, skipped);
+            _decisions.RemoveAt(0);
+        }
+    }
+
+    public LogIndex LastToApply(LogIndex commitIndex, LogIndex known)
+    {
+        foreach (var (at, skipped) in _decisions)
+        {
+            if (at > known && skipped <= commitIndex)
+            {
+                commitIndex = skipped.Previous;
+            }
+        }
+
+        return commitIndex;
+    }
+
+    public bool IsSkipped(LogIndex index, LogIndex commitIndex)
+    {
+        foreach (var (at, skipped) in _decisions)
+        {
+            if (skipped == index)
+            {
+                return at <= commitIndex;
+            }
+        }
+
+        return false;
+    }
+
+    public LogIndex? FirstSkipped(LogIndex formerCommitIndex, LogIndex commitIndex, LogIndex after, LogIndex upTo)
+    {
+        LogIndex? first = null;
+        foreach (var (at, skipped) in _decisions)
+        {
+            if (at > formerCommitIndex && at <= commitIndex && skipped > after && skipped <= upTo && !(skipped >= first))
+            {
+                first = skipped;
+            }
+        }
+
+        return first;
+    }
 }

@@ -10,7 +10,7 @@ namespace AkkaRaft.Core.Membership;
 public sealed record ClusterConfiguration
 {
     /// <summary>The configuration of a server that is waiting to be added to a cluster.</summary>
-    public static readonly ClusterConfiguration Empty = new([], [], [], ImmutableSortedDictionary<ServerId, string>.Empty);
+    public static readonly ClusterConfiguration Empty = new([], [], [], []);
 
     /// <summary>Creates a configuration. Sorts each set and removes duplicates.</summary>
     /// <param name="voters">The voting members.</param>
@@ -34,12 +34,9 @@ public sealed record ClusterConfiguration
         OutgoingVoters = [.. outgoingVoters.Distinct().Order()];
         Learners = [.. learners.Distinct().Order()];
         Addresses = addresses.ToImmutableSortedDictionary();
-        foreach (var learner in Learners)
+        if (Learners.Intersect(Voters).ToList() is [var both, ..])
         {
-            if (Voters.Contains(learner))
-            {
-                throw new ArgumentException($"{learner} is both a voter and a learner.", nameof(learners));
-            }
+            throw new ArgumentException($"{both} is both a voter and a learner.", nameof(learners));
         }
 
         if (Promotable.Except(Learners).Any())
@@ -86,8 +83,7 @@ public sealed record ClusterConfiguration
         Members.Sum(member => member.Value.Length + 16 + (Addresses.TryGetValue(member, out var address) ? address.Length : 0));
 
     /// <summary>A configuration of voters only.</summary>
-    public static ClusterConfiguration Of(params IEnumerable<ServerId> voters) =>
-        new(voters, [], [], ImmutableSortedDictionary<ServerId, string>.Empty);
+    public static ClusterConfiguration Of(params IEnumerable<ServerId> voters) => new(voters, [], [], []);
 
     /// <summary>Whether the server's vote counts.</summary>
     public bool IsVoter(ServerId server) => Voters.Contains(server) || OutgoingVoters.Contains(server);
@@ -103,17 +99,7 @@ public sealed record ClusterConfiguration
         && History == other.History;
 
     /// <inheritdoc />
-    public override int GetHashCode()
-    {
-        var hash = new HashCode();
-        foreach (var member in Members)
-        {
-            hash.Add(member);
-        }
-
-        hash.Add(Voters.Length);
-        return hash.ToHashCode();
-    }
+    public override int GetHashCode() => Members.Aggregate(Voters.Length, (hash, member) => HashCode.Combine(hash, member));
 
     /// <inheritdoc />
     public override string ToString() =>

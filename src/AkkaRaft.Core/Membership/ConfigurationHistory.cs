@@ -3,16 +3,7 @@ namespace AkkaRaft.Core.Membership;
 /// <summary>The configurations in the log. The latest one applies, committed or not (dissertation, section 4.1).</summary>
 internal sealed class ConfigurationHistory
 {
-    private readonly List<(LogIndex Index, ClusterConfiguration Configuration)> _configurations;
-
-    public ConfigurationHistory(LogIndex lastIncludedIndex, ClusterConfiguration atBase, IReadOnlyList<LogEntry> entries)
-    {
-        _configurations = [(lastIncludedIndex, atBase)];
-        foreach (var entry in entries)
-        {
-            Append(entry);
-        }
-    }
+    private readonly List<(LogIndex Index, ClusterConfiguration Configuration)> _configurations = [];
 
     public ClusterConfiguration Latest => _configurations[^1].Configuration;
 
@@ -21,28 +12,20 @@ internal sealed class ConfigurationHistory
 
     public ClusterConfiguration At(LogIndex index) => _configurations.FindLast(configuration => configuration.Index <= index).Configuration;
 
-    public bool IsVoterSince(LogIndex index, ServerId server)
-    {
-        var first = _configurations.FindLastIndex(configuration => configuration.Index <= index);
-        return _configurations.FindLastIndex(configuration => configuration.Configuration.IsVoter(server)) >= first;
-    }
+    public bool IsVoterSince(LogIndex index, ServerId server) =>
+        _configurations.FindLastIndex(each => each.Configuration.IsVoter(server)) >= PositionAt(index);
 
-    public void Append(LogEntry entry)
-    {
-        if (entry.Payload is ConfigurationChange change)
-        {
-            _configurations.Add((entry.Index, change.Configuration));
-        }
-    }
+    public void Add(LogIndex index, ClusterConfiguration configuration) => _configurations.Add((index, configuration));
 
     public void CutFrom(LogIndex index) => _configurations.RemoveAll(configuration => configuration.Index >= index);
 
-    public void TrimTo(LogIndex index) =>
-        _configurations.RemoveRange(0, _configurations.FindLastIndex(configuration => configuration.Index <= index));
+    public void TrimTo(LogIndex index) => _configurations.RemoveRange(0, PositionAt(index));
 
     public void Reset(LogIndex index, ClusterConfiguration configuration, bool keepsWhatFollows)
     {
         _configurations.RemoveAll(each => each.Index <= index || !keepsWhatFollows);
         _configurations.Insert(0, (index, configuration));
     }
+
+    private int PositionAt(LogIndex index) => _configurations.FindLastIndex(each => each.Index <= index);
 }

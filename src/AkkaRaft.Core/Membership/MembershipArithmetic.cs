@@ -5,7 +5,6 @@ internal static class MembershipArithmetic
 {
     public static ClusterConfiguration? Apply(ClusterConfiguration current, IReadOnlyList<MemberChange> changes, out string why)
     {
-        why = "";
         if (changes.Count == 0)
         {
             why = "it changes nothing";
@@ -21,21 +20,17 @@ internal static class MembershipArithmetic
         var target = current;
         foreach (var change in changes)
         {
-            if (Apply(target, change, out why) is not { } changed)
+            if (WhyNot(target, change) is { } invalid)
             {
+                why = invalid;
                 return null;
             }
 
-            target = changed;
+            target = ApplyOne(target, change);
         }
 
-        if (target.Voters.IsEmpty)
-        {
-            why = "no voter would be left";
-            return null;
-        }
-
-        return target;
+        why = target.Voters.IsEmpty ? "no voter would be left" : "";
+        return target.Voters.IsEmpty ? null : target;
     }
 
     /// <summary>Joint consensus: any change of voters goes through C-old,new (section 4.3).</summary>
@@ -68,44 +63,32 @@ internal static class MembershipArithmetic
     public static ClusterConfiguration WithIncarnation(ClusterConfiguration current, ServerId member, long incarnation) =>
         current.With(incarnations: current.Incarnations.SetItem(member, incarnation));
 
-    private static ClusterConfiguration? Apply(ClusterConfiguration current, MemberChange change, out string why)
+    private static string? WhyNot(ClusterConfiguration current, MemberChange change) => change switch
     {
-        var id = change.Id;
-        why = change is AddMember
-            ? current.IsMember(id) ? $"{id} is already a member" : ""
-            : current.IsMember(id) ? "" : $"{id} is not a member; the members are {string.Join(", ", current.Members)}";
-        if (why.Length > 0)
-        {
-            return null;
-        }
+        AddMember => current.IsMember(change.Id) ? $"{change.Id} is already a member" : null,
+        _ when !current.IsMember(change.Id) => $"{change.Id} is not a member; the members are {string.Join(", ", current.Members)}",
+        PromoteMember when current.Voters.Contains(change.Id) => $"{change.Id} is already a voter",
+        PromoteMember or RemoveMember or MoveMember => null,
+        _ => $"{change.GetType().Name} is not known",
+    };
 
-        switch (change)
-        {
-            case AddMember { Incarnation: var incarnation } add:
-                return current.With(
-                    learners: current.Learners.Add(id),
-                    addresses: current.Addresses.SetItem(id, add.Address),
-                    promotable: add.AsLearner ? current.Promotable : current.Promotable.Add(id),
-                    incarnations: incarnation == 0 ? current.Incarnations.Remove(id) : current.Incarnations.SetItem(id, incarnation));
-            case PromoteMember when current.Voters.Contains(id):
-                why = $"{id} is already a voter";
-                return null;
-            case PromoteMember:
-                return current.With(promotable: current.Promotable.Add(id));
-            case RemoveMember:
-                return current.With(
-                    voters: current.Voters.Remove(id),
-                    learners: current.Learners.Remove(id),
-                    addresses: current.Addresses.Remove(id),
-                    promotable: current.Promotable.Remove(id),
-                    incarnations: current.Incarnations.Remove(id));
-            case MoveMember move:
-                return current.With(addresses: current.Addresses.SetItem(id, move.Address));
-            default:
-                why = $"{change.GetType().Name} is not known";
-                return null;
-        }
-    }
+    private static ClusterConfiguration ApplyOne(ClusterConfiguration current, MemberChange change) => change switch
+    {
+        AddMember(var id, var address, var incarnation, var asLearner) => current.With(
+            learners: current.Learners.Add(id),
+            addresses: current.Addresses.SetItem(id, address),
+            promotable: asLearner ? current.Promotable : current.Promotable.Add(id),
+            incarnations: incarnation == 0 ? current.Incarnations.Remove(id) : current.Incarnations.SetItem(id, incarnation)),
+        PromoteMember => current.With(promotable: current.Promotable.Add(change.Id)),
+        RemoveMember { Id: var id } => current.With(
+            voters: current.Voters.Remove(id),
+            learners: current.Learners.Remove(id),
+            addresses: current.Addresses.Remove(id),
+            promotable: current.Promotable.Remove(id),
+            incarnations: current.Incarnations.Remove(id)),
+        MoveMember move => current.With(addresses: current.Addresses.SetItem(move.Id, move.Address)),
+        _ => current,
+    };
 
     /// <summary>The copy is joint only if <paramref name="outgoingVoters"/> is given.</summary>
     private static ClusterConfiguration With(

@@ -2,13 +2,12 @@ using System.Collections.Immutable;
 
 namespace AkkaRaft.Core.Membership;
 
+/// <summary>Ordered from worst to best, so that the result of an election is the value that a quorum has reached.</summary>
 internal enum VoteResult
 {
-    Pending,
-
-    Won,
-
     Lost,
+    Pending,
+    Won,
 }
 
 /// <summary>Majority arithmetic. A joint configuration needs a majority of both voter sets (dissertation, section 4.3).</summary>
@@ -28,22 +27,14 @@ internal static class Quorum
         return configuration.IsJoint ? Math.Min(incoming, ReachedByMajority(configuration.OutgoingVoters, state, valueOf)) : incoming;
     }
 
-    public static VoteResult Tally(ClusterConfiguration configuration, IReadOnlyDictionary<ServerId, bool> votes)
+    public static VoteResult Tally(ClusterConfiguration configuration, IReadOnlyDictionary<ServerId, bool> votes) =>
+        (VoteResult)Reached(configuration, votes, static (all, voter) => (long)VoteOf(all, voter));
+
+    private static VoteResult VoteOf(IReadOnlyDictionary<ServerId, bool> votes, ServerId voter) => votes.ContainsKey(voter) switch
     {
-        if (configuration.Voters.IsEmpty)
-        {
-            return VoteResult.Lost;
-        }
-
-        var incoming = TallyMajority(configuration.Voters, votes);
-        if (!configuration.IsJoint || incoming == VoteResult.Lost)
-        {
-            return incoming;
-        }
-
-        var outgoing = TallyMajority(configuration.OutgoingVoters, votes);
-        return incoming == VoteResult.Won || outgoing == VoteResult.Lost ? outgoing : VoteResult.Pending;
-    }
+        true => votes[voter] ? VoteResult.Won : VoteResult.Lost,
+        false => VoteResult.Pending,
+    };
 
     private static long ReachedByMajority<TState>(ImmutableArray<ServerId> voters, TState state, Func<TState, ServerId, long> valueOf)
     {
@@ -55,25 +46,5 @@ internal static class Quorum
 
         values.Sort();
         return values[voters.Length - Majority(voters.Length)];
-    }
-
-    private static VoteResult TallyMajority(ImmutableArray<ServerId> voters, IReadOnlyDictionary<ServerId, bool> votes)
-    {
-        var granted = 0;
-        var refused = 0;
-        foreach (var voter in voters)
-        {
-            if (votes.TryGetValue(voter, out var vote))
-            {
-                _ = vote ? granted++ : refused++;
-            }
-        }
-
-        if (granted >= Majority(voters.Length))
-        {
-            return VoteResult.Won;
-        }
-
-        return voters.Length - refused < Majority(voters.Length) ? VoteResult.Lost : VoteResult.Pending;
     }
 }

@@ -31,3 +31,6 @@ public sealed record RequestVote(ServerId From, ServerId To, Term Term, LogIndex
 
 /// <summary>Answers a <see cref="RequestVote"/>. Sent only after the vote is durable.</summary>
 public sealed record RequestVoteReply(ServerId From, ServerId To, Term Term, bool Granted) : RaftMessage(From, To, Term);
+
+/// <summary>Tells the target of a leadership transfer to start an election immediately (dissertation, section 3.10).</summary>
+public sealed record TimeoutNow(ServerId From, ServerId To, Term Term) : RaftMessage(From, To, Term);

@@ -1,64 +1,90 @@
 namespace AkkaRaft.Core.Roles;
 
-/// <summary>Starts a new term and requests votes (Raft paper, section 5.2).</summary>
-internal sealed class CandidateState(ServerState state, ITransitions transitions) : CampaignState(state, transitions)
+/// <summary>
+/// Requests votes in a new term (Raft paper, section 5.2). A pre-candidate does the same without raising its term, to find out whether it
+/// could win (dissertation, section 9.6).
+/// </summary>
+internal sealed class CandidateState(ServerState state, RaftServer server, bool isPreVote) : RoleState(state, server)
 {
-    public override RaftRole Role => RaftRole.Candidate;
+    private readonly Dictionary<ServerId, bool> _votes = [];
 
-    public void Begin(bool isTransfer)
+    public void RequestVotes(bool isTransfer)
     {
-        State.SetTermAndVote(State.Term.CurrentTerm.Next, State.Id);
         State.Timer.AwaitOutcome();
+        var (term, log) = (State.CurrentTerm, State.Log);
         foreach (var voter in State.OtherVoters)
         {
-            State.Outbox.Post(
-                new RequestVote(State.Id, voter, State.Term.CurrentTerm, State.Log.LastIndex, State.Log.LastTerm, isTransfer)
-                {
-                    ToIncarnation = State.IncarnationOf(voter),
-                });
-        }
-    }
-
-    public override void OnMessage(MessageReceived received)
-    {
-        if (received.Message is RequestVoteReply reply)
-        {
-            Count(reply.From, reply.Granted);
-        }
-        else
-        {
-            base.OnMessage(received);
-        }
-    }
-
-    public override void OnElectionTimer()
-    {
-        if (!State.Timer.CheckDeadline())
-        {
-            return;
+            var incarnation = State.IncarnationOf(voter);
+            State.Post(isPreVote
+                ? new PreVote(State.Id, voter, term, log.LastIndex, log.LastTerm) { ToIncarnation = incarnation }
+                : new RequestVote(State.Id, voter, term, log.LastIndex, log.LastTerm, isTransfer) { ToIncarnation = incarnation });
         }
 
-        if (State.Writes.TermAndVoteAreDurable)
+        if (isPreVote)
         {
-            Campaign();
-        }
-        else
-        {
-            // The vote requests are still waiting for the disk. Starting another term would not help.
-            CoverageMark.Hit("ElectionTests.A_candidate_whose_own_vote_is_not_durable_waits_for_its_disk_and_not_for_another_term");
-            State.Timer.Reset();
-        }
-    }
-
-    public override void OnPersisted()
-    {
-        if (State.Writes.TermAndVoteAreDurable && !Votes.HasAnswerOf(State.Id))
-        {
-            // This write released the vote requests, so the timeout starts now.
-            State.Timer.AwaitOutcome();
             Count(State.Id, granted: true);
         }
     }
 
-    protected override void Win() => Transitions.BecomeLeader();
+    public override void Handle(RaftInput input)
+    {
+        switch (input)
+        {
+            case MessageReceived { Message: PreVoteReply reply } when isPreVote && reply.RequestTerm == State.CurrentTerm:
+                Count(reply.From, reply.Granted);
+                break;
+            case MessageReceived { Message: RequestVoteReply reply } when !isPreVote:
+                Count(reply.From, reply.Granted);
+                break;
+            case MessageReceived { Message: AppendEntries or InstallSnapshot } received:
+                Server.BecomeFollower(State.CurrentTerm, received.Message.From).Handle(input);
+                break;
+            case Persisted when !isPreVote && State.Writes.TermAndVoteAreDurable && !_votes.ContainsKey(State.Id):
+                // This write released the vote requests, so the timeout starts now.
+                State.Timer.AwaitOutcome();
+                Count(State.Id, granted: true);
+                break;
+            case TimerElapsed { Timer: RaftTimer.Election }
+                when !isPreVote && State.Now >= State.Timer.Deadline && !State.Writes.TermAndVoteAreDurable:
+                // The vote requests are still waiting for the disk. Starting another term would not help.
+                CoverageMark.Hit("ElectionTests.A_candidate_whose_own_vote_is_not_durable_waits_for_its_disk_and_not_for_another_term");
+                State.Timer.Reset();
+                break;
+            default:
+                base.Handle(input);
+                break;
+        }
+    }
+
+    /// <summary>
+    /// After a disconnect, pre-candidates could grant each other's pre-votes and then split the vote, so the one with the later name
+    /// yields. The rival's request arrives before its reply, so this happens in time.
+    /// </summary>
+    protected override void OnPreVoteGranted(ServerId asking)
+    {
+        if (isPreVote && State.Timer.IsHurried && asking.CompareTo(State.Id) < 0)
+        {
+            Server.BecomeFollower(State.CurrentTerm, null);
+            State.Timer.Hurry(2 * State.Options.HeartbeatInterval, 2 * State.Options.HeartbeatInterval);
+        }
+    }
+
+    /// <summary>A late rejection of an earlier request does not undo a grant.</summary>
+    private void Count(ServerId from, bool granted)
+    {
+        var voter = State.Rules.Voter(from, granted, _votes, State.Configuration);
+        _votes[voter] = granted || _votes.GetValueOrDefault(voter);
+        switch (Quorum.Tally(State.QuorumConfiguration, _votes))
+        {
+            case VoteResult.Won when isPreVote:
+                Server.BecomeCandidate();
+                break;
+            case VoteResult.Won:
+                Server.BecomeLeader();
+                break;
+            case VoteResult.Lost:
+                Server.BecomeFollower(State.CurrentTerm, null);
+                break;
+        }
+    }
 }

@@ -1,7 +1,7 @@
 namespace AkkaRaft.Core.Roles;
 
 /// <summary>A moving deadline. The shell's timer is set again only if it fires early or would fire late, not on each heartbeat.</summary>
-internal sealed class ElectionTimer(StepContext step, RaftOptions options, SeededRandom random)
+internal sealed class ElectionTimer(ServerState state, SeededRandom random)
 {
     private TimeSpan? _due;
     private TimeSpan? _hurriedUntil;
@@ -9,18 +9,18 @@ internal sealed class ElectionTimer(StepContext step, RaftOptions options, Seede
     public TimeSpan Deadline { get; private set; }
 
     /// <summary>Timeouts are shortened for one election timeout after the leader disconnects.</summary>
-    public bool IsHurried => step.Now < _hurriedUntil;
+    public bool IsHurried => state.Now < _hurriedUntil;
 
     public void Reset()
     {
         _hurriedUntil = null;
-        SetDeadline(step.Now + random.Between(options.ElectionTimeoutMin, options.ElectionTimeoutMax));
+        SetDeadline(state.Now + random.Between(state.Options.ElectionTimeoutMin, state.Options.ElectionTimeoutMax));
     }
 
     public void Hurry(TimeSpan least, TimeSpan spread)
     {
-        _hurriedUntil = step.Now + options.ElectionTimeoutMin;
-        var deadline = step.Now + random.Between(least, least + spread);
+        _hurriedUntil = state.Now + state.Options.ElectionTimeoutMin;
+        var deadline = state.Now + random.Between(least, least + spread);
         if (deadline < Deadline)
         {
             SetDeadline(deadline);
@@ -32,7 +32,7 @@ internal sealed class ElectionTimer(StepContext step, RaftOptions options, Seede
     {
         if (IsHurried)
         {
-            SetDeadline(step.Now + random.Between(2 * options.HeartbeatInterval, 4 * options.HeartbeatInterval));
+            SetDeadline(state.Now + random.Between(2 * state.Options.HeartbeatInterval, 4 * state.Options.HeartbeatInterval));
         }
         else
         {
@@ -46,22 +46,11 @@ internal sealed class ElectionTimer(StepContext step, RaftOptions options, Seede
         if (_due is null || _due > deadline)
         {
             _due = deadline;
-            step.Emit(new SetTimer(RaftTimer.Election, deadline - step.Now));
+            state.Emit(new SetTimer(RaftTimer.Election, deadline - state.Now));
         }
     }
 
     public void Postpone(TimeSpan deadline) => Deadline = deadline;
 
     public void Fired() => _due = null;
-
-    public bool CheckDeadline()
-    {
-        if (step.Now >= Deadline)
-        {
-            return true;
-        }
-
-        SetDeadline(Deadline);
-        return false;
-    }
 }

@@ -2,57 +2,49 @@ namespace AkkaRaft.Core.Roles;
 
 /// <summary>Responds to leaders and candidates (Raft paper, section 5.2).</summary>
 internal sealed class FollowerState(
-    ServerState state,
-    ITransitions transitions,
-    SnapshotReceiver receiver,
-    LocalReads localReads,
-    ClusterFormation formation,
-    LeadershipTransfer? transfer)
-    : RoleState(state, transitions)
+    ServerState state, RaftServer server, SnapshotReceiver receiver, LocalReads localReads, ClusterFormation formation)
+    : RoleState(state, server)
 {
-    private LeadershipTransfer? _transfer = transfer;
+    /// <summary>A transfer that this server began as leader, and whose outcome is still unknown.</summary>
+    public LeadershipTransfer? Transfer { get; set; }
 
-    public override RaftRole Role => RaftRole.Follower;
+    private bool MayTakeOver =>
+        State.Configuration.IsVoter(State.Id) && !State.Writes.HasStalled && !State.Writes.DiskIsFull && !State.HasStaleIncarnation;
 
-    public override void OnMessage(MessageReceived received)
+    public override void Handle(RaftInput input)
     {
-        switch (received.Message)
+        switch (input)
         {
-            case AppendEntries append:
+            case MessageReceived { Message: AppendEntries append }:
                 OnAppendEntries(append);
                 break;
-            case InstallSnapshot install:
+            case MessageReceived { Message: InstallSnapshot install }:
                 FollowLeader(install.From);
                 receiver.OnInstallSnapshot(install);
                 break;
-            case TimeoutNow:
-                OnTimeoutNow();
+            case MessageReceived { Message: TimeoutNow } when MayTakeOver:
+                EndTransfer();
+                Server.BecomeCandidate(isTransfer: true);
                 break;
-            case ReadIndexReply reply:
+            case MessageReceived { Message: ReadIndexReply reply }:
                 localReads.OnReadIndexReply(reply, this);
                 break;
-            case PreVoteReply or RequestVoteReply or AppendEntriesReply or InstallSnapshotReply:
-                // Late replies to requests sent in an earlier role.
-                break;
-            case ReadIndexRequest:
-                // This server is no longer the leader. The sender will retry.
+            case PeerDisconnected disconnected:
+                OnPeerDisconnected(disconnected.Peer);
                 break;
             default:
-                base.OnMessage(received);
+                base.Handle(input);
                 break;
         }
     }
 
-    public override void OnElectionTimer()
+    protected override void Campaign()
     {
-        if (State.Timer.CheckDeadline())
+        EndTransfer();
+        State.History.LeaveIfNew();
+        if (!formation.Continue())
         {
-            EndTransfer();
-            State.LeaveHistoryIfNew();
-            if (!formation.Continue())
-            {
-                Campaign();
-            }
+            base.Campaign();
         }
     }
 
@@ -60,14 +52,14 @@ internal sealed class FollowerState(
     /// The leader may have crashed, so start a pre-vote early. If it is alive, the other voters refuse (dissertation, section 9.6). Delays
     /// are staggered by name to avoid split votes.
     /// </summary>
-    public override void OnPeerDisconnected(ServerId peer)
+    private void OnPeerDisconnected(ServerId peer)
     {
         if (State.Term.Leader != peer || State.Term.LastLeaderContact is null || !State.Rules.MayDoubtLeader(State.Options))
         {
             return;
         }
 
-        State.Term.ForgetLeaderContact();
+        State.Term.LastLeaderContact = null;
         if (MayCampaign)
         {
             var before = State.OtherVoters.Count(voter => voter != peer && voter.CompareTo(State.Id) < 0);
@@ -83,13 +75,13 @@ internal sealed class FollowerState(
         }
     }
 
-    /// <summary>Raft paper, figure 2, AppendEntries "receiver implementation".</summary>
+    /// <summary>Log matching (Raft paper, section 5.3, and the "receiver implementation" of AppendEntries in figure 2).</summary>
     private void OnAppendEntries(AppendEntries request)
     {
         FollowLeader(request.From);
-        if (State.IsNew && request.Initial is { } initial)
+        if (State.History.IsNew && request.Initial is { } initial)
         {
-            State.BeginLog(initial, State.History);
+            State.History.BeginLog(initial, State.History.Id);
         }
 
         if (!State.Rules.HoldsPrevious(State.Log, request.PrevLogIndex, request.PrevLogTerm))
@@ -117,9 +109,8 @@ internal sealed class FollowerState(
 
     private void FollowLeader(ServerId leader)
     {
-        State.Require(
-            State.Term.Leader is null || State.Term.Leader == leader, $"{leader} leads in the same term as {State.Term.Leader}");
-        State.Term.RecordLeaderContact(leader, State.Now);
+        State.Require(State.Term.Leader is null || State.Term.Leader == leader, $"{leader} leads in the same term as {State.Term.Leader}");
+        (State.Term.Leader, State.Term.LastLeaderContact) = (leader, State.Now);
         State.Timer.Reset();
         EndTransfer();
     }
@@ -153,55 +144,25 @@ internal sealed class FollowerState(
         var isHeartbeat = request.Entries.Count == 0;
         var covered = isHeartbeat ? LogIndex.Min(lastCovered, State.Writes.DurableIndex) : lastCovered;
         var match = State.Rules.Acknowledged(covered, State.Writes.DurableIndex);
-        State.Outbox.Post(
-            new AppendEntriesReply(
-                State.Id,
-                request.From,
-                State.Term.CurrentTerm,
-                request.HeartbeatSequence,
-                true,
-                match,
-                LogIndex.Zero,
-                LogIndex.Zero,
-                Term.Zero)
-            {
-                Priority = State.Options.Priority,
-            },
-            State.Writes.SequenceThatWrites(match));
+        var reply = new AppendEntriesReply(
+            State.Id, request.From, State.CurrentTerm, request.HeartbeatSequence, true, match, LogIndex.Zero, LogIndex.Zero, Term.Zero)
+        {
+            Priority = State.Options.Priority,
+        };
+        State.Post(reply, acknowledged: match);
     }
 
     private void RejectAppend(AppendEntries request)
     {
         var conflict = State.Log.LastIndexWithTermAtMost(request.PrevLogTerm, request.PrevLogIndex) ?? State.Log.LastIncludedIndex;
-        State.Outbox.Post(new AppendEntriesReply(
-            State.Id,
-            request.From,
-            State.Term.CurrentTerm,
-            request.HeartbeatSequence,
-            false,
-            LogIndex.Zero,
-            request.PrevLogIndex,
-            conflict,
-            State.Log.TermAt(conflict)));
-    }
-
-    private void OnTimeoutNow()
-    {
-        if (State.Configuration.IsVoter(State.Id)
-            && !State.Writes.HasStalled
-            && !State.Writes.DiskIsFull
-            && !State.HasStaleIncarnation)
-        {
-            EndTransfer();
-            Transitions.BecomeCandidate(isTransfer: true);
-        }
+        State.Post(new AppendEntriesReply(
+            State.Id, request.From, State.CurrentTerm, request.HeartbeatSequence, Success: false, MatchIndex: LogIndex.Zero,
+            RejectedIndex: request.PrevLogIndex, ConflictIndex: conflict, ConflictTerm: State.Log.TermAt(conflict)));
     }
 
     private void EndTransfer()
     {
-        var transfer = _transfer;
-        _transfer = null;
-        transfer?.Answer(State);
-        transfer?.ForwardHeldBack(State);
+        Transfer?.AnswerAndForward();
+        Transfer = null;
     }
 }

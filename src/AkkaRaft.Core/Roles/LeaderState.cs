@@ -8,7 +8,6 @@ namespace AkkaRaft.Core.Roles;
 internal sealed class LeaderState : RoleState
 {
     private readonly SnapshotKeeper _keeper;
-    private readonly ProgressTracker _progress;
     private readonly SnapshotSender _snapshots;
     private readonly Replicator _replicator;
     private readonly ProposalTracker _proposals;
@@ -16,26 +15,21 @@ internal sealed class LeaderState : RoleState
     private readonly LeadershipTransfers _transfers;
     private readonly MembershipChanges _membership;
 
-    public LeaderState(ServerState state, ITransitions transitions, SnapshotKeeper keeper, HeartbeatSequence sequence)
-        : base(state, transitions)
+    public LeaderState(ServerState state, RaftServer server, SnapshotKeeper keeper, long lastSequence) : base(state, server)
     {
         _keeper = keeper;
-        _progress = new ProgressTracker(state, sequence);
-        _snapshots = new SnapshotSender(state, keeper, _progress, sequence);
-        _replicator = new Replicator(state, _progress, sequence, _snapshots);
+        Followers = new ProgressTracker(state, lastSequence);
+        _snapshots = new SnapshotSender(state, keeper, Followers);
+        _replicator = new Replicator(state, Followers, keeper, _snapshots);
         _proposals = new ProposalTracker(state);
-        _transfers = new LeadershipTransfers(state, _progress, _replicator, _proposals);
-        _reads = new LeaderReads(state, _progress, _replicator, _proposals, keeper, sequence);
-        _membership = new MembershipChanges(state, _progress, _transfers, _proposals);
+        _transfers = new LeadershipTransfers(state, Followers, _replicator, _proposals);
+        _reads = new LeaderReads(state, Followers, _replicator, _proposals);
+        _membership = new MembershipChanges(state, Followers, _transfers, _proposals);
     }
 
-    public override RaftRole Role => RaftRole.Leader;
+    public ProgressTracker Followers { get; }
 
-    public override bool HasLiveLeader => State.Now - _progress.LastQuorumContact < State.Options.ElectionTimeoutMin;
-
-    public override IEnumerable<SnapshotMetadata> Installing => _snapshots.Installing;
-
-    public override LogIndex FirstIndexNeeded => _snapshots.FirstIndexNeeded;
+    public override bool HasLiveLeader => State.Now - Followers.LastQuorumContact < State.Options.ElectionTimeoutMin;
 
     /// <summary>A leader that is not in C-new leads until C-new commits (dissertation, section 4.2.2).</summary>
     public bool IsRemoved => _proposals.HasCommittedInItsTerm && !State.IsChangingMembers && !State.Configuration.IsVoter(State.Id);
@@ -44,18 +38,18 @@ internal sealed class LeaderState : RoleState
     public void Begin()
     {
         State.Timer.SetDeadline(State.Now + State.Options.ElectionTimeoutMax);
-        State.Step.Emit(new SetTimer(RaftTimer.Heartbeat, State.Options.HeartbeatInterval));
-        Append([new LogEntry(State.Log.LastIndex.Next, State.Term.CurrentTerm, NoOp.Instance)]);
+        State.Emit(new SetTimer(RaftTimer.Heartbeat, State.Options.HeartbeatInterval));
+        Append([new LogEntry(State.Log.LastIndex.Next, State.CurrentTerm, NoOp.Instance)]);
         AppendConfiguration(_membership.WithCurrentHistory(), null);
     }
 
-    public override LeadershipTransfer? Leave()
+    /// <summary>Returns an unfinished leadership transfer for the follower role to complete.</summary>
+    public LeadershipTransfer? Leave()
     {
         var transfer = _transfers.Current;
-        if (State.Term.Leader is not null || State.Term.CurrentTerm == transfer?.Term)
+        if (State.Term.Leader is not null || State.CurrentTerm == transfer?.Term)
         {
-            transfer?.Answer(State);
-            transfer?.ForwardHeldBack(State);
+            transfer?.AnswerAndForward();
             transfer = null;
         }
 
@@ -73,50 +67,79 @@ internal sealed class LeaderState : RoleState
             return false;
         }
 
-        State.Timer.Postpone(_progress.LastQuorumContact + State.Options.ElectionTimeoutMax);
+        State.Timer.Postpone(Followers.LastQuorumContact + State.Options.ElectionTimeoutMax);
         return State.Now >= State.Timer.Deadline;
     }
 
     public void HandOver() => _transfers.AskToCampaign(_transfers.Successor());
 
-    public override void OnMessage(MessageReceived received)
+    public override void Handle(RaftInput input)
     {
-        switch (received.Message)
+        switch (input)
         {
-            case AppendEntriesReply reply:
-                OnAppendEntriesReply(reply);
+            case Propose propose:
+                OnPropose(propose);
                 break;
-            case InstallSnapshotReply reply:
-                OnInstallSnapshotReply(reply);
-                break;
-            case ReadIndexRequest request:
-                if (_progress.Of(request.From) is not null)
+            case Persisted:
+                if (AdvanceCommit() && !IsRemoved)
                 {
-                    EnqueueRead(new PendingRead(null, request.From, request.ReadContext));
+                    AnnounceCommit();
                 }
 
                 break;
-            case TimeoutNow or ReadIndexReply:
-                // Only followers handle these.
+            case MessageReceived { Message: AppendEntriesReply reply } when Followers.Of(reply.From) is { } peer:
+                OnAppendEntriesReply(peer, reply);
                 break;
-            case PreVoteReply or RequestVoteReply:
-                // Late replies from the election that this server won.
+            case MessageReceived { Message: InstallSnapshotReply reply } when Followers.Of(reply.From) is { } peer:
+                OnInstallSnapshotReply(peer, reply);
                 break;
-            case AppendEntries or InstallSnapshot:
+            case MessageReceived { Message: ReadIndexRequest request } when Followers.Of(request.From) is not null:
+                OnRead(new PendingRead(null, request.From, request.ReadContext));
+                break;
+            case MessageReceived { Message: AppendEntries or InstallSnapshot } received:
                 State.Require(false, $"{received.Message.From} leads in the same term");
                 break;
+            case Read read:
+                OnRead(new PendingRead(read.Request));
+                break;
+            case TimerElapsed { Timer: RaftTimer.Election }:
+                var deadline = State.Timer.Deadline;
+                State.Timer.SetDeadline(deadline > State.Now ? deadline : State.Now + State.Options.ElectionTimeoutMax);
+                break;
+            case TimerElapsed { Timer: RaftTimer.Heartbeat }:
+                OnHeartbeatTimer();
+                break;
+            case TimerElapsed { Timer: RaftTimer.CommitNotice }:
+                _replicator.OnCommitNoticeTimer();
+                break;
+            case TransferLeadership transfer:
+                _transfers.OnRequest(transfer);
+                break;
+            case ChangeMembers change:
+                AppendConfiguration(_membership.Accept(change), change.Request);
+                break;
+            case DiskSpaceChanged { IsFull: true }:
+                _transfers.TransferBecauseDiskIsFull();
+                break;
+            case SnapshotUnreadable unreadable:
+                _replicator.CancelInstalls(unreadable.Snapshot);
+                break;
+            case SnapshotFailed when _keeper.LastIsUnreadable && _keeper.LastReadable is null:
+                _transfers.TransferBecauseSnapshotIsDamaged();
+                break;
             default:
-                base.OnMessage(received);
+                base.Handle(input);
                 break;
         }
     }
 
-    public override void OnElectionTimer() => State.Timer.SetDeadline(
-        State.Timer.Deadline > State.Now ? State.Timer.Deadline : State.Now + State.Options.ElectionTimeoutMax);
+    /// <summary>TimeoutNow can arrive late and overrides leases, so leases stay off for the rest of the term.</summary>
+    public void OnRead(PendingRead read) => _reads.OnRead(
+        read, mayUseLease: _proposals.HasCommittedInItsTerm && !(_transfers.HasSentTimeoutNow && State.Rules.LeaseEndsWithTransfer));
 
-    public override void OnHeartbeatTimer()
+    private void OnHeartbeatTimer()
     {
-        State.Step.Emit(new SetTimer(RaftTimer.Heartbeat, State.Options.HeartbeatInterval));
+        State.Emit(new SetTimer(RaftTimer.Heartbeat, State.Options.HeartbeatInterval));
         if (_transfers.GiveUpIfLate() is { Proposals.Count: > 0 } heldBack)
         {
             OnPropose(heldBack);
@@ -124,63 +147,24 @@ internal sealed class LeaderState : RoleState
 
         AppendConfiguration(_membership.Readmission(), null);
         _transfers.BeginIfAnotherShouldLead();
-        _reads.OnHeartbeatTimer();
+        _reads.SendHeartbeats();
     }
 
-    public override void OnCommitNoticeTimer() => _replicator.OnCommitNoticeTimer();
-
-    public override void OnPersisted() => CommitAndAnnounce();
-
-    public override void OnPropose(Propose propose)
+    private void OnPropose(Propose propose)
     {
         if (_transfers.Current is { } transfer)
         {
-            transfer.HoldBack(propose, State);
-            return;
+            transfer.HoldBack(propose);
         }
-
-        var entries = _proposals.EntriesOf(propose);
-        if (entries.Count > 0)
+        else if (_proposals.EntriesOf(propose) is { Count: > 0 } entries)
         {
             Append(entries);
         }
     }
 
-    public override void OnRead(Read read) => TryRead(read.Request);
-
-    public override bool TryRead(RequestId request)
+    private void OnAppendEntriesReply(Progress peer, AppendEntriesReply reply)
     {
-        EnqueueRead(new PendingRead(request, null, 0));
-        return true;
-    }
-
-    public override void OnTransferLeadership(TransferLeadership transfer) => _transfers.OnRequest(transfer);
-
-    public override void OnChangeMembers(ChangeMembers change) => AppendConfiguration(_membership.Accept(change), change.Request);
-
-    public override void OnDiskFull() => _transfers.TransferBecauseDiskIsFull();
-
-    public override void OnSnapshotUnreadable(SnapshotMetadata snapshot) => _replicator.CancelInstalls(snapshot);
-
-    public override void OnSnapshotFailed()
-    {
-        if (_keeper.LastIsUnreadable && _keeper.LastReadable is null)
-        {
-            _transfers.TransferBecauseSnapshotIsDamaged(_keeper.ReplacementPause);
-        }
-    }
-
-    public override IReadOnlyList<MemberStatus> MemberStatuses() => _progress.Statuses();
-
-    public override void AssertInvariants() => _progress.AssertInvariants();
-
-    private void OnAppendEntriesReply(AppendEntriesReply reply)
-    {
-        if (_progress.RecordContact(reply.From, reply.HeartbeatSequence) is not { } peer)
-        {
-            return;
-        }
-
+        peer.Contact.Record(reply.HeartbeatSequence, State.Now);
         if (reply.Success)
         {
             peer.Contact.Priority = reply.Priority;
@@ -199,13 +183,9 @@ internal sealed class LeaderState : RoleState
         _reads.ServeConfirmed();
     }
 
-    private void OnInstallSnapshotReply(InstallSnapshotReply reply)
+    private void OnInstallSnapshotReply(Progress peer, InstallSnapshotReply reply)
     {
-        if (_progress.RecordContact(reply.From, reply.HeartbeatSequence) is not { } peer)
-        {
-            return;
-        }
-
+        peer.Contact.Record(reply.HeartbeatSequence, State.Now);
         if (reply.Installed)
         {
             OnMatch(peer, reply.HeartbeatSequence, reply.SnapshotIndex);
@@ -231,9 +211,17 @@ internal sealed class LeaderState : RoleState
             return;
         }
 
-        AppendConfiguration(_membership.PromoteIfCaughtUp(peer), null);
+        if (State.Configuration.Promotable.Contains(peer.Id))
+        {
+            AppendConfiguration(_membership.PromoteIfCaughtUp(peer), null);
+        }
+
         _replicator.SendEntries(peer);
-        _transfers.AskTargetIfCaughtUp(peer);
+        if (_transfers.Current is { } transfer)
+        {
+            _transfers.AskTargetIfCaughtUp(transfer, peer);
+        }
+
         if (hasCommitted)
         {
             AnnounceCommit();
@@ -246,17 +234,10 @@ internal sealed class LeaderState : RoleState
         _reads.ServeConfirmed();
     }
 
-    private void EnqueueRead(PendingRead read)
-    {
-        // TimeoutNow can arrive late and overrides leases, so leases stay off for the rest of the term.
-        var mayUseLease = _proposals.HasCommittedInItsTerm && !(_transfers.HasSentTimeoutNow && State.Rules.LeaseEndsWithTransfer);
-        _reads.OnRead(read, mayUseLease);
-    }
-
     private void Append(IReadOnlyList<LogEntry> entries)
     {
         State.Append(entries);
-        _progress.Update();
+        Followers.Update();
         _replicator.SendEntries();
     }
 
@@ -268,22 +249,14 @@ internal sealed class LeaderState : RoleState
         }
     }
 
-    private void CommitAndAnnounce()
-    {
-        if (AdvanceCommit() && !IsRemoved)
-        {
-            AnnounceCommit();
-        }
-    }
-
     /// <summary>
     /// The commit rule (sections 5.3 and 5.4.2, figure 8): commits up to the last entry that a quorum has on disk, if it is from the
     /// current term.
     /// </summary>
     private bool AdvanceCommit()
     {
-        var reached = _progress.QuorumMatch;
-        if (reached <= State.Commits.CommitIndex || !State.Rules.MayCommit(State.Log.TermAt(reached), State.Term.CurrentTerm))
+        var reached = Followers.QuorumMatch;
+        if (reached <= State.Commits.CommitIndex || !State.Rules.MayCommit(State.Log.TermAt(reached), State.CurrentTerm))
         {
             return false;
         }
@@ -299,20 +272,16 @@ internal sealed class LeaderState : RoleState
         _replicator.SendCommit();
     }
 
-    /// <summary>Appends C-new once C-old,new commits, and drops the former members once C-new commits.</summary>
+    /// <summary>Joint consensus: appends C-new once C-old,new commits, and drops the former members once C-new commits.</summary>
     private void ContinueMembershipChange()
     {
-        if (State.Configurations.LatestIndex > State.Commits.CommitIndex)
+        if (!State.IsChangingMembers)
         {
-            return;
+            _replicator.DismissFormerMembers();
         }
-
-        if (_membership.EntryAfterJoint() is { } entry)
+        else if (State.Configurations.LatestIndex <= State.Commits.CommitIndex)
         {
-            Append([entry]);
-            return;
+            Append([_membership.EntryAfterJoint()]);
         }
-
-        _replicator.DismissFormerMembers();
     }
 }

@@ -22,11 +22,11 @@ internal sealed class LocalReads(ServerState state, long firstReadContext)
     {
         if (read.Consistency == ReadConsistency.Local)
         {
-            state.Step.Emit(new Serve(read.Request, state.Commits.LastIssued));
+            state.Emit(new Serve(read.Request, state.Commits.LastIssued));
         }
-        else if (read.Consistency != ReadConsistency.AtIndex && role.TryRead(read.Request))
+        else if (read.Consistency != ReadConsistency.AtIndex && role is LeaderState leader)
         {
-            // This server is the leader and has accepted the read.
+            leader.OnRead(new PendingRead(read.Request));
         }
         else if (Count >= state.Options.MaxLocalReads)
         {
@@ -41,7 +41,7 @@ internal sealed class LocalReads(ServerState state, long firstReadContext)
             && state.Now - askedAt <= read.MaxAge
             && state.Commits.LastIssued >= index)
         {
-            state.Step.Emit(new Serve(read.Request, index));
+            state.Emit(new Serve(read.Request, index));
         }
         else if (state.Term.Leader is null)
         {
@@ -98,11 +98,11 @@ internal sealed class LocalReads(ServerState state, long firstReadContext)
 
         _asked.AddRange(_unasked);
         _unasked.Clear();
-        if (leader == state.Id)
+        if (role is LeaderState self)
         {
             foreach (var read in _asked)
             {
-                role.TryRead(read.Request);
+                self.OnRead(new PendingRead(read.Request));
             }
 
             _asked.Clear();
@@ -111,7 +111,7 @@ internal sealed class LocalReads(ServerState state, long firstReadContext)
 
         _readContext++;
         _requestSentAt = state.Now;
-        state.Outbox.Post(new ReadIndexRequest(state.Id, leader, state.Term.CurrentTerm, _readContext));
+        state.Post(new ReadIndexRequest(state.Id, leader, state.CurrentTerm, _readContext));
     }
 
     /// <summary>Reuses the read context, so that a slow reply still counts. Any such reply was sent after the reads arrived.</summary>
@@ -119,7 +119,7 @@ internal sealed class LocalReads(ServerState state, long firstReadContext)
     {
         if (state.Term.Leader is { } leader && leader != state.Id)
         {
-            state.Outbox.Post(new ReadIndexRequest(state.Id, leader, state.Term.CurrentTerm, _readContext));
+            state.Post(new ReadIndexRequest(state.Id, leader, state.CurrentTerm, _readContext));
             return;
         }
 
@@ -133,7 +133,7 @@ internal sealed class LocalReads(ServerState state, long firstReadContext)
         if (!_timerIsSet && Count > 0)
         {
             _timerIsSet = true;
-            state.Step.Emit(new SetTimer(RaftTimer.Reads, 2 * state.Options.HeartbeatInterval));
+            state.Emit(new SetTimer(RaftTimer.Reads, 2 * state.Options.HeartbeatInterval));
         }
     }
 

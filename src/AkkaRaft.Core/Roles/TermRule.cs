@@ -3,24 +3,19 @@ namespace AkkaRaft.Core.Roles;
 /// <summary>Raft paper, figure 2, "all servers": become a follower on a higher term, and reject messages from a lower one.</summary>
 internal static class TermRule
 {
-    public static bool Passes(RaftMessage message, RoleState role, ServerState state, ITransitions transitions)
+    /// <summary>Returns whether the role should handle a message whose term is not the current one.</summary>
+    public static bool Passes(RaftMessage message, RoleState role, ServerState state, RaftServer server)
     {
-        var currentTerm = state.Term.CurrentTerm;
         if (message is PreVote)
         {
             // A pre-vote never changes our term, and is answered in any term.
             return true;
         }
 
-        if (message.Term < currentTerm)
+        if (message.Term < state.CurrentTerm)
         {
             ReplyToEarlierTerm(message, state);
             return message is PreVoteReply;
-        }
-
-        if (message.Term == currentTerm)
-        {
-            return true;
         }
 
         if (message is RequestVote { LeadershipTransfer: false }
@@ -32,13 +27,13 @@ internal static class TermRule
             return false;
         }
 
-        transitions.BecomeFollower(message.Term, message is AppendEntries or InstallSnapshot ? message.From : null);
+        server.BecomeFollower(message.Term, message is AppendEntries or InstallSnapshot ? message.From : null);
         return true;
     }
 
     private static void ReplyToEarlierTerm(RaftMessage message, ServerState state)
     {
-        var (id, term) = (state.Id, state.Term.CurrentTerm);
+        var (id, term) = (state.Id, state.CurrentTerm);
         RaftMessage? reply = message switch
         {
             AppendEntries => new AppendEntriesReply(
@@ -49,7 +44,7 @@ internal static class TermRule
         };
         if (reply is not null)
         {
-            state.Outbox.Post(reply);
+            state.Post(reply);
         }
     }
 }

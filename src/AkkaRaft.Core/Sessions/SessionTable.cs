@@ -19,9 +19,9 @@ public sealed class SessionTable<TAnswer>
     public SessionTable(SessionsCapture<TAnswer> sessions)
     {
         ReplicatedTime = sessions.ReplicatedTime;
-        foreach (var session in sessions.Sessions)
+        foreach (var (id, timeout, idleSince, acknowledged, answers) in sessions.Sessions)
         {
-            _sessions.Add(session.Id, new Session(session));
+            _sessions.Add(id, new Session(id, timeout, new(answers), acknowledged) { IdleSince = idleSince });
         }
     }
 
@@ -44,7 +44,7 @@ public sealed class SessionTable<TAnswer>
             _sessions.Remove(_sessions.Values.MinBy(session => (session.IdleSince ?? TimeSpan.MaxValue, session.Id))!.Id);
         }
 
-        _sessions[sessionId] = new Session(sessionId, timeout);
+        _sessions[sessionId] = new Session(sessionId, timeout, []);
     }
 
     /// <summary>Closes a session, if it is open.</summary>
@@ -98,87 +98,53 @@ public sealed class SessionTable<TAnswer>
     }
 
     /// <summary>Caches the answer to a command that was just applied.</summary>
-    public void Keep(SessionCommand command, TAnswer answer) => _sessions[command.SessionId].Keep(command.Sequence, answer);
+    public void Keep(SessionCommand command, TAnswer answer) => _sessions[command.SessionId].OwnAnswers().Add(command.Sequence, answer);
 
     /// <summary>Returns an immutable view of the table. This is cheap, because answers are copied on write.</summary>
     public SessionsCapture<TAnswer> Capture() =>
         new(ReplicatedTime, [.. _sessions.Values.Select(session => session.Capture()).OrderBy(session => session.Id)]);
 
-    private sealed class Session
+    private sealed class Session(SessionId id, TimeSpan timeout, Dictionary<long, TAnswer> answers, long acknowledged = 0)
     {
-        private Dictionary<long, TAnswer> _answers;
+        private Dictionary<long, TAnswer> _answers = answers;
 
         // Copy on write: a capture refers to the same dictionary.
         private bool _areShared;
 
-        public Session(SessionId id, TimeSpan timeout)
-        {
-            Id = id;
-            Timeout = timeout;
-            _answers = [];
-        }
+        public SessionId Id => id;
 
-        public Session(SessionCapture<TAnswer> capture)
-        {
-            Id = capture.Id;
-            Timeout = capture.Timeout;
-            IdleSince = capture.IdleSince;
-            Acknowledged = capture.Acknowledged;
-            _answers = new(capture.Answers);
-        }
-
-        public SessionId Id { get; }
-
-        public TimeSpan Timeout { get; }
+        public TimeSpan Timeout => timeout;
 
         /// <summary>Null when it has been active since the last time entry.</summary>
         public TimeSpan? IdleSince { get; set; }
 
-        public long Acknowledged { get; private set; }
+        public long Acknowledged { get; private set; } = acknowledged;
 
         public IReadOnlyDictionary<long, TAnswer> Answers => _answers;
 
         public void Acknowledge(long upTo)
         {
-            if (upTo <= Acknowledged)
+            // Limit the loop, because a client can acknowledge far more than is cached.
+            var last = Math.Min(upTo, Acknowledged + SessionLimits.MaxUnacknowledged);
+            for (var sequence = Acknowledged + 1; sequence <= last && _answers.Count > 0; sequence++)
             {
-                return;
+                OwnAnswers().Remove(sequence);
             }
 
-            if (_answers.Count > 0)
-            {
-                Unshare();
-
-                // Limit the loop, because a client can acknowledge far more than is cached.
-                var last = Math.Min(upTo, Acknowledged + SessionLimits.MaxUnacknowledged);
-                for (var sequence = Acknowledged + 1; sequence <= last; sequence++)
-                {
-                    _answers.Remove(sequence);
-                }
-            }
-
-            Acknowledged = upTo;
+            Acknowledged = Math.Max(Acknowledged, upTo);
         }
 
-        public void Keep(long sequence, TAnswer answer)
+        public Dictionary<long, TAnswer> OwnAnswers()
         {
-            Unshare();
-            _answers.Add(sequence, answer);
+            _answers = _areShared ? new Dictionary<long, TAnswer>(_answers) : _answers;
+            _areShared = false;
+            return _answers;
         }
 
         public SessionCapture<TAnswer> Capture()
         {
             _areShared = true;
             return new(Id, Timeout, IdleSince, Acknowledged, _answers);
-        }
-
-        private void Unshare()
-        {
-            if (_areShared)
-            {
-                _answers = new(_answers);
-                _areShared = false;
-            }
         }
     }
 }
@@ -214,3 +180,16 @@ public static class SessionLimits
     /// <summary>The maximum number of open sessions.</summary>
     public const int MaxSessions = 64 * 1024;
 }
+
+/// <summary>All sessions at one log index, sorted by id.</summary>
+public sealed record SessionsCapture<TAnswer>(TimeSpan ReplicatedTime, IReadOnlyList<SessionCapture<TAnswer>> Sessions);
+
+/// <summary>A session at one log index.</summary>
+/// <typeparam name="TAnswer">The type of a command's answer.</typeparam>
+/// <param name="Id">Its id.</param>
+/// <param name="Timeout">The session expires after this much replicated time without a command.</param>
+/// <param name="IdleSince">The replicated time at the first time entry after the last command, or null if none followed.</param>
+/// <param name="Acknowledged">The client has received all answers up to this sequence number.</param>
+/// <param name="Answers">The unacknowledged answers, by sequence number.</param>
+public sealed record SessionCapture<TAnswer>(
+    SessionId Id, TimeSpan Timeout, TimeSpan? IdleSince, long Acknowledged, IReadOnlyDictionary<long, TAnswer> Answers);

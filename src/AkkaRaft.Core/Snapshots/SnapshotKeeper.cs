@@ -1,13 +1,5 @@
 namespace AkkaRaft.Core.Snapshots;
 
-/// <summary>The snapshots and entries that compaction must keep for a leader's followers.</summary>
-internal interface ISnapshotUsers
-{
-    IEnumerable<SnapshotMetadata> Installing { get; }
-
-    LogIndex FirstIndexNeeded { get; }
-}
-
 /// <summary>
 /// Decides when to take a snapshot and what to compact (Raft paper, section 7; dissertation, chapter 5). It replaces a damaged snapshot
 /// from the state in memory. Meanwhile, followers get the previous snapshot if the log connects to it.
@@ -28,6 +20,9 @@ internal sealed class SnapshotKeeper(ServerState state, IEnumerable<SnapshotMeta
 
     private TimeSpan _replacementNotBefore;
 
+    /// <summary>Null unless this server is the leader. Compaction keeps what their installs need.</summary>
+    public ProgressTracker? Followers { get; set; }
+
     public SnapshotMetadata? Last => _snapshots.Count == 0 ? null : _snapshots[^1];
 
     public SnapshotMetadata? LastReadable => _snapshots.FindLast(
@@ -36,8 +31,6 @@ internal sealed class SnapshotKeeper(ServerState state, IEnumerable<SnapshotMeta
     public bool LastIsUnreadable => Last is { } last && _unreadable.Contains(last);
 
     public bool IsRecordPending => _recordSequence > 0;
-
-    public TimeSpan ReplacementPause => 10 * state.Options.ElectionTimeoutMax;
 
     private LogIndex LastIndex => Last?.LastIncludedIndex ?? LogIndex.Zero;
 
@@ -50,6 +43,15 @@ internal sealed class SnapshotKeeper(ServerState state, IEnumerable<SnapshotMeta
     /// <summary>A snapshot needs a configuration, which a newly added server may not have applied yet.</summary>
     private bool MayTake => !_isUnderWay && _recordSequence == 0
         && !state.Configurations.At(LogIndex.Max(state.Commits.LastApplied, state.Log.LastIncludedIndex)).Voters.IsEmpty;
+
+    private IEnumerable<SnapshotMetadata> Installing => (Followers?.Peers ?? []).Select(peer => peer.Installing).OfType<SnapshotMetadata>();
+
+    /// <summary>Keeps the entries that a follower needs after its install, unless it stops responding or the log grows too long.</summary>
+    private LogIndex FirstIndexNeeded => (Followers?.Peers ?? [])
+        .Where(peer => peer.Installing is not null && Followers!.IsResponsive(peer))
+        .Select(peer => peer.Installing!.LastIncludedIndex)
+        .Where(index => !IsEnoughFor(snapshotCount: 4, index, state.Log.LastIndex))
+        .Aggregate(state.Log.LastIndex, LogIndex.Min);
 
     public void OnWanted()
     {
@@ -66,17 +68,15 @@ internal sealed class SnapshotKeeper(ServerState state, IEnumerable<SnapshotMeta
             return;
         }
 
-        if (MayReplaceUnreadable())
+        if (LastIsUnreadable && state.Commits.LastApplied >= LastIndex && state.Now >= _replacementNotBefore)
         {
-            _replacementNotBefore = state.Now + ReplacementPause;
+            _replacementNotBefore = state.Now + (10 * state.Options.ElectionTimeoutMax);
             RequestSnapshot();
             return;
         }
 
         var applied = state.Commits.LastApplied;
-        var since = LogIndex.Max(LastIndex, _lastAttempt);
-        var isDue = (state.Options.SnapshotEntries > 0 && applied - since >= state.Options.SnapshotEntries)
-            || (state.Options.SnapshotBytes > 0 && state.Log.BytesBetween(since, applied) >= state.Options.SnapshotBytes);
+        var isDue = IsEnoughFor(snapshotCount: 1, LogIndex.Max(LastIndex, _lastAttempt), applied);
         var hasGrown = Last is not { } last
             || state.Log.BytesBetween(last.LastIncludedIndex, applied) >= state.Options.SnapshotGrowth * last.SizeBytes;
         if (isDue && hasGrown)
@@ -85,7 +85,7 @@ internal sealed class SnapshotKeeper(ServerState state, IEnumerable<SnapshotMeta
         }
     }
 
-    public void OnTaken(SnapshotMetadata snapshot, ISnapshotUsers users)
+    public void OnTaken(SnapshotMetadata snapshot)
     {
         _isUnderWay = false;
         var index = snapshot.LastIncludedIndex;
@@ -96,23 +96,21 @@ internal sealed class SnapshotKeeper(ServerState state, IEnumerable<SnapshotMeta
         {
             // A snapshot from the leader or a decision to skip has made this one obsolete.
             CoverageMark.Hit("SnapshotTests.A_snapshot_that_one_from_the_leader_has_overtaken_is_let_go");
-            Compact(users);
+            Compact();
             return;
         }
 
-        state.Require(
-            state.Log.TermAt(index) == snapshot.LastIncludedTerm, $"{snapshot} of an entry of term {state.Log.TermAt(index)}");
-        state.Require(
-            state.Configurations.At(index).Equals(snapshot.Configuration), $"{snapshot} has {snapshot.Configuration}");
+        state.Require(state.Log.TermAt(index) == snapshot.LastIncludedTerm, $"{snapshot} of an entry of term {state.Log.TermAt(index)}");
+        state.Require(state.Configurations.At(index).Equals(snapshot.Configuration), $"{snapshot} has {snapshot.Configuration}");
         if (_unreadable.Remove(snapshot))
         {
             // The file was rewritten with the same bytes, and the journal already refers to it.
             CoverageMark.Hit("UnreadableSnapshotTests.The_same_bytes_written_again_are_readable_again");
-            Compact(users);
+            Compact();
             return;
         }
 
-        Record(snapshot, installed: false, users);
+        Record(snapshot, installed: false);
     }
 
     /// <summary>The snapshot in progress may contain the effect of an entry that is skipped now.</summary>
@@ -120,55 +118,36 @@ internal sealed class SnapshotKeeper(ServerState state, IEnumerable<SnapshotMeta
 
     public void OnFailed() => _isUnderWay = false;
 
-    public bool MarkUnreadable(SnapshotMetadata snapshot, ISnapshotUsers users)
+    public void MarkUnreadable(SnapshotMetadata snapshot)
     {
-        if (!_snapshots.Contains(snapshot) && !users.Installing.Contains(snapshot))
+        // Any other snapshot is no longer needed and may simply have been deleted.
+        if (_snapshots.Contains(snapshot) || Installing.Contains(snapshot))
         {
-            // The snapshot is no longer needed and may simply have been deleted.
-            return false;
-        }
-
-        _unreadable.Add(snapshot);
-        TakeIfDue();
-        return true;
-    }
-
-    public void ReplaceUnreadable()
-    {
-        if (LastIsUnreadable)
-        {
+            _unreadable.Add(snapshot);
             TakeIfDue();
         }
     }
 
-    public void Record(SnapshotMetadata snapshot, bool installed, ISnapshotUsers users)
+    public void Record(SnapshotMetadata snapshot, bool installed)
     {
-        _snapshots.RemoveAll(other => other.LastIncludedIndex >= snapshot.LastIncludedIndex);
-        _snapshots.Add(snapshot);
-        if (_snapshots.Count > 2)
-        {
-            _snapshots.RemoveAt(0);
-        }
-
-        _unreadable.RemoveWhere(each => !_snapshots.Contains(each) && !users.Installing.Contains(each));
+        PersistentState.AddSnapshot(_snapshots, snapshot);
+        _unreadable.RemoveWhere(each => !_snapshots.Contains(each) && !Installing.Contains(each));
         state.Writes.Write(new SnapshotRecorded(snapshot, installed));
-        state.NoteLogBegun();
+        state.History.IsNew = false;
         state.Writes.WriteTermAgain();
         _recordSequence = state.Writes.NextSequence;
     }
 
-    public void CompactIfRecorded(ISnapshotUsers users)
+    public void CompactIfRecorded()
     {
-        if (_recordSequence == 0 || _recordSequence > state.Writes.DurableSequence)
+        if (IsRecordPending && _recordSequence <= state.Writes.DurableSequence)
         {
-            return;
+            _recordSequence = 0;
+            Compact();
         }
-
-        _recordSequence = 0;
-        Compact(users);
     }
 
-    public void Compact(ISnapshotUsers users)
+    public void Compact()
     {
         if (_recordSequence > 0)
         {
@@ -177,9 +156,9 @@ internal sealed class SnapshotKeeper(ServerState state, IEnumerable<SnapshotMeta
             return;
         }
 
-        var upTo = LogIndex.Min(StartBase, users.FirstIndexNeeded);
-        state.TrimLogTo(LogIndex.Min(MemoryBase, users.FirstIndexNeeded));
-        state.Step.Emit(new Compact(upTo, [.. _snapshots.Concat(state.Commits.Restoring).Concat(users.Installing).Distinct()]));
+        var upTo = LogIndex.Min(StartBase, FirstIndexNeeded);
+        state.TrimLogTo(LogIndex.Min(MemoryBase, FirstIndexNeeded));
+        state.Emit(new Compact(upTo, [.. _snapshots.Concat(state.Commits.Restoring).Concat(Installing).Distinct()]));
         TakeIfDue();
     }
 
@@ -187,11 +166,12 @@ internal sealed class SnapshotKeeper(ServerState state, IEnumerable<SnapshotMeta
     {
         (_isUnderWay, _dropsPending) = (true, false);
         _lastAttempt = state.Commits.LastApplied;
-        state.Step.Emit(new TakeSnapshot(state.Commits.LastApplied));
+        state.Emit(new TakeSnapshot(state.Commits.LastApplied));
     }
 
-    private bool MayReplaceUnreadable() =>
-        LastIsUnreadable && state.Commits.LastApplied >= LastIndex && state.Now >= _replacementNotBefore;
+    private bool IsEnoughFor(int snapshotCount, LogIndex after, LogIndex upTo) =>
+        (state.Options.SnapshotEntries > 0 && upTo - after >= snapshotCount * state.Options.SnapshotEntries)
+        || (state.Options.SnapshotBytes > 0 && state.Log.BytesBetween(after, upTo) >= snapshotCount * state.Options.SnapshotBytes);
 
     private bool IsReplacement(SnapshotMetadata snapshot) => LastIsUnreadable
         && snapshot.LastIncludedIndex == LastIndex && state.Log.Holds(snapshot.LastIncludedIndex, snapshot.LastIncludedTerm);

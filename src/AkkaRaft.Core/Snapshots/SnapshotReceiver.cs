@@ -16,19 +16,19 @@ internal sealed class SnapshotReceiver(ServerState state, SnapshotKeeper keeper)
             return;
         }
 
-        if (_incoming is null || _incoming.Snapshot != request.Snapshot || _incoming.History != state.History)
+        if (_incoming is null || _incoming.Snapshot != request.Snapshot || _incoming.History != state.History.Id)
         {
-            _incoming = new IncomingSnapshot(request.Snapshot, state.History);
+            _incoming = new IncomingSnapshot(request.Snapshot, state.History.Id);
         }
 
-        _incoming.Asked = (state.Term.CurrentTerm, request.HeartbeatSequence);
+        _incoming.Asked = (state.CurrentTerm, request.HeartbeatSequence);
         if (request.Offset == _incoming.Accepted
             && request.Data.Length > 0
             && request.Offset + request.Data.Length <= request.Snapshot.SizeBytes
             && !state.Writes.DiskIsFull)
         {
             _incoming.Accepted += request.Data.Length;
-            state.Step.Emit(new StoreSnapshotChunk(request.Snapshot, request.Offset, request.Data));
+            state.Emit(new StoreSnapshotChunk(request.Snapshot, request.Offset, request.Data));
         }
         else
         {
@@ -38,13 +38,11 @@ internal sealed class SnapshotReceiver(ServerState state, SnapshotKeeper keeper)
 
     public void OnChunkStored(SnapshotChunkStored stored)
     {
-        if (_incoming is not { } incoming || incoming.Snapshot != stored.Snapshot || stored.UpTo > incoming.Accepted)
+        if (_incoming is { } incoming && incoming.Snapshot == stored.Snapshot && stored.UpTo <= incoming.Accepted)
         {
-            return;
+            incoming.Stored = stored.UpTo;
+            ReplyStored(incoming);
         }
-
-        incoming.Stored = stored.UpTo;
-        ReplyStored(incoming);
     }
 
     public void OnFailed(SnapshotMetadata snapshot)
@@ -56,14 +54,14 @@ internal sealed class SnapshotReceiver(ServerState state, SnapshotKeeper keeper)
         }
     }
 
-    public void OnReceived(SnapshotMetadata snapshot, ISnapshotUsers users)
+    public void OnReceived(SnapshotMetadata snapshot)
     {
         var received = _incoming?.Snapshot == snapshot ? _incoming : null;
         _incoming = received is null ? _incoming : null;
-        if (state.IsNew && received?.History != state.History)
+        if (state.History.IsNew && received?.History != state.History.Id)
         {
             CoverageMark.Hit("FormationTests.A_server_without_data_that_has_left_a_history_does_not_install_its_snapshot");
-            keeper.Compact(users);
+            keeper.Compact();
             return;
         }
 
@@ -72,19 +70,19 @@ internal sealed class SnapshotReceiver(ServerState state, SnapshotKeeper keeper)
         {
             CoverageMark.Hit(
                 "ReceivedSnapshotTests.A_snapshot_of_what_is_committed_already_is_answered_at_once_and_never_takes_the_state_back");
-            keeper.Compact(users);
+            keeper.Compact();
             return;
         }
 
-        ReplaceLog(snapshot, users);
+        ReplaceLog(snapshot);
         state.Commits.CommitSnapshot(snapshot);
-        if (state.Term.Leader is { } leader && received?.Asked.Term == state.Term.CurrentTerm)
+        if (state.Term.Leader is { } leader && received?.Asked.Term == state.CurrentTerm)
         {
             ReplyInstalled(leader, index, received.Asked.Sequence);
         }
     }
 
-    private void ReplaceLog(SnapshotMetadata snapshot, ISnapshotUsers users)
+    private void ReplaceLog(SnapshotMetadata snapshot)
     {
         var index = snapshot.LastIncludedIndex;
         var keepsWhatFollows = state.Log.Holds(index, snapshot.LastIncludedTerm);
@@ -101,27 +99,20 @@ internal sealed class SnapshotReceiver(ServerState state, SnapshotKeeper keeper)
         }
 
         state.Configurations.Reset(index, snapshot.Configuration, keepsWhatFollows);
-        keeper.Record(snapshot, installed: !keepsWhatFollows, users);
+        keeper.Record(snapshot, installed: !keepsWhatFollows);
     }
 
-    private void ReplyInstalled(ServerId leader, LogIndex index, long sequence) => state.Outbox.Post(
-        new InstallSnapshotReply(state.Id, leader, state.Term.CurrentTerm, index, 0, Installed: true, sequence),
-        state.Writes.SequenceThatWrites(index));
+    private void ReplyInstalled(ServerId leader, LogIndex index, long sequence) =>
+        state.Post(new InstallSnapshotReply(state.Id, leader, state.CurrentTerm, index, 0, Installed: true, sequence), index);
 
     /// <summary>Reports progress only to the leader that sent the chunks.</summary>
     private void ReplyStored(IncomingSnapshot incoming)
     {
         if (state.Term is { Leader: { } leader, Role: RaftRole.Follower }
-            && state.Rules.MayReportSnapshot(incoming.Asked.Term, state.Term.CurrentTerm))
+            && state.Rules.MayReportSnapshot(incoming.Asked.Term, state.CurrentTerm))
         {
-            state.Outbox.Post(new InstallSnapshotReply(
-                state.Id,
-                leader,
-                state.Term.CurrentTerm,
-                incoming.Snapshot.LastIncludedIndex,
-                incoming.Stored,
-                Installed: false,
-                incoming.Asked.Sequence));
+            var (index, sequence) = (incoming.Snapshot.LastIncludedIndex, incoming.Asked.Sequence);
+            state.Post(new InstallSnapshotReply(state.Id, leader, state.CurrentTerm, index, incoming.Stored, Installed: false, sequence));
         }
     }
 

@@ -1,49 +1,8 @@
 namespace AkkaRaft.Core.Snapshots;
 
 /// <summary>Sends snapshots to followers that need discarded entries (Raft paper, section 7).</summary>
-internal sealed class SnapshotSender(
-    ServerState state, SnapshotKeeper keeper, ProgressTracker progress, HeartbeatSequence sequence) : ISnapshotUsers
+internal sealed class SnapshotSender(ServerState state, SnapshotKeeper keeper, ProgressTracker progress)
 {
-    public IEnumerable<SnapshotMetadata> Installing => progress.Peers.Select(peer => peer.Installing).OfType<SnapshotMetadata>();
-
-    /// <summary>
-    /// Retains the entries that a follower needs after its install, unless it stops responding or the log grows too long.
-    /// </summary>
-    public LogIndex FirstIndexNeeded
-    {
-        get
-        {
-            var first = state.Log.LastIndex;
-            foreach (var peer in progress.Peers)
-            {
-                if (peer.Installing is { } installing
-                    && progress.IsResponsive(peer)
-                    && !HasGrownSince(installing.LastIncludedIndex, snapshots: 4))
-                {
-                    first = LogIndex.Min(first, installing.LastIncludedIndex);
-                }
-            }
-
-            return first;
-        }
-    }
-
-    /// <summary>True if the follower's next entry was discarded, or if the snapshot is cheaper to send than the entries.</summary>
-    public bool Needs(Progress peer)
-    {
-        if (keeper.LastReadable is not { } snapshot || keeper.IsRecordPending)
-        {
-            return false;
-        }
-
-        return peer.NextIndex <= state.Log.LastIncludedIndex
-            || (peer.State == ProgressState.Probe
-                && peer.Contact.HasAnswered
-                && peer.NextIndex <= snapshot.LastIncludedIndex
-                && state.Log.BytesBetween(peer.NextIndex.Previous, snapshot.LastIncludedIndex)
-                    > Math.Max(snapshot.SizeBytes, (long)state.Options.MaxInFlight * state.Options.MaxBatchBytes));
-    }
-
     public void Begin(Progress peer)
     {
         peer.BeginInstall(keeper.LastReadable!, state.Now);
@@ -92,14 +51,8 @@ internal sealed class SnapshotSender(
         while (install.SentBytes < snapshot.SizeBytes && install.SentBytes - install.StoredBytes < window)
         {
             var length = (int)Math.Min(state.Options.SnapshotChunkBytes, snapshot.SizeBytes - install.SentBytes);
-            state.Step.Emit(
-                new SendSnapshotChunk(peer.Id, snapshot, install.SentBytes, length, state.Term.CurrentTerm, sequence.Current));
+            state.Emit(new SendSnapshotChunk(peer.Id, snapshot, install.SentBytes, length, state.CurrentTerm, progress.Sequence));
             install.SentChunk(length);
         }
     }
-
-    private bool HasGrownSince(LogIndex index, int snapshots) =>
-        (state.Options.SnapshotEntries > 0 && state.Log.LastIndex - index >= snapshots * state.Options.SnapshotEntries)
-        || (state.Options.SnapshotBytes > 0
-            && state.Log.BytesBetween(index, state.Log.LastIndex) >= snapshots * state.Options.SnapshotBytes);
 }
