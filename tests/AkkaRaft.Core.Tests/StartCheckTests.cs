@@ -142,6 +142,22 @@ public sealed class StartCheckTests
         Assert.True(check.IsAnsweredBy([B]));
     }
 
+    [Theory]
+    [InlineData(long.MaxValue)]
+    [InlineData(long.MaxValue / 2)]
+    public void A_start_id_that_cannot_be_raised_is_ignored(long start)
+    {
+        var witness = Witness();
+        var check = StartOf(start: 2, term: 3, last: 10);
+
+        Assert.Equal(new Reception(false), check.Receive(new StartAcknowledged(B, A, new Term(3), 2, start, default), Directory, 1));
+        Assert.Equal(new Reception(false), witness.Receive(Acknowledges(term: 3, match: 10), Directory, start));
+
+        Assert.Equal(2, check.Start);
+        check.Receive(Announce(check, witness), Directory, 1);
+        Assert.True(check.IsAnsweredBy([B]));
+    }
+
     [Fact]
     public void A_new_directory_has_promised_nothing()
     {

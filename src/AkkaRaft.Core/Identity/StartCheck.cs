@@ -24,6 +24,9 @@ public sealed class StartCheck(ServerId id, long start, Promise onDisk, bool isN
     /// <summary>Limits memory use, because any process can claim to be a member.</summary>
     private const int MaxRemembered = 256;
 
+    /// <summary>No clock reaches this start id. Raising our own past it would overflow, or exceed what messages can carry.</summary>
+    private const long StartLimit = long.MaxValue / 2;
+
     private readonly HashSet<ServerId> _answered = [];
     private readonly Dictionary<ServerId, Remembered> _remembered = [];
     private long _received;
@@ -41,6 +44,11 @@ public sealed class StartCheck(ServerId id, long start, Promise onDisk, bool isN
     /// <summary>Records the promise in a peer's message, given the peer's incarnation and start id, and routes the message.</summary>
     public Reception Receive(RaftMessage message, long incarnation, long start)
     {
+        if (start >= StartLimit || message is StartAcknowledged { LatestStart: >= StartLimit - 1 })
+        {
+            return new Reception(false);
+        }
+
         var sender = Remember(message.From, incarnation, start);
         if (start < sender.Start)
         {
