@@ -2,7 +2,6 @@ using System.Text;
 using Akka.Actor;
 using Akka.Event;
 using AkkaRaft.KeyValue;
-using AkkaRaft.KeyValue.Store;
 using AkkaRaft.Settings;
 
 namespace AkkaRaft.Coordination;

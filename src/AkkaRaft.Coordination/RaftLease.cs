@@ -2,7 +2,6 @@ using Akka.Actor;
 using Akka.Coordination;
 using Akka.Event;
 using AkkaRaft.KeyValue;
-using AkkaRaft.KeyValue.Store;
 using AkkaRaft.Settings;
 using Lease = Akka.Coordination.Lease;
 

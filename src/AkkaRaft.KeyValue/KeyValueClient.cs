@@ -14,25 +14,16 @@ public sealed class KeyValueClient : IDisposable
 {
     private const int PageItems = 1_000;
     private static readonly TimeSpan WatchRetryAfter = TimeSpan.FromMilliseconds(100);
-    private readonly bool _ownsRaftClient;
 
     /// <summary>Wraps a Raft client. The caller remains responsible for disposing of it.</summary>
-    public KeyValueClient(RaftClient raftClient)
-        : this(raftClient, ownsRaftClient: false)
-    {
-    }
-
-    private KeyValueClient(RaftClient raftClient, bool ownsRaftClient)
-    {
-        ArgumentNullException.ThrowIfNull(raftClient);
-        RaftClient = raftClient;
-        _ownsRaftClient = ownsRaftClient;
-    }
+    public KeyValueClient(RaftClient raftClient) => RaftClient = raftClient ?? throw new ArgumentNullException(nameof(raftClient));
 
     /// <summary>The underlying Raft client.</summary>
     public RaftClient RaftClient { get; }
 
     internal TimeProvider Clock { get; init; } = LeaseClock.Instance;
+
+    private bool OwnsRaftClient { get; init; }
 
     /// <summary>
     /// Creates a client with the settings in <c>akka-raft.client</c>. Contact points look like <c>akka.tcp://system@host:port</c>, with an
@@ -41,12 +32,12 @@ public sealed class KeyValueClient : IDisposable
     /// <exception cref="ArgumentException">Contact points are missing or invalid, or two refer to the same node.</exception>
     /// <exception cref="RaftConfigurationException">A setting is invalid.</exception>
     public static KeyValueClient Create(ActorSystem system, params IEnumerable<string> contactPoints) =>
-        new(RaftClient.Create(system, contactPoints), ownsRaftClient: true);
+        new(RaftClient.Create(system, contactPoints)) { OwnsRaftClient = true };
 
     /// <summary>Creates a client with explicit settings.</summary>
     /// <exception cref="ArgumentException">Contact points are missing or invalid, or two refer to the same node.</exception>
     public static KeyValueClient Create(ActorSystem system, RaftClientSettings settings, IEnumerable<string> contactPoints) =>
-        new(RaftClient.Create(system, settings, contactPoints), ownsRaftClient: true);
+        new(RaftClient.Create(system, settings, contactPoints)) { OwnsRaftClient = true };
 
     /// <summary>Sets a key and attaches it to <paramref name="lease"/>, or detaches it if that is 0.</summary>
     /// <exception cref="LeaseLostException">The lease does not exist. Nothing was written.</exception>
@@ -100,21 +91,14 @@ public sealed class KeyValueClient : IDisposable
     public async IAsyncEnumerable<KeyEntry> ListAsync(
         string prefix = "", [EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
-        var after = "";
-        while (true)
+        KeysListed? page = null;
+        while (page is not { More: false })
         {
-            var page = await ListPageAsync(prefix, after, PageItems, cancellationToken).ConfigureAwait(false);
+            page = await ListPageAsync(prefix, page?.Items[^1].Key ?? "", PageItems, cancellationToken).ConfigureAwait(false);
             foreach (var entry in page.Items)
             {
                 yield return entry;
             }
-
-            if (!page.More)
-            {
-                yield break;
-            }
-
-            after = page.Items[^1].Key;
         }
     }
 
@@ -176,15 +160,9 @@ public sealed class KeyValueClient : IDisposable
     /// <summary>Grants a lease of one second to one year. It expires unless <see cref="KeepLeaseAliveAsync"/> renews it.</summary>
     public async Task<LeaseGranted> GrantLeaseAsync(TimeSpan timeToLive, CancellationToken cancellationToken = default)
     {
-        while (true)
-        {
-            var grant = new GrantLease(timeToLive, Random.Shared.NextInt64(1, long.MaxValue));
-            var granted = await ProposeAsync<LeaseGranted>(grant, cancellationToken).ConfigureAwait(false);
-            if (granted.Id != 0)
-            {
-                return granted;
-            }
-        }
+        var grant = new GrantLease(timeToLive, Random.Shared.NextInt64(1, long.MaxValue));
+        var granted = await ProposeAsync<LeaseGranted>(grant, cancellationToken).ConfigureAwait(false);
+        return granted.Id != 0 ? granted : await GrantLeaseAsync(timeToLive, cancellationToken).ConfigureAwait(false);
     }
 
     /// <summary>Renews a lease for its time to live.</summary>
@@ -212,7 +190,7 @@ public sealed class KeyValueClient : IDisposable
     /// <summary>Disposes of the underlying client if it came from <c>Create</c>.</summary>
     public void Dispose()
     {
-        if (_ownsRaftClient)
+        if (OwnsRaftClient)
         {
             RaftClient.Dispose();
         }
@@ -230,14 +208,8 @@ public sealed class KeyValueClient : IDisposable
     /// <summary>Retries, so that neither a failover nor an idle period ends the watch.</summary>
     private async Task<KeysWatched> WatchOnceAsync(WatchKeys query, long history, CancellationToken cancellationToken)
     {
-        while (true)
+        while (history == 0 || history == RaftClient.History)
         {
-            if (history != 0 && history != RaftClient.History)
-            {
-                // The revision of this watch belongs to a history that the cluster no longer has.
-                throw new WatchCompactedException(query.Prefix, query.FromRevision, query.FromRevision);
-            }
-
             try
             {
                 return await RaftClient.QueryAsync<KeysWatched>(query, cancellationToken).ConfigureAwait(false);
@@ -247,5 +219,83 @@ public sealed class KeyValueClient : IDisposable
                 await Task.Delay(WatchRetryAfter, cancellationToken).ConfigureAwait(false);
             }
         }
+
+        // The revision of this watch belongs to a history that the cluster no longer has.
+        throw new WatchCompactedException(query.Prefix, query.FromRevision, query.FromRevision);
     }
 }
+
+/// <summary>A key with its value and metadata.</summary>
+/// <param name="Key">The key.</param>
+/// <param name="Value">The value.</param>
+/// <param name="Revision">The revision, which is the log index, of the command that set the value.</param>
+/// <param name="CreateRevision">The revision of the command that created the key.</param>
+/// <param name="Version">How many times the key was set since it was created.</param>
+/// <param name="Lease">The lease that the key is attached to, or 0.</param>
+public sealed record KeyEntry(string Key, ValueBytes Value, long Revision, long CreateRevision, long Version, long Lease);
+
+/// <summary>The result of setting or deleting a key.</summary>
+/// <param name="Revision">The revision of the command.</param>
+/// <param name="Existed">Whether the key had a value before.</param>
+/// <param name="LeaseMissing">Whether nothing was written because the lease does not exist.</param>
+public sealed record KeyWritten(long Revision, bool Existed, bool LeaseMissing = false) : IKeyValueMessage;
+
+/// <summary>The result of a compare-and-set.</summary>
+/// <param name="Revision">The revision of the command.</param>
+/// <param name="Succeeded">Whether the key was as expected, and so was written or removed.</param>
+/// <param name="Current">The current entry if the key was not as expected; null if the key does not exist.</param>
+/// <param name="LeaseMissing">Whether nothing was written because the lease does not exist.</param>
+public sealed record KeyCompared(long Revision, bool Succeeded, KeyEntry? Current = null, bool LeaseMissing = false) : IKeyValueMessage;
+
+/// <summary>A page of keys.</summary>
+/// <param name="Items">Entries in ordinal order of their keys.</param>
+/// <param name="More">Whether there are keys after the last of these.</param>
+/// <param name="Revision">The revision of the read. Watch from the next revision to get all later changes.</param>
+public sealed record KeysListed(IReadOnlyList<KeyEntry> Items, bool More, long Revision = 0) : IKeyValueMessage;
+
+/// <summary>How a key changed.</summary>
+public enum KeyEventKind
+{
+    /// <summary>The key was set.</summary>
+    Set = 1,
+
+    /// <summary>The key was deleted.</summary>
+    Deleted = 2,
+
+    /// <summary>The key was removed with its lease, which expired or was revoked.</summary>
+    Expired = 3,
+}
+
+/// <summary>A change of a key.</summary>
+/// <param name="Kind">The kind of change.</param>
+/// <param name="Entry">
+/// The key's new entry. If the key was removed, the revision is that of the removal, the value is empty and the version is 0.
+/// </param>
+public sealed record KeyEvent(KeyEventKind Kind, KeyEntry Entry)
+{
+    /// <summary>The key.</summary>
+    public string Key => Entry.Key;
+
+    /// <summary>The new value; empty if the key was removed.</summary>
+    public ValueBytes Value => Entry.Value;
+
+    /// <summary>The revision of the change; several events may share one.</summary>
+    public long Revision => Entry.Revision;
+}
+
+/// <summary>The result of granting a lease.</summary>
+/// <param name="Id">The lease's id, or 0 if the requested id was in use and nothing was granted.</param>
+/// <param name="TimeToLive">The time to live that is granted.</param>
+public sealed record LeaseGranted(long Id, TimeSpan TimeToLive) : IKeyValueMessage;
+
+/// <summary>The result of revoking a lease.</summary>
+/// <param name="Found">Whether the lease existed.</param>
+/// <param name="RemovedKeys">How many keys were removed with it.</param>
+public sealed record LeaseRevoked(bool Found, int RemovedKeys) : IKeyValueMessage;
+
+/// <summary>The state of a lease.</summary>
+/// <param name="Found">Whether the lease exists.</param>
+/// <param name="TimeToLive">The time to live that was granted.</param>
+/// <param name="Remaining">How much of the time to live is left.</param>
+/// <param name="Keys">How many keys are attached to the lease.</param>
+public sealed record LeaseRead(bool Found, TimeSpan TimeToLive, TimeSpan Remaining, int Keys) : IKeyValueMessage;

@@ -21,7 +21,6 @@ public sealed class KeyValueLease : IAsyncDisposable
         _client = client;
         Id = granted.Id;
         TimeToLive = granted.TimeToLive;
-        Lost = _lost.Token;
         var local = TimeToLive * (1 - LeaseRenewal.DefaultMaxClockDrift);
         _renewal = new LeaseRenewal(
             local, local / RenewalsPerTimeToLive, askedAt, RenewAsync, (_, _) => _ = CancelLostAsync(), client.Clock);
@@ -38,24 +37,32 @@ public sealed class KeyValueLease : IAsyncDisposable
     /// Cancelled on disposal, or as soon as the lease may have expired. Callbacks run on other threads and do not delay the expiry. Their
     /// exceptions are logged.
     /// </summary>
-    public CancellationToken Lost { get; }
+    public CancellationToken Lost => _lost.Token;
 
     /// <summary>Ends the lease and removes its keys. If the cluster cannot be reached, the lease expires instead.</summary>
     public async ValueTask DisposeAsync()
     {
         var wasHeld = _renewal.End();
         _ = CancelLostAsync();
-        if (wasHeld)
+        try
         {
-            await TryRevokeAsync().ConfigureAwait(false);
+            if (wasHeld)
+            {
+                using var timeout = new CancellationTokenSource(TimeToLive.ForTimer());
+                await _client.RevokeLeaseAsync(Id, timeout.Token).ConfigureAwait(false);
+            }
+        }
+        catch (Exception failure) when (failure is RaftRequestException or OperationCanceledException or ObjectDisposedException)
+        {
+            // The lease will expire instead.
         }
     }
 
-    private async Task<bool> RenewAsync(CancellationToken over)
+    private async Task<bool> RenewAsync(CancellationToken cancellationToken)
     {
         try
         {
-            await _client.KeepLeaseAliveAsync(Id, over).ConfigureAwait(false);
+            await _client.KeepLeaseAliveAsync(Id, cancellationToken).ConfigureAwait(false);
             return true;
         }
         catch (Exception failure) when (failure is LeaseLostException or ObjectDisposedException)
@@ -74,19 +81,6 @@ public sealed class KeyValueLease : IAsyncDisposable
         {
             Logging.GetLogger(_client.RaftClient.System, typeof(KeyValueLease))
                 .Error(failure, "A callback for the loss of the lease {0} failed.", Id);
-        }
-    }
-
-    private async Task TryRevokeAsync()
-    {
-        using var over = new CancellationTokenSource(TimeToLive.ForTimer());
-        try
-        {
-            await _client.RevokeLeaseAsync(Id, over.Token).ConfigureAwait(false);
-        }
-        catch (Exception failure) when (failure is RaftRequestException or OperationCanceledException or ObjectDisposedException)
-        {
-            // The lease will expire instead.
         }
     }
 }

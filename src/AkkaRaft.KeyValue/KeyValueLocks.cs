@@ -26,7 +26,18 @@ public static class KeyValueLocks
         {
             var key = KeyOf(name, lease.Id);
             await client.SetAsync(key, holder, lease.Id, stop.Token).ConfigureAwait(false);
-            return await WaitForTurnAsync(client, name, key, lease, stop.Token).ConfigureAwait(false);
+            while (true)
+            {
+                var (queue, revision) = await QueueAsync(client, name, stop.Token).ConfigureAwait(false);
+                var place = queue.FindIndex(entry => entry.Key == key);
+                if (place == 0)
+                {
+                    return new KeyValueLock(lease, queue[0]);
+                }
+
+                var predecessor = place > 0 ? queue[place - 1] : throw new LeaseLostException(lease.Id);
+                await AwaitRemovalAsync(client, predecessor.Key, revision + 1, stop.Token).ConfigureAwait(false);
+            }
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
@@ -47,46 +58,21 @@ public static class KeyValueLocks
         return queue.Count > 0 ? queue[0] : null;
     }
 
-    private static async Task<KeyValueLock> WaitForTurnAsync(
-        KeyValueClient client, string name, string key, KeyValueLease lease, CancellationToken cancellationToken)
-    {
-        while (true)
-        {
-            var (queue, revision) = await QueueAsync(client, name, cancellationToken).ConfigureAwait(false);
-            var place = queue.FindIndex(entry => entry.Key == key);
-            switch (place)
-            {
-                case < 0:
-                    throw new LeaseLostException(lease.Id);
-                case 0:
-                    return new KeyValueLock(lease, key, queue[0].CreateRevision);
-                default:
-                    await AwaitRemovalAsync(client, queue[place - 1].Key, revision + 1, cancellationToken).ConfigureAwait(false);
-                    break;
-            }
-        }
-    }
-
     private static string KeyOf(string name, long lease) => $"{name}/{lease}";
 
     /// <summary>The lock's keys in creation order. Ignores other keys with the same prefix, such as those of nested locks.</summary>
     private static async Task<(List<KeyEntry> Queue, long Revision)> QueueAsync(
         KeyValueClient client, string name, CancellationToken cancellationToken)
     {
-        var queue = new List<KeyEntry>();
-        var revision = long.MaxValue;
-        var after = "";
-        KeysListed page;
-        do
+        List<KeysListed> pages = [];
+        while (pages is [] or [.., { More: true }])
         {
-            page = await client.ListPageAsync($"{name}/", after, 1_000, cancellationToken).ConfigureAwait(false);
-            queue.AddRange(page.Items.Where(entry => entry.Lease != 0 && entry.Key == KeyOf(name, entry.Lease)));
-            after = page.Items.LastOrDefault()?.Key ?? after;
-            revision = Math.Min(revision, page.Revision);
+            var after = pages.LastOrDefault()?.Items[^1].Key ?? "";
+            pages.Add(await client.ListPageAsync($"{name}/", after, 1_000, cancellationToken).ConfigureAwait(false));
         }
-        while (page.More);
 
-        return ([.. queue.OrderBy(entry => entry.CreateRevision)], revision);
+        var queue = pages.SelectMany(page => page.Items).Where(entry => entry.Lease != 0 && entry.Key == KeyOf(name, entry.Lease));
+        return ([.. queue.OrderBy(entry => entry.CreateRevision)], pages.Min(page => page.Revision));
     }
 
     /// <summary>May return early, so the caller must check again.</summary>
@@ -94,17 +80,35 @@ public static class KeyValueLocks
     {
         try
         {
-            await foreach (var happened in client.WatchAsync(key, fromRevision, cancellationToken).ConfigureAwait(false))
-            {
-                if (happened.Key == key && happened.Kind != KeyEventKind.Set)
-                {
-                    return;
-                }
-            }
+            await client.WatchAsync(key, fromRevision, cancellationToken)
+                .AnyAsync(change => change.Key == key && change.Kind != KeyEventKind.Set, cancellationToken).ConfigureAwait(false);
         }
         catch (WatchCompactedException)
         {
             // The key may be removed already: the caller reads the queue again.
         }
     }
+}
+
+/// <summary>A lock, or leadership of an election, that is held until it is disposed of or lost.</summary>
+public sealed class KeyValueLock : IAsyncDisposable
+{
+    private readonly KeyValueLease _lease;
+
+    internal KeyValueLock(KeyValueLease lease, KeyEntry entry) => (_lease, Key, FencingToken) = (lease, entry.Key, entry.CreateRevision);
+
+    /// <summary>The holder's key in the lock's queue.</summary>
+    public string Key { get; }
+
+    /// <summary>
+    /// A token that increases with each holder. The protected resource should reject tokens lower than the highest it has seen, because a
+    /// paused holder may still act after losing the lock.
+    /// </summary>
+    public long FencingToken { get; }
+
+    /// <summary>Cancelled before another process may hold the lock. Stop the work that the lock guards.</summary>
+    public CancellationToken Lost => _lease.Lost;
+
+    /// <summary>Releases the lock to the next process in the queue.</summary>
+    public ValueTask DisposeAsync() => _lease.DisposeAsync();
 }

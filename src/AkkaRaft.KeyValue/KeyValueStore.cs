@@ -1,3 +1,5 @@
+using System.Buffers.Binary;
+using System.Runtime.InteropServices;
 using AkkaRaft.Core;
 
 namespace AkkaRaft.KeyValue;
@@ -9,39 +11,59 @@ namespace AkkaRaft.KeyValue;
 /// </summary>
 public sealed class KeyValueStore : ISnapshotStateMachine, ITimedStateMachine, IHistoryStateMachine, IStateDigest
 {
+    /// <summary>More than a cluster writes between a backup and its restore. etcd recommends the same bump.</summary>
+    private const long RevisionsBetweenHistories = 1_000_000_000;
+
     private readonly KeyValueLimits _limits;
-    private StoreState _state;
+
+    /// <summary>The sum of all items' hashes, modulo 2^128. It ignores order, and a write updates it in constant time.</summary>
+    private UInt128 _itemsHash;
+
+    /// <summary>Revision minus log index; 0 in a cluster's first history.</summary>
+    private long _revisionOffset;
 
     /// <summary>Creates an empty store.</summary>
     public KeyValueStore()
-        : this(KeyValueLimits.Default)
+        : this(new KeyValueLimits())
     {
     }
 
-    internal KeyValueStore(KeyValueLimits limits)
-    {
-        _limits = limits;
-        _state = new StoreState(limits);
-    }
+    internal KeyValueStore(KeyValueLimits limits) => (_limits, History) = (limits, new WatchHistory(limits));
 
     /// <inheritdoc />
-    public string Digest => _state.Hash.ToString("x32");
+    public string Digest => Hash.ToString("x32");
 
     /// <inheritdoc />
-    public bool NeedsTime => _state.Leases.Count > 0;
+    public bool NeedsTime => Leases.ById.Count > 0;
+
+    internal TimeSpan Now { get; private set; }
+
+    internal long Revision { get; private set; }
+
+    internal CopyOnWriteTree<string, KeyItem, OrdinalOrder> Items { get; private set; } = new();
+
+    internal LeaseTable Leases { get; private set; } = new();
+
+    internal WatchHistory History { get; private set; }
+
+    internal UInt128 Hash =>
+        new StateHash().Add(Revision).Add(Now.Ticks).AddHash(_itemsHash).AddHash(History.Hash).AddHash(Leases.Hash).Result;
 
     /// <inheritdoc />
     public object? Apply(LogIndex index, object command)
     {
-        _state.BeginEntry(index);
+        Revision = index.Value + _revisionOffset;
         return command switch
         {
-            SetKey set => Set(set),
-            DeleteKey delete => new KeyWritten(_state.Revision, _state.Remove(delete.Key, KeyEventKind.Deleted)),
+            SetKey set when IsLeaseMissing(set.Lease) => new KeyWritten(Revision, Items[set.Key] is not null, LeaseMissing: true),
+            SetKey set => new KeyWritten(Revision, Put(set.Key, set.Value, set.Lease)),
+            DeleteKey delete => new KeyWritten(Revision, Remove(delete.Key, KeyEventKind.Deleted)),
             CompareAndSetKey set => CompareAndSet(set),
-            GrantLease grant => Grant(grant),
-            KeepLeaseAlive keep => KeepAlive(keep),
-            RevokeLease revoke => Revoke(revoke),
+            GrantLease grant when Leases.ById[grant.Id] is null => new LeaseGranted(grant.Id, Leases.Start(grant.Id, grant.TimeToLive)),
+            GrantLease => new LeaseGranted(0, TimeSpan.Zero),
+            KeepLeaseAlive keep when LiveLease(keep.Id) is { } lease => new LeaseRenewed(true, Leases.Start(keep.Id, lease.TimeToLive)),
+            KeepLeaseAlive => new LeaseRenewed(false, TimeSpan.Zero),
+            RevokeLease revoke => LiveLease(revoke.Id) is { } lease ? Revoke(revoke.Id, lease) : new LeaseRevoked(false, 0),
             _ => throw new ArgumentException(Accepts(command).Reason, nameof(command)),
         };
     }
@@ -53,76 +75,276 @@ public sealed class KeyValueStore : ISnapshotStateMachine, ITimedStateMachine, I
             : Acceptance.No($"the key-value store has no command {command.GetType().Name}");
 
     /// <inheritdoc />
-    public object? Query(object query) => StoreQueries.Answer(_state, _limits, query);
+    public object? Query(object query) => StoreQueries.Answer(this, _limits, query);
 
     /// <inheritdoc />
-    public void AdvanceTime(LogIndex index, TimeSpan now) => _state.AdvanceTime(index, now);
+    public void AdvanceTime(LogIndex index, TimeSpan now)
+    {
+        (Revision, Now) = (index.Value + _revisionOffset, now);
+        var keys = _limits.KeysExpiredAtOnce;
+        while (keys > 0 && Leases.NextExpired(now) is { } expired)
+        {
+            // Leases without keys count toward the limit too.
+            keys -= Math.Max(1, RemoveKeys(expired, keys));
+        }
+
+        Leases.SetDeadlines(now);
+    }
 
     /// <summary>Jumps past the revisions that clients may have seen in the old history. Watches from those fail as compacted.</summary>
-    public void BeginHistory(LogIndex index) => _state.BeginHistory(index);
+    public void BeginHistory(LogIndex index)
+    {
+        _revisionOffset += RevisionsBetweenHistories;
+        Revision = index.Value + _revisionOffset;
+        History.Reset(History.Next, Revision);
+    }
 
     /// <inheritdoc />
-    public IStateCapture Capture() => _state.Capture();
+    public IStateCapture Capture() =>
+        new StoreSnapshot(Revision, _revisionOffset, Now, Items.Capture(), Leases.ById.Capture(), History.Capture(), Hash);
 
     /// <inheritdoc />
-    public void Restore(Stream source) => _state = StoreSnapshotReader.Read(source, _limits);
+    public void Restore(Stream source) => StoreSnapshot.Read(source, this);
 
-    private KeyWritten Set(SetKey set) => IsLeaseMissing(set.Lease)
-        ? new KeyWritten(_state.Revision, _state[set.Key] is not null, LeaseMissing: true)
-        : new KeyWritten(_state.Revision, _state.Put(set.Key, set.Value, set.Lease).Version > 1);
+    internal void Reset(long revision, long revisionOffset, TimeSpan now)
+    {
+        (Revision, _revisionOffset, Now, _itemsHash) = (revision, revisionOffset, now, UInt128.Zero);
+        (Items, Leases, History) = (new(), new(), new(_limits));
+    }
+
+    /// <summary>Updates the hash and the leases after a key has changed.</summary>
+    internal void Track(string key, KeyItem? before, KeyItem? after)
+    {
+        _itemsHash += (after?.HashWith(key) ?? 0) - (before?.HashWith(key) ?? 0);
+        Leases.Move(key, before?.Lease ?? 0, after?.Lease ?? 0);
+    }
+
+    /// <summary>Ignores expired leases, whose keys may take several time entries to remove.</summary>
+    internal StoredLease? LiveLease(long id) => Leases.ById[id] is { } lease && !(lease.ExpiresAt <= Now) ? lease : null;
+
+    private bool IsLeaseMissing(long id) => id != 0 && LiveLease(id) is null;
+
+    /// <summary>Returns whether the key existed.</summary>
+    private bool Put(string key, ValueBytes value, long lease)
+    {
+        ref var item = ref Items.Slot(key);
+        var before = item;
+        item = new KeyItem(value, before?.CreateRevision ?? Revision, Revision, (before?.Version ?? 0) + 1, lease);
+        Track(key, before, item);
+        History.Add(new StoredEvent(KeyEventKind.Set, Revision, key, item));
+        return before is not null;
+    }
+
+    private bool Remove(string key, KeyEventKind why)
+    {
+        if (Items.Remove(key) is not { } removed)
+        {
+            return false;
+        }
+
+        Track(key, removed, null);
+        History.Add(new StoredEvent(why, Revision, key, null));
+        return true;
+    }
 
     private KeyCompared CompareAndSet(CompareAndSetKey set)
     {
-        var current = _state[set.Key];
+        var current = Items[set.Key];
         var leaseMissing = IsLeaseMissing(set.Lease);
-        var asExpected = set.ExpectedRevision is { } revision
-            ? revision == (current?.ModRevision ?? 0)
-            : set.Expected == current?.Value;
+        var asExpected = set.ExpectedRevision is { } revision ? revision == (current?.ModRevision ?? 0) : set.Expected == current?.Value;
         if (!asExpected || leaseMissing)
         {
-            return new KeyCompared(_state.Revision, false, current?.EntryOf(set.Key), leaseMissing);
+            return new KeyCompared(Revision, false, current?.EntryOf(set.Key), leaseMissing);
         }
 
-        if (set.Value is null)
-        {
-            _state.Remove(set.Key, KeyEventKind.Deleted);
-        }
-        else
-        {
-            _state.Put(set.Key, set.Value, set.Lease);
-        }
-
-        return new KeyCompared(_state.Revision, true);
+        _ = set.Value is null ? Remove(set.Key, KeyEventKind.Deleted) : Put(set.Key, set.Value, set.Lease);
+        return new KeyCompared(Revision, true);
     }
 
-    private LeaseGranted Grant(GrantLease grant)
+    /// <summary>If there are too many keys to remove at once, later time entries remove the rest.</summary>
+    private LeaseRevoked Revoke(long id, StoredLease lease)
     {
-        var timeToLive = TimeSpan.FromTicks(
-            Math.Clamp(grant.TimeToLive.Ticks, _limits.MinTimeToLive.Ticks, _limits.MaxTimeToLive.Ticks));
-        if (_state.Leases[grant.Id] is not null)
-        {
-            return new LeaseGranted(0, TimeSpan.Zero);
-        }
-
-        _state.Leases.Put(grant.Id, new Lease(timeToLive, null));
-        return new LeaseGranted(grant.Id, timeToLive);
+        var count = Leases.KeysOf(id).Count;
+        Leases.Put(id, lease with { ExpiresAt = Now });
+        RemoveKeys(id, _limits.KeysExpiredAtOnce);
+        return new LeaseRevoked(true, count);
     }
 
-    private LeaseRenewed KeepAlive(KeepLeaseAlive keep)
+    private int RemoveKeys(long lease, int limit)
     {
-        if (!_state.HasLease(keep.Id))
+        var keys = Leases.KeysOf(lease).Take(limit).ToList();
+        keys.ForEach(key => Remove(key, KeyEventKind.Expired));
+        if (Leases.KeysOf(lease).Count == 0)
         {
-            return new LeaseRenewed(false, TimeSpan.Zero);
+            Leases.Remove(lease);
         }
 
-        var lease = _state.Leases[keep.Id]!;
-        _state.Leases.Put(keep.Id, lease with { ExpiresAt = null });
-        return new LeaseRenewed(true, lease.TimeToLive);
+        return keys.Count;
+    }
+}
+
+/// <summary>These are not settings, because the replicated state depends on them.</summary>
+internal sealed record KeyValueLimits
+{
+    public int HistoryEvents { get; init; } = 65_536;
+
+    public long HistoryBytes { get; init; } = 16 << 20;
+
+    /// <summary>Per watch query. The reply reports how far the search got, so that the watch keeps up with compaction.</summary>
+    public int EventsSearched { get; init; } = 512;
+
+    /// <summary>Removing a million keys in one step would delay heartbeats and cause an election.</summary>
+    public int KeysExpiredAtOnce { get; init; } = 20_000;
+}
+
+internal sealed record KeyItem(ValueBytes Value, long CreateRevision, long ModRevision, long Version, long Lease)
+{
+    private UInt128 _hash;
+
+    /// <summary>Cached, so an item must always be hashed with the same key.</summary>
+    public UInt128 HashWith(string key) => _hash != 0
+        ? _hash
+        : _hash = new StateHash().Add(key).Add(Value).Add(CreateRevision).Add(ModRevision).Add(Version).Add(Lease).Result;
+
+    public KeyEntry EntryOf(string key) => new(key, Value, ModRevision, CreateRevision, Version, Lease);
+}
+
+/// <summary><c>ExpiresAt</c> is in replicated time, and null until the next time entry.</summary>
+internal sealed record StoredLease(TimeSpan TimeToLive, TimeSpan? ExpiresAt)
+{
+    public UInt128 HashWith(long id) => new StateHash().Add(id).Add(TimeToLive.Ticks).Add(ExpiresAt?.Ticks ?? -1).Result;
+}
+
+/// <summary>
+/// The leases and the keys that are attached to them. The time of a lease starts at the first time entry after its grant or renewal. That
+/// entry may account for time before the grant, so a lease never expires early and may expire one time entry late.
+/// </summary>
+internal sealed class LeaseTable
+{
+    /// <summary>Replicated time advances in steps of half a second.</summary>
+    private const long MinTicksToLive = TimeSpan.TicksPerSecond;
+    private const long MaxTicksToLive = 365 * TimeSpan.TicksPerDay;
+
+    /// <summary>Sorts leases without a deadline last.</summary>
+    private static readonly TimeSpan NoDeadline = TimeSpan.MaxValue;
+
+    private readonly SortedSet<(TimeSpan At, long Id)> _deadlines = [];
+    private readonly Dictionary<long, SortedSet<string>> _keys = [];
+
+    public CopyOnWriteTree<long, StoredLease, NumericOrder> ById { get; } = new();
+
+    public UInt128 Hash { get; private set; }
+
+    public IReadOnlyCollection<string> KeysOf(long id) => _keys.TryGetValue(id, out var keys) ? keys : [];
+
+    /// <summary>Grants or renews a lease, and returns its actual time to live.</summary>
+    public TimeSpan Start(long id, TimeSpan requested)
+    {
+        var timeToLive = TimeSpan.FromTicks(Math.Clamp(requested.Ticks, MinTicksToLive, MaxTicksToLive));
+        Put(id, new StoredLease(timeToLive, null));
+        return timeToLive;
     }
 
-    private LeaseRevoked Revoke(RevokeLease revoke) => _state.HasLease(revoke.Id)
-        ? new LeaseRevoked(true, _state.EndLease(revoke.Id))
-        : new LeaseRevoked(false, 0);
+    public void Put(long id, StoredLease lease)
+    {
+        ref var slot = ref ById.Slot(id);
+        Unlist(id, slot);
+        slot = lease;
+        Hash += lease.HashWith(id);
+        _deadlines.Add((lease.ExpiresAt ?? NoDeadline, id));
+    }
 
-    private bool IsLeaseMissing(long lease) => lease != 0 && !_state.HasLease(lease);
+    public void Remove(long id) => Unlist(id, ById.Remove(id));
+
+    public void Move(string key, long from, long to)
+    {
+        if (from != to && _keys.TryGetValue(from, out var former) && former.Remove(key) && former.Count == 0)
+        {
+            _keys.Remove(from);
+        }
+
+        if (from != to && to != 0)
+        {
+            (CollectionsMarshal.GetValueRefOrAddDefault(_keys, to, out _) ??= new SortedSet<string>(StringComparer.Ordinal)).Add(key);
+        }
+    }
+
+    public long? NextExpired(TimeSpan now) => _deadlines.Count > 0 && _deadlines.Min is var next && next.At <= now ? next.Id : null;
+
+    public void SetDeadlines(TimeSpan now)
+    {
+        while (_deadlines.Count > 0 && _deadlines.Max.Id is var id && ById[id] is { ExpiresAt: null } lease)
+        {
+            Put(id, lease with { ExpiresAt = now + lease.TimeToLive });
+        }
+    }
+
+    private void Unlist(long id, StoredLease? lease)
+    {
+        if (lease is not null)
+        {
+            Hash -= lease.HashWith(id);
+            _deadlines.Remove((lease.ExpiresAt ?? NoDeadline, id));
+        }
+    }
+}
+
+/// <summary>
+/// Hashes a part of the state into 128 bits, the same on each machine. Each write computes it, so it is fast. It detects accidental
+/// differences; it is not collision-resistant against an attacker.
+/// </summary>
+internal struct StateHash()
+{
+    // Odd numbers without a pattern: the fractional parts of the square roots of 2, 3, 5 and 7.
+    private const ulong First = 0x6a09e667f3bcc909;
+    private const ulong Second = 0xbb67ae8584caa73b;
+    private const ulong Third = 0x3c6ef372fe94f82b;
+    private const ulong Fourth = 0xa54ff53a5f1d36f1;
+
+    private const int BytesMixedAtOnce = 16;
+
+    private ulong _low = Second;
+    private ulong _high = Fourth;
+
+    public readonly UInt128 Result => new(Fold(_high ^ First, _low ^ Fourth), Fold(_low ^ Third, _high ^ Second));
+
+    public StateHash Add(long number)
+    {
+        Mix((ulong)number, (ulong)number ^ Fourth);
+        return this;
+    }
+
+    public StateHash AddHash(UInt128 hash) => Add((long)hash).Add((long)(hash >> 64));
+
+    public StateHash Add(string text) => Add(text.Length, MemoryMarshal.AsBytes(text.AsSpan()));
+
+    public StateHash Add(ValueBytes value) => Add(value.Length, value.Span);
+
+    private StateHash Add(int length, ReadOnlySpan<byte> bytes)
+    {
+        Add(length);
+        for (; bytes.Length >= BytesMixedAtOnce; bytes = bytes[BytesMixedAtOnce..])
+        {
+            Mix(BinaryPrimitives.ReadUInt64LittleEndian(bytes), BinaryPrimitives.ReadUInt64LittleEndian(bytes[8..]));
+        }
+
+        if (bytes.Length > 0)
+        {
+            Span<byte> rest = stackalloc byte[BytesMixedAtOnce];
+            rest.Clear();
+            bytes.CopyTo(rest);
+            Mix(BinaryPrimitives.ReadUInt64LittleEndian(rest), BinaryPrimitives.ReadUInt64LittleEndian(rest[8..]));
+        }
+
+        return this;
+    }
+
+    private void Mix(ulong left, ulong right)
+    {
+        var low = Fold(_low ^ left ^ First, right ^ _high);
+        _high = Fold(_high ^ right ^ Third, left ^ Second) + _low;
+        _low = low;
+    }
+
+    private static ulong Fold(ulong left, ulong right) => Math.BigMul(left, right, out var low) ^ low;
 }

@@ -23,14 +23,5 @@ internal sealed class LeaseClock : TimeProvider
     [DllImport("libc", EntryPoint = "clock_gettime")]
     private static extern int GetTime(int clock, out TimeSpec time);
 
-    [StructLayout(LayoutKind.Sequential)]
-    private struct TimeSpec
-    {
-        private readonly nint _seconds;
-        private readonly nint _nanoseconds;
-
-        public readonly long Seconds => _seconds;
-
-        public readonly long Nanoseconds => _nanoseconds;
-    }
+    private readonly record struct TimeSpec(nint Seconds, nint Nanoseconds);
 }

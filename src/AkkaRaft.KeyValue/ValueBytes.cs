@@ -14,13 +14,15 @@ public sealed class ValueBytes : IEquatable<ValueBytes>
     /// <summary>The empty value.</summary>
     public static readonly ValueBytes Empty = new(ReadOnlyMemory<byte>.Empty);
 
+    private static readonly UTF8Encoding Strict = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
+
     /// <summary>Creates a value from bytes.</summary>
     /// <param name="bytes">The bytes. They are not copied, so they must not change afterwards.</param>
     public ValueBytes(ReadOnlyMemory<byte> bytes) => Memory = bytes;
 
     /// <summary>Creates a value from text.</summary>
     /// <exception cref="ArgumentException">The text has half a surrogate pair, which has no UTF-8.</exception>
-    public ValueBytes(string text) => Memory = KeyValueText.Encode(text, nameof(text));
+    public ValueBytes(string text) => Memory = EncodeStrictly(text, nameof(text), static valid => Strict.GetBytes(valid));
 
     /// <summary>The bytes.</summary>
     public ReadOnlyMemory<byte> Memory { get; }
@@ -86,4 +88,25 @@ public sealed class ValueBytes : IEquatable<ValueBytes>
     internal static ValueBytes Of(ByteString bytes) => bytes.IsEmpty ? Empty : new ValueBytes(bytes.Memory);
 
     internal ByteString ToByteString() => UnsafeByteOperations.UnsafeWrap(Memory);
+
+    internal static string CheckKey(string key)
+    {
+        EncodeStrictly(key, nameof(key), static valid => Strict.GetByteCount(valid));
+        return key;
+    }
+
+    /// <summary>Rejects unpaired surrogates, which .NET and protobuf would silently replace with U+FFFD.</summary>
+    private static T EncodeStrictly<T>(string text, string name, Func<string, T> encode)
+    {
+        ArgumentNullException.ThrowIfNull(text, name);
+        try
+        {
+            return encode(text);
+        }
+        catch (EncoderFallbackException cause)
+        {
+            var fault = $"The {name} is not text: character {cause.Index + 1} is half a surrogate pair.";
+            throw new ArgumentException($"{fault} Keys are text; other bytes can only be values.", name, cause);
+        }
+    }
 }

@@ -1,6 +1,6 @@
 using System.Diagnostics;
 using AkkaRaft.EndToEnd.Harness;
-using AkkaRaft.KeyValue.Messages;
+using AkkaRaft.KeyValue;
 using AkkaRaft.Node.Commands;
 using AkkaRaft.Node.Storage;
 using Xunit.Abstractions;

@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using AkkaRaft.EndToEnd.Harness;
 using AkkaRaft.Journal.PostgreSql;
-using AkkaRaft.KeyValue.Messages;
+using AkkaRaft.KeyValue;
 using AkkaRaft.Node.Commands;
 using AkkaRaft.Node.Hosting;
 

@@ -1,7 +1,7 @@
 using AkkaRaft.Client;
 using AkkaRaft.Core;
 using AkkaRaft.EndToEnd.Harness;
-using AkkaRaft.KeyValue.Messages;
+using AkkaRaft.KeyValue;
 using AkkaRaft.Node.Hosting;
 
 namespace AkkaRaft.EndToEnd;

@@ -1,7 +1,7 @@
 using System.Runtime.Serialization;
 using AkkaRaft.Core;
 using AkkaRaft.Core.Log;
-using AkkaRaft.KeyValue.Messages;
+using AkkaRaft.KeyValue;
 using AkkaRaft.Wire;
 
 namespace AkkaRaft.Node.Dashboard;

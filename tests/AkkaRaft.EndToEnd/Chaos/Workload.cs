@@ -1,5 +1,4 @@
 using AkkaRaft.KeyValue;
-using AkkaRaft.KeyValue.Messages;
 using AkkaRaft.Node.Commands;
 using AkkaRaft.TestKit.Linearizability;
 

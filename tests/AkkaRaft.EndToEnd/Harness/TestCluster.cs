@@ -1,6 +1,5 @@
 using AkkaRaft.EndToEnd.Network;
 using AkkaRaft.KeyValue;
-using AkkaRaft.KeyValue.Messages;
 using AkkaRaft.Node.Commands;
 using AkkaRaft.Node.Hosting;
 using AkkaRaft.Node.Storage;

@@ -1,4 +1,4 @@
-using Tree = AkkaRaft.KeyValue.Store.CopyOnWriteTree<string, string, AkkaRaft.KeyValue.Store.OrdinalOrder>;
+using Tree = AkkaRaft.KeyValue.CopyOnWriteTree<string, string, AkkaRaft.KeyValue.OrdinalOrder>;
 
 namespace AkkaRaft.EndToEnd.KeyValue;
 
@@ -55,7 +55,7 @@ public sealed class CopyOnWriteTreeSpec
         var random = new Random(4);
         var tree = new Tree();
         var model = new SortedDictionary<string, string>(StringComparer.Ordinal);
-        var captures = new List<(Tree.Captured Captured, SortedDictionary<string, string> Model)>();
+        var captures = new List<(Tree Captured, SortedDictionary<string, string> Model)>();
         for (var step = 0; step < 30_000; step++)
         {
             if (step % 1_500 == 0)

@@ -1,7 +1,5 @@
 using AkkaRaft.Core;
 using AkkaRaft.KeyValue;
-using AkkaRaft.KeyValue.Messages;
-using AkkaRaft.KeyValue.Store;
 
 namespace AkkaRaft.EndToEnd.KeyValue;
 

@@ -2,8 +2,6 @@ using System.Runtime.Serialization;
 using Akka.Actor;
 using AkkaRaft.Client;
 using AkkaRaft.KeyValue;
-using AkkaRaft.KeyValue.Messages;
-using AkkaRaft.KeyValue.Store;
 using AkkaRaft.Wire;
 
 namespace AkkaRaft.EndToEnd.KeyValue;

@@ -1,6 +1,4 @@
 using AkkaRaft.KeyValue;
-using AkkaRaft.KeyValue.Messages;
-using AkkaRaft.KeyValue.Store;
 using Google.Protobuf;
 
 namespace AkkaRaft.EndToEnd.KeyValue;
@@ -15,9 +13,9 @@ public sealed class SetKeyReaderSpec
         {
             var bytes = new byte[length];
             new Random(length).NextBytes(bytes);
-            var written = KeyValueSchema.Write(new SetKey("Schlüssel/" + length, bytes, Lease: length * 1_000_000_007L)).ToByteArray();
+            var written = KeyValueSerializer.WriteSet(new SetKey("Schlüssel/" + length, bytes, length * 1_000_000_007L)).ToByteArray();
 
-            var read = SetKeyReader.Read(written);
+            var read = KeyValueSerializer.ReadSet(written);
 
             Assert.Equal(new SetKey("Schlüssel/" + length, bytes, length * 1_000_000_007L), read);
             Assert.True(length == 0 || read.Value.Span.Overlaps(written));
@@ -25,14 +23,14 @@ public sealed class SetKeyReaderSpec
     }
 
     [Fact]
-    public void Nothing_at_all_is_the_empty_command() => Assert.Equal(new SetKey("", ValueBytes.Empty), SetKeyReader.Read([]));
+    public void Nothing_at_all_is_the_empty_command() => Assert.Equal(new SetKey("", ValueBytes.Empty), KeyValueSerializer.ReadSet([]));
 
     /// <summary>One byte after the other is changed, added or left out.</summary>
     [Fact]
     public void Damaged_bytes_are_read_or_refused_as_protobuf_does_it()
     {
         var random = new Random(11);
-        var whole = KeyValueSchema.Write(new SetKey("colour", "red and some more than that", Lease: -5)).ToByteArray();
+        var whole = KeyValueSerializer.WriteSet(new SetKey("colour", "red and some more than that", Lease: -5)).ToByteArray();
         var refused = 0;
         for (var round = 0; round < 20_000; round++)
         {
@@ -54,12 +52,18 @@ public sealed class SetKeyReaderSpec
                 }
             }
 
-            var expected = Outcome(bytes => KeyValueSchema.Read(AkkaRaft.KeyValue.Proto.SetKey.Parser.ParseFrom(bytes)), [.. damaged]);
+            var expected = Outcome(ReadWithProtobuf, [.. damaged]);
             refused += expected is null ? 1 : 0;
-            Assert.Equal(expected, Outcome(SetKeyReader.Read, [.. damaged]));
+            Assert.Equal(expected, Outcome(KeyValueSerializer.ReadSet, [.. damaged]));
         }
 
         Assert.InRange(refused, 1000, 19_000);
+    }
+
+    private static SetKey ReadWithProtobuf(byte[] bytes)
+    {
+        var set = AkkaRaft.KeyValue.Proto.SetKey.Parser.ParseFrom(bytes);
+        return new SetKey(set.Key, ValueBytes.Of(set.Value), set.Lease);
     }
 
     private static SetKey? Outcome(Func<byte[], SetKey> read, byte[] bytes)

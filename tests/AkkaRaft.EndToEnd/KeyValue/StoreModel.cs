@@ -1,6 +1,4 @@
 using AkkaRaft.KeyValue;
-using AkkaRaft.KeyValue.Messages;
-using AkkaRaft.KeyValue.Store;
 
 namespace AkkaRaft.EndToEnd.KeyValue;
 

@@ -1,5 +1,4 @@
 using AkkaRaft.KeyValue;
-using AkkaRaft.KeyValue.Messages;
 
 namespace AkkaRaft.EndToEnd.KeyValue;
 

@@ -1,8 +1,6 @@
 using AkkaRaft.Core;
 using AkkaRaft.Core.Log;
 using AkkaRaft.KeyValue;
-using AkkaRaft.KeyValue.Messages;
-using AkkaRaft.KeyValue.Store;
 
 namespace AkkaRaft.EndToEnd.KeyValue;
 

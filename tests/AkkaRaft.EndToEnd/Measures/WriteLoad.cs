@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using AkkaRaft.EndToEnd.Harness;
 using AkkaRaft.KeyValue;
-using AkkaRaft.KeyValue.Messages;
 using AkkaRaft.Node.Commands;
 
 namespace AkkaRaft.EndToEnd.Measures;

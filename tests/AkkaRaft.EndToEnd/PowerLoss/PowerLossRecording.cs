@@ -4,7 +4,6 @@ using System.Globalization;
 using System.Text.Json;
 using AkkaRaft.EndToEnd.Harness;
 using AkkaRaft.KeyValue;
-using AkkaRaft.KeyValue.Messages;
 using AkkaRaft.Node.Hosting;
 using AkkaRaft.Node.Storage;
 

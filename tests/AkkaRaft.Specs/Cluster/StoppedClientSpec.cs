@@ -3,7 +3,6 @@ using Akka.Configuration;
 using AkkaRaft.Client;
 using AkkaRaft.Core;
 using AkkaRaft.KeyValue;
-using AkkaRaft.KeyValue.Messages;
 
 namespace AkkaRaft.Specs.Cluster;
 

@@ -2,7 +2,6 @@ using Akka.Actor;
 using Akka.Configuration;
 using AkkaRaft.Core;
 using AkkaRaft.KeyValue;
-using AkkaRaft.KeyValue.Messages;
 
 namespace AkkaRaft.Specs.Cluster;
 

@@ -4,7 +4,6 @@ using Akka.Configuration;
 using Akka.Coordination;
 using AkkaRaft.Coordination;
 using AkkaRaft.KeyValue;
-using AkkaRaft.KeyValue.Messages;
 
 namespace AkkaRaft.Specs.Coordination;
 

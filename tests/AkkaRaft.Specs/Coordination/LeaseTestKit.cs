@@ -2,7 +2,6 @@ using Akka.Actor;
 using Akka.Coordination;
 using AkkaRaft.Coordination;
 using AkkaRaft.KeyValue;
-using AkkaRaft.KeyValue.Messages;
 using AkkaRaft.TestKit;
 
 namespace AkkaRaft.Specs.Coordination;
@@ -17,8 +16,8 @@ public abstract class LeaseTestKit() : RaftTestKit(stateMachine: () => new KeyVa
     private const string Serializer =
         """
         akka.actor {
-          serializers.akkaraft-key-value = "AkkaRaft.KeyValue.Messages.KeyValueSerializer, AkkaRaft.KeyValue"
-          serialization-bindings { "AkkaRaft.KeyValue.Messages.IKeyValueMessage, AkkaRaft.KeyValue" = akkaraft-key-value }
+          serializers.akkaraft-key-value = "AkkaRaft.KeyValue.KeyValueSerializer, AkkaRaft.KeyValue"
+          serialization-bindings { "AkkaRaft.KeyValue.IKeyValueMessage, AkkaRaft.KeyValue" = akkaraft-key-value }
         }
         """;
 

@@ -1,6 +1,5 @@
 using Akka.Coordination;
 using AkkaRaft.KeyValue;
-using AkkaRaft.KeyValue.Messages;
 
 namespace AkkaRaft.Specs.Coordination;
 

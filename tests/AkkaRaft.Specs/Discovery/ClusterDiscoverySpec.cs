@@ -4,7 +4,6 @@ using Akka.Coordination;
 using AkkaRaft.Coordination;
 using AkkaRaft.Core;
 using AkkaRaft.KeyValue;
-using AkkaRaft.KeyValue.Messages;
 using AkkaRaft.Specs.Coordination;
 using AkkaRaft.Specs.Links;
 

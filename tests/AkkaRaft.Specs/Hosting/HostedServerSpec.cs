@@ -7,7 +7,6 @@ using AkkaRaft.Core;
 using AkkaRaft.Hosting;
 using AkkaRaft.Journal;
 using AkkaRaft.KeyValue;
-using AkkaRaft.KeyValue.Messages;
 using AkkaRaft.Specs.Cluster;
 using Microsoft.Data.Sqlite;
 using Microsoft.Extensions.DependencyInjection;

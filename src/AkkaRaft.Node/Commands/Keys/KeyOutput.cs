@@ -1,6 +1,5 @@
 using System.Text.Json.Nodes;
 using AkkaRaft.KeyValue;
-using AkkaRaft.KeyValue.Store;
 
 namespace AkkaRaft.Node.Commands.Keys;
 

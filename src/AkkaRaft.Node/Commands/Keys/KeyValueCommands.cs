@@ -1,7 +1,6 @@
 using System.CommandLine;
 using System.Text.Json;
 using AkkaRaft.KeyValue;
-using AkkaRaft.KeyValue.Store;
 
 namespace AkkaRaft.Node.Commands.Keys;
 

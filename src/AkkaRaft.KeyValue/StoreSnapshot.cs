@@ -1,0 +1,143 @@
+using System.Buffers.Binary;
+using System.Text;
+
+namespace AkkaRaft.KeyValue;
+
+/// <summary>Streams a captured state: the format version, the data, and a digest that the reader verifies.</summary>
+internal sealed record StoreSnapshot(
+    long Revision,
+    long RevisionOffset,
+    TimeSpan Now,
+    CopyOnWriteTree<string, KeyItem, OrdinalOrder> Items,
+    CopyOnWriteTree<long, StoredLease, NumericOrder> Leases,
+    WatchHistory History,
+    UInt128 Digest) : IStateCapture
+{
+    private const byte Format = 1;
+    private const int BufferBytes = 64 * 1024;
+    private const int DigestBytes = 16;
+
+    public void WriteTo(Stream target)
+    {
+        using var writer = new BinaryWriter(new BufferedStream(target, BufferBytes), Encoding.UTF8, leaveOpen: true);
+        writer.Write(Format);
+        WriteNumbers(writer, Revision, RevisionOffset, Now.Ticks, Leases.Count);
+        foreach (var (id, lease) in Leases.From(long.MinValue))
+        {
+            WriteNumbers(writer, id, lease.TimeToLive.Ticks);
+            writer.Write(lease.ExpiresAt is not null);
+            WriteNumbers(writer, lease.ExpiresAt is { } at ? [at.Ticks] : []);
+        }
+
+        WriteNumbers(writer, Items.Count);
+        foreach (var (key, item) in Items.From(""))
+        {
+            WriteItem(writer, key, item);
+        }
+
+        WriteNumbers(writer, History.First, History.CompactedRevision, History.Count);
+        for (var number = History.First; number < History.Next; number++)
+        {
+            var stored = History.At(number);
+            writer.Write((byte)stored.Kind);
+            if (stored.Item is { } item)
+            {
+                WriteItem(writer, stored.Key, item);
+            }
+            else
+            {
+                writer.Write(stored.Key);
+                WriteNumbers(writer, stored.Revision);
+            }
+        }
+
+        Span<byte> digest = stackalloc byte[DigestBytes];
+        BinaryPrimitives.WriteUInt128LittleEndian(digest, Digest);
+        writer.Write(digest);
+        writer.Flush();
+    }
+
+    public void Dispose()
+    {
+    }
+
+    public static void Read(Stream source, KeyValueStore store)
+    {
+        using var reader = new BinaryReader(new BufferedStream(source, BufferBytes), Encoding.UTF8, leaveOpen: true);
+        try
+        {
+            var format = reader.ReadByte();
+            if (format != Format)
+            {
+                throw new InvalidDataException($"The state has format {format}, and this program reads format {Format}."
+                    + " A newer version of the program may have written it.");
+            }
+
+            store.Reset(revision: Number(), revisionOffset: Number(), now: Time());
+            for (var left = Number(); left > 0; left--)
+            {
+                store.Leases.Put(id: Number(), new StoredLease(TimeToLive: Time(), ExpiresAt: reader.ReadBoolean() ? Time() : null));
+            }
+
+            for (var left = Number(); left > 0; left--)
+            {
+                var (key, item) = (reader.ReadString(), Item());
+                store.Items.Slot(key) = item;
+                store.Track(key, null, item);
+            }
+
+            store.History.Reset(first: Number(), compactedRevision: Number());
+            for (var left = Number(); left > 0; left--)
+            {
+                var (kind, key) = ((KeyEventKind)reader.ReadByte(), reader.ReadString());
+                var item = kind == KeyEventKind.Set ? Item() : null;
+                store.History.Add(new StoredEvent(kind, item?.ModRevision ?? Number(), key, item));
+            }
+
+            var digest = BinaryPrimitives.ReadUInt128LittleEndian(reader.ReadBytes(DigestBytes));
+            if (digest != store.Hash)
+            {
+                throw new InvalidDataException($"The restored state has the digest {store.Hash:x32}, but was written with {digest:x32}.");
+            }
+        }
+        catch (Exception cause) when (cause is EndOfStreamException or FormatException or ArgumentException)
+        {
+            throw new InvalidDataException($"The state cannot be read: {cause.Message}", cause);
+        }
+
+        long Number() => reader.Read7BitEncodedInt64();
+        TimeSpan Time() => TimeSpan.FromTicks(Number());
+        KeyItem Item() => new(ReadValue(reader), CreateRevision: Number(), ModRevision: Number(), Version: Number(), Lease: Number());
+    }
+
+    /// <summary>Grows the buffer gradually, because a damaged length may be huge.</summary>
+    private static ValueBytes ReadValue(BinaryReader reader)
+    {
+        var valueLength = reader.Read7BitEncodedInt();
+        ArgumentOutOfRangeException.ThrowIfNegative(valueLength);
+        byte[] bytes = [];
+        for (var at = 0; at < valueLength; at = bytes.Length)
+        {
+            Array.Resize(ref bytes, (int)Math.Min(valueLength, Math.Max(BufferBytes, 2L * at)));
+            reader.BaseStream.ReadExactly(bytes.AsSpan(at));
+        }
+
+        return valueLength == 0 ? ValueBytes.Empty : new ValueBytes(bytes.AsMemory());
+    }
+
+    private static void WriteItem(BinaryWriter writer, string key, KeyItem item)
+    {
+        writer.Write(key);
+        writer.Write7BitEncodedInt(item.Value.Length);
+        writer.Write(item.Value.Span);
+        WriteNumbers(writer, item.CreateRevision, item.ModRevision, item.Version, item.Lease);
+    }
+
+    private static void WriteNumbers(BinaryWriter writer, params ReadOnlySpan<long> numbers)
+    {
+        foreach (var number in numbers)
+        {
+            writer.Write7BitEncodedInt64(number);
+        }
+    }
+}
