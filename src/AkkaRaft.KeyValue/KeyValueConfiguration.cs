@@ -14,9 +14,7 @@ public static class KeyValueConfiguration
         akka.remote.dot-netty.tcp.maximum-frame-size = 2097152b
         """).WithFallback(Raft.DefaultConfig));
 
-    /// <summary>
-    /// <see cref="Raft.DefaultConfig"/> plus the store's serializer and a frame size of 2 MiB, enough for 1.5 MiB values.
-    /// </summary>
+    /// <summary><see cref="Raft.DefaultConfig"/> plus the store's serializer and 2 MiB frames, enough for 1.5 MiB values.</summary>
     public static Config DefaultConfig => Default.Value;
 
     /// <summary>Adds <see cref="DefaultConfig"/> as a fallback.</summary>

@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using AkkaRaft.Settings;
 
 namespace AkkaRaft.KeyValue;
@@ -88,6 +89,7 @@ internal sealed class LeaseRenewal(
 
             _ended = true;
             _timer?.Dispose();
+            _timer = null;
         }
 
         // A late renewal would keep others waiting.
@@ -119,7 +121,6 @@ internal sealed class LeaseRenewal(
     private async Task RenewAsync()
     {
         var attemptedAt = clock.GetTimestamp();
-        var pause = interval;
         try
         {
             if (!await renew(_stop.Token).ConfigureAwait(false))
@@ -134,7 +135,6 @@ internal sealed class LeaseRenewal(
         {
             // Retry until the deadline, then report the last failure.
             _failure = failure;
-            pause = interval / 10;
         }
 
         if (LoseIfOverdue())
@@ -149,20 +149,39 @@ internal sealed class LeaseRenewal(
                 Interlocked.Exchange(ref _renewedAt, attemptedAt);
             }
 
-            _attempt = (_failure is null ? attemptedAt : clock.GetTimestamp(), pause);
+            _attempt = _failure is null ? (attemptedAt, interval) : (clock.GetTimestamp(), interval / 10);
             SetTimer();
         }
     }
 
     private void SetTimer()
     {
-        if (_ended)
-        {
-            return;
-        }
-
         var untilRenewal = _attempt is { } last ? last.Pause - clock.GetElapsedTime(last.SentAt) : MaxWait;
         var wait = new[] { MaxWait, Left, untilRenewal }.Min();
-        _timer!.Change(wait > MinWait ? wait : MinWait, Timeout.InfiniteTimeSpan);
+        _timer?.Change(wait > MinWait ? wait : MinWait, Timeout.InfiniteTimeSpan);
     }
+}
+
+/// <summary>A monotonic clock that includes time in suspend. On Linux, .NET's own clock does not.</summary>
+internal sealed class LeaseClock : TimeProvider
+{
+    /// <summary>The number of CLOCK_BOOTTIME on Linux.</summary>
+    private const int BootTime = 7;
+
+    private const long NanosecondsPerSecond = 1_000_000_000;
+    private static readonly bool HasBootTime = OperatingSystem.IsLinux() && GetTime(BootTime, out _) == 0;
+
+    public static readonly LeaseClock Instance = new();
+
+    public override long TimestampFrequency => HasBootTime ? NanosecondsPerSecond : base.TimestampFrequency;
+
+    public override long GetTimestamp() =>
+        HasBootTime && GetTime(BootTime, out var time) == 0
+            ? (time.Seconds * NanosecondsPerSecond) + time.Nanoseconds
+            : base.GetTimestamp();
+
+    [DllImport("libc", EntryPoint = "clock_gettime")]
+    private static extern int GetTime(int clock, out TimeSpec time);
+
+    private readonly record struct TimeSpec(nint Seconds, nint Nanoseconds);
 }
