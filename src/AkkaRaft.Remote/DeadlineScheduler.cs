@@ -12,6 +12,7 @@ namespace AkkaRaft.Remote;
 /// </summary>
 internal sealed class DeadlineScheduler : SchedulerBase, IDateTimeOffsetNowTimeProvider, IDisposable
 {
+    private const int MinSweepCount = 64;
     private static readonly long StartedAt = Stopwatch.GetTimestamp();
     private static readonly TimeSpan ShutdownTimeout = TimeSpan.FromSeconds(5);
 
@@ -22,6 +23,7 @@ internal sealed class DeadlineScheduler : SchedulerBase, IDateTimeOffsetNowTimeP
 
     private readonly Thread _thread;
     private long _lastNumber;
+    private int _sweepAtCount = MinSweepCount;
 
     /// <summary>In the past while the thread is awake.</summary>
     private TimeSpan _wakesAt;
@@ -106,7 +108,20 @@ internal sealed class DeadlineScheduler : SchedulerBase, IDateTimeOffsetNowTimeP
         }
     }
 
-    private void Enqueue(ScheduledWork work, TimeSpan deadline) => _queue.Enqueue(work, (deadline, ++_lastNumber));
+    private void Enqueue(ScheduledWork work, TimeSpan deadline)
+    {
+        // Drop cancelled timers whenever the queue has doubled. That bounds its size at a constant cost per timer.
+        if (_queue.Count >= _sweepAtCount)
+        {
+            var live = _queue.UnorderedItems.Where(item => !item.Element.IsCancelled).ToList();
+            _queue.Clear();
+            _queue.EnqueueRange(live);
+            _sweepAtCount = int.MaxValue;
+        }
+
+        _sweepAtCount = Math.Clamp(2 * _queue.Count, MinSweepCount, _sweepAtCount);
+        _queue.Enqueue(work, (deadline, ++_lastNumber));
+    }
 
     private void Run()
     {

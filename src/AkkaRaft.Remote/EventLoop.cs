@@ -1,4 +1,7 @@
 using System.Collections.Concurrent;
+using System.ComponentModel;
+using System.Runtime.InteropServices;
+using System.Runtime.Intrinsics.X86;
 using Akka.Dispatch;
 
 namespace AkkaRaft.Remote;
@@ -93,34 +96,18 @@ internal sealed class EventLoop : ExecutorService
     {
         while (!_isShutDown || !_work.IsEmpty)
         {
-            RunWork();
-            Flush();
+            for (var runs = 0; runs < MaxRuns && _work.TryDequeue(out var run); runs++)
+            {
+                run.Run();
+            }
+
+            _unflushed.ForEach(connection => connection.Flush());
+            _unflushed.Clear();
             Poll();
         }
 
         _hasEnded = true;
-        foreach (var connection in _connections.Values.ToArray())
-        {
-            connection.Close();
-        }
-    }
-
-    private void RunWork()
-    {
-        for (var runs = 0; runs < MaxRuns && _work.TryDequeue(out var run); runs++)
-        {
-            run.Run();
-        }
-    }
-
-    private void Flush()
-    {
-        foreach (var connection in _unflushed)
-        {
-            connection.Flush();
-        }
-
-        _unflushed.Clear();
+        _connections.Values.ToList().ForEach(connection => connection.Close());
     }
 
     private void Poll()
@@ -144,4 +131,128 @@ internal sealed class EventLoop : ExecutorService
             }
         }
     }
+}
+
+[Flags]
+internal enum EpollEvents : uint
+{
+    Readable = 0x001,
+    Writable = 0x004,
+}
+
+/// <summary>
+/// Wraps epoll(7) and an eventfd(2). One thread waits, and any thread can wake it. The finalizer closes the descriptors, so that a late
+/// Wake() cannot hit a reused one.
+/// </summary>
+internal sealed class Epoll
+{
+    private const int AddOperation = 1;
+    private const int RemoveOperation = 2;
+    private const int ChangeOperation = 3;
+    private const int CloseOnExec = 0x80000;
+    private const int NonBlocking = 0x800;
+    private const int Interrupted = 4;
+    private const int MaxEvents = 64;
+
+    /// <summary>struct epoll_event is packed on x64, and aligned to eight bytes elsewhere; this is the larger size.</summary>
+    private const int MaxEventSize = 16;
+
+    /// <summary>Identifies the eventfd. Connections are numbered from 1.</summary>
+    private const int WakeNumber = 0;
+
+    private static readonly int EventSize = X86Base.IsSupported ? 12 : MaxEventSize;
+    private static readonly int NumberOffset = EventSize - sizeof(long);
+
+    private readonly byte[] _events = GC.AllocateArray<byte>(MaxEvents * MaxEventSize, pinned: true);
+    private readonly int _epoll = -1;
+    private readonly int _wake = -1;
+
+    public Epoll()
+    {
+        if (!OperatingSystem.IsLinux())
+        {
+            throw new PlatformNotSupportedException(
+                "The event loop requires Linux. Leave akka.remote.default-remote-dispatcher and akka.remote.dot-netty.tcp.transport-class"
+                + " at their defaults.");
+        }
+
+        _epoll = Checked(Create(CloseOnExec), "epoll_create1");
+        _wake = Checked(CreateCounter(0, CloseOnExec | NonBlocking), "eventfd");
+        Control(AddOperation, _wake, WakeNumber, EpollEvents.Readable);
+    }
+
+    ~Epoll()
+    {
+        // If the constructor failed, a field is still -1, which close(2) rejects.
+        Close(_wake);
+        Close(_epoll);
+    }
+
+    /// <summary>An event from the last wait. Reading a wake-up event resets the eventfd.</summary>
+    public (int Number, EpollEvents Events) this[int place]
+    {
+        get
+        {
+            var entry = _events.AsSpan(place * EventSize);
+            var number = (int)MemoryMarshal.Read<long>(entry[NumberOffset..]);
+            if (number == WakeNumber)
+            {
+                Read(_wake, out _, sizeof(long));
+            }
+
+            return (number, (EpollEvents)MemoryMarshal.Read<uint>(entry));
+        }
+    }
+
+    public void Watch(nint descriptor, int number) => Control(AddOperation, (int)descriptor, number, EpollEvents.Readable);
+
+    public void Change(nint descriptor, int number, bool awaitsRoom) => Control(
+        ChangeOperation, (int)descriptor, number, awaitsRoom ? EpollEvents.Readable | EpollEvents.Writable : EpollEvents.Readable);
+
+    public void Forget(nint descriptor) => Control(RemoveOperation, (int)descriptor, WakeNumber, default);
+
+    public void Wake()
+    {
+        Write(_wake, 1, sizeof(long));
+        GC.KeepAlive(this);
+    }
+
+    public int Wait(bool waits)
+    {
+        var count = Wait(_epoll, ref _events[0], MaxEvents, waits ? -1 : 0);
+        return count < 0 && Marshal.GetLastPInvokeError() == Interrupted ? 0 : Checked(count, "epoll_wait");
+    }
+
+    private void Control(int operation, int descriptor, int number, EpollEvents events)
+    {
+        Span<byte> settings = stackalloc byte[MaxEventSize];
+        MemoryMarshal.Write(settings, (uint)events);
+        MemoryMarshal.Write(settings[NumberOffset..], (long)number);
+        Checked(Control(_epoll, operation, descriptor, ref settings[0]), "epoll_ctl");
+    }
+
+    private static int Checked(int result, string call) => result >= 0
+        ? result
+        : throw new Win32Exception(Marshal.GetLastPInvokeError(), $"{call} failed: {Marshal.GetLastPInvokeErrorMessage()}");
+
+    [DllImport("libc", EntryPoint = "epoll_create1", SetLastError = true)]
+    private static extern int Create(int flags);
+
+    [DllImport("libc", EntryPoint = "eventfd", SetLastError = true)]
+    private static extern int CreateCounter(uint count, int flags);
+
+    [DllImport("libc", EntryPoint = "epoll_ctl", SetLastError = true)]
+    private static extern int Control(int epoll, int operation, int descriptor, ref byte settings);
+
+    [DllImport("libc", EntryPoint = "epoll_wait", SetLastError = true)]
+    private static extern int Wait(int epoll, ref byte events, int maxEvents, int timeout);
+
+    [DllImport("libc", EntryPoint = "write")]
+    private static extern nint Write(int descriptor, in long count, nint size);
+
+    [DllImport("libc", EntryPoint = "read")]
+    private static extern nint Read(int descriptor, out long count, nint size);
+
+    [DllImport("libc", EntryPoint = "close")]
+    private static extern int Close(int descriptor);
 }

@@ -1,4 +1,5 @@
 using Akka.Configuration;
+using Akka.Dispatch;
 
 namespace AkkaRaft.Remote;
 
@@ -18,5 +19,54 @@ public static class EventLoopRemoting
         return OperatingSystem.IsLinux() && !config.GetBoolean("akka.remote.dot-netty.tcp.enable-ssl")
             ? config.WithFallback(Settings)
             : config;
+    }
+}
+
+/// <summary>Runs actors on the <see cref="EventLoop"/> that also serves the connections. An actor that blocks here stops all I/O.</summary>
+internal sealed class EventLoopDispatcher : MessageDispatcherConfigurator
+{
+    private readonly LoopDispatcher _dispatcher;
+
+    public EventLoopDispatcher(Config config, IDispatcherPrerequisites prerequisites)
+        : base(config, prerequisites) => _dispatcher = new LoopDispatcher(this, new Loops(config, prerequisites));
+
+    public override MessageDispatcher Dispatcher() => _dispatcher;
+
+    public static EventLoop LoopOf(Akka.Actor.ActorSystem system)
+    {
+        var id = system.Settings.Config.GetString("akka.remote.use-dispatcher");
+        return system.Dispatchers.Lookup(id) is LoopDispatcher dispatcher
+            ? dispatcher.Loop
+            : throw new ConfigurationException(
+                $"{nameof(EventLoopTransport)} needs an event loop: "
+                + $"set {id}.type = \"{typeof(EventLoopDispatcher).FullName}, AkkaRaft.Remote\".");
+    }
+
+    private sealed class LoopDispatcher(EventLoopDispatcher configurator, Loops loops) : Dispatcher(
+        configurator,
+        configurator.Config.GetString("id"),
+        configurator.Config.GetInt("throughput"),
+        configurator.Config.GetTimeSpan("throughput-deadline-time").Ticks,
+        loops,
+        configurator.Config.GetTimeSpan("shutdown-timeout"))
+    {
+        public EventLoop Loop => loops.Current(Id);
+    }
+
+    /// <summary>Akka shuts an executor down when its last actor stops, so later actors need a new loop.</summary>
+    private sealed class Loops(Config config, IDispatcherPrerequisites prerequisites) : ExecutorServiceConfigurator(config, prerequisites)
+    {
+        private readonly Lock _making = new();
+        private EventLoop? _loop;
+
+        public override ExecutorService Produce(string id) => Current(id);
+
+        public EventLoop Current(string id)
+        {
+            lock (_making)
+            {
+                return _loop is { IsShutDown: false } ? _loop : _loop = new EventLoop(id);
+            }
+        }
     }
 }

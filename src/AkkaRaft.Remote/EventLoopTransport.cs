@@ -11,10 +11,12 @@ namespace AkkaRaft.Remote;
 /// <summary>A transport that does its I/O on the remoting actors' thread. It is wire-compatible with Akka's TCP transport.</summary>
 internal sealed class EventLoopTransport : Transport
 {
+    private const string Section = "akka.remote.dot-netty.tcp";
     private static readonly TimeSpan PauseAfterFailedAccept = TimeSpan.FromMilliseconds(100);
 
     private readonly EventLoop _loop;
-    private readonly TcpSettings _settings;
+    private readonly TimeSpan _connectTimeout;
+    private readonly (bool NoDelay, bool KeepAlive, long? SendBuffer, long? ReceiveBuffer) _options;
     private readonly ILoggingAdapter _log;
     private readonly TaskCompletionSource<IAssociationEventListener> _listener = new(TaskCreationOptions.RunContinuationsAsynchronously);
     // Akka considers two connections between the same addresses equal.
@@ -25,24 +27,37 @@ internal sealed class EventLoopTransport : Transport
 
     public EventLoopTransport(ActorSystem system, Config config)
     {
-        System = system;
-        Config = config;
-        SchemeIdentifier = "tcp";
-        _settings = new TcpSettings(config);
-        _settings.Check();
-        MaximumPayloadBytes = _settings.MaxFrameBytes;
+        if (config.GetBoolean("enable-ssl"))
+        {
+            throw Refused("enable-ssl", "on", "the event loop has no TLS");
+        }
+
+        if (config.GetString("byte-order", "little-endian") is var order and not "little-endian")
+        {
+            throw Refused("byte-order", order, "the event loop supports only little-endian");
+        }
+
+        (System, Config, SchemeIdentifier) = (system, config, "tcp");
+        MaximumPayloadBytes = config.GetByteSize("maximum-frame-size", null)!.Value;
+        _connectTimeout = config.GetTimeSpan("connection-timeout");
+        _options = (config.GetBoolean("tcp-nodelay", true), config.GetBoolean("tcp-keepalive", true),
+            config.GetByteSize("send-buffer-size", null), config.GetByteSize("receive-buffer-size", null));
         _log = Logging.GetLogger(system, typeof(EventLoopTransport));
         _loop = EventLoopDispatcher.LoopOf(system);
     }
 
     public override async Task<(Address, TaskCompletionSource<IAssociationEventListener>)> Listen()
     {
-        var endpoint = await _settings.ListenAddressAsync().ConfigureAwait(false);
-        var server = _settings.NewListener(endpoint.AddressFamily);
+        var host = HostSetting("hostname");
+        var address = host is null ? IPAddress.Any : await ResolveAsync(host).ConfigureAwait(false);
+        var endpoint = new IPEndPoint(address, Config.GetInt("port", 2552));
+        var reuse = Config.GetString("tcp-reuse-addr", "off-for-windows") is "on" or "true" or "yes" or "off-for-windows";
+        var server = new Socket(endpoint.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
+        server.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.ReuseAddress, reuse);
         try
         {
             server.Bind(endpoint);
-            server.Listen(_settings.Backlog);
+            server.Listen(Config.GetInt("backlog", 4096));
         }
         catch (SocketException cause)
         {
@@ -51,7 +66,8 @@ internal sealed class EventLoopTransport : Transport
         }
 
         _server = server;
-        _address = _settings.PublicAddress(System.Name, (IPEndPoint)server.LocalEndPoint!);
+        var port = Config.GetInt("public-port") is > 0 and var publicPort ? publicPort : ((IPEndPoint)server.LocalEndPoint!).Port;
+        _address = AddressOf(HostSetting("public-hostname") ?? host ?? address.ToString(), port);
         _ = AcceptAsync(server);
         return (_address, _listener);
     }
@@ -63,8 +79,9 @@ internal sealed class EventLoopTransport : Transport
         Socket? socket = null;
         try
         {
-            var host = await _settings.ResolveAsync(remoteAddress.Host).ConfigureAwait(false);
-            socket = _settings.NewSocket(host.AddressFamily);
+            var host = await ResolveAsync(remoteAddress.Host).ConfigureAwait(false);
+            socket = new Socket(host.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
+            Configure(socket);
             await ConnectAsync(socket, new IPEndPoint(host, remoteAddress.Port!.Value)).ConfigureAwait(false);
         }
         catch (Exception cause) when (cause is SocketException or TimeoutException or ObjectDisposedException)
@@ -88,20 +105,14 @@ internal sealed class EventLoopTransport : Transport
         }
 
         _server?.Dispose();
-        foreach (var connection in open)
-        {
-            connection.Disassociate("the transport is shut down", _log);
-        }
-
+        Array.ForEach(open, connection => connection.Disassociate("the transport is shut down", _log));
         return Task.FromResult(true);
     }
 
-    /// <summary>
-    /// Connects synchronously. One async call would register the socket with .NET's epoll, which every message then wakes.
-    /// </summary>
+    /// <summary>Connects synchronously. An async call would add the socket to .NET's epoll, which every message would wake.</summary>
     private Task ConnectAsync(Socket socket, IPEndPoint endpoint) => Task.Factory
         .StartNew(() => socket.Connect(endpoint), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default)
-        .WaitAsync(_settings.ConnectTimeout);
+        .WaitAsync(_connectTimeout);
 
     private async Task AcceptAsync(Socket server)
     {
@@ -112,9 +123,9 @@ internal sealed class EventLoopTransport : Transport
             try
             {
                 socket = await server.AcceptAsync().ConfigureAwait(false);
-                _settings.Configured(socket);
-                var remote = TcpSettings.AddressOf(System.Name, (IPEndPoint)socket.RemoteEndPoint!);
-                if (Connected(socket, remote) is { } connection)
+                Configure(socket);
+                var remote = (IPEndPoint)socket.RemoteEndPoint!;
+                if (Connected(socket, AddressOf(remote.Address.ToString(), remote.Port)) is { } connection)
                 {
                     listener.Notify(new InboundAssociation(connection));
                 }
@@ -144,7 +155,7 @@ internal sealed class EventLoopTransport : Transport
                 return null;
             }
 
-            var connection = new TcpConnection(socket, _loop, _settings.MaxFrameBytes, (_address!, remote), _log, Forget);
+            var connection = new TcpConnection(socket, _loop, (int)MaximumPayloadBytes, (_address!, remote), _log, Forget);
             _connections.Add(connection);
             return connection;
         }
@@ -157,4 +168,32 @@ internal sealed class EventLoopTransport : Transport
             _connections.Remove(connection);
         }
     }
+
+    private async Task<IPAddress> ResolveAsync(string host)
+    {
+        if (IPAddress.TryParse(host, out var address))
+        {
+            return address;
+        }
+
+        var family = Config.GetBoolean("dns-use-ipv6") ? AddressFamily.InterNetworkV6 : AddressFamily.InterNetwork;
+        var found = await Dns.GetHostAddressesAsync(host, family).ConfigureAwait(false);
+        return found.Length > 0 ? found[0] : throw new SocketException((int)SocketError.HostNotFound);
+    }
+
+    private void Configure(Socket socket)
+    {
+        socket.NoDelay = _options.NoDelay;
+        socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, _options.KeepAlive);
+        socket.SendBufferSize = (int?)_options.SendBuffer ?? socket.SendBufferSize;
+        socket.ReceiveBufferSize = (int?)_options.ReceiveBuffer ?? socket.ReceiveBufferSize;
+    }
+
+    private string? HostSetting(string key) => Config.GetString(key) is var host && string.IsNullOrWhiteSpace(host) ? null : host;
+
+    private Address AddressOf(string host, int port) =>
+        new("tcp", System.Name, host.Contains(':') && !host.StartsWith('[') ? $"[{host}]" : host, port);
+
+    private static ConfigurationException Refused(string key, string value, string why) =>
+        new($"{Section}.{key} = {value}: {why}. Leave {Section}.transport-class at its default.");
 }

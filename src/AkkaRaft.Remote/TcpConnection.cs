@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Buffers.Binary;
 using System.ComponentModel;
 using System.Net.Sockets;
@@ -15,11 +16,12 @@ internal sealed class TcpConnection : AssociationHandle
     private enum SendState
     {
         Idle,
-
         FlushDue,
-
         AwaitsRoom,
     }
+
+    /// <summary>Each frame starts with its length, in little-endian order.</summary>
+    private const int LengthBytes = sizeof(int);
 
     /// <summary>In bytes. A larger frame is accepted only if the buffer is empty.</summary>
     private const int MaxUnsent = 16 * 1024 * 1024;
@@ -31,7 +33,8 @@ internal sealed class TcpConnection : AssociationHandle
     private readonly EventLoop _loop;
     private readonly ILoggingAdapter _log;
     private readonly Action<TcpConnection> _onClosed;
-    private readonly FrameReader _frames;
+    private readonly int _maxFrameBytes;
+    private readonly ByteQueue _incomplete = new();
     private readonly ByteQueue _unsent = new();
     private readonly Lock _sending = new();
     private SendState _state;
@@ -43,12 +46,7 @@ internal sealed class TcpConnection : AssociationHandle
         Action<TcpConnection> onClosed)
         : base(addresses.Local, addresses.Remote)
     {
-        _socket = socket;
-        _loop = loop;
-        _frames = new FrameReader(maxFrameBytes, frame => _listener!.Notify(new InboundPayload(frame)));
-        _log = log;
-        _onClosed = onClosed;
-        Descriptor = socket.Handle;
+        (_socket, _loop, _maxFrameBytes, _log, _onClosed) = (socket, loop, maxFrameBytes, log, onClosed);
         ReadHandlerSource.Task.ContinueWith(
             listener => OnLoop(() => Start(listener.Result)),
             CancellationToken.None,
@@ -59,7 +57,7 @@ internal sealed class TcpConnection : AssociationHandle
     /// <summary>0 until the loop watches this connection.</summary>
     public int Number { get; set; }
 
-    public nint Descriptor { get; }
+    public nint Descriptor => _socket.Handle;
 
     public override bool Write(ByteString payload)
     {
@@ -70,9 +68,9 @@ internal sealed class TcpConnection : AssociationHandle
                 return false;
             }
 
-            var frame = _unsent.Append(FrameReader.LengthBytes + payload.Length);
+            var frame = _unsent.Append(LengthBytes + payload.Length);
             BinaryPrimitives.WriteInt32LittleEndian(frame, payload.Length);
-            payload.Span.CopyTo(frame[FrameReader.LengthBytes..]);
+            payload.Span.CopyTo(frame[LengthBytes..]);
             if (_state != SendState.Idle)
             {
                 return true;
@@ -123,15 +121,9 @@ internal sealed class TcpConnection : AssociationHandle
                 return;
             }
 
-            while (_unsent.Count > 0)
+            // A full or broken socket sends nothing. Read() detects the latter.
+            while (_unsent.Count > 0 && _socket.Send(_unsent.Bytes, SocketFlags.None, out _) is > 0 and var sent)
             {
-                var sent = _socket.Send(_unsent.Bytes, SocketFlags.None, out var error);
-                if (error != SocketError.Success)
-                {
-                    // The socket is full or broken. Read() detects the latter.
-                    break;
-                }
-
                 _unsent.Discard(sent);
             }
 
@@ -154,7 +146,7 @@ internal sealed class TcpConnection : AssociationHandle
             }
 
             _isClosed = true;
-            _unsent.Clear();
+            _unsent.Discard(_unsent.Count);
         }
 
         if (Number != 0)
@@ -163,7 +155,7 @@ internal sealed class TcpConnection : AssociationHandle
         }
 
         _socket.Dispose();
-        _frames.Clear();
+        _incomplete.Discard(_incomplete.Count);
         _onClosed(this);
     }
 
@@ -222,12 +214,35 @@ internal sealed class TcpConnection : AssociationHandle
 
     private void OnBytes(ReadOnlySpan<byte> bytes)
     {
-        if (_frames.Feed(bytes) is not { } tooLong)
+        if (_incomplete.Count > 0)
         {
-            return;
+            bytes.CopyTo(_incomplete.Append(bytes.Length));
+            var left = DeliverFrames(_incomplete.Bytes).Length;
+            _incomplete.Discard(_incomplete.Count - left);
+        }
+        else if (DeliverFrames(bytes) is { IsEmpty: false } rest)
+        {
+            rest.CopyTo(_incomplete.Append(rest.Length));
+        }
+    }
+
+    /// <summary>Returns the bytes after the last complete frame.</summary>
+    private ReadOnlySpan<byte> DeliverFrames(ReadOnlySpan<byte> bytes)
+    {
+        uint length;
+        while (BinaryPrimitives.TryReadUInt32LittleEndian(bytes, out length)
+            && length <= _maxFrameBytes && length <= bytes.Length - LengthBytes)
+        {
+            _listener!.Notify(new InboundPayload(ByteString.CopyFrom(bytes.Slice(LengthBytes, (int)length))));
+            bytes = bytes[(LengthBytes + (int)length)..];
         }
 
-        if ((tooLong & 0xFFFF) == TlsHandshake)
+        if (length <= _maxFrameBytes)
+        {
+            return bytes;
+        }
+
+        if ((length & 0xFFFF) == TlsHandshake)
         {
             _log.Info("{0} speaks TLS, which is off here (akka.remote.dot-netty.tcp.enable-ssl). The connection is closed.", RemoteAddress);
         }
@@ -235,16 +250,63 @@ internal sealed class TcpConnection : AssociationHandle
         {
             _log.Error(
                 "{0} sent a frame of {1} bytes, more than akka.remote.dot-netty.tcp.maximum-frame-size. The connection is closed.",
-                RemoteAddress,
-                tooLong);
+                RemoteAddress, length);
         }
 
         End(DisassociateInfo.Unknown);
+        return [];
     }
 
     private void End(DisassociateInfo why)
     {
         Close();
         _listener!.Notify(new Disassociated(why));
+    }
+}
+
+/// <summary>A byte queue that returns its array to the pool whenever it is empty.</summary>
+internal sealed class ByteQueue
+{
+    private const int SmallestArray = 16 * 1024;
+
+    private byte[] _array = [];
+    private int _start;
+    private int _end;
+
+    public int Count => _end - _start;
+
+    /// <summary>Valid until the next change.</summary>
+    public Span<byte> Bytes => _array.AsSpan(_start, Count);
+
+    public Span<byte> Append(int count)
+    {
+        if (_array.Length - _end < count)
+        {
+            var needed = Math.Max(SmallestArray, Count + Math.Max(count, Count));
+            MoveTo(needed <= _array.Length ? _array : ArrayPool<byte>.Shared.Rent(needed));
+        }
+
+        _end += count;
+        return _array.AsSpan(_end - count, count);
+    }
+
+    public void Discard(int count)
+    {
+        _start += count;
+        if (Count == 0)
+        {
+            MoveTo([]);
+        }
+    }
+
+    private void MoveTo(byte[] target)
+    {
+        Bytes.CopyTo(target);
+        if (target != _array && _array.Length > 0)
+        {
+            ArrayPool<byte>.Shared.Return(_array);
+        }
+
+        (_array, _start, _end) = (target, 0, Count);
     }
 }

@@ -94,6 +94,26 @@ public sealed class DeadlineSchedulerSpec : IDisposable
         await system.Terminate().WaitAsync(Patience);
     }
 
+    [Fact]
+    public void Cancelled_timers_are_released_before_they_are_due()
+    {
+        Timers.ScheduleOnce(TimeSpan.FromHours(1), () => _ran.Add("live"));
+        var messages = Enumerable.Range(0, 10_000).Select(_ => ScheduleAndCancel()).ToList();
+
+        GC.Collect();
+
+        Assert.InRange(messages.Count(message => message.IsAlive), 0, 100);
+        _scheduler.Dispose();
+        Assert.Equal("live", Next());
+    }
+
+    private WeakReference ScheduleAndCancel()
+    {
+        var message = new object();
+        _scheduler.ScheduleTellOnceCancelable(TimeSpan.FromHours(2), ActorRefs.Nobody, message, ActorRefs.NoSender).Cancel();
+        return new WeakReference(message);
+    }
+
     private string Next() => _ran.TryTake(out var ran, Patience) ? ran : throw new TimeoutException("No timer came.");
 
     private List<string> RestUpTo(string last)
