@@ -1,34 +1,42 @@
+using System.Diagnostics;
+
 namespace AkkaRaft.Snapshots;
 
-/// <summary>Serves one backup at a time. Backup requests are queries, so they have the same consistency guarantees.</summary>
+/// <summary>Serves backups. Backup requests are queries, so they have the same consistency guarantees.</summary>
 internal sealed class BackupService(RaftSettings settings, ReplicatedState state, Action written)
 {
-    private BackupFile? _backup;
+    /// <summary>Each backup is a full copy of the state on disk.</summary>
+    public const int MaxBackups = 4;
+
+    /// <summary>After this long without a request, the client has probably gone, and the next backup deletes its file.</summary>
+    private static readonly TimeSpan AbandonedAfter = TimeSpan.FromMinutes(1);
+
+    private readonly Dictionary<long, BackupFile> _backups = [];
 
     private int MaxPartBytes => settings.MaxAnswerBytes - 128;
 
     public object? Answer(BackupQuery query)
     {
+        var backup = _backups.GetValueOrDefault(query.Token);
+        backup?.Idle.Restart();
         switch (query)
         {
-            case TakeBackup when _backup?.Token == query.Token:
-                return (object?)_backup.Taken ?? BlockingQuery.Instance;
             case TakeBackup:
-                Begin(query.Token);
-                return BlockingQuery.Instance;
-            case ReadBackup read when _backup?.Token == query.Token:
-                return _backup.Read(Math.Max(0, read.Offset), Math.Clamp(read.Length, 0, MaxPartBytes));
+                backup ??= Begin(query.Token);
+                return backup.Taken.IsCompleted ? backup.Taken.Result : BlockingQuery.Instance;
+            case ReadBackup read when backup is not null:
+                return backup.Read(Math.Max(0, read.Offset), Math.Clamp(read.Length, 0, MaxPartBytes));
             case DropBackup:
-                Drop(query.Token);
+                Drop(each => each == backup);
                 return null;
             default:
-                throw new InvalidOperationException("this server has no such backup: it restarted, or another backup was requested");
+                throw new InvalidOperationException("this server has no such backup: it restarted, or the download paused for too long");
         }
     }
 
-    public void Stop() => _backup?.Dispose();
+    public void Stop() => Drop(_ => true);
 
-    private void Begin(long token)
+    private BackupFile Begin(long token)
     {
         if (!state.HasSnapshots)
         {
@@ -40,18 +48,71 @@ internal sealed class BackupService(RaftSettings settings, ReplicatedState state
             throw new NotSupportedException("akka-raft.snapshot-directory is not set; backups are written there first");
         }
 
-        _backup?.Dispose();
-        _backup = null;
-        _backup = BackupFile.Begin(Path.GetFullPath(settings.SnapshotDirectory), token, state.Capture(), written);
+        Drop(each => each.Taken.IsFaulted || (each.Taken.IsCompleted && each.Idle.Elapsed > AbandonedAfter));
+        if (_backups.Count >= MaxBackups)
+        {
+            throw new InvalidOperationException($"this server is already serving {MaxBackups} backups; try again in a minute");
+        }
+
+        var path = Path.Combine(Path.GetFullPath(settings.SnapshotDirectory), $"backup-{token:x16}.part");
+        var backup = new BackupFile(path, state.Capture());
+        backup.Taken.ContinueWith(_ => written(), TaskScheduler.Default);
+        return _backups[token] = backup;
     }
 
-    private void Drop(long token)
+    private void Drop(Func<BackupFile, bool> matches)
     {
-        if (_backup?.Token == token)
+        foreach (var (token, backup) in _backups.Where(pair => matches(pair.Value)).ToList())
         {
-            _backup.Dispose();
-            _backup = null;
+            _backups.Remove(token);
+            backup.Dispose();
         }
+    }
+}
+
+/// <summary>A temporary file in the snapshot folder. It is deleted after the download, once it is abandoned, or at startup.</summary>
+internal sealed class BackupFile : IDisposable
+{
+    private readonly string _path;
+    private readonly StopSignal _stopped = new();
+    private FileStream? _file;
+
+    public BackupFile(string path, WriteSnapshot content)
+    {
+        _path = path;
+        Taken = Task.Factory.StartNew(() => Write(content), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+    }
+
+    public Task<BackupTaken> Taken { get; }
+
+    public Stopwatch Idle { get; } = Stopwatch.StartNew();
+
+    public BackupPart Read(long offset, int length)
+    {
+        _file ??= SnapshotFolder.OpenToRead(_path);
+        _file.Position = offset;
+        var data = new byte[Math.Min(length, Math.Max(0, _file.Length - offset))];
+        _file.ReadExactly(data);
+        return new BackupPart(data);
+    }
+
+    public void Dispose()
+    {
+        _stopped.Stop();
+        ((IAsyncResult)Taken).AsyncWaitHandle.WaitOne();
+        _file?.Dispose();
+        File.Delete(_path);
+    }
+
+    private BackupTaken Write(WriteSnapshot content)
+    {
+        using var capture = content.Capture;
+        using var file = new DurableFile(Path.ChangeExtension(_path, ".unfinished"));
+        using var stoppable = new StoppableStream(file, _stopped);
+        SnapshotFileWriter.Write(stoppable, content.Header, content.Sessions, capture.WriteTo);
+        var taken = new BackupTaken(content.Header.LastIncludedIndex, content.Header.LastIncludedTerm, file.SizeBytes, file.Checksum());
+        file.Keep(_path);
+        return taken;
     }
 }
 

@@ -1,4 +1,7 @@
+using System.ComponentModel;
+using System.Runtime.InteropServices;
 using System.Security.Cryptography;
+using Microsoft.Win32.SafeHandles;
 
 namespace AkkaRaft.Snapshots;
 
@@ -21,13 +24,7 @@ internal sealed class DurableFile : ForwardStream
         _file = new FileStream(temporaryPath, FileMode.Create, FileAccess.Write, FileShare.Read, bufferSize: 0);
     }
 
-    public override bool CanRead => false;
-
-    public override bool CanWrite => true;
-
     public long SizeBytes { get; private set; }
-
-    public override int Read(Span<byte> buffer) => throw new NotSupportedException();
 
     public override void Write(ReadOnlySpan<byte> buffer)
     {
@@ -77,4 +74,37 @@ internal sealed class DurableFile : ForwardStream
 
         base.Dispose(disposing);
     }
+}
+
+/// <summary>Syncs a directory so that a rename survives a power loss. Windows does not need this.</summary>
+internal static class DirectorySync
+{
+    private const int ReadOnly = 0;
+
+    public static void Flush(string directory)
+    {
+        if (OperatingSystem.IsWindows())
+        {
+            return;
+        }
+
+        var descriptor = Open(directory, ReadOnly);
+        using var handle = descriptor >= 0 ? new SafeFileHandle(descriptor, ownsHandle: true) : throw Failed("opened", directory);
+        if (Sync(descriptor) != 0)
+        {
+            throw Failed("flushed", directory);
+        }
+    }
+
+    private static IOException Failed(string what, string directory)
+    {
+        var error = new Win32Exception(Marshal.GetLastPInvokeError());
+        return new IOException($"The directory {directory} cannot be {what}: {error.Message}", error);
+    }
+
+    [DllImport("libc", EntryPoint = "open", SetLastError = true)]
+    private static extern int Open([MarshalAs(UnmanagedType.LPUTF8Str)] string path, int flags);
+
+    [DllImport("libc", EntryPoint = "fsync", SetLastError = true)]
+    private static extern int Sync(int descriptor);
 }

@@ -1,7 +1,12 @@
 namespace AkkaRaft.Snapshots;
 
+/// <summary>A stream that cannot seek. It is for writing unless a subclass overrides <see cref="CanRead"/>.</summary>
 internal abstract class ForwardStream : Stream
 {
+    public override bool CanRead => false;
+
+    public override bool CanWrite => !CanRead;
+
     public override bool CanSeek => false;
 
     public override long Length => throw new NotSupportedException();
@@ -12,9 +17,9 @@ internal abstract class ForwardStream : Stream
         set => throw new NotSupportedException();
     }
 
-    public abstract override int Read(Span<byte> buffer);
+    public override int Read(Span<byte> buffer) => throw new NotSupportedException();
 
-    public abstract override void Write(ReadOnlySpan<byte> buffer);
+    public override void Write(ReadOnlySpan<byte> buffer) => throw new NotSupportedException();
 
     public override int ReadByte()
     {

@@ -3,40 +3,39 @@ using Akka.Actor;
 namespace AkkaRaft.Snapshots;
 
 /// <summary>Connects the core to the actors that capture, write and read snapshots.</summary>
-internal sealed class SnapshotCoordinator(
-    ServerCore server, PeerTransport peers, IActorRef stateMachine, IActorRef? store, SnapshotInWriting inWriting)
+internal sealed class SnapshotCoordinator(ServerCore server, PeerTransport peers, IActorRef stateMachine)
 {
+    private volatile DurableFile? _writing;
     private long _failedChunks;
 
     /// <summary>The number of unanswered requests.</summary>
     public int Work { get; private set; }
 
-    public IActorRef? StoreActor => store;
+    public IActorRef? StoreActor { get; private set; }
 
-    public bool TakesSnapshots => store is not null;
+    public bool TakesSnapshots => StoreActor is not null;
 
-    public long? WrittenBytes => inWriting.WrittenBytes;
+    public long? WrittenBytes => _writing?.SizeBytes;
 
     public static SnapshotCoordinator Start(
         IActorContext context, RaftSettings settings, ServerCore server, PeerTransport peers, IActorRef stateMachine)
     {
-        var inWriting = new SnapshotInWriting();
-        var store = settings.SnapshotDirectory.Length > 0
-            ? context.ActorOf(SnapshotStoreActor.PropsOf(settings, inWriting), "snapshots")
-            : null;
-        return new SnapshotCoordinator(server, peers, stateMachine, store, inWriting);
+        var snapshots = new SnapshotCoordinator(server, peers, stateMachine);
+        var props = SnapshotStoreActor.PropsOf(settings, file => snapshots._writing = file);
+        snapshots.StoreActor = settings.SnapshotDirectory.Length > 0 ? context.ActorOf(props, "snapshots") : null;
+        return snapshots;
     }
 
-    public void Capture(TakeSnapshot take) => Ask(stateMachine, new CaptureState(take.AtLeast, store!));
+    public void Capture(TakeSnapshot take) => Ask(stateMachine, new CaptureState(take.AtLeast, StoreActor!));
 
-    public void ReadChunk(SendSnapshotChunk chunk) => Ask(store!, new ReadChunk(chunk));
+    public void ReadChunk(SendSnapshotChunk chunk) => Ask(StoreActor!, chunk);
 
     public void Store(StoreSnapshotChunk chunk)
     {
-        if (store is not null)
+        if (StoreActor is not null)
         {
             server.Diagnostics.SnapshotPartReceived(chunk.Snapshot, server.Now);
-            Ask(store, new StoreChunk(chunk));
+            Ask(StoreActor, chunk);
         }
         else
         {
@@ -46,9 +45,9 @@ internal sealed class SnapshotCoordinator(
 
     public void Free(Compact compact)
     {
-        if (store is not null)
+        if (StoreActor is not null)
         {
-            Ask(store, new DeleteUnneeded(compact.Keep));
+            Ask(StoreActor, compact);
         }
     }
 
@@ -70,7 +69,8 @@ internal sealed class SnapshotCoordinator(
                 server.Log.CannotSnapshot(server.CurrentTerm);
                 break;
             case ChunkRead read:
-                SendChunk(read);
+                var (to, snapshot, offset, _, term, round) = read.Chunk;
+                peers.Send(new InstallSnapshot(server.Id, to, term, snapshot, offset, read.Data, round));
                 break;
             case ChunkNotRead unread:
                 CountFailedChunk($"cannot send a chunk of a {unread.Chunk.Snapshot}: {unread.Why}");
@@ -94,16 +94,9 @@ internal sealed class SnapshotCoordinator(
         }
     }
 
-    private void SendChunk(ChunkRead read)
-    {
-        var (to, snapshot, offset, _, term, round) = read.Chunk;
-        peers.Send(new InstallSnapshot(server.Id, to, term, snapshot, offset, read.Data, round));
-    }
-
     private void CountFailedChunk(string why)
     {
-        _failedChunks++;
-        if (long.IsPow2(_failedChunks))
+        if (long.IsPow2(++_failedChunks))
         {
             server.Log.ChunkFailed(server.CurrentTerm, why, _failedChunks);
         }

@@ -1,4 +1,6 @@
+using System.Buffers.Binary;
 using Google.Protobuf;
+using static AkkaRaft.Snapshots.SnapshotLayout;
 
 namespace AkkaRaft.Snapshots;
 
@@ -8,13 +10,41 @@ internal sealed record SnapshotHeader(
     public int Rules { get; init; } = 1;
 }
 
-internal static class SnapshotFileWriter
+/// <summary>These values are stored on disk.</summary>
+internal enum SnapshotBlock : byte
 {
+    Header = 1,
+    Sessions = 2,
+    State = 3,
+    End = 4,
+}
+
+/// <summary>See <c>snapshot.proto</c> for the file format.</summary>
+internal static class SnapshotLayout
+{
+    public const int FormatVersion = 1;
+    public const int MaxContentBytes = 64 * 1024;
+    public const int BlockHeadBytes = 1 + sizeof(int);
+    public const int ChecksumBytes = sizeof(uint);
+    public const int FileHeadBytes = 8 + sizeof(int);
+
+    public static ReadOnlySpan<byte> Magic => "AKRFSNAP"u8;
+}
+
+/// <summary>As a stream, it cuts the current section into checksummed blocks.</summary>
+internal sealed class SnapshotFileWriter(Stream file) : ForwardStream
+{
+    private readonly byte[] _block = new byte[BlockHeadBytes + MaxContentBytes + ChecksumBytes];
+    private SnapshotBlock _kind;
+    private long _blocks;
+
     public static void Write(Stream target, SnapshotHeader header, SessionsCapture<Answer> sessions, Action<Stream> writeState)
     {
-        var blocks = new SnapshotBlockWriter(target);
-        blocks.WriteFileHead();
-        blocks.Write(SnapshotBlock.Header, new Wire.Proto.SnapshotHeader
+        Span<byte> number = stackalloc byte[sizeof(long)];
+        BinaryPrimitives.WriteInt32LittleEndian(number, FormatVersion);
+        target.Write([.. Magic, .. number[..sizeof(int)]]);
+        using var writer = new SnapshotFileWriter(target);
+        writer.WriteBlock(SnapshotBlock.Header, new Wire.Proto.SnapshotHeader
         {
             ClusterId = header.ClusterId,
             LastIncludedIndex = header.LastIncludedIndex.Value,
@@ -23,35 +53,100 @@ internal static class SnapshotFileWriter
             ReplicatedTime = sessions.ReplicatedTime.Ticks,
             Rules = header.Rules,
         }.ToByteArray());
-        using (var section = blocks.Section(SnapshotBlock.Sessions))
-        {
-            SessionsSection.Write(sessions, section);
-        }
+        writer.WriteSection(SnapshotBlock.Sessions, section => WriteSessions(sessions, section));
+        writer.WriteSection(SnapshotBlock.State, writeState);
+        BinaryPrimitives.WriteInt64LittleEndian(number, writer._blocks);
+        writer.WriteBlock(SnapshotBlock.End, number);
+    }
 
-        using (var section = blocks.Section(SnapshotBlock.State))
+    public override void Write(ReadOnlySpan<byte> buffer)
+    {
+        for (int length; !buffer.IsEmpty; buffer = buffer[length..])
         {
-            writeState(section);
+            length = Math.Min(buffer.Length, MaxContentBytes);
+            WriteBlock(_kind, buffer[..length]);
         }
+    }
 
-        blocks.WriteEnd();
+    private void WriteSection(SnapshotBlock kind, Action<Stream> write)
+    {
+        _kind = kind;
+        using var section = new BufferedStream(this, MaxContentBytes);
+        write(section);
+    }
+
+    private void WriteBlock(SnapshotBlock kind, ReadOnlySpan<byte> content)
+    {
+        var end = BlockHeadBytes + content.Length;
+        _block[0] = (byte)kind;
+        BinaryPrimitives.WriteInt32LittleEndian(_block.AsSpan(1), content.Length);
+        content.CopyTo(_block.AsSpan(BlockHeadBytes));
+        BinaryPrimitives.WriteUInt32LittleEndian(_block.AsSpan(end), Crc32C.Of(_block.AsSpan(0, end)));
+        file.Write(_block.AsSpan(0, end + ChecksumBytes));
+        _blocks++;
+    }
+
+    /// <summary>Writes each session followed by its answers. Answers are separate messages, because there can be many.</summary>
+    private static void WriteSessions(SessionsCapture<Answer> capture, Stream target)
+    {
+        using var output = new CodedOutputStream(target, leaveOpen: true);
+        foreach (var session in capture.Sessions)
+        {
+            var head = new Wire.Proto.SnapshotSession
+            {
+                Id = session.Id.Value,
+                Timeout = session.Timeout.Ticks,
+                Acknowledged = session.Acknowledged,
+                Answers = session.Answers.Count,
+            };
+            if (session.IdleSince is { } idleSince)
+            {
+                head.IdleSince = idleSince.Ticks;
+            }
+
+            output.WriteMessage(head);
+            foreach (var (sequence, answer) in session.Answers.OrderBy(pair => pair.Key))
+            {
+                output.WriteMessage(new Wire.Proto.SnapshotAnswer { Sequence = sequence, Answer = AnswerSchema.WriteAnswer(answer) });
+            }
+        }
     }
 }
 
-internal sealed class SnapshotFileReader
+/// <summary>As a stream, it returns the verified content of the current section. Disposing of it has no effect.</summary>
+internal sealed class SnapshotFileReader : ForwardStream
 {
-    private readonly SnapshotBlockReader _blocks;
+    private readonly byte[] _block = new byte[BlockHeadBytes + MaxContentBytes + ChecksumBytes];
+    private readonly Stream _file;
+    private SnapshotBlock _section = SnapshotBlock.Sessions;
+    private ReadOnlyMemory<byte> _unread;
+    private long _blocks;
 
     public SnapshotFileReader(Stream source)
     {
-        _blocks = new SnapshotBlockReader(source);
-        _blocks.ReadFileHead();
-        _blocks.Read();
-        if (_blocks.Kind != SnapshotBlock.Header)
+        _file = source;
+        Span<byte> head = stackalloc byte[FileHeadBytes];
+        Fill(head);
+        if (!head.StartsWith(Magic))
         {
-            throw new InvalidDataException($"The snapshot begins with a block of kind {_blocks.Kind} instead of its header.");
+            throw new InvalidDataException("The file is not an AkkaRaft snapshot.");
         }
 
-        var header = Wire.Proto.SnapshotHeader.Parser.ParseFrom(_blocks.Content);
+        var version = BinaryPrimitives.ReadInt32LittleEndian(head[Magic.Length..]);
+        if (version is < 1 or > FormatVersion)
+        {
+            throw new InvalidDataException(
+                $"The snapshot is in format {version}, but this version of AkkaRaft reads up to {FormatVersion}: "
+                + "it was written by a newer one.");
+        }
+
+        ReadBlock();
+        if (Kind != SnapshotBlock.Header)
+        {
+            throw new InvalidDataException($"The snapshot begins with a block of kind {Kind} instead of its header.");
+        }
+
+        var header = Wire.Proto.SnapshotHeader.Parser.ParseFrom(_unread.Span);
         Header = new SnapshotHeader(
             header.ClusterId,
             Checked.Index(header.LastIncludedIndex),
@@ -60,23 +155,108 @@ internal sealed class SnapshotFileReader
         {
             Rules = Math.Max(1, header.Rules),
         };
-        _blocks.Read();
-        using var section = _blocks.Section(SnapshotBlock.Sessions);
-        Sessions = SessionsSection.Read(section, Checked.Time(header.ReplicatedTime));
+        ReadBlock();
+        Sessions = new SessionsCapture<Answer>(Checked.Time(header.ReplicatedTime), ReadSessions().ToList());
     }
 
     public SnapshotHeader Header { get; }
 
     public SessionsCapture<Answer> Sessions { get; }
 
+    public override bool CanRead => true;
+
+    private SnapshotBlock Kind => (SnapshotBlock)_block[0];
+
     public void ReadState(Action<Stream> read)
     {
-        using var section = _blocks.Section(SnapshotBlock.State);
-        read(section);
+        _section = SnapshotBlock.State;
+        read(this);
 
-        // The callback may have closed the stream or left bytes unread. Verify those too.
-        using var rest = _blocks.Section(SnapshotBlock.State);
-        rest.CopyTo(Stream.Null);
-        _blocks.ExpectEnd();
+        // The callback may have left bytes unread. Verify those too.
+        CopyTo(Stream.Null);
+        if (Kind != SnapshotBlock.End || _unread.Length != sizeof(long)
+            || BinaryPrimitives.ReadInt64LittleEndian(_unread.Span) != _blocks - 1 || _file.ReadByte() >= 0)
+        {
+            throw new InvalidDataException($"The snapshot does not end correctly after {_blocks} blocks.");
+        }
+    }
+
+    public override int Read(Span<byte> buffer)
+    {
+        var length = SectionContinues() ? Math.Min(buffer.Length, _unread.Length) : 0;
+        _unread.Span[..length].CopyTo(buffer);
+        _unread = _unread[length..];
+        return length;
+    }
+
+    private bool SectionContinues()
+    {
+        while (Kind == _section && _unread.IsEmpty)
+        {
+            ReadBlock();
+        }
+
+        return Kind == _section;
+    }
+
+    private void ReadBlock()
+    {
+        Fill(_block.AsSpan(0, BlockHeadBytes));
+        var length = BinaryPrimitives.ReadInt32LittleEndian(_block.AsSpan(1));
+        if (length is < 0 or > MaxContentBytes)
+        {
+            throw new InvalidDataException($"Block {_blocks} of the snapshot is damaged: it claims {length} bytes.");
+        }
+
+        Fill(_block.AsSpan(BlockHeadBytes, length + ChecksumBytes));
+        var end = BlockHeadBytes + length;
+        if (BinaryPrimitives.ReadUInt32LittleEndian(_block.AsSpan(end)) != Crc32C.Of(_block.AsSpan(0, end)))
+        {
+            throw new InvalidDataException($"Block {_blocks} of the snapshot is damaged: its checksum does not match.");
+        }
+
+        _unread = _block.AsMemory(BlockHeadBytes, length);
+        _blocks++;
+    }
+
+    private void Fill(Span<byte> target)
+    {
+        if (_file.ReadAtLeast(target, target.Length, throwOnEndOfStream: false) < target.Length)
+        {
+            throw new InvalidDataException($"The snapshot is truncated after block {_blocks}.");
+        }
+    }
+
+    private IEnumerable<SessionCapture<Answer>> ReadSessions()
+    {
+        using var reader = new BinaryReader(this);
+        while (SectionContinues())
+        {
+            var session = Wire.Proto.SnapshotSession.Parser.ParseFrom(ReadMessage(reader));
+            var answers = new Dictionary<long, Answer>();
+            for (var left = Checked.Number(session.Answers); left > 0; left--)
+            {
+                var kept = Wire.Proto.SnapshotAnswer.Parser.ParseFrom(ReadMessage(reader));
+                answers.Add(Checked.Number(kept.Sequence), AnswerSchema.ReadAnswer(Checked.Present(kept.Answer)));
+            }
+
+            TimeSpan? idleSince = session.HasIdleSince ? Checked.Time(session.IdleSince) : null;
+            yield return new SessionCapture<Answer>(
+                Checked.Session(session.Id), Checked.Time(session.Timeout), idleSince, Checked.Number(session.Acknowledged), answers);
+        }
+    }
+
+    private byte[] ReadMessage(BinaryReader reader)
+    {
+        try
+        {
+            var bytes = new byte[Checked.Number(reader.Read7BitEncodedInt())];
+            ReadExactly(bytes);
+            return bytes;
+        }
+        catch (Exception cause) when (cause is EndOfStreamException or FormatException)
+        {
+            throw new InvalidDataException("The sessions in the snapshot are truncated.", cause);
+        }
     }
 }

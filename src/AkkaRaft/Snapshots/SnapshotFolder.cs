@@ -5,21 +5,12 @@ using Google.Protobuf;
 namespace AkkaRaft.Snapshots;
 
 /// <summary>Holds one file per snapshot, named after its content. A lock file keeps other servers out.</summary>
-internal sealed class SnapshotFolder : IDisposable
+internal sealed class SnapshotFolder(string directory, FileStream lockFile) : IDisposable
 {
     public const string Ending = ".snapshot";
     private const string UnfinishedEnding = ".unfinished";
     private const string ReceivedEnding = ".part";
     private const string LockName = "lock";
-
-    private readonly string _path;
-    private readonly FileStream _lock;
-
-    private SnapshotFolder(string path, FileStream lockFile)
-    {
-        _path = path;
-        _lock = lockFile;
-    }
 
     public static SnapshotFolder Open(string path)
     {
@@ -27,8 +18,8 @@ internal sealed class SnapshotFolder : IDisposable
         Directory.CreateDirectory(fullPath);
         try
         {
-            var lockFile = new FileStream(Path.Combine(fullPath, LockName), FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None);
-            return new SnapshotFolder(fullPath, lockFile);
+            var locked = new FileStream(Path.Combine(fullPath, LockName), FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None);
+            return new SnapshotFolder(fullPath, locked);
         }
         catch (IOException cause)
         {
@@ -39,12 +30,12 @@ internal sealed class SnapshotFolder : IDisposable
     public static string NameOf(SnapshotMetadata snapshot) =>
         $"{snapshot.LastIncludedIndex.Value:d19}-{snapshot.LastIncludedTerm}-{snapshot.Checksum[..8]}{Ending}";
 
-    public string PathOf(SnapshotMetadata snapshot) => Path.Combine(_path, NameOf(snapshot));
+    public string PathOf(SnapshotMetadata snapshot) => Path.Combine(directory, NameOf(snapshot));
 
-    public DurableFile BeginOwn(LogIndex index) => new(Path.Combine(_path, $"{index.Value:d19}{UnfinishedEnding}"));
+    public DurableFile BeginOwn(LogIndex index) => new(Path.Combine(directory, $"{index.Value:d19}{UnfinishedEnding}"));
 
     public DurableFile BeginReceived(SnapshotMetadata snapshot) =>
-        new(Path.Combine(_path, Path.ChangeExtension(NameOf(snapshot), ReceivedEnding)));
+        new(Path.Combine(directory, Path.ChangeExtension(NameOf(snapshot), ReceivedEnding)));
 
     public static FileStream OpenToRead(string path) =>
         new(path, FileMode.Open, FileAccess.Read, FileShare.Read | FileShare.Delete, bufferSize: 0);
@@ -52,8 +43,7 @@ internal sealed class SnapshotFolder : IDisposable
     /// <summary>Why unrecorded snapshots must not be deleted as leftovers of a crash, or null if they can be.</summary>
     public string? WhyForeign(string clusterId, IReadOnlyList<SnapshotMetadata> known, bool journalIsEmpty)
     {
-        var names = known.Select(NameOf).ToHashSet();
-        foreach (var file in Directory.EnumerateFiles(_path, $"*{Ending}").Where(file => !names.Contains(Path.GetFileName(file))))
+        foreach (var file in FilesExcept(known, Ending))
         {
             if (journalIsEmpty)
             {
@@ -71,33 +61,14 @@ internal sealed class SnapshotFolder : IDisposable
         return null;
     }
 
-    public void DeleteOrphans(IReadOnlyList<SnapshotMetadata> known)
-    {
-        var names = known.Select(NameOf).ToHashSet();
-        foreach (var file in Directory.EnumerateFiles(_path).Where(file => MayBeOrphan(file) && !names.Contains(Path.GetFileName(file))))
-        {
-            Delete(file);
-        }
-    }
+    public void DeleteOrphans(IReadOnlyList<SnapshotMetadata> known) =>
+        FilesExcept(known, Ending, UnfinishedEnding, ReceivedEnding).ForEach(Delete);
 
     /// <summary>Also keeps snapshots at or after the newest needed index, because the server may not have recorded them yet.</summary>
     public void DeleteAllBut(IReadOnlyList<SnapshotMetadata> needed)
     {
-        if (needed.Count == 0)
-        {
-            return;
-        }
-
-        var names = needed.Select(NameOf).ToHashSet();
-        var newest = needed.Max(snapshot => snapshot.LastIncludedIndex.Value).ToString("d19");
-        foreach (var file in Directory.EnumerateFiles(_path, $"*{Ending}"))
-        {
-            var name = Path.GetFileName(file);
-            if (!names.Contains(name) && string.CompareOrdinal(name, newest) < 0)
-            {
-                Delete(file);
-            }
-        }
+        var newest = needed.Select(snapshot => snapshot.LastIncludedIndex.Value).DefaultIfEmpty().Max().ToString("d19");
+        FilesExcept(needed, Ending).FindAll(file => string.CompareOrdinal(Path.GetFileName(file), newest) < 0).ForEach(Delete);
     }
 
     public string? WhatIsWrongWith(SnapshotMetadata snapshot)
@@ -124,7 +95,7 @@ internal sealed class SnapshotFolder : IDisposable
         }
     }
 
-    public void Dispose() => _lock.Dispose();
+    public void Dispose() => lockFile.Dispose();
 
     private static string? ClusterOf(string path)
     {
@@ -139,7 +110,11 @@ internal sealed class SnapshotFolder : IDisposable
         }
     }
 
-    private static bool MayBeOrphan(string file) => Path.GetExtension(file) is Ending or UnfinishedEnding or ReceivedEnding;
+    private List<string> FilesExcept(IReadOnlyList<SnapshotMetadata> snapshots, params string[] endings) =>
+    [
+        .. Directory.EnumerateFiles(directory)
+            .Where(file => endings.Contains(Path.GetExtension(file)) && !snapshots.Select(NameOf).Contains(Path.GetFileName(file))),
+    ];
 
     private static void Delete(string file)
     {

@@ -6,9 +6,7 @@ namespace AkkaRaft.Snapshots;
 /// <summary>Handles snapshot files on its own thread. Writing a new snapshot is slow, so that runs on a separate thread.</summary>
 internal sealed class SnapshotStoreActor : ReceiveActor
 {
-    private readonly string _path;
-    private readonly string _clusterId;
-    private readonly SnapshotInWriting _inWriting;
+    private readonly Action<DurableFile?> _onWriting;
     private readonly StopSignal _stopped = new();
     private readonly Dictionary<SnapshotMetadata, FileStream> _sent = [];
 
@@ -19,20 +17,28 @@ internal sealed class SnapshotStoreActor : ReceiveActor
     private Task _writing = Task.CompletedTask;
     private (SnapshotMetadata Snapshot, DurableFile File)? _received;
 
-    public SnapshotStoreActor(string path, string clusterId, SnapshotInWriting inWriting)
+    public SnapshotStoreActor(string path, string clusterId, Action<DurableFile?> onWriting)
     {
-        (_path, _clusterId, _inWriting) = (path, clusterId, inWriting);
-        Receive<OpenSnapshots>(OnOpen);
-        Receive<WriteSnapshot>(OnWrite);
-        Receive<ReadChunk>(OnReadChunk);
-        Receive<StoreChunk>(OnStoreChunk);
-        Receive<DeleteUnneeded>(OnDelete);
+        _onWriting = onWriting;
+        Receive<WriteSnapshot>(request => StartWriting(request, Context.Parent));
+        Reply<OpenSnapshots>(open => Open(path, clusterId, open), (_, why) => new SnapshotsOpened(why, []));
+        Reply<SendSnapshotChunk>(ReadChunk, (chunk, why) =>
+        {
+            CloseSent(chunk.Snapshot);
+            return new ChunkNotRead(chunk, why);
+        });
+        Reply<StoreSnapshotChunk>(StoreChunk, (chunk, why) =>
+        {
+            ForgetReceived();
+            return new SnapshotNotStored(chunk.Snapshot, why);
+        });
+        Reply<Compact>(DeleteUnneeded, (_, why) => new UnneededDeleted(why));
     }
 
     private SnapshotFolder Folder => _folder ?? throw new InvalidOperationException("The snapshot folder is not open.");
 
-    public static Props PropsOf(RaftSettings settings, SnapshotInWriting inWriting) =>
-        Props.Create(() => new SnapshotStoreActor(settings.SnapshotDirectory, settings.ClusterId, inWriting))
+    public static Props PropsOf(RaftSettings settings, Action<DurableFile?> onWriting) =>
+        Props.Create(() => new SnapshotStoreActor(settings.SnapshotDirectory, settings.ClusterId, onWriting))
             .WithDispatcher(settings.SnapshotDispatcher).WithMailbox("akka-raft.guarded-mailbox");
 
     protected override void PostStop()
@@ -40,59 +46,56 @@ internal sealed class SnapshotStoreActor : ReceiveActor
         // A restarted server must not find the folder locked or a writer still running.
         _stopped.Stop();
         _writing.Wait();
-        _received?.File.Dispose();
+        ForgetReceived();
         CloseSentBut([]);
         _folder?.Dispose();
     }
 
-    private void OnOpen(OpenSnapshots open)
+    private void Reply<T>(Func<T, object> handle, Func<T, string, object> onFailure) => Receive<T>(request =>
     {
         try
         {
-            _folder = SnapshotFolder.Open(_path);
-            if (_folder.WhyForeign(_clusterId, open.Known, open.JournalIsEmpty) is { } refusal)
-            {
-                Sender.Tell(new SnapshotsOpened(refusal, []));
-                return;
-            }
-
-            _folder.DeleteOrphans(open.Known);
-            List<string> faults =
-                [.. open.Known.Reverse().Select(_folder.WhatIsWrongWith).TakeWhile(why => why is not null).OfType<string>()];
-            var latest = open.Known.SkipLast(faults.Count).LastOrDefault();
-            using var file = latest is null ? null : SnapshotFolder.OpenToRead(_folder.PathOf(latest));
-            Sender.Tell(new SnapshotsOpened(null, faults, file is null ? 1 : new SnapshotFileReader(file).Header.Rules));
+            Sender.Tell(handle(request));
         }
         catch (Exception cause) when (cause is IOException or UnauthorizedAccessException or InvalidDataException)
         {
-            Sender.Tell(new SnapshotsOpened(cause.Message, []));
+            Sender.Tell(onFailure(request, cause.Message));
         }
-    }
+    });
 
-    private void OnWrite(WriteSnapshot request)
+    private SnapshotsOpened Open(string path, string clusterId, OpenSnapshots open)
     {
-        var parent = Context.Parent;
-        var (folder, stopped, inWriting) = (Folder, _stopped, _inWriting);
-        _writing = Task.Factory.StartNew(
-            () => parent.Tell(Write(folder, request, inWriting, stopped), ActorRefs.NoSender),
-            CancellationToken.None,
-            TaskCreationOptions.LongRunning,
-            TaskScheduler.Default);
+        _folder = SnapshotFolder.Open(path);
+        if (_folder.WhyForeign(clusterId, open.Known, open.JournalIsEmpty) is { } refusal)
+        {
+            return new SnapshotsOpened(refusal, []);
+        }
+
+        _folder.DeleteOrphans(open.Known);
+        var faults = open.Known.Reverse().Select(_folder.WhatIsWrongWith).TakeWhile(why => why is not null).OfType<string>().ToList();
+        var latest = open.Known.SkipLast(faults.Count).LastOrDefault();
+        using var file = latest is null ? null : SnapshotFolder.OpenToRead(_folder.PathOf(latest));
+        return new SnapshotsOpened(null, faults, file is null ? 1 : new SnapshotFileReader(file).Header.Rules);
     }
 
-    private static object Write(SnapshotFolder folder, WriteSnapshot request, SnapshotInWriting inWriting, StopSignal stopped)
+    private void StartWriting(WriteSnapshot request, IActorRef server) => _writing = Task.Factory.StartNew(
+        () => server.Tell(Write(request), ActorRefs.NoSender),
+        CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+
+    /// <summary>Runs outside the actor, so it must not change the actor's fields.</summary>
+    private ISnapshotOutcome Write(WriteSnapshot request)
     {
         var watch = Stopwatch.StartNew();
         try
         {
             using var capture = request.Capture;
-            using var file = folder.BeginOwn(request.Header.LastIncludedIndex);
-            using var stoppable = new StoppableStream(file, stopped);
-            inWriting.Begin(file);
+            using var file = Folder.BeginOwn(request.Header.LastIncludedIndex);
+            using var stoppable = new StoppableStream(file, _stopped);
+            _onWriting(file);
             SnapshotFileWriter.Write(stoppable, request.Header, request.Sessions, capture.WriteTo);
             var (_, index, term, configuration) = request.Header;
             var snapshot = new SnapshotMetadata(index, term, configuration, file.SizeBytes, file.Checksum());
-            file.Keep(folder.PathOf(snapshot));
+            file.Keep(Folder.PathOf(snapshot));
             return new SnapshotWritten(snapshot, watch.Elapsed);
         }
         catch (Exception cause)
@@ -102,93 +105,37 @@ internal sealed class SnapshotStoreActor : ReceiveActor
         }
         finally
         {
-            inWriting.End();
+            _onWriting(null);
         }
     }
 
-    private void OnReadChunk(ReadChunk request)
+    private ChunkRead ReadChunk(SendSnapshotChunk chunk)
     {
-        var chunk = request.Chunk;
-        try
+        var snapshot = chunk.Snapshot;
+        if (chunk.Offset == 0 && _sentToEnd.Contains(snapshot))
         {
-            if (chunk.Offset == 0 && _sentToEnd.Remove(chunk.Snapshot))
-            {
-                CloseSent(chunk.Snapshot);
-            }
-
-            var data = new byte[chunk.Length];
-            var file = Sent(chunk.Snapshot);
-            file.Position = chunk.Offset;
-            file.ReadExactly(data);
-            if (chunk.Offset + chunk.Length == chunk.Snapshot.SizeBytes)
-            {
-                _sentToEnd.Add(chunk.Snapshot);
-            }
-
-            Sender.Tell(new ChunkRead(chunk, data));
+            CloseSent(snapshot);
         }
-        catch (Exception cause) when (cause is IOException or InvalidDataException or UnauthorizedAccessException)
-        {
-            CloseSent(chunk.Snapshot);
-            Sender.Tell(new ChunkNotRead(chunk, cause.Message));
-        }
-    }
 
-    private FileStream Sent(SnapshotMetadata snapshot)
-    {
         if (!_sent.TryGetValue(snapshot, out var file))
         {
-            if (Folder.WhatIsWrongWith(snapshot) is { } fault)
-            {
-                throw new InvalidDataException(fault);
-            }
-
-            file = SnapshotFolder.OpenToRead(Folder.PathOf(snapshot));
-            _sent.Add(snapshot, file);
+            _sent[snapshot] = file = Folder.WhatIsWrongWith(snapshot) is { } fault
+                ? throw new InvalidDataException(fault)
+                : SnapshotFolder.OpenToRead(Folder.PathOf(snapshot));
         }
 
-        return file;
+        var data = new byte[chunk.Length];
+        file.Position = chunk.Offset;
+        file.ReadExactly(data);
+        if (file.Position == snapshot.SizeBytes)
+        {
+            _sentToEnd.Add(snapshot);
+        }
+
+        return new ChunkRead(chunk, data);
     }
 
-    private void CloseSent(SnapshotMetadata snapshot)
-    {
-        if (_sent.Remove(snapshot, out var file))
-        {
-            file.Dispose();
-        }
-    }
-
-    private void OnStoreChunk(StoreChunk request)
-    {
-        var chunk = request.Chunk;
-        try
-        {
-            var file = Received(chunk);
-            file.Write(chunk.Data.Span);
-            if (!chunk.IsLast)
-            {
-                Sender.Tell(new ChunkStored(chunk.Snapshot, file.SizeBytes));
-                return;
-            }
-
-            var checksum = file.Checksum();
-            if (checksum != chunk.Snapshot.Checksum)
-            {
-                throw new InvalidDataException($"its SHA-256 is {checksum} instead of {chunk.Snapshot.Checksum}");
-            }
-
-            file.Keep(Folder.PathOf(chunk.Snapshot));
-            ForgetReceived();
-            Sender.Tell(new SnapshotStored(chunk.Snapshot));
-        }
-        catch (Exception cause) when (cause is IOException or InvalidDataException or UnauthorizedAccessException)
-        {
-            ForgetReceived();
-            Sender.Tell(new SnapshotNotStored(chunk.Snapshot, cause.Message));
-        }
-    }
-
-    private DurableFile Received(StoreSnapshotChunk chunk)
+    private ISnapshotOutcome StoreChunk(StoreSnapshotChunk chunk)
     {
         if (chunk.Offset == 0)
         {
@@ -196,9 +143,31 @@ internal sealed class SnapshotStoreActor : ReceiveActor
             _received = (chunk.Snapshot, Folder.BeginReceived(chunk.Snapshot));
         }
 
-        return _received is { } received && received.Snapshot == chunk.Snapshot && received.File.SizeBytes == chunk.Offset
+        var file = _received is { } received && received.Snapshot == chunk.Snapshot && received.File.SizeBytes == chunk.Offset
             ? received.File
             : throw new InvalidDataException($"the data before byte {chunk.Offset} has not arrived");
+        file.Write(chunk.Data.Span);
+        if (!chunk.IsLast)
+        {
+            return new ChunkStored(chunk.Snapshot, file.SizeBytes);
+        }
+
+        var checksum = file.Checksum();
+        if (checksum != chunk.Snapshot.Checksum)
+        {
+            throw new InvalidDataException($"its SHA-256 is {checksum} instead of {chunk.Snapshot.Checksum}");
+        }
+
+        file.Keep(Folder.PathOf(chunk.Snapshot));
+        ForgetReceived();
+        return new SnapshotStored(chunk.Snapshot);
+    }
+
+    private UnneededDeleted DeleteUnneeded(Compact compact)
+    {
+        CloseSentBut(compact.Keep);
+        Folder.DeleteAllBut(compact.Keep);
+        return new UnneededDeleted(Failure: null);
     }
 
     private void ForgetReceived()
@@ -207,31 +176,13 @@ internal sealed class SnapshotStoreActor : ReceiveActor
         _received = null;
     }
 
-    private void OnDelete(DeleteUnneeded request)
-    {
-        CloseSentBut(request.Needed);
-        try
-        {
-            Folder.DeleteAllBut(request.Needed);
-            Sender.Tell(new UnneededDeleted(null));
-        }
-        catch (Exception cause) when (cause is IOException or UnauthorizedAccessException)
-        {
-            Sender.Tell(new UnneededDeleted(cause.Message));
-        }
-    }
+    private void CloseSentBut(IReadOnlyList<SnapshotMetadata> needed) => _sent.Keys.Except(needed).ToList().ForEach(CloseSent);
 
-    private void CloseSentBut(IReadOnlyList<SnapshotMetadata> needed)
+    private void CloseSent(SnapshotMetadata snapshot)
     {
-        foreach (var (snapshot, file) in _sent)
-        {
-            if (!needed.Contains(snapshot))
-            {
-                file.Dispose();
-                _sent.Remove(snapshot);
-                _sentToEnd.Remove(snapshot);
-            }
-        }
+        _sentToEnd.Remove(snapshot);
+        _sent.Remove(snapshot, out var file);
+        file?.Dispose();
     }
 }
 
@@ -251,13 +202,9 @@ internal sealed record SnapshotWritten(SnapshotMetadata Snapshot, TimeSpan Took)
 
 internal sealed record SnapshotNotWritten(string Why) : ISnapshotOutcome;
 
-internal sealed record ReadChunk(SendSnapshotChunk Chunk);
-
 internal sealed record ChunkRead(SendSnapshotChunk Chunk, byte[] Data) : ISnapshotOutcome;
 
 internal sealed record ChunkNotRead(SendSnapshotChunk Chunk, string Why) : ISnapshotOutcome;
-
-internal sealed record StoreChunk(StoreSnapshotChunk Chunk);
 
 internal sealed record ChunkStored(SnapshotMetadata Snapshot, long UpTo) : ISnapshotOutcome;
 
@@ -266,17 +213,3 @@ internal sealed record SnapshotStored(SnapshotMetadata Snapshot) : ISnapshotOutc
 internal sealed record SnapshotNotStored(SnapshotMetadata Snapshot, string Why) : ISnapshotOutcome;
 
 internal sealed record UnneededDeleted(string? Failure) : ISnapshotOutcome;
-
-internal sealed record DeleteUnneeded(IReadOnlyList<SnapshotMetadata> Needed);
-
-/// <summary>Exposes the progress of a snapshot write to other threads.</summary>
-internal sealed class SnapshotInWriting
-{
-    private volatile DurableFile? _file;
-
-    public long? WrittenBytes => _file?.SizeBytes;
-
-    public void Begin(DurableFile file) => _file = file;
-
-    public void End() => _file = null;
-}

@@ -17,10 +17,6 @@ internal sealed class BytesDigest : ForwardStream
     private readonly long[] _counts = new long[256];
     private MemoryStream? _content = new();
 
-    public override bool CanRead => false;
-
-    public override bool CanWrite => true;
-
     public static UInt128 Of(Action<Stream> write)
     {
         using var digest = new BytesDigest();
@@ -57,8 +53,6 @@ internal sealed class BytesDigest : ForwardStream
         JsonValueKind.Array => json.EnumerateArray().Aggregate(UInt128.One, (sum, item) => sum + ValueDigest.Combine(1, Of(item))),
         _ => XxHash128.HashToUInt128(JsonMarshal.GetRawUtf8Value(json)),
     };
-
-    public override int Read(Span<byte> buffer) => throw new NotSupportedException();
 
     public override void Write(ReadOnlySpan<byte> buffer)
     {
