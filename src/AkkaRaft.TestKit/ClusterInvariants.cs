@@ -8,7 +8,7 @@ internal sealed class ClusterInvariants
 {
     private readonly Dictionary<Term, ServerId> _leaders = [];
     private readonly Dictionary<LogIndex, (LogEntry Entry, ServerId Server)> _committed = [];
-    private readonly Dictionary<LogIndex, (AppliedCommand Applied, ServerId Server)> _applied = [];
+    private readonly Dictionary<LogIndex, (object Command, ServerId Server)> _applied = [];
     private readonly Dictionary<ServerId, RaftStatus> _last = [];
     private readonly Dictionary<(long History, LogIndex Index), RaftStatus> _digests = [];
 
@@ -71,17 +71,10 @@ internal sealed class ClusterInvariants
 
     private void CheckElectionSafety(RaftStatus status)
     {
-        if (status.Role != RaftRole.Leader)
+        if (status.Role == RaftRole.Leader && !_leaders.TryAdd(status.Term, status.Server) && _leaders[status.Term] != status.Server)
         {
-            return;
+            throw Broken("election safety", $"{_leaders[status.Term]} and {status.Server} both lead in term {status.Term}");
         }
-
-        if (_leaders.TryGetValue(status.Term, out var other) && other != status.Server)
-        {
-            throw Broken("election safety", $"{other} and {status.Server} both lead in term {status.Term}");
-        }
-
-        _leaders[status.Term] = status.Server;
     }
 
     private void CheckProgress(RaftStatus status)
@@ -100,32 +93,24 @@ internal sealed class ClusterInvariants
 
     private void CheckCommitted(RaftStatus status, JournalStore journal)
     {
-        var entries = journal.Entries;
-        for (var i = 0; i < entries.Count && entries[i].Index <= status.CommitIndex; i++)
+        foreach (var entry in journal.Entries.TakeWhile(each => each.Index <= status.CommitIndex))
         {
-            if (_committed.TryGetValue(entries[i].Index, out var other) && other.Entry != entries[i])
+            if (!_committed.TryAdd(entry.Index, (entry, status.Server)) && _committed[entry.Index] is var other && other.Entry != entry)
             {
-                throw Broken(
-                    "leader completeness", $"{other.Server} had committed {other.Entry} where {status.Server} commits {entries[i]}");
+                throw Broken("leader completeness", $"{other.Server} had committed {other.Entry} where {status.Server} commits {entry}");
             }
-
-            _committed[entries[i].Index] = (entries[i], status.Server);
         }
     }
 
     private void CheckStateMachineSafety(ServerId server, IReadOnlyList<AppliedCommand> applied)
     {
         // A record with a list never equals its copy. For such commands, the entries and the states are compared.
-        foreach (var command in applied.Where(each => each.Command is IConvertible))
+        foreach (var (index, command) in applied.Where(each => each.Command is IConvertible))
         {
-            if (_applied.TryGetValue(command.Index, out var other) && !Equals(other.Applied.Command, command.Command))
+            if (!_applied.TryAdd(index, (command, server)) && _applied[index] is var other && !Equals(other.Command, command))
             {
-                throw Broken(
-                    "state machine safety",
-                    $"at {command.Index} {other.Server} applied {other.Applied.Command} and {server} {command.Command}");
+                throw Broken("state machine safety", $"at {index} {other.Server} applied {other.Command} and {server} {command}");
             }
-
-            _applied[command.Index] = (command, server);
         }
     }
 

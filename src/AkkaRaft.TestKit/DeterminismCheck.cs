@@ -20,16 +20,11 @@ internal sealed class DeterminismCheck(Func<IStateMachine> code, PayloadCodec co
 
     public int Steps => _steps.Count;
 
-    public void Add(Action<IStateMachine> step) => Add(null, machine =>
+    /// <summary>Adds a step that is not a command. <paramref name="rules"/> is the version that it activates, if any.</summary>
+    public void Add(Action<IStateMachine> step, int? rules) => Add(null, machine =>
     {
         step(machine);
-        return null;
-    });
-
-    public void AddRules(int version) => Add(null, machine =>
-    {
-        (machine as IVersionedStateMachine)?.UseRules(version);
-        return version;
+        return rules;
     });
 
     public void Add(LogIndex index, object command) =>

@@ -1,8 +1,8 @@
-using System.Collections.Immutable;
 using Akka.Actor;
 using Akka.Persistence;
 using AkkaRaft.Core;
 using AkkaRaft.Core.Log;
+using AkkaRaft.TestKit.Time;
 
 namespace AkkaRaft.TestKit;
 
@@ -13,7 +13,7 @@ public sealed class JournalStore
     private readonly ActorSystem _system;
     private readonly string _persistenceId;
     private readonly List<Record> _records = [];
-    private readonly Queue<(ImmutableArray<AtomicWrite> Writes, TaskCompletionSource<IImmutableList<Exception>> Done)> _held = new();
+    private Queue<WriteMessages> _held = new();
 
     private PersistentState _state = new();
     private long _highestSequenceNr;
@@ -23,102 +23,32 @@ public sealed class JournalStore
     private (int Failures, int Rejections) _broken;
     private long _writes;
 
-    internal JournalStore(ActorSystem system, string persistenceId)
-    {
-        _system = system;
-        _persistenceId = persistenceId;
-    }
+    internal JournalStore(ActorSystem system, string persistenceId) => (_system, _persistenceId) = (system, persistenceId);
 
     /// <summary>The durable log entries.</summary>
-    public IReadOnlyList<LogEntry> Entries
-    {
-        get
-        {
-            lock (_lock)
-            {
-                return [.. _state.Entries];
-            }
-        }
-    }
+    public IReadOnlyList<LogEntry> Entries => _lock.Run(() => _state.Entries.ToList());
 
     /// <summary>The index of the last durable entry, or of the snapshot if the log is empty.</summary>
-    public LogIndex LastIndex
-    {
-        get
-        {
-            lock (_lock)
-            {
-                return _state.LastIndex;
-            }
-        }
-    }
+    public LogIndex LastIndex => _lock.Run(() => _state.LastIndex);
 
     /// <summary>The sequence number of the first record that has not been trimmed, or 0 if there is none.</summary>
-    public long FirstSequenceNr
-    {
-        get
-        {
-            lock (_lock)
-            {
-                return _records.Count == 0 ? 0 : _records[0].SequenceNr;
-            }
-        }
-    }
+    public long FirstSequenceNr => _lock.Run(() => _records.Count == 0 ? 0 : _records[0].SequenceNr);
 
     /// <summary>The durable term.</summary>
-    public Term CurrentTerm
-    {
-        get
-        {
-            lock (_lock)
-            {
-                return _state.CurrentTerm;
-            }
-        }
-    }
+    public Term CurrentTerm => _lock.Run(() => _state.CurrentTerm);
 
     /// <summary>Counts only writes that the test has stalled or delayed.</summary>
-    internal int HeldWrites
-    {
-        get
-        {
-            lock (_lock)
-            {
-                return _stalled ? _held.Count : _delayed;
-            }
-        }
-    }
+    internal int HeldWrites => _lock.Run(() => _stalled ? _held.Count : _delayed);
 
     internal long Activity => Interlocked.Read(ref _writes);
 
-    internal long HighestSequenceNr
-    {
-        get
-        {
-            lock (_lock)
-            {
-                return _highestSequenceNr;
-            }
-        }
-    }
+    internal long HighestSequenceNr => _lock.Run(() => _highestSequenceNr);
 
     /// <summary>Delays all future writes.</summary>
-    public void Delay(TimeSpan by)
-    {
-        lock (_lock)
-        {
-            _delay = by;
-        }
-    }
+    public void Delay(TimeSpan by) => _lock.Run(() => _delay = by);
 
     /// <summary>Holds all writes until <see cref="Resume"/>. A crash loses them.</summary>
-    public void Stall()
-    {
-        lock (_lock)
-        {
-            _stalled = true;
-        }
-    }
+    public void Stall() => _lock.Run(() => _stalled = true);
 
     /// <summary>Ends <see cref="Stall"/> and completes the held writes.</summary>
     public void Resume()
@@ -126,30 +56,18 @@ public sealed class JournalStore
         lock (_lock)
         {
             _stalled = false;
-        }
-
-        while (WriteHeld())
-        {
+            while (_held.Count > 0)
+            {
+                WriteHeld();
+            }
         }
     }
 
     /// <summary>Fails the next writes without storing them, like a broken disk.</summary>
-    public void FailNext(int writes = 1)
-    {
-        lock (_lock)
-        {
-            _broken.Failures = writes;
-        }
-    }
+    public void FailNext(int writes = 1) => _lock.Run(() => _broken.Failures = writes);
 
     /// <summary>Rejects the next writes without storing them, like a failing serializer.</summary>
-    public void RejectNext(int writes = 1)
-    {
-        lock (_lock)
-        {
-            _broken.Rejections = writes;
-        }
-    }
+    public void RejectNext(int writes = 1) => _lock.Run(() => _broken.Rejections = writes);
 
     internal void Trim(long toSequenceNr)
     {
@@ -157,24 +75,15 @@ public sealed class JournalStore
         {
             _records.RemoveAll(record => record.SequenceNr <= toSequenceNr);
             _state = new PersistentState();
-            foreach (var record in _records)
+            foreach (var raftEvent in _records.Select(record => Load(record).Payload).OfType<RaftEvent>())
             {
-                if (Load(record).Payload is RaftEvent raftEvent)
-                {
-                    _state.Replay(raftEvent);
-                }
+                _state.Replay(raftEvent);
             }
         }
     }
 
     /// <summary>Hides the last record from replay, but keeps the highest sequence number.</summary>
-    internal void HideLast()
-    {
-        lock (_lock)
-        {
-            _records.RemoveAt(_records.Count - 1);
-        }
-    }
+    internal void HideLast() => _lock.Run(() => _records.Remove(_records[^1]));
 
     internal void Prepare(IEnumerable<object> events)
     {
@@ -187,46 +96,25 @@ public sealed class JournalStore
         }
     }
 
-    internal void LoseHeldWrites()
+    internal void LoseHeldWrites() => _lock.Run(() => _held = new Queue<WriteMessages>());
+
+    internal IReadOnlyList<IPersistentRepresentation> Read(long from, long to) =>
+        _lock.Run(() => _records.Where(record => record.SequenceNr >= from && record.SequenceNr <= to).Select(Load).ToList());
+
+    internal void Write(WriteMessages request)
     {
         lock (_lock)
         {
-            while (_held.TryDequeue(out var held))
-            {
-                held.Done.TrySetException(new IOException("The server crashed before the write was done."));
-            }
-        }
-    }
-
-    internal IReadOnlyList<IPersistentRepresentation> Read(long from, long to)
-    {
-        lock (_lock)
-        {
-            return [.. _records.Where(record => record.SequenceNr >= from && record.SequenceNr <= to).Select(Load)];
-        }
-    }
-
-    internal Task<IImmutableList<Exception>> Write(ImmutableArray<AtomicWrite> writes)
-    {
-        var done = new TaskCompletionSource<IImmutableList<Exception>>(TaskCreationOptions.RunContinuationsAsynchronously);
-        lock (_lock)
-        {
-            _held.Enqueue((writes, done));
-            if (_stalled)
-            {
-                return done.Task;
-            }
-
-            if (_delay > TimeSpan.Zero)
+            _held.Enqueue(request);
+            if (!_stalled && _delay > TimeSpan.Zero)
             {
                 _delayed++;
                 _system.Scheduler.Advanced.ScheduleOnce(_delay, WriteDelayed);
-                return done.Task;
+                return;
             }
-        }
 
-        WriteHeld();
-        return done.Task;
+            WriteHeld();
+        }
     }
 
     private void WriteDelayed()
@@ -234,43 +122,57 @@ public sealed class JournalStore
         lock (_lock)
         {
             _delayed--;
+            WriteHeld();
         }
-
-        WriteHeld();
     }
 
-    private bool WriteHeld()
+    private void WriteHeld()
     {
-        lock (_lock)
+        if (_stalled || !_held.TryDequeue(out var request))
         {
-            if (_stalled || !_held.TryDequeue(out var held))
+            return;
+        }
+
+        Interlocked.Increment(ref _writes);
+        var (writes, writer) = (request.Messages.OfType<AtomicWrite>().ToList(), request.ActorInstanceId);
+        if (_broken.Failures > 0)
+        {
+            _broken.Failures--;
+            var cause = new IOException("The spec's disk is broken.");
+            Reply(request, new WriteMessagesFailed(cause, writes.Count), record => new WriteMessageFailure(record, cause, writer));
+        }
+        else if (_broken.Rejections > 0)
+        {
+            _broken.Rejections--;
+            var cause = new IOException("The spec's disk rejects the write.");
+            Reply(request, WriteMessagesSuccessful.Instance, record => new WriteMessageRejected(record, cause, writer));
+        }
+        else
+        {
+            foreach (var written in writes.SelectMany(write => (IEnumerable<IPersistentRepresentation>)write.Payload))
             {
-                return false;
+                Keep(written.SequenceNr, written.Payload, written.WriterGuid);
             }
 
-            Interlocked.Increment(ref _writes);
-            if (_broken.Failures > 0)
-            {
-                _broken.Failures--;
-                held.Done.TrySetException(new IOException("The spec's disk is broken."));
-            }
-            else if (_broken.Rejections > 0)
-            {
-                _broken.Rejections--;
-                held.Done.TrySetResult([.. held.Writes.Select(_ => new IOException("The spec's disk rejects the write."))]);
-            }
-            else
-            {
-                foreach (var representation in held.Writes.SelectMany(write => (IEnumerable<IPersistentRepresentation>)write.Payload))
-                {
-                    Keep(representation.SequenceNr, representation.Payload, representation.WriterGuid);
-                }
+            Reply(request, WriteMessagesSuccessful.Instance, record => new WriteMessageSuccess(record, writer));
+        }
+    }
 
-                // One result per write; null means success.
-                held.Done.TrySetResult([.. held.Writes.Select(_ => (Exception)null!)]);
+    private static void Reply(WriteMessages request, object forBatch, Func<IPersistentRepresentation, object> forRecord)
+    {
+        request.PersistentActor.Tell(forBatch, ActorRefs.NoSender);
+        foreach (var envelope in request.Messages)
+        {
+            if (envelope is not AtomicWrite)
+            {
+                request.PersistentActor.Tell(new LoopMessageSuccess(envelope.Payload, request.ActorInstanceId), envelope.Sender);
+                continue;
             }
 
-            return true;
+            foreach (var record in (IEnumerable<IPersistentRepresentation>)envelope.Payload)
+            {
+                request.PersistentActor.Tell(forRecord(record), record.Sender);
+            }
         }
     }
 

@@ -24,7 +24,6 @@ public abstract class RaftTestKit : VirtualTimeTestKit
     private readonly List<IActorRef> _others = [];
     private readonly int _founders;
     private readonly string? _snapshotRoot;
-    private bool _started;
 
     /// <summary>Creates a cluster. Its servers start at the first wait.</summary>
     /// <param name="servers">The number of servers, named node1, node2 and so on.</param>
@@ -42,16 +41,16 @@ public abstract class RaftTestKit : VirtualTimeTestKit
         ITestOutputHelper? output = null,
         int joining = 0,
         bool snapshots = false)
-        : base(SpecConfiguration.Of(servers, joining, config, out var storeNames), output)
+        : base(SpecConfiguration.Of(servers, joining, config), output)
     {
         _founders = servers;
         _snapshotRoot = snapshots ? Directory.CreateTempSubdirectory("akkaraft-spec-").FullName : null;
         Raft.Prepare(Sys);
         _stateMachine = stateMachine ?? (() => new EchoStateMachine());
         _client = new SpecClient(Sys);
-        Servers = [.. Enumerable.Range(1, servers + joining).Select(number => new ServerId($"node{number}"))];
+        Servers = [.. SpecConfiguration.Names(servers + joining)];
         Network = new TestNetwork(Sys.Scheduler, Servers, seed);
-        _servers = Servers.ToDictionary(id => id, id => new TestServer(id, storeNames[id.Value], Sys, Network, seed));
+        _servers = Servers.ToDictionary(id => id, id => new TestServer(id, Sys, Network, seed));
     }
 
     /// <summary>The servers' names, in order.</summary>
@@ -93,7 +92,6 @@ public abstract class RaftTestKit : VirtualTimeTestKit
     protected void PrepareLog(ServerId server, Term currentTerm, params long[] entryTerms)
     {
         const long history = 1;
-        var journal = _servers[server];
         var incarnations = Servers.Take(_founders).Select((id, index) => KeyValuePair.Create(id, index + 1L)).ToList();
         var members = new ClusterConfiguration(Servers.Take(_founders), [], [], [], [], incarnations) { History = history };
         List<object> events =
@@ -108,7 +106,7 @@ public abstract class RaftTestKit : VirtualTimeTestKit
             events.Add(new EntriesAppended([.. entries]));
         }
 
-        journal.Journal.Prepare(events);
+        _servers[server].Journal.Prepare(events);
     }
 
     /// <summary>Creates a real client, for all servers by default. Virtual time advances only while it is idle.</summary>
@@ -127,17 +125,17 @@ public abstract class RaftTestKit : VirtualTimeTestKit
     protected void WaitFor(IActorRef actor) => _others.Add(actor);
 
     /// <summary>Sends a command to one server, which may forward it.</summary>
-    protected TestRequest Propose(ServerId server, object command) => _client.Propose(Gate(server), command);
+    protected TestRequest Propose(ServerId server, object command) => _client.Propose(RelayOf(server), command);
 
     /// <summary>Sends a membership change to one server, which may forward it.</summary>
     protected TestRequest ChangeMembers(ServerId server, params IReadOnlyList<MemberChange> changes) =>
-        _client.ChangeMembers(Gate(server), changes);
+        _client.ChangeMembers(RelayOf(server), changes);
 
     /// <summary>A server's address.</summary>
     protected string AddressOf(ServerId server) => _servers[server].Address;
 
     /// <summary>Sends a query to one server, which may forward it.</summary>
-    protected TestRequest Query(ServerId server, object query) => _client.Query(Gate(server), query);
+    protected TestRequest Query(ServerId server, object query) => _client.Query(RelayOf(server), query);
 
     /// <summary>Stops a server immediately. It loses everything that is not on disk.</summary>
     protected async Task Crash(ServerId server)
@@ -159,7 +157,7 @@ public abstract class RaftTestKit : VirtualTimeTestKit
     /// <summary>Starts a crashed server from its disk.</summary>
     protected async Task Restart(ServerId server)
     {
-        _servers[server].Start(Sys, SettingsOf(server), _stateMachine, ComparesStates);
+        StartServer(server);
         await Settle().ConfigureAwait(false);
     }
 
@@ -223,7 +221,7 @@ public abstract class RaftTestKit : VirtualTimeTestKit
         _clients.ForEach(client => client.Dispose());
         foreach (var server in _servers.Values)
         {
-            server.Dispose();
+            server.Record.OnStopped();
         }
 
         base.AfterAll();
@@ -243,15 +241,13 @@ public abstract class RaftTestKit : VirtualTimeTestKit
         }
     }
 
-    private ActorSelection Gate(ServerId server) => Sys.ActorSelection(_servers[server].Address);
+    private ActorSelection RelayOf(ServerId server) => Sys.ActorSelection(_servers[server].Address);
 
-    private RaftSettings SettingsOf(ServerId server)
+    private void StartServer(ServerId server)
     {
         var settings = SpecConfiguration.SettingsOf(Sys.Settings.Config, server, joins: !Servers.Take(_founders).Contains(server));
-        return settings with
-        {
-            SnapshotDirectory = _snapshotRoot is null ? "" : SnapshotFolder(server),
-        };
+        settings = settings with { SnapshotDirectory = _snapshotRoot is null ? "" : SnapshotFolder(server), Interceptor = Network };
+        _servers[server].Start(Sys, settings, _stateMachine, ComparesStates);
     }
 
     private ServerId? LeaderOfMajority(ServerId[] except)
@@ -279,11 +275,8 @@ public abstract class RaftTestKit : VirtualTimeTestKit
     }
 
     /// <summary>Compares only the common suffix, because each log may be compacted at a different index.</summary>
-    private static bool HaveSameEntries(IReadOnlyList<LogEntry> left, IReadOnlyList<LogEntry> right)
-    {
-        var count = Math.Min(left.Count, right.Count);
-        return left.TakeLast(count).SequenceEqual(right.TakeLast(count));
-    }
+    private static bool HaveSameEntries(IReadOnlyList<LogEntry> left, IReadOnlyList<LogEntry> right) =>
+        left.TakeLast(right.Count).SequenceEqual(right.TakeLast(left.Count));
 
     private IEnumerable<TestServer> Running() => _servers.Values.Where(server => server.Status is { Down: null });
 
@@ -292,32 +285,32 @@ public abstract class RaftTestKit : VirtualTimeTestKit
 
     private protected override async Task Settle()
     {
-        if (!_started)
+        foreach (var server in Servers.Where(id => _servers[id].Starts == 0))
         {
-            _started = true;
-            foreach (var server in _servers.Values)
-            {
-                server.Start(Sys, SettingsOf(server.Id), _stateMachine, ComparesStates);
-            }
+            StartServer(server);
         }
 
         var quietRounds = 0;
         while (quietRounds < 2)
         {
             var before = Activity();
-            await Task.WhenAll(_servers.Values.Select(server => server.Look(_client))).ConfigureAwait(false);
+            await Task.WhenAll(_servers.Values.Select(server => server.RefreshStatus(_client))).ConfigureAwait(false);
 
             // Twice, because a client receives a reply in one message and acts on it in the next.
-            await Task.WhenAll(_clients.Select(client => client.Actor.PassedBarrier())).ConfigureAwait(false);
-            await Task.WhenAll(_clients.Select(client => client.Actor.PassedBarrier())).ConfigureAwait(false);
-            await Task.WhenAll(_others.Select(other => other.PassedBarrier())).ConfigureAwait(false);
-            await Task.WhenAll(_servers.Values.Select(server => server.PassedGates())).ConfigureAwait(false);
+            await DrainMailboxes(_clients.Select(client => client.Actor)).ConfigureAwait(false);
+            await DrainMailboxes(_clients.Select(client => client.Actor)).ConfigureAwait(false);
+            await DrainMailboxes(_others).ConfigureAwait(false);
+            await DrainMailboxes(_servers.Values.SelectMany(server => server.Relays)).ConfigureAwait(false);
 
             quietRounds = Activity() == before && _servers.Values.All(server => server.IsAtRest) ? quietRounds + 1 : 0;
         }
 
         CheckInvariants();
     }
+
+    /// <summary>Completes when the actors have processed all messages that are already in their mailboxes.</summary>
+    private static Task DrainMailboxes(IEnumerable<ICanTell> actors) =>
+        Task.WhenAll(actors.Select(actor => actor.Ask<ActorIdentity>(new Identify(null!), TestServer.Patience)));
 
     private long Activity() =>
         Network.Activity + _client.Activity
@@ -330,12 +323,9 @@ public abstract class RaftTestKit : VirtualTimeTestKit
             _invariants.Check(server.Status!, server.Journal, server.Record.Applied);
         }
 
-        var running = Running().ToList();
-
-        for (var i = 1; i < running.Count; i++)
+        foreach (var (left, right) in Running().Zip(Running().Skip(1)))
         {
-            ClusterInvariants.CheckLogMatching(
-                running[i - 1].Id, running[i - 1].Journal.Entries, running[i].Id, running[i].Journal.Entries);
+            ClusterInvariants.CheckLogMatching(left.Id, left.Journal.Entries, right.Id, right.Journal.Entries);
         }
     }
 }

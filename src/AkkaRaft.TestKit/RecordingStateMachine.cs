@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using AkkaRaft.Core;
 using AkkaRaft.Core.Log;
 using AkkaRaft.StateMachine;
@@ -10,89 +11,38 @@ public sealed record AppliedCommand(LogIndex Index, object Command);
 /// <summary>The commands applied since the server last started, and a gate that can block the next one.</summary>
 internal sealed class StateMachineRecord
 {
-    private readonly object _lock = new();
-    private List<AppliedCommand> _applied = [];
-    private bool _held;
-    private bool _ended;
+    private readonly ConcurrentQueue<AppliedCommand> _applied = new();
+    private TaskCompletionSource? _hold;
+    private volatile bool _isStopped;
 
     public Func<IStateMachine>? Code { get; set; }
 
-    public System.Collections.Concurrent.ConcurrentQueue<DeterminismCheck> Checks { get; } = [];
+    public ConcurrentQueue<DeterminismCheck> Checks { get; } = [];
 
-    public bool IsHeld
+    public bool IsHeld => Volatile.Read(ref _hold) is not null;
+
+    public IReadOnlyList<AppliedCommand> Applied => _applied.ToArray();
+
+    public void Hold() => Interlocked.CompareExchange(ref _hold, new TaskCompletionSource(), null);
+
+    public void Release() => Interlocked.Exchange(ref _hold, null)?.SetResult();
+
+    public void OnStarted()
     {
-        get
-        {
-            lock (_lock)
-            {
-                return _held;
-            }
-        }
+        _applied.Clear();
+        _isStopped = false;
     }
 
-    public IReadOnlyList<AppliedCommand> Applied
+    public void OnStopped()
     {
-        get
-        {
-            lock (_lock)
-            {
-                return [.. _applied];
-            }
-        }
-    }
-
-    public void Hold()
-    {
-        lock (_lock)
-        {
-            _held = true;
-        }
-    }
-
-    public void Release()
-    {
-        lock (_lock)
-        {
-            _held = false;
-            Monitor.PulseAll(_lock);
-        }
-    }
-
-    public void BeginLife()
-    {
-        lock (_lock)
-        {
-            _applied = [];
-            _ended = false;
-        }
-    }
-
-    public void EndLife()
-    {
-        lock (_lock)
-        {
-            _ended = true;
-            _held = false;
-            Monitor.PulseAll(_lock);
-        }
+        _isStopped = true;
+        Release();
     }
 
     public void Add(AppliedCommand command)
     {
-        lock (_lock)
-        {
-            while (_held)
-            {
-                Monitor.Wait(_lock);
-            }
-
-            if (_ended)
-            {
-                throw new OperationCanceledException("The server has crashed.");
-            }
-
-            _applied.Add(command);
-        }
+        Volatile.Read(ref _hold)?.Task.Wait();
+        _applied.Enqueue(_isStopped ? throw new OperationCanceledException("The server has crashed.") : command);
     }
 }
 
@@ -113,7 +63,7 @@ internal class RecordingStateMachine(IStateMachine inner, StateMachineRecord rec
 
     public static RecordingStateMachine Around(IStateMachine inner, StateMachineRecord record, DeterminismCheck? check)
     {
-        record.BeginLife();
+        record.OnStarted();
         return inner is ISnapshotStateMachine machine
             ? new WithSnapshots(machine, record, check)
             : new RecordingStateMachine(inner, record, check);
@@ -129,12 +79,7 @@ internal class RecordingStateMachine(IStateMachine inner, StateMachineRecord rec
 
     public void BeginHistory(LogIndex index) => Run(machine => (machine as IHistoryStateMachine)?.BeginHistory(index));
 
-    public void UseRules(int version)
-    {
-        _digest = null;
-        (inner as IVersionedStateMachine)?.UseRules(version);
-        check?.AddRules(version);
-    }
+    public void UseRules(int version) => Run(machine => (machine as IVersionedStateMachine)?.UseRules(version), version);
 
     public int RulesFor(object command) => (inner as IVersionedStateMachine)?.RulesFor(command) ?? 1;
 
@@ -151,11 +96,11 @@ internal class RecordingStateMachine(IStateMachine inner, StateMachineRecord rec
 
     public object? Query(object query) => inner.Query(query);
 
-    private void Run(Action<IStateMachine> step)
+    private void Run(Action<IStateMachine> step, int? rules = null)
     {
         _digest = null;
         step(inner);
-        check?.Add(step);
+        check?.Add(step, rules);
     }
 
     private sealed class WithSnapshots(ISnapshotStateMachine inner, StateMachineRecord record, DeterminismCheck? check)
@@ -188,18 +133,10 @@ internal sealed class EchoStateMachine : ISnapshotStateMachine, IStateDigest
 
     public IStateCapture Capture() => new Captured(_commands);
 
-    public void Restore(Stream source)
-    {
-        using var reader = new BinaryReader(source);
-        _commands = reader.ReadInt32();
-    }
+    public void Restore(Stream source) => _commands = new BinaryReader(source).ReadInt32();
 
     private sealed class Captured(int commands) : IStateCapture
     {
-        public void WriteTo(Stream target)
-        {
-            using var writer = new BinaryWriter(target);
-            writer.Write(commands);
-        }
+        public void WriteTo(Stream target) => new BinaryWriter(target).Write(commands);
     }
 }

@@ -26,18 +26,13 @@ internal sealed class SpecClient
     public long Activity => Interlocked.Read(ref _answers);
 
     public TestRequest Propose(ICanTell server, object command) =>
-        Send(server, command, request => new ProposeRequests(null, [request]));
+        Send(server, id => new ProposeRequests(null, [new ClientRequest(id, _codec.Encode(command))]));
 
-    public TestRequest Query(ICanTell server, object query) => Send(server, query, request => new QueryRequests(null, [request]));
+    public TestRequest Query(ICanTell server, object query) =>
+        Send(server, id => new QueryRequests(null, [new ClientRequest(id, _codec.Encode(query))]));
 
-    public TestRequest ChangeMembers(ICanTell server, IReadOnlyList<MemberChange> changes)
-    {
-        var id = Interlocked.Increment(ref _lastId);
-        var request = new TestRequest();
-        _requests[id] = request;
-        server.Tell(new ChangeMembersRequest(null, id, changes), _actor);
-        return request;
-    }
+    public TestRequest ChangeMembers(ICanTell server, IReadOnlyList<MemberChange> changes) =>
+        Send(server, id => new ChangeMembersRequest(null, id, changes));
 
     public Task<RaftStatus> Status(ICanTell server, bool withDigest)
     {
@@ -48,12 +43,12 @@ internal sealed class SpecClient
         return completion.Task;
     }
 
-    private TestRequest Send(ICanTell server, object value, Func<ClientRequest, ClientRequests> wrap)
+    private TestRequest Send(ICanTell server, Func<long, object> messageOf)
     {
         var id = Interlocked.Increment(ref _lastId);
         var request = new TestRequest();
         _requests[id] = request;
-        server.Tell(wrap(new ClientRequest(id, _codec.Encode(value))), _actor);
+        server.Tell(messageOf(id), _actor);
         return request;
     }
 

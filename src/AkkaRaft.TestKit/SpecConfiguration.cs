@@ -1,7 +1,5 @@
-using System.Text;
 using Akka.Configuration;
 using AkkaRaft.Core;
-using AkkaRaft.TestKit.Time;
 
 namespace AkkaRaft.TestKit;
 
@@ -9,52 +7,41 @@ internal static class SpecConfiguration
 {
     public const string ClusterId = "spec";
 
-    public static Config Of(int servers, int joining, string config, out IReadOnlyDictionary<string, string> storeNames)
+    public static IEnumerable<ServerId> Names(int servers) => Enumerable.Range(1, servers).Select(number => new ServerId($"node{number}"));
+
+    public static Config Of(int servers, int joining, string config)
     {
-        var run = Guid.NewGuid().ToString("N");
-        var text = new StringBuilder(
-            """
+        var journals = Names(servers + joining).Select(id => $$"""
+            akka-raft-testkit.journal.{{id}} {
+              class = "AkkaRaft.TestKit.TestJournal, AkkaRaft.TestKit"
+              plugin-dispatcher = "akka.actor.default-dispatcher"
+              store = "{{id}}"
+              replay-filter.mode = fail
+            }
+            """);
+        var defaults = ConfigurationFactory.ParseString($$"""
             akka.scheduler.implementation = "AkkaRaft.TestKit.Time.VirtualScheduler, AkkaRaft.TestKit"
             akka.persistence.journal-plugin-fallback.replay-filter.mode = fail
 
             # Nothing pauses a server in virtual time, so specs use the timeouts of the paper.
             akka-raft { election-timeout-min = 150ms, election-timeout-max = 300ms, heartbeat-interval = 50ms }
-
+            {{string.Join('\n', journals)}}
+            akka-raft { cluster-id = {{ClusterId}}, members = [{{string.Join(", ", Names(servers).Select(MemberOf))}}] }
             """);
-        var names = new Dictionary<string, string>();
-        for (var number = 1; number <= servers + joining; number++)
-        {
-            var id = $"node{number}";
-            names[id] = $"{run}-{id}";
-            text.AppendLine(
-                $$"""
-                akka-raft-testkit.journal.{{id}} {
-                  class = "AkkaRaft.TestKit.TestJournal, AkkaRaft.TestKit"
-                  plugin-dispatcher = "akka.actor.default-dispatcher"
-                  store = "{{names[id]}}"
-                  replay-filter.mode = fail
-                }
-                """);
-        }
-
-        storeNames = names;
-        var founders = Enumerable.Range(1, servers).Select(number => $"node{number}");
-        var members = string.Join(", ", founders.Select(id => $"{{ id = {id}, address = \"{GateAddress(new ServerId(id))}\" }}"));
-        text.AppendLine($"akka-raft {{ cluster-id = {ClusterId}, members = [{members}] }}");
-        return ConfigurationFactory.ParseString(config)
-            .WithFallback(ConfigurationFactory.ParseString(text.ToString()))
-            .WithFallback(Raft.DefaultConfig);
+        return ConfigurationFactory.ParseString(config).WithFallback(defaults).WithFallback(Raft.DefaultConfig);
     }
 
-    public static string GateName(ServerId server) => $"net-{server.Value}";
+    public static string RelayName(ServerId server) => $"net-{server.Value}";
 
-    public static string GateAddress(ServerId server) => $"akka://test/user/{GateName(server)}";
+    public static string RelayAddress(ServerId server) => $"akka://test/user/{RelayName(server)}";
 
     public static RaftSettings SettingsOf(Config config, ServerId server, bool joins)
     {
-        var membership = joins ? $"join = on, members = [{{ id = {server}, address = \"{GateAddress(server)}\" }}]" : "";
+        var membership = joins ? $"join = on, members = [{MemberOf(server)}]" : "";
         var own = ConfigurationFactory.ParseString(
             $"akka-raft {{ server-id = {server}, journal-plugin-id = \"akka-raft-testkit.journal.{server}\", {membership} }}");
         return RaftSettings.From(own.WithFallback(config));
     }
+
+    private static string MemberOf(ServerId server) => $"{{ id = {server}, address = \"{RelayAddress(server)}\" }}";
 }

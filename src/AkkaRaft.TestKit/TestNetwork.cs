@@ -2,6 +2,7 @@ using Akka.Actor;
 using AkkaRaft.Core;
 using AkkaRaft.Core.Messages;
 using AkkaRaft.Peers;
+using AkkaRaft.TestKit.Time;
 
 namespace AkkaRaft.TestKit;
 
@@ -9,7 +10,7 @@ namespace AkkaRaft.TestKit;
 /// The network between the servers of a <see cref="RaftTestKit"/>. Messages arrive immediately and in order, unless a rule or a cut
 /// applies. Clients bypass it.
 /// </summary>
-public sealed class TestNetwork
+public sealed class TestNetwork : IInterceptor
 {
     private const int MaxCaptured = 100_000;
     private readonly Lock _lock = new();
@@ -22,12 +23,10 @@ public sealed class TestNetwork
 
     private long _passed;
 
-    internal TestNetwork(IScheduler scheduler, IReadOnlyList<ServerId> servers, int seed)
-    {
-        _scheduler = scheduler;
-        _servers = servers;
-        _random = new Random(seed);
-    }
+    internal TestNetwork(IScheduler scheduler, IReadOnlyList<ServerId> servers, int seed) =>
+        (_scheduler, _servers, _random) = (scheduler, servers, new Random(seed));
+
+    IScheduler IInterceptor.Scheduler => _scheduler;
 
     internal long Activity => Interlocked.Read(ref _passed);
 
@@ -40,46 +39,32 @@ public sealed class TestNetwork
     /// <param name="first">The maximum number of messages to affect.</param>
     public NetworkRule Drop<T>(
         ServerId? from = null, ServerId? to = null, Func<T, bool>? when = null, double probability = 1, int first = int.MaxValue)
-        where T : RaftMessage => Add(NetworkFault.Drop, from, to, when, probability, first, default);
+        where T : RaftMessage => Add(from, to, when, probability, first, _ => { });
 
     /// <summary>Delays messages by a fixed time. See <see cref="Drop{T}"/> for the filters.</summary>
     public NetworkRule Delay<T>(
         TimeSpan by,
-        ServerId? from = null,
-        ServerId? to = null,
-        Func<T, bool>? when = null,
-        double probability = 1,
-        int first = int.MaxValue)
-        where T : RaftMessage => Add(NetworkFault.Delay, from, to, when, probability, first, by);
+        ServerId? from = null, ServerId? to = null, Func<T, bool>? when = null, double probability = 1, int first = int.MaxValue)
+        where T : RaftMessage => Add(from, to, when, probability, first, sent => Later(by, sent));
 
     /// <summary>Delivers messages immediately and again after a delay. See <see cref="Drop{T}"/> for the filters.</summary>
     public NetworkRule Duplicate<T>(
         TimeSpan after,
-        ServerId? from = null,
-        ServerId? to = null,
-        Func<T, bool>? when = null,
-        double probability = 1,
-        int first = int.MaxValue)
-        where T : RaftMessage => Add(NetworkFault.Duplicate, from, to, when, probability, first, after);
+        ServerId? from = null, ServerId? to = null, Func<T, bool>? when = null, double probability = 1, int first = int.MaxValue)
+        where T : RaftMessage => Add(from, to, when, probability, first, sent =>
+        {
+            sent.Deliver();
+            Later(after, sent);
+        });
 
     /// <summary>Reorders messages by delaying each for a random time. See <see cref="Drop{T}"/> for the filters.</summary>
     public NetworkRule Reorder<T>(
         TimeSpan within,
-        ServerId? from = null,
-        ServerId? to = null,
-        Func<T, bool>? when = null,
-        double probability = 1,
-        int first = int.MaxValue)
-        where T : RaftMessage => Add(NetworkFault.Reorder, from, to, when, probability, first, within);
+        ServerId? from = null, ServerId? to = null, Func<T, bool>? when = null, double probability = 1, int first = int.MaxValue)
+        where T : RaftMessage => Add(from, to, when, probability, first, sent => Later(within * _random.NextDouble(), sent));
 
     /// <summary>Cuts the link from one server to another, in this direction only.</summary>
-    public void Cut(ServerId from, ServerId to)
-    {
-        lock (_lock)
-        {
-            _cuts.Add((from, to));
-        }
-    }
+    public void Cut(ServerId from, ServerId to) => _lock.Run(() => _cuts.Add((from, to)));
 
     /// <summary>Partitions these servers from the rest. They stay connected to each other.</summary>
     public void CutOff(params ServerId[] servers)
@@ -95,13 +80,7 @@ public sealed class TestNetwork
     }
 
     /// <summary>Removes a rule.</summary>
-    public void Heal(NetworkRule rule)
-    {
-        lock (_lock)
-        {
-            _rules.Remove(rule);
-        }
-    }
+    public void Heal(NetworkRule rule) => _lock.Run(() => _rules.Remove(rule));
 
     /// <summary>Removes all rules and cuts. Delayed messages still arrive.</summary>
     public void Heal()
@@ -115,87 +94,76 @@ public sealed class TestNetwork
 
     /// <summary>The sent messages of a type, in order, including dropped ones.</summary>
     public IReadOnlyList<T> Captured<T>()
-        where T : RaftMessage
-    {
-        lock (_lock)
-        {
-            return [.. _captured.OfType<T>()];
-        }
-    }
+        where T : RaftMessage => _lock.Run(() => _captured.OfType<T>().ToList());
 
-    internal void Pass(PeerMessage peerMessage, Action deliver)
+    /// <summary>Cuts affect all messages, including forwarded requests. Rules affect only those of the protocol.</summary>
+    void IInterceptor.Intercept(Transmission transmission)
     {
-        var message = peerMessage.Message;
-        NetworkRule? rule;
-        TimeSpan jitter;
         lock (_lock)
         {
-            _captured.Enqueue(message);
+            var message = (transmission.Message as PeerMessage)?.Message;
+            if (message is not null)
+            {
+                _captured.Enqueue(message);
+            }
+
             if (_captured.Count > MaxCaptured)
             {
                 _captured.Dequeue();
             }
 
-            rule = _cuts.Contains((message.From, message.To))
-                ? null
-                : _rules.FirstOrDefault(candidate => candidate.Meets(message, _random));
-            jitter = rule is null ? default : rule.Delay * _random.NextDouble();
-            if (_cuts.Contains((message.From, message.To)))
+            if (!_cuts.Contains((transmission.From, transmission.To)) && !_rules.Any(rule => rule.TryApply(message, transmission)))
             {
-                Interlocked.Increment(ref _passed);
-                return;
+                transmission.Deliver();
             }
         }
 
-        switch (rule?.Fault)
-        {
-            case null:
-                deliver();
-                break;
-            case NetworkFault.Delay:
-                Later(rule.Delay, deliver);
-                break;
-            case NetworkFault.Reorder:
-                Later(jitter, deliver);
-                break;
-            case NetworkFault.Duplicate:
-                deliver();
-                Later(rule.Delay, deliver);
-                break;
-        }
-
-        Interlocked.Increment(ref _passed);
+        CountMessage();
     }
 
-    internal bool IsOpen(ServerId from, ServerId to)
-    {
-        Interlocked.Increment(ref _passed);
-        lock (_lock)
-        {
-            return !_cuts.Contains((from, to));
-        }
-    }
+    internal void CountMessage() => Interlocked.Increment(ref _passed);
 
-    internal void CountClientMessage() => Interlocked.Increment(ref _passed);
+    private void Later(TimeSpan delay, Transmission sent) => _scheduler.Advanced.ScheduleOnce(delay, () => sent.Deliver());
 
-    private void Later(TimeSpan delay, Action deliver) => _scheduler.Advanced.ScheduleOnce(delay, deliver);
-
-    private NetworkRule Add<T>(
-        NetworkFault fault, ServerId? from, ServerId? to, Func<T, bool>? when, double probability, int first, TimeSpan delay)
+    private NetworkRule Add<T>(ServerId? from, ServerId? to, Func<T, bool>? when, double probability, int first, Action<Transmission> fault)
         where T : RaftMessage
     {
-        var rule = new NetworkRule(
-            fault,
-            message => message is T typed && (from is null || message.From == from) && (to is null || message.To == to)
-                && (when is null || when(typed)),
-            probability,
-            first,
-            delay);
+        var rule = new NetworkRule(Matches, first, fault);
         lock (_lock)
         {
             _rules.Add(rule);
         }
 
         return rule;
+
+        bool Matches(RaftMessage? message) =>
+            message is T typed && (from is null || typed.From == from) && (to is null || typed.To == to)
+            && (when is null || when(typed)) && (probability >= 1 || _random.NextDouble() < probability);
+    }
+}
+
+/// <summary>A fault that a <see cref="TestNetwork"/> applies to matching messages until it is healed.</summary>
+public sealed class NetworkRule
+{
+    private readonly Func<RaftMessage?, bool> _matches;
+    private readonly int _maxHits;
+    private readonly Action<Transmission> _fault;
+
+    internal NetworkRule(Func<RaftMessage?, bool> matches, int maxHits, Action<Transmission> fault) =>
+        (_matches, _maxHits, _fault) = (matches, maxHits, fault);
+
+    /// <summary>The number of messages affected so far.</summary>
+    public int Hits { get; private set; }
+
+    internal bool TryApply(RaftMessage? message, Transmission transmission)
+    {
+        if (Hits >= _maxHits || !_matches(message))
+        {
+            return false;
+        }
+
+        Hits++;
+        _fault(transmission);
+        return true;
     }
 }

@@ -5,31 +5,24 @@ using AkkaRaft.Wire;
 
 namespace AkkaRaft.TestKit;
 
-internal sealed class TestServer : IDisposable
+internal sealed class TestServer
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    public static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
 
     /// <summary>A stopping server drops status requests, so they are retried.</summary>
     private static readonly TimeSpan AskAgainAfter = TimeSpan.FromMilliseconds(250);
 
-    private readonly string _storeName;
     private readonly int _seed;
-    private readonly IActorRef _gate;
-    private readonly string _gatePath;
     private Task? _stopped;
 
-    public TestServer(ServerId id, string storeName, ActorSystem system, TestNetwork network, int seed)
+    public TestServer(ServerId id, ActorSystem system, TestNetwork network, int seed)
     {
-        Id = id;
-        _storeName = storeName;
-        _seed = seed;
-        Journal = new JournalStore(system, id.Value);
-        TestJournal.Register(storeName, Journal);
-        Func<string> raftPath = () => "/user/" + NameOfStart;
-        _gate = system.ActorOf(Props.Create(() => new NetworkGate(network, id, raftPath)), SpecConfiguration.GateName(id));
-        _gatePath = SpecConfiguration.GateAddress(id);
-        PeerGate = system.ActorSelection(_gatePath + "/server");
+        (Id, _seed, Journal) = (id, seed, TestJournal.StoreOf(system, id.Value));
+        var relay = system.ActorOf(Props.Create(() => new Relay(this, network, "")), SpecConfiguration.RelayName(id));
+        Relays = [relay, system.ActorSelection(Address + "/server")];
     }
+
+    public IReadOnlyList<ICanTell> Relays { get; }
 
     public ServerId Id { get; }
 
@@ -41,15 +34,13 @@ internal sealed class TestServer : IDisposable
 
     public RaftStatus? Status { get; private set; }
 
-    public string Address => _gatePath;
+    public string Address => SpecConfiguration.RelayAddress(Id);
 
     public int Starts { get; private set; }
 
     /// <summary>Whether all writes are durable, unless the spec holds them. The status itself waits for the state machine.</summary>
     public bool IsAtRest =>
         Status is not { Down: null } status || (status.PendingWrites == 0 && status.SnapshotWork == 0) || Journal.HeldWrites > 0;
-
-    private ActorSelection PeerGate { get; }
 
     /// <summary>Unique per start, because a stopped actor's name may not be free yet.</summary>
     private string NameOfStart => $"raft-{Id.Value}-{Starts}";
@@ -75,18 +66,17 @@ internal sealed class TestServer : IDisposable
     public async Task Crash(ActorSystem system)
     {
         var raft = Raft ?? throw new RaftTestException($"{Id} is not running.");
-        Raft = null;
-        Status = null;
+        (Raft, Status) = (null, null);
         system.Stop(raft);
-        Record.EndLife();
+        Record.OnStopped();
         Journal.LoseHeldWrites();
         await raft.WatchAsync().WaitAsync(Patience).ConfigureAwait(false);
     }
 
     public void Stop() => _stopped = AkkaRaft.Raft.StopAsync(Raft ?? throw new RaftTestException($"{Id} is not running."));
 
-    /// <summary>Refreshes the status. The server replies after all messages already in its mailbox.</summary>
-    public async Task Look(SpecClient client)
+    /// <summary>The server replies after all messages already in its mailbox.</summary>
+    public async Task RefreshStatus(SpecClient client)
     {
         var deadline = DateTime.UtcNow + Patience;
         while (Raft is { } raft)
@@ -100,10 +90,8 @@ internal sealed class TestServer : IDisposable
 
             if (_stopped is { IsCompletedSuccessfully: true })
             {
-                _stopped = null;
-                Raft = null;
-                Status = null;
-                Record.EndLife();
+                (_stopped, Raft, Status) = (null, null, null);
+                Record.OnStopped();
                 return;
             }
 
@@ -114,16 +102,26 @@ internal sealed class TestServer : IDisposable
         }
     }
 
-    public Task PassedGates() => Task.WhenAll(_gate.PassedBarrier(), PeerGate.PassedBarrier());
-
     public string Describe() => Status is { } status
         ? $"{status.Role} in term {status.Term}, leader {status.Leader?.Value ?? "unknown"}, last {status.LastLogIndex}, "
             + $"commit {status.CommitIndex}, applied {status.LastApplied}{(status.Down is { } down ? $", down: {down}" : "")}"
         : "crashed";
 
-    public void Dispose()
+    /// <summary>Gives the server an address that survives restarts. Clients send to the relay, and peers to its child.</summary>
+    private sealed class Relay : ReceiveActor
     {
-        Record.EndLife();
-        TestJournal.Forget(_storeName);
+        public Relay(TestServer server, TestNetwork network, string child)
+        {
+            if (child.Length == 0)
+            {
+                Context.ActorOf(Props.Create(() => new Relay(server, network, "/server")), "server");
+            }
+
+            ReceiveAny(message =>
+            {
+                Context.ActorSelection($"/user/{server.NameOfStart}{child}").Tell(message, Sender);
+                network.CountMessage();
+            });
+        }
     }
 }

@@ -44,7 +44,7 @@ public sealed class Raft
     public static IActorRef Start(ActorSystem system, Func<IStateMachine> stateMachine, RaftSettings settings, string name = "raft")
     {
         Prepare(system);
-        IMemberDiscovery discovery;
+        ClusterDiscovery? discovery = null;
         if (settings.Discovery == MemberDiscovery.Cluster)
         {
             (settings, discovery) = DiscoverByCluster(system, settings, $"/user/{name}");
@@ -52,7 +52,6 @@ public sealed class Raft
         else
         {
             CheckAddress(system, settings);
-            discovery = new StaticDiscovery(settings.Members);
         }
 
         PluginPackages.Check(system, settings);
@@ -175,7 +174,7 @@ public sealed class Raft
         }
     }
 
-    private static (RaftSettings Settings, IMemberDiscovery Discovery) DiscoverByCluster(
+    private static (RaftSettings Settings, ClusterDiscovery Discovery) DiscoverByCluster(
         ActorSystem system, RaftSettings settings, string path)
     {
         var self = new RaftMember(settings.ServerId, RaftMember.AddressIn(((ExtendedActorSystem)system).Provider.DefaultAddress, path));

@@ -101,7 +101,7 @@ public sealed record RaftSettings
 
     internal string SnapshotPluginId { get; } = "akka-raft.no-snapshot-store";
 
-    internal IServerControl? Control { get; init; }
+    internal IInterceptor? Interceptor { get; init; }
 
     internal Action? OnFatalFailure { get; init; }
 
@@ -148,7 +148,7 @@ public sealed record RaftSettings
         return settings;
     }
 
-    internal IScheduler SchedulerOf(ActorSystem system) => Control?.Scheduler ?? system.Scheduler;
+    internal IScheduler SchedulerOf(ActorSystem system) => Interceptor?.Scheduler ?? system.Scheduler;
 
     private static RaftOptions ReadProtocol(SettingsReader reader) => new()
     {

@@ -1,225 +1,180 @@
+using System.Text.Json;
 using System.Threading.Channels;
 using AkkaRaft.Settings;
+using Microsoft.AspNetCore.Http;
 
 namespace AkkaRaft.Node.Dashboard;
 
-/// <summary>The dashboard's actions on a local cluster.</summary>
+/// <summary>Applies the pages' actions to a local cluster, and sends its state to them as server-sent events.</summary>
 internal sealed class ClusterControls : IAsyncDisposable
 {
-    /// <summary>About the transit time of one message.</summary>
-    private const double StepMilliseconds = 40;
-
-    private const double StepSpeed = 0.1;
+    /// <summary>A page that lags by more events is disconnected. It reconnects and starts from the current state.</summary>
+    private const int MaxWaitingEvents = 2000;
 
     private readonly Lock _lock = new();
-    private readonly Viewers _viewers;
-    private readonly IReadOnlyList<NodeChannel> _channels;
-    private readonly NodeView?[] _known;
-    private readonly HashSet<(int, int)> _cut = [];
+    private readonly List<Channel<string>> _pages = [];
+    private readonly NodeChannel[] _channels;
+    private readonly SortedDictionary<int, NodeView> _views = [];
+    private readonly HashSet<(int One, int Other)> _cut = [];
     private double _speed = 1;
-    private LocalCluster? _cluster;
-    private string _toldCluster = "";
+    private string _publishedCluster = "";
 
-    public ClusterControls(IReadOnlyList<LocalNode> nodes, Viewers viewers)
+    public ClusterControls(IReadOnlyList<LocalNode> nodes)
     {
-        _viewers = viewers;
-        _known = new NodeView?[nodes.Count];
-        _channels = [.. nodes.Select((_, node) => new NodeChannel(() => OrderFor(node), view => OnView(node, view)))];
+        _channels = [.. nodes.Select((_, node) => new NodeChannel(view => OnView(node, view)))];
         Nodes = [.. nodes.Select((node, i) => node with { Settings = [.. node.Settings, _channels[i].Setting] })];
     }
 
-    public IReadOnlyList<LocalNode> Nodes { get; }
+    public List<LocalNode> Nodes { get; }
 
-    private LocalCluster Cluster => _cluster ?? throw new ControlException("The cluster is still starting.");
-
-    public void Attach(LocalCluster cluster) => _cluster = cluster;
+    public LocalCluster? Cluster { get; set; }
 
     public Channel<string> Open()
     {
-        Channel<string> viewer;
+        var page = Channel.CreateBounded<string>(MaxWaitingEvents);
         lock (_lock)
         {
-            viewer = _viewers.Enter(
-            [
-                ClusterEvent(),
-                .. _known.Index().Where(known => known.Item is not null).Select(known => NodeEvent(known.Index, known.Item!)),
-            ]);
-        }
-
-        Update();
-        return viewer;
-    }
-
-    public void Close(Channel<string> viewer)
-    {
-        _viewers.Leave(viewer);
-        Update();
-    }
-
-    public void TellCluster()
-    {
-        lock (_lock)
-        {
-            var told = ClusterEvent();
-            if (told != _toldCluster)
+            foreach (var text in _views.Select(view => NodeEvent(view.Key, view.Value)).Prepend(ClusterEvent()))
             {
-                _toldCluster = told;
-                _viewers.Publish(told);
+                page.Writer.TryWrite(text);
+            }
+
+            _pages.Add(page);
+            SendOrders();
+            return page;
+        }
+    }
+
+    public void Close(Channel<string> page) => Update(() =>
+    {
+        _pages.Remove(page);
+        SendOrders();
+    });
+
+    public void Execute(string[] path, string body) => Update(path switch
+    {
+        ["nodes", var name, "proposals"] => () => Propose(IndexOf(name), Parse<ProposedValue>(body)),
+        ["nodes", var name, var action] => () => ChangeProcess(name, action),
+        ["links", var one, var other, "cut" or "mend"] => () => ChangeLink(IndexOf(one), IndexOf(other), isCut: path[3] == "cut"),
+        ["time"] => () => SetSpeed(Parse<Speed>(body).Value),
+        ["time", "step"] => Step,
+        _ => throw new ControlException($"There is no action '{string.Join('/', path)}'.", StatusCodes.Status404NotFound),
+    });
+
+    public void Restore() => Update(() =>
+    {
+        _cut.Clear();
+        SetSpeed(1);
+    });
+
+    /// <summary>Makes a change under the lock, and publishes the cluster's state if it has changed.</summary>
+    public void Update(Action? change = null)
+    {
+        lock (_lock)
+        {
+            change?.Invoke();
+            if (ClusterEvent() is var current && current != _publishedCluster)
+            {
+                _publishedCluster = current;
+                Publish(current);
             }
         }
     }
 
-    public void Change(string name, string action)
-    {
-        lock (_lock)
-        {
-            var node = IndexOf(name);
-            var process = Cluster.Processes[node];
-            switch (action)
-            {
-                case "start" when process is { IsRunning: true, WasKilled: false }:
-                    throw new ControlException($"{name} is already running.");
-                case "start":
-                    Cluster.Restart(node);
-                    break;
-                case "kill" or "pause" or "continue" when !process.IsRunning:
-                    throw new ControlException($"{name} is not running.");
-                case "kill":
-                    process.Kill();
-                    break;
-                case "pause" when !ProcessSignals.AreThere:
-                    throw new ControlException("Windows cannot pause a process.");
-                case "pause":
-                    process.Pause();
-                    break;
-                case "continue":
-                    process.Resume();
-                    break;
-                default:
-                    throw new ControlException($"Unknown action '{action}'. Use kill, pause, continue or start.");
-            }
-        }
+    public async ValueTask DisposeAsync() => await Task.WhenAll(_channels.Select(channel => channel.DisposeAsync().AsTask()));
 
-        TellCluster();
+    private static T Parse<T>(string body)
+    {
+        try
+        {
+            return JsonSerializer.Deserialize<T>(body, JsonSerializerOptions.Web) ?? throw new JsonException();
+        }
+        catch (Exception failure) when (failure is JsonException or InvalidOperationException)
+        {
+            var names = string.Join(" and ", typeof(T).GetProperties().Select(property => $"\"{property.Name.ToLowerInvariant()}\""));
+            throw new ControlException($"JSON with {names} is expected.", StatusCodes.Status400BadRequest);
+        }
     }
 
-    public void Link(string one, string other, bool isCut)
+    private void ChangeProcess(string name, string action)
     {
-        lock (_lock)
+        var node = IndexOf(name);
+        var process = ProcessOf(node);
+        switch (action)
         {
-            var (a, b) = (IndexOf(one), IndexOf(other));
-            if (a == b)
-            {
-                throw new ControlException($"{one} has no link to itself.");
-            }
-
-            var link = (Math.Min(a, b), Math.Max(a, b));
-            _ = isCut ? _cut.Add(link) : _cut.Remove(link);
+            case "start" when process is { IsRunning: true, WasKilled: false }:
+                throw new ControlException($"{name} is already running.");
+            case "start":
+                Cluster!.Restart(node);
+                break;
+            case "kill" or "pause" or "continue" when !process.IsRunning:
+                throw new ControlException($"{name} is not running.");
+            case "kill":
+                process.Kill();
+                break;
+            case "pause" when !ProcessSignals.AreThere:
+                throw new ControlException("Windows cannot pause a process.");
+            case "pause":
+                process.Pause();
+                break;
+            case "continue":
+                process.Resume();
+                break;
+            default:
+                throw new ControlException($"Unknown action '{action}'. Use kill, pause, continue or start.");
         }
-
-        Update();
     }
 
-    public void Run(double speed)
+    private void ChangeLink(int one, int other, bool isCut)
     {
-        if (speed is not (>= 0 and <= 1))
-        {
-            throw new ControlException("The speed must be from 0 (paused) to 1 (real time).");
-        }
-
-        lock (_lock)
-        {
-            _speed = speed;
-        }
-
-        Update();
+        var link = one != other ? LinkOf(one, other) : throw new ControlException($"{Nodes[one].Name} has no link to itself.");
+        _ = isCut ? _cut.Add(link) : _cut.Remove(link);
+        SendOrders();
     }
 
-    public void Restore()
+    private void SetSpeed(double speed)
     {
-        lock (_lock)
-        {
-            _cut.Clear();
-        }
-
-        Run(1);
+        _speed = speed is >= 0 and <= 1 ? speed : throw new ControlException("The speed must be from 0 (paused) to 1 (real time).");
+        SendOrders();
     }
 
-    public void Step()
+    private void Step()
     {
-        lock (_lock)
-        {
-            _speed = 0;
-            foreach (var (node, channel) in _channels.Index())
-            {
-                channel.Send(OrderFor(node) with { StepMilliseconds = StepMilliseconds, StepSpeed = StepSpeed });
-            }
-        }
-
-        TellCluster();
-        _viewers.Publish(Viewers.EventOf("step", new { milliseconds = StepMilliseconds, speed = StepSpeed }));
+        // Pages must receive the pause before the step.
+        Update(() => _speed = 0);
+        SendOrders(steps: true);
+        Publish(EventOf("step", new { milliseconds = NodeOrder.StepMilliseconds, speed = NodeOrder.StepSpeed }));
     }
 
-    public void Propose(string name, ProposedValue proposed)
+    private void Propose(int node, ProposedValue proposed)
     {
-        if (proposed.Key is not { Length: > 0 } || proposed.Value is null)
+        if (proposed is not { Key.Length: > 0, Value: not null })
         {
             throw new ControlException("A proposal needs a key and a value.");
         }
 
-        lock (_lock)
+        if (ProcessOf(node) is not { IsRunning: true, IsPaused: false })
         {
-            var node = IndexOf(name);
-            if (Cluster.Processes[node] is not { IsRunning: true, IsPaused: false })
-            {
-                throw new ControlException($"{name} is not running.");
-            }
-
-            _channels[node].Send(OrderFor(node) with { Propose = proposed });
-        }
-    }
-
-    public async ValueTask DisposeAsync()
-    {
-        foreach (var channel in _channels)
-        {
-            await channel.DisposeAsync();
-        }
-    }
-
-    private static string StateOf(NodeProcess process) =>
-        process.WasKilled ? "killed" : !process.IsRunning ? "ended" : process.IsPaused ? "paused" : "running";
-
-    private int IndexOf(string name)
-    {
-        var node = Nodes.ToList().FindIndex(each => each.Name == name);
-        return node >= 0 ? node : throw new ControlException($"There is no node '{name}'.");
-    }
-
-    private void Update()
-    {
-        lock (_lock)
-        {
-            foreach (var (node, channel) in _channels.Index())
-            {
-                channel.Send(OrderFor(node));
-            }
+            throw new ControlException($"{Nodes[node].Name} is not running.");
         }
 
-        TellCluster();
+        _channels[node].Send(_channels[node].State with { Propose = proposed });
     }
 
-    private NodeOrder OrderFor(int node)
+    private static (int, int) LinkOf(int one, int other) => (Math.Min(one, other), Math.Max(one, other));
+
+    private NodeProcess ProcessOf(int node) => Cluster?.Processes[node] ?? throw new ControlException("The cluster is still starting.");
+
+    private int IndexOf(string name) =>
+        Nodes.FindIndex(node => node.Name == name) is >= 0 and var i ? i : throw new ControlException($"There is no node '{name}'.");
+
+    private void SendOrders(bool steps = false)
     {
-        lock (_lock)
+        foreach (var (node, channel) in _channels.Index())
         {
-            return new NodeOrder
-            {
-                Watched = _viewers.Any,
-                Speed = _speed,
-                CutOff = [.. _cut.Where(link => link.Item1 == node || link.Item2 == node)
-                    .Select(link => Nodes[link.Item1 == node ? link.Item2 : link.Item1].Name)],
-            };
+            var cutOff = Nodes.Where((_, other) => _cut.Contains(LinkOf(node, other))).Select(other => other.Name);
+            channel.State = new NodeOrder(Watched: _pages.Count > 0, [.. cutOff], _speed);
+            channel.Send(channel.State with { Steps = steps });
         }
     }
 
@@ -227,26 +182,52 @@ internal sealed class ClusterControls : IAsyncDisposable
     {
         lock (_lock)
         {
-            _known[node] = new NodeView(view.Server ?? _known[node]?.Server, view.Log ?? _known[node]?.Log, [], []);
-            _viewers.Publish(NodeEvent(node, view));
+            var known = _views.GetValueOrDefault(node);
+            _views[node] = new NodeView(view.Server ?? known?.Server, view.Log ?? known?.Log, [], []);
+            Publish(NodeEvent(node, view));
         }
     }
 
-    private string NodeEvent(int node, NodeView view) => Viewers.EventOf("node", new { name = Nodes[node].Name, view });
+    private void Publish(string text)
+    {
+        foreach (var page in _pages)
+        {
+            if (!page.Writer.TryWrite(text))
+            {
+                page.Writer.TryComplete();
+            }
+        }
+    }
 
-    private string ClusterEvent() => Viewers.EventOf("cluster", new
+    private static string EventOf(string name, object data) =>
+        $"event: {name}\ndata: {JsonSerializer.Serialize(data, JsonSerializerOptions.Web)}\n\n";
+
+    private string NodeEvent(int node, NodeView view) => EventOf("node", new { name = Nodes[node].Name, view });
+
+    private string ClusterEvent() => EventOf("cluster", new
     {
         nodes = Nodes.Select((node, i) => new
         {
             node.Name,
             Address = ContactPoint.ShortName(node.Contact),
-            State = _cluster is null ? "running" : StateOf(_cluster.Processes[i]),
-            LastOutput = _cluster?.Processes[i] is { IsRunning: false } ended ? ended.LastLines.LastOrDefault("it printed nothing") : null,
+            State = Cluster?.Processes[i] switch
+            {
+                { WasKilled: true } => "killed",
+                { IsRunning: false } => "ended",
+                { IsPaused: true } => "paused",
+                _ => "running",
+            },
+            LastOutput = Cluster?.Processes[i] is { IsRunning: false } ended ? ended.LastLines.LastOrDefault("it printed nothing") : null,
         }),
-        cut = _cut.Select(link => new[] { Nodes[link.Item1].Name, Nodes[link.Item2].Name }),
+        cut = _cut.Select(link => new[] { Nodes[link.One].Name, Nodes[link.Other].Name }),
         speed = _speed,
         canPause = ProcessSignals.AreThere,
     });
+
+    private sealed record Speed(double Value);
 }
 
-internal sealed class ControlException(string message) : Exception(message);
+internal sealed class ControlException(string message, int status = StatusCodes.Status409Conflict) : Exception(message)
+{
+    public int Status => status;
+}

@@ -1,34 +1,22 @@
 using System.Net;
-using System.Text.Json;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 
 namespace AkkaRaft.Node.Dashboard;
 
+/// <summary>Serves the dashboard's page, its events and its actions over HTTP.</summary>
 internal sealed class ClusterDashboard : IAsyncDisposable
 {
     public const int UsualPort = 4050;
 
-    private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(200);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(200);
 
-    private static readonly (string Path, string Type)[] Pages =
-    [
-        ("index.html", "text/html"),
-        ("dashboard.css", "text/css"),
-        ("dashboard.js", "text/javascript"),
-        ("ring.js", "text/javascript"),
-        ("time.js", "text/javascript"),
-        ("logs.js", "text/javascript"),
-        ("words.js", "text/javascript"),
-    ];
-
-    private readonly Viewers _viewers = new();
     private readonly ClusterControls _controls;
     private readonly CancellationTokenSource _stop = new();
     private LoopbackHttp? _http;
-    private Task _looking = Task.CompletedTask;
+    private Timer? _poll;
 
-    private ClusterDashboard(IReadOnlyList<LocalNode> nodes) => _controls = new ClusterControls(nodes, _viewers);
+    private ClusterDashboard(IReadOnlyList<LocalNode> nodes) => _controls = new ClusterControls(nodes);
 
     public IReadOnlyList<LocalNode> Nodes => _controls.Nodes;
 
@@ -57,26 +45,23 @@ internal sealed class ClusterDashboard : IAsyncDisposable
 
     public void Watch(LocalCluster cluster)
     {
-        _controls.Attach(cluster);
-        _looking = PollAsync();
+        _controls.Cluster = cluster;
+
+        // Nodes can also exit on their own.
+        _poll = new Timer(_ => _controls.Update(), null, TimeSpan.Zero, PollInterval);
     }
 
     /// <summary>Restores links and normal speed, so that the nodes can shut down.</summary>
     public async Task ReleaseAsync()
     {
-        await _stop.CancelAsync();
-        await _looking;
+        await (_poll?.DisposeAsync() ?? ValueTask.CompletedTask);
         _controls.Restore();
     }
 
     public async ValueTask DisposeAsync()
     {
-        _viewers.Close();
-        if (_http is not null)
-        {
-            await _http.DisposeAsync();
-        }
-
+        await _stop.CancelAsync();
+        await (_http?.DisposeAsync() ?? ValueTask.CompletedTask);
         await _controls.DisposeAsync();
         _stop.Dispose();
     }
@@ -86,123 +71,89 @@ internal sealed class ClusterDashboard : IAsyncDisposable
 
     private void Map(WebApplication application)
     {
-        application.Use(SiteGuard.CheckAsync);
-        foreach (var (path, type) in Pages)
-        {
-            application.MapGet(path == "index.html" ? "/" : $"/{path}", context => SendPageAsync(context, path, type));
-        }
-
+        application.Use(GuardAsync);
+        application.MapGet("/{file=index.html}", SendFileAsync);
         application.MapGet("/events", StreamAsync);
-        application.MapPost("/nodes/{name}/{action}", context =>
-            DoAsync(context, () => _controls.Change(Part(context, "name"), Part(context, "action"))));
-        application.MapPost("/links/{one}/{other}/cut", context =>
-            DoAsync(context, () => _controls.Link(Part(context, "one"), Part(context, "other"), isCut: true)));
-        application.MapPost("/links/{one}/{other}/mend", context =>
-            DoAsync(context, () => _controls.Link(Part(context, "one"), Part(context, "other"), isCut: false)));
-        application.MapPost("/time/step", context => DoAsync(context, _controls.Step));
-        application.MapPost("/time", async context =>
-        {
-            if (await ReadAsync<Speed>(context) is { } speed)
-            {
-                await DoAsync(context, () => _controls.Run(speed.Value));
-            }
-        });
-        application.MapPost("/nodes/{name}/proposals", async context =>
-        {
-            if (await ReadAsync<ProposedValue>(context) is { } proposed)
-            {
-                await DoAsync(context, () => _controls.Propose(Part(context, "name"), proposed));
-            }
-        });
+        application.MapPost("/{**action}", ExecuteAsync);
     }
 
-    private static string Part(HttpContext context, string name) => (string)context.Request.RouteValues[name]!;
-
-    private static async Task SendPageAsync(HttpContext context, string path, string type)
+    /// <summary>Blocks cross-site requests (by <c>Origin</c>) and DNS rebinding (by <c>Host</c>).</summary>
+    private static Task GuardAsync(HttpContext context, RequestDelegate next)
     {
-        await using var page = typeof(ClusterDashboard).Assembly.GetManifestResourceStream($"AkkaRaft.Node.Dashboard/{path}")
-            ?? throw new InvalidOperationException($"{path} is missing from the assembly.");
-        context.Response.ContentType = $"{type}; charset=utf-8";
-        await page.CopyToAsync(context.Response.Body, context.RequestAborted);
+        var (request, headers) = (context.Request, context.Response.Headers);
+        headers.CacheControl = "no-store";
+        headers.XContentTypeOptions = "nosniff";
+        headers.ContentSecurityPolicy =
+            "default-src 'none'; script-src 'self'; style-src 'self'; img-src data:; connect-src 'self'; base-uri 'none';"
+            + " form-action 'none'; frame-ancestors 'none'";
+        if (request.Host.Host.ToLowerInvariant() is not ("127.0.0.1" or "localhost" or "[::1]"))
+        {
+            return RefuseAsync(context, $"The dashboard is at 127.0.0.1 and localhost, not at '{request.Host.Host}'.");
+        }
+
+        var (origin, site) = (request.Headers.Origin.ToString(), request.Headers["Sec-Fetch-Site"].ToString());
+        var isOwn = (origin.Length == 0 || origin == $"http://{request.Host}") && site is "" or "same-origin" or "none";
+        return HttpMethods.IsGet(request.Method) || isOwn
+            ? next(context)
+            : RefuseAsync(context, $"A page from '{origin}' may not change this cluster.");
     }
 
-    /// <summary>Responds with 400 and returns null if the body is invalid.</summary>
-    private static async Task<T?> ReadAsync<T>(HttpContext context)
-        where T : class
-    {
-        try
-        {
-            var body = context.Request.Body;
-            if (await JsonSerializer.DeserializeAsync<T>(body, JsonSerializerOptions.Web, context.RequestAborted) is { } read)
-            {
-                return read;
-            }
-        }
-        catch (Exception failure) when (failure is JsonException or InvalidOperationException)
-        {
-            // Answered below.
-        }
-
-        var names = string.Join(" and ", typeof(T).GetProperties().Select(property => $"\"{property.Name.ToLowerInvariant()}\""));
-        await RefuseAsync(context, StatusCodes.Status400BadRequest, $"JSON with {names} is expected.");
-        return null;
-    }
-
-    private static Task DoAsync(HttpContext context, Action action)
-    {
-        try
-        {
-            action();
-            context.Response.StatusCode = StatusCodes.Status204NoContent;
-            return Task.CompletedTask;
-        }
-        catch (ControlException refusal)
-        {
-            return RefuseAsync(context, StatusCodes.Status409Conflict, refusal.Message);
-        }
-    }
-
-    private static Task RefuseAsync(HttpContext context, int status, string why)
+    private static Task RefuseAsync(HttpContext context, string why, int status = StatusCodes.Status403Forbidden)
     {
         context.Response.StatusCode = status;
         context.Response.ContentType = "text/plain; charset=utf-8";
         return context.Response.WriteAsync(why);
     }
 
+    private static async Task SendFileAsync(HttpContext context)
+    {
+        var name = (string)context.Request.RouteValues["file"]!;
+        await using var file = typeof(ClusterDashboard).Assembly.GetManifestResourceStream($"AkkaRaft.Node.Dashboard/{name}");
+        var extension = Path.GetExtension(name).TrimStart('.');
+        if (file is null)
+        {
+            context.Response.StatusCode = StatusCodes.Status404NotFound;
+            return;
+        }
+
+        context.Response.ContentType = $"text/{(extension == "js" ? "javascript" : extension)}; charset=utf-8";
+        await file.CopyToAsync(context.Response.Body, context.RequestAborted);
+    }
+
+    private async Task ExecuteAsync(HttpContext context)
+    {
+        using var body = new StreamReader(context.Request.Body, leaveOpen: true);
+        try
+        {
+            _controls.Execute(context.Request.Path.Value!.Trim('/').Split('/'), await body.ReadToEndAsync(context.RequestAborted));
+            context.Response.StatusCode = StatusCodes.Status204NoContent;
+        }
+        catch (ControlException refusal)
+        {
+            await RefuseAsync(context, refusal.Message, refusal.Status);
+        }
+    }
+
     private async Task StreamAsync(HttpContext context)
     {
         context.Response.ContentType = "text/event-stream";
-        var viewer = _controls.Open();
+        using var end = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted, _stop.Token);
+        var page = _controls.Open();
         try
         {
-            await foreach (var text in viewer.Reader.ReadAllAsync(context.RequestAborted))
+            await foreach (var text in page.Reader.ReadAllAsync(end.Token))
             {
-                await context.Response.WriteAsync(text, context.RequestAborted);
-                if (viewer.Reader.Count == 0)
-                {
-                    await context.Response.Body.FlushAsync(context.RequestAborted);
-                }
+                // This overload also flushes.
+                await context.Response.WriteAsync(text, end.Token);
             }
         }
         catch (OperationCanceledException)
         {
-            // The page is closed.
+            // The page is closed, or the dashboard is stopping.
         }
         finally
         {
-            _controls.Close(viewer);
+            _controls.Close(page);
         }
     }
-
-    /// <summary>Polls for nodes that exit on their own.</summary>
-    private async Task PollAsync()
-    {
-        while (!_stop.IsCancellationRequested)
-        {
-            _controls.TellCluster();
-            await Task.Delay(Interval, _stop.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        }
-    }
-
-    private sealed record Speed(double Value);
 }

@@ -1,7 +1,6 @@
 using System.IO.Pipes;
 using System.Text.Json;
 using System.Threading.Channels;
-using AkkaRaft.Settings;
 
 namespace AkkaRaft.Node.Dashboard;
 
@@ -9,29 +8,27 @@ namespace AkkaRaft.Node.Dashboard;
 internal sealed class NodeChannel : IAsyncDisposable
 {
     /// <summary>A paused node reads no orders. Each order carries the full desired state, so the oldest can be dropped.</summary>
-    private const int MostOrders = 100;
+    private const int MaxOrders = 100;
 
-    private readonly string _name;
+    private readonly string _name = $"akkaraft-{Guid.NewGuid():N}";
     private readonly NamedPipeServerStream _pipe;
-    private readonly Func<NodeOrder> _present;
-    private readonly Action<NodeView> _received;
     private readonly Channel<NodeOrder> _orders = Channel.CreateBounded<NodeOrder>(
-        new BoundedChannelOptions(MostOrders) { FullMode = BoundedChannelFullMode.DropOldest });
+        new BoundedChannelOptions(MaxOrders) { FullMode = BoundedChannelFullMode.DropOldest });
 
     private readonly CancellationTokenSource _stop = new();
     private readonly Task _running;
 
-    public NodeChannel(Func<NodeOrder> present, Action<NodeView> received)
+    public NodeChannel(Action<NodeView> received)
     {
-        _name = $"akkaraft-{Guid.NewGuid():N}";
         _pipe = new NamedPipeServerStream(
             _name, PipeDirection.InOut, 1, PipeTransmissionMode.Byte, PipeOptions.Asynchronous | PipeOptions.CurrentUserOnly);
-        _present = present;
-        _received = received;
-        _running = RunAsync();
+        _running = RunAsync(received);
     }
 
     public string Setting => $"{NodeObserver.PipeKey}={_name}";
+
+    /// <summary>The first order that a node receives when it connects.</summary>
+    public NodeOrder State { get; set; } = NodeOrder.Normal;
 
     public void Send(NodeOrder order) => _orders.Writer.TryWrite(order);
 
@@ -43,67 +40,78 @@ internal sealed class NodeChannel : IAsyncDisposable
         _stop.Dispose();
     }
 
-    private async Task RunAsync()
+    /// <summary>Receives and sends lines of JSON until the pipe closes. Both ends use it.</summary>
+    public static async Task ExchangeAsync<TIn, TOut>(
+        Stream pipe, Action<TIn> received, Func<CancellationToken, ValueTask<TOut>> next, CancellationToken stop)
+    {
+        using var closed = CancellationTokenSource.CreateLinkedTokenSource(stop);
+        using var reader = new StreamReader(pipe, leaveOpen: true);
+        await Task.WhenAll(RepeatAsync(ReceiveAsync), RepeatAsync(SendAsync));
+
+        async Task ReceiveAsync()
+        {
+            var line = await reader.ReadLineAsync(closed.Token) ?? throw new EndOfStreamException();
+            received(JsonSerializer.Deserialize<TIn>(line, JsonSerializerOptions.Web)!);
+        }
+
+        async Task SendAsync()
+        {
+            await JsonSerializer.SerializeAsync(pipe, await next(closed.Token), JsonSerializerOptions.Web, closed.Token);
+            await pipe.WriteAsync("\n"u8.ToArray(), closed.Token);
+        }
+
+        async Task RepeatAsync(Func<Task> action)
+        {
+            try
+            {
+                while (true)
+                {
+                    await action();
+                }
+            }
+            catch (Exception end) when (end is OperationCanceledException or IOException or JsonException)
+            {
+                // This process is stopping, or the other was killed (possibly mid-line).
+                await closed.CancelAsync();
+            }
+        }
+    }
+
+    private async Task RunAsync(Action<NodeView> received)
     {
         while (!_stop.IsCancellationRequested)
         {
             try
             {
                 await _pipe.WaitForConnectionAsync(_stop.Token);
-                try
+                while (_orders.Reader.TryRead(out _))
                 {
-                    await ServeAsync();
+                    // Discard orders meant for the previous process.
                 }
-                finally
-                {
-                    _pipe.Disconnect();
-                }
-            }
-            catch (Exception end) when (end is OperationCanceledException or IOException or JsonException or UnauthorizedAccessException)
-            {
-                // The cluster is stopping, the node was killed (possibly mid-line), or another user's process was refused.
-            }
-        }
-    }
 
-    private async Task ServeAsync()
-    {
-        while (_orders.Reader.TryRead(out _))
-        {
-            // Discard orders meant for the previous process.
-        }
-
-        using var over = CancellationTokenSource.CreateLinkedTokenSource(_stop.Token);
-        _orders.Writer.TryWrite(_present());
-        var sending = SendAsync(over.Token);
-        using var reader = new StreamReader(_pipe, leaveOpen: true);
-        try
-        {
-            while (await reader.ReadLineAsync(_stop.Token) is { } line)
-            {
-                _received(JsonSerializer.Deserialize<NodeView>(line, JsonSerializerOptions.Web)!);
+                Send(State);
+                await ExchangeAsync<NodeView, NodeOrder>(_pipe, received, _orders.Reader.ReadAsync, _stop.Token);
+                _pipe.Disconnect();
             }
-        }
-        finally
-        {
-            await over.CancelAsync();
-            await sending;
-        }
-    }
-
-    private async Task SendAsync(CancellationToken over)
-    {
-        try
-        {
-            await foreach (var order in _orders.Reader.ReadAllAsync(over))
+            catch (Exception end) when (end is OperationCanceledException or IOException or UnauthorizedAccessException)
             {
-                await JsonSerializer.SerializeAsync(_pipe, order, JsonSerializerOptions.Web, over);
-                await _pipe.WriteAsync("\n"u8.ToArray(), over);
+                // The cluster is stopping, or another user's process was refused.
             }
-        }
-        catch (Exception end) when (end is OperationCanceledException or IOException)
-        {
-            // The reader also detects the closed pipe.
         }
     }
 }
+
+/// <summary>
+/// The full desired state of a node, plus an optional one-time action. <c>Speed</c> is that of protocol time: 1 is real time, 0 is paused.
+/// </summary>
+internal sealed record NodeOrder(bool Watched, List<string> CutOff, double Speed, bool Steps = false, ProposedValue? Propose = null)
+{
+    /// <summary>How far a step advances protocol time: about the transit time of one message.</summary>
+    public const double StepMilliseconds = 40;
+
+    public const double StepSpeed = 0.1;
+
+    public static readonly NodeOrder Normal = new(Watched: false, CutOff: [], Speed: 1);
+}
+
+internal sealed record ProposedValue(string Key, string Value);

@@ -1,14 +1,13 @@
+using System.Collections.Immutable;
 using System.IO.Pipes;
-using System.Text.Json;
 using Akka.Actor;
 using Akka.Configuration;
 using AkkaRaft.KeyValue;
-using AkkaRaft.Wire;
 
 namespace AkkaRaft.Node.Dashboard;
 
 /// <summary>The node's end of the dashboard pipe: reports state and applies orders. Undoes all faults when the pipe closes.</summary>
-internal sealed class NodeObserver : IAsyncDisposable
+internal sealed class NodeObserver(ActorSystem system, RaftSettings settings) : IAsyncDisposable
 {
     public const string Key = "dashboard";
     public const string PipeKey = "akkaraft.dashboard.pipe";
@@ -16,29 +15,15 @@ internal sealed class NodeObserver : IAsyncDisposable
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(50);
     private static readonly TimeSpan ConnectPatience = TimeSpan.FromSeconds(10);
 
-    private readonly NamedPipeClientStream _pipe;
-    private readonly StreamReader _orders;
-    private readonly ActorSelection _raft;
-    private readonly SlowScheduler _scheduler;
-    private readonly ServerControl _control;
-    private readonly ServerViewer _viewer;
+    private readonly SlowNetwork _network = new(system, settings.Protocol);
+    private readonly ServerViewer _viewer = new(system, settings);
+    private readonly TaskCompletionSource _started = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly SemaphoreSlim _wake = new(0);
     private readonly CancellationTokenSource _stop = new();
+    private readonly ActorSelection _raft = system.ActorSelection("/user/raft");
+    private ImmutableList<string> _outcomes = [];
+    private (NodeOrder? Order, IReadOnlyList<EntryView> Log) _reported = (null, []);
     private Task _running = Task.CompletedTask;
-
-    private NodeObserver(NamedPipeClientStream pipe, ActorSystem system, RaftSettings settings)
-    {
-        _pipe = pipe;
-        _orders = new StreamReader(pipe, leaveOpen: true);
-        _raft = system.ActorSelection("/user/raft");
-        _scheduler = new SlowScheduler(system);
-        _control = new ServerControl(_scheduler, ServerViewer.TransitOf(settings.Protocol));
-        _viewer = new ServerViewer(
-            system.ActorSelection("/user/raft/server"),
-            _control,
-            new EntryText(new PayloadCodec(system, settings.AllowJsonPayloads)),
-            settings.Protocol);
-    }
 
     public static async Task<NamedPipeClientStream?> ConnectAsync(Config config)
     {
@@ -66,92 +51,76 @@ internal sealed class NodeObserver : IAsyncDisposable
     /// <summary>Applies the first order before the server starts.</summary>
     public static async Task<NodeObserver> StartAsync(NamedPipeClientStream pipe, ActorSystem system, RaftSettings settings)
     {
-        var observer = new NodeObserver(pipe, system, settings);
-        await observer.ObeyNextAsync();
+        var observer = new NodeObserver(system, settings);
+        observer._running = observer.RunAsync(pipe);
+        await Task.WhenAny(observer._wake.WaitAsync(), observer._running);
         return observer;
     }
 
-    public RaftSettings Observe(RaftSettings settings) => settings with { Control = _control };
+    public RaftSettings Observe(RaftSettings prepared) => prepared with { Interceptor = _network };
 
-    public void Watch() => _running = Task.WhenAll(ObeyAsync(), ReportAsync());
+    public void Watch() => _started.SetResult();
 
     public async ValueTask DisposeAsync()
     {
         await _stop.CancelAsync();
         await _running;
-        _scheduler.Dispose();
+        _network.Dispose();
     }
 
-    private async Task ObeyAsync()
+    private async Task RunAsync(Stream pipe)
     {
-        while (await ObeyNextAsync())
-        {
-        }
-
-        _control.Obey(new NodeOrder());
-        await _stop.CancelAsync();
+        await NodeChannel.ExchangeAsync<NodeOrder, NodeView>(pipe, Obey, NextViewAsync, _stop.Token);
+        _network.Obey(NodeOrder.Normal);
     }
 
-    private async Task<bool> ObeyNextAsync()
+    private void Obey(NodeOrder order)
     {
-        try
+        _network.Obey(order);
+        if (order.Propose is { } proposed)
         {
-            if (await _orders.ReadLineAsync(_stop.Token) is not { } line)
-            {
-                return false;
-            }
-
-            var order = JsonSerializer.Deserialize<NodeOrder>(line, JsonSerializerOptions.Web)!;
-            _control.Obey(order);
-            _viewer.TellLog();
-            if (order.Propose is { } proposed)
-            {
-                _ = ProposeAsync(proposed);
-            }
-
-            _wake.Release();
-            return true;
+            _ = ProposeAsync(proposed);
         }
-        catch (Exception end) when (end is OperationCanceledException or IOException or JsonException)
-        {
-            // The node is stopping, or the dashboard was killed (possibly mid-line).
-            return false;
-        }
+
+        _wake.Release();
     }
 
     /// <summary>Needs no timeout, because the server always replies in bounded time.</summary>
     private async Task ProposeAsync(ProposedValue proposed)
     {
+        await _started.Task;
         var command = new SetKey(proposed.Key, new ValueBytes(proposed.Value));
         var reply = await _raft.Ask<Raft.Reply>(new Raft.Propose(command), Timeout.InfiniteTimeSpan);
-        _viewer.Tell(reply switch
+        var outcome = reply switch
         {
             Raft.Committed committed => $"{proposed.Key} = {proposed.Value} is committed at index {committed.Index}.",
             Raft.Rejected rejected => rejected.Message,
             Raft.Indeterminate doubt => doubt.Message,
             _ => $"{reply}",
-        });
+        };
+        ImmutableInterlocked.Update(ref _outcomes, outcomes => outcomes.Add(outcome));
         _wake.Release();
     }
 
-    private async Task ReportAsync()
+    private async ValueTask<NodeView> NextViewAsync(CancellationToken cancellation)
     {
-        try
+        await _started.Task.WaitAsync(cancellation);
+        do
         {
-            while (true)
-            {
-                await _wake.WaitAsync(_control.IsWatched ? Interval : Timeout.InfiniteTimeSpan, _stop.Token);
-                if (_control.IsWatched)
-                {
-                    var view = await _viewer.PollAsync(_stop.Token);
-                    await JsonSerializer.SerializeAsync(_pipe, view, JsonSerializerOptions.Web, _stop.Token);
-                    await _pipe.WriteAsync("\n"u8.ToArray(), _stop.Token);
-                }
-            }
+            await _wake.WaitAsync(_network.Order.Watched ? Interval : Timeout.InfiniteTimeSpan, cancellation);
         }
-        catch (Exception end) when (end is OperationCanceledException or IOException)
-        {
-            // The dashboard is gone or the node is stopping. ObeyAsync also detects this.
-        }
+        while (!_network.Order.Watched);
+
+        var order = _network.Order;
+        var (server, log) = await _viewer.ViewAsync(_network, cancellation);
+
+        // After a new order, the log is sent again: a page may have just connected.
+        var sendsLog = server is not null && !(ReferenceEquals(order, _reported.Order) && log.SequenceEqual(_reported.Log));
+        _reported = (order, log);
+        return new NodeView(server, sendsLog ? log : null, _network.DrainSent(), Interlocked.Exchange(ref _outcomes, _outcomes.Clear()));
     }
 }
+
+/// <summary>A node's report to the dashboard. <c>Server</c> is null if it did not respond; <c>Log</c> is null if unchanged.</summary>
+internal sealed record NodeView(
+    ServerView? Server, IReadOnlyList<EntryView>? Log, IReadOnlyCollection<SentView> Sent, IReadOnlyList<string> Outcomes);

@@ -1,57 +1,102 @@
-using System.Collections.Concurrent;
+using System.Runtime.CompilerServices;
+using System.Runtime.Serialization;
 using Akka.Actor;
 using AkkaRaft.Core;
+using AkkaRaft.Core.Log;
+using AkkaRaft.KeyValue;
+using AkkaRaft.Peers;
+using AkkaRaft.Wire;
 
 namespace AkkaRaft.Node.Dashboard;
 
-internal sealed class ServerViewer(ActorSelection server, ServerControl control, EntryText words, RaftOptions protocol)
+/// <summary>Describes the local server and the end of its log.</summary>
+internal sealed class ServerViewer(ActorSystem system, RaftSettings settings)
 {
     /// <summary>More than the widest page shows.</summary>
     private const int ShownEntries = 80;
 
-    /// <summary>Keeps a round trip shorter than the heartbeat interval.</summary>
-    private const double TransitPerHeartbeat = 0.4;
+    private const int MaxCharacters = 60;
 
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);
 
-    private readonly ConcurrentQueue<string> _outcomes = new();
-    private IReadOnlyList<EntryView> _toldLog = [];
-    private volatile bool _mustTellLog;
+    private readonly ActorSelection _server = system.ActorSelection("/user/raft/server");
+    private readonly PayloadCodec _codec = new(system, settings.AllowJsonPayloads);
+    private readonly TimeSpan _electionTimeout = settings.Protocol.ElectionTimeoutMax;
+    private readonly ConditionalWeakTable<LogEntry, EntryView> _views = new();
 
-    public static TimeSpan TransitOf(RaftOptions protocol) => protocol.HeartbeatInterval * TransitPerHeartbeat;
-
-    /// <summary>Includes the log in the next report, for pages that have just connected.</summary>
-    public void TellLog() => _mustTellLog = true;
-
-    public void Tell(string outcome) => _outcomes.Enqueue(outcome);
-
-    public async Task<NodeView> PollAsync(CancellationToken cancellation)
+    public async Task<(ServerView? Server, List<EntryView> Log)> ViewAsync(SlowNetwork network, CancellationToken cancellation)
     {
-        if (_mustTellLog)
-        {
-            _mustTellLog = false;
-            _toldLog = [];
-        }
-
-        List<string> outcomes = [];
-        while (_outcomes.TryDequeue(out var outcome))
-        {
-            outcomes.Add(outcome);
-        }
-
         try
         {
-            var picture = await server.Ask<ServerPicture>(new DescribeServer(ShownEntries), Patience, cancellation);
-            var log = words.Of(picture.LastEntries);
-            var isTold = log.SequenceEqual(_toldLog);
-            _toldLog = log;
-            var view = ServerView.Of(picture, protocol.ElectionTimeoutMax, TransitOf(protocol));
-            return new NodeView(view, isTold ? null : log, control.TakeSent(), outcomes);
+            var request = new ReadCore(server => Read(server, network));
+            var (view, entries) = await _server.Ask<(ServerView, List<LogEntry>)>(request, Patience, cancellation);
+            return (view, entries.ConvertAll(entry => _views.GetValue(entry, ViewOf)));
         }
         catch (AskTimeoutException)
         {
             // The server is recovering, or waiting to restart after a failure.
-            return new NodeView(null, null, control.TakeSent(), outcomes);
+            return (null, []);
+        }
+    }
+
+    private (ServerView, List<LogEntry>) Read(RaftServer server, SlowNetwork network)
+    {
+        var status = server.Status();
+        var first = Math.Max(status.LastIncludedIndex.Value, status.LastLogIndex.Value - ShownEntries) + 1;
+        var entries = Enumerable.Range(0, ShownEntries).Select(i => server.EntryAt(new LogIndex(first + i))).OfType<LogEntry>();
+        var untilElection = server.ElectionDeadline - network.Scheduler.HighResMonotonicClock;
+        var view = new ServerView(
+            status.Role.ToString(), status.Term.Value, status.Leader?.Value, server.VotedFor?.Value,
+            status.LastLogIndex.Value, status.CommitIndex.Value, [.. status.Configuration.Voters.Select(voter => voter.Value)],
+            untilElection.TotalMilliseconds, _electionTimeout.TotalMilliseconds, network.Transit.TotalMilliseconds);
+        return (view, entries.ToList());
+    }
+
+    private EntryView ViewOf(LogEntry entry)
+    {
+        var text = TextOf(entry.Payload);
+        return new EntryView(entry.Index.Value, entry.Term.Value, text.Length <= MaxCharacters ? text : $"{text[..(MaxCharacters - 1)]}…");
+    }
+
+    private string TextOf(EntryPayload payload) => payload switch
+    {
+        NoOp => "no-op",
+        ConfigurationChange => "members",
+        OpenSession or CloseSession => "session",
+        TimeEntry => "time",
+        CompareStates => "digest",
+        SkipEntry skip => $"skip {skip.Skipped}",
+        ActivateRules activate => $"rules {activate.Version}",
+        SessionCommand command => TextOf(command.Command),
+        Command command => TextOf(command),
+        _ => payload.GetType().Name,
+    };
+
+    private string TextOf(Command command)
+    {
+        try
+        {
+            return _codec.Decode(command.SerializerId, command.Manifest, command.Data) switch
+            {
+                SetKey set => $"{set.Key} = {set.Value}",
+                CompareAndSetKey { Value: { } value } compared => $"{compared.Key} = {value}?",
+                CompareAndSetKey compared => $"delete {compared.Key}?",
+                DeleteKey delete => $"delete {delete.Key}",
+                GrantLease or KeepLeaseAlive or RevokeLease => "lease",
+                var other => other.GetType().Name,
+            };
+        }
+        catch (SerializationException)
+        {
+            // A command from a newer version of the store. The state machine reports the error.
+            return "unknown";
         }
     }
 }
+
+/// <summary>Durations are in milliseconds of protocol time. On a leader, UntilElection is the time left to reach a quorum.</summary>
+internal sealed record ServerView(
+    string Role, long Term, string? Leader, string? VotedFor, long LastIndex, long Commit, IReadOnlyList<string> Voters,
+    double UntilElection, double ElectionTimeout, double Transit);
+
+internal sealed record EntryView(long Index, long Term, string Text);

@@ -4,14 +4,14 @@ using Akka.Dispatch;
 namespace AkkaRaft.Node.Dashboard;
 
 /// <summary>
-/// Slows or pauses protocol time. The clock and one-shot message timers scale together, so the protocol behaves the same. All other timers
-/// run in real time.
+/// Slows or pauses protocol time. The clock and one-shot timers scale together, so the protocol behaves the same. Repeating timers run in
+/// real time.
 /// </summary>
 internal sealed class SlowScheduler : SchedulerBase, IDisposable
 {
     private readonly IScheduler _real;
     private readonly Lock _lock = new();
-    private readonly PriorityQueue<Due, (TimeSpan At, long Order)> _queue = new();
+    private readonly PriorityQueue<(Action Fire, ICancelable? Cancelable), (TimeSpan At, long Order)> _queue = new();
     private readonly Timer _timer;
 
     /// <summary>Protocol time and real time at the last speed change.</summary>
@@ -29,8 +29,6 @@ internal sealed class SlowScheduler : SchedulerBase, IDisposable
         _timer = new Timer(_ => Fire());
     }
 
-    public bool IsAtFullSpeed => Volatile.Read(ref _speed) == 1;
-
     public override TimeSpan MonotonicClock => HighResMonotonicClock;
 
     public override TimeSpan HighResMonotonicClock
@@ -39,7 +37,8 @@ internal sealed class SlowScheduler : SchedulerBase, IDisposable
         {
             lock (_lock)
             {
-                return Now();
+                var now = _changed.Slow + ((_real.HighResMonotonicClock - _changed.Real) * _speed);
+                return now > _until ? _until.Value : now;
             }
         }
     }
@@ -47,14 +46,14 @@ internal sealed class SlowScheduler : SchedulerBase, IDisposable
     protected override DateTimeOffset TimeNow => _real.Now;
 
     /// <summary>Sets the speed (1 is real time, 0 is paused), and pauses after <paramref name="lasting"/> of protocol time.</summary>
-    public void Run(double speed, TimeSpan? lasting = null)
+    public void Run(double speed, TimeSpan? lasting)
     {
         lock (_lock)
         {
-            var now = Now();
+            var now = MonotonicClock;
             _changed = (now, _real.HighResMonotonicClock);
             _until = now + lasting;
-            Volatile.Write(ref _speed, speed);
+            _speed = speed;
             SetTimer();
         }
     }
@@ -62,11 +61,14 @@ internal sealed class SlowScheduler : SchedulerBase, IDisposable
     public void Dispose() => _timer.Dispose();
 
     protected override void InternalScheduleTellOnce(
-        TimeSpan delay, ICanTell receiver, object message, IActorRef sender, ICancelable? cancelable)
+        TimeSpan delay, ICanTell receiver, object message, IActorRef sender, ICancelable? cancelable) =>
+        InternalScheduleOnce(delay, () => receiver.Tell(message, sender), cancelable);
+
+    protected override void InternalScheduleOnce(TimeSpan delay, Action action, ICancelable? cancelable)
     {
         lock (_lock)
         {
-            _queue.Enqueue(new Due(receiver, message, sender, cancelable), (Now() + delay, _order++));
+            _queue.Enqueue((action, cancelable), (MonotonicClock + delay, _order++));
             SetTimer();
         }
     }
@@ -75,11 +77,8 @@ internal sealed class SlowScheduler : SchedulerBase, IDisposable
         TimeSpan initialDelay, TimeSpan interval, ICanTell receiver, object message, IActorRef sender, ICancelable? cancelable) =>
         _real.ScheduleTellRepeatedly(initialDelay, interval, receiver, message, sender, cancelable);
 
-    protected override void InternalScheduleOnce(TimeSpan delay, Action action, ICancelable? cancelable) =>
-        _real.Advanced.ScheduleOnce(delay, action, cancelable);
-
     protected override void InternalScheduleOnce(TimeSpan delay, IRunnable action, ICancelable? cancelable) =>
-        _real.Advanced.ScheduleOnce(delay, action, cancelable);
+        InternalScheduleOnce(delay, action.Run, cancelable);
 
     protected override void InternalScheduleRepeatedly(TimeSpan initialDelay, TimeSpan interval, Action action, ICancelable? cancelable) =>
         _real.Advanced.ScheduleRepeatedly(initialDelay, interval, action, cancelable);
@@ -88,23 +87,18 @@ internal sealed class SlowScheduler : SchedulerBase, IDisposable
         TimeSpan initialDelay, TimeSpan interval, IRunnable action, ICancelable? cancelable) =>
         _real.Advanced.ScheduleRepeatedly(initialDelay, interval, action, cancelable);
 
-    private TimeSpan Now()
-    {
-        var now = _changed.Slow + ((_real.HighResMonotonicClock - _changed.Real) * _speed);
-        return now > _until ? _until.Value : now;
-    }
-
     /// <summary>Sending under the lock is safe, because Tell does not block.</summary>
     private void Fire()
     {
         lock (_lock)
         {
-            while (_queue.TryPeek(out var due, out var key) && (due.IsCancelled || key.At <= Now()))
+            while (_queue.TryPeek(out var due, out var key)
+                && (due.Cancelable is { IsCancellationRequested: true } || key.At <= MonotonicClock))
             {
                 _queue.Dequeue();
-                if (!due.IsCancelled)
+                if (due.Cancelable is not { IsCancellationRequested: true })
                 {
-                    due.Receiver.Tell(due.Message, due.Sender);
+                    due.Fire();
                 }
             }
 
@@ -116,18 +110,9 @@ internal sealed class SlowScheduler : SchedulerBase, IDisposable
     {
         if (_speed > 0 && _queue.TryPeek(out _, out var next) && !(next.At > _until))
         {
-            // If the wait is clamped, Fire sets the timer again.
-            var wait = Math.Clamp((next.At - Now()).TotalMilliseconds / _speed, 0, int.MaxValue);
+            // Fire checks the time again, so a clamped or outdated wait is harmless.
+            var wait = Math.Clamp((next.At - MonotonicClock).TotalMilliseconds / _speed, 0, int.MaxValue);
             _timer.Change((int)Math.Ceiling(wait), Timeout.Infinite);
         }
-        else
-        {
-            _timer.Change(Timeout.Infinite, Timeout.Infinite);
-        }
-    }
-
-    private sealed record Due(ICanTell Receiver, object Message, IActorRef Sender, ICancelable? Cancelable)
-    {
-        public bool IsCancelled => Cancelable?.IsCancellationRequested == true;
     }
 }

@@ -9,7 +9,7 @@ namespace AkkaRaft.TestKit.Time;
 /// A scheduler that fires one event at a time, in order, as the test advances time. Akka's TestScheduler fires all events of a step at
 /// once, so timers a millisecond apart would race.
 /// </summary>
-public sealed class VirtualScheduler : SchedulerBase
+public sealed class VirtualScheduler(Config config, ILoggingAdapter log) : SchedulerBase(config, log)
 {
     private static readonly DateTimeOffset Origin = new(2000, 1, 1, 0, 0, 0, TimeSpan.Zero);
 
@@ -19,23 +19,8 @@ public sealed class VirtualScheduler : SchedulerBase
     private TimeSpan _elapsed;
     private long _order;
 
-    /// <summary>Called by Akka.</summary>
-    public VirtualScheduler(Config config, ILoggingAdapter log)
-        : base(config, log)
-    {
-    }
-
     /// <inheritdoc />
-    public override TimeSpan MonotonicClock
-    {
-        get
-        {
-            lock (_lock)
-            {
-                return _elapsed;
-            }
-        }
-    }
+    public override TimeSpan MonotonicClock => _lock.Run(() => _elapsed);
 
     /// <inheritdoc />
     public override TimeSpan HighResMonotonicClock => MonotonicClock;
@@ -43,46 +28,15 @@ public sealed class VirtualScheduler : SchedulerBase
     /// <inheritdoc />
     protected override DateTimeOffset TimeNow => Origin + MonotonicClock;
 
-    internal TimeSpan? NextDue
+    /// <summary>Fires the next event. If none is due by the given time, moves the clock there and returns false.</summary>
+    internal bool FireNext(TimeSpan until)
     {
-        get
-        {
-            lock (_lock)
-            {
-                DropCancelled();
-                return _queue.TryPeek(out _, out var key) ? key.At : null;
-            }
-        }
+        var due = _lock.Run(() => Dequeue(until));
+        due?.Fire();
+        return due is not null;
     }
 
-    internal void FireNext()
-    {
-        Due due;
-        lock (_lock)
-        {
-            DropCancelled();
-            if (!_queue.TryDequeue(out due!, out var key))
-            {
-                return;
-            }
-
-            _elapsed = key.At > _elapsed ? key.At : _elapsed;
-            if (due.Interval is { } interval)
-            {
-                Enqueue(due, _elapsed + interval);
-            }
-        }
-
-        due.Fire();
-    }
-
-    internal void MoveTo(TimeSpan elapsed)
-    {
-        lock (_lock)
-        {
-            _elapsed = elapsed > _elapsed ? elapsed : _elapsed;
-        }
-    }
+    internal void MoveTo(TimeSpan elapsed) => _lock.Run(() => _elapsed = elapsed > _elapsed ? elapsed : _elapsed);
 
     /// <inheritdoc />
     protected override void InternalScheduleTellOnce(
@@ -115,18 +69,29 @@ public sealed class VirtualScheduler : SchedulerBase
     {
         lock (_lock)
         {
-            Enqueue(new Due(fire, interval, cancelable), _elapsed + delay);
+            _queue.Enqueue(new Due(fire, interval, cancelable), (_elapsed + delay, _order++));
         }
     }
 
-    private void Enqueue(Due due, TimeSpan at) => _queue.Enqueue(due, (at, _order++));
-
-    private void DropCancelled()
+    private Due? Dequeue(TimeSpan until)
     {
-        while (_queue.TryPeek(out var due, out _) && due.Cancelable?.IsCancellationRequested == true)
+        while (_queue.TryPeek(out var due, out var key) && key.At <= until)
         {
             _queue.Dequeue();
+            if (due.Cancelable is not { IsCancellationRequested: true })
+            {
+                MoveTo(key.At);
+                if (due.Interval is { } interval)
+                {
+                    Add(interval, interval, due.Fire, due.Cancelable);
+                }
+
+                return due;
+            }
         }
+
+        MoveTo(until);
+        return null;
     }
 
     private sealed record Due(Action Fire, TimeSpan? Interval, ICancelable? Cancelable);

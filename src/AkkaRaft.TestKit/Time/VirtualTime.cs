@@ -30,13 +30,11 @@ internal sealed class VirtualTime(VirtualScheduler scheduler, TestKitSettings se
         while (!condition())
         {
             cancellation.ThrowIfCancellationRequested();
-            if (scheduler.NextDue is not { } due || due > until)
+            if (!scheduler.FireNext(until))
             {
-                scheduler.MoveTo(until);
                 return false;
             }
 
-            scheduler.FireNext();
             await settle().ConfigureAwait(false);
         }
 

@@ -16,8 +16,7 @@ public sealed class VirtualTimeProbe : TestProbe
         : base(system, new XunitAssertions(), name) => _time = time;
 
     /// <summary>Waits in virtual time for a message of a type.</summary>
-    public new T ExpectMsg<T>(
-        TimeSpan? duration = null, string? hint = null, CancellationToken cancellationToken = default) =>
+    public new T ExpectMsg<T>(TimeSpan? duration = null, string? hint = null, CancellationToken cancellationToken = default) =>
         base.ExpectMsg<T>(_time.Arrival<T>(this, duration, hint, cancellationToken).Block(), hint, cancellationToken);
 
     /// <summary>Waits in virtual time for a message of a type.</summary>
@@ -26,8 +25,7 @@ public sealed class VirtualTimeProbe : TestProbe
         base.ExpectMsg<T>(await _time.Arrival<T>(this, duration, hint, cancellationToken), hint, cancellationToken);
 
     /// <summary>Waits in virtual time for a message that equals another.</summary>
-    public new T ExpectMsg<T>(
-        T message, TimeSpan? timeout = null, string? hint = null, CancellationToken cancellationToken = default) =>
+    public new T ExpectMsg<T>(T message, TimeSpan? timeout = null, string? hint = null, CancellationToken cancellationToken = default) =>
         base.ExpectMsg(message, _time.Arrival<T>(this, timeout, hint, cancellationToken).Block(), hint, cancellationToken);
 
     /// <summary>Waits in virtual time for a message that equals another.</summary>

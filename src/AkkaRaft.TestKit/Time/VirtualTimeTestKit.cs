@@ -28,8 +28,7 @@ public abstract class VirtualTimeTestKit : Akka.TestKit.Xunit2.TestKit
     public override VirtualTimeProbe CreateTestProbe(string? name = null) => new(Sys, _time, name);
 
     /// <summary>Waits in virtual time for a message of a type.</summary>
-    public new T ExpectMsg<T>(
-        TimeSpan? duration = null, string? hint = null, CancellationToken cancellationToken = default) =>
+    public new T ExpectMsg<T>(TimeSpan? duration = null, string? hint = null, CancellationToken cancellationToken = default) =>
         base.ExpectMsg<T>(_time.Arrival<T>(this, duration, hint, cancellationToken).Block(), hint, cancellationToken);
 
     /// <summary>Waits in virtual time for a message of a type.</summary>
@@ -38,8 +37,7 @@ public abstract class VirtualTimeTestKit : Akka.TestKit.Xunit2.TestKit
         base.ExpectMsg<T>(await _time.Arrival<T>(this, duration, hint, cancellationToken), hint, cancellationToken);
 
     /// <summary>Waits in virtual time for a message that equals another.</summary>
-    public new T ExpectMsg<T>(
-        T message, TimeSpan? timeout = null, string? hint = null, CancellationToken cancellationToken = default) =>
+    public new T ExpectMsg<T>(T message, TimeSpan? timeout = null, string? hint = null, CancellationToken cancellationToken = default) =>
         base.ExpectMsg(message, _time.Arrival<T>(this, timeout, hint, cancellationToken).Block(), hint, cancellationToken);
 
     /// <summary>Waits in virtual time for a message that equals another.</summary>
@@ -128,8 +126,7 @@ public abstract class VirtualTimeTestKit : Akka.TestKit.Xunit2.TestKit
         new(_time.Silence(this, TimeSpan.FromMilliseconds(milliseconds), cancellationToken));
 
     /// <summary>Fails if a block takes too much virtual time. Waits in it use the remaining time by default.</summary>
-    public new void Within(
-        TimeSpan max, Action action, TimeSpan? epsilonValue = null, CancellationToken cancellationToken = default) =>
+    public new void Within(TimeSpan max, Action action, TimeSpan? epsilonValue = null, CancellationToken cancellationToken = default) =>
         Within(TimeSpan.Zero, max, action, null, epsilonValue, cancellationToken);
 
     /// <summary>Fails if a block takes too little or too much virtual time.</summary>
@@ -139,8 +136,7 @@ public abstract class VirtualTimeTestKit : Akka.TestKit.Xunit2.TestKit
         _time.Within(min, max, () => VirtualTime.Run(action), hint, epsilonValue, cancellationToken).Block();
 
     /// <summary>Fails if a block takes too much virtual time. Waits in it use the remaining time by default.</summary>
-    public new T Within<T>(
-        TimeSpan max, Func<T> function, TimeSpan? epsilonValue = null, CancellationToken cancellationToken = default) =>
+    public new T Within<T>(TimeSpan max, Func<T> function, TimeSpan? epsilonValue = null, CancellationToken cancellationToken = default) =>
         Within(TimeSpan.Zero, max, function, null, epsilonValue, cancellationToken);
 
     /// <summary>Fails if a block takes too little or too much virtual time.</summary>

@@ -22,7 +22,7 @@ internal sealed class RaftActor : ReceivePersistentActor, IEffectHandler
     private bool _isFinishing;
 
     public RaftActor(
-        RaftSettings settings, StateMachineFactory stateMachines, IMemberDiscovery discovery, LeadershipFeed leadership,
+        RaftSettings settings, StateMachineFactory stateMachines, ClusterDiscovery? discovery, LeadershipFeed leadership,
         string? lastFailure)
     {
         (JournalPluginId, SnapshotPluginId) = (settings.JournalPluginId, settings.SnapshotPluginId);
@@ -51,7 +51,7 @@ internal sealed class RaftActor : ReceivePersistentActor, IEffectHandler
     public ITimerScheduler Timers { get; set; } = null!;
 
     public static Props PropsOf(
-        RaftSettings settings, StateMachineFactory stateMachines, IMemberDiscovery discovery, LeadershipFeed leadership,
+        RaftSettings settings, StateMachineFactory stateMachines, ClusterDiscovery? discovery, LeadershipFeed leadership,
         string? lastFailure) =>
         Props.Create(() => new RaftActor(settings, stateMachines, discovery, leadership, lastFailure))
             .WithDispatcher(settings.Dispatcher).WithMailbox("akka-raft.guarded-mailbox");
@@ -244,7 +244,7 @@ internal sealed class RaftActor : ReceivePersistentActor, IEffectHandler
         Command<IMonitorMessage>(_stateMachine.OnMessage);
         Command<GetStatus>(getStatus => _status.OnGetStatus(getStatus, Sender));
         Command<MemberProbe>(probe => _status.OnProbe(probe, Sender));
-        Command<DescribeServer>(asked => Sender.Tell(_core.Describe(asked)));
+        Command<ReadCore>(request => Sender.Tell(_core.Read(request)));
         Command<DiskMeasured>(_journal.Disk.OnMeasured);
         Command<MeasureDisk>(_ => _journal.Disk.Measure());
         Command<PrepareToStop>(_ => BeginStop());

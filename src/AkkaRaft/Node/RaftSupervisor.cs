@@ -21,7 +21,7 @@ internal sealed class RaftSupervisor : ReceiveActor, IWithTimers
     private bool _isStopping;
     private string _whyDown = "it is starting";
 
-    public RaftSupervisor(RaftSettings settings, StateMachineFactory stateMachines, IMemberDiscovery discovery)
+    public RaftSupervisor(RaftSettings settings, StateMachineFactory stateMachines, ClusterDiscovery? discovery)
     {
         _settings = settings;
         _log = new RaftServerLogger(Context.GetLogger(), settings.ClusterId, settings.ServerId);
@@ -49,7 +49,7 @@ internal sealed class RaftSupervisor : ReceiveActor, IWithTimers
         Receive<DiskMeasured>(OnDiskMeasured);
         Receive<StopGracefully>(_ => OnStopGracefully());
         Receive<ReadyToStop>(_ => Context.Stop(Self));
-        if (discovery.Finder is { } finder)
+        if (discovery?.Finder is { } finder)
         {
             Context.ActorOf(finder, "discovery");
         }
@@ -61,7 +61,7 @@ internal sealed class RaftSupervisor : ReceiveActor, IWithTimers
 
     private TimeSpan Now => Context.System.Scheduler.HighResMonotonicClock;
 
-    public static Props PropsOf(RaftSettings settings, StateMachineFactory stateMachines, IMemberDiscovery discovery) =>
+    public static Props PropsOf(RaftSettings settings, StateMachineFactory stateMachines, ClusterDiscovery? discovery) =>
         Props.Create(() => new RaftSupervisor(settings, stateMachines, discovery))
             .WithDispatcher(settings.Dispatcher).WithMailbox("akka-raft.guarded-mailbox");
 

@@ -62,7 +62,7 @@ internal sealed class ServerCore
 
     public string? WhyNotFormWithout(IReadOnlyList<ServerId> absent) => Server.WhyNotFormWithout(absent);
 
-    public ServerPicture Describe(DescribeServer asked) => ServerPicture.Of(Server, Now, asked.Entries);
+    public object Read(ReadCore request) => request.Read(Server);
 
     public void Step(RaftInput input)
     {

@@ -32,12 +32,12 @@ internal sealed class Associations : IExtension
     private readonly ConcurrentDictionary<Address, TimeSpan> _endedHereAt = new();
     private readonly ConcurrentDictionary<Address, TimeSpan> _banned = new();
     private readonly ConcurrentDictionary<Address, int> _echoes = new();
-    private readonly IScheduler _scheduler;
+    private readonly ActorSystem _system;
     private readonly IActorRef _listener = ActorRefs.Nobody;
 
     private Associations(ExtendedActorSystem system)
     {
-        _scheduler = system.Scheduler;
+        _system = system;
         _provider = system.Provider as IRemoteActorRefProvider;
         if (_provider is not null)
         {
@@ -48,7 +48,18 @@ internal sealed class Associations : IExtension
 
     public bool LiftsBans { get; set; }
 
-    public static Associations Of(ActorSystem system) => system.WithExtension<Associations, Provider>();
+    private TimeSpan Now => _system.Scheduler.HighResMonotonicClock;
+
+    public static Associations Of(ActorSystem system, bool liftBans = false)
+    {
+        var associations = system.WithExtension<Associations, Provider>();
+        if (liftBans)
+        {
+            associations.LiftsBans = true;
+        }
+
+        return associations;
+    }
 
     public bool IsEstablished(Address node) => _established.ContainsKey(node);
 
@@ -59,13 +70,11 @@ internal sealed class Associations : IExtension
     {
         switch (watch.Asked(now, _echoes.GetValueOrDefault(node)))
         {
-            case ContactGap.None:
-                break;
             case ContactGap.Short:
                 // Use a reference, because a node in untrusted mode drops selections.
                 _provider?.ResolveActorRef($"{node}/system/{ListenerName}").Tell(new Identify(null), _listener);
                 break;
-            case var gap:
+            case not ContactGap.None and var gap:
                 Renew(node, gap);
                 break;
         }
@@ -73,7 +82,7 @@ internal sealed class Associations : IExtension
 
     public bool Renew(Address node, ContactGap gap)
     {
-        if (gap == ContactGap.None || !MayBeRenewed(node))
+        if (!MayBeRenewed(node))
         {
             return false;
         }
@@ -94,29 +103,28 @@ internal sealed class Associations : IExtension
     /// </summary>
     public bool RenewUnanswered(Address node, TimeSpan patience)
     {
-        var now = _scheduler.HighResMonotonicClock;
-        if (!MayBeRenewed(node) || IsWithin(_associatedAt, node, now, patience / 4) || IsWithin(_renewedFor, node, now, 2 * patience))
+        if (!MayBeRenewed(node) || IsWithin(_associatedAt, node, patience / 4) || IsWithin(_renewedFor, node, 2 * patience))
         {
             return false;
         }
 
-        Remember(_renewedFor, node, now);
+        Remember(_renewedFor, node, Now);
         LiftBan(node);
         End(node);
         return true;
     }
 
-    private static bool IsWithin(ConcurrentDictionary<Address, TimeSpan> times, Address node, TimeSpan now, TimeSpan time) =>
-        times.TryGetValue(node, out var before) && now - before < time;
+    private bool IsWithin(ConcurrentDictionary<Address, TimeSpan> times, Address node, TimeSpan time) =>
+        times.TryGetValue(node, out var before) && Now - before < time;
 
-    private static void Remember(ConcurrentDictionary<Address, TimeSpan> times, Address node, TimeSpan now)
+    private static void Remember<T>(ConcurrentDictionary<Address, T> values, Address node, T value)
     {
-        if (times.Count >= MaxRemembered)
+        if (values.Count >= MaxRemembered)
         {
-            times.Clear();
+            values.Clear();
         }
 
-        times[node] = now;
+        values[node] = value;
     }
 
     private bool MayBeRenewed(Address node) => _provider is not null && node.HasGlobalScope && !_provider.HasAddress(node);
@@ -131,8 +139,42 @@ internal sealed class Associations : IExtension
 
     private void End(Address node)
     {
-        Remember(_endedHereAt, node, _scheduler.HighResMonotonicClock);
+        Remember(_endedHereAt, node, Now);
         _provider!.Quarantine(node, uid: null);
+    }
+
+    private void OnEvent(object message)
+    {
+        switch (message)
+        {
+            case AssociatedEvent made:
+                _endedHereAt.TryRemove(made.RemoteAddress, out _);
+                Remember(_associatedAt, made.RemoteAddress, Now);
+                _established[made.RemoteAddress] = true;
+                break;
+            case ActorIdentity { Subject.Path.Address: { } node }:
+                // Messages that do not reach a node are answered too, but without a subject.
+                Remember(_echoes, node, _echoes.GetValueOrDefault(node) + 1);
+                break;
+            case QuarantinedEvent banned when banned.Uid != NoUid:
+                Remember(_banned, banned.Address, Now);
+                break;
+            case AssociationEvent ended when ended is DisassociatedEvent or AssociationErrorEvent:
+                if (ended is AssociationErrorEvent { Cause.InnerException: AkkaProtocolException })
+                {
+                    // A connection existed, so the node is running, and either side may have banned the other.
+                    Remember(_banned, ended.RemoteAddress, Now);
+                }
+
+                // A failed connection attempt does not mean that a process died: it may never have started.
+                var wasConnected = _established.TryRemove(ended.RemoteAddress, out _) || ended is DisassociatedEvent;
+                if (wasConnected && !_endedHereAt.ContainsKey(ended.RemoteAddress))
+                {
+                    _system.EventStream.Publish(new ConnectionEnded(ended.RemoteAddress));
+                }
+
+                break;
+        }
     }
 
     private sealed class Provider : ExtensionIdProvider<Associations>
@@ -140,62 +182,9 @@ internal sealed class Associations : IExtension
         public override Associations CreateExtension(ExtendedActorSystem system) => new(system);
     }
 
-    private sealed class Listener : ReceiveActor
+    private sealed class Listener(Associations associations) : UntypedActor
     {
-        public Listener(Associations associations)
-        {
-            var established = associations._established;
-            Receive<AssociatedEvent>(made =>
-            {
-                established[made.RemoteAddress] = true;
-                associations._endedHereAt.TryRemove(made.RemoteAddress, out _);
-                Remember(associations._associatedAt, made.RemoteAddress, associations._scheduler.HighResMonotonicClock);
-            });
-
-            // Messages that do not reach a node are answered too, but without a subject.
-            Receive<ActorIdentity>(echo => Count(associations._echoes, echo.Subject.Path.Address), echo => echo.Subject is not null);
-            Receive<ActorIdentity>(_ => { });
-            Receive<QuarantinedEvent>(
-                banned => Remember(associations._banned, banned.Address, associations._scheduler.HighResMonotonicClock),
-                banned => banned.Uid != NoUid);
-            Receive<DisassociatedEvent>(ended =>
-            {
-                established.TryRemove(ended.RemoteAddress, out _);
-                Tell(associations, ended.RemoteAddress);
-            });
-            Receive<AssociationErrorEvent>(failed =>
-            {
-                if (failed.Cause.InnerException is AkkaProtocolException)
-                {
-                    // A connection existed, so the node is running, and either side may have banned the other.
-                    Remember(associations._banned, failed.RemoteAddress, associations._scheduler.HighResMonotonicClock);
-                }
-
-                // A failed connection attempt does not mean that a process died: it may never have started.
-                if (established.TryRemove(failed.RemoteAddress, out _))
-                {
-                    Tell(associations, failed.RemoteAddress);
-                }
-            });
-        }
-
-        private static void Count(ConcurrentDictionary<Address, int> echoes, Address node)
-        {
-            if (echoes.Count >= MaxRemembered)
-            {
-                echoes.Clear();
-            }
-
-            echoes.AddOrUpdate(node, 1, (_, count) => count + 1);
-        }
-
-        private static void Tell(Associations associations, Address node)
-        {
-            if (!associations._endedHereAt.ContainsKey(node))
-            {
-                Context.System.EventStream.Publish(new ConnectionEnded(node));
-            }
-        }
+        protected override void OnReceive(object message) => associations.OnEvent(message);
 
         protected override void PreStart()
         {
@@ -207,3 +196,79 @@ internal sealed class Associations : IExtension
 
 /// <summary>Published on the event stream when a connection ends that this system did not close. The peer may have died.</summary>
 internal sealed record ConnectionEnded(Address Node);
+
+internal enum ContactGap
+{
+    None,
+
+    /// <summary>Check whether the node is reachable.</summary>
+    Short,
+
+    /// <summary>Replace the association if it is established.</summary>
+    Long,
+
+    /// <summary>Replace the association unconditionally.</summary>
+    VeryLong,
+}
+
+/// <summary>
+/// Decides when to check or replace an association. Akka.Remote can keep one that the peer no longer reads, without an error on either
+/// side, so only incoming messages count.
+/// </summary>
+internal sealed class ContactGapWatch(TimeSpan patience)
+{
+    private const int MaxFactor = 4;
+
+    private int _factor = 1;
+    private int _echoes;
+    private bool _isChecked;
+    private TimeSpan _lastAsked;
+    private TimeSpan? _since;
+    private TimeSpan? _unresponsiveSince;
+
+    /// <summary>True if reconnecting did not help. The peer may be replying on a dead connection, so requests must report this.</summary>
+    public bool IsUnheard => _factor > 1 && _lastAsked - _since >= patience / 2;
+
+    public TimeSpan UnresponsiveFor => _unresponsiveSince is { } since ? _lastAsked - since : TimeSpan.Zero;
+
+    public void RecordContact()
+    {
+        _unresponsiveSince = null;
+        NoteArrival();
+    }
+
+    /// <summary><paramref name="echoes"/> counts replies to link checks, which arrive even while the peer's server is down.</summary>
+    public ContactGap Asked(TimeSpan now, int echoes)
+    {
+        if (now - _lastAsked > patience)
+        {
+            // No response was due while there were no requests.
+            RecordContact();
+        }
+        else if (echoes != _echoes)
+        {
+            NoteArrival();
+        }
+
+        (_lastAsked, _echoes) = (now, echoes);
+        _unresponsiveSince ??= now;
+        _since ??= now;
+        if (now - _since >= patience * _factor)
+        {
+            var gap = _factor == MaxFactor ? ContactGap.VeryLong : ContactGap.Long;
+            _factor = Math.Min(_factor * 2, MaxFactor);
+            (_since, _isChecked) = (now, false);
+            return gap;
+        }
+
+        if (_isChecked || now - _since < patience / 2)
+        {
+            return ContactGap.None;
+        }
+
+        _isChecked = true;
+        return ContactGap.Short;
+    }
+
+    private void NoteArrival() => (_since, _isChecked, _factor) = (null, false, 1);
+}

@@ -5,21 +5,21 @@ namespace AkkaRaft.Peers;
 
 internal sealed class PeerTransport(RaftSettings settings, ServerCore server, PeerDirectory directory, JournalIdentity identity)
 {
-    private readonly LeaderContact _leaderContact = new();
     private readonly List<PeerMessage> _heldVotes = [];
-    private StartCheck? _startCheck;
+    private (ServerId Leader, Term Term, TimeSpan At) _leaderContact;
     private (ServerId Leader, Term Term)? _lost;
 
     public PeerDirectory Directory => directory;
 
     public MessageFilter Filter { get; } = new(settings, server, directory);
 
-    public TimeSpan LongestContactGap => _leaderContact.LongestGap;
+    /// <summary>The longest gap between the leader's messages, which shows how close a follower came to an election.</summary>
+    public TimeSpan LongestContactGap { get; private set; }
 
     public StartCheck StartCheck
     {
-        get => _startCheck ?? throw new InvalidOperationException("The server has not read its journal yet.");
-        set => _startCheck = value;
+        get => field ?? throw new InvalidOperationException("The server has not read its journal yet.");
+        set;
     }
 
     public void Send(RaftMessage message)
@@ -33,7 +33,6 @@ internal sealed class PeerTransport(RaftSettings settings, ServerCore server, Pe
             TraceParent = server.Diagnostics.Traces.TraceParentOf(message),
         };
         server.Diagnostics.Sent(message);
-        settings.Control?.Sent(message);
         CrashPoint.Reached(CrashPoint.BeforeSend);
         directory.Tell(message.To, peerMessage, server.Self);
         CrashPoint.Reached(CrashPoint.AfterSend);
@@ -48,9 +47,15 @@ internal sealed class PeerTransport(RaftSettings settings, ServerCore server, Pe
 
     public void Deliver(PeerMessage peerMessage)
     {
-        var message = peerMessage.Message;
-        _leaderContact.RecordContact(message, server.Now);
-        var received = new MessageReceived(server.Now, message) { Incarnation = peerMessage.Incarnation, History = peerMessage.History };
+        var (message, now) = (peerMessage.Message, server.Now);
+        if (message is AppendEntries or InstallSnapshot)
+        {
+            var longest = now - _leaderContact.At > LongestContactGap ? now - _leaderContact.At : LongestContactGap;
+            LongestContactGap = _leaderContact.Term == message.Term && _leaderContact.Leader == message.From ? longest : TimeSpan.Zero;
+            _leaderContact = (message.From, message.Term, now);
+        }
+
+        var received = new MessageReceived(now, message) { Incarnation = peerMessage.Incarnation, History = peerMessage.History };
         if (RaftTracing.Read(peerMessage.TraceParent) is not { } trace)
         {
             server.Step(received);
@@ -81,8 +86,7 @@ internal sealed class PeerTransport(RaftSettings settings, ServerCore server, Pe
     public bool AcceptsFrom(PeerMessage peerMessage, IActorRef sender)
     {
         var message = peerMessage.Message;
-        if (settings.Control?.Delays(peerMessage, sender, server.Self) == true
-            || !Filter.AcceptsFrom(peerMessage, sender, MayComeFromStranger(message)))
+        if (!Filter.AcceptsFrom(peerMessage, sender, MayComeFromStranger(message)))
         {
             return false;
         }
@@ -159,4 +163,188 @@ internal sealed record PeerMessage(string ClusterId, RaftMessage Message) : IRaf
     public int Version { get; init; } = ProtocolVersion.Current;
 
     public string? TraceParent { get; init; }
+}
+
+internal sealed class MessageFilter(RaftSettings settings, ServerCore server, PeerDirectory directory)
+{
+    public long Dropped { get; private set; }
+
+    public bool AcceptsFrom(PeerMessage message, IActorRef sender, bool mayBeStranger) => Accepts(
+        message.Version > ProtocolVersion.Current
+            ? $"from {message.Message.From} in version {message.Version} of the protocol:"
+                + $" this server supports up to version {ProtocolVersion.Current}; upgrade it"
+            : WhyDropped(message.ClusterId, message.Message.From, message.Message.To, sender, mayBeStranger));
+
+    public bool Accepts(Forwarding forwarding) => Accepts(
+        WhyDropped(forwarding.ClusterId, forwarding.From, forwarding.To, sender: null, mayBeStranger: false));
+
+    private bool Accepts(string? whyDropped)
+    {
+        if (whyDropped is not null && long.IsPow2(++Dropped))
+        {
+            server.Log.Dropped(server.CurrentTerm, whyDropped, Dropped);
+        }
+
+        return whyDropped is null;
+    }
+
+    private string? WhyDropped(string clusterId, ServerId from, ServerId to, IActorRef? sender, bool mayBeStranger) => sender switch
+    {
+        _ when clusterId != settings.ClusterId => $"from cluster '{clusterId}'",
+        _ when to != settings.ServerId => $"for {to}",
+        _ when to == from || !(mayBeStranger || server.Configuration.IsMember(from)) => $"from {from}, which is not another member",
+        not null when !directory.IsAt(from, sender) => $"that claims to be from {from} but came from {sender.Path}",
+        _ => null,
+    };
+}
+
+/// <summary>
+/// Tracks the address and last contact of each peer. It never uses DeathWatch, because a failed remote watch quarantines the node. A
+/// responsive peer is addressed by its sender reference, and a silent one by a selection: the remote side caches the actor that a path-only
+/// reference resolved to, even after that actor is replaced.
+/// </summary>
+internal sealed class PeerDirectory(IActorContext context, RaftSettings settings, ServerCore server, ClusterDiscovery? discovery)
+{
+    private static readonly TimeSpan ReportInterval = TimeSpan.FromMinutes(1);
+
+    /// <summary>Long enough to rule out a restart.</summary>
+    private static readonly TimeSpan LostAfter = TimeSpan.FromMinutes(1);
+
+    /// <summary>Limits tracked non-members, because any sender can claim to be one.</summary>
+    private const int MaxStrangers = 64;
+
+    private readonly Dictionary<ServerId, Peer> _peers = [];
+    private readonly Associations _associations = Associations.Of(context.System, settings.LiftQuarantine);
+    private ClusterConfiguration? _known;
+    private FoundServers? _found;
+
+    public string? AddressOf(ServerId id)
+    {
+        var logged = server.Configuration.Addresses.GetValueOrDefault(id);
+        return discovery is null
+            ? logged ?? settings.Members.FirstOrDefault(member => member.Id == id)?.Address
+            : discovery.Found.AddressOf(id, logged);
+    }
+
+    public void Tell(ServerId id, object message, IActorRef sender)
+    {
+        var now = server.Now;
+        if (PeerOf(id) is not { } peer || peer.TargetAt(now - settings.Protocol.ElectionTimeoutMax) is not { } target)
+        {
+            return;
+        }
+
+        if (message is PeerMessage { Message: AppendEntries or InstallSnapshot or PreVote or RequestVote } && peer.Address is { } address)
+        {
+            _associations.NoteRequest(peer.Watch, address, now);
+            if (peer.Watch.UnresponsiveFor >= settings.ReconnectAfter && !(now - peer.ReportedAt < ReportInterval))
+            {
+                peer.ReportedAt = now;
+                server.Log.Responds(server.CurrentTerm, id, peer.Watch.UnresponsiveFor);
+            }
+        }
+
+        if (settings.Interceptor is { } interceptor)
+        {
+            interceptor.Intercept(new Transmission(settings.ServerId, id, message, target, sender));
+        }
+        else
+        {
+            target.Tell(message, sender);
+        }
+    }
+
+    public bool IsUnheard(ServerId id) => _peers.TryGetValue(id, out var peer) && peer.Watch.IsUnheard;
+
+    public bool IsAt(ServerId id, IActorRef sender) =>
+        PeerOf(id)?.Address is not { HasGlobalScope: true } address || address == sender.Path.Address || !server.Configuration.IsMember(id);
+
+    public bool IsOn(ServerId id, Address node) => PeerOf(id)?.Address == node;
+
+    /// <summary>Replies to a non-member go to the sender: the entry that adds it may not have arrived yet.</summary>
+    public void RecordContact(ServerId id, IActorRef sender, bool reportsNoReplies)
+    {
+        if (reportsNoReplies)
+        {
+            _associations.RenewUnanswered(sender.Path.Address, settings.ReconnectAfter);
+        }
+
+        var peer = PeerOf(id) ?? AddStranger(id);
+        peer.RecordContact(sender, server.Now);
+        if (peer.ReportedAt is not null)
+        {
+            peer.ReportedAt = null;
+            server.Log.Responds(server.CurrentTerm, id, null);
+        }
+    }
+
+    /// <summary>Always empty on a follower, which sends no requests to other members.</summary>
+    public IReadOnlyList<ServerId> Unresponsive() =>
+        server.Role == RaftRole.Follower ? [] : UnresponsiveSince(server.Now - (2 * settings.Protocol.ElectionTimeoutMax));
+
+    public IReadOnlyList<ServerId> Lost() =>
+        server.Role == RaftRole.Leader && server.Now - server.RoleSince >= LostAfter ? UnresponsiveSince(server.Now - LostAfter) : [];
+
+    public IReadOnlyList<RaftMember> Members() =>
+        [.. server.Configuration.Members.Select(member => new RaftMember(member, AddressOf(member) ?? ""))];
+
+    private IReadOnlyList<ServerId> UnresponsiveSince(TimeSpan time) =>
+        [.. server.Configuration.Members.Where(id => id != settings.ServerId && (PeerOf(id)?.LastContact ?? TimeSpan.MinValue) < time)];
+
+    private Peer? PeerOf(ServerId id)
+    {
+        if (!ReferenceEquals(server.Configuration, _known) || !ReferenceEquals(discovery?.Found, _found))
+        {
+            (_known, _found) = (server.Configuration, discovery?.Found);
+            foreach (var moved in _peers.Where(pair => AddressOf(pair.Key) is { } current && current != pair.Value.Where).ToList())
+            {
+                _peers.Remove(moved.Key);
+            }
+        }
+
+        if (_peers.TryGetValue(id, out var known) || AddressOf(id) is not { } address)
+        {
+            return known;
+        }
+
+        var path = new RaftMember(id, address).ServerPath;
+        return _peers[id] = new Peer(address, ActorPath.Parse(path), context.ActorSelection(path), settings.ReconnectAfter);
+    }
+
+    private Peer AddStranger(ServerId id)
+    {
+        var strangers = _peers.Where(pair => !server.Configuration.IsMember(pair.Key)).ToList();
+        if (strangers.Count >= MaxStrangers)
+        {
+            _peers.Remove(strangers.MinBy(pair => pair.Value.LastContact).Key);
+        }
+
+        return _peers[id] = new Peer(null, null, null, settings.ReconnectAfter);
+    }
+
+    private sealed class Peer(string? where, ActorPath? path, ActorSelection? selection, TimeSpan patience)
+    {
+        private IActorRef? _speaker;
+
+        public string? Where => where;
+
+        public Address? Address => path?.Address;
+
+        public ContactGapWatch Watch { get; } = new(patience);
+
+        public TimeSpan LastContact { get; private set; } = TimeSpan.MinValue;
+
+        public TimeSpan? ReportedAt { get; set; }
+
+        public ICanTell? TargetAt(TimeSpan respondedSince) =>
+            _speaker is not null && (selection is null || LastContact >= respondedSince) ? _speaker : selection;
+
+        public void RecordContact(IActorRef sender, TimeSpan now)
+        {
+            LastContact = now;
+            Watch.RecordContact();
+            var isAtPath = path is null || (path.Address.HasGlobalScope && sender.Path.Elements.SequenceEqual(path.Elements));
+            _speaker = isAtPath ? sender : null;
+        }
+    }
 }

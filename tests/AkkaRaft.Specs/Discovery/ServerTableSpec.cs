@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 using Akka.Actor;
 using AkkaRaft.Core;
 using AkkaRaft.Core.Membership;
-using AkkaRaft.Peers.Discovery;
+using AkkaRaft.Peers;
 using AkkaRaft.Requests;
 
 namespace AkkaRaft.Specs.Discovery;

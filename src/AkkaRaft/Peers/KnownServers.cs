@@ -1,8 +1,30 @@
+using System.Runtime.CompilerServices;
 using Akka.Actor;
 using Akka.Cluster;
 using MemberStatus = Akka.Cluster.MemberStatus;
 
-namespace AkkaRaft.Peers.Discovery;
+namespace AkkaRaft.Peers;
+
+/// <summary>Where a client without contact points looks for servers.</summary>
+internal sealed record KnownServers(string ClusterId, IReadOnlyList<string> ContactPoints, IServerNodes? Nodes)
+{
+    public static KnownServers Of(ActorSystem system)
+    {
+        var reader = new SettingsReader(SystemConfig.Of(system).WithFallback(Raft.DefaultConfig));
+        var clusterId = reader.Text("akka-raft.cluster-id");
+        if (reader.Choice("akka-raft.discovery") == "cluster")
+        {
+            DiscoveryChecks.CheckProvider(reader.Config);
+            return new KnownServers(clusterId, [], NodesOf(system, reader.Text("akka-raft.discovery-role")));
+        }
+
+        return new KnownServers(clusterId, [.. reader.Members("akka-raft.members").Select(member => member.Address)], null);
+    }
+
+    /// <summary>Not inlined, so that Akka.Cluster's assembly loads only when this is called.</summary>
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    public static IServerNodes NodesOf(ActorSystem system, string role) => new ClusterNodes(system, role);
+}
 
 internal interface IServerNodes
 {
@@ -12,15 +34,8 @@ internal interface IServerNodes
     IReadOnlyList<ServerNode> Current();
 }
 
-internal sealed record ServerNode(Address Address, int Uid)
-{
-    public bool IsSelf { get; init; }
-
-    /// <summary>Whether it is reachable and not about to leave.</summary>
-    public bool IsSettled { get; init; }
-
-    public bool IsOlder { get; init; }
-}
+/// <summary>A node is settled if it is reachable and not about to leave.</summary>
+internal sealed record ServerNode(Address Address, int Uid, bool IsSelf = false, bool IsSettled = false, bool IsOlder = false);
 
 /// <summary>The only class that uses Akka.Cluster's types, so static discovery never loads that assembly.</summary>
 internal sealed class ClusterNodes(ActorSystem system, string role) : IServerNodes

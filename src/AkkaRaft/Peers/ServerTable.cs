@@ -1,0 +1,148 @@
+using System.Collections.Immutable;
+using Akka.Actor;
+
+namespace AkkaRaft.Peers;
+
+/// <summary>Maps servers to nodes. A server moves only when it is found elsewhere and its old node is gone or unresponsive.</summary>
+internal sealed class ServerTable(RaftMember self, string clusterId, TimeSpan reconnectAfter, TimeSpan patience)
+{
+    private const int MaxServers = 256;
+    private static readonly TimeSpan LongestWait = TimeSpan.FromSeconds(5);
+    private Dictionary<Address, Node> _nodes = [];
+    private readonly Dictionary<ServerId, Node> _servers = [];
+
+    /// <summary>Another node that has claimed this server's id for long enough that both must be running.</summary>
+    public ServerNode? Double { get; private set; }
+
+    public FoundServers Found => new(_servers
+        .ToImmutableSortedDictionary(pair => pair.Key, pair => pair.Value.Server! with { IsPresent = IsPresent(pair.Value) })
+        .Add(self.Id, new FoundServer(self.Address, IsPresent: true, IsWaiting: false)));
+
+    public static TimeSpan Backoff(TimeSpan first, int attempts, TimeSpan longest) =>
+        TimeSpan.FromTicks(Math.Min(first.Ticks << Math.Min(attempts, 10), longest.Ticks));
+
+    public void Update(IReadOnlyList<ServerNode> nodes)
+    {
+        var previous = _nodes;
+        _nodes = [];
+        foreach (var seen in nodes.Where(node => !node.IsSelf))
+        {
+            _nodes[seen.Address] = previous.TryGetValue(seen.Address, out var known) && known.Seen.Uid == seen.Uid ? known : new Node(seen);
+            _nodes[seen.Address].Seen = seen;
+        }
+
+        if (_servers.Count > MaxServers)
+        {
+            foreach (var (id, _) in _servers.Where(pair => !IsPresent(pair.Value)))
+            {
+                _servers.Remove(id);
+            }
+        }
+    }
+
+    public IReadOnlyList<Address> TakeDue(TimeSpan now, TimeSpan interval)
+    {
+        var due = _nodes.Values.Where(node => node.AskAt <= now).ToList();
+        due.ForEach(node => node.AskAt = now + Backoff(interval, node.Asked++, LongestWait));
+        return [.. due.Select(node => node.Seen.Address)];
+    }
+
+    public void OnAnswer(Address from, MemberProbeAnswer answer, string address, TimeSpan now)
+    {
+        if (!_nodes.TryGetValue(from, out var node))
+        {
+            return;
+        }
+
+        if (answer.ClusterId != clusterId)
+        {
+            node.AskAt = TimeSpan.MaxValue;
+        }
+        else if (answer.Down is not null)
+        {
+            // Keep probing: the node may come back with a different server.
+            node.DoubtedAt = null;
+        }
+        else if (answer.Server == self.Id)
+        {
+            node.DoubtedAt = node.Seen.IsSettled ? node.DoubtedAt ?? now : null;
+            Double = now - node.DoubtedAt >= patience ? node.Seen : Double;
+        }
+        else if (!_servers.TryGetValue(answer.Server, out var holder) || holder == node || !IsPresent(holder) || !holder.Seen.IsSettled
+            || now - holder.DoubtedAt >= reconnectAfter)
+        {
+            _servers[answer.Server] = node;
+            node.Server = new FoundServer(address, IsPresent: true, answer.IsWaiting);
+            node.DoubtedAt = null;
+            node.AskAt = TimeSpan.MaxValue;
+        }
+        else if (holder.DoubtedAt is null)
+        {
+            holder.DoubtedAt = now;
+            holder.AskAgain();
+            node.AskAgain();
+        }
+    }
+
+    public void AskWaitingAgain()
+    {
+        foreach (var node in _nodes.Values.Where(node => node.Server is { IsWaiting: true }))
+        {
+            node.AskAgain();
+        }
+    }
+
+    private bool IsPresent(Node node) => _nodes.GetValueOrDefault(node.Seen.Address) == node;
+
+    private sealed class Node(ServerNode seen)
+    {
+        public ServerNode Seen { get; set; } = seen;
+
+        public FoundServer? Server { get; set; }
+
+        public TimeSpan AskAt { get; set; }
+
+        public int Asked { get; set; }
+
+        /// <summary>When another node first claimed the same server id.</summary>
+        public TimeSpan? DoubtedAt { get; set; }
+
+        public void AskAgain() => (AskAt, Asked) = (TimeSpan.Zero, 0);
+    }
+}
+
+internal sealed record FoundServers(ImmutableSortedDictionary<ServerId, FoundServer> Servers)
+{
+    /// <summary>
+    /// A discovered address overrides the log: if all nodes have moved, no leader can update the log until they find each other.
+    /// </summary>
+    public string? AddressOf(ServerId id, string? logged) =>
+        Servers.TryGetValue(id, out var found) && (found.IsPresent || logged is null) ? found.Address : logged;
+
+    /// <summary>
+    /// The next change that brings the log in line with discovery, or null. It never removes a member. The turn rotates through the
+    /// changes, so that a rejected one does not block the others.
+    /// </summary>
+    public MemberChange? ChangeTo(ClusterConfiguration configuration, bool mayJoin, int turn)
+    {
+        List<MemberChange> changes = [];
+        foreach (var (id, found) in Servers.Where(pair => pair.Value.IsPresent))
+        {
+            if (configuration.IsMember(id) && !(configuration.Addresses.TryGetValue(id, out var logged) && found.IsAt(logged)))
+            {
+                changes.Add(new MoveMember(id, found.Address));
+            }
+            else if (!configuration.IsMember(id) && mayJoin && found.IsWaiting)
+            {
+                changes.Add(new AddMember(id, found.Address, 0, AsLearner: false));
+            }
+        }
+
+        return changes.Count > 0 ? changes[turn % changes.Count] : null;
+    }
+}
+
+internal sealed record FoundServer(string Address, bool IsPresent, bool IsWaiting)
+{
+    public bool IsAt(string address) => new RaftMember(default, address).ServerPath == new RaftMember(default, Address).ServerPath;
+}
