@@ -32,7 +32,7 @@ internal static class CrashPoint
     public const string AfterRestore = "after-restore";
 
 #if CRASH_POINTS
-    private static readonly (string Point, long Occasion)? Ordered = Read(Environment.GetEnvironmentVariable("AKKARAFT_CRASH_AT"));
+    private static readonly string[]? Requested = Environment.GetEnvironmentVariable("AKKARAFT_CRASH_AT")?.Split(':');
     private static long _passed;
 #endif
 
@@ -40,17 +40,10 @@ internal static class CrashPoint
     public static void Reached(string point)
     {
 #if CRASH_POINTS
-        if (Ordered is { } ordered && (ordered.Point == "any" || ordered.Point == point)
-            && Interlocked.Increment(ref _passed) == ordered.Occasion)
+        if (Requested is [var name, var count] && (name == "any" || name == point) && $"{Interlocked.Increment(ref _passed)}" == count)
         {
-            using var self = Process.GetCurrentProcess();
-            self.Kill();
+            Process.GetCurrentProcess().Kill();
         }
 #endif
     }
-
-#if CRASH_POINTS
-    private static (string Point, long Occasion)? Read(string? text) =>
-        text?.Split(':') is [var point, var occasion] && long.TryParse(occasion, out var number) ? (point, number) : null;
-#endif
 }

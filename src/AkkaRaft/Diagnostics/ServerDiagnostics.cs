@@ -1,19 +1,13 @@
+using System.Diagnostics;
 using System.Diagnostics.Metrics;
+using System.Text.Json;
 
 namespace AkkaRaft.Diagnostics;
 
-/// <summary>One server's metrics and traces. Other threads may only read <see cref="Published"/> and record to instruments.</summary>
+/// <summary>One server's metrics and traces. Other threads may only record to instruments.</summary>
 internal sealed class ServerDiagnostics : IDisposable
 {
     private static readonly TimeSpan PublishInterval = TimeSpan.FromMilliseconds(100);
-
-    private static readonly (RaftRole Role, string Name)[] Roles =
-    [
-        (RaftRole.Follower, "follower"),
-        (RaftRole.PreCandidate, "pre_candidate"),
-        (RaftRole.Candidate, "candidate"),
-        (RaftRole.Leader, "leader"),
-    ];
 
     private readonly TimeSpan _maxWriteStall;
     private readonly KeyValuePair<string, object?>[][] _byRejection;
@@ -23,51 +17,46 @@ internal sealed class ServerDiagnostics : IDisposable
     private (ServerId Leader, Term Term)? _knownLeader;
     private (SnapshotMetadata Snapshot, TimeSpan Since)? _receiving;
     private bool _isStalled;
-    private volatile ServerGauges? _published;
 
     public ServerDiagnostics(string clusterId, ServerId server, TimeSpan maxWriteStall)
     {
         _maxWriteStall = maxWriteStall;
         Attributes = [new("raft.cluster.id", clusterId), new("raft.server.id", server.Value)];
-        _byRejection = AttributesOf<RejectionReason>("raft.rejection.reason");
-        _byDoubt = AttributesOf<IndeterminateReason>("raft.indeterminate.reason");
-        _byConsistency = AttributesOf<ReadConsistency>("raft.read.consistency");
+        _byRejection = StartSeries<RejectionReason>(RaftMetrics.ProposalsRejected, "raft.rejection.reason");
+        _byDoubt = StartSeries<IndeterminateReason>(RaftMetrics.ProposalsIndeterminate, "raft.indeterminate.reason");
+        _byConsistency = StartSeries<ReadConsistency>(RaftMetrics.Reads, "raft.read.consistency");
         Traces = new WriteTraces(this);
-        RaftMetrics.Add(this);
-        BeginCounters();
         RaftMetrics.Starts.Add(1, Attributes);
+
+        // Counters start at 0, so that rates and alerts see the first increment.
+        RaftMetrics.ElectionsStarted.Add(0, Attributes);
+        RaftMetrics.ElectionsWon.Add(0, Attributes);
+        RaftMetrics.LeaderChanges.Add(0, Attributes);
+        RaftMetrics.WriteStalls.Add(0, Attributes);
+        RaftMetrics.SnapshotSent.Add(0, Attributes);
     }
 
     public KeyValuePair<string, object?>[] Attributes { get; }
-
-    public ServerGauges? Published => _published;
 
     public WriteTraces Traces { get; }
 
     public (int Sessions, int Rules, LogIndex FailedAt, LogIndex? DivergedAt) StateMachine { get; set; } = (0, 1, LogIndex.Zero, null);
 
-    public void Dispose() => RaftMetrics.Remove(this);
+    public void Dispose() => RaftMetrics.Servers.TryRemove(this, out _);
 
-    public bool MustPublish(TimeSpan now) => RaftMetrics.GaugesEnabled && now - PublishInterval >= _publishedAt;
+    public bool MustPublish(TimeSpan now) => RaftMetrics.Term.Enabled && now - PublishInterval >= _publishedAt;
 
     public void Publish(TimeSpan now, ProtocolStatus status, int pendingWrites, TimeSpan waited)
     {
         _publishedAt = now;
-        NoteStall(waited);
-        _published = new ServerGauges
+        RaftMetrics.Servers[this] = new ServerGauges(status, pendingWrites, StateMachine);
+        var isStalled = waited >= _maxWriteStall;
+        if (isStalled && !_isStalled)
         {
-            Role = status.Role,
-            Term = status.Term.Value,
-            KnowsLeader = status.Leader is not null,
-            LastIndex = status.LastLogIndex.Value,
-            CommitIndex = status.CommitIndex.Value,
-            AppliedIndex = status.LastApplied.Value,
-            LogEntries = status.LastLogIndex - status.LastIncludedIndex,
-            Unapplied = status.UnappliedEntries,
-            PendingWrites = pendingWrites,
-            StateMachine = StateMachine,
-            Backlogs = [.. status.Members.Select(member => (member.Id, Math.Max(0, status.LastLogIndex - member.MatchIndex)))],
-        };
+            RaftMetrics.WriteStalls.Add(1, Attributes);
+        }
+
+        _isStalled = isStalled;
     }
 
     public void RoleChanged(RoleChanged changed)
@@ -159,15 +148,8 @@ internal sealed class ServerDiagnostics : IDisposable
         _receiving = null;
     }
 
-    public IEnumerable<Measurement<int>> RoleMeasurements() => Published is not { } gauges
-        ? []
-        : Roles.Select(each => new Measurement<int>(
-            gauges.Role == each.Role ? 1 : 0, [.. Attributes, new KeyValuePair<string, object?>("raft.role", each.Name)]));
-
-    public IEnumerable<Measurement<long>> BacklogMeasurements() => Published is not { } gauges
-        ? []
-        : gauges.Backlogs.Select(each => new Measurement<long>(
-            each.Entries, [.. Attributes, new KeyValuePair<string, object?>("raft.peer.id", each.Peer.Value)]));
+    public KeyValuePair<string, object?>[] AttributesWith(string key, object value) =>
+        [.. Attributes, new(key, value is Enum choice ? JsonNamingPolicy.SnakeCaseLower.ConvertName(choice.ToString()) : value)];
 
     private static long SizeOf(IReadOnlyList<LogEntry> entries)
     {
@@ -180,58 +162,131 @@ internal sealed class ServerDiagnostics : IDisposable
         return sizeBytes;
     }
 
-    /// <summary>Starts counters at 0, so that rates and alerts see the first increment.</summary>
-    private void BeginCounters()
-    {
-        foreach (var counter in (Counter<long>[])
-            [
-                RaftMetrics.ElectionsStarted,
-                RaftMetrics.ElectionsWon,
-                RaftMetrics.LeaderChanges,
-                RaftMetrics.WriteStalls,
-                RaftMetrics.SnapshotSent,
-            ])
-        {
-            counter.Add(0, Attributes);
-        }
-
-        foreach (var (counter, kinds) in ((Counter<long>, KeyValuePair<string, object?>[][])[])
-            [
-                (RaftMetrics.ProposalsRejected, _byRejection),
-                (RaftMetrics.ProposalsIndeterminate, _byDoubt),
-                (RaftMetrics.Reads, _byConsistency),
-            ])
-        {
-            foreach (var attributes in kinds)
-            {
-                counter.Add(0, attributes);
-            }
-        }
-    }
-
-    private void NoteStall(TimeSpan waited)
-    {
-        var isStalled = waited >= _maxWriteStall;
-        if (isStalled && !_isStalled)
-        {
-            RaftMetrics.WriteStalls.Add(1, Attributes);
-        }
-
-        _isStalled = isStalled;
-    }
-
     private void RecordSnapshot(string operation, SnapshotMetadata snapshot, TimeSpan took)
     {
-        if (RaftMetrics.SnapshotDuration.Enabled)
+        var attributes = AttributesWith("raft.snapshot.operation", operation);
+        RaftMetrics.SnapshotDuration.Record(took.TotalSeconds, attributes);
+        RaftMetrics.SnapshotSize.Record(snapshot.SizeBytes, attributes);
+    }
+
+    /// <summary>Returns the attributes of each series, indexed by the enum's values, which must count up from 0.</summary>
+    private KeyValuePair<string, object?>[][] StartSeries<T>(Counter<long> counter, string key)
+        where T : struct, Enum
+    {
+        var series = Array.ConvertAll(Enum.GetValues<T>(), value => AttributesWith(key, value));
+        Array.ForEach(series, attributes => counter.Add(0, attributes));
+        return series;
+    }
+}
+
+/// <summary>
+/// Spans of a sampled proposal: <c>raft.propose</c> on the client, <c>raft.replicate</c> and <c>raft.apply</c> on the leader, and
+/// <c>raft.journal.write</c> on every server. Trace data never enters the log.
+/// </summary>
+internal static class RaftTracing
+{
+    /// <summary>The length of a W3C traceparent, version 00.</summary>
+    public const int TraceParentLength = 55;
+
+    private static readonly ActivitySource Source = new(RaftDiagnostics.ActivitySourceName, RaftDiagnostics.Version);
+
+    public static Activity? StartProposal() => Source.StartActivity("raft.propose", ActivityKind.Client);
+
+    public static string? TraceParentOf(Activity? span) =>
+        (span ?? Activity.Current) is { Recorded: true, IdFormat: ActivityIdFormat.W3C } recorded ? recorded.Id : null;
+
+    public static ActivityContext? Read(string? traceParent) =>
+        traceParent is not null && Source.HasListeners()
+            && ActivityContext.TryParse(traceParent, null, isRemote: true, out var context)
+            && (context.TraceFlags & ActivityTraceFlags.Recorded) != 0
+            ? context
+            : null;
+
+    /// <summary>Leaves Activity.Current unchanged, because the actor's thread continues with other work.</summary>
+    public static Activity? Start(
+        string name, ActivityKind kind, ActivityContext parent, ServerDiagnostics server, IEnumerable<ActivityLink>? links = null)
+    {
+        var current = Activity.Current;
+        var span = Source.StartActivity(name, kind, parent, server.Attributes, links);
+        Activity.Current = current;
+        return span;
+    }
+
+    public static void End(Activity? span, string? error = null)
+    {
+        if (span is not null)
         {
-            KeyValuePair<string, object?>[] attributes = [.. Attributes, new("raft.snapshot.operation", operation)];
-            RaftMetrics.SnapshotDuration.Record(took.TotalSeconds, attributes);
-            RaftMetrics.SnapshotSize.Record(snapshot.SizeBytes, attributes);
+            var current = Activity.Current;
+            span.SetStatus(error is null ? ActivityStatusCode.Unset : ActivityStatusCode.Error, error).Stop();
+            Activity.Current = current;
+        }
+    }
+}
+
+/// <summary>Traces journal writes. A batch has one span, which belongs to its first traced proposal and links to the others.</summary>
+internal sealed class WriteTraces(ServerDiagnostics server)
+{
+    /// <summary>Traces of further uncommitted batches are not passed to followers.</summary>
+    private const int MaxBatches = 64;
+
+    private readonly List<(LogIndex First, LogIndex Last, ActivityContext Context)> _uncommitted = [];
+
+    private IReadOnlyList<ActivityContext> _current = [];
+    private LogIndex _first;
+
+    public void Begin(IReadOnlyList<ActivityContext> contexts, LogIndex first = default) => (_current, _first) = (contexts, first);
+
+    public void End(LogIndex last = default)
+    {
+        if (_current.Count > 0 && _first > LogIndex.Zero && last >= _first && _uncommitted.Count < MaxBatches)
+        {
+            _uncommitted.Add((_first, last, _current[0]));
+        }
+
+        _current = [];
+    }
+
+    public Activity? StartWrite(Persist persist)
+    {
+        var entries = _current.Count == 0 ? 0 : persist.Events.OfType<EntriesAppended>().Sum(appended => appended.Entries.Count);
+        if (entries == 0)
+        {
+            return null;
+        }
+
+        var links = _current.Skip(1).Select(context => new ActivityLink(context));
+        return RaftTracing.Start("raft.journal.write", ActivityKind.Internal, _current[0], server, links)
+            ?.SetTag("raft.journal.write.entries", entries);
+    }
+
+    public string? TraceParentOf(RaftMessage message)
+    {
+        if ((_current.Count == 0 && _uncommitted.Count == 0) || message is not AppendEntries { Entries: { Count: > 0 } entries })
+        {
+            return null;
+        }
+
+        foreach (var (first, last, context) in _uncommitted)
+        {
+            if (entries[0].Index <= last && entries[^1].Index >= first)
+            {
+                return Write(context);
+            }
+        }
+
+        return _current.Count > 0 && entries[^1].Index >= _first ? Write(_current[0]) : null;
+    }
+
+    /// <summary>A lagging follower writes committed entries without a span.</summary>
+    public void Committed(LogIndex upTo)
+    {
+        while (_uncommitted.Count > 0 && _uncommitted[0].Last <= upTo)
+        {
+            _uncommitted.RemoveAt(0);
         }
     }
 
-    /// <summary>Indexed by the enum's values, which must count up from 0.</summary>
-    private KeyValuePair<string, object?>[][] AttributesOf<T>(string key)
-        where T : struct, Enum =>
-        [.. Enum.GetNames<T>().Select(name => (KeyValuePair<string, object?>[])[.. Attributes, new(key, SnakeCase.Of(name))])];
+    public void Clear() => _uncommitted.Clear();
+
+    private static string Write(ActivityContext context) => $"00-{context.TraceId.ToHexString()}-{context.SpanId.ToHexString()}-01";
 }

@@ -8,6 +8,9 @@ namespace AkkaRaft.Diagnostics;
 /// </summary>
 internal sealed class ServerHealth : IExtension
 {
+    /// <summary>The reason that a server gives for being down before its first start.</summary>
+    public const string Starting = "it is starting";
+
     private const string ServerCheck = "server";
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);
 
@@ -26,11 +29,7 @@ internal sealed class ServerHealth : IExtension
         var (server, status) = await PollAsync().ConfigureAwait(false);
         if (status is null)
         {
-            return
-            [
-                new HealthCheck(ServerCheck, server.Failure ?? "it is starting"),
-                NotAsked("member"), NotAsked("leader"), NotAsked("applied"),
-            ];
+            return [new(ServerCheck, server.Failure ?? Starting), NotAsked("member"), NotAsked("leader"), NotAsked("applied")];
         }
 
         // A rolling restart must not stop the next member before this one counts.
@@ -51,7 +50,9 @@ internal sealed class ServerHealth : IExtension
 
         var leader = new HealthCheck(
             "leader", status.Leader is null ? $"{status.Server} has no leader (role {status.Role}, term {status.Term})" : null);
-        return [server, member, leader, leader.Failure is null ? await AppliedAsync(status).ConfigureAwait(false) : NotAsked("applied")];
+        return leader.Failure is null
+            ? [server, member, leader, new("applied", _hasCaughtUp ? null : await WhyUnreadableAsync(status).ConfigureAwait(false))]
+            : [server, member, leader, NotAsked("applied")];
     }
 
     private static HealthCheck NotAsked(string name) => new(name, "not checked because an earlier check failed");
@@ -67,7 +68,7 @@ internal sealed class ServerHealth : IExtension
         {
             var answer = await raft.Ask<StatusAnswer>(new GetStatus(1, WithDigest: false), Patience).ConfigureAwait(false);
             return answer.Status.Down is { } down
-                ? (new HealthCheck(ServerCheck, down == "it is starting" ? null : $"{answer.Status.Server} is down: {down}"), null)
+                ? (new HealthCheck(ServerCheck, down == Starting ? null : $"{answer.Status.Server} is down: {down}"), null)
                 : (new HealthCheck(ServerCheck, null), answer.Status);
         }
         catch (AskTimeoutException)
@@ -76,36 +77,25 @@ internal sealed class ServerHealth : IExtension
         }
     }
 
-    private async Task<HealthCheck> AppliedAsync(RaftStatus status)
+    private async Task<string?> WhyUnreadableAsync(RaftStatus status)
     {
-        const string name = "applied";
-        if (_hasCaughtUp || _raft is not { } raft)
-        {
-            return new HealthCheck(name, null);
-        }
-
         try
         {
-            var read = new QueryRequests(null, [new ClientRequest(1, Payload.None)])
-            {
-                Consistency = Consistency.LinearizableLocal,
-            };
-            var answer = (await raft.Ask<Answers>(read, Patience).ConfigureAwait(false)).Items[0];
+            var read = new QueryRequests(null, [new ClientRequest(1, Payload.None)]) { Consistency = Consistency.LinearizableLocal };
+            var answer = (await _raft!.Ask<Answers>(read, Patience).ConfigureAwait(false)).Items[0];
             _hasCaughtUp = answer is ResultAnswer;
-            return new HealthCheck(name, _hasCaughtUp ? null : TextOf(answer, status));
+            return answer switch
+            {
+                ResultAnswer => null,
+                FailureAnswer { Failure: Rejected rejected } => $"a read was rejected: {RejectionText.Of(rejected, status.Server)}",
+                _ => $"a read returned an unexpected {answer.GetType().Name}",
+            };
         }
         catch (AskTimeoutException)
         {
-            return new HealthCheck(
-                name, $"a linearizable read timed out after {Patience.TotalSeconds:0} s; the applied index is {status.LastApplied}");
+            return $"a linearizable read timed out after {Patience.TotalSeconds:0} s; the applied index is {status.LastApplied}";
         }
     }
-
-    private static string TextOf(Answer answer, RaftStatus status) => answer switch
-    {
-        FailureAnswer { Failure: Rejected rejected } => $"a read was rejected: {RejectionText.Of(rejected, status.Server)}",
-        _ => $"a read returned an unexpected {answer.GetType().Name}",
-    };
 }
 
 internal sealed record HealthCheck(string Name, string? Failure);

@@ -117,7 +117,7 @@ internal sealed class RaftActor : ReceivePersistentActor, IEffectHandler
     void IEffectHandler.EndStep()
     {
         _requests.Pending.Flush();
-        if (RaftMetrics.GaugesEnabled && _core.Diagnostics.MustPublish(_core.Now))
+        if (RaftMetrics.Term.Enabled && _core.Diagnostics.MustPublish(_core.Now))
         {
             _core.Diagnostics.Publish(_core.Now, _core.Status(), _journal.Writer.PendingWrites, _journal.Writer.Waited);
         }

@@ -19,7 +19,7 @@ internal sealed class RaftSupervisor : ReceiveActor, IWithTimers
     private IActorRef? _server;
     private ServerFailed? _failure;
     private bool _isStopping;
-    private string _whyDown = "it is starting";
+    private string _whyDown = ServerHealth.Starting;
 
     public RaftSupervisor(RaftSettings settings, StateMachineFactory stateMachines, ClusterDiscovery? discovery)
     {
