@@ -28,7 +28,7 @@ groups:
       - alert: AkkaRaftWriteStalled
         expr: increase(raft_journal_write_stalls_total[10m]) > 0
         labels: { severity: critical }
-        annotations: { summary: "The journal of {{ $labels.raft_server_id }} confirmed nothing for akka-raft.max-write-stall." }
+        annotations: { summary: "The journal of {{ $labels.raft_server_id }} confirmed nothing for 3 seconds." }
       - alert: AkkaRaftSlowWrites
         expr: histogram_quantile(0.99, sum by (le, raft_server_id) (rate(raft_journal_write_duration_seconds_bucket[5m]))) > 0.1
         for: 10m

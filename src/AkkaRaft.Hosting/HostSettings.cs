@@ -25,13 +25,6 @@ internal static class HostSettings
             }
         }
 
-        // These have no property, and must not be shorter than the election timeout.
-        string[] limits = ["akka-raft.reconnect-after", "akka-raft.max-write-stall"];
-        foreach (var key in limits.Where(key => options.ElectionTimeoutMax > Raft.DefaultConfig.GetTimeSpan(key)))
-        {
-            ReplaceDefault(akka, key, options.ElectionTimeoutMax);
-        }
-
         ListenAtOwnAddress(options, akka);
     }
 

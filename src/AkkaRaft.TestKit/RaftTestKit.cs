@@ -28,7 +28,7 @@ public abstract class RaftTestKit : VirtualTimeTestKit
     /// <summary>Creates a cluster. Its servers start at the first wait.</summary>
     /// <param name="servers">The number of servers, named node1, node2 and so on.</param>
     /// <param name="stateMachine">Creates a state machine. The default echoes each command.</param>
-    /// <param name="config">HOCON overrides, such as <c>akka-raft.pre-vote = off</c>.</param>
+    /// <param name="config">HOCON overrides, such as <c>akka-raft.forward-to-leader = off</c>.</param>
     /// <param name="seed">The seed for election timeouts and network faults.</param>
     /// <param name="output">Receives the log.</param>
     /// <param name="joining">The number of extra servers that wait to be added.</param>
@@ -241,12 +241,15 @@ public abstract class RaftTestKit : VirtualTimeTestKit
         }
     }
 
+    /// <summary>Lets AkkaRaft's own specs change limits that have no HOCON key.</summary>
+    private protected virtual RaftSettings Adjust(RaftSettings settings) => settings;
+
     private ActorSelection RelayOf(ServerId server) => Sys.ActorSelection(_servers[server].Address);
 
     private void StartServer(ServerId server)
     {
         var settings = SpecConfiguration.SettingsOf(Sys.Settings.Config, server, joins: !Servers.Take(_founders).Contains(server));
-        settings = settings with { SnapshotDirectory = _snapshotRoot is null ? "" : SnapshotFolder(server), Interceptor = Network };
+        settings = Adjust(settings) with { SnapshotDirectory = _snapshotRoot is null ? "" : SnapshotFolder(server), Interceptor = Network };
         _servers[server].Start(Sys, settings, _stateMachine, ComparesStates);
     }
 

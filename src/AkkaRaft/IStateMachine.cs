@@ -161,7 +161,7 @@ public interface IHistoryStateMachine : IStateMachine
 
 /// <summary>
 /// Return this from <see cref="IStateMachine.Query"/> if there is no answer yet. The server reruns the query until it has an answer or
-/// <c>akka-raft.query-wait-max</c> expires.
+/// 30 seconds have passed.
 /// </summary>
 /// <remarks>
 /// <see cref="Instance"/> reruns the query after each batch of commands, so thousands of waiting queries slow down writes. To avoid that,

@@ -54,7 +54,7 @@ public sealed class Raft
             CheckAddress(system, settings);
         }
 
-        PluginPackages.Check(system, settings);
+        PluginChecks.CheckPackages(system, settings);
 
         // Load the extension here: adding defaults to a system is not thread-safe, and several servers may start at once.
         Akka.Persistence.Persistence.Instance.Apply(system);
@@ -77,7 +77,7 @@ public sealed class Raft
 
     /// <summary>
     /// Stops a server gracefully. A leader first transfers leadership, which takes at most two election timeouts. The server then waits up
-    /// to <c>akka-raft.max-write-stall</c> for its pending writes. Stopping the actor or its system directly discards those writes.
+    /// to 3 seconds (or a longer election timeout) for its pending writes. Stopping the actor or its system directly discards them.
     /// </summary>
     /// <param name="raft">What <see cref="Start(ActorSystem, Func{IStateMachine})"/> returned.</param>
     /// <param name="cancellationToken">Cancels the wait. The server still stops.</param>
@@ -219,7 +219,7 @@ public sealed class Raft
 
     /// <summary>
     /// Proposes a command. The reply is <see cref="Committed"/>, <see cref="Rejected"/> or <see cref="Indeterminate"/>, at the latest when
-    /// <c>akka-raft.request-timeout</c> expires.
+    /// <c>akka-raft.client.timeout</c> expires.
     /// </summary>
     /// <param name="Command">
     /// The command. Sender and servers need the same serializer for it; <c>string</c>, <c>int</c>, <c>long</c> and <c>byte[]</c> have one.

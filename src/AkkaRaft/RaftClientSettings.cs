@@ -64,25 +64,22 @@ public sealed record RaftClientSettings
     {
         var reader = new SettingsReader(config.WithFallback(Raft.DefaultConfig));
         SettingsChecks.RefuseUnknownKeys(config);
-        var settings = new RaftClientSettings
+        return new RaftClientSettings
         {
             ClusterId = reader.Text("akka-raft.client.cluster-id"),
             Timeout = reader.Time("akka-raft.client.timeout"),
             ProbeInterval = reader.Time("akka-raft.client.probe-interval"),
-            ReconnectAfter = reader.Time("akka-raft.reconnect-after"),
+            ReconnectAfter = SettingsChecks.AtLeastElectionTimeout(reader, TimeSpan.FromSeconds(1)),
             LiftQuarantine = reader.Switch("akka-raft.lift-quarantine"),
             QueryResendAfter = reader.Time("akka-raft.client.query-resend-after"),
             Session = reader.Switch("akka-raft.client.session"),
             SessionTimeout = reader.Time("akka-raft.client.session-timeout", maxDays: 365),
             MaxPendingRequests = reader.Number("akka-raft.client.max-pending-requests"),
-            Dispatcher = reader.Text("akka-raft.client.dispatcher"),
+            Dispatcher = PluginChecks.ReadDispatcher(reader, "akka-raft.client.dispatcher"),
             MaxCommandBytes = SettingsChecks.CommandBytes(reader),
-            MaxBatchBytes = (int)reader.Size("akka-raft.max-batch-size", max: int.MaxValue),
-            MaxAnswerBytes = SettingsChecks.FrameBytes(reader) - SettingsChecks.EnvelopeBytes,
+            MaxBatchBytes = SettingsChecks.BatchBytes(reader),
+            MaxAnswerBytes = SettingsChecks.PayloadBytes(reader),
             AllowJsonPayloads = reader.Switch("akka-raft.allow-json-payloads"),
         };
-        SettingsChecks.CheckFrame(reader, settings.MaxBatchBytes, settings.MaxCommandBytes);
-        PluginChecks.CheckDispatcher(reader, "akka-raft.client.dispatcher", settings.Dispatcher);
-        return settings;
     }
 }

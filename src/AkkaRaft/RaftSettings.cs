@@ -36,12 +36,6 @@ public sealed record RaftSettings
     /// <summary>Whether a server whose state differs from the majority's replaces it with theirs.</summary>
     public bool ReinstallDivergedState { get; init; }
 
-    /// <summary>How long a peer may be silent before the server reconnects.</summary>
-    public required TimeSpan ReconnectAfter { get; init; }
-
-    /// <summary>How long a new member has to answer the leader's probe.</summary>
-    public required TimeSpan MemberProbeTimeout { get; init; }
-
     /// <summary>A directory on the disk whose free space is monitored; empty for none.</summary>
     public required string DiskDirectory { get; init; }
 
@@ -57,17 +51,8 @@ public sealed record RaftSettings
     /// <summary>The folder of this server's snapshots; empty for none.</summary>
     public required string SnapshotDirectory { get; init; }
 
-    /// <summary>The dispatcher of the actor that reads and writes snapshots.</summary>
-    public required string SnapshotDispatcher { get; init; }
-
     /// <summary>Whether commands, queries and results may use Akka's JSON serializer.</summary>
     public required bool AllowJsonPayloads { get; init; }
-
-    /// <summary>The initial delay before a failed server restarts.</summary>
-    public required TimeSpan RestartBackoffMin { get; init; }
-
-    /// <summary>The maximum delay before a failed server restarts.</summary>
-    public required TimeSpan RestartBackoffMax { get; init; }
 
     /// <summary>The dispatcher of the server's actor.</summary>
     public required string Dispatcher { get; init; }
@@ -78,20 +63,28 @@ public sealed record RaftSettings
     /// <summary>The maximum size of an answer in bytes, limited by the frame size.</summary>
     public required int MaxAnswerBytes { get; init; }
 
-    /// <summary>How often the leader appends a time entry while replicated time is in use.</summary>
-    public required TimeSpan TimeEntryInterval { get; init; }
+    /// <summary>How long a peer may be silent. Akka.Remote can otherwise keep a dead association for minutes.</summary>
+    internal TimeSpan ReconnectAfter { get; init; } = TimeSpan.FromSeconds(1);
 
-    /// <summary>How long a blocking query may wait.</summary>
-    public required TimeSpan QueryWaitMax { get; init; }
+    /// <summary>Allows two attempts to connect to a new member.</summary>
+    internal TimeSpan MemberProbeTimeout { get; init; } = TimeSpan.FromSeconds(3);
 
-    /// <summary>The maximum number of blocking queries.</summary>
-    public required int MaxWaitingQueries { get; init; }
+    internal TimeSpan RestartBackoffMin { get; init; } = TimeSpan.FromMilliseconds(200);
 
-    /// <summary>The timeout for requests that actors send directly to the server.</summary>
-    public required TimeSpan RequestTimeout { get; init; }
+    internal TimeSpan RestartBackoffMax { get; init; } = TimeSpan.FromSeconds(10);
 
-    /// <summary>The maximum number of pending requests that actors sent directly to the server.</summary>
-    public required int MaxPendingRequests { get; init; }
+    internal TimeSpan TimeEntryInterval { get; init; } = TimeSpan.FromMilliseconds(500);
+
+    internal TimeSpan QueryWaitMax { get; init; } = TimeSpan.FromSeconds(30);
+
+    internal int MaxWaitingQueries { get; init; } = 4096;
+
+    /// <summary>This and <see cref="MaxPendingRequests"/> limit the requests that actors send directly to the server.</summary>
+    internal TimeSpan RequestTimeout { get; init; } = TimeSpan.FromSeconds(5);
+
+    internal int MaxPendingRequests { get; init; } = 100_000;
+
+    internal string SnapshotDispatcher { get; } = "akka-raft.default-snapshot-dispatcher";
 
     /// <summary>Seeds the election timeouts. Tests replace it.</summary>
     internal Func<ulong> Seed { get; init; } = () => (ulong)Random.Shared.NextInt64();
@@ -121,28 +114,21 @@ public sealed record RaftSettings
             Discovery = Enum.Parse<MemberDiscovery>(reader.Choice("akka-raft.discovery"), ignoreCase: true),
             DiscoveryRole = reader.Text("akka-raft.discovery-role"),
             AutoJoin = reader.Switch("akka-raft.auto-join"),
-            ReconnectAfter = reader.Time("akka-raft.reconnect-after"),
+            ReconnectAfter = SettingsChecks.AtLeastElectionTimeout(reader, TimeSpan.FromSeconds(1)),
             LiftQuarantine = reader.Switch("akka-raft.lift-quarantine"),
             ActivateRules = reader.Switch("akka-raft.activate-rules"),
             ReinstallDivergedState = reader.Switch("akka-raft.reinstall-diverged-state"),
-            MemberProbeTimeout = reader.Time("akka-raft.member-probe-timeout"),
             DiskDirectory = reader.Text("akka-raft.disk-directory"),
             MinFreeDiskBytes = reader.Size("akka-raft.min-free-disk", min: 0, max: 1024 * SettingsReader.TiB),
             Protocol = ReadProtocol(reader),
             JournalPluginId = reader.Text("akka-raft.journal-plugin-id"),
             SnapshotDirectory = reader.Text("akka-raft.snapshot-directory"),
-            SnapshotDispatcher = reader.Text("akka-raft.snapshot-dispatcher"),
             AllowJsonPayloads = reader.Switch("akka-raft.allow-json-payloads"),
-            RestartBackoffMin = reader.Time("akka-raft.restart-backoff-min"),
-            RestartBackoffMax = reader.Time("akka-raft.restart-backoff-max"),
-            Dispatcher = reader.Text("akka-raft.dispatcher"),
-            StateMachineDispatcher = reader.Text("akka-raft.state-machine-dispatcher"),
-            TimeEntryInterval = reader.Time("akka-raft.time-entry-interval"),
-            QueryWaitMax = reader.Time("akka-raft.query-wait-max"),
-            MaxWaitingQueries = reader.Number("akka-raft.max-waiting-queries"),
-            RequestTimeout = reader.Time("akka-raft.request-timeout"),
-            MaxPendingRequests = reader.Number("akka-raft.max-pending-requests"),
-            MaxAnswerBytes = SettingsChecks.FrameBytes(reader) - SettingsChecks.EnvelopeBytes,
+            Dispatcher = PluginChecks.ReadDispatcher(reader, "akka-raft.dispatcher"),
+            StateMachineDispatcher = PluginChecks.ReadDispatcher(reader, "akka-raft.state-machine-dispatcher"),
+            RequestTimeout = reader.Time("akka-raft.client.timeout"),
+            MaxPendingRequests = reader.Number("akka-raft.client.max-pending-requests"),
+            MaxAnswerBytes = SettingsChecks.PayloadBytes(reader),
         };
         SettingsChecks.Check(reader, settings);
         return settings;
@@ -155,31 +141,26 @@ public sealed record RaftSettings
         ElectionTimeoutMin = reader.Time("akka-raft.election-timeout-min"),
         ElectionTimeoutMax = reader.Time("akka-raft.election-timeout-max"),
         HeartbeatInterval = reader.Time("akka-raft.heartbeat-interval"),
-        CommitNoticeDelay = reader.Time("akka-raft.commit-notice-delay", minMilliseconds: 0),
-        PreVote = reader.Switch("akka-raft.pre-vote"),
-        CheckQuorum = reader.Switch("akka-raft.check-quorum"),
         ForwardToLeader = reader.Switch("akka-raft.forward-to-leader"),
-        MaxBatchEntries = reader.Number("akka-raft.max-batch-entries"),
-        MaxBatchBytes = (int)reader.Size("akka-raft.max-batch-size", max: int.MaxValue),
-        MaxInFlight = reader.Number("akka-raft.max-in-flight"),
+        MaxBatchBytes = SettingsChecks.BatchBytes(reader),
         MaxCommandBytes = SettingsChecks.CommandBytes(reader),
-        MaxUncommittedEntries = reader.Number("akka-raft.max-uncommitted-entries"),
-        MaxUncommittedBytes = reader.Size("akka-raft.max-uncommitted-size"),
-        MaxUnappliedEntries = reader.Number("akka-raft.max-unapplied-entries"),
-        MaxUnappliedBytes = reader.Size("akka-raft.max-unapplied-size"),
-        MaxPendingReads = reader.Number("akka-raft.max-pending-reads"),
+        MaxUncommittedBytes = BacklogBytes(reader),
+        MaxUnappliedBytes = 4 * BacklogBytes(reader),
         SnapshotEntries = reader.Number("akka-raft.snapshot-entries", min: 0),
         SnapshotBytes = reader.Size("akka-raft.snapshot-size", min: 0),
-        SnapshotGrowth = reader.Fraction("akka-raft.snapshot-growth", max: 10),
-        SnapshotCatchUpEntries = reader.Number("akka-raft.snapshot-catch-up-entries", min: 0),
-        SnapshotChunkBytes = (int)reader.Size("akka-raft.snapshot-chunk-size", min: 64, max: int.MaxValue),
-        MaxSnapshotChunksInFlight = reader.Number("akka-raft.max-snapshot-chunks-in-flight"),
-        MaxLocalReads = reader.Number("akka-raft.max-pending-reads"),
-        MaxWriteStall = reader.Time("akka-raft.max-write-stall"),
+        SnapshotGrowth = SnapshotGrowthOf(reader.Number("akka-raft.snapshot-entries", min: 0)),
+        SnapshotChunkBytes = SettingsChecks.BatchBytes(reader),
+        MaxWriteStall = SettingsChecks.AtLeastElectionTimeout(reader, TimeSpan.FromSeconds(3)),
         LeaseReads = reader.Switch("akka-raft.lease-reads"),
         MaxClockDrift = reader.Fraction("akka-raft.max-clock-drift", max: 0.5),
         Priority = reader.Number("akka-raft.priority", min: int.MinValue),
     };
+
+    /// <summary>A limit smaller than one entry would reject that command as overloaded forever.</summary>
+    private static long BacklogBytes(SettingsReader reader) => Math.Max(16L << 20, 2L * SettingsChecks.CommandBytes(reader));
+
+    /// <summary>Falls with <c>snapshot-entries</c>, so that a lower value also makes snapshots of a large state more frequent.</summary>
+    private static double SnapshotGrowthOf(int entries) => entries is > 0 and < 100_000 ? 0.25 * entries / 100_000 : 0.25;
 }
 
 /// <summary>Where to find member addresses that are not in the log.</summary>

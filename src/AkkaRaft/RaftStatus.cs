@@ -29,7 +29,7 @@ public sealed record RaftStatus
 
     /// <summary>
     /// The number of committed entries that are not yet applied. A leader rejects proposals when these and the uncommitted entries reach
-    /// <c>akka-raft.max-unapplied-entries</c> or <c>max-unapplied-size</c>.
+    /// 65,536 entries or 64 MiB.
     /// </summary>
     public long UnappliedEntries { get; init; }
 
@@ -128,7 +128,7 @@ public sealed record RaftStatus
     /// <summary>The index whose state <see cref="Digest"/> describes.</summary>
     public LogIndex DigestIndex { get; init; }
 
-    /// <summary>The failure that caused the last restart, if any. Cleared after <c>akka-raft.restart-backoff-max</c>.</summary>
+    /// <summary>The failure that caused the last restart, if any. Cleared after 10 seconds.</summary>
     public string? LastFailure { get; init; }
 
     /// <summary>Why the server is not running; null if it is. If set, only the server id and the cluster id are meaningful.</summary>

@@ -73,7 +73,9 @@ public sealed class AbsentMemberTests
     [Fact]
     public async Task A_membership_change_that_cannot_commit_ends_in_doubt_at_the_timeout()
     {
-        await using var cluster = TestCluster.Start(nodes: 2, overrides: "akka-raft.check-quorum = off");
+        // The leader must outlast the client's timeout without a quorum.
+        const string timeouts = "akka-raft { election-timeout-min = 6s, election-timeout-max = 8s }";
+        await using var cluster = TestCluster.Start(nodes: 2, overrides: timeouts);
         await cluster.SetAsync("k", "kept");
         await using var session = cluster.StartSession(TimeSpan.FromSeconds(2));
         var view = new ClusterView(session.Client, cluster.Contacts, TimeSpan.FromSeconds(5));

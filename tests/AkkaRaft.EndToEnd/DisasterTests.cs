@@ -17,7 +17,7 @@ public sealed class DisasterTests
         Dictionary<string, string> before;
         long lostLease;
         long lastRevision;
-        await using (var cluster = TestCluster.Start(overrides: "akka-raft { snapshot-entries = 50, snapshot-growth = 0 }"))
+        await using (var cluster = TestCluster.Start(overrides: "akka-raft { snapshot-entries = 50 }"))
         {
             var lease = await cluster.Session.KeyValue.GrantLeaseAsync(LongTime);
             await cluster.Session.KeyValue.SetAsync("leased", "for long", lease.Id);
@@ -36,7 +36,7 @@ public sealed class DisasterTests
             Assert.True(lostLease > lastRevision, $"The lease {lostLease} was not drawn at random: another may have its id some day.");
         }
 
-        await using var restored = TestCluster.Prepare(new TestClusterOptions { ClusterId = "restored", Overrides = "akka-raft.query-wait-max = 2s" });
+        await using var restored = TestCluster.Prepare(new TestClusterOptions { ClusterId = "restored" });
         var run = await RestoreAsync(restored, 0, file);
         Assert.True(run.ExitCode == 0, run.Output + run.Error);
         Refuses(await RestoreAsync(restored, 0, file), 1, "not empty", "already");
@@ -69,7 +69,7 @@ public sealed class DisasterTests
     [Fact]
     public async Task A_survivor_becomes_a_new_cluster_when_it_is_accepted_that_data_is_lost()
     {
-        await using var cluster = TestCluster.Start(overrides: "akka-raft { snapshot-entries = 20, snapshot-growth = 0 }");
+        await using var cluster = TestCluster.Start(overrides: "akka-raft { snapshot-entries = 20 }");
         for (var i = 0; i < 50; i++)
         {
             await cluster.SetAsync($"key{i:00}", $"value {i}");

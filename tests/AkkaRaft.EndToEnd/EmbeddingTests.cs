@@ -111,8 +111,8 @@ public sealed partial class EmbeddingTests
                 .Replace("Data Source=raft.db", $"Data Source=raft{node}.db", StringComparison.Ordinal);
 
             // A test machine is busy: nobody is to be elected because a process had to wait for a processor.
-            folder.File($"node{node}.conf", WithPorts(changed, ports) + "akka-raft { election-timeout-min = 1s, election-timeout-max = 2s }\n"
-                + "akka-raft.reconnect-after = 2s\n");
+            folder.File($"node{node}.conf", WithPorts(changed, ports)
+                + "akka-raft { election-timeout-min = 1s, election-timeout-max = 2s }\n");
         }
     }
 

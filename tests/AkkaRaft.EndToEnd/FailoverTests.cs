@@ -8,7 +8,7 @@ public sealed class FailoverTests
 {
     /// <summary>Twice as long as the test may take, so that no follower can campaign for want of a leader.</summary>
     private const string LongTimeouts =
-        "akka-raft { election-timeout-min = 240s, election-timeout-max = 300s, max-write-stall = 600s, reconnect-after = 600s }";
+        "akka-raft { election-timeout-min = 240s, election-timeout-max = 300s }";
 
     /// <summary>The first leader is the one node that does not wait so long.</summary>
     private const string ShortTimeouts = "\nakka-raft { election-timeout-min = 500ms, election-timeout-max = 1s }\n";

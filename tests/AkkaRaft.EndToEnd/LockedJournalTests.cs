@@ -19,7 +19,6 @@ public sealed class LockedJournalTests
             Overrides =
                 """
                 akka.persistence.journal.sql.connection-string = "Data Source="${akkaraft.data-directory}"/raft.db;Default Timeout=1"
-                akka-raft { restart-backoff-min = 100ms, restart-backoff-max = 200ms }
                 """,
             Output = (_, line) => log.Enqueue(line),
         });

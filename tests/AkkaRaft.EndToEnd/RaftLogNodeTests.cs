@@ -18,7 +18,7 @@ public sealed class RaftLogNodeTests
             Journal = JournalKind.RaftLog,
             Overrides =
                 """
-                akka-raft { snapshot-entries = 100, snapshot-growth = 0 }
+                akka-raft { snapshot-entries = 100 }
                 akka.persistence.journal.raft-log.segment-size = 64KiB
                 """,
         });

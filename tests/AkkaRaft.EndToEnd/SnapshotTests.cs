@@ -14,12 +14,7 @@ public sealed class SnapshotTests
     private const int Away = 2;
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(1);
 
-    private static readonly string Often =
-        $$"""
-        akka-raft {
-          snapshot-entries = {{SnapshotEntries}}, snapshot-growth = 0, snapshot-chunk-size = 512B, max-snapshot-chunks-in-flight = 2
-        }
-        """;
+    private static readonly string Often = $"akka-raft.snapshot-entries = {SnapshotEntries}";
 
     [Trait("Lane", "process")]
     [Fact]
@@ -130,6 +125,10 @@ public sealed class SnapshotTests
     /// <summary>A node is away while so much is written that the others cut off the log that it would need.</summary>
     private static async Task MissWritesAsync(TestCluster cluster, Writers writers)
     {
+        // Snapshots then have several chunks.
+        var large = new string('x', 300_000);
+        writers.AddSent("large", large);
+        await cluster.SetAsync("large", large);
         await writers.MoreAcknowledgementsAsync(10);
         await cluster.KillAsync(Away);
         var others = await LeaderAsync(

@@ -126,17 +126,12 @@ public sealed class SettingsSpec
     [InlineData("akka-raft.election-timeout-min = 90ms", "akka-raft.election-timeout-min", "two heartbeats")]
     [InlineData("akka-raft.heartbeat-interval = soon", "akka-raft.heartbeat-interval", "'soon'")]
     [InlineData("akka-raft.heartbeat-interval = 0ms", "akka-raft.heartbeat-interval", "from 1ms to 1d")]
-    [InlineData("akka-raft.lease-reads = on, akka-raft.check-quorum = off", "akka-raft.lease-reads", "check-quorum")]
     [InlineData("akka-raft.lease-reads = maybe", "akka-raft.lease-reads", "on or off")]
     [InlineData("akka-raft.max-clock-drift = 0.6", "akka-raft.max-clock-drift", "from 0 to 0.5")]
-    [InlineData("akka-raft.max-write-stall = 100ms", "akka-raft.max-write-stall", "1s")]
     [InlineData("akka-raft.priority = high", "akka-raft.priority", "'high'")]
-    [InlineData("akka-raft.max-in-flight = 0", "akka-raft.max-in-flight", "from 1 to")]
-    [InlineData("akka-raft.pre-vote = perhaps", "akka-raft.pre-vote", "on or off")]
+    [InlineData("akka-raft.snapshot-entries = -1", "akka-raft.snapshot-entries", "from 0 to")]
+    [InlineData("akka-raft.join = perhaps", "akka-raft.join", "on or off")]
     [InlineData("akka-raft.max-command-size = 1MiB", "akka-raft.max-command-size", "123904 bytes")]
-    [InlineData("akka-raft.max-batch-size = 125000b", "akka-raft.max-batch-size", "123904 bytes")]
-    [InlineData("akka.remote.dot-netty.tcp.maximum-frame-size = 32000b", "akka-raft.max-batch-size", "27904 bytes")]
-    [InlineData("akka-raft.restart-backoff-max = 1ms", "akka-raft.restart-backoff-max", "restart-backoff-min")]
     [InlineData("akka.actor.provider = local", "akka.actor.provider", "'remote'")]
     [InlineData("akka-raft.journal-plugin-id = \"akka.persistence.journal.lost\"", "akka-raft.journal-plugin-id", "no such section")]
     [InlineData("akka.persistence.journal.disk.replay-filter.mode = warn", "akka.persistence.journal.disk.replay-filter.mode", "'fail'")]
@@ -150,13 +145,36 @@ public sealed class SettingsSpec
     }
 
     [Fact]
-    public void A_setting_that_was_renamed_is_refused_with_its_new_name()
+    public void Waits_are_at_least_the_election_timeout()
     {
-        var wrong = Assert.Throws<RaftConfigurationException>(() => Read("akka-raft.clock-interval = 1s"));
+        var settings = Read("akka-raft.election-timeout-max = 5s");
 
-        Assert.Equal(
-            "akka-raft.clock-interval is an old name, but the setting is now called akka-raft.time-entry-interval.", wrong.Message);
+        Assert.Equal(TimeSpan.FromSeconds(5), settings.ReconnectAfter);
+        Assert.Equal(TimeSpan.FromSeconds(5), settings.Protocol.MaxWriteStall);
     }
+
+    [Fact]
+    public void Batches_and_chunks_fit_a_small_frame()
+    {
+        var protocol = Read("akka.remote.dot-netty.tcp.maximum-frame-size = 32000b").Protocol;
+
+        Assert.Equal((27904, 27904), (protocol.MaxBatchBytes, protocol.SnapshotChunkBytes));
+    }
+
+    [Fact]
+    public void The_backlog_has_room_for_the_largest_command()
+    {
+        var protocol = Read("akka.remote.dot-netty.tcp.maximum-frame-size = 128MiB, akka-raft.max-command-size = 100MiB").Protocol;
+
+        Assert.Equal((200L << 20, 800L << 20), (protocol.MaxUncommittedBytes, protocol.MaxUnappliedBytes));
+    }
+
+    [Theory]
+    [InlineData(0, 0.25)]
+    [InlineData(50_000, 0.125)]
+    [InlineData(200_000, 0.25)]
+    public void Fewer_snapshot_entries_also_shorten_the_delay_for_a_large_state(int entries, double growth) =>
+        Assert.Equal(growth, Read($"akka-raft.snapshot-entries = {entries}").Protocol.SnapshotGrowth);
 
     [Fact]
     public void A_misspelt_key_is_refused_with_the_nearest_known_one()
@@ -216,7 +234,6 @@ public sealed class SettingsSpec
         + "{ id = node1, address = \"akka.tcp://raft@127.0.0.1:5002\" }]", "node1 appears more than once")]
     [InlineData("akka.remote.dot-netty.tcp.hostname = \"\"", "hostname is missing or empty")]
     [InlineData("akka.remote.dot-netty.tcp.hostname = localhost", "'localhost' must be written '127.0.0.1'")]
-    [InlineData("akka-raft.reconnect-after = 299 ms", "must not be below akka-raft.election-timeout-max")]
     public void A_node_has_one_name_and_listens_where_it_says(string change, string expected) =>
         Assert.Contains(expected, Assert.Throws<RaftConfigurationException>(() => Read(change)).Message);
 

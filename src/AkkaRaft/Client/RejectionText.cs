@@ -12,9 +12,7 @@ internal static class RejectionText
             RejectionReason.NotLeader =>
                 $"{server} is not the leader and did not forward the request. Set akka-raft.forward-to-leader = on, or ask the leader",
             RejectionReason.Overloaded =>
-                $"{server} is overloaded. Reduce the load, or raise akka-raft.max-uncommitted-entries, "
-                + "max-uncommitted-size, max-unapplied-entries, max-unapplied-size, max-pending-reads, max-waiting-queries "
-                + "or max-pending-requests",
+                $"{server} is overloaded. Reduce the load, and check that its followers and its state machine keep up",
             RejectionReason.TooLarge =>
                 $"the request is too large for {server}. Split it, or raise akka-raft.max-command-size "
                 + "(if it is auto, akka.remote.dot-netty.tcp.maximum-frame-size) on all servers and clients",

@@ -14,7 +14,7 @@ internal sealed record KnownServers(string ClusterId, IReadOnlyList<string> Cont
         var clusterId = reader.Text("akka-raft.cluster-id");
         if (reader.Choice("akka-raft.discovery") == "cluster")
         {
-            DiscoveryChecks.CheckProvider(reader.Config);
+            SettingsChecks.RequireClusterProvider(reader);
             return new KnownServers(clusterId, [], NodesOf(system, reader.Text("akka-raft.discovery-role")));
         }
 

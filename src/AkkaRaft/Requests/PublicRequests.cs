@@ -27,7 +27,7 @@ internal sealed class PublicRequests(
         var pending = new PendingAsk(request, asker, clock(), clock() + settings.RequestTimeout);
         if (_pending.Count >= settings.MaxPendingRequests)
         {
-            var limit = $"akka-raft.max-pending-requests is {settings.MaxPendingRequests}";
+            var limit = $"akka-raft.client.max-pending-requests is {settings.MaxPendingRequests}";
             Fail(pending, Rejection(RejectionReason.Overloaded, limit), Unknown(pending));
             return;
         }

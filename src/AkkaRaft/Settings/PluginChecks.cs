@@ -1,83 +1,101 @@
 using System.Data.Common;
+using System.Reflection;
+using Akka.Actor;
+using Akka.Configuration;
 
 namespace AkkaRaft.Settings;
 
 internal static class PluginChecks
 {
-    private const string DefaultJournal = "akka.persistence.journal.inmem";
-    private const string JournalFallback = "akka.persistence.journal-plugin-fallback";
-    private static readonly string[] VolatileJournals = ["MemoryJournal", "SharedMemoryJournal"];
+    private const string JournalKey = "akka-raft.journal-plugin-id";
+    private const string AllowVolatile = "or set akka-raft.allow-volatile-journal = on in a test";
     private static readonly string[] SqliteSources = ["Data Source", "DataSource", "Filename", "FullUri"];
 
-    public static string JournalOf(Akka.Configuration.Config config, RaftSettings settings)
+    /// <summary>By linq2db provider prefix. One of the packages is required; each has an assembly of the same name.</summary>
+    private static readonly (string Provider, string[] Packages)[] Providers =
+    [
+        ("SQLite.MS", ["Microsoft.Data.Sqlite"]),
+        ("SQLite", ["Microsoft.Data.Sqlite", "System.Data.SQLite"]),
+        ("PostgreSQL", ["Npgsql"]),
+        ("SqlServer", ["Microsoft.Data.SqlClient", "System.Data.SqlClient"]),
+        ("MySql", ["MySqlConnector", "MySql.Data"]),
+        ("MariaDB", ["MySqlConnector", "MySql.Data"]),
+    ];
+
+    public static string ReadDispatcher(SettingsReader reader, string key)
     {
-        var plugin = settings.JournalPluginId.Length > 0
-            ? settings.JournalPluginId
-            : config.GetString("akka.persistence.journal.plugin") ?? "";
-        return plugin.Length > 0 ? plugin : DefaultJournal;
+        var config = reader.Config.WithFallback(Akka.Persistence.Persistence.DefaultConfig()).WithFallback(ConfigurationFactory.Default());
+        return reader.Text(key) is { Length: > 0 } section && config.HasPath($"{section}.type")
+            ? section
+            : throw reader.Wrong(key, "the path of a dispatcher's section is expected, and no such section with a `type` exists");
     }
 
-    public static void CheckJournal(SettingsReader reader, RaftSettings settings)
+    public static void CheckJournal(Config config, RaftSettings settings)
     {
-        var config = reader.Config.WithFallback(Akka.Persistence.Persistence.DefaultConfig());
-        var plugin = JournalOf(config, settings);
-        if (!config.HasPath(plugin))
+        var (reader, plugin) = JournalOf(config, settings);
+        if (!reader.Config.HasPath(plugin))
         {
-            throw new RaftConfigurationException("akka-raft.journal-plugin-id", $"'{plugin}'", "the configuration has no such section");
+            throw new RaftConfigurationException(JournalKey, $"'{plugin}'", "the configuration has no such section");
         }
 
-        var className = (config.GetString($"{plugin}.class", "") ?? "").Split(',')[0].Trim();
-        if (className.Length == 0)
+        var className = Text("class").Split(',')[0].Trim();
+        const string addDefaults = "Add its package's default configuration as a fallback";
+        reader.Require(className.Length > 0, $"{plugin}.class", $"the journal's class is expected. {addDefaults}");
+        var mustBeDurable = !reader.Switch("akka-raft.allow-volatile-journal");
+        if (mustBeDurable && className.Split('.')[^1] is "MemoryJournal" or "SharedMemoryJournal")
         {
-            throw new RaftConfigurationException(
-                $"{plugin}.class", "missing", "the journal's class is expected. Add its package's default configuration as a fallback");
+            const string advice = "a server that uses it forgets its vote and its log when it stops."
+                + $" Name a durable journal here or in akka.persistence.journal.plugin, {AllowVolatile}";
+            throw new RaftConfigurationException(JournalKey, $"'{plugin}', a journal in memory", advice);
         }
 
-        var isAllowed = reader.Switch("akka-raft.allow-volatile-journal");
-        if (!isAllowed && VolatileJournals.Contains(className.Split('.')[^1]))
+        var isSqlite = $"{className} {Text("provider-name")}".Contains("sqlite", StringComparison.OrdinalIgnoreCase);
+        if (mustBeDurable && isSqlite && WhyVolatile(Text("connection-string")) is { } why)
         {
-            throw new RaftConfigurationException(
-                "akka-raft.journal-plugin-id",
-                $"'{plugin}', a journal in memory",
-                "a server that uses it forgets its vote and its log when it stops. Name a durable journal here or in "
-                + "akka.persistence.journal.plugin, or set akka-raft.allow-volatile-journal = on in a test");
+            throw reader.Wrong($"{plugin}.connection-string", $"{why}. Set Data Source to the path of a file, {AllowVolatile}");
         }
 
-        var connection = config.GetString($"{plugin}.connection-string", "") ?? "";
-        var engine = $"{className} {config.GetString($"{plugin}.provider-name", "")}";
-        if (!isAllowed && engine.Contains("sqlite", StringComparison.OrdinalIgnoreCase) && WhyVolatile(connection) is { } why)
-        {
-            throw new RaftConfigurationException(
-                $"{plugin}.connection-string",
-                $"'{connection}'",
-                $"{why}. Set Data Source to the path of a file, or set akka-raft.allow-volatile-journal = on in a test");
-        }
-
-        CheckSegmentSize(config, $"{plugin}.segment-size", settings);
-        var modeKey = config.HasPath($"{plugin}.replay-filter.mode")
-            ? $"{plugin}.replay-filter.mode"
-            : $"{JournalFallback}.replay-filter.mode";
-        var mode = config.GetString(modeKey, "repair-by-discard-old");
+        CheckSegmentSize(reader.Config, $"{plugin}.segment-size", settings);
+        var modeKey = $"{plugin}.replay-filter.mode";
+        var mode = reader.Text(reader.Config.HasPath(modeKey) ? modeKey : "akka.persistence.journal-plugin-fallback.replay-filter.mode");
         if (mode != "fail")
         {
             throw new RaftConfigurationException(
-                $"{plugin}.replay-filter.mode",
-                $"'{mode}'",
-                "it must be 'fail': a journal that was written by two servers must not be repaired by guessing");
+                modeKey, $"'{mode}'", "it must be 'fail': a journal that was written by two servers must not be repaired by guessing");
+        }
+
+        string Text(string key) => reader.Config.GetString($"{plugin}.{key}", "") ?? "";
+    }
+
+    /// <summary>Reports missing packages at startup. Akka and linq2db would report them later, one exception at a time.</summary>
+    public static void CheckPackages(ActorSystem system, RaftSettings settings)
+    {
+        var (reader, plugin) = JournalOf(system.Settings.Config, settings);
+        var isSql = LoadType(reader, $"{plugin}.class").Assembly.GetName().Name == "Akka.Persistence.Sql";
+        var provider = reader.Config.GetString($"{plugin}.provider-name", "") ?? "";
+        var packages = Providers.FirstOrDefault(each => provider.StartsWith(each.Provider, StringComparison.OrdinalIgnoreCase)).Packages;
+        if (isSql && packages is not null && !Array.Exists(packages, CanLoad))
+        {
+            throw reader.Wrong($"{plugin}.provider-name", $"{packages[0]} is missing: add the package {string.Join(", or ", packages)}");
         }
     }
 
+    private static (SettingsReader Reader, string Plugin) JournalOf(Config config, RaftSettings settings)
+    {
+        var reader = new SettingsReader(config.WithFallback(Akka.Persistence.Persistence.DefaultConfig()));
+        var plugin = settings.JournalPluginId.Length > 0 ? settings.JournalPluginId : reader.Text("akka.persistence.journal.plugin");
+        return (reader, plugin.Length > 0 ? plugin : "akka.persistence.journal.inmem");
+    }
+
     /// <summary>The raft-log journal rewrites its last segment at each start, even if the disk counts as full.</summary>
-    private static void CheckSegmentSize(Akka.Configuration.Config config, string key, RaftSettings settings)
+    private static void CheckSegmentSize(Config config, string key, RaftSettings settings)
     {
         try
         {
             if (settings is { MinFreeDiskBytes: > 0 and var free, DiskDirectory.Length: > 0 } && config.GetByteSize(key, null) > free)
             {
-                throw new RaftConfigurationException(
-                    key,
-                    config.GetString(key),
-                    $"at most akka-raft.min-free-disk ({free >> 10} KiB) is expected: a restart needs room for one segment");
+                var expected = $"at most akka-raft.min-free-disk ({free >> 10} KiB) is expected: a restart needs room for one segment";
+                throw new RaftConfigurationException(key, config.GetString(key), expected);
             }
         }
         catch (Exception failure) when (failure is FormatException or OverflowException)
@@ -114,21 +132,34 @@ internal static class PluginChecks
             : null;
     }
 
-    public static void CheckDispatchers(SettingsReader reader, RaftSettings settings)
+    private static Type LoadType(SettingsReader reader, string key)
     {
-        CheckDispatcher(reader, "akka-raft.dispatcher", settings.Dispatcher);
-        CheckDispatcher(reader, "akka-raft.state-machine-dispatcher", settings.StateMachineDispatcher);
-        CheckDispatcher(reader, "akka-raft.snapshot-dispatcher", settings.SnapshotDispatcher);
+        try
+        {
+            var className = reader.Text(key);
+            return Type.GetType(className) ?? throw reader.Wrong(key, className.Split(',', StringSplitOptions.TrimEntries) switch
+            {
+                [_, { Length: > 0 } assembly, ..] when CanLoad(assembly) => $"the assembly {assembly} has no such class",
+                [_, { Length: > 0 } assembly, ..] => $"{assembly} is missing: add the package {assembly}",
+                _ => "the assembly name is missing: 'Namespace.Class, Assembly' is expected",
+            });
+        }
+        catch (Exception cause) when (cause is FileLoadException or BadImageFormatException)
+        {
+            throw reader.Wrong(key, $"its assembly cannot be loaded ({cause.Message})", cause);
+        }
     }
 
-    public static void CheckDispatcher(SettingsReader reader, string key, string section)
+    private static bool CanLoad(string assembly)
     {
-        var config = reader.Config
-            .WithFallback(Akka.Persistence.Persistence.DefaultConfig())
-            .WithFallback(Akka.Configuration.ConfigurationFactory.Default());
-        if (section.Length == 0 || !config.HasPath($"{section}.type"))
+        try
         {
-            throw reader.Wrong(key, "the path of a dispatcher's section is expected, and no such section with a `type` exists");
+            Assembly.Load(assembly);
+            return true;
+        }
+        catch (FileNotFoundException)
+        {
+            return false;
         }
     }
 }

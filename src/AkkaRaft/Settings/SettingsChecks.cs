@@ -10,306 +10,205 @@ internal static class SettingsChecks
     /// <summary>Frame space reserved for the envelopes of Akka.Remote and AkkaRaft.</summary>
     public const int EnvelopeBytes = 4096;
 
-    /// <summary>The overhead of a log entry.</summary>
-    public const int EntryBytes = 24;
+    /// <summary>Akka's default.</summary>
+    public const int DefaultFrameBytes = 128_000;
 
-    public const string NameText = "a name of 1 to 64 letters, digits, '-', '_' or '.' with at least one letter or digit";
     public const string FrameKey = "akka.remote.dot-netty.tcp.maximum-frame-size";
     private const string HostKey = "akka.remote.dot-netty.tcp.hostname";
     private const string PublicHostKey = "akka.remote.dot-netty.tcp.public-hostname";
     private const string TlsKey = "akka.remote.dot-netty.tcp.enable-ssl";
-
-    /// <summary>Akka's default.</summary>
-    public const int DefaultFrameBytes = 128_000;
+    private const string ProviderKey = "akka.actor.provider";
+    private const string RolesKey = "akka.cluster.roles";
+    private const string MembersKey = "akka-raft.members";
+    private const string CommandKey = "akka-raft.max-command-size";
+    private const string ByCluster = "akka-raft.discovery = cluster";
+    private const string NameText = "a name of 1 to 64 letters, digits, '-', '_' or '.' with at least one letter or digit";
 
     /// <summary>A value of 1.5 MiB (etcd's request limit) plus its key.</summary>
     private const int LargestCommandBytes = 1540 * 1024;
 
-    private const string CommandKey = "akka-raft.max-command-size";
-
-    public static int CommandBytes(SettingsReader reader) => reader.Text(CommandKey) == "auto"
-        ? Math.Clamp(FrameBytes(reader) - EnvelopeBytes, 1, LargestCommandBytes)
-        : (int)reader.Size(CommandKey, max: int.MaxValue, what: "auto or a size");
-
     public static int FrameBytes(SettingsReader reader) =>
-        reader.Config.HasPath(FrameKey) ? (int)reader.ForeignSize(FrameKey) : DefaultFrameBytes;
+        reader.Config.HasPath(FrameKey) ? (int)reader.Size(FrameKey, min: 2 * EnvelopeBytes, max: int.MaxValue) : DefaultFrameBytes;
+
+    /// <summary>The room for data in a frame. Akka.Remote drops larger messages.</summary>
+    public static int PayloadBytes(SettingsReader reader) => FrameBytes(reader) - EnvelopeBytes;
+
+    public static int BatchBytes(SettingsReader reader) => Math.Min(PayloadBytes(reader), 64 * 1024);
+
+    public static int CommandBytes(SettingsReader reader)
+    {
+        var room = PayloadBytes(reader);
+        var bytes = reader.Text(CommandKey) == "auto"
+            ? Math.Min(room, LargestCommandBytes)
+            : (int)reader.Size(CommandKey, max: int.MaxValue, what: "auto or a size");
+        reader.Require(bytes <= room, CommandKey, $"it must not be above {room} bytes, which is {FrameKey} minus {EnvelopeBytes} bytes");
+        return bytes;
+    }
+
+    /// <summary>A wait that must not be shorter than the election timeout.</summary>
+    public static TimeSpan AtLeastElectionTimeout(SettingsReader reader, TimeSpan usual) =>
+        reader.Time("akka-raft.election-timeout-max") is var election && election > usual ? election : usual;
+
+    public static string ProtocolOf(Config config) => config.GetBoolean(TlsKey) ? "akka.ssl.tcp" : "akka.tcp";
 
     public static void Check(SettingsReader reader, RaftSettings settings)
     {
-        CheckNames(reader, settings);
+        reader.Require(IsName(settings.ClusterId), "akka-raft.cluster-id", $"{NameText} is expected");
+        reader.Require(IsName(settings.ServerId.Value), "akka-raft.server-id", $"{NameText} is expected");
         CheckMembers(reader, settings);
-        CheckTimes(reader, settings);
-        CheckFrame(reader, settings.Protocol.MaxBatchBytes, settings.Protocol.MaxCommandBytes, settings.Protocol.SnapshotChunkBytes);
-        CheckBounds(reader, settings);
-        PluginChecks.CheckJournal(reader, settings);
-        PluginChecks.CheckDispatchers(reader, settings);
+        var protocol = settings.Protocol;
+        reader.Require(
+            protocol.ElectionTimeoutMax >= protocol.ElectionTimeoutMin,
+            "akka-raft.election-timeout-max",
+            $"it must not be below akka-raft.election-timeout-min, which is {SettingsReader.ToText(protocol.ElectionTimeoutMin)}");
+        reader.Require(
+            protocol.ElectionTimeoutMin >= 2 * protocol.HeartbeatInterval,
+            "akka-raft.election-timeout-min",
+            $"it must be at least two heartbeats, and akka-raft.heartbeat-interval is {SettingsReader.ToText(protocol.HeartbeatInterval)}");
+        PluginChecks.CheckJournal(reader.Config, settings);
         CheckNetwork(reader, settings);
     }
 
-    /// <summary>A misspelled key would silently leave the default in effect.</summary>
-    public static void RefuseUnknownKeys(Config config)
-    {
-        if (config.HasPath("akka-raft"))
-        {
-            RefuseUnknownKeys(config, Raft.DefaultConfig, "akka-raft");
-        }
-    }
+    public static void RequireClusterProvider(SettingsReader reader) => reader.Require(
+        HasProvider(reader, "cluster"), ProviderKey, $"it must be 'cluster' for {ByCluster}, which finds servers through Akka.Cluster");
 
-    private static void RefuseUnknownKeys(Config config, Config known, string path)
+    /// <summary>A misspelled key would silently leave the default in effect.</summary>
+    public static void RefuseUnknownKeys(Config config, string path = "akka-raft")
     {
-        var knownKeys = FieldsOf(known, path).Keys;
+        var known = FieldsOf(Raft.DefaultConfig, path);
         foreach (var (key, value) in FieldsOf(config, path))
         {
-            if (!knownKeys.Contains(key))
+            if (!known.TryGetValue(key, out var usual))
             {
-                if ((path, key) is ("akka-raft", "clock-interval"))
-                {
-                    throw new RaftConfigurationException(
-                        $"{path}.{key}", "an old name", $"the setting is now called {path}.time-entry-interval");
-                }
-
-                var nearest = knownKeys.MinBy(candidate => Distance(candidate, key));
+                var nearest = known.Keys.MinBy(candidate => Distance(candidate, key));
                 throw new RaftConfigurationException($"{path}.{key}", "not a setting", $"the closest match is {path}.{nearest}");
             }
 
-            var child = $"{path}.{key}";
-            if (value.IsObject() && child != "akka-raft.members" && known.GetValue(child)?.IsObject() == true)
+            if (value.IsObject() && usual.IsObject() && key != "members")
             {
-                RefuseUnknownKeys(config, known, child);
+                RefuseUnknownKeys(config, $"{path}.{key}");
             }
         }
     }
 
     // GetConfig fails if a fallback has no object at the path.
-    private static Dictionary<string, HoconValue> FieldsOf(Config config, string path) => config.GetValue(path)?.GetObject()?.Items ?? [];
-
-    private static void CheckNames(SettingsReader reader, RaftSettings settings)
-    {
-        if (!IsName(settings.ClusterId))
-        {
-            throw reader.Wrong("akka-raft.cluster-id", $"{NameText} is expected");
-        }
-
-        if (!IsName(settings.ServerId.Value))
-        {
-            throw reader.Wrong("akka-raft.server-id", $"{NameText} is expected");
-        }
-    }
+    private static Dictionary<string, HoconValue> FieldsOf(Config config, string path) =>
+        config.HasPath(path) ? config.GetValue(path)?.GetObject()?.Items ?? [] : [];
 
     private static void CheckMembers(SettingsReader reader, RaftSettings settings)
     {
-        const string key = "akka-raft.members";
-        if (settings.Members.FirstOrDefault(member => !IsName(member.Id.Value)) is { } nameless)
+        HashSet<ServerId> ids = [];
+        foreach (var (id, _) in settings.Members)
         {
-            throw reader.Wrong(key, $"'{nameless.Id}' is not {NameText}");
-        }
-
-        if (settings.Members.GroupBy(member => member.Id).FirstOrDefault(group => group.Count() > 1) is { } same)
-        {
-            throw reader.Wrong(key, $"{same.Key} appears more than once. Give each server its own id");
+            reader.Require(IsName(id.Value), MembersKey, $"'{id}' is not {NameText}");
+            reader.Require(ids.Add(id), MembersKey, $"{id} appears more than once. Give each server its own id");
         }
 
         if (settings.Discovery == MemberDiscovery.Cluster)
         {
-            DiscoveryChecks.CheckServer(reader, settings);
+            CheckDiscovery(reader, settings);
         }
         else
         {
-            CheckAddresses(reader, key, settings.Members);
-            if (settings.AutoJoin)
-            {
-                throw reader.Wrong("akka-raft.auto-join", "it needs akka-raft.discovery = cluster to discover new servers");
-            }
+            CheckAddresses(reader, settings.Members);
+            reader.Require(!settings.AutoJoin, "akka-raft.auto-join", $"it needs {ByCluster} to discover new servers");
         }
 
-        if (settings.Members.All(member => member.Id != settings.ServerId)
-            && !(settings is { Join: true, Discovery: MemberDiscovery.Cluster }))
+        var list = ids.Count == 0 ? "an empty list" : string.Join(", ", ids);
+        reader.Require(
+            ids.Contains(settings.ServerId) || settings is { Join: true, Discovery: MemberDiscovery.Cluster },
+            "akka-raft.server-id",
+            settings.Join ? $"{MembersKey} must hold at least this server's own address, and has {list}" : $"{MembersKey} has only {list}");
+    }
+
+    private static void CheckDiscovery(SettingsReader reader, RaftSettings settings)
+    {
+        RequireClusterProvider(reader);
+        var role = settings.DiscoveryRole;
+        reader.Require(role.Length > 0, "akka-raft.discovery-role", "the role of the nodes that run servers is expected, such as raft");
+        var roles = reader.Config.HasPath(RolesKey) ? reader.Config.GetStringList(RolesKey) : [];
+        if (!roles.Contains(role))
         {
-            var expected = settings.Join
-                ? $"{key} must hold at least this server's own address, and has {NamesIn(settings.Members)}"
-                : $"{key} has only {NamesIn(settings.Members)}";
-            throw reader.Wrong("akka-raft.server-id", expected);
+            var expected = $"it must have '{role}' (akka-raft.discovery-role): the other servers find this one by that role";
+            throw new RaftConfigurationException(RolesKey, $"[{string.Join(", ", roles)}]", expected);
+        }
+
+        if (settings.Members.FirstOrDefault(member => member.Address.Length > 0) is { Id: var id })
+        {
+            throw reader.Wrong(MembersKey, $"with {ByCluster} it must list only ids, such as [node1, node2, node3]; {id} has an address");
         }
     }
 
-    private static void CheckAddresses(SettingsReader reader, string key, IReadOnlyList<RaftMember> members)
+    private static void CheckAddresses(SettingsReader reader, IReadOnlyList<RaftMember> members)
     {
-        foreach (var member in members)
+        var protocol = ProtocolOf(reader.Config);
+        foreach (var (index, member) in members.Index())
         {
-            if (member.Address.Length == 0)
+            Require(member.Address.Length > 0, $"{member.Id} has no address, which may be left out only with {ByCluster}");
+            Require(
+                ActorPath.TryParse(member.ServerPath, out _),
+                $"the address '{member.Address}' of {member.Id} is invalid. Use the form akka.tcp://raft@127.0.0.1:5001");
+            var address = AddressOf(member);
+            if (address.HasGlobalScope)
             {
-                throw reader.Wrong(key, $"{member.Id} has no address, which may be left out only with akka-raft.discovery = cluster");
+                var why = NodeAddress.WhyNotNormal(address.Host);
+                Require(address.Port is >= 1 and <= 65535, $"the address of {member.Id} must name a port from 1 to 65535");
+                Require(why is null, $"in the address of {member.Id} {why}");
+                Require(address.Protocol == protocol, $"{TlsKey} requires the address of {member.Id} to begin with {protocol}://");
             }
 
-            if (!ActorPath.TryParse(member.ServerPath, out _))
+            foreach (var earlier in members.Take(index))
             {
-                throw reader.Wrong(
-                    key, $"the address '{member.Address}' of {member.Id} is invalid. Use the form akka.tcp://raft@127.0.0.1:5001");
-            }
-
-            CheckAddress(reader, member);
-        }
-
-        if (members.GroupBy(member => member.ServerPath).FirstOrDefault(group => group.Count() > 1) is { } shared)
-        {
-            throw reader.Wrong(key, $"{string.Join(" and ", shared.Select(member => member.Id))} have the same address");
-        }
-
-        var addresses = members.Select(member => ActorPath.Parse(member.ServerPath).Address).Distinct().ToList();
-        if (addresses.FirstOrDefault(one => addresses.Exists(other => NodeAddress.IsAlias(one, other))) is { } alias)
-        {
-            throw reader.Wrong(key, $"{alias.Host}:{alias.Port} appears under two names. Use one protocol and system name per node");
-        }
-    }
-
-    private static void CheckAddress(SettingsReader reader, RaftMember member)
-    {
-        var address = ActorPath.Parse(member.ServerPath).Address;
-        if (!address.HasGlobalScope)
-        {
-            return;
-        }
-
-        if (address.Port is null or < 1 or > ushort.MaxValue)
-        {
-            throw reader.Wrong("akka-raft.members", $"the address of {member.Id} must name a port from 1 to {ushort.MaxValue}");
-        }
-
-        if (NodeAddress.WhyNotNormal(address.Host) is { } why)
-        {
-            throw reader.Wrong("akka-raft.members", $"in the address of {member.Id} {why}");
-        }
-
-        var protocol = reader.Config.GetBoolean(TlsKey) ? "akka.ssl.tcp" : "akka.tcp";
-        if (address.Protocol != protocol)
-        {
-            throw reader.Wrong("akka-raft.members", $"{TlsKey} requires the address of {member.Id} to begin with {protocol}://");
-        }
-    }
-
-    private static string NamesIn(IReadOnlyList<RaftMember> members) =>
-        members.Count == 0 ? "an empty list" : string.Join(", ", members.Select(member => member.Id));
-
-    private static void CheckTimes(SettingsReader reader, RaftSettings settings)
-    {
-        var protocol = settings.Protocol;
-        reader.NotBelow(
-            "akka-raft.election-timeout-max", protocol.ElectionTimeoutMax, "akka-raft.election-timeout-min", protocol.ElectionTimeoutMin);
-        reader.NotBelow(
-            "akka-raft.reconnect-after", settings.ReconnectAfter, "akka-raft.election-timeout-max", protocol.ElectionTimeoutMax);
-        reader.NotBelow(
-            "akka-raft.restart-backoff-max", settings.RestartBackoffMax, "akka-raft.restart-backoff-min", settings.RestartBackoffMin);
-        reader.NotBelow(
-            "akka-raft.max-write-stall", protocol.MaxWriteStall, "akka-raft.election-timeout-max", protocol.ElectionTimeoutMax);
-        if (protocol is { LeaseReads: true, CheckQuorum: false })
-        {
-            throw reader.Wrong("akka-raft.lease-reads", "it needs akka-raft.check-quorum = on, or other servers ignore the lease");
-        }
-
-        if (protocol.ElectionTimeoutMin < 2 * protocol.HeartbeatInterval)
-        {
-            throw reader.Wrong(
-                "akka-raft.election-timeout-min",
-                "it must be at least two heartbeats, and akka-raft.heartbeat-interval is "
-                + SettingsReader.ToText(protocol.HeartbeatInterval));
-        }
-    }
-
-    /// <summary>Akka.Remote drops messages that exceed the frame size.</summary>
-    public static void CheckFrame(SettingsReader reader, int maxBatchBytes, int maxCommandBytes, int snapshotChunkBytes = 0)
-    {
-        var room = FrameBytes(reader) - EnvelopeBytes;
-        Fits("akka-raft.max-batch-size", maxBatchBytes);
-        Fits(CommandKey, maxCommandBytes);
-        Fits("akka-raft.snapshot-chunk-size", snapshotChunkBytes);
-
-        void Fits(string key, int sizeBytes)
-        {
-            if (sizeBytes > room)
-            {
-                throw reader.Wrong(
-                    key, $"it must not be above {room} bytes, which is {FrameKey} minus {EnvelopeBytes} bytes of overhead");
+                Require(earlier.ServerPath != member.ServerPath, $"{earlier.Id} and {member.Id} have the same address");
+                Require(
+                    !NodeAddress.IsAlias(AddressOf(earlier), address),
+                    $"{address.Host}:{address.Port} appears under two names. Use one protocol and system name per node");
             }
         }
-    }
 
-    /// <summary>A limit smaller than one entry would reject that command as overloaded forever.</summary>
-    private static void CheckBounds(SettingsReader reader, RaftSettings settings)
-    {
-        var least = (long)settings.Protocol.MaxCommandBytes + EntryBytes;
-        HoldsOne("akka-raft.max-uncommitted-size", settings.Protocol.MaxUncommittedBytes);
-        HoldsOne("akka-raft.max-unapplied-size", settings.Protocol.MaxUnappliedBytes);
-
-        void HoldsOne(string key, long sizeBytes)
-        {
-            if (sizeBytes < least)
-            {
-                throw reader.Wrong(
-                    key, $"it must not be below {least} bytes: akka-raft.max-command-size plus {EntryBytes} bytes of overhead");
-            }
-        }
+        void Require(bool condition, string expected) => reader.Require(condition, MembersKey, expected);
     }
 
     private static void CheckNetwork(SettingsReader reader, RaftSettings settings)
     {
         if (settings.Discovery == MemberDiscovery.Cluster)
         {
-            var publicHost = reader.Config.GetString(PublicHostKey) ?? "";
-            if (NodeAddress.WhyNotNormal(publicHost) is { } why)
-            {
-                throw new RaftConfigurationException(PublicHostKey, $"'{publicHost}'", why);
-            }
-
-            CheckHosts(reader, settings.ServerId, publicHost.Length > 0 ? publicHost : reader.Config.GetString(HostKey) ?? "");
+            CheckHosts(reader, settings.ServerId, ReadHost(reader, PublicHostKey));
             return;
         }
 
-        var self = settings.Members.First(member => member.Id == settings.ServerId);
-        var reached = settings.Members.Where(member => member.Id != settings.ServerId || settings.Join);
-        var provider = reader.Config.GetString("akka.actor.provider", "local");
-        if (reached.Any(member => HostOf(member) is not null)
-            && !provider.Contains("remote", StringComparison.OrdinalIgnoreCase)
-            && !provider.Contains("cluster", StringComparison.OrdinalIgnoreCase))
+        var isRemote = settings.Members.Any(each => (each.Id != settings.ServerId || settings.Join) && AddressOf(each).Host is not null);
+        var hasRemoting = HasProvider(reader, "remote") || HasProvider(reader, "cluster");
+        reader.Require(!isRemote || hasRemoting, ProviderKey, "it must be 'remote' to reach members at other addresses");
+        if (AddressOf(settings.Members.First(member => member.Id == settings.ServerId)).Host is { } host)
         {
-            throw new RaftConfigurationException(
-                "akka.actor.provider", $"'{provider}'", "it must be 'remote' to reach members at other addresses");
-        }
-
-        if (HostOf(self) is { } host)
-        {
-            CheckHosts(reader, self.Id, host);
+            CheckHosts(reader, settings.ServerId, host);
         }
     }
 
-    /// <summary>Akka.Remote silently listens on all interfaces if <c>hostname</c> is missing.</summary>
-    private static void CheckHosts(SettingsReader reader, ServerId self, string host)
+    private static void CheckHosts(SettingsReader reader, ServerId self, string? publicHost)
     {
-        var bound = reader.Config.GetString(HostKey) ?? "";
-        if (bound.Length == 0)
-        {
-            throw new RaftConfigurationException(
-                HostKey,
-                "missing or empty",
-                "the address to listen on is expected, such as 127.0.0.1: Akka.Remote would listen on all interfaces");
-        }
-
-        if (NodeAddress.WhyNotNormal(bound) is { } why)
-        {
-            throw new RaftConfigurationException(HostKey, $"'{bound}'", why);
-        }
-
+        const string expected = "the address to listen on is expected, such as 127.0.0.1: Akka.Remote would listen on all interfaces";
+        var bound = ReadHost(reader, HostKey) ?? throw new RaftConfigurationException(HostKey, "missing or empty", expected);
+        publicHost ??= bound;
         var isProtected = reader.Config.GetBoolean(TlsKey) || reader.Switch("akka-raft.allow-plaintext");
-        if ((!IsLoopback(host) || !IsLoopback(bound)) && !isProtected)
+        if (!isProtected && !(IsLoopback(publicHost) && IsLoopback(bound)))
         {
-            throw new RaftConfigurationException(
-                TlsKey,
-                "off",
-                $"{self} listens on {bound} and is reached at {host}, which is not loopback. Turn TLS on, or set"
-                + " akka-raft.allow-plaintext = on");
+            var why = $"{self} listens on {bound} and is reached at {publicHost}, which is not loopback";
+            throw new RaftConfigurationException(TlsKey, "off", $"{why}. Turn TLS on, or set akka-raft.allow-plaintext = on");
         }
     }
 
-    private static string? HostOf(RaftMember member) => ActorPath.Parse(member.ServerPath).Address.Host;
+    private static string? ReadHost(SettingsReader reader, string key) => reader.Config.GetString(key) switch
+    {
+        null or "" => null,
+        var host => NodeAddress.WhyNotNormal(host) is { } why ? throw reader.Wrong(key, why) : host,
+    };
+
+    private static bool HasProvider(SettingsReader reader, string name) =>
+        reader.Config.GetString(ProviderKey, "local").Contains(name, StringComparison.OrdinalIgnoreCase);
+
+    private static Address AddressOf(RaftMember member) => ActorPath.Parse(member.ServerPath).Address;
 
     private static bool IsLoopback(string host) =>
         host == "localhost" || (IPAddress.TryParse(host.Trim('[', ']'), out var address) && IPAddress.IsLoopback(address));

@@ -4,7 +4,8 @@ using Akka.Configuration.Hocon;
 
 namespace AkkaRaft.Settings;
 
-internal sealed class SettingsReader(Config config)
+/// <summary>Reads values within their bounds. If <c>config</c> is a section, <c>pathOf</c> names its keys in errors.</summary>
+internal sealed class SettingsReader(Config config, Func<string, string>? pathOf = null)
 {
     public const long TiB = 1L << 40;
 
@@ -32,12 +33,12 @@ internal sealed class SettingsReader(Config config)
     }
 
     /// <summary>Less than a millisecond is probably a mistake in the unit. A day is longer than any useful wait.</summary>
-    public TimeSpan Time(string key, int minMilliseconds = 1, int maxDays = 1) => Bounded(
+    public TimeSpan Time(string key, int maxDays = 1) => Bounded(
         key,
         () => Config.GetTimeSpan(key),
-        TimeSpan.FromMilliseconds(minMilliseconds),
+        TimeSpan.FromMilliseconds(1),
         TimeSpan.FromDays(maxDays),
-        $"a duration from {minMilliseconds}ms to {maxDays}d is expected, such as 150ms or 5s");
+        $"a duration from 1ms to {maxDays}d is expected, such as 150ms or 5s");
 
     public int Number(string key, int min = 1) =>
         Bounded(key, () => Config.GetInt(key), min, int.MaxValue, $"a whole number from {min} to {int.MaxValue} is expected");
@@ -52,44 +53,39 @@ internal sealed class SettingsReader(Config config)
         max,
         $"{what} from {SizeText(min)} to {SizeText(max)} is expected, such as 64KiB");
 
-    public long ForeignSize(string key)
-    {
-        const string expected = "a size above zero is expected, such as 128000b";
-        var value = Read(key, () => Config.GetByteSize(key) ?? 0, expected);
-        return value is > 0 and <= int.MaxValue ? value : throw Wrong(key, expected);
-    }
+    public IReadOnlyList<RaftMember> Members(string key) =>
+        Read(key, () => ReadMembers(key), "{ id = address, ... } or [ { id = ..., address = ... }, ... ] or [ id, ... ] is expected");
 
-    public void NotBelow(string key, TimeSpan value, string otherKey, TimeSpan other)
+    public T Read<T>(string key, Func<T> read, string expected)
     {
-        if (value < other)
+        Require(Config.HasPath(key), key, expected);
+        try
         {
-            throw Wrong(key, $"it must not be below {otherKey}, which is {ToText(other)}");
+            return read();
+        }
+        catch (Exception cause)
+        {
+            throw Wrong(key, expected, cause);
         }
     }
 
-    public IReadOnlyList<RaftMember> Members(string key)
+    public void Require(bool condition, string key, string expected)
     {
-        return Read(key, ReadMembers, "{ id = address, ... } or [ { id = ..., address = ... }, ... ] or [ id, ... ] is expected");
-
-        IReadOnlyList<RaftMember> ReadMembers()
+        if (!condition)
         {
-            // In Akka's HOCON, a list set after an object does not replace it. The value holds both, so use the last.
-            return Config.GetValue(key)?.Values.LastOrDefault(part => part is HoconObject or HoconArray) switch
-            {
-                HoconObject members =>
-                    [.. members.Items.Select(pair => new RaftMember(new ServerId(pair.Key), pair.Value.GetString() ?? ""))],
-                HoconArray list => [.. list.Select(element => element.IsString()
-                    ? new RaftMember(new ServerId(element.GetString()), "")
-                    : new RaftMember(new ServerId(TextOf(element.GetObject(), "id")), TextOf(element.GetObject(), "address")))],
-                _ => throw new FormatException("The members must be a list or an object, not a string."),
-            };
+            throw Wrong(key, expected);
         }
-
-        static string TextOf(HoconObject? element, string name) =>
-            element?.GetKey(name)?.GetString() ?? throw new FormatException($"A member has no {name}.");
     }
 
-    public RaftConfigurationException Wrong(string key, string expected, Exception? cause = null) => new(key, Raw(key), expected, cause);
+    public RaftConfigurationException Wrong(string key, string expected, Exception? cause = null) =>
+        new(pathOf?.Invoke(key) ?? key, Quote(Config, key), expected, cause);
+
+    public static string Quote(Config source, string key) => source.GetValue(key) switch
+    {
+        null => "missing",
+        var value when value.IsString() => $"'{value.GetString()}'",
+        var value => string.Join(' ', value.ToString().Split('\n', StringSplitOptions.TrimEntries)),
+    };
 
     public static string ToText(TimeSpan time) =>
         time.TotalSeconds >= 1 ? $"{time.TotalSeconds:0.###}s" : $"{time.TotalMilliseconds:0.###}ms";
@@ -120,28 +116,17 @@ internal sealed class SettingsReader(Config config)
         return value.CompareTo(min) >= 0 && value.CompareTo(max) <= 0 ? value : throw Wrong(key, text);
     }
 
-    private T Read<T>(string key, Func<T> read, string expected)
-    {
-        if (!Config.HasPath(key))
+    // In Akka's HOCON, a list set after an object does not replace it. The value holds both, so use the last.
+    private RaftMember[] ReadMembers(string key) =>
+        Config.GetValue(key)?.Values.LastOrDefault(part => part is HoconObject or HoconArray) switch
         {
-            throw new RaftConfigurationException(key, "missing", expected);
-        }
+            HoconObject members => [.. members.Items.Select(pair => new RaftMember(new ServerId(pair.Key), pair.Value.GetString() ?? ""))],
+            HoconArray list => [.. list.Select(element => element.IsString()
+                ? new RaftMember(new ServerId(element.GetString()), "")
+                : new RaftMember(new ServerId(FieldOf(element, "id")), FieldOf(element, "address")))],
+            _ => throw new FormatException("The members must be a list or an object, not a string."),
+        };
 
-        try
-        {
-            return read();
-        }
-        catch (Exception cause) when (cause is not RaftConfigurationException)
-        {
-            throw Wrong(key, expected, cause);
-        }
-    }
-
-    private string Raw(string key)
-    {
-        var value = Config.GetValue(key);
-        return value is null ? "missing"
-            : value.IsString() ? $"'{value.GetString()}'"
-            : string.Join(' ', value.ToString().Split('\n', StringSplitOptions.TrimEntries));
-    }
+    private static string FieldOf(HoconValue member, string name) =>
+        member.GetObject()?.GetKey(name)?.GetString() ?? throw new FormatException($"A member has no {name}.");
 }

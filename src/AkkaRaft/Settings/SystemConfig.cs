@@ -13,7 +13,7 @@ internal static class SystemConfig
     {
         var reader = new SettingsReader(system.Settings.Config.WithFallback(Raft.DefaultConfig));
         var members = reader.Members(MembersKey);
-        var protocol = reader.Config.GetBoolean("akka.remote.dot-netty.tcp.enable-ssl") ? "akka.ssl.tcp" : "akka.tcp";
+        var protocol = SettingsChecks.ProtocolOf(reader.Config);
         var completed = members
             .Select(member => IsShort(member.Address) ? new RaftMember(member.Id, $"{protocol}://{system.Name}@{member.Address}") : member)
             .ToList();

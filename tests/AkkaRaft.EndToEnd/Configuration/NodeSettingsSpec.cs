@@ -22,7 +22,7 @@ public sealed class NodeSettingsSpec
     [InlineData("akkaraft.tls.certficate=a.pem", "akkaraft.tls.certficate is not a setting", "certificate")]
     [InlineData("akkaraft.tls.ca=ca.pem", "akka.remote.dot-netty.tcp.enable-ssl is off", "it must be on")]
     [InlineData("akka-raft.discovery=cluster", "akka-raft.discovery is 'cluster'", "static is expected")]
-    [InlineData("akka-raft.max-uncommitted-size=16B", "akka-raft.max-uncommitted-size is '16B'", "a size from 1KiB to 1TiB")]
+    [InlineData("akka-raft.max-command-size=16B", "akka-raft.max-command-size is '16B'", "a size from 1KiB to 2147483647B")]
     [InlineData("akka.persistence.journal.sql.connection-string=Data Source=:memory:", "string is 'Data Source=:memory:'", "a file")]
     public void A_value_that_cannot_work_is_refused_with_the_key_the_value_and_what_would_be_right(
         string setting, string found, string expected)

@@ -27,7 +27,7 @@ public sealed class NodeData : IAsyncLifetime, IDisposable
 
     public async Task InitializeAsync()
     {
-        await using var cluster = TestCluster.Start(nodes: 1, "akka-raft { snapshot-entries = 20, snapshot-growth = 0 }");
+        await using var cluster = TestCluster.Start(nodes: 1, "akka-raft { snapshot-entries = 20 }");
         for (var write = 0; write < 10 || Snapshots(cluster).Length < 2 || FirstRecord(cluster) == 1; write++)
         {
             await Task.WhenAll(Enumerable.Range(0, 10).Select(client => cluster.SetAsync($"key {client}", $"value {write}")));

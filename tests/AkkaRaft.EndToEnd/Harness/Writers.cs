@@ -72,6 +72,9 @@ internal sealed class Writers : IAsyncDisposable
         }
     }
 
+    /// <summary>Records a write that the test sends itself.</summary>
+    public void AddSent(string key, string value) => _sent[key] = value;
+
     /// <summary>Waits for more acknowledged writes.</summary>
     public Task MoreAcknowledgementsAsync(int count)
     {

@@ -26,7 +26,7 @@ internal sealed class PowerLossRecording
     /// <summary>Snapshots are taken and the journal is cut all the time, so that power is lost in the middle of that as well.</summary>
     private const string Overrides =
         """
-        akka-raft { snapshot-entries = 40, snapshot-growth = 0, min-free-disk = 0 }
+        akka-raft { snapshot-entries = 40, min-free-disk = 0 }
         akka.persistence.journal.raft-log.segment-size = 64KiB
         """;
 

@@ -4,7 +4,7 @@ using AkkaRaft.TestKit;
 namespace AkkaRaft.Specs.Cluster;
 
 /// <summary>A leader whose state machine blocks: what it is behind with has a bound, and all else goes on.</summary>
-public sealed class BacklogSpec() : RaftTestKit(config: "akka-raft { max-unapplied-entries = 50, max-batch-entries = 4 }")
+public sealed class BacklogSpec : RaftTestKit
 {
     [Fact]
     public async Task Proposals_are_refused_while_the_state_machine_lags_and_accepted_when_it_resumes()
@@ -60,4 +60,7 @@ public sealed class BacklogSpec() : RaftTestKit(config: "akka-raft { max-unappli
         await AwaitConvergence();
         Assert.Equal(Applied(leader), Applied(slow));
     }
+
+    private protected override RaftSettings Adjust(RaftSettings settings) =>
+        settings with { Protocol = settings.Protocol with { MaxUnappliedEntries = 50, MaxBatchEntries = 4 } };
 }

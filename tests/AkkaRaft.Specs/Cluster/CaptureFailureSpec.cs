@@ -5,7 +5,7 @@ namespace AkkaRaft.Specs.Cluster;
 
 /// <summary>A state machine that cannot capture its state at first.</summary>
 public sealed class CaptureFailureSpec() : RaftTestKit(
-    stateMachine: () => new Sum(), config: "akka-raft { snapshot-entries = 10, snapshot-growth = 0 }", snapshots: true)
+    stateMachine: () => new Sum(), config: "akka-raft { snapshot-entries = 10 }", snapshots: true)
 {
     // The comparison would create more state machines, whose first captures fail.
     protected override bool ComparesStates => false;

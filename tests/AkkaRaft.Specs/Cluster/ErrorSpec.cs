@@ -10,7 +10,7 @@ public sealed class ErrorSpec() : RaftTestKit(servers: 1)
     [Theory]
     [InlineData(RejectionReason.NoLeaderKnown, "has no leader")]
     [InlineData(RejectionReason.NotLeader, "forward-to-leader")]
-    [InlineData(RejectionReason.Overloaded, "max-uncommitted-entries")]
+    [InlineData(RejectionReason.Overloaded, "Reduce the load")]
     [InlineData(RejectionReason.TooLarge, "max-command-size")]
     [InlineData(RejectionReason.Unreadable, "serializer")]
     [InlineData(RejectionReason.NotAMember, "Ask a member")]
@@ -29,7 +29,7 @@ public sealed class ErrorSpec() : RaftTestKit(servers: 1)
 
     [Theory]
     [InlineData(RejectionReason.NotCaughtUp, "ask the leader or another server")]
-    [InlineData(RejectionReason.Overloaded, "max-pending-reads")]
+    [InlineData(RejectionReason.Overloaded, "Reduce the load")]
     public async Task A_refused_query_says_why(RejectionReason reason, string words)
     {
         using var client = ClientOf((_, _) => ScriptedServer.Refuse(reason));

@@ -11,7 +11,7 @@ public sealed class LostMembersSpec() : RaftTestKit(config: Rare)
     private const string Rare =
         """
         akka-raft {
-          heartbeat-interval = 500ms, election-timeout-min = 5s, election-timeout-max = 8s, max-write-stall = 10s, reconnect-after = 20s
+          heartbeat-interval = 500ms, election-timeout-min = 5s, election-timeout-max = 8s
         }
         """;
 

@@ -8,7 +8,7 @@ using AkkaRaft.TestKit;
 namespace AkkaRaft.Specs.Cluster;
 
 /// <summary>Servers that come, go and move while the cluster runs.</summary>
-public sealed class MembershipSpec() : RaftTestKit(servers: 3, joining: 2, config: "akka-raft.member-probe-timeout = 10s")
+public sealed class MembershipSpec() : RaftTestKit(servers: 3, joining: 2)
 {
     private ServerId Fourth => Servers[3];
 
@@ -181,6 +181,9 @@ public sealed class MembershipSpec() : RaftTestKit(servers: 3, joining: 2, confi
     private bool IsVoter(ServerId leader, ServerId server) =>
         Status(leader) is { IsChangingMembers: false } status
         && status.Members.Any(member => member.Id == server) && !status.Learners.Contains(server);
+
+    private protected override RaftSettings Adjust(RaftSettings settings) =>
+        settings with { MemberProbeTimeout = TimeSpan.FromSeconds(10) };
 
     private async Task AssertRefused(ServerId leader, MemberChange change, params string[] words)
     {

@@ -4,7 +4,7 @@ using AkkaRaft.TestKit;
 namespace AkkaRaft.Specs.Cluster;
 
 /// <summary>What a cluster measures of itself, where somebody listens.</summary>
-public sealed class MetricsSpec() : RaftTestKit(config: $"akka-raft {{ cluster-id = {Cluster}, max-unapplied-entries = 50 }}")
+public sealed class MetricsSpec() : RaftTestKit(config: $"akka-raft {{ cluster-id = {Cluster} }}")
 {
     private const string Cluster = "metrics-spec";
 
@@ -115,4 +115,7 @@ public sealed class MetricsSpec() : RaftTestKit(config: $"akka-raft {{ cluster-i
 
         Assert.DoesNotContain(measured.Observe("raft.server.term"), each => each["raft.server.id"] == leader.Value);
     }
+
+    private protected override RaftSettings Adjust(RaftSettings settings) =>
+        settings with { Protocol = settings.Protocol with { MaxUnappliedEntries = 50 } };
 }

@@ -36,7 +36,7 @@ public sealed class Figure7Spec() : RaftTestKit(servers: 7)
 }
 
 /// <summary>The paper's figure 8: an entry of an earlier term is committed only behind one of the leader's own.</summary>
-public sealed class Figure8Spec() : RaftTestKit(servers: 5, config: "akka-raft.max-batch-entries = 1")
+public sealed class Figure8Spec() : RaftTestKit(servers: 5)
 {
     private ServerId S1 => Servers[0];
 
@@ -88,6 +88,9 @@ public sealed class Figure8Spec() : RaftTestKit(servers: 5, config: "akka-raft.m
         PrepareLog(Servers[3], new Term(3), 1);
         PrepareLog(S5, new Term(3), 1, 3);
     }
+
+    private protected override RaftSettings Adjust(RaftSettings settings) =>
+        settings with { Protocol = settings.Protocol with { MaxBatchEntries = 1 } };
 
     /// <summary>Only S1's requests for votes get through, so S1 leads as soon as a majority grants them.</summary>
     private async Task LetWin(ServerId server)

@@ -6,7 +6,7 @@ using AkkaRaft.TestKit;
 namespace AkkaRaft.Specs.Cluster;
 
 /// <summary>What actors ask of a server themselves, without a client: each request is replied to once, in bounded time.</summary>
-public sealed class RequestSpec() : RaftTestKit(stateMachine: () => new TypeTeller(), config: "akka-raft.max-pending-requests = 2")
+public sealed class RequestSpec() : RaftTestKit(stateMachine: () => new TypeTeller(), config: "akka-raft.client.max-pending-requests = 2")
 {
     public static TheoryData<object, string> Commands => new()
     {

@@ -20,8 +20,7 @@ public sealed class SnapshotSpec : RaftTestKit
 
     public SnapshotSpec(ITestOutputHelper output)
         : base(
-            config: "akka-raft { snapshot-entries = 10, snapshot-growth = 0 }\n"
-                + "akka-raft { snapshot-chunk-size = 64B, max-snapshot-chunks-in-flight = 2 }",
+            config: "akka-raft { snapshot-entries = 10 }",
             output: output,
             snapshots: true)
     {
@@ -240,6 +239,9 @@ public sealed class SnapshotSpec : RaftTestKit
     }
 
     private void Want(LogIndex index) => RaftOf(Node1).Tell(new GetStatus(1, WithDigest: false) { WantedSnapshot = index }, TestActor);
+
+    private protected override RaftSettings Adjust(RaftSettings settings) =>
+        settings with { Protocol = settings.Protocol with { SnapshotChunkBytes = 64, MaxSnapshotChunksInFlight = 2 } };
 
     private static void Damage(string file)
     {

@@ -8,7 +8,7 @@ namespace AkkaRaft.Specs.Cluster;
 /// A server that is told to stop, above a disk that takes its time. Its first write is at the journal; the ones behind it are its own still,
 /// and Akka drops them with the actor.
 /// </summary>
-public sealed class StopSpec() : RaftTestKit(servers: 1, config: "akka-raft.max-write-stall = 4s")
+public sealed class StopSpec() : RaftTestKit(servers: 1)
 {
     private ServerId Only => Servers[0];
 
@@ -55,6 +55,9 @@ public sealed class StopSpec() : RaftTestKit(servers: 1, config: "akka-raft.max-
         Assert.InRange(Elapsed - before, TimeSpan.FromSeconds(4), TimeSpan.FromSeconds(10));
         Assert.All(proposals, proposal => Assert.False(proposal.Succeeded));
     }
+
+    private protected override RaftSettings Adjust(RaftSettings settings) =>
+        settings with { Protocol = settings.Protocol with { MaxWriteStall = TimeSpan.FromSeconds(4) } };
 
     /// <summary>Three writes of their own: one is at the journal, and the others wait behind it.</summary>
     private async Task<TestRequest[]> ProposeThree()

@@ -4,7 +4,7 @@ using AkkaRaft.TestKit;
 namespace AkkaRaft.Specs.Cluster;
 
 /// <summary>The supervisor keeps a server running, waits longer after each failure, and answers while there is none.</summary>
-public sealed class SupervisorSpec() : RaftTestKit(servers: 1, config: "akka-raft { restart-backoff-min = 1s, restart-backoff-max = 4s }")
+public sealed class SupervisorSpec() : RaftTestKit(servers: 1)
 {
     private ServerId Only => Servers[0];
 
@@ -47,6 +47,9 @@ public sealed class SupervisorSpec() : RaftTestKit(servers: 1, config: "akka-raf
         Assert.Equal(RejectionReason.ShuttingDown, Assert.IsType<Rejected>(query.Failure).Reason);
         Assert.NotNull(Status(Only).Down);
     }
+
+    private protected override RaftSettings Adjust(RaftSettings settings) =>
+        settings with { RestartBackoffMin = TimeSpan.FromSeconds(1), RestartBackoffMax = TimeSpan.FromSeconds(4) };
 
     private async Task Fail()
     {

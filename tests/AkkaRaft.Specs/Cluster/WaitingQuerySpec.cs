@@ -16,8 +16,7 @@ public sealed class PatientCounter : IStateMachine
 }
 
 /// <summary>Queries that wait at a server for a state to come.</summary>
-public sealed class WaitingQuerySpec() : RaftTestKit(
-    stateMachine: () => new PatientCounter(), config: "akka-raft { query-wait-max = 20s, max-waiting-queries = 3 }")
+public sealed class WaitingQuerySpec() : RaftTestKit(stateMachine: () => new PatientCounter())
 {
     [Fact]
     public async Task A_query_is_answered_when_its_state_comes_long_after_the_usual_timeout()
@@ -92,4 +91,7 @@ public sealed class WaitingQuerySpec() : RaftTestKit(
         Assert.Equal(RejectionReason.Overloaded, failure.Reason);
         Assert.Equal(3, waiting.Count(query => query.IsCompletedSuccessfully));
     }
+
+    private protected override RaftSettings Adjust(RaftSettings settings) =>
+        settings with { QueryWaitMax = TimeSpan.FromSeconds(20), MaxWaitingQueries = 3 };
 }

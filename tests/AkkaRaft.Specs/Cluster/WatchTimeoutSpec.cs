@@ -11,7 +11,7 @@ public sealed class WatchTimeoutSpec : IAsyncLifetime
     private static readonly TimeSpan WaitMax = TimeSpan.FromMilliseconds(300);
 
     private readonly ActorSystem _system = ActorSystem.Create("app", ConfigurationFactory.ParseString(
-        $$"""
+        """
         akka.loglevel = WARNING
         akka.persistence.journal-plugin-fallback.replay-filter.mode = fail
         akka-raft {
@@ -19,12 +19,13 @@ public sealed class WatchTimeoutSpec : IAsyncLifetime
           server-id = only
           members { only = "akka://app" }
           allow-volatile-journal = on
-          query-wait-max = {{WaitMax.TotalMilliseconds}}ms
           client.timeout = 30s
         }
         """).WithKeyValue().WithFallback(Raft.DefaultConfig));
 
-    public Task InitializeAsync() => Raft.WhenStarted(Raft.Start(_system, () => new SlowStore())).WaitAsync(TimeSpan.FromSeconds(30));
+    public Task InitializeAsync() =>
+        Raft.WhenStarted(Raft.Start(_system, () => new SlowStore(), Raft.SettingsOf(_system) with { QueryWaitMax = WaitMax }))
+            .WaitAsync(TimeSpan.FromSeconds(30));
 
     public Task DisposeAsync() => _system.Terminate();
 

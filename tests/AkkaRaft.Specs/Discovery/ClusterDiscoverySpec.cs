@@ -76,7 +76,7 @@ public sealed class ClusterDiscoverySpec
     [Fact]
     public async Task With_auto_join_a_server_that_waits_becomes_a_voter_and_only_a_command_takes_one_away()
     {
-        const string joining = "akka-raft { auto-join = on, join = on, member-probe-timeout = 1s, members = [] }";
+        const string joining = "akka-raft { auto-join = on, join = on, members = [] }";
         await using var cluster = new DiscoveryCluster();
         foreach (var node in new[] { 1, 2, 3 })
         {

@@ -13,7 +13,7 @@ public sealed class BlockedDispatcherSpec
 
     private const string LongTimeouts =
         """
-        akka-raft { election-timeout-min = 4 s, election-timeout-max = 6 s, max-write-stall = 60 s, reconnect-after = 30 s }
+        akka-raft { election-timeout-min = 4 s, election-timeout-max = 6 s }
 
         """;
 

@@ -12,7 +12,7 @@ public sealed class HostActorsSpec
     [Fact]
     public async Task A_stopped_server_costs_the_hosts_other_actors_no_message_and_no_Terminated()
     {
-        await using var cluster = await RemoteCluster.StartAsync("akka-raft.reconnect-after = 3s");
+        await using var cluster = await RemoteCluster.StartAsync("akka-raft.election-timeout-max = 3s");
         var (here, there) = (cluster.Systems[0], cluster.Systems[1]);
         var echo = there.ActorOf(Props.Create(() => new Echo()), "echo");
         var client = cluster.Client(0, cluster.Address(0));
@@ -45,7 +45,7 @@ public sealed class HostActorsSpec
     {
         await using var cluster = await RemoteCluster.StartAsync(
             """
-            akka-raft.reconnect-after = 3s
+            akka-raft.election-timeout-max = 3s
             akka.remote { untrusted-mode = on, trusted-selection-paths = ["/user/raft", "/user/raft/server"] }
             """);
         await cluster.Client(0, cluster.Address(0)).ProposeAsync<long>(1L);
@@ -54,7 +54,7 @@ public sealed class HostActorsSpec
 
         await StopOthersAsync(cluster);
 
-        Assert.Throws<TimeoutException>(() => inbox.Receive(TimeSpan.FromSeconds(6)));
+        Assert.Throws<TimeoutException>(() => inbox.Receive(TimeSpan.FromSeconds(8)));
     }
 
     /// <summary>The first server is left alone and campaigns. As a follower it would send nothing to a stopped server.</summary>
