@@ -1,3 +1,5 @@
+using System.Collections.Concurrent;
+using System.Runtime.CompilerServices;
 using System.Text;
 using Akka.Actor;
 using Akka.Event;
@@ -13,16 +15,20 @@ internal sealed record TakenLease(long Lease, long Revision, long SentAt);
 internal sealed class LeaseKey(RaftLeaseSettings settings, ActorSystem system, TimeProvider clock, ILoggingAdapter log)
 {
     private static readonly TimeSpan RetryAfter = TimeSpan.FromMilliseconds(50);
+    private static readonly ConditionalWeakTable<ActorSystem, ConcurrentDictionary<string, Lazy<KeyValueClient>>> Clients = new();
 
     public RaftRequestException? LastFailure { get; private set; }
 
-    public KeyValueClient Client => RaftLeaseClients.Of(system).For(settings);
+    /// <summary>Shared by the leases of a system that have the same contact points and timeout.</summary>
+    public KeyValueClient Client => Clients.GetOrCreateValue(system).GetOrAdd(
+        $"{string.Join(' ', settings.ContactPoints)} {settings.Client.Timeout}",
+        _ => new Lazy<KeyValueClient>(() => KeyValueClient.Create(system, settings.Client, settings.ContactPoints))).Value;
 
     /// <summary>Retries until the outcome is known. Returns null if another owner has the key.</summary>
     public async Task<TakenLease?> TakeAsync(CancellationToken over)
     {
         LastFailure = null;
-        var grant = new Grant();
+        var (lease, sentAt) = (0L, 0L);
         TakenLease? taken = null;
         try
         {
@@ -37,20 +43,27 @@ internal sealed class LeaseKey(RaftLeaseSettings settings, ActorSystem system, T
                         return null;
                     }
 
-                    if (entry is not null && entry.Lease == grant.Lease && grant.Lease != 0)
+                    if (entry is not null && entry.Lease == lease && lease != 0)
                     {
                         // The last attempt was committed, but its reply was lost.
-                        return taken = grant.ToLease(entry.Revision);
+                        return taken = new TakenLease(lease, entry.Revision, sentAt);
                     }
 
-                    if (await TryTakeAsync(entry, grant, over).ConfigureAwait(false) is { } revision)
+                    if (lease == 0 || clock.GetElapsedTime(sentAt) > settings.LocalTimeToLive / 2)
                     {
-                        return taken = grant.ToLease(revision);
+                        var now = clock.GetTimestamp();
+                        lease = (await Client.GrantLeaseAsync(settings.TimeToLive, over).ConfigureAwait(false)).Id;
+                        sentAt = now;
+                    }
+
+                    if (await TryTakeAsync(entry, lease, over).ConfigureAwait(false) is { } revision)
+                    {
+                        return taken = new TakenLease(lease, revision, sentAt);
                     }
                 }
                 catch (LeaseLostException)
                 {
-                    grant.Clear();
+                    lease = 0;
                 }
                 catch (RaftRequestException failure) when (failure is not QueryFailedException { IsFinal: true })
                 {
@@ -61,9 +74,9 @@ internal sealed class LeaseKey(RaftLeaseSettings settings, ActorSystem system, T
         }
         finally
         {
-            if (taken is null && grant.Lease != 0)
+            if (taken is null && lease != 0)
             {
-                _ = TryRevokeAsync(grant.Lease);
+                _ = TryRevokeAsync(lease);
             }
         }
     }
@@ -111,41 +124,19 @@ internal sealed class LeaseKey(RaftLeaseSettings settings, ActorSystem system, T
         }
     }
 
-    private async Task<long?> TryTakeAsync(KeyEntry? entry, Grant grant, CancellationToken over)
+    private async Task<long?> TryTakeAsync(KeyEntry? entry, long lease, CancellationToken over)
     {
-        if (grant.Lease == 0 || clock.GetElapsedTime(grant.SentAt) > settings.LocalTimeToLive / 2)
-        {
-            grant.SentAt = clock.GetTimestamp();
-            grant.Lease = (await Client.GrantLeaseAsync(settings.TimeToLive, over).ConfigureAwait(false)).Id;
-        }
-
-        var compared = await Client.CompareRevisionAndSetAsync(settings.Key, entry?.Revision ?? 0, settings.Owner, grant.Lease, over)
+        var compared = await Client.CompareRevisionAndSetAsync(settings.Key, entry?.Revision ?? 0, settings.Owner, lease, over)
             .ConfigureAwait(false);
-        if (!compared.Succeeded)
-        {
-            return null;
-        }
-
-        if (entry is { Lease: not 0 })
+        if (compared.Succeeded && entry is { Lease: not 0 })
         {
             // Revoking the old lease notifies the earlier incarnation of this owner.
             log.Info("{0} took the lease {1} over from an earlier incarnation of itself.", settings.Owner, settings.Key);
             _ = TryRevokeAsync(entry.Lease);
         }
 
-        return compared.Revision;
+        return compared.Succeeded ? compared.Revision : null;
     }
 
     private bool IsOwn(KeyEntry entry) => entry.Value.Memory.Span.SequenceEqual(Encoding.UTF8.GetBytes(settings.Owner));
-
-    private sealed class Grant
-    {
-        public long Lease { get; set; }
-
-        public long SentAt { get; set; }
-
-        public void Clear() => Lease = 0;
-
-        public TakenLease ToLease(long revision) => new(Lease, revision, SentAt);
-    }
 }

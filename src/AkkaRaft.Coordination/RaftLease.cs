@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Akka.Actor;
 using Akka.Coordination;
 using Akka.Event;
@@ -47,18 +48,18 @@ public sealed class RaftLease : Lease
     internal RaftLease(LeaseSettings settings, ExtendedActorSystem system, TimeProvider clock)
         : base(settings)
     {
-        _settings = RaftLeaseSettings.From(settings, SystemConfig.Of(system));
+        _settings = new RaftLeaseSettings(settings, SystemConfig.Of(system));
         _clock = clock;
         _log = Logging.GetLogger(system, typeof(RaftLease));
         _key = new LeaseKey(_settings, system, clock, _log);
-        system.RegisterOnTermination(() => _held?.Lose("the actor system of the owner has ended"));
+        system.RegisterOnTermination(() => _held?.Renewal.Lose("the actor system of the owner has ended"));
     }
 
     /// <summary>
     /// A token that increases with each holder, or null if the lease is not held. The protected resource should reject tokens lower than
     /// the highest it has seen.
     /// </summary>
-    public long? FencingToken => _held is { IsHeld: true } held ? held.Taken.Revision : null;
+    public long? FencingToken => _held is { Renewal.IsHeld: true } held ? held.Taken.Revision : null;
 
     internal KeyValueClient Client => _key.Client;
 
@@ -122,23 +123,13 @@ public sealed class RaftLease : Lease
     /// </summary>
     public override bool CheckLease()
     {
-        if (_held is not { } held)
-        {
-            return false;
-        }
-
-        if (held.IsHeld)
-        {
-            return true;
-        }
-
-        if (!held.HasEnded)
+        if (_held?.Renewal is { IsHeld: false, HasEnded: false } overdue)
         {
             // The timer is late because the process was paused or the machine suspended.
-            ThreadPool.QueueUserWorkItem(overdue => overdue.LoseIfOverdue(), held, preferLocal: false);
+            ThreadPool.QueueUserWorkItem(renewal => renewal.LoseIfOverdue(), overdue, preferLocal: false);
         }
 
-        return false;
+        return FencingToken is not null;
     }
 
     /// <inheritdoc />
@@ -152,12 +143,6 @@ public sealed class RaftLease : Lease
             await _turn.WaitAsync(over.Token).ConfigureAwait(false);
             try
             {
-                if (_held is { } before && !before.LoseIfOverdue() && before.TryReplaceCallback(lost))
-                {
-                    answer.SetResult(true);
-                    return;
-                }
-
                 await TakeAsync(lost, answer, over.Token).ConfigureAwait(false);
             }
             finally
@@ -165,23 +150,30 @@ public sealed class RaftLease : Lease
                 _turn.Release();
             }
         }
-        catch (OperationCanceledException)
-        {
-            answer.SetException(TimedOut("acquire", "another owner may or may not hold it"));
-        }
-        catch (QueryFailedException failure)
-        {
-            answer.SetException(
-                new LeaseException($"{this} cannot be acquired: the servers have no key-value store. {failure.Message}", failure));
-        }
         catch (Exception failure)
         {
-            answer.SetException(new LeaseException($"{this} cannot be acquired: {failure.Message}", failure));
+            var hint = failure is QueryFailedException ? "the servers have no key-value store. " : "";
+            answer.SetException(failure is OperationCanceledException
+                ? TimedOut("acquire", "another owner may or may not hold it")
+                : new LeaseException($"{this} cannot be acquired: {hint}{failure.Message}", failure));
         }
     }
 
     private async Task TakeAsync(Action<Exception?> lost, TaskCompletionSource<bool> answer, CancellationToken over)
     {
+        if (_held is { } before && !before.Renewal.LoseIfOverdue())
+        {
+            lock (before.Callback)
+            {
+                if (before.Renewal.IsHeld)
+                {
+                    before.Callback.Value = lost;
+                    answer.SetResult(true);
+                    return;
+                }
+            }
+        }
+
         var taken = await _key.TakeAsync(over).ConfigureAwait(false);
         if (taken is null)
         {
@@ -190,26 +182,53 @@ public sealed class RaftLease : Lease
             return;
         }
 
-        var held = new HeldLease(_settings, _key, taken, lost, _clock, _log);
-        if (!held.IsHeld)
+        var callback = new StrongBox<Action<Exception?>>(lost);
+        var renewal = new LeaseRenewal(
+            _settings.LocalTimeToLive,
+            _settings.RenewalInterval,
+            taken.SentAt,
+            stop => _key.RenewAsync(taken, stop),
+            (why, cause) => ReportLoss(callback, why, cause),
+            _clock);
+        if (!renewal.IsHeld)
         {
             // The process was paused meanwhile.
             _ = _key.TryRevokeAsync(taken.Lease);
             throw new OperationCanceledException();
         }
 
-        _held = held;
+        _held = new HeldLease(taken, renewal, callback);
         Interlocked.Exchange(ref _unreleased, 0);
 
         // Akka.NET expects the result before any callback.
         answer.SetResult(true);
-        held.Begin();
+        renewal.Begin();
+    }
+
+    private void ReportLoss(StrongBox<Action<Exception?>> callback, string why, Exception? cause)
+    {
+        Action<Exception?> lost;
+        lock (callback)
+        {
+            lost = callback.Value!;
+        }
+
+        var reason = new LeaseException($"The lease {_settings.Key} of {_settings.Owner} is lost: {why}.", cause);
+        _log.Warning("{0}{1}", reason.Message, cause is null ? "" : $" {cause.Message}");
+        try
+        {
+            lost(reason);
+        }
+        catch (Exception failure)
+        {
+            _log.Error(failure, "The callback for the lost lease {0} of {1} failed.", _settings.Key, _settings.Owner);
+        }
     }
 
     private void EndHeld()
     {
         // A lost lease must expire instead: a singleton manager releases it before the singleton has stopped.
-        if (_held is { } held && held.End())
+        if (_held is { } held && held.Renewal.End())
         {
             Interlocked.Exchange(ref _unreleased, held.Taken.Lease);
         }
@@ -219,4 +238,7 @@ public sealed class RaftLease : Lease
         $"{this} could not {operation} within {SettingsReader.ToText(_settings.OperationTimeout)}, and {state}."
             + (_key.LastFailure is { } failure ? $" {failure.Message}" : ""),
         _key.LastFailure);
+
+    /// <summary>Locking <c>Callback</c> ensures that a loss reaches the callback of the last successful acquire.</summary>
+    private sealed record HeldLease(TakenLease Taken, LeaseRenewal Renewal, StrongBox<Action<Exception?>> Callback);
 }

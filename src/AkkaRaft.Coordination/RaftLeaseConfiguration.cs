@@ -6,7 +6,9 @@ namespace AkkaRaft.Coordination;
 /// <summary>The configuration of actor systems that use <see cref="RaftLease"/>.</summary>
 public static class RaftLeaseConfiguration
 {
-    private static readonly Lazy<Config> Default = new(() => ReadReference().WithFallback(KeyValueConfiguration.DefaultConfig));
+    private static readonly Lazy<Config> Default = new(() =>
+        ConfigurationFactory.FromResource("AkkaRaft.Coordination.reference.conf", typeof(RaftLease).Assembly)
+            .WithFallback(KeyValueConfiguration.DefaultConfig));
 
     /// <summary>The section <c>akka.coordination.lease.raft</c> plus <see cref="KeyValueConfiguration.DefaultConfig"/>.</summary>
     public static Config DefaultConfig => Default.Value;
@@ -16,13 +18,5 @@ public static class RaftLeaseConfiguration
     {
         ArgumentNullException.ThrowIfNull(config);
         return config.WithFallback(DefaultConfig);
-    }
-
-    private static Config ReadReference()
-    {
-        using var stream = typeof(RaftLease).Assembly.GetManifestResourceStream("AkkaRaft.Coordination.reference.conf")
-            ?? throw new InvalidOperationException("reference.conf is missing from the assembly.");
-        using var reader = new StreamReader(stream);
-        return ConfigurationFactory.ParseString(reader.ReadToEnd());
     }
 }

@@ -30,10 +30,18 @@ internal sealed class HostedServer(RaftServerOptions options, Func<IServiceProvi
         var failure = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         var settings = SettingsOf(system) with { OnFatalFailure = () => failure.TrySetResult() };
         var services = resolver.GetService<IServiceProvider>();
-        var machines = new StateMachineSource(() => stateMachine(services));
+
+        // Created here, so that a missing dependency fails the host's start.
+        var first = stateMachine(services);
+        if (ReferenceEquals(first, stateMachine(services)))
+        {
+            throw new InvalidOperationException($"WithRaft was given the same {first.GetType().Name} twice:"
+                + " each run of the server needs a new one, with no state. Is it a singleton?");
+        }
+
         try
         {
-            RequireSnapshots(settings, machines);
+            RequireSnapshots(settings, first);
             StopWithSystem(system, settings);
             if (options is { Journal: { } journal, DataDirectory: { } directory })
             {
@@ -41,11 +49,19 @@ internal sealed class HostedServer(RaftServerOptions options, Func<IServiceProvi
                 _journal = await journal.OpenAsync(system, settings.ServerId, host.Stopping).ConfigureAwait(false);
             }
 
-            _raft = Raft.Start(system, machines.Next, settings);
+            _raft = Raft.Start(system, () => Interlocked.Exchange<IStateMachine?>(ref first, null) ?? stateMachine(services), settings);
             _ = StopOnRefusalAsync(system, failure);
             RaftHealth.Of(system).Watch(_raft);
             var started = Raft.WhenStarted(_raft);
-            await AwaitStartedAsync(system, started, host.Stopping).ConfigureAwait(false);
+            try
+            {
+                await started.WaitAsync(options.StartTimeout.ForTimer(), host.Stopping).ConfigureAwait(false);
+            }
+            catch (Exception late) when (late is TimeoutException or OperationCanceledException)
+            {
+                LogOf(system).Warning("The Raft server is still reading its journal. The host continues without waiting for it.");
+            }
+
             if (started.IsCompletedSuccessfully && options.DataDirectory is { } own)
             {
                 new DirectoryIdentity(DirectoryIdentity.LatestFormat, settings.ClusterId, settings.ServerId.Value).WriteIfMissing(own);
@@ -86,7 +102,7 @@ internal sealed class HostedServer(RaftServerOptions options, Func<IServiceProvi
         return new HostFailures(system).CannotStart(why, cause);
     }
 
-    private void RequireSnapshots(RaftSettings settings, StateMachineSource machines)
+    private void RequireSnapshots(RaftSettings settings, IStateMachine first)
     {
         const string keep = $"{nameof(RaftServerOptions)}.{nameof(RaftServerOptions.KeepWholeLog)}";
         if (!options.KeepWholeLog && settings.SnapshotDirectory.Length == 0)
@@ -95,10 +111,10 @@ internal sealed class HostedServer(RaftServerOptions options, Func<IServiceProvi
                 "akka-raft.snapshot-directory", "empty", $"the journal would grow without limit: name a folder, or set {keep} = true");
         }
 
-        if (!options.KeepWholeLog && !machines.HaveSnapshots)
+        if (!options.KeepWholeLog && first is not ISnapshotStateMachine)
         {
             throw new RaftConfigurationException(
-                keep, "false", $"{machines.Name} has no snapshots: implement {nameof(ISnapshotStateMachine)}, or set {keep} = true");
+                keep, "false", $"{first.GetType().Name} has no snapshots: implement {nameof(ISnapshotStateMachine)}, or set {keep} = true");
         }
     }
 
@@ -156,17 +172,5 @@ internal sealed class HostedServer(RaftServerOptions options, Func<IServiceProvi
         await failure.ConfigureAwait(false);
         await Task.WhenAny(started).ConfigureAwait(false);
         host.Fail(stopsHost: started.Exception is not null || options.StopHostOnFailure);
-    }
-
-    private async Task AwaitStartedAsync(ActorSystem system, Task started, CancellationToken stopping)
-    {
-        try
-        {
-            await started.WaitAsync(options.StartTimeout.ForTimer(), stopping).ConfigureAwait(false);
-        }
-        catch (Exception cause) when (cause is TimeoutException or OperationCanceledException)
-        {
-            LogOf(system).Warning("The Raft server is still reading its journal. The host continues without waiting for it.");
-        }
     }
 }

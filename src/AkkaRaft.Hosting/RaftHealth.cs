@@ -5,15 +5,9 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace AkkaRaft.Hosting;
 
-internal sealed class RaftHealth(Func<ServerHealth, Task<IReadOnlyList<HealthCheck>>> look, ActorSystem? system = null)
-    : IAkkaHealthCheck, IHealthCheck
+/// <summary>The check with the tag <c>live</c> or <c>ready</c>.</summary>
+internal sealed class RaftHealth(string tag, ActorSystem? system = null) : IAkkaHealthCheck, IHealthCheck
 {
-    public const string Live = "raft-live";
-    public const string Ready = "raft-ready";
-
-    public static readonly IReadOnlyList<(string Name, string Tag, Func<ServerHealth, Task<IReadOnlyList<HealthCheck>>> Look)> All =
-        [(Live, "live", health => health.LiveAsync()), (Ready, "ready", health => health.ReadyAsync())];
-
     public static ServerHealth Of(ActorSystem system) => system.WithExtension<ServerHealth, Provider>();
 
     public Task<HealthCheckResult> CheckHealthAsync(AkkaHealthCheckContext context, CancellationToken cancellationToken = default) =>
@@ -24,11 +18,9 @@ internal sealed class RaftHealth(Func<ServerHealth, Task<IReadOnlyList<HealthChe
 
     private async Task<HealthCheckResult> CheckAsync(ActorSystem asked, HealthCheckRegistration registration)
     {
-        var failures = (await look(Of(asked)).ConfigureAwait(false)).Where(check => check.Failure is not null).ToList();
-        return failures.Count == 0
-            ? HealthCheckResult.Healthy()
-            : new HealthCheckResult(
-                registration.FailureStatus, string.Join("; ", failures.Select(check => $"{check.Name}: {check.Failure}")));
+        var checks = await (tag == "live" ? Of(asked).LiveAsync() : Of(asked).ReadyAsync()).ConfigureAwait(false);
+        var failures = string.Join("; ", from check in checks where check.Failure != null select $"{check.Name}: {check.Failure}");
+        return failures.Length == 0 ? HealthCheckResult.Healthy() : new HealthCheckResult(registration.FailureStatus, failures);
     }
 
     private sealed class Provider : ExtensionIdProvider<ServerHealth>

@@ -1,6 +1,8 @@
+using Akka.Actor;
 using Akka.Configuration;
 using Akka.DependencyInjection;
 using Akka.Hosting;
+using Akka.Serialization;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 
@@ -87,11 +89,22 @@ public static class RaftHostingExtensions
     public static AkkaConfigurationBuilder WithRaftHealthChecks(this AkkaConfigurationBuilder akka)
     {
         ArgumentNullException.ThrowIfNull(akka);
-        foreach (var (name, tag, look) in RaftHealth.All)
-        {
-            akka.WithHealthCheck(new AkkaHealthCheckRegistration(name, new RaftHealth(look), HealthStatus.Unhealthy, ["raft", tag]));
-        }
+        return akka.WithHealthCheck(Check("live")).WithHealthCheck(Check("ready"));
 
-        return akka;
+        static AkkaHealthCheckRegistration Check(string tag) =>
+            new($"raft-{tag}", new RaftHealth(tag), HealthStatus.Unhealthy, ["raft", tag]);
     }
+}
+
+internal sealed class DelegateSerializer<T>(ExtendedActorSystem system, int id, Func<T, byte[]> write, Func<byte[], T> read)
+    : SerializerWithStringManifest(system)
+    where T : notnull
+{
+    public override int Identifier => id;
+
+    public override string Manifest(object value) => "v";
+
+    public override byte[] ToBinary(object value) => write((T)value);
+
+    public override object FromBinary(byte[] bytes, string manifest) => read(bytes);
 }

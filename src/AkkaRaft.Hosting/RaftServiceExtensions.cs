@@ -23,13 +23,10 @@ public static class RaftServiceExtensions
     public static IHealthChecksBuilder AddRaft(this IHealthChecksBuilder checks)
     {
         ArgumentNullException.ThrowIfNull(checks);
-        foreach (var (name, tag, look) in RaftHealth.All)
-        {
-            checks.Add(new HealthCheckRegistration(
-                name, provider => new RaftHealth(look, provider.GetRequiredService<ActorSystem>()), HealthStatus.Unhealthy, ["raft", tag]));
-        }
+        return checks.Add(Check("live")).Add(Check("ready"));
 
-        return checks;
+        static HealthCheckRegistration Check(string tag) => new(
+            $"raft-{tag}", host => new RaftHealth(tag, host.GetRequiredService<ActorSystem>()), HealthStatus.Unhealthy, ["raft", tag]);
     }
 
     private static RaftClient Create(ActorSystem system)
