@@ -1,10 +1,10 @@
+using System.Diagnostics;
 using System.Net;
 using System.Net.Sockets;
 using AkkaRaft.EndToEnd.Harness;
 using AkkaRaft.Node.Commands;
 using AkkaRaft.Node.Hosting;
 using AkkaRaft.Node.Storage;
-using AkkaRaft.Node.Tls;
 
 namespace AkkaRaft.EndToEnd;
 
@@ -129,21 +129,19 @@ public sealed class BadInputTests : IDisposable
 
     [Trait("Lane", "process")]
     [Fact]
-    public async Task The_search_for_why_a_silent_node_does_not_respond_ends_with_its_deadline()
+    public async Task A_silent_node_is_reported_in_time_with_the_likely_causes()
     {
         using var silent = new TcpListener(IPAddress.Loopback, 0);
         silent.Start();
-        var contact = ContactPoint.Parse(silent.LocalEndpoint.ToString()!);
-        using var deadline = new CancellationTokenSource();
-        var tls = TlsProbe.WhyUnresponsiveAsync(contact, identity: null, deadline.Token);
-        var name = NameProbe.AskAsync(contact, deadline.Token);
-        using var first = await silent.AcceptTcpClientAsync();
-        using var second = await silent.AcceptTcpClientAsync();
+        var (contact, error, clock) = (silent.LocalEndpoint.ToString()!, new StringWriter(), Stopwatch.StartNew());
 
-        await deadline.CancelAsync();
+        var exitCode = await CommandLine.RunAsync(["get", "key", "--contact", contact, "--timeout", "1"], error);
 
-        Assert.Null(await tls.WaitAsync(TimeSpan.FromMinutes(1)));
-        Assert.Null(await name.WaitAsync(TimeSpan.FromMinutes(1)));
+        // The margin is for starting and stopping an actor system on a busy machine.
+        Assert.InRange(clock.Elapsed.TotalSeconds, 0, 8);
+        Assert.Equal(ExitCodes.Failure, exitCode);
+        Assert.Contains($"--contact NAME@{contact}", error.ToString());
+        Assert.Contains("--tls-ca", error.ToString());
     }
 
     [Trait("Lane", "process")]

@@ -79,12 +79,12 @@ public sealed class TlsTests(TlsCluster fixture) : IClassFixture<TlsCluster>
     [Fact]
     public async Task A_client_without_a_certificate_is_told_so() =>
         (await RunAsync(["get", "colour"], ["--tls-ca", Tls.FileOf("ca.pem")]))
-            .AssertRefused(ExitCodes.Failure, $"{Contact} requires a client certificate", "--tls-cert");
+            .AssertRefused(ExitCodes.Failure, Contact, "may require a client certificate", "--tls-cert");
 
     [Fact]
     public async Task A_client_with_a_certificate_of_another_CA_is_told_so() =>
         (await RunAsync(["get", "colour"], Tls.Options("stranger")))
-            .AssertRefused(ExitCodes.Failure, $"{Contact} refuses this client's certificate (CN=stranger, signed by CN=another CA)");
+            .AssertRefused(ExitCodes.Failure, Contact, "may refuse this client's certificate (CN=stranger, signed by CN=another CA)");
 
     [Fact]
     public async Task A_client_that_trusts_another_CA_is_told_so() =>
@@ -94,7 +94,7 @@ public sealed class TlsTests(TlsCluster fixture) : IClassFixture<TlsCluster>
     [Fact]
     public async Task A_client_in_plaintext_is_told_so_and_its_frames_end_nothing()
     {
-        (await RunAsync(["get", "colour"], [])).AssertRefused(ExitCodes.Failure, $"{Contact} requires TLS", "--tls-ca");
+        (await RunAsync(["get", "colour"], [])).AssertRefused(ExitCodes.Failure, Contact, "may require TLS", "--tls-ca");
         await _fixture.LineAsync("node1", "Refused a TLS connection from", "it does not speak TLS");
         await AssertLivesAsync();
     }
@@ -181,7 +181,7 @@ public sealed class TlsTests(TlsCluster fixture) : IClassFixture<TlsCluster>
         await ClusterChecks.LeaderAsync(plain);
         var contact = ContactPoint.ShortName(plain.Nodes[0].Contact);
         (await CommandLineRun.RunAsync(["get", "colour", "--contact", contact, "--timeout", Patience, .. Tls.Options()]))
-            .AssertRefused(ExitCodes.Failure, $"{contact} does not speak TLS", "--tls-ca");
+            .AssertRefused(ExitCodes.Failure, contact, "not use TLS (leave out --tls-ca");
         Assert.True(plain.IsRunning(0), plain.LastLines(0));
     }
 

@@ -1,6 +1,6 @@
 using System.Diagnostics;
+using AkkaRaft.Benchmarks.Load;
 using AkkaRaft.Benchmarks.Machine;
-using AkkaRaft.Node.Commands.Keys;
 
 namespace AkkaRaft.Specs;
 

@@ -5,7 +5,7 @@ set -euo pipefail
 root=$(cd "$(dirname "$0")/../.." && pwd)
 seconds=${1:-600} port=${2:-7601}
 dotnet build "$root/tests/UserHost" -c Release -nologo -v quiet
-dotnet build "$root/src/AkkaRaft.Node" -c Release -nologo -v quiet
+dotnet build "$root/tests/AkkaRaft.Benchmarks" -c Release -nologo -v quiet
 folder=$(mktemp -d)
 trap 'kill $(jobs -p); wait; rm -rf "$folder"' EXIT
 cd "$folder"
@@ -13,6 +13,7 @@ cd "$folder"
 # Copies, so that a build during the run changes nothing.
 cp -r "$root/tests/UserHost/bin/Release/net10.0" host
 cp -r "$root/src/AkkaRaft.Node/bin/Release/net10.0" tool
+cp -r "$root/tests/AkkaRaft.Benchmarks/bin/Release/net10.0" benchmarks
 for id in a b c; do
     host/UserHost $id "a=127.0.0.1:$port,b=127.0.0.1:$((port + 1)),c=127.0.0.1:$((port + 2))" >$id.log 2>&1 &
 done
@@ -20,8 +21,11 @@ timeout 120 sh -c 'until grep -q "The cluster is ready" a.log; do sleep 1; done'
 
 leaders() { cat ./*.log | grep -c 'is Leader'; }
 before=$(leaders)
-tool/akkaraft bench --contact "127.0.0.1:$port" --clients 256 --seconds "$seconds"
-tool/akkaraft status --contact "127.0.0.1:$port"
+contact=akka.tcp://shop@127.0.0.1:$port/user/raft
+printf '{"workload": "Sets", "clients": 256, "seconds": %s}\n' "$seconds" |
+    benchmarks/AkkaRaft.Benchmarks load --kind AkkaRaft --keys 1000 --value-bytes 256 --contact "$contact" | tee result.json
+grep -q '"errors":0,' result.json
+tool/akkaraft status --contact "$contact"
 grep -hE 'Candidate|is Leader|heartbeats late' ./*.log
 echo "Elections under load: $(($(leaders) - before))"
 [ "$(leaders)" = "$before" ]

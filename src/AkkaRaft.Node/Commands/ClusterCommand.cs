@@ -1,4 +1,5 @@
 using System.CommandLine;
+using AkkaRaft.Diagnostics;
 using Spectre.Console;
 
 namespace AkkaRaft.Node.Commands;
@@ -13,20 +14,17 @@ internal static class ClusterCommand
 
     public static Command Create()
     {
-        var nodes = Numbers.Option("--nodes", $"Number of nodes (default: {UsualNodes}).", 1, MostNodes, "-n");
-        var port = Numbers.Option(
+        var nodes = Parameters.NumberOption("--nodes", $"Number of nodes (default: {UsualNodes}).", 1, MostNodes, "-n");
+        var port = Parameters.NumberOption(
             "--port", $"The first node's port (default: {ClusterFiles.FirstPort}); the others use the next ports.", 1, 65535 - MostNodes);
-        var data = new Option<string>("--data")
-        {
-            Description = "The folder for the nodes' data.", DefaultValueFactory = _ => "data",
-        }.NotEmpty();
+        var data = Parameters.TextOption("--data", "The folder for the nodes' data (default: data).");
         var journal = new Option<string>("--journal")
         {
             Description = "The journal type. A node that already has data must keep its type.",
             DefaultValueFactory = _ => JournalKinds.Names[0],
         }.AcceptOnlyFromAmong([.. JournalKinds.Names]);
         var output = new Option<bool>("--output") { Description = "Show each node's output, prefixed with the node's name." };
-        var dashboardPort = Numbers.Option(
+        var dashboardPort = Parameters.NumberOption(
             "--dashboard-port", $"The dashboard's port (default: {ClusterDashboard.UsualPort}, or a free port).", 1, 65535);
         var noDashboard = new Option<bool>("--no-dashboard") { Description = "Do not start the dashboard." };
         var command = new Command("cluster", "Runs a cluster of processes on this machine until Ctrl-C.")
@@ -38,7 +36,7 @@ internal static class ClusterCommand
             ClusterFiles.For(
                 parsed.GetValue(nodes) ?? UsualNodes,
                 parsed.GetValue(port) ?? ClusterFiles.FirstPort,
-                parsed.GetRequiredValue(data),
+                parsed.GetValue(data) ?? "data",
                 JournalKinds.Parse(parsed.GetRequiredValue(journal))),
             parsed.GetValue(output),
             !parsed.GetValue(noDashboard),
@@ -57,14 +55,7 @@ internal static class ClusterCommand
         try
         {
             dashboard?.Watch(cluster);
-            if (passOutput || Console.IsOutputRedirected)
-            {
-                await ShowLinesAsync(cluster, session.Client, hint, stop.Token);
-            }
-            else
-            {
-                await ShowTableAsync(cluster, session.Client, hint, stop.Token);
-            }
+            await ShowAsync(cluster, session.Client, hint, redraws: !passOutput && !Console.IsOutputRedirected, stop.Token);
         }
         finally
         {
@@ -72,47 +63,41 @@ internal static class ClusterCommand
             await cluster.StopAsync(StopPatience);
         }
 
-        return stop.Token.IsCancellationRequested ? ExitCodes.Success : throw AllEnded(cluster);
+        return stop.Token.IsCancellationRequested
+            ? ExitCodes.Success
+            : throw new NodeException(string.Join("; ", cluster.Processes.Select(EndOf)), ExitCodes.Failure);
     }
 
-    private static Task ShowTableAsync(LocalCluster cluster, RaftClient client, string hint, CancellationToken stop)
+    /// <summary>Shows the table of <c>akkaraft status</c>. If it cannot be redrawn in place, prints it when a state changes.</summary>
+    private static Task ShowAsync(LocalCluster cluster, RaftClient client, string hint, bool redraws, CancellationToken stop)
     {
-        var rate = new CommitRate();
-        return AnsiConsole.Live(View([.. cluster.Processes.Select(process => Report(process, null))])).StartAsync(live =>
-            WatchAsync(cluster, client, reports => live.UpdateTarget(View(reports)), stop));
-
-        Rows View(IReadOnlyList<NodeReport> reports) => new(
-            new Text(ClusterSummary.Of(reports).ToText(rate.Next(reports))), StatusReport.ToTable(reports), new Text(hint));
-    }
-
-    private static Task ShowLinesAsync(LocalCluster cluster, RaftClient client, string hint, CancellationToken stop)
-    {
-        var shown = new string[cluster.Processes.Count + 1];
         Console.WriteLine(hint);
-        return WatchAsync(cluster, client, reports =>
-        {
-            string[] lines = [.. reports.Select(StatusReport.ToLine), ClusterSummary.Of(reports).ToText()];
-            for (var i = 0; i < lines.Length; i++)
-            {
-                if (lines[i] != shown[i])
-                {
-                    Console.WriteLine(lines[i]);
-                    shown[i] = lines[i];
-                }
-            }
-        }, stop);
-    }
+        return redraws ? AnsiConsole.Live(new Text("Starting the nodes.")).StartAsync(live => WatchAsync(live)) : WatchAsync(null);
 
-    private static async Task WatchAsync(
-        LocalCluster cluster, RaftClient client, Action<IReadOnlyList<NodeReport>> show, CancellationToken stop)
-    {
-        while (!stop.IsCancellationRequested && cluster.GoesOn)
+        async Task WatchAsync(LiveDisplayContext? live)
         {
-            show(await Task.WhenAll(cluster.Processes.Select(async process =>
-                Report(process, await StatusReport.AskAsync(client, process.Node.Contact, stop)))));
-            await Task.Delay(RefreshInterval, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            var (rate, printed) = (new CommitRate(), "");
+            while (!stop.IsCancellationRequested && cluster.IsAlive)
+            {
+                var reports = await Task.WhenAll(cluster.Processes.Select(async process =>
+                    Report(process, await StatusReport.AskAsync(client, process.Node.Contact, withDigest: false, stop))));
+                var summary = ClusterSummary.Of(reports);
+                live?.UpdateTarget(new Rows(new Text(summary.ToText(rate.Next(reports))), StatusReport.ToTable(reports)));
+                var state = summary.ToText() + string.Concat(reports.Select(StateOf));
+                if (live is null && state != printed && !stop.IsCancellationRequested)
+                {
+                    StatusReport.Write(reports);
+                    printed = state;
+                }
+
+                await Task.Delay(RefreshInterval, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            }
         }
     }
+
+    /// <summary>Leaves out the figures that change with every write.</summary>
+    private static string StateOf(NodeReport report) => $"{StatusReport.RoleOf(report)} {report.ProcessId} {report.Status?.IsDiskFull}"
+        + (report.Status is { Formation: { } formation } status ? FormationText.Of(status.Server, formation) : "");
 
     private static NodeReport Report(NodeProcess process, RaftStatus? status) => process.IsRunning
         ? new NodeReport(process.Node.Contact, process.Node.Name, status, process.Id)
@@ -122,11 +107,6 @@ internal static class ClusterCommand
     private static string? ErrorOf(NodeProcess process) =>
         process.ExitCode is > 0 and <= ExitCodes.Fault ? process.LastLines.LastOrDefault() : null;
 
-    private static NodeException AllEnded(LocalCluster cluster)
-    {
-        var words = cluster.Processes
-            .Select(process =>
-                $"{process.Node.Name} ended with {process.ExitCode}: {process.LastLines.LastOrDefault() ?? "it printed nothing"}");
-        return new NodeException(string.Join("; ", words), ExitCodes.Failure);
-    }
+    private static string EndOf(NodeProcess process) =>
+        $"{process.Node.Name} ended with {process.ExitCode}: {process.LastLines.LastOrDefault("it printed nothing")}";
 }

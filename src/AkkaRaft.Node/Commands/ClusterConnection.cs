@@ -6,24 +6,13 @@ using AkkaRaft.Remote;
 namespace AkkaRaft.Node.Commands;
 
 /// <summary>A cluster client with its own actor system, for the duration of one command.</summary>
-internal sealed class ClusterConnection : IAsyncDisposable
+internal sealed class ClusterConnection(ActorSystem system, TlsIdentity? identity, KeyValueClient keyValue) : IAsyncDisposable
 {
-    private readonly ActorSystem _system;
-    private readonly TlsIdentity? _identity;
+    public RaftClient Client => keyValue.RaftClient;
 
-    private ClusterConnection(ActorSystem system, TlsIdentity? identity, KeyValueClient keyValue, int maxRequestBytes)
-    {
-        MaxRequestBytes = maxRequestBytes;
-        _system = system;
-        _identity = identity;
-        KeyValue = keyValue;
-    }
+    public KeyValueClient KeyValue => keyValue;
 
-    public RaftClient Client => KeyValue.RaftClient;
-
-    public int MaxRequestBytes { get; }
-
-    public KeyValueClient KeyValue { get; }
+    public int MaxRequestBytes => RaftClientSettings.From(system.Settings.Config).MaxCommandBytes;
 
     /// <summary>Takes ownership of the identity. With <paramref name="isForOneCommand"/>, no Raft session is opened.</summary>
     public static ClusterConnection Start(
@@ -54,7 +43,7 @@ internal sealed class ClusterConnection : IAsyncDisposable
         };
         try
         {
-            return new ClusterConnection(system, identity, KeyValueClient.Create(system, settings, contacts), settings.MaxCommandBytes);
+            return new ClusterConnection(system, identity, KeyValueClient.Create(system, settings, contacts));
         }
         catch
         {
@@ -67,7 +56,7 @@ internal sealed class ClusterConnection : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         KeyValue.Dispose();
-        await _system.Terminate();
-        _identity?.Dispose();
+        await system.Terminate();
+        identity?.Dispose();
     }
 }

@@ -1,16 +1,12 @@
 using System.CommandLine;
 using System.CommandLine.Help;
 using System.CommandLine.Parsing;
-using AkkaRaft.KeyValue;
 
 namespace AkkaRaft.Node.Commands;
 
 /// <summary>Reports every failure as one line on standard error and one of the <see cref="ExitCodes"/>.</summary>
 internal static class CommandLine
 {
-    // Disables response files, because a value may start with @.
-    private static ParserConfiguration Configuration => new() { ResponseFileTokenReplacer = null };
-
     public static Task<int> RunAsync(string[] arguments) => RunAsync(arguments, Console.Error);
 
     public static async Task<int> RunAsync(string[] arguments, TextWriter errors)
@@ -23,22 +19,27 @@ internal static class CommandLine
                 return Fail(errors, why, ExitCodes.WrongUse);
             }
 
-            var exitCode = await InvokeAsync(parsed, errors);
+            var exitCode = await parsed.InvokeAsync(
+                new InvocationConfiguration { EnableDefaultExceptionHandler = false, ProcessTerminationTimeout = null });
             return arguments.Length == 0 ? ExitCodes.WrongUse : exitCode;
+        }
+        catch (Exception failure)
+            when (failure is NodeException or TlsFileException or NodeConfigurationException or RaftConfigurationException)
+        {
+            return Fail(errors, failure.Message, (failure as NodeException)?.ExitCode ?? ExitCodes.WrongUse);
         }
         catch (Exception fault)
         {
             // An unhandled exception is a bug. Print one line instead of a stack trace.
             var at = new System.Diagnostics.StackTrace(fault).GetFrame(0)?.GetMethod();
-            return Fail(
-                errors,
-                $"internal error, please report it: {fault.GetType().Name} in {at?.DeclaringType?.Name}.{at?.Name}"
-                    + $" ({fault.Message}) for the arguments {string.Join(' ', arguments.Select(argument => $"'{argument}'"))}",
-                ExitCodes.Fault);
+            var what = $"{fault.GetType().Name} in {at?.DeclaringType?.Name}.{at?.Name} ({fault.Message})";
+            var quoted = string.Join(' ', arguments.Select(argument => $"'{argument}'"));
+            return Fail(errors, $"internal error, please report it: {what} for the arguments {quoted}", ExitCodes.Fault);
         }
     }
 
-    internal static ParseResult Parse(string[] arguments) => Root().Parse(arguments, Configuration);
+    // Disables response files, because a value may start with @.
+    public static ParseResult Parse(string[] words) => Root().Parse(words, new ParserConfiguration { ResponseFileTokenReplacer = null });
 
     // A RootCommand would use the assembly name, which differs from the program name.
     private static Command Root() =>
@@ -49,23 +50,22 @@ internal static class CommandLine
             KeyValueCommands.CreateSet(),
             KeyValueCommands.CreateGet(),
             KeyValueCommands.CreateDelete(),
-            CompareCommand.Create(),
-            ListCommand.Create(),
-            WatchCommand.Create(),
+            KeyValueCommands.CreateCompare(),
+            KeyValueCommands.CreateList(),
+            KeyValueCommands.CreateWatch(),
             LeaseCommand.Create(),
             StatusCommand.Create(),
             EndpointCommand.Create(),
-            FormCommand.Create(),
+            AdministrationCommands.CreateForm(),
             MemberCommand.Create(),
-            TransferCommand.Create(),
-            StateMachineCommands.CreateSkip(),
-            StateMachineCommands.CreateActivate(),
-            SnapshotCommand.Create(),
-            BackupCommand.Create(),
+            AdministrationCommands.CreateTransfer(),
+            AdministrationCommands.CreateSkip(),
+            AdministrationCommands.CreateActivate(),
+            SnapshotCommands.CreateSnapshot(),
+            SnapshotCommands.CreateBackup(),
             RecoveryCommands.CreateRestore(),
             RecoveryCommands.CreateRecover(),
             InspectCommand.Create(),
-            BenchCommand.Create(),
             new HelpOption { Recursive = true },
             new VersionOption(),
         };
@@ -89,36 +89,6 @@ internal static class CommandLine
         return $"{parsed.Errors[0].Message}{hint} {UsageOf(parsed.CommandResult)}";
     }
 
-    private static async Task<int> InvokeAsync(ParseResult parsed, TextWriter errors)
-    {
-        try
-        {
-            return await parsed.InvokeAsync(
-                new InvocationConfiguration { EnableDefaultExceptionHandler = false, ProcessTerminationTimeout = null });
-        }
-        catch (NodeException failure)
-        {
-            return Fail(errors, await WithReasonsAsync(failure.Message, parsed, failure.Unresponsive), failure.ExitCode);
-        }
-        catch (Exception failure) when (failure is TlsFileException or NodeConfigurationException or RaftConfigurationException)
-        {
-            return Fail(errors, failure.Message, ExitCodes.WrongUse);
-        }
-        catch (AdministrationRejectedException failure) when (failure is
-            { Reason: Core.RejectionReason.InvalidChange or Core.RejectionReason.MemberUnresponsive, Detail.Length: > 0 })
-        {
-            // The change itself is wrong, so facts about the cluster do not help.
-            return Fail(errors, $"Nothing was changed: {failure.Detail}.", ExitCodes.Failure);
-        }
-        catch (Exception failure) when (failure is RaftRequestException or KeyValueException)
-        {
-            var inDoubt = failure is ProposalIndeterminateException or AdministrationIndeterminateException;
-            var unresponsive = (failure as RaftRequestException)?.Facts.NoAnswerFrom ?? [];
-            var message = await WithReasonsAsync(failure.Message, parsed, unresponsive);
-            return Fail(errors, message, inDoubt ? ExitCodes.InDoubt : ExitCodes.Failure);
-        }
-    }
-
     private static string UsageOf(CommandResult result)
     {
         var words = result.Command.Arguments.Select(
@@ -129,13 +99,6 @@ internal static class CommandLine
         }
 
         return $"Usage: {string.Join(' ', words)} [options]; see --help.";
-    }
-
-    private static async Task<string> WithReasonsAsync(string message, ParseResult parsed, IReadOnlyList<string> unresponsive)
-    {
-        // Some servers are known by name only, without an address.
-        var contacts = unresponsive.Where(name => name.StartsWith("akka.", StringComparison.Ordinal)).Distinct().ToList();
-        return contacts.Count == 0 ? message : string.Join(' ', [message, .. await ClientOptions.WhyUnresponsiveAsync(parsed, contacts)]);
     }
 
     private static int Fail(TextWriter errors, string message, int exitCode)

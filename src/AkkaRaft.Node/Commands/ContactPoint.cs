@@ -15,6 +15,10 @@ internal static class ContactPoint
         return $"{address.Host}:{address.Port}";
     }
 
+    /// <summary>The shortest value of <c>--contact</c> that reaches a node.</summary>
+    public static string OptionFor(string path) =>
+        ActorPath.Parse(path).Address.System is not SystemName and var system ? $"{system}@{ShortName(path)}" : ShortName(path);
+
     public static bool IsTls(string path) => path.StartsWith("akka.ssl.", StringComparison.Ordinal);
 
     public static string AddressAt(string host, int port, bool tls, string system = SystemName) =>
@@ -42,9 +46,8 @@ internal static class ContactPoint
             return $"{AddressAt(host, port, tls, system)}/user/raft";
         }
 
-        var hint = text.Contains(',') ? " Separate several by spaces, not by commas."
-            : text.Contains("://") ? " Remove the scheme before the host."
-            : "";
+        var hint = (text.Contains(',') ? " Separate several by spaces, not by commas." : "")
+            + (text.Contains("://") ? " Remove the scheme before the host." : "");
         throw new NodeException(
             $"'{text}' is not a contact point. Use host:port, like 127.0.0.1:4051, or akka.tcp://system@host:port/user/raft.{hint}",
             ExitCodes.WrongUse);

@@ -5,6 +5,7 @@ namespace AkkaRaft.Node.Commands;
 /// <summary>Turns Ctrl-C and SIGTERM into a cancellation.</summary>
 internal sealed class Interrupts : IDisposable
 {
+    // Never disposed, because a second signal may arrive while the command ends.
     private readonly CancellationTokenSource _stop = new();
     private readonly PosixSignalRegistration[] _signals;
 
@@ -13,27 +14,22 @@ internal sealed class Interrupts : IDisposable
 
     public CancellationToken Token => _stop.Token;
 
-    public void Cancel()
+    /// <summary>Runs work for which a signal is a normal end.</summary>
+    public static async Task RunAsync(Func<CancellationToken, Task> work)
     {
+        using var interrupts = new Interrupts();
         try
         {
-            _stop.Cancel();
+            await work(interrupts.Token);
         }
-        catch (ObjectDisposedException)
+        catch (OperationCanceledException) when (interrupts.Token.IsCancellationRequested)
         {
-            // A second signal arrived while the command was ending.
         }
     }
 
-    public void Dispose()
-    {
-        foreach (var signal in _signals)
-        {
-            signal.Dispose();
-        }
+    public void Cancel() => _stop.Cancel();
 
-        _stop.Dispose();
-    }
+    public void Dispose() => Array.ForEach(_signals, signal => signal.Dispose());
 
     private void Stop(PosixSignalContext context)
     {

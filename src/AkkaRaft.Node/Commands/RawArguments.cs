@@ -28,18 +28,6 @@ internal static class RawArguments
 
     private static bool IsUtf8(byte[]? bytes) => bytes is not null && Utf8.IsValid(bytes);
 
-    private static bool HasHalfAPair(string text)
-    {
-        for (var at = 0; at < text.Length;)
-        {
-            if (!Rune.TryGetRuneAt(text, at, out var rune))
-            {
-                return true;
-            }
-
-            at += rune.Utf16SequenceLength;
-        }
-
-        return false;
-    }
+    // Encoding replaces half of a surrogate pair.
+    private static bool HasHalfAPair(string text) => Encoding.UTF8.GetString(Encoding.UTF8.GetBytes(text)) != text;
 }

@@ -13,16 +13,13 @@ internal enum ProgressUnit
 }
 
 /// <summary>Progress bars for long commands. They appear only on a terminal and never with <c>--json</c>.</summary>
-internal sealed class WorkProgress
+internal sealed class WorkProgress(ProgressContext? lines)
 {
     public static readonly WorkProgress None = new(null);
 
-    private readonly ProgressContext? _lines;
     private ProgressTask? _line;
 
-    private WorkProgress(ProgressContext? lines) => _lines = lines;
-
-    public bool IsShown => _lines is not null;
+    public bool IsShown => lines is not null;
 
     public static async Task<T> ShowAsync<T>(bool json, Func<WorkProgress, Task<T>> work)
     {
@@ -39,13 +36,13 @@ internal sealed class WorkProgress
             .Columns(
                 new TaskDescriptionColumn { Alignment = Justify.Left }, new ProgressBarColumn { Width = 30 }, new PercentageColumn(),
                 new RateColumn(), new RemainingTimeColumn())
-            .StartAsync(lines => work(new WorkProgress(lines)));
+            .StartAsync(context => work(new WorkProgress(context)));
     }
 
     /// <summary>Each part gets its own line. A total of 0 means unknown.</summary>
     public void Report(string part, ProgressUnit unit, long done, long total)
     {
-        if (_lines is null)
+        if (lines is null)
         {
             return;
         }
@@ -54,7 +51,7 @@ internal sealed class WorkProgress
         if (_line?.Description != description)
         {
             _line?.StopTask();
-            _line = _lines.AddTask(description);
+            _line = lines.AddTask(description);
             _line.Tag = unit;
         }
 
@@ -80,7 +77,7 @@ internal sealed class WorkProgress
     }
 }
 
-internal sealed class WatchedFile(FileStream file, Action<long> told) : ForwardStream
+internal sealed class WatchedFile(FileStream file, Action<long> onRead) : ForwardStream
 {
     public override bool CanRead => true;
 
@@ -89,7 +86,7 @@ internal sealed class WatchedFile(FileStream file, Action<long> told) : ForwardS
     public override int Read(Span<byte> buffer)
     {
         var read = file.Read(buffer);
-        told(file.Position);
+        onRead(file.Position);
         return read;
     }
 

@@ -6,14 +6,13 @@ internal static class NodeTls
 {
     private const string Section = "akkaraft.tls";
     private const string HostNameKey = Section + ".validate-host-name";
-    private const string EnableKey = "akka.remote.dot-netty.tcp.enable-ssl";
+    public const string EnableKey = "akka.remote.dot-netty.tcp.enable-ssl";
     private const string MutualKey = "akka.remote.dot-netty.tcp.ssl.require-mutual-authentication";
-    private static readonly string[] Known = ["ca", "certificate", "key", "validate-host-name"];
 
     /// <summary>Null if the node uses plaintext or Akka.Remote's own certificate settings.</summary>
     public static TlsFiles? FilesIn(Config config)
     {
-        NodeSection.Check(config, Section, Known);
+        NodeSection.Check(config, Section, "ca", "certificate", "key", "validate-host-name");
         if (config.GetValue(Section) is null)
         {
             return null;
@@ -45,7 +44,6 @@ internal static class NodeTls
         }
 
         identity.Dispose();
-        throw new TlsFileException(
-            files.Certificate!, $"which {why}", $"it must be valid for this node under the CA in '{files.Ca.Path}'");
+        throw new TlsFileException(files.Certificate!, $"which {why}", $"it must be valid for this node under the CA in '{files.Ca.Path}'");
     }
 }

@@ -3,35 +3,19 @@ using System.Security.Cryptography.X509Certificates;
 
 namespace AkkaRaft.Node.Tls;
 
-internal sealed class TlsIdentity : IDisposable
+/// <summary>A certificate, and the CAs of peers. The machine's own store is not used.</summary>
+internal sealed record TlsIdentity(X509Certificate2Collection Authorities, X509Certificate2 Certificate, TlsFiles Files) : IDisposable
 {
-    private static readonly TimeSpan PlaceholderValidity = TimeSpan.FromDays(2);
-
-    private TlsIdentity(X509Certificate2Collection authorities, X509Certificate2 certificate, bool isPlaceholder, bool validateHostName)
-    {
-        Authorities = authorities;
-        Certificate = certificate;
-        IsPlaceholder = isPlaceholder;
-        ValidateHostName = validateHostName;
-    }
-
-    /// <summary>The CAs of peers. The machine's own store is not used.</summary>
-    public X509Certificate2Collection Authorities { get; }
-
-    public X509Certificate2 Certificate { get; }
-
     /// <summary>A client without a certificate still needs one to listen, although no peer connects to it.</summary>
-    public bool IsPlaceholder { get; }
+    public bool IsPlaceholder => Files.Certificate is null;
 
-    public bool ValidateHostName { get; }
+    /// <summary>Why a node's certificate was last refused, as a sentence.</summary>
+    public string? LastRefusal { get; set; }
 
-    public static TlsIdentity Load(TlsFiles files)
-    {
-        var authorities = ReadAuthorities(files.Ca);
-        return files is { Certificate: { } certificate, Key: { } key }
-            ? new TlsIdentity(authorities, ReadCertificate(certificate, key), isPlaceholder: false, files.ValidateHostName)
-            : new TlsIdentity(authorities, Placeholder(), isPlaceholder: true, files.ValidateHostName);
-    }
+    public static TlsIdentity Load(TlsFiles files) => new(
+        ReadCertificates(files.Ca, "a PEM file with one or more CA certificates is expected"),
+        files is { Certificate: { } certificate, Key: { } key } ? ReadWithKey(certificate, key) : Placeholder(),
+        files);
 
     public void Dispose()
     {
@@ -42,30 +26,30 @@ internal sealed class TlsIdentity : IDisposable
         }
     }
 
-    private static X509Certificate2Collection ReadAuthorities(TlsFile file)
+    private static X509Certificate2Collection ReadCertificates(TlsFile file, string expected)
     {
-        const string expected = "a PEM file with one or more CA certificates is expected";
-        var authorities = new X509Certificate2Collection();
         try
         {
-            authorities.ImportFromPem(TextOf(file, expected));
+            var certificates = new X509Certificate2Collection();
+            certificates.ImportFromPem(TextOf(file, expected));
+            return certificates.Count > 0 ? certificates : throw new TlsFileException(file, "which has no certificate", expected);
         }
         catch (CryptographicException failure)
         {
             throw new TlsFileException(file, "which cannot be read as certificates", expected, failure);
         }
-
-        return authorities.Count > 0 ? authorities : throw new TlsFileException(file, "which has no certificate", expected);
     }
 
-    private static X509Certificate2 ReadCertificate(TlsFile file, TlsFile keyFile)
+    private static X509Certificate2 ReadWithKey(TlsFile file, TlsFile keyFile)
     {
-        const string expected = "a PEM file with a certificate is expected";
         const string expectedKey = "a PEM file with the certificate's unencrypted key is expected";
-        var text = TextOf(file, expected);
+        using var bare = ReadCertificates(file, "a PEM file with a certificate is expected")[0];
+        if (CertificateCheck.WhyNotToday(bare) is { } why)
+        {
+            throw new TlsFileException(file, $"a certificate that {why}", "a certificate that is valid today is expected");
+        }
+
         var key = TextOf(keyFile, expectedKey);
-        using var bare = Parse(file, text, expected);
-        CheckDates(file, bare);
         if (key.Contains("ENCRYPTED", StringComparison.Ordinal))
         {
             throw new TlsFileException(keyFile, "which is encrypted", expectedKey);
@@ -73,7 +57,7 @@ internal sealed class TlsIdentity : IDisposable
 
         try
         {
-            using var whole = X509Certificate2.CreateFromPem(text, key);
+            using var whole = X509Certificate2.CreateFromPem(bare.ExportCertificatePem(), key);
 
             // Windows cannot use an in-memory key for TLS.
             return X509CertificateLoader.LoadPkcs12(whole.Export(X509ContentType.Pkcs12), password: null);
@@ -87,40 +71,16 @@ internal sealed class TlsIdentity : IDisposable
         }
     }
 
-    private static X509Certificate2 Parse(TlsFile file, string text, string expected)
-    {
-        try
-        {
-            return X509Certificate2.CreateFromPem(text);
-        }
-        catch (CryptographicException failure)
-        {
-            throw new TlsFileException(file, "which has no certificate", expected, failure);
-        }
-    }
-
-    private static void CheckDates(TlsFile file, X509Certificate2 certificate)
-    {
-        const string expected = "a certificate that is valid today is expected";
-        if (CertificateCheck.WhyNotToday(certificate) is { } why)
-        {
-            throw new TlsFileException(file, $"a certificate that {why}", expected);
-        }
-    }
-
     private static string TextOf(TlsFile file, string expected)
     {
         try
         {
             return File.ReadAllText(file.Path);
         }
-        catch (Exception failure) when (failure is FileNotFoundException or DirectoryNotFoundException)
+        catch (Exception cause) when (cause is IOException or UnauthorizedAccessException or NotSupportedException or ArgumentException)
         {
-            throw new TlsFileException(file, "which does not exist", expected, failure);
-        }
-        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException or NotSupportedException or ArgumentException)
-        {
-            throw new TlsFileException(file, $"which cannot be read ({failure.Message})", expected, failure);
+            var isMissing = cause is FileNotFoundException or DirectoryNotFoundException;
+            throw new TlsFileException(file, isMissing ? "which does not exist" : $"which cannot be read ({cause.Message})", expected);
         }
     }
 
@@ -128,8 +88,19 @@ internal sealed class TlsIdentity : IDisposable
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         var request = new CertificateRequest("CN=akkaraft client without a certificate", key, HashAlgorithmName.SHA256);
-        var now = DateTimeOffset.UtcNow;
-        using var certificate = request.CreateSelfSigned(now - PlaceholderValidity, now + PlaceholderValidity);
+        using var certificate = request.CreateSelfSigned(DateTimeOffset.UtcNow.AddDays(-2), DateTimeOffset.UtcNow.AddDays(2));
         return X509CertificateLoader.LoadPkcs12(certificate.Export(X509ContentType.Pkcs12), password: null);
     }
+}
+
+/// <summary>PEM files. The CA file holds several certificates during a rotation.</summary>
+internal sealed record TlsFiles(TlsFile Ca, TlsFile? Certificate, TlsFile? Key, bool ValidateHostName);
+
+/// <summary>A path and the setting or option that it came from.</summary>
+internal sealed record TlsFile(string Name, string Path);
+
+internal sealed class TlsFileException(TlsFile file, string problem, string expected, Exception? cause = null)
+    : Exception($"{file.Name} is '{file.Path}', {problem}, but {expected}.", cause)
+{
+    public TlsFile File { get; } = file;
 }

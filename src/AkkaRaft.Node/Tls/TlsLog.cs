@@ -19,7 +19,7 @@ internal sealed partial class TlsLog
     private readonly ConcurrentDictionary<string, long> _writtenAt = new();
     private long _refusedOutgoingAt = Stopwatch.GetTimestamp() - Stopwatch.Frequency;
 
-    public void Refused(ILoggingAdapter log, string peer, string host, bool isOutgoing, string why)
+    public void Refused(ILoggingAdapter log, string peer, bool isOutgoing, string why)
     {
         var now = Stopwatch.GetTimestamp();
         if (isOutgoing && why == Unfinished && Stopwatch.GetElapsedTime(Volatile.Read(ref _refusedOutgoingAt), now) < EchoOfRefusal)
@@ -32,7 +32,8 @@ internal sealed partial class TlsLog
             Volatile.Write(ref _refusedOutgoingAt, now);
         }
 
-        var what = $"{host} {why}";
+        // Without the port, which changes with every incoming connection.
+        var what = $"{peer[..Math.Max(0, peer.LastIndexOf(':'))]} {why}";
         if (_writtenAt.TryGetValue(what, out var before) && Stopwatch.GetElapsedTime(before, now) < Quiet)
         {
             return;
@@ -57,51 +58,23 @@ internal sealed partial class TlsLog
         RegexOptions.Singleline | RegexOptions.CultureInvariant)]
     public static partial Regex OwnLines();
 
-    [GeneratedRegex(@"->(?<remote>\S+)\]\(Id=", RegexOptions.CultureInvariant)]
-    private static partial Regex Channel();
-
-    [GeneratedRegex(@"^Mutual TLS required but .* from (?<remote>\S+)", RegexOptions.CultureInvariant)]
-    private static partial Regex NoCertificate();
+    [GeneratedRegex(@"^(?<anonymous>Mutual TLS required but) .* from (?<remote>\S+)|->(?<remote>\S+)\]\(Id=")]
+    private static partial Regex Peer();
 
     /// <summary>Null if certificate validation has already logged the failure.</summary>
-    private static string? WhyFailed(Exception? cause)
+    private static string? WhyFailed(Exception? cause) => cause switch
     {
-        var innermost = cause;
-        while (innermost?.InnerException is { } inner)
-        {
-            innermost = inner;
-        }
+        null => null,
+        { InnerException: { } inner } => WhyFailed(inner),
+        { Message: "Channel is closed" } => Unfinished,
+        _ when cause.GetType().Name == "NotSslRecordException" => "does not speak TLS",
+        _ when cause.Message.Contains("RemoteCertificateValidationCallback", StringComparison.Ordinal) => null,
+        _ => $"failed in the handshake ({CertificateCheck.OneLine(cause.Message)})",
+    };
 
-        return innermost switch
-        {
-            null => null,
-            _ when innermost.GetType().Name == "NotSslRecordException" => "does not speak TLS",
-            _ when innermost.Message.Contains("RemoteCertificateValidationCallback", StringComparison.Ordinal) => null,
-            _ when innermost.Message == "Channel is closed" => Unfinished,
-            _ => $"failed in the handshake ({CertificateCheck.OneLine(innermost.Message)})",
-        };
-    }
-
-    public static string HostOf(string endpoint) => endpoint[..Math.Max(0, endpoint.LastIndexOf(':'))];
-
-    private sealed class Listener : ReceiveActor
+    private sealed class Listener(TlsLog refusals) : UntypedActor
     {
-        private readonly TlsLog _refusals;
         private readonly ILoggingAdapter _log = Logging.GetLogger(Context.System, typeof(TlsLog));
-
-        public Listener(TlsLog refusals)
-        {
-            _refusals = refusals;
-            Receive<Warning>(IsOfRemoting, warning => Tell(warning, NoCertificate(), "presents no certificate"));
-            Receive<Error>(IsOfRemoting, error =>
-            {
-                if (WhyFailed(error.Cause) is { } why)
-                {
-                    Tell(error, Channel(), why);
-                }
-            });
-            ReceiveAny(_ => { });
-        }
 
         protected override void PreStart()
         {
@@ -109,14 +82,13 @@ internal sealed partial class TlsLog
             Context.System.EventStream.Subscribe(Self, typeof(Error));
         }
 
-        private static bool IsOfRemoting(LogEvent written) => written.LogSource.StartsWith("Tcp", StringComparison.Ordinal);
-
-        private void Tell(LogEvent written, Regex pattern, string why)
+        protected override void OnReceive(object message)
         {
-            if (pattern.Match($"{written.Message}") is { Success: true } match)
+            if (message is LogEvent line && line.LogSource.StartsWith("Tcp", StringComparison.Ordinal)
+                && Peer().Match($"{line.Message}") is { Success: true } match
+                && (match.Groups["anonymous"].Success ? "presents no certificate" : WhyFailed((line as Error)?.Cause)) is { } why)
             {
-                var remote = match.Groups["remote"].Value;
-                _refusals.Refused(_log, remote, HostOf(remote), written.LogSource.Contains("Client", StringComparison.Ordinal), why);
+                refusals.Refused(_log, match.Groups["remote"].Value, line.LogSource.Contains("Client", StringComparison.Ordinal), why);
             }
         }
     }

@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
-using AkkaRaft.Node.Commands.Keys;
 
 namespace AkkaRaft.Benchmarks.Load;
 

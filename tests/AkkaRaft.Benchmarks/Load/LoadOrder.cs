@@ -1,6 +1,5 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
-using AkkaRaft.Node.Commands.Keys;
 
 namespace AkkaRaft.Benchmarks.Load;
 

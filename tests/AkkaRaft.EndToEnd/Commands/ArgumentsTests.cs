@@ -12,7 +12,7 @@ public sealed class ArgumentsTests
     [
         "set", "get", "delete", "cas", "list", "status", "transfer", "backup", "restore", "recover", "inspect", "node", "watch", "cluster",
         "member list", "member add", "member remove", "member promote", "member move", "member", "lease grant", "lease keep-alive",
-        "lease show", "lease revoke", "lease", "bench", "endpoint health", "endpoint", "sett", "",
+        "lease show", "lease revoke", "lease", "endpoint health", "endpoint", "sett", "",
     ];
 
     private static readonly string[] Words =

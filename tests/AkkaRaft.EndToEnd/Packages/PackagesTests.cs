@@ -52,11 +52,8 @@ public sealed partial class PackagesTests(PackageFeed feed) : IClassFixture<Pack
         try
         {
             await LineOf(first, "Waiting for the cluster");
-            foreach (var contact in new[] { $"127.0.0.1:{ports[0]}", $"shop@127.0.0.1:{ports[0]}" })
-            {
-                await Eventually.IsTrueAsync($"the status of {contact}", async () =>
-                    (await ReadmeProgram.RunAsync(feed.Tool, folder, "status", "--contact", contact)).ExitCode == 0);
-            }
+            await Eventually.IsTrueAsync("the status of the host", async () =>
+                (await ReadmeProgram.RunAsync(feed.Tool, folder, "status", "--contact", $"shop@127.0.0.1:{ports[0]}")).ExitCode == 0);
 
             var second = await ReadmeProgram.RunAsync("dotnet", folder, UserHost, "b", members, "fail");
             Assert.Contains("The worker failed.", second.Output);

@@ -16,31 +16,17 @@ internal static class ConsistencyOption
             + "write), local (the contacted node's state, which may be arbitrarily stale; needs no majority).",
         HelpName = "linearizable|linearizable-local|stale:AGE|index:N|local",
         DefaultValueFactory = _ => Consistency.Linearizable,
-        CustomParser = result =>
-        {
-            var text = result.Tokens.Count == 1 ? result.Tokens[0].Value : "";
-            if (Parse(text) is { } consistency)
-            {
-                return consistency;
-            }
-
-            result.AddError($"--consistency '{text}' is not valid. Use {Expected}.");
-            return default;
-        },
+        CustomParser = result => Parameters.Parse<Consistency>("--consistency", result, Parse, $"valid. Use {Expected}") ?? default,
     };
 
-    public static Consistency? Parse(string text)
+    public static Consistency? Parse(string text) => text.Split(':', 2) switch
     {
-        var (kind, value) = text.Split(':', 2) is [var head, var tail] ? (head, tail) : (text, "");
-        return kind switch
-        {
-            "linearizable" when value == "" => Consistency.Linearizable,
-            "linearizable-local" when value == "" => Consistency.LinearizableLocal,
-            "local" when value == "" => Consistency.Local,
-            "stale" when Durations.TryParse(value) is { } age => Consistency.Stale(age),
-            "index" when long.TryParse(value, NumberStyles.None, CultureInfo.InvariantCulture, out var index) =>
-                Consistency.AtIndex(new LogIndex(index)),
-            _ => null,
-        };
-    }
+        ["linearizable"] => Consistency.Linearizable,
+        ["linearizable-local"] => Consistency.LinearizableLocal,
+        ["local"] => Consistency.Local,
+        ["stale", var value] when Parameters.ToDuration(value) is { } age => Consistency.Stale(age),
+        ["index", var value] when long.TryParse(value, NumberStyles.None, CultureInfo.InvariantCulture, out var index) =>
+            Consistency.AtIndex(new LogIndex(index)),
+        _ => null,
+    };
 }

@@ -16,48 +16,46 @@ internal static class KeyOutput
         ["lease"] = entry.Lease,
     };
 
-    public static JsonObject ToJson(KeyEvent happened)
+    public static JsonObject ToJson(KeyEvent change)
     {
-        var json = new JsonObject
+        var json = new JsonObject { ["revision"] = change.Revision, ["kind"] = NameOf(change.Kind), ["key"] = change.Key };
+        if (change.Kind == KeyEventKind.Set)
         {
-            ["revision"] = happened.Revision, ["kind"] = NameOf(happened.Kind), ["key"] = happened.Key,
-        };
-        if (happened.Kind == KeyEventKind.Set)
-        {
-            json[NameOf(happened.Value)] = TextOf(happened.Value);
-            json["createRevision"] = happened.Entry.CreateRevision;
-            json["version"] = happened.Entry.Version;
-            json["lease"] = happened.Entry.Lease;
+            json[NameOf(change.Value)] = TextOf(change.Value);
+            json["createRevision"] = change.Entry.CreateRevision;
+            json["version"] = change.Entry.Version;
+            json["lease"] = change.Entry.Lease;
         }
 
         return json;
     }
 
-    public static JsonObject ToJson(string key, KeyEntry? read)
-    {
-        var json = new JsonObject { ["key"] = key, ["found"] = read is not null };
-        if (read is not null)
-        {
-            json[NameOf(read.Value)] = TextOf(read.Value);
-            json["revision"] = read.Revision;
-        }
+    public static JsonObject ToJson(string key, KeyEntry? read) => read is null
+        ? new JsonObject { ["key"] = key, ["found"] = false }
+        : new JsonObject { ["key"] = key, ["found"] = true, [NameOf(read.Value)] = TextOf(read.Value), ["revision"] = read.Revision };
 
-        return json;
+    public static async IAsyncEnumerable<JsonObject> ToJsonAsync(IAsyncEnumerable<KeyEntry> entries)
+    {
+        await foreach (var entry in entries)
+        {
+            yield return ToJson(entry);
+        }
     }
 
-    public static string ToLine(KeyEntry entry) => ToLine(entry.Key, entry.Value);
+    public static string ToLine(KeyEvent change) => change.Kind == KeyEventKind.Set
+        ? $"{change.Revision} set {ToLine(change.Key, change.Value)}"
+        : $"{change.Revision} {NameOf(change.Kind)} {change.Key}";
 
-    public static string ToLine(KeyEvent happened) => happened.Kind == KeyEventKind.Set
-        ? $"{happened.Revision} set {ToLine(happened.Key, happened.Value)}"
-        : $"{happened.Revision} {NameOf(happened.Kind)} {happened.Key}";
-
-    public static string ToText(ValueBytes value) => value.TryGetText(out var text)
-        ? $"the value '{text}'"
-        : $"a binary value of {value.Length} bytes, in base64 {Convert.ToBase64String(value.Span)},";
+    public static string Describe(KeyEntry? entry) => entry switch
+    {
+        null => "no value",
+        { Value.IsText: true } => $"the value '{TextOf(entry.Value)}' at revision {entry.Revision}",
+        _ => $"a binary value of {entry.Value.Length} bytes, in base64 {TextOf(entry.Value)}, at revision {entry.Revision}",
+    };
 
     public static string TextOf(ValueBytes value) => value.TryGetText(out var text) ? text : Convert.ToBase64String(value.Span);
 
-    private static string ToLine(string key, ValueBytes value) => $"{key} {(value.IsText ? "=" : "=base64")} {TextOf(value)}";
+    public static string ToLine(string key, ValueBytes value) => $"{key} {(value.IsText ? "=" : "=base64")} {TextOf(value)}";
 
     private static string NameOf(ValueBytes value) => value.IsText ? "value" : "valueBase64";
 

@@ -8,110 +8,152 @@ internal static class KeyValueCommands
 {
     public static Command CreateSet()
     {
-        var key = KeyArguments.Key();
-        var value = new ValueInput("The value.");
-        var lease = KeyArguments.Lease();
-        var timeToLive = Durations.Option(
-            "--ttl", "Remove the key after this time, like 10s, unless it is set again. The key gets its own lease.");
-        var command = new Command("set", "Sets a key, and returns when a majority has it on disk.")
+        const string help = "Sets a key, and returns when a majority has it on disk.";
+        var (key, value, lease) = (Key(), new ValueInput("The value."), Lease());
+        var ttl = Parameters.DurationOption("--ttl", "Remove the key after this time, like 10s, unless it is set again. Grants a lease.");
+        return ClientCall.Define("set", help, [key, lease, ttl, .. value.Symbols], async call =>
         {
-            key, lease, timeToLive,
-        };
-        value.AddTo(command);
-        command.Validators.Add(result =>
-        {
-            if (value.Count(result) != 1)
-            {
-                result.AddError("set needs either VALUE or --file.");
-            }
-        });
-        var options = new ClientOptions().AddTo(command);
-        command.Excludes("with --ttl the key gets its own lease", lease, timeToLive);
-        command.SetAction(async (parsed, cancellation) =>
-        {
-            await using var session = options.StartSession(parsed);
-            var bytes = await value.ReadAsync(parsed, session.MaxRequestBytes, cancellation) ?? ValueBytes.Empty;
-            var leaseId = parsed.GetValue(timeToLive) is { } time
-                ? (await session.KeyValue.GrantLeaseAsync(time, cancellation)).Id
-                : parsed.GetValue(lease) ?? 0;
-            Print(options, parsed, await session.KeyValue.SetAsync(
-                parsed.GetRequiredValue(key), bytes, leaseId, cancellation));
-            return ExitCodes.Success;
-        });
-        return command;
+            var bytes = await value.ReadAsync(call) ?? ValueBytes.Empty;
+            var leaseId = call.Get(ttl) is { } time ? (await call.Store.GrantLeaseAsync(time)).Id : call.Get(lease) ?? 0;
+            PrintWritten(call, await call.Store.SetAsync(call.Get(key), bytes, leaseId));
+        })
+        .Refuses(result => value.Count(result) != 1, "set needs either VALUE or --file.")
+        .Excludes("with --ttl the key gets its own lease", lease, ttl);
     }
 
     public static Command CreateDelete()
     {
-        var key = KeyArguments.Key();
-        var command = new Command("delete", "Removes a key, and returns when a majority has the change on disk.") { key };
-        var options = new ClientOptions().AddTo(command);
-        command.SetAction(async (parsed, cancellation) =>
+        var key = Key();
+        return ClientCall.Define("delete", "Removes a key, and returns when a majority has the change on disk.", [key], async call =>
         {
-            await using var session = options.StartSession(parsed);
-            var name = parsed.GetRequiredValue(key);
-            var written = await session.KeyValue.DeleteAsync(name, cancellation);
-            Print(options, parsed, written, written.Existed ? "" : $" '{name}' had no value.");
-            return ExitCodes.Success;
+            var written = await call.Store.DeleteAsync(call.Get(key));
+            PrintWritten(call, written, written.Existed ? "" : $" '{call.Get(key)}' had no value.");
         });
-        return command;
     }
 
     public static Command CreateGet()
     {
-        var key = KeyArguments.Key();
-        var raw = new Option<bool>("--raw") { Description = "Write the value's raw bytes, without a trailing newline." };
-        var consistency = ConsistencyOption.Create();
-        var command = new Command(
-            "get", "Prints a key's value; exit code 1 if it has none. The read is linearizable unless --consistency says otherwise.")
+        var (key, consistency) = (Key(), ConsistencyOption.Create());
+        var raw = Parameters.Flag("--raw", "Write the value's raw bytes, without a trailing newline.");
+        return ClientCall.Define("get", "Prints a key's value; exit code 1 if it has none.", [key, raw, consistency], async call =>
         {
-            key, raw, consistency,
-        };
-        var options = new ClientOptions().AddTo(command);
-        command.Validators.Add(result =>
-        {
-            if (result.GetValue(raw) && options.Json(result))
-            {
-                result.AddError("--raw and --json cannot be combined.");
-            }
-        });
-        command.SetAction(async (parsed, cancellation) =>
-        {
-            var name = parsed.GetRequiredValue(key);
-            var contacts = options.Contacts(parsed);
-            await using var session = options.StartSession(parsed);
-            var asked = parsed.GetValue(consistency);
-            var read = await session.KeyValue.GetAsync(name, asked, contacts is [var only] ? only : null, cancellation);
-            if (asked == Consistency.Local)
+            var read = await call.Store.GetAsync(call.Get(key), call.Get(consistency), call.Contacts is [var only] ? only : null);
+            call.Failed = read is null;
+            if (call.Get(consistency) == Consistency.Local)
             {
                 Console.Error.WriteLine("Read from one node's own state: it may be arbitrarily stale.");
             }
 
-            if (options.Json(parsed))
+            if (call.Json)
             {
-                Console.WriteLine(JsonSerializer.Serialize(KeyOutput.ToJson(name, read)));
+                Console.WriteLine(KeyOutput.ToJson(call.Get(key), read).ToJsonString());
             }
-            else if (read is not null)
+            else if (read is null)
             {
-                await PrintValueAsync(read.Value, parsed.GetValue(raw), cancellation);
+                Console.Error.WriteLine($"'{call.Get(key)}' has no value.");
             }
             else
             {
-                Console.Error.WriteLine($"'{name}' has no value.");
+                PrintValue(read.Value, call.Get(raw));
             }
-
-            return read is not null ? ExitCodes.Success : ExitCodes.Failure;
-        });
-        return command;
+        })
+        .Refuses(result => result.GetValue(raw) && result.GetValue<bool>(ClientCall.JsonOption), "--raw and --json cannot be combined.");
     }
 
+    public static Command CreateCompare()
+    {
+        const string help = "Sets or removes a key if a condition holds; exit code 1 if it does not.";
+        var (key, value, lease) = (Key(), new ValueInput("The new value; omit it with --delete."), Lease());
+        var expected = new Option<string?>("--if-value", "--value", "-v") { Description = "The value that the key must have." };
+        var revision = Parameters.NumberOption("--if-revision", "The key's required revision.", 1, long.MaxValue, "--revision", "-r");
+        var absent = new Option<bool>("--if-absent", "--absent") { Description = "The key must not exist." };
+        var delete = Parameters.Flag("--delete", "Remove the key.");
+        Option[] conditions = [expected, revision, absent];
+        return ClientCall.Define("cas", help, [key, .. conditions, delete, lease, .. value.Symbols], async call =>
+        {
+            var bytes = await value.ReadAsync(call);
+            var compared = (call.Get(absent) ? 0 : call.Get(revision)) is { } expectedRevision
+                ? await call.Store.CompareRevisionAndSetAsync(call.Get(key), expectedRevision, bytes, call.Get(lease) ?? 0)
+                : await call.Store.CompareAndSetAsync(call.Get(key), call.Get(expected), bytes, call.Get(lease) ?? 0);
+            call.Failed = !compared.Succeeded;
+            if (call.Failed && !call.Json)
+            {
+                Console.Error.WriteLine($"Nothing was written: '{call.Get(key)}' has {KeyOutput.Describe(compared.Current)}.");
+                return;
+            }
+
+            var current = compared.Current is { } entry ? KeyOutput.ToJson(entry) : null;
+            var json = new { succeeded = compared.Succeeded, revision = compared.Revision, current };
+            call.Print($"Committed at revision {compared.Revision}.", json);
+        })
+        .Refuses(result => conditions.Count(result.IsGiven) != 1, "cas needs one of --if-value, --if-revision and --if-absent.")
+        .Refuses(
+            result => value.Count(result) != (result.GetValue(delete) ? 0 : 1),
+            "cas needs either VALUE or --delete, or --file instead of VALUE.")
+        .Excludes("a deleted key cannot have a lease", delete, lease)
+        .Excludes("a key that does not exist cannot be removed", absent, delete);
+    }
+
+    public static Command CreateList()
+    {
+        var prefix = Prefix();
+        return ClientCall.Define("list", "Prints the keys with a prefix, in order, and their values.", [prefix], async call =>
+        {
+            // Streams the output, because the list may not fit in memory.
+            var entries = call.Store.ListAsync(call.Get(prefix) ?? "");
+            if (call.Json)
+            {
+                await using var output = Console.OpenStandardOutput();
+                await JsonSerializer.SerializeAsync(output, new { items = KeyOutput.ToJsonAsync(entries) });
+                Console.WriteLine();
+                return;
+            }
+
+            await foreach (var entry in entries)
+            {
+                Console.WriteLine(KeyOutput.ToLine(entry.Key, entry.Value));
+            }
+        });
+    }
+
+    public static Command CreateWatch()
+    {
+        const string help = "Prints changes to the keys with a prefix, each event once and in order, until Ctrl-C.";
+        var prefix = Prefix();
+        var first = Parameters.NumberOption("--from", "The first revision, past or future (default: only new events).", 1, long.MaxValue);
+        var count = Parameters.NumberOption("--count", "Stop after N events.", 1, long.MaxValue);
+        return ClientCall.Define("watch", help, [prefix, first, count], call => Interrupts.RunAsync(async stop =>
+        {
+            var left = call.Get(count) ?? long.MaxValue;
+            await foreach (var change in call.Store.WatchAsync(call.Get(prefix) ?? "", call.Get(first) ?? 0, stop))
+            {
+                call.Print(KeyOutput.ToLine(change), KeyOutput.ToJson(change));
+                if (--left == 0)
+                {
+                    break;
+                }
+            }
+        }));
+    }
+
+    private static Argument<string> Key() => Parameters.Text("KEY", "The key; not empty.");
+
+    private static Argument<string?> Prefix() => Parameters.OptionalText("PREFIX", "The key prefix (default: all keys).");
+
+    private static Option<long?> Lease() =>
+        Parameters.NumberOption("--lease", "The id of a lease. The key is removed when the lease ends.", 1, long.MaxValue);
+
+    private static void PrintWritten(ClientCall call, KeyWritten written, string note = "") => call.Print(
+        $"Committed at revision {written.Revision}.{note}",
+        new { committed = true, revision = written.Revision, existed = written.Existed });
+
     // Base64 looks like any other text on standard output, so a note goes to standard error.
-    private static async Task PrintValueAsync(ValueBytes value, bool raw, CancellationToken cancellation)
+    private static void PrintValue(ValueBytes value, bool raw)
     {
         if (raw)
         {
-            await using var output = Console.OpenStandardOutput();
-            await output.WriteAsync(value.Memory, cancellation);
+            using var output = Console.OpenStandardOutput();
+            output.Write(value.Span);
             return;
         }
 
@@ -121,20 +163,4 @@ internal static class KeyValueCommands
             Console.Error.WriteLine($"The value is not text: its {value.Length} bytes are shown in base64. Use --raw for the raw bytes.");
         }
     }
-
-    private static void Print(ClientOptions options, ParseResult parsed, KeyWritten written, string note = "") =>
-        Console.WriteLine(options.Json(parsed)
-            ? JsonSerializer.Serialize(new { committed = true, revision = written.Revision, existed = written.Existed })
-            : $"Committed at revision {written.Revision}.{note}");
-}
-
-internal static class KeyArguments
-{
-    public static Argument<string> Key() => new Argument<string>("KEY") { Description = "The key; not empty." }.NotEmpty();
-
-    public static Argument<string?> Prefix() =>
-        new("PREFIX") { Description = "The key prefix (default: all keys).", Arity = ArgumentArity.ZeroOrOne };
-
-    public static Option<long?> Lease() => Numbers.Option(
-        "--lease", "The id of the lease that the key is attached to: the key is removed when the lease ends.", 1, long.MaxValue);
 }

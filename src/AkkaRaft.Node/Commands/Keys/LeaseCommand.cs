@@ -1,5 +1,4 @@
 using System.CommandLine;
-using System.Text.Json;
 using AkkaRaft.KeyValue;
 using AkkaRaft.Settings;
 
@@ -9,106 +8,51 @@ internal static class LeaseCommand
 {
     private const int RenewalsPerTimeToLive = 3;
 
-    public static Command Create() => new("lease", "Grants, renews, shows and revokes leases, which keys are attached to.")
+    public static Command Create()
     {
-        CreateGrant(), CreateKeepAlive(), CreateShow(), CreateRevoke(),
-    };
-
-    private static Command CreateGrant()
-    {
-        var timeToLive = Durations.Argument("TTL", "The time to live, like 10s; from a second to a year.");
-        var command = new Command("grant", "Grants a lease and prints its id.") { timeToLive };
-        var options = new ClientOptions().AddTo(command);
-        command.SetAction((parsed, cancellation) => RunAsync(options, parsed, async store =>
+        var ttl = Parameters.Duration("TTL", "The time to live, like 10s; from a second to a year.");
+        var id = Parameters.PositiveNumber<long>("ID", "The lease's id.");
+        var once = Parameters.Flag("--once", "Renew it once and exit.");
+        return new Command("lease", "Grants, renews, shows and revokes leases, which keys are attached to.")
         {
-            var granted = await store.GrantLeaseAsync(parsed.GetValue(timeToLive), cancellation);
-            Print(options, parsed, $"{granted.Id}", new { id = granted.Id, timeToLiveSeconds = granted.TimeToLive.TotalSeconds });
-        }));
-        return command;
-    }
-
-    private static Command CreateKeepAlive()
-    {
-        var id = Id();
-        var once = new Option<bool>("--once") { Description = "Renew it once and exit." };
-        var command = new Command("keep-alive", "Renews a lease until Ctrl-C.") { id, once };
-        var options = new ClientOptions().AddTo(command);
-        command.SetAction((parsed, _) => RunAsync(options, parsed, isForOneCommand: parsed.GetValue(once), action: async store =>
-        {
-            using var interrupts = new Interrupts();
-            var lease = parsed.GetValue(id);
-            do
+            ClientCall.Define("grant", "Grants a lease and prints its id.", [ttl], async call =>
             {
-                var timeToLive = await store.KeepLeaseAliveAsync(lease, interrupts.Token);
-                Print(
-                    options,
-                    parsed,
-                    $"Lease {lease} renewed for {timeToLive.TotalSeconds:0.###} s.",
-                    new { id = lease, timeToLiveSeconds = timeToLive.TotalSeconds });
-                if (!parsed.GetValue(once))
-                {
-                    await Task.Delay((timeToLive / RenewalsPerTimeToLive).ForTimer(), interrupts.Token)
-                        .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-                }
-            }
-            while (!parsed.GetValue(once) && !interrupts.Token.IsCancellationRequested);
-        }));
-        return command;
-    }
-
-    private static Command CreateShow()
-    {
-        var id = Id();
-        var command = new Command("show", "Shows the remaining time of a lease, and how many keys are attached to it.") { id };
-        var options = new ClientOptions().AddTo(command);
-        command.SetAction((parsed, cancellation) => RunAsync(options, parsed, async store =>
-        {
-            var read = await store.GetLeaseAsync(parsed.GetValue(id), cancellation);
-            Print(
-                options,
-                parsed,
-                $"{read.Remaining.TotalSeconds:0.###} s of {read.TimeToLive.TotalSeconds:0.###} s are left;"
-                    + $" {read.Keys} keys are attached to it.",
-                new
-                {
-                    id = parsed.GetValue(id),
-                    timeToLiveSeconds = read.TimeToLive.TotalSeconds,
-                    remainingSeconds = read.Remaining.TotalSeconds,
-                    keys = read.Keys,
-                });
-        }));
-        return command;
-    }
-
-    private static Command CreateRevoke()
-    {
-        var id = Id();
-        var command = new Command("revoke", "Ends a lease and removes its keys.") { id };
-        var options = new ClientOptions().AddTo(command);
-        command.SetAction((parsed, cancellation) => RunAsync(options, parsed, async store =>
-        {
-            var lease = parsed.GetValue(id);
-            var revoked = await store.RevokeLeaseAsync(lease, cancellation);
-            if (!revoked.Found)
+                var granted = await call.Store.GrantLeaseAsync(call.Get(ttl));
+                call.Print($"{granted.Id}", new { id = granted.Id, timeToLiveSeconds = granted.TimeToLive.TotalSeconds });
+            }),
+            ClientCall.Define("keep-alive", "Renews a lease until Ctrl-C.", [id, once], call =>
+                call.Get(once) ? RenewAsync(call, call.Get(id), CancellationToken.None) : KeepAliveAsync(call, call.Get(id))),
+            ClientCall.Define("show", "Shows the remaining time of a lease, and how many keys are attached to it.", [id], async call =>
             {
-                throw new LeaseLostException(lease);
-            }
-
-            Print(options, parsed, $"Removed {revoked.RemovedKeys} keys.", new { id = lease, removedKeys = revoked.RemovedKeys });
-        }));
-        return command;
+                var read = await call.Store.GetLeaseAsync(call.Get(id));
+                var (remainingSeconds, timeToLiveSeconds) = (read.Remaining.TotalSeconds, read.TimeToLive.TotalSeconds);
+                call.Print(
+                    $"{remainingSeconds:0.###} s of {timeToLiveSeconds:0.###} s are left; {read.Keys} keys are attached to it.",
+                    new { id = call.Get(id), timeToLiveSeconds, remainingSeconds, keys = read.Keys });
+            }),
+            ClientCall.Define("revoke", "Ends a lease and removes its keys.", [id], async call =>
+            {
+                var revoked = await call.Store.RevokeLeaseAsync(call.Get(id));
+                var removedKeys = revoked.Found ? revoked.RemovedKeys : throw new LeaseLostException(call.Get(id));
+                call.Print($"Removed {removedKeys} keys.", new { id = call.Get(id), removedKeys });
+            }),
+        };
     }
 
-    private static Argument<long> Id() => Numbers.Argument("ID", "The lease's id.", 1, long.MaxValue);
-
-    private static async Task<int> RunAsync(
-        ClientOptions options, ParseResult parsed, Func<KeyValueClient, Task> action, bool isForOneCommand = true)
+    private static Task KeepAliveAsync(ClientCall call, long id) => Interrupts.RunAsync(async stop =>
     {
-        await using var session = options.StartSession(parsed, isForOneCommand);
-        await action(session.KeyValue);
-        return ExitCodes.Success;
-    }
+        call.Connect(isForOneCommand: false);
+        while (true)
+        {
+            var timeToLive = await RenewAsync(call, id, stop);
+            await Task.Delay((timeToLive / RenewalsPerTimeToLive).ForTimer(), stop);
+        }
+    });
 
-    private static void Print(ClientOptions options, ParseResult parsed, string text, object json) =>
-        Console.WriteLine(options.Json(parsed) ? JsonSerializer.Serialize(json) : text);
+    private static async Task<TimeSpan> RenewAsync(ClientCall call, long id, CancellationToken cancellation)
+    {
+        var timeToLive = await call.Store.KeepLeaseAliveAsync(id, cancellation);
+        call.Print($"Lease {id} renewed for {timeToLive.TotalSeconds:0.###} s.", new { id, timeToLiveSeconds = timeToLive.TotalSeconds });
+        return timeToLive;
+    }
 }

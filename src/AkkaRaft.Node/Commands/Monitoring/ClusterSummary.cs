@@ -15,12 +15,11 @@ internal sealed record ClusterSummary(string? ClusterId, ServerId? Leader, Term 
 
     public static ClusterSummary Of(IReadOnlyList<NodeReport> reports)
     {
-        var up = reports.Select(report => report.Status).OfType<RaftStatus>().Where(status => status.Down is null).ToList();
-        var leader = up.Where(status => status.Role == RaftRole.Leader).MaxBy(status => status.Term);
+        var up = reports.RunningServers();
+        var leader = reports.LatestLeader()?.Status;
         if ((leader ?? up.MaxBy(status => (status.History != 0, status.Term))) is not { } best)
         {
-            return new ClusterSummary(
-                reports.FirstOrDefault(report => report.Status is not null)?.Status!.ClusterId, null, Term.Zero, 0, 0);
+            return new ClusterSummary(reports.Max(report => report.Status?.ClusterId), null, Term.Zero, 0, 0);
         }
 
         var voters = best.Members.Select(member => member.Id).Except(best.Learners).ToHashSet();
@@ -35,14 +34,9 @@ internal sealed record ClusterSummary(string? ClusterId, ServerId? Leader, Term 
 
     public string ToText(double? entriesPerSecond = null)
     {
-        if (ClusterId is null)
-        {
-            return "No node answers.";
-        }
-
         var answer = $"{Answering} of {Voters} voters {(Answering == 1 ? "answers" : "answer")}";
         var rate = entriesPerSecond is { } known ? $" Entries committed per second: {known:0}." : "";
-        return $"Cluster {ClusterId}: " + (this switch
+        var state = this switch
         {
             { Voters: 0 } => "no node is a member yet.",
             { IsForming: true } => "not formed yet. All members have to start first.",
@@ -52,16 +46,13 @@ internal sealed record ClusterSummary(string? ClusterId, ServerId? Leader, Term 
                 $"no leader in term {Term}. {answer}, but {candidate} cannot reach {member}: compare the address of"
                 + $" {member} in akka-raft.members of {candidate} with its own, and check the network between them.",
             _ => $"no leader in term {Term}. {answer}: an election will follow.",
-        });
+        };
+        return ClusterId is null ? "No node answers." : $"Cluster {ClusterId}: {state}";
     }
 
     /// <summary>Checks only candidates, because followers do not contact every member.</summary>
-    private static (ServerId Candidate, ServerId Member)? CutOffOf(List<RaftStatus> up)
-    {
-        var servers = up.Select(status => status.Server).ToHashSet();
-        return up.Where(status => status.Role is RaftRole.Candidate or RaftRole.PreCandidate)
-            .SelectMany(status => status.UnresponsiveMembers.Where(servers.Contains),
-                (status, member) => ((ServerId, ServerId)?)(status.Server, member))
-            .FirstOrDefault();
-    }
+    private static (ServerId Candidate, ServerId Member)? CutOffOf(List<RaftStatus> up) =>
+        (from status in up.Where(each => each.Role is RaftRole.Candidate or RaftRole.PreCandidate)
+         from member in status.UnresponsiveMembers.Intersect(up.Select(other => other.Server))
+         select ((ServerId, ServerId)?)(status.Server, member)).FirstOrDefault();
 }

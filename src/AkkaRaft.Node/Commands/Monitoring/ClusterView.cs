@@ -5,37 +5,32 @@ using AkkaRaft.Core.Membership;
 
 namespace AkkaRaft.Node.Commands.Monitoring;
 
+/// <summary>Polls the status of the contacts, and of the members that they list, until a condition holds.</summary>
 internal sealed class ClusterView(RaftClient client, IReadOnlyList<string> contacts, TimeSpan patience)
 {
-    private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(100);
-    private readonly HashSet<string> _known = [.. contacts];
-    private IReadOnlyList<string> _unresponsive = [];
+    public static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(100);
 
-    public async Task<RaftStatus> LeaderStatusAsync(CancellationToken cancellation)
+    private readonly HashSet<string> _members = [];
+    private NodeReport[] _reports = [];
+
+    public async Task<RaftStatus> LeaderStatusAsync(CancellationToken cancellation = default) =>
+        await PollAsync(() => _reports.LatestLeader()?.Status, Stopwatch.StartNew(), cancellation)
+            ?? throw _reports.Failure($"No leader found; asked {string.Join(", ", _reports.Select(report => report.Name))}.");
+
+    /// <summary>One of the contacts. Prefers a follower, to keep the load off the leader.</summary>
+    public async Task<NodeReport> BackupSourceAsync()
     {
-        var waited = Stopwatch.StartNew();
-        while (true)
-        {
-            if (await TryLeaderStatusAsync(cancellation) is { } found)
-            {
-                return found;
-            }
+        var tried = string.Join(", ", contacts.Select(ContactPoint.ShortName));
+        return await PollAsync<NodeReport>(Best, Stopwatch.StartNew(), CancellationToken.None)
+            ?? throw _reports.Failure($"No server with a leader responded within {patience.TotalSeconds:0.#} s. Tried: {tried}.");
 
-            if (waited.Elapsed > patience)
-            {
-                throw new NodeException(
-                    $"No leader found; asked {string.Join(", ", _known.Select(ContactPoint.ShortName))}.", ExitCodes.Failure)
-                {
-                    Unresponsive = [.. _unresponsive],
-                };
-            }
-
-            await Task.Delay(Interval, cancellation);
-        }
+        NodeReport? Best() => _reports
+            .Where(report => contacts.Contains(report.Contact) && report.Status is { Down: null, Leader: not null })
+            .MinBy(report => report.Status!.Role == RaftRole.Leader);
     }
 
     /// <summary>If a leader change leaves the outcome unknown, checks the next leader's status and retries if necessary.</summary>
-    public async Task ChangeAsync(MemberChange change, CancellationToken cancellation)
+    public async Task ChangeAsync(MemberChange change, CancellationToken cancellation = default)
     {
         var mayBeDone = false;
         var waited = Stopwatch.StartNew();
@@ -58,9 +53,9 @@ internal sealed class ClusterView(RaftClient client, IReadOnlyList<string> conta
         }
     }
 
-    public async Task<RaftStatus> UntilVoterAsync(ServerId member, WorkProgress shown, CancellationToken cancellation)
+    public async Task<RaftStatus> UntilVoterAsync(ServerId member, WorkProgress shown, CancellationToken cancellation = default)
     {
-        var told = "";
+        var previous = "";
         var sinceChange = Stopwatch.StartNew();
         while (true)
         {
@@ -75,12 +70,10 @@ internal sealed class ClusterView(RaftClient client, IReadOnlyList<string> conta
                 return status;
             }
 
-            var progress = status.Progress.FirstOrDefault(other => other.Id == member);
-            Show(member, progress, status, shown);
-            var words = Describe(member, progress, status);
-            if (words != told)
+            var words = ShowProgress(member, status, shown);
+            if (words != previous)
             {
-                told = words;
+                previous = words;
                 sinceChange.Restart();
             }
 
@@ -92,33 +85,16 @@ internal sealed class ClusterView(RaftClient client, IReadOnlyList<string> conta
                     ExitCodes.Failure);
             }
 
-            await Task.Delay(Interval, cancellation);
+            await Task.Delay(PollInterval, cancellation);
         }
     }
 
-    private async Task<RaftStatus> SettledStatusAsync(Stopwatch waited, CancellationToken cancellation)
-    {
-        while (true)
-        {
-            if (await TryLeaderStatusAsync(cancellation) is { IsChangingMembers: false } status)
-            {
-                return status;
-            }
-
-            if (waited.Elapsed > patience)
-            {
-                throw new NodeException(
-                    $"No leader confirmed the change within {patience.TotalSeconds:0.#} seconds. It may still take effect."
+    private async Task<RaftStatus> SettledStatusAsync(Stopwatch waited, CancellationToken cancellation) =>
+        await PollAsync(() => _reports.LatestLeader()?.Status is { IsChangingMembers: false } status ? status : null, waited, cancellation)
+            ?? throw _reports.Failure(
+                $"No leader confirmed the change within {patience.TotalSeconds:0.#} seconds. It may still take effect."
                     + " Check with akkaraft member list.",
-                    ExitCodes.InDoubt)
-                {
-                    Unresponsive = [.. _unresponsive],
-                };
-            }
-
-            await Task.Delay(Interval, cancellation);
-        }
-    }
+                ExitCodes.InDoubt);
 
     private static bool IsDone(MemberChange change, RaftStatus status) => change switch
     {
@@ -129,37 +105,37 @@ internal sealed class ClusterView(RaftClient client, IReadOnlyList<string> conta
         _ => false,
     };
 
-    private static void Show(ServerId member, RaftMemberProgress? progress, RaftStatus status, WorkProgress shown)
+    /// <summary>Updates the progress bar, and returns the same progress in words.</summary>
+    private static string ShowProgress(ServerId member, RaftStatus status, WorkProgress shown)
     {
+        var progress = status.Progress.FirstOrDefault(other => other.Id == member);
         if (progress is { InstallingIndex.Value: > 0 })
         {
             shown.Report($"{member} is receiving the snapshot", ProgressUnit.Bytes, progress.InstalledBytes, progress.SnapshotBytes);
+            return $"{member} {StatusReport.InstallText(progress)}";
         }
-        else
-        {
-            shown.Report(
-                $"{member} is receiving the log", ProgressUnit.Entries, progress?.MatchIndex.Value ?? 0, status.LastLogIndex.Value);
-        }
+
+        var (done, all) = (progress?.MatchIndex.Value ?? 0, status.LastLogIndex.Value);
+        shown.Report($"{member} is receiving the log", ProgressUnit.Entries, done, all);
+        return $"{member} is " + (status.Learners.Contains(member) ? $"a learner and has {done} of {all} entries" : "becoming a voter");
     }
 
-    private static string Describe(ServerId member, RaftMemberProgress? progress, RaftStatus status) =>
-        progress is { InstallingIndex.Value: > 0 } ? $"{member} {StatusReport.InstallText(progress)}"
-        : status.Learners.Contains(member)
-        ? $"{member} is a learner and has {progress?.MatchIndex ?? LogIndex.Zero} of {status.LastLogIndex} entries"
-        : $"{member} is becoming a voter";
-
-    private async Task<RaftStatus?> TryLeaderStatusAsync(CancellationToken cancellation)
+    /// <summary>Returns the first result of <paramref name="find"/>, or null if it has none in time.</summary>
+    private async Task<T?> PollAsync<T>(Func<T?> find, Stopwatch waited, CancellationToken cancellation)
+        where T : class
     {
-        var asked = _known.ToList();
-        var statuses = await Task.WhenAll(asked.Select(contact => StatusReport.AskAsync(client, contact, cancellation)));
-        _unresponsive = [.. asked.Where((_, i) => statuses[i] is null)];
-        foreach (var status in statuses.OfType<RaftStatus>())
+        while (true)
         {
-            _known.UnionWith(
-                status.Members.Where(member => member.Address.Length > 0).Select(member => ContactPoint.Parse(member.Address)));
-        }
+            _reports = await StatusReport.AskAllAsync(client, contacts.Union(_members), cancellation);
+            _members.UnionWith(_reports.MemberContacts());
+            var found = find();
+            if (found is not null || waited.Elapsed + PollInterval > patience)
+            {
+                return found;
+            }
 
-        return statuses.OfType<RaftStatus>().Where(status => status is { Role: RaftRole.Leader, Down: null }).MaxBy(status => status.Term);
+            await Task.Delay(PollInterval, cancellation);
+        }
     }
 }
 

@@ -1,93 +1,50 @@
 using System.CommandLine;
 using System.Diagnostics;
-using System.Text.Json;
-using AkkaRaft.KeyValue;
 
 namespace AkkaRaft.Node.Commands.Monitoring;
 
 internal static class EndpointCommand
 {
-    public static Command Create() => new("endpoint", "Checks individual nodes.") { CreateHealth() };
-
-    private static Command CreateHealth()
+    public static Command Create() => new("endpoint", "Checks individual nodes.")
     {
-        var command = new Command(
-            "health",
-            "Times a linearizable read from each contact's own state; exit code 1 if any read fails.");
-        var options = new ClientOptions().AddTo(command);
-        command.SetAction(async (parsed, cancellation) =>
+        ClientCall.Define("health", "Times a linearizable read from each contact's own state; exit code 1 if one fails.", [], HealthAsync),
+    };
+
+    private static async Task HealthAsync(ClientCall call)
+    {
+        var client = call.Client;
+        var endpoints = await Task.WhenAll(call.Contacts.Select(async path =>
         {
-            var contacts = options.Contacts(parsed);
-            await using var session = options.StartSession(parsed);
-            var found = await Task.WhenAll(contacts.Select(async contact =>
-            {
-                var health = await AskAsync(session.KeyValue, contact, cancellation);
-                var reasons = health.Answered ? [] : await ClientOptions.WhyUnresponsiveAsync(parsed, [contact]);
-                return health with { Why = string.Join(' ', reasons.Prepend(health.Why).OfType<string>()) };
-            }));
-            Print(found, options.Json(parsed));
-            return found.All(health => health.IsHealthy) ? ExitCodes.Success : ExitCodes.Failure;
-        });
-        return command;
+            var asked = Stopwatch.GetTimestamp();
+            var status = await StatusReport.AskAsync(client, path);
+            var start = status is null ? asked : Stopwatch.GetTimestamp();
+            var why = status is null ? $"It does not answer. {call.LikelyCauses(path)}" : await WhyUnhealthyAsync(call, path, status);
+            var tookMilliseconds = Math.Round(Stopwatch.GetElapsedTime(start).TotalMilliseconds, 1);
+            var contact = ContactPoint.ShortName(path);
+            return new { contact, node = status?.Server.Value, healthy = why is null, tookMilliseconds, why };
+        }));
+        var lines = endpoints.Select(each => each.contact + (each.node is null ? "" : $" ({each.node})") + (each.healthy
+            ? $" is healthy: answered in {each.tookMilliseconds:0.0} ms."
+            : $" is not healthy, after {each.tookMilliseconds:0.0} ms: {each.why}"));
+        call.Print(string.Join(Environment.NewLine, lines), new { endpoints });
+        call.Failed = endpoints.Any(each => !each.healthy);
     }
 
-    private static async Task<Health> AskAsync(KeyValueClient store, string contact, CancellationToken cancellation)
+    private static async Task<string?> WhyUnhealthyAsync(ClientCall call, string contact, RaftStatus status)
     {
-        var watch = Stopwatch.StartNew();
-        if (await StatusReport.AskAsync(store.RaftClient, contact, cancellation) is not { } status)
-        {
-            return new Health(contact, null, Answered: false, watch.Elapsed, "It does not answer.");
-        }
-
-        string? why;
-        watch.Restart();
         try
         {
-            await store.GetAsync("health", Consistency.LinearizableLocal, contact, cancellation);
-            why = status.IsDiskFull ? "Its disk is full: it accepts no entries." : null;
+            await call.Store.GetAsync("health", Consistency.LinearizableLocal, contact);
+            return status.IsDiskFull ? "Its disk is full: it accepts no entries." : null;
         }
         catch (QueryFailedException failure)
         {
-            why = status switch
+            return status switch
             {
                 { Down: { } down } => $"It is down: {down}.",
                 { Membership: Core.MembershipStatus.None } => "It is waiting to be added to a cluster.",
                 _ => failure.Message,
             };
         }
-
-        return new Health(contact, status.Server.Value, Answered: true, watch.Elapsed, why);
-    }
-
-    private static void Print(IReadOnlyList<Health> found, bool json)
-    {
-        if (json)
-        {
-            Console.WriteLine(JsonSerializer.Serialize(new
-            {
-                endpoints = found.Select(health => new
-                {
-                    contact = ContactPoint.ShortName(health.Contact),
-                    node = health.Node,
-                    healthy = health.IsHealthy,
-                    tookMilliseconds = Math.Round(health.Took.TotalMilliseconds, 1),
-                    why = health.IsHealthy ? null : health.Why,
-                }),
-            }));
-            return;
-        }
-
-        foreach (var health in found)
-        {
-            var name = ContactPoint.ShortName(health.Contact) + (health.Node is null ? "" : $" ({health.Node})");
-            Console.WriteLine(health.IsHealthy
-                ? $"{name} is healthy: answered in {health.Took.TotalMilliseconds:0.0} ms."
-                : $"{name} is not healthy, after {health.Took.TotalMilliseconds:0.0} ms: {health.Why}");
-        }
-    }
-
-    private sealed record Health(string Contact, string? Node, bool Answered, TimeSpan Took, string? Why)
-    {
-        public bool IsHealthy => string.IsNullOrEmpty(Why);
     }
 }

@@ -5,47 +5,38 @@ namespace AkkaRaft.Node.Commands.Monitoring;
 
 internal static class StatusCommand
 {
-    public static Command Create()
+    public static Command Create() => ClientCall.Define("status", "Shows the status of each node.", [], async call =>
     {
-        var command = new Command("status", "Shows the status of each node.");
-        var options = new ClientOptions().AddTo(command);
-        command.SetAction(async (parsed, cancellation) =>
+        var client = call.Client;
+        var waited = Stopwatch.StartNew();
+        NodeReport[] reports;
+        do
         {
-            var contacts = options.Contacts(parsed);
-            await using var session = options.StartSession(parsed);
-            var timeout = options.HasTimeout(parsed) ? options.Timeout(parsed) : 4 * StatusReport.Patience;
-            var waited = Stopwatch.StartNew();
-            NodeReport[] reports;
-            do
-            {
-                reports = await AskAsync(session.Client, contacts, cancellation);
-                cancellation.ThrowIfCancellationRequested();
-            }
-            while (reports.All(report => report.Status is null) && waited.Elapsed + StatusReport.Patience < timeout);
+            reports = await AskAsync(client, call.Contacts);
+        }
+        while (reports.All(report => report.Status is null) && waited.Elapsed + StatusReport.Patience < call.TimeoutOr(seconds: 4));
 
-            var members = reports.Where(report => report.Status is not null).SelectMany(report => report.Status!.Members)
-                .Where(member => member.Address.Length > 0).Select(member => ContactPoint.Parse(member.Address));
-            reports = [.. reports, .. await AskAsync(session.Client, [.. members.Distinct().Except(contacts)], cancellation)];
-            if (options.Json(parsed))
-            {
-                Console.WriteLine(StatusReport.ToJson(reports));
-            }
-            else
-            {
-                StatusReport.Write(reports);
-            }
+        reports = [.. reports, .. await AskAsync(client, reports.MemberContacts().Except(call.Contacts))];
+        if (call.Json)
+        {
+            Console.WriteLine(StatusReport.ToJson(reports));
+        }
+        else
+        {
+            StatusReport.Write(reports);
+        }
 
-            return reports.Any(report => report.Status is not null)
-                ? ExitCodes.Success
-                : throw new NodeException($"No node is reachable; tried {string.Join(", ", contacts)}.", ExitCodes.Failure)
-                {
-                    Unresponsive = contacts,
-                };
-        });
-        return command;
-    }
+        if (reports.All(report => report.Status is null))
+        {
+            throw reports.Failure($"No node is reachable; tried {string.Join(", ", call.Contacts)}.");
+        }
+    });
 
-    private static Task<NodeReport[]> AskAsync(RaftClient client, IReadOnlyList<string> contacts, CancellationToken cancellation) =>
-        Task.WhenAll(contacts.Select(async contact =>
-            new NodeReport(contact, ContactPoint.ShortName(contact), await StatusReport.AskAsync(client, contact, cancellation))));
+    /// <summary>Omits the digest if the state machine lags too much to compute it in time.</summary>
+    private static Task<NodeReport[]> AskAsync(RaftClient client, IEnumerable<string> paths) => Task.WhenAll(paths.Select(async contact =>
+    {
+        var plain = StatusReport.AskAsync(client, contact);
+        var status = await StatusReport.AskAsync(client, contact, withDigest: true) ?? await plain;
+        return new NodeReport(contact, ContactPoint.ShortName(contact), status);
+    }));
 }

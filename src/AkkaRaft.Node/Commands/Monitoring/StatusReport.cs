@@ -1,4 +1,5 @@
 using System.Text.Json;
+using AkkaRaft.Core;
 using AkkaRaft.Diagnostics;
 using Spectre.Console;
 
@@ -10,17 +11,17 @@ internal sealed record NodeReport(
 internal static class StatusReport
 {
     private const int NotableBacklog = 4096;
+    private const double Mebibyte = 1024 * 1024;
 
     public static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);
 
-    /// <summary>Omits the digest if the state machine lags too much to compute it in time. Null if the node does not respond.</summary>
-    public static async Task<RaftStatus?> AskAsync(RaftClient client, string contact, CancellationToken cancellation)
-    {
-        var plain = AskAsync(client, contact, withDigest: false, cancellation);
-        return await AskAsync(client, contact, withDigest: true, cancellation) ?? await plain;
-    }
+    public static Task<NodeReport[]> AskAllAsync(RaftClient client, IEnumerable<string> contacts, CancellationToken cancellation) =>
+        Task.WhenAll(contacts.Select(async contact =>
+            new NodeReport(contact, ContactPoint.ShortName(contact), await AskAsync(client, contact, withDigest: false, cancellation))));
 
-    public static async Task<RaftStatus?> AskAsync(RaftClient client, string contact, bool withDigest, CancellationToken cancellation)
+    /// <summary>Null if the node does not respond.</summary>
+    public static async Task<RaftStatus?> AskAsync(
+        RaftClient client, string contact, bool withDigest = false, CancellationToken cancellation = default)
     {
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         deadline.CancelAfter(Patience);
@@ -34,38 +35,50 @@ internal static class StatusReport
         }
     }
 
-    public static Table ToTable(IEnumerable<NodeReport> reports)
+    public static List<RaftStatus> RunningServers(this IEnumerable<NodeReport> all) =>
+        [.. all.Select(report => report.Status).OfType<RaftStatus>().Where(status => status.Down is null)];
+
+    public static NodeReport? LatestLeader(this IEnumerable<NodeReport> all) =>
+        all.Where(report => report.Status is { Down: null, Role: RaftRole.Leader }).MaxBy(report => report.Status!.Term);
+
+    public static IEnumerable<string> MemberContacts(this IEnumerable<NodeReport> all) =>
+        all.Select(report => report.Status).OfType<RaftStatus>().SelectMany(status => status.Members)
+            .Where(member => member.Address.Length > 0).Select(member => ContactPoint.Parse(member.Address));
+
+    public static NodeException Failure(this IEnumerable<NodeReport> all, string message, int exitCode = ExitCodes.Failure) =>
+        new(message, exitCode) { Unresponsive = [.. all.Where(report => report.Status is null).Select(report => report.Contact)] };
+
+    public static Table ToTable(IReadOnlyList<NodeReport> all)
     {
-        var all = reports.ToList();
-        var notes = all.Select(report => NotesOn(report, all)).ToList();
-        var hasProcesses = all.Exists(report => report.ProcessId is not null || report.Ended is not null);
-        var hasNotes = notes.Exists(note => note.Length > 0);
-        var table = new Table().Border(TableBorder.Rounded);
-        table.AddColumns("node", "address", "role", "term", "last index", "lag", "commit", "applied", "snapshot", "free disk", "leader");
-        table.AddColumns([.. hasProcesses ? ["pid"] : Array.Empty<string>(), .. hasNotes ? ["note"] : Array.Empty<string>()]);
-        foreach (var (report, note) in all.Zip(notes))
+        List<(string Heading, Func<NodeReport, string?> Cell)> columns =
+        [
+            ("node", report => Markup.Escape(report.Status?.Server.Value ?? report.Name)),
+            ("address", report => Markup.Escape(ContactPoint.ShortName(report.Contact))),
+            ("role", RoleOf),
+            ("term", Figure(status => status.Term)),
+            ("last index", Figure(status => status.LastLogIndex)),
+            ("lag", report => report.Status is { Down: null } ? LagOf(report, all)?.ToString() : null),
+            ("commit", Figure(status => status.CommitIndex)),
+            ("applied", Figure(status => status.LastApplied)),
+            ("snapshot", Figure(status => status.SnapshotIndex.Value > 0 ? $"{status.SnapshotIndex}" : null)),
+            ("free disk", Figure(status => status.IsDiskFull ? "[red]full[/]" : Gibibytes(status.FreeDiskBytes))),
+            ("leader", Figure(status => Markup.Escape(status.Leader?.Value ?? "-"))),
+            ("pid", report => report.ProcessId?.ToString()),
+            ("note", report => Markup.Escape(NotesOn(report, all))),
+        ];
+        columns.RemoveAll(column => column.Heading is "pid" or "note" && all.Select(column.Cell).All(string.IsNullOrEmpty));
+        var table = new Table().Border(TableBorder.Rounded).AddColumns(columns.Select(column => column.Heading).ToArray());
+        foreach (var row in all)
         {
-            string[] cells = report.Status switch
-            {
-                { Down: { } reason } down => NoFigures(down.Server.Value, $"[red]down: {Escape(reason)}[/]"),
-                { } status =>
-                [
-                    Escape(status.Server.Value), RoleOf(status), $"{status.Term}", $"{status.LastLogIndex}",
-                    LagOf(report, all)?.ToString() ?? "-", $"{status.CommitIndex}", $"{status.LastApplied}", SnapshotOf(status),
-                    DiskOf(status), Escape(status.Leader?.Value ?? "-"),
-                ],
-                _ => NoFigures(report.Name, report.Ended is { } ended ? $"[red]{Escape(ended)}[/]" : "[grey]no answer[/]"),
-            };
-            table.AddRow([
-                cells[0], Escape(ContactPoint.ShortName(report.Contact)), .. cells[1..],
-                .. hasProcesses ? [report.ProcessId?.ToString() ?? "-"] : Array.Empty<string>(),
-                .. hasNotes ? [Escape(note)] : Array.Empty<string>(),
-            ]);
+            table.AddRow(columns.Select(column => column.Cell(row) ?? "-").ToArray());
         }
 
         return table;
 
-        static string[] NoFigures(string name, string why) => [Escape(name), why, .. Enumerable.Repeat("-", 8)];
+        static Func<NodeReport, string?> Figure(Func<RaftStatus, object?> read) =>
+            report => report.Status is { Down: null } status ? read(status)?.ToString() : null;
+
+        static string? Gibibytes(long? bytes) => bytes is null ? null : $"{bytes / Mebibyte / 1024:0.0} GiB";
     }
 
     public static void Write(IReadOnlyList<NodeReport> reports)
@@ -90,14 +103,6 @@ internal static class StatusReport
         console.Write(table);
         console.WriteLine();
     }
-
-    public static string ToLine(NodeReport report) => report.Status is { Down: { } why } down
-        ? $"{down.Server}: down, {why}"
-        : report.Status is { } status
-        ? $"{status.Server}: {RoleText(status)}, term {status.Term}, leader {status.Leader?.Value ?? "unknown"}"
-            + (report.ProcessId is { } pid ? $", pid {pid}" : "") + (status.IsDiskFull ? ", disk full" : "")
-            + (status.Formation is { } formation ? $", {FormationText.Of(status.Server, formation)}" : "")
-        : $"{report.Name}: {report.Ended ?? "no answer"}{(report.LastOutput is { } words ? $", {words}" : "")}";
 
     public static string ToJson(IReadOnlyList<NodeReport> all) => JsonSerializer.Serialize(new
     {
@@ -132,6 +137,19 @@ internal static class StatusReport
         advice = AdviceOn(all),
     });
 
+    public static string InstallText(RaftMemberProgress progress) => $"is receiving the snapshot at {progress.InstallingIndex}:"
+        + $" {progress.InstalledBytes / Mebibyte:0.0} of {progress.SnapshotBytes / Mebibyte:0.0} MiB";
+
+    public static string RoleOf(NodeReport report) => report.Status switch
+    {
+        null => report.Ended is { } ended ? $"[red]{Markup.Escape(ended)}[/]" : "[grey]no answer[/]",
+        { Down: { } reason } => $"[red]down: {Markup.Escape(reason)}[/]",
+        { Role: RaftRole.Leader } => "[green]leader[/]",
+        { Membership: MembershipStatus.Voter, Role: var role } => role.ToString().ToLowerInvariant(),
+        { Membership: MembershipStatus.None, Formation: var formation } => formation is null ? "waiting to be added" : "new",
+        { } status => MembershipOf(status),
+    };
+
     private static object ToJson(ClusterSummary summary) => new
     {
         id = summary.ClusterId,
@@ -143,110 +161,67 @@ internal static class StatusReport
     };
 
     private static long? LagOf(NodeReport report, IReadOnlyList<NodeReport> all) =>
-        LeaderIn(all) is { } leader && ProgressOf(report, leader) is { MatchIndex.Value: > 0 } progress
+        all.LatestLeader()?.Status is { } leader && ProgressOf(report, leader) is { MatchIndex.Value: > 0 } progress
             ? Math.Max(0, leader.LastLogIndex - progress.MatchIndex)
             : null;
 
-    private static RaftStatus? LeaderIn(IReadOnlyList<NodeReport> all) => all.Select(report => report.Status).OfType<RaftStatus>()
-        .Where(status => status is { Down: null, Role: Core.RaftRole.Leader }).MaxBy(status => status.Term);
+    private static RaftMemberProgress? ProgressOf(NodeReport report, RaftStatus? leader) =>
+        leader?.Progress.FirstOrDefault(member => member.Id.Value == (report.Status?.Server.Value ?? report.Name));
 
-    private static RaftMemberProgress? ProgressOf(NodeReport report, RaftStatus? leader)
+    private static string MembershipOf(RaftStatus status) =>
+        status.Membership == MembershipStatus.None ? "waiting" : status.Membership.ToString().ToLowerInvariant();
+
+    private static IEnumerable<string> AdviceOn(IReadOnlyList<NodeReport> all)
     {
-        var name = report.Status?.Server.Value ?? report.Name;
-        return leader?.Progress.FirstOrDefault(member => member.Id.Value == name);
+        var leader = all.LatestLeader();
+        var lost = leader?.Status?.LostMembers ?? [];
+        string?[] advice =
+        [
+            .. lost.Select(member => $"{member} has not responded for a minute. If it is gone for good:"
+                + $" akkaraft member remove {member} --contact {ContactPoint.OptionFor(leader!.Contact)}"),
+            leader is null ? AdviceOnLostMajority(all.RunningServers().FindAll(status => status.History != 0)) : null,
+            .. all.Select(report => report.Status?.StateMachineFailure is { } failure ? $"Error: {failure}" : null),
+            .. all.Select(report => report.Status?.Divergence is { } divergence ? $"Error: {divergence}" : null),
+            all.Any(report => report.Status is { OtherHistories.Count: > 0 }) ? FormationText.OtherHistoryAdvice : null,
+        ];
+        return advice.OfType<string>().Distinct();
     }
 
-    private static IEnumerable<string> AdviceOn(IReadOnlyList<NodeReport> all) =>
-        AdviceOnLostMembers(all).Concat(LostMajority.Of(all) is { } lost ? [lost.ToText()] : []).Concat(
-            all.SelectMany(report => new object?[] { report.Status?.StateMachineFailure, report.Status?.Divergence }).OfType<object>()
-                .Select(fault => $"Error: {fault}").Distinct())
-            .Concat(all.Any(report => report.Status is { OtherHistories.Count: > 0 }) ? [FormationText.OtherHistoryAdvice] : []);
-
-    private static IEnumerable<string> AdviceOnLostMembers(IReadOnlyList<NodeReport> all) =>
-        all.Where(report => report.Status is { Down: null, Role: Core.RaftRole.Leader }).MaxBy(report => report.Status!.Term) is { } leader
-            ? leader.Status!.LostMembers.Select(member =>
-                $"{member} has not responded for a minute. If it is gone for good: akkaraft member remove {member}"
-                    + $" --contact {ContactPoint.ShortName(leader.Contact)}")
-            : [];
-
-    public static string MembershipOf(RaftStatus status) => status.Membership switch
+    private static string? AdviceOnLostMajority(List<RaftStatus> survivors)
     {
-        Core.MembershipStatus.None => "waiting",
-        var membership => membership.ToString().ToLowerInvariant(),
-    };
+        if (survivors.MaxBy(status => status.LastLogIndex) is not { } latest)
+        {
+            return null;
+        }
 
-    public static string InstallText(RaftMemberProgress progress)
-    {
-        const double bytesPerMebibyte = 1024 * 1024;
-        return $"is receiving the snapshot at {progress.InstallingIndex}: {progress.InstalledBytes / bytesPerMebibyte:0.0} of "
-            + $"{progress.SnapshotBytes / bytesPerMebibyte:0.0} MiB";
+        var voters = latest.Members.Select(member => member.Id).Except(latest.Learners).ToList();
+        var withoutData = voters.Intersect(latest.MembersWithoutData).ToList();
+        var remaining = survivors.Select(status => $"{status.Server} up to entry {status.LastLogIndex}");
+        return 2 * withoutData.Count < voters.Count
+            ? null
+            : $"{string.Join(", ", withoutData)} lost their data, and a majority is needed to continue. The cluster has stopped."
+                + $" Remaining data: {string.Join(", ", remaining)}. If the lost disks cannot be restored,"
+                + " stop all nodes and recover from the survivor with the latest entry: akkaraft recover DATA_DIR --config NODE.conf";
     }
 
     private static string NotesOn(NodeReport report, IReadOnlyList<NodeReport> all)
     {
-        var progress = ProgressOf(report, LeaderIn(all));
-        var notes = new List<string>();
-        if (report.Status is { Formation: { } formation } waiting)
-        {
-            notes.Add(FormationText.Of(waiting.Server, formation));
-        }
-
-        if (report.Status is { OtherHistories.Count: > 0 } other)
-        {
-            var refused = other.OtherHistories.Select(found => $"{found.Member} (history {found.History:x})");
-            notes.Add($"has history {other.History:x}, and refuses {string.Join(", ", refused)}");
-        }
-
-        if (report.Status is { LastFailure: { } failure })
-        {
-            notes.Add($"has failed: {failure}");
-        }
-
-        if (report.Status is { LatestRules: > 1 and var latest, Rules: var rules })
-        {
-            notes.Add(latest > rules ? $"rules {rules}, supports {latest}" : $"rules {rules}");
-        }
-
-        if (report.LastOutput is { } words)
-        {
-            notes.Add(words);
-        }
-
-        if (report.Status is { UnappliedEntries: >= NotableBacklog } lagging)
-        {
-            notes.Add($"{lagging.UnappliedEntries} entries ({lagging.UnappliedBytes / 1024.0 / 1024.0:0.0} MiB) waiting to be applied");
-        }
-
-        if (report.Status is { IsSnapshotUnreadable: true })
-        {
-            notes.Add("its snapshot is damaged and is being replaced");
-        }
-
-        if (progress is { InstallingIndex.Value: > 0 })
-        {
-            notes.Add(InstallText(progress));
-        }
-
-        return string.Join("; ", notes);
+        var status = report.Status;
+        var refused = status?.OtherHistories.Select(found => $"{found.Member} (history {found.History:x})") ?? [];
+        var newerRules = status?.LatestRules > status?.Rules ? $", supports {status?.LatestRules}" : "";
+        string?[] notes =
+        [
+            status is { Formation: { } formation } ? FormationText.Of(status.Server, formation) : null,
+            status is { OtherHistories.Count: > 0 } ? $"has history {status.History:x}, and refuses {string.Join(", ", refused)}" : null,
+            status is { LastFailure: { } failure } ? $"has failed: {failure}" : null,
+            status is { LatestRules: > 1 } ? $"rules {status.Rules}{newerRules}" : null,
+            report.LastOutput,
+            status is { UnappliedEntries: >= NotableBacklog }
+                ? $"{status.UnappliedEntries} entries ({status.UnappliedBytes / Mebibyte:0.0} MiB) waiting to be applied"
+                : null,
+            status is { IsSnapshotUnreadable: true } ? "its snapshot is damaged and is being replaced" : null,
+            ProgressOf(report, all.LatestLeader()?.Status) is { InstallingIndex.Value: > 0 } progress ? InstallText(progress) : null,
+        ];
+        return string.Join("; ", notes.OfType<string>());
     }
-
-    private static string RoleText(RaftStatus status) => MembershipOf(status) switch
-    {
-        "voter" => status.Role.ToString().ToLowerInvariant(),
-        "waiting" => status.Formation is null ? "waiting to be added" : "new",
-        var other => other,
-    };
-
-    private static string SnapshotOf(RaftStatus status) => status.SnapshotIndex.Value > 0 ? $"{status.SnapshotIndex}" : "-";
-
-    private static string DiskOf(RaftStatus status)
-    {
-        const double bytesPerGibibyte = 1024 * 1024 * 1024;
-        return status.IsDiskFull ? "[red]full[/]" : status.FreeDiskBytes is { } free ? $"{free / bytesPerGibibyte:0.0} GiB" : "-";
-    }
-
-    private static string RoleOf(RaftStatus status) =>
-        status.Role == Core.RaftRole.Leader ? "[green]leader[/]" : Escape(RoleText(status));
-
-    private static string Escape(string text) => Markup.Escape(text);
 }

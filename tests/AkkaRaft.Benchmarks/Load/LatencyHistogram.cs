@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using System.Numerics;
 
-namespace AkkaRaft.Node.Commands.Keys;
+namespace AkkaRaft.Benchmarks.Load;
 
 /// <summary>A thread-safe histogram. Each bucket is 1/128 of its value wide, so percentiles are accurate to 1 %.</summary>
 internal sealed class LatencyHistogram

@@ -1,0 +1,85 @@
+using System.CommandLine;
+using AkkaRaft.Core;
+
+namespace AkkaRaft.Node.Commands.Administration;
+
+internal static class AdministrationCommands
+{
+    public static Command CreateTransfer()
+    {
+        var node = Parameters.OptionalText("NODE", "The name of the next leader (default: the most suitable node).").NotEmpty();
+        return ClientCall.Define("transfer", "Transfers leadership to another node; writes wait and none is lost.", [node], async call =>
+        {
+            var name = call.Get(node);
+            await call.Client.TransferLeadershipAsync(name is null ? null : new ServerId(name));
+            name ??= (await call.NewView().LeaderStatusAsync()).Server.Value;
+            call.Print($"{name} leads.", new { transferred = true, to = name });
+        });
+    }
+
+    public static Command CreateSkip()
+    {
+        var entry = Parameters.PositiveNumber<long>("ENTRY", "The entry's index, from akkaraft status.");
+        return ClientCall.Define("skip", "Permanently skips an entry that the state machine cannot apply.", [entry], async call =>
+        {
+            await call.Client.SkipEntryAsync(new LogIndex(call.Get(entry)));
+            call.Print($"Entry {call.Get(entry)} is skipped.", new { skipped = call.Get(entry) });
+        });
+    }
+
+    public static Command CreateActivate()
+    {
+        var version = Parameters.PositiveNumber<int>("VERSION", "The version; every member's program must support it.");
+        return ClientCall.Define("activate", "Activates a version of the state machine's rules on all servers.", [version], async call =>
+        {
+            await call.Client.ActivateRulesAsync(call.Get(version));
+            call.Print($"Version {call.Get(version)} of the rules is active.", new { activated = call.Get(version) });
+        });
+    }
+
+    public static Command CreateForm()
+    {
+        const string help = "Forms a new cluster without some members. A cluster forms by itself once all members confirm that they have"
+            + " no data; use this only if some will not start, and none of them has the cluster's data.";
+        var without = new Option<string[]>("--without")
+        {
+            Description = "The members to leave out. They join when they start, with an empty data directory.",
+            Required = true,
+            AllowMultipleArgumentsPerToken = true,
+        };
+        return ClientCall.Define("form", help, [without], call => FormAsync(call, call.Get(without)!));
+    }
+
+    private static async Task FormAsync(ClientCall call, string[] without)
+    {
+        var client = call.Client;
+        using var deadline = new CancellationTokenSource(call.Timeout);
+        var reports = await StatusReport.AskAllAsync(client, call.Contacts, deadline.Token);
+        if (reports.FirstOrDefault(report => report.Status is { History: not 0 })?.Status is { } formed)
+        {
+            throw new NodeException($"{formed.Server} already belongs to a cluster. Nothing was changed.", ExitCodes.Failure);
+        }
+
+        var waiting = reports.FirstOrDefault(report => report.Status is { Formation: not null })
+            ?? throw reports.Failure($"No node is waiting to form a cluster; tried {string.Join(", ", call.Contacts)}.");
+        try
+        {
+            ServerId[] absent = [.. without.Select(name => new ServerId(name))];
+            while (await client.FormClusterWithoutAsync(waiting.Contact, absent, deadline.Token) is { History: 0 })
+            {
+                await Task.Delay(ClusterView.PollInterval, deadline.Token);
+            }
+        }
+        catch (InvalidOperationException refused)
+        {
+            throw new NodeException(refused.Message, ExitCodes.Failure, refused);
+        }
+        catch (OperationCanceledException)
+        {
+            throw new NodeException("The cluster is not formed yet. Run akkaraft status to see the missing members.", ExitCodes.Failure);
+        }
+
+        var cluster = waiting.Status!.ClusterId;
+        call.Print($"The cluster '{cluster}' was formed without {string.Join(", ", without)}.", new { cluster, without });
+    }
+}

@@ -1,0 +1,103 @@
+using System.CommandLine;
+using AkkaRaft.Snapshots;
+
+namespace AkkaRaft.Node.Commands.Administration;
+
+internal static class SnapshotCommands
+{
+    public static Command CreateSnapshot() => new("snapshot", "Manages the snapshots on the nodes' disks.")
+    {
+        ClientCall.Define("take", "Takes a snapshot on each contact and compacts its log. To keep a copy, use backup.", [], TakeAllAsync),
+    };
+
+    public static Command CreateBackup()
+    {
+        var file = Parameters.Text("FILE", "The file to create; it must not exist.");
+        return ClientCall.Define("backup", "Writes a consistent backup of a running cluster and verifies it.", [file], async call =>
+        {
+            var path = Path.GetFullPath(call.Get(file));
+            if (Path.Exists(path))
+            {
+                throw new NodeException($"{path} already exists.", ExitCodes.WrongUse);
+            }
+
+            var server = await call.NewView().BackupSourceAsync();
+            var (summary, digest) = await WorkProgress.ShowAsync(call.Json, progress => DownloadAsync(call.Client, server, path, progress));
+            var (index, sizeBytes) = (summary.Index.Value, summary.SizeBytes);
+            call.Print(
+                $"{path}: backed up to index {index}, {sizeBytes} bytes from {server.Name}, read back and checked.",
+                new { file = path, index, term = summary.Term.Value, sizeBytes, sha256 = summary.Checksum, digest });
+        });
+    }
+
+    private static async Task<(BackupSummary Summary, string? Digest)> DownloadAsync(
+        RaftClient client, NodeReport server, string path, WorkProgress progress)
+    {
+        progress.Report($"{server.Name} is writing the backup", ProgressUnit.Bytes, done: 0, total: 0);
+        BackupSummary summary;
+        try
+        {
+            using var target = new DurableFile(path + ".unfinished");
+            summary = await new BackupDownload(client, server.Contact).WriteToAsync(
+                target, (done, total) => progress.Report("downloading the backup", ProgressUnit.Bytes, done, total), default);
+            target.Keep(path);
+        }
+        catch (Exception failure) when (failure is IOException or InvalidDataException or UnauthorizedAccessException)
+        {
+            throw new NodeException($"{path} cannot be written: {failure.Message}", ExitCodes.Failure, failure);
+        }
+
+        var read = InspectedSnapshot.Read(path, progress);
+        return read.Fault is null ? (summary, read.Digest) : throw new NodeException($"{path} is damaged: {read.Fault}", ExitCodes.Failure);
+    }
+
+    private static async Task TakeAllAsync(ClientCall call)
+    {
+        // Handle nodes in the order they respond, so that a dead node does not delay the others.
+        var asked = call.Contacts.ToDictionary(contact => call.Client.StatusAsync(contact));
+        var failures = new List<string>();
+        await foreach (var response in Task.WhenEach(asked.Keys))
+        {
+            try
+            {
+                await response;
+                var status = await WorkProgress.ShowAsync(call.Json, progress => TakeAsync(call, asked[response], progress));
+                var json = new { node = status.Server.Value, snapshot = status.SnapshotIndex.Value };
+                call.Print($"{status.Server} has a snapshot of all entries up to {status.SnapshotIndex}.", json);
+            }
+            catch (Exception failure) when (failure is ContactUnreachableException or InvalidOperationException)
+            {
+                failures.Add(failure.Message);
+            }
+            catch (OperationCanceledException)
+            {
+                var node = ContactPoint.ShortName(asked[response]);
+                failures.Add($"{node} has not finished its snapshot within {call.Timeout.TotalSeconds:0.#} s; it may still do so.");
+            }
+        }
+
+        if (failures.Count > 0)
+        {
+            var silent = asked.Where(each => each.Key.IsFaulted).Select(each => each.Value);
+            throw new NodeException(string.Join(' ', failures), ExitCodes.Failure) { Unresponsive = [.. silent] };
+        }
+    }
+
+    private static async Task<RaftStatus> TakeAsync(ClientCall call, string contact, WorkProgress progress)
+    {
+        using var deadline = new CancellationTokenSource(call.Timeout);
+        var taken = call.Client.TakeSnapshotAsync(contact, deadline.Token);
+        while (progress.IsShown && await Task.WhenAny(taken, Task.Delay(ClusterView.PollInterval)) != taken)
+        {
+            if (await StatusReport.AskAsync(call.Client, contact) is { SnapshotWrittenBytes: { } written } status)
+            {
+                var estimate = Math.Max(written, status.SnapshotSizeBytes);
+                progress.Report($"{status.Server} is taking a snapshot", ProgressUnit.Bytes, written, estimate);
+            }
+        }
+
+        var result = await taken;
+        return result.SnapshotIndex.Value > 0 ? result : throw new InvalidOperationException(
+            $"{result.Server} took no snapshot because it has not applied any entries. Try again once it has a leader.");
+    }
+}

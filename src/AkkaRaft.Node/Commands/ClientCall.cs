@@ -1,0 +1,175 @@
+using System.CommandLine;
+using System.Text.Json;
+using Akka.Actor;
+using AkkaRaft.Core;
+using AkkaRaft.KeyValue;
+
+namespace AkkaRaft.Node.Commands;
+
+/// <summary>One run of a command that talks to a cluster: the options that all such commands share, and the connection.</summary>
+internal sealed class ClientCall(ParseResult parsed)
+{
+    public const string JsonOption = "--json";
+    private const string ContactOption = "--contact";
+    private const string ClusterOption = "--cluster-id";
+    private const string TimeoutOption = "--timeout";
+    private const string TlsCa = "--tls-ca";
+    private const string TlsCertificate = "--tls-cert";
+    private const string TlsKey = "--tls-key";
+    private const string TlsHostName = "--tls-validate-host-name";
+
+    private TlsIdentity? _identity;
+    private ClusterConnection? _connection;
+
+    public IReadOnlyList<string> Contacts => [.. Given.Select(PathOf).Distinct()];
+
+    public TimeSpan Timeout => TimeoutOr(seconds: 10);
+
+    public bool Json => parsed.GetValue<bool>(JsonOption);
+
+    public RaftClient Client => Connect().Client;
+
+    public KeyValueClient Store => Connect().KeyValue;
+
+    /// <summary>Ends the command with <see cref="ExitCodes.Failure"/>, without an error message.</summary>
+    public bool Failed { get; set; }
+
+    private IReadOnlyList<string> Given => parsed.GetValue<string[]>(ContactOption) is { Length: > 0 } all ? all : ContactPoint.Defaults;
+
+    private bool UsesTls => FileAt(TlsCa) is not null;
+
+    /// <summary>If one contact names its actor system, the name applies to all addresses without one.</summary>
+    private string SystemName => Given.FirstOrDefault(contact => contact.Contains('@')) is { } named
+        ? ActorPath.Parse(ContactPoint.Parse(named)).Address.System
+        : ContactPoint.SystemName;
+
+    public static Command Define(string name, string description, Symbol[] parameters, Func<ClientCall, Task> run)
+    {
+        var command = new Command(name, description);
+        parameters.OfType<Argument>().ToList().ForEach(command.Arguments.Add);
+        parameters.OfType<Option>().Concat(SharedOptions()).ToList().ForEach(command.Options.Add);
+        command.SetAction((result, _) => new ClientCall(result).RunAsync(run));
+        return command;
+    }
+
+    public T? Get<T>(Option<T> option) => parsed.GetValue(option);
+
+    public T Get<T>(Argument<T> argument) => parsed.GetValue(argument)!;
+
+    public TimeSpan TimeoutOr(double seconds) => TimeSpan.FromSeconds(parsed.GetValue<double?>(TimeoutOption) ?? seconds);
+
+    public void Print(string text, object json) => Console.WriteLine(Json ? JsonSerializer.Serialize(json) : text);
+
+    public ClusterView NewView() => new(Client, Contacts, Timeout);
+
+    /// <summary>Connects on first use.</summary>
+    public ClusterConnection Connect(bool isForOneCommand = true)
+    {
+        try
+        {
+            return _connection ??= ClusterConnection.Start(
+                Contacts, Timeout, _identity = LoadIdentity(), parsed.GetValue<string?>(ClusterOption) ?? "", isForOneCommand);
+        }
+        catch (ArgumentException failure)
+        {
+            throw new NodeException($"The contacts cannot be used: {failure.Message}", ExitCodes.WrongUse, failure);
+        }
+    }
+
+    public string PathOf(string contact)
+    {
+        var path = ContactPoint.Parse(contact, UsesTls, SystemName);
+        var mismatch = UsesTls
+            ? $"'{contact}' is an address without TLS, but {TlsCa} is set. Use akka.ssl.tcp:// or host:port."
+            : $"'{contact}' is an address with TLS. Pass {TlsCa}, {TlsCertificate} and {TlsKey}.";
+        return ContactPoint.IsTls(path) == UsesTls ? path : throw new NodeException(mismatch, ExitCodes.WrongUse);
+    }
+
+    /// <summary>Akka.Remote reports neither a wrong actor system name nor a TLS mismatch to the sender.</summary>
+    public string LikelyCauses(string contact)
+    {
+        var node = ContactPoint.ShortName(contact);
+        var tls = _identity switch
+        {
+            null => $"it may require TLS (pass {TlsCa}, {TlsCertificate} and {TlsKey})",
+            { IsPlaceholder: true } =>
+                $"it may require a client certificate (pass {TlsCertificate} and {TlsKey}), or not use TLS (leave out {TlsCa})",
+            _ => $"it may refuse this client's certificate ({_identity.Certificate.Subject}, signed by {_identity.Certificate.Issuer}),"
+                + $" or not use TLS (leave out {TlsCa}, {TlsCertificate} and {TlsKey})",
+        };
+        return _identity?.LastRefusal
+            ?? $"If {node} is running, its actor system may not be named '{SystemName}' (use {ContactOption} NAME@{node}), or {tls}.";
+    }
+
+    private static Option[] SharedOptions() =>
+    [
+        new Option<string[]>(ContactOption)
+        {
+            Description = "One or more nodes to start from: host:port, system@host:port for an application's own actor system, or"
+                + $" akka.tcp://system@host:port/user/raft (akka.ssl.tcp with TLS). Default: {string.Join(' ', ContactPoint.Defaults)}.",
+            HelpName = "NODE ...",
+            AllowMultipleArgumentsPerToken = true,
+        }.NotEmpty(),
+        new Option<string?>(ClusterOption) { Description = "Use only nodes of this cluster (default: that of the first node to respond)." },
+        Parameters.Flag(JsonOption, "Print one JSON object instead of text."),
+        Parameters.NumberOption(TimeoutOption, "Timeout in seconds (default: 10).", 0.001, 3600),
+        Parameters.TextOption(TlsCa, "Use TLS, and trust node certificates signed by the CA in this PEM file."),
+        Parameters.TextOption(TlsCertificate, "The client's own certificate, a PEM file."),
+        Parameters.TextOption(TlsKey, "The key of the client's certificate, a PEM file."),
+        Parameters.Flag(TlsHostName, "Require a node's certificate to match the host in its address."),
+    ];
+
+    private async Task<int> RunAsync(Func<ClientCall, Task> run)
+    {
+        try
+        {
+            await run(this);
+            return Failed ? ExitCodes.Failure : ExitCodes.Success;
+        }
+        catch (NodeException failure) when (failure.Unresponsive.Count > 0)
+        {
+            throw Explain(failure, failure.ExitCode, failure.Unresponsive);
+        }
+        catch (AdministrationRejectedException failure)
+            when (failure is { Reason: RejectionReason.InvalidChange or RejectionReason.MemberUnresponsive, Detail.Length: > 0 })
+        {
+            // The change itself is wrong, so facts about the cluster do not help.
+            throw new NodeException($"Nothing was changed: {failure.Detail}.", ExitCodes.Failure, failure);
+        }
+        catch (Exception failure) when (failure is RaftRequestException or KeyValueException)
+        {
+            var inDoubt = failure is ProposalIndeterminateException or AdministrationIndeterminateException;
+            throw Explain(failure, inDoubt ? ExitCodes.InDoubt : ExitCodes.Failure, (failure as RaftRequestException)?.Facts.NoAnswerFrom);
+        }
+        finally
+        {
+            if (_connection is not null)
+            {
+                await _connection.DisposeAsync();
+            }
+        }
+    }
+
+    private NodeException Explain(Exception failure, int exitCode, IReadOnlyList<string>? unresponsive)
+    {
+        var noneAnswered = Contacts.All(contact => unresponsive?.Any(name => name.Contains(ContactPoint.ShortName(contact))) == true);
+        return new NodeException(noneAnswered ? $"{failure.Message} {LikelyCauses(Contacts[0])}" : failure.Message, exitCode, failure);
+    }
+
+    private TlsIdentity? LoadIdentity()
+    {
+        var validateHostName = parsed.GetValue<bool>(TlsHostName);
+        return (FileAt(TlsCa), FileAt(TlsCertificate), FileAt(TlsKey)) switch
+        {
+            (_, null, not null) => throw Missing(TlsCertificate),
+            (_, not null, null) => throw Missing(TlsKey),
+            ({ } ca, var certificate, var key) => TlsIdentity.Load(new TlsFiles(ca, certificate, key, validateHostName)),
+            (null, null, null) when !validateHostName => null,
+            _ => throw Missing(TlsCa),
+        };
+
+        static NodeException Missing(string option) => new($"{option} is missing: the other TLS options need it.", ExitCodes.WrongUse);
+    }
+
+    private TlsFile? FileAt(string option) => parsed.GetValue<string?>(option) is { } path ? new TlsFile(option, path) : null;
+}
