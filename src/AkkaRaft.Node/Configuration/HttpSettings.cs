@@ -1,5 +1,4 @@
 using System.Net;
-using System.Net.Sockets;
 using Akka.Configuration;
 
 namespace AkkaRaft.Node.Configuration;
@@ -14,12 +13,7 @@ internal sealed record HttpSettings(IPAddress Address, int Port)
     public static HttpSettings? In(Config config)
     {
         NodeSection.Check(config, "akkaraft.http", "port", "hostname");
-        if (!config.HasPath(PortKey))
-        {
-            return null;
-        }
-
-        var text = config.GetString(PortKey);
+        var text = config.HasPath(PortKey) ? config.GetString(PortKey) : "0";
         if (!int.TryParse(text, out var port) || port is < 0 or > 65535)
         {
             throw new RaftConfigurationException(PortKey, $"'{text}'", "a port from 1 to 65535 is expected, or 0 for no HTTP");
@@ -31,14 +25,10 @@ internal sealed record HttpSettings(IPAddress Address, int Port)
     private static IPAddress AddressIn(Config config)
     {
         var host = config.HasPath(HostKey) ? config.GetString(HostKey) : "127.0.0.1";
-        return IPAddress.TryParse(host == "localhost" ? "127.0.0.1" : host, out var address)
-            && IPAddress.IsLoopback(address)
-            && address.AddressFamily is AddressFamily.InterNetwork or AddressFamily.InterNetworkV6
-                ? address
-                : throw new RaftConfigurationException(
-                    HostKey,
-                    $"'{host}'",
-                    "a loopback address is expected, 127.0.0.1 or ::1,"
-                    + " because the port has no authentication. For remote access, use a proxy");
+        const string expected =
+            "a loopback address is expected, 127.0.0.1 or ::1, because the port has no authentication. For remote access, use a proxy";
+        return IPAddress.TryParse(host == "localhost" ? "127.0.0.1" : host, out var address) && IPAddress.IsLoopback(address)
+            ? address
+            : throw new RaftConfigurationException(HostKey, $"'{host}'", expected);
     }
 }

@@ -17,31 +17,27 @@ internal sealed class NodeConfiguration
     private NodeConfiguration(string file, IEnumerable<string> overrides)
     {
         _file = file;
-        var text = new StringBuilder(TextOf(file, from: null));
-        foreach (var setting in overrides)
-        {
-            text.Append('\n').Append(Checked($"--set {setting}", Quoted(setting)));
-        }
-
-        Config = Parse(text.ToString());
+        Config = Parse(TextOf(file, from: null) + string.Concat(overrides.Select(setting => Checked($"--set {setting}", Quoted(setting)))));
     }
+
+    public static string ShippedFolder => Path.Combine(AppContext.BaseDirectory, "hocon");
 
     public Config Config { get; }
 
-    public static NodeConfiguration Load(string file, params IEnumerable<string> overrides) => new(ShippedFiles.ForNode(file), overrides);
+    public static NodeConfiguration Load(string file, params IEnumerable<string> overrides) =>
+        new(Path.GetDirectoryName(file) == "hocon" ? OrShipped(file, Path.GetFileName(file)) : file, overrides);
+
+    public static string Quote(string text) => $"\"{text.Replace("\\", "\\\\").Replace("\"", "\\\"")}\"";
 
     /// <summary>Where a key, or its nearest enclosing object, was last set.</summary>
-    public string PlaceOf(string key)
-    {
-        for (var path = key; path.Length > 0; path = path[..Math.Max(0, path.LastIndexOf('.'))])
-        {
-            if (_places.TryGetValue(path, out var place))
-            {
-                return place;
-            }
-        }
+    public string PlaceOf(string key) =>
+        _places.GetValueOrDefault(key) ?? (key.Contains('.') ? PlaceOf(key[..key.LastIndexOf('.')]) : _file);
 
-        return _file;
+    /// <summary>Falls back to the bundled files, so that the program runs outside the repository.</summary>
+    private static string OrShipped(string path, string name)
+    {
+        var shipped = Path.Combine(ShippedFolder, name);
+        return !Path.Exists(path) && Path.GetFileName(name) == name && File.Exists(shipped) ? shipped : path;
     }
 
     private string TextOf(string path, string? from)
@@ -66,15 +62,11 @@ internal sealed class NodeConfiguration
         {
             var included = Path.GetFullPath(Path.Combine(Path.GetDirectoryName(path) ?? "", name));
             var local = Path.IsPathRooted(path) ? included : Path.GetRelativePath(".", included);
-            whole.Append(text, copied, statement.Start.Value - copied).Append(TextOf(ShippedFiles.ForInclude(local, name), place));
+            whole.Append(text, copied, statement.Start.Value - copied).Append(TextOf(OrShipped(local, name), place));
             copied = statement.End.Value;
         }
 
-        foreach (var (key, place) in shape.Keys)
-        {
-            _places[key] = place;
-        }
-
+        shape.Keys.ForEach(key => _places[key.Path] = key.Place);
         _substitutions.AddRange(shape.Substitutions);
         return whole.Append(text, copied, text.Length - copied).Append('\n').ToString();
     }
@@ -95,13 +87,10 @@ internal sealed class NodeConfiguration
     }
 
     /// <summary>Quotes the value in <c>key=value</c> unless it is a list, an object or already quoted.</summary>
-    private static string Quoted(string setting)
-    {
-        var parts = setting.Split('=', 2, StringSplitOptions.TrimEntries);
-        return parts is [var key, var value] && value is not ['[' or '{' or '"', ..]
-            ? $"{key} = \"{value.Replace("\\", "\\\\", StringComparison.Ordinal).Replace("\"", "\\\"", StringComparison.Ordinal)}\""
+    private static string Quoted(string setting) =>
+        setting.Split('=', 2, StringSplitOptions.TrimEntries) is [var key, var value] && value is not ['[' or '{' or '"', ..]
+            ? $"{key} = {Quote(value)}"
             : setting;
-    }
 
     private static string Read(string path, string prefix)
     {
@@ -121,3 +110,5 @@ internal sealed class NodeConfiguration
         }
     }
 }
+
+internal sealed class NodeConfigurationException(string message, Exception? cause = null) : Exception(message, cause);

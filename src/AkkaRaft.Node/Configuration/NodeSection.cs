@@ -6,21 +6,27 @@ internal static class NodeSection
 {
     public static void Check(Config config, string section, params IReadOnlyList<string> known)
     {
-        if (config.GetValue(section) is not { } value)
+        var (value, keys) = (config.GetValue(section), string.Join(", ", known));
+        if (value is not null && value.GetObject() is null)
         {
-            return;
+            throw new RaftConfigurationException(section, $"'{value.GetString()}'", $"a section with {keys} is expected");
         }
 
-        if (value.GetObject()?.Items is not { } fields)
+        if (value?.GetObject()?.Items.Keys.Except(known).FirstOrDefault() is { } unknown)
         {
-            throw new RaftConfigurationException(
-                section, $"'{value.GetString()}'", $"a section with {string.Join(", ", known)} is expected");
-        }
-
-        if (fields.Keys.FirstOrDefault(key => !known.Contains(key)) is { } unknown)
-        {
-            throw new RaftConfigurationException(
-                $"{section}.{unknown}", "not a setting", $"the settings of {section} are {string.Join(", ", known)}");
+            throw new RaftConfigurationException($"{section}.{unknown}", "not a setting", $"the settings of {section} are {keys}");
         }
     }
+}
+
+/// <summary>Reads a boolean strictly. Akka treats any unknown text as off.</summary>
+internal static class SwitchReader
+{
+    public static bool Of(Config config, string key, bool byDefault) => config.GetString(key) switch
+    {
+        _ when !config.HasPath(key) => byDefault,
+        "on" or "true" or "yes" => true,
+        "off" or "false" or "no" => false,
+        var other => throw new RaftConfigurationException(key, $"'{other}'", "on or off is expected"),
+    };
 }

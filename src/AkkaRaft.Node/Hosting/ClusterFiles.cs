@@ -1,4 +1,4 @@
-using System.Text;
+using static AkkaRaft.Node.Configuration.NodeConfiguration;
 
 namespace AkkaRaft.Node.Hosting;
 
@@ -16,77 +16,45 @@ internal static class ClusterFiles
 
     /// <summary>Checks for a known file, because a local <c>hocon</c> folder may belong to another program.</summary>
     public static string HoconFolder =>
-        File.Exists(Path.Combine(OwnFolder, JournalKind.Sqlite.ConfigFile())) ? Path.GetFullPath(OwnFolder) : ShippedFiles.Folder;
+        File.Exists(Path.Combine(OwnFolder, JournalKind.Sqlite.ConfigFile())) ? Path.GetFullPath(OwnFolder) : ShippedFolder;
 
-    public static IReadOnlyList<LocalNode> For(int nodes, int firstPort, string dataRoot, JournalKind journal)
+    public static IReadOnlyList<LocalNode> For(int nodes, int firstPort, string data, JournalKind journal)
     {
         var cluster = firstPort == FirstPort ? "local" : $"local-{firstPort}";
-        var firstNode = Path.Combine(dataRoot, "node1");
+        var firstNode = Path.Combine(data, "node1");
         if (File.Exists(DataDirectory.IdentityFileIn(firstNode))
             && DataDirectory.IdentityOf(firstNode).Cluster is var owner && owner != cluster)
         {
             throw new NodeException(
-                $"{Path.GetFullPath(dataRoot)} has the data of the cluster '{owner}', not of '{cluster}'. Use its original --port,"
+                $"{Path.GetFullPath(data)} has the data of the cluster '{owner}', not of '{cluster}'. Use its original --port,"
                 + " or another folder (--data).",
                 ExitCodes.WrongUse);
         }
 
-        return Write(Path.Combine(dataRoot, "hocon"), [.. Enumerable.Range(firstPort, nodes)], dataRoot, cluster, journal: journal);
+        return Write(Path.Combine(data, "hocon"), [.. Enumerable.Range(firstPort, nodes)], data, cluster, journal: journal);
     }
 
     public static IReadOnlyList<LocalNode> Write(
-        string folder,
-        IReadOnlyList<int> ports,
-        string dataRoot,
-        string clusterId,
-        string overrides = "",
-        bool tls = false,
-        JournalKind journal = JournalKind.Sqlite)
+        string folder, IReadOnlyList<int> ports, string data, string cluster,
+        string overrides = "", bool tls = false, JournalKind journal = JournalKind.Sqlite)
     {
         Directory.CreateDirectory(folder);
-        var members = new StringBuilder();
-        for (var i = 0; i < ports.Count; i++)
-        {
-            members.Append($"    {{ id = node{i + 1}, address = \"{ContactPoint.AddressAt(Loopback, ports[i], tls)}\" }}\n");
-        }
-
-        var all = $"members = [\n{members.ToString().TrimEnd()}\n  ]";
-        return [.. ports.Select((port, i) =>
-            WriteNode(folder, $"node{i + 1}", port, dataRoot, clusterId, all, overrides, tls, journal))];
+        var lines = ports.Select((port, i) => $"    {{ id = node{i + 1}, address = \"{ContactPoint.AddressAt(Loopback, port, tls)}\" }}\n");
+        var members = $"members = [\n{string.Concat(lines)}  ]";
+        return [.. ports.Select((port, i) => WriteNode(folder, $"node{i + 1}", port, data, cluster, members, overrides, tls, journal))];
     }
 
-    public static LocalNode WriteJoining(
-        string folder,
-        string name,
-        int port,
-        string dataRoot,
-        string clusterId,
-        string overrides = "",
-        JournalKind journal = JournalKind.Sqlite)
-    {
-        var members = $"join = on\n  members = [{{ id = {name}, address = \"{ContactPoint.AddressAt(Loopback, port, tls: false)}\" }}]";
-        return WriteNode(folder, name, port, dataRoot, clusterId, members, overrides, tls: false, journal);
-    }
-
-    private static LocalNode WriteNode(
-        string folder,
-        string name,
-        int port,
-        string dataRoot,
-        string clusterId,
-        string members,
-        string overrides,
-        bool tls,
-        JournalKind journal)
+    public static LocalNode WriteNode(
+        string folder, string name, int port, string data, string cluster, string members, string overrides, bool tls, JournalKind journal)
     {
         var file = Path.GetFullPath(Path.Combine(folder, $"{name}.conf"));
         File.WriteAllText(file, $$"""
             include {{Quote(Path.Combine(HoconFolder, journal.ConfigFile()))}}
 
-            akkaraft.data-directory = {{Quote(Path.GetFullPath(Path.Combine(dataRoot, name)))}}
+            akkaraft.data-directory = {{Quote(Path.GetFullPath(Path.Combine(data, name)))}}
             akka.remote.dot-netty.tcp.port = {{port}}
             akka-raft {
-              cluster-id = {{Quote(clusterId)}}
+              cluster-id = {{Quote(cluster)}}
               server-id = {{name}}
               {{members}}
             }
@@ -95,6 +63,4 @@ internal static class ClusterFiles
             """);
         return new LocalNode(name, file, ContactPoint.Parse($"{Loopback}:{port}", tls));
     }
-
-    private static string Quote(string text) => $"\"{text.Replace("\\", "\\\\").Replace("\"", "\\\"")}\"";
 }

@@ -1,91 +1,63 @@
+using System.Collections.Concurrent;
 using System.Diagnostics;
 
 namespace AkkaRaft.Node.Hosting;
 
 /// <summary>The processes of a local cluster. They exit when this process does; a paused one exits once it is resumed.</summary>
-internal sealed class LocalCluster : IDisposable
+internal sealed class LocalCluster(IReadOnlyList<LocalNode> nodes, Action<string, string> output) : IDisposable
 {
-    private readonly NodeProcess[] _processes;
+    private readonly NodeProcess[] _processes = [.. nodes.Select(node => new NodeProcess(node, output))];
     private readonly List<NodeProcess> _replaced = [];
-    private readonly Action<string, string> _output;
-
-    private LocalCluster(IReadOnlyList<LocalNode> nodes, Action<string, string> output)
-    {
-        _processes = [.. nodes.Select(node => new NodeProcess(node, output))];
-        _output = output;
-    }
 
     public IReadOnlyList<NodeProcess> Processes => _processes;
 
     /// <summary>A killed process counts, because the dashboard can restart it.</summary>
-    public bool GoesOn => _processes.Any(process => process.IsRunning || process.WasKilled);
+    public bool IsAlive => _processes.Any(process => process.IsRunning || process.WasKilled);
 
-    public static LocalCluster Start(IReadOnlyList<LocalNode> nodes, Action<string, string> output) =>
-        new(nodes, output);
+    public static LocalCluster Start(IReadOnlyList<LocalNode> nodes, Action<string, string> output) => new(nodes, output);
 
     public void Restart(int node)
     {
         // Dispose of the old process later: other threads may still use it.
         _replaced.Add(_processes[node]);
-        _processes[node] = new NodeProcess(_processes[node].Node, _output);
+        _processes[node] = new NodeProcess(_processes[node].Node, output);
     }
 
-    public async Task StopAsync(TimeSpan patience)
+    public Task StopAsync(TimeSpan patience) => Task.WhenAll(_processes.Select(process =>
     {
-        foreach (var process in _processes)
-        {
-            process.Resume();
-            process.AskToStop();
-        }
+        process.Resume();
+        process.AskToStop();
+        return process.WaitForExitAsync(patience);
+    }));
 
-        await Task.WhenAll(_processes.Select(process => process.WaitForExitAsync(patience)));
-    }
-
-    public void Dispose()
-    {
-        foreach (var process in _processes.Concat(_replaced))
-        {
-            process.Dispose();
-        }
-    }
+    public void Dispose() => _processes.Concat(_replaced).ToList().ForEach(process => process.Dispose());
 }
 
 internal sealed class NodeProcess : IDisposable
 {
     private const int KeptLines = 20;
     private readonly Process _process;
-    private readonly Queue<string> _lastLines = new();
+    private readonly ConcurrentQueue<string> _lastLines = new();
 
     public NodeProcess(LocalNode node, Action<string, string> output, IReadOnlyDictionary<string, string>? environment = null)
     {
         Node = node;
-        var start = new ProcessStartInfo
+        var settings = node.Settings.SelectMany(setting => new[] { "--set", setting });
+        string[] words = [.. ThisProgram(), "node", "--config", node.ConfigFile, NodeCommand.StopWithParent, .. settings];
+        var start = new ProcessStartInfo(words[0], words.Skip(1))
         {
             RedirectStandardInput = true,
             RedirectStandardOutput = true,
             RedirectStandardError = true,
-            UseShellExecute = false,
         };
         foreach (var (name, value) in environment ?? new Dictionary<string, string>())
         {
             start.Environment[name] = value;
         }
 
-        AddProgram(start);
-        start.ArgumentList.Add("node");
-        start.ArgumentList.Add("--config");
-        start.ArgumentList.Add(node.ConfigFile);
-        start.ArgumentList.Add(Commands.NodeCommand.StopWithParent);
-        foreach (var setting in node.Settings)
-        {
-            start.ArgumentList.Add("--set");
-            start.ArgumentList.Add(setting);
-        }
-
-        _process = new Process { StartInfo = start };
+        _process = Process.Start(start)!;
         _process.OutputDataReceived += (_, line) => OnOutput(line.Data, output);
         _process.ErrorDataReceived += (_, line) => OnOutput(line.Data, output);
-        _process.Start();
         _process.BeginOutputReadLine();
         _process.BeginErrorReadLine();
     }
@@ -102,16 +74,7 @@ internal sealed class NodeProcess : IDisposable
 
     public int ExitCode => _process.ExitCode;
 
-    public IReadOnlyList<string> LastLines
-    {
-        get
-        {
-            lock (_lastLines)
-            {
-                return [.. _lastLines];
-            }
-        }
-    }
+    public IReadOnlyList<string> LastLines => _lastLines.ToArray();
 
     public void AskToStop() => _process.StandardInput.Close();
 
@@ -140,11 +103,7 @@ internal sealed class NodeProcess : IDisposable
     public async Task WaitForExitAsync(TimeSpan patience)
     {
         using var deadline = new CancellationTokenSource(patience);
-        try
-        {
-            await _process.WaitForExitAsync(deadline.Token);
-        }
-        catch (OperationCanceledException)
+        if (!await HasEndedAsync(deadline.Token))
         {
             _process.Kill();
             await _process.WaitForExitAsync();
@@ -153,33 +112,20 @@ internal sealed class NodeProcess : IDisposable
 
     public async Task<bool> HasEndedAsync(CancellationToken cancellationToken)
     {
-        try
-        {
-            await _process.WaitForExitAsync(cancellationToken);
-            return true;
-        }
-        catch (OperationCanceledException)
-        {
-            return false;
-        }
+        var exit = _process.WaitForExitAsync(cancellationToken);
+        await exit.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return exit.IsCompletedSuccessfully;
     }
 
     public void Dispose() => _process.Dispose();
 
     // The current process may be dotnet itself, or another program that references this assembly.
-    private static void AddProgram(ProcessStartInfo start)
+    private static string[] ThisProgram() => Path.GetFileNameWithoutExtension(Environment.ProcessPath) switch
     {
-        var running = Environment.ProcessPath ?? throw new InvalidOperationException("The path of the running program is not known.");
-        var name = Path.GetFileNameWithoutExtension(running);
-        if (name is "akkaraft" or "AkkaRaft.Node")
-        {
-            start.FileName = running;
-            return;
-        }
-
-        start.FileName = name == "dotnet" ? running : "dotnet";
-        start.ArgumentList.Add(typeof(NodeProcess).Assembly.Location);
-    }
+        "akkaraft" or "AkkaRaft.Node" => [Environment.ProcessPath!],
+        "dotnet" => [Environment.ProcessPath!, typeof(NodeProcess).Assembly.Location],
+        _ => ["dotnet", typeof(NodeProcess).Assembly.Location],
+    };
 
     private void OnOutput(string? line, Action<string, string> output)
     {
@@ -188,13 +134,10 @@ internal sealed class NodeProcess : IDisposable
             return;
         }
 
-        lock (_lastLines)
+        _lastLines.Enqueue(line);
+        if (_lastLines.Count > KeptLines)
         {
-            _lastLines.Enqueue(line);
-            if (_lastLines.Count > KeptLines)
-            {
-                _lastLines.Dequeue();
-            }
+            _lastLines.TryDequeue(out _);
         }
 
         output(Node.Name, line);

@@ -1,3 +1,5 @@
+using System.Net.Sockets;
+
 namespace AkkaRaft.Node.Hosting;
 
 /// <summary>An error that the user can correct, with a one-line message.</summary>
@@ -6,6 +8,19 @@ internal sealed class NodeException(string message, int exitCode, Exception? inn
     public int ExitCode { get; } = exitCode;
 
     public IReadOnlyList<string> Unresponsive { get; init; } = [];
+
+    /// <summary>Null if the failure did not come from a socket.</summary>
+    public static NodeException? CannotListen(Exception failure, string endpoint, (string Port, string Both) settings) => failure switch
+    {
+        SocketException { SocketErrorCode: SocketError.AddressAlreadyInUse } => new NodeException(
+            $"The address {endpoint} is in use by another process. Stop that process, or set {settings.Port} to a free port.",
+            ExitCodes.Failure),
+        SocketException => new NodeException($"Cannot listen on {endpoint}: {failure.Message}. Check {settings.Both}.", ExitCodes.Failure),
+        AggregateException all =>
+            all.InnerExceptions.Select(each => CannotListen(each, endpoint, settings)).FirstOrDefault(error => error is not null),
+        { InnerException: { } inner } => CannotListen(inner, endpoint, settings),
+        _ => null,
+    };
 }
 
 internal static class ExitCodes

@@ -1,4 +1,3 @@
-using System.Net.Sockets;
 using System.Runtime;
 using Akka.Actor;
 using Akka.Configuration;
@@ -12,11 +11,12 @@ namespace AkkaRaft.Node.Hosting;
 internal static class NodeHost
 {
     private const string DataKey = "data-directory";
+    private const string DataPath = "akkaraft." + DataKey;
 
     public static async Task<int> RunAsync(NodeConfiguration file, bool stopWithParent)
     {
         var (config, settings) = Load(file);
-        using var stop = new Commands.Interrupts();
+        using var stop = new Interrupts();
         if (stopWithParent)
         {
             _ = StopAtEndOfInputAsync(stop);
@@ -120,7 +120,12 @@ internal static class NodeHost
             }
 
             var settings = RaftSettings.From(config);
-            RequireText($"akkaraft.{DataKey}");
+            if (config.GetString(DataPath) is not { Length: > 0 })
+            {
+                var found = config.HasPath(DataPath) ? "empty" : "missing";
+                throw new RaftConfigurationException(DataPath, found, "the path of a folder is expected");
+            }
+
             if (NodeStorage.PluginOf(config) == RaftLogJournalSettings.Plugin)
             {
                 _ = RaftLogStorage.SettingsOf(config);
@@ -128,21 +133,10 @@ internal static class NodeHost
 
             return (config, settings);
         }
-        catch (ConfigurationException failure) when (failure.Message.Split(' ') is [var key, ..])
+        catch (Exception failure) when (failure is ConfigurationException or RaftConfigurationException)
         {
+            var key = (failure as RaftConfigurationException)?.Key ?? failure.Message.Split(' ')[0];
             throw new NodeConfigurationException($"{file.PlaceOf(key)}: {failure.Message}", failure);
-        }
-        catch (RaftConfigurationException failure)
-        {
-            throw new NodeConfigurationException($"{file.PlaceOf(failure.Key)}: {failure.Message}", failure);
-        }
-
-        void RequireText(string key)
-        {
-            if (!config.HasPath(key) || config.GetString(key) is not { Length: > 0 })
-            {
-                throw new RaftConfigurationException(key, config.HasPath(key) ? "empty" : "missing", "the path of a folder is expected");
-            }
         }
     }
 
@@ -177,35 +171,25 @@ internal static class NodeHost
 
     private static ActorSystem CreateSystem(Config config, TlsIdentity? identity)
     {
+        const string tcp = "akka.remote.dot-netty.tcp";
+        var endpoint = $"{config.GetString($"{tcp}.hostname")}:{config.GetString($"{tcp}.port")}";
         try
         {
             var (prepared, setups) = SqliteJournal.SystemOf(config);
             return TlsSetup.Start(ContactPoint.SystemName, prepared, identity, NodeTls.IsMutual(config), setups);
         }
-        catch (Exception failure) when (Sockets.FailureIn(failure) is { } socket)
+        catch (Exception cause) when (NodeException.CannotListen(cause, endpoint, ($"{tcp}.port", $"{tcp}.hostname and port")) is { } error)
         {
-            var tcp = config.GetConfig("akka.remote.dot-netty.tcp");
-            var endpoint = $"{tcp.GetString("hostname")}:{tcp.GetInt("port")}";
-            throw new NodeException(
-                socket.SocketErrorCode == SocketError.AddressAlreadyInUse
-                    ? $"The address {endpoint} is in use by another process. Stop that process,"
-                        + " or set akka.remote.dot-netty.tcp.port to a free port."
-                    : $"Cannot listen on {endpoint}: {socket.Message}. Check akka.remote.dot-netty.tcp.hostname and port.",
-                ExitCodes.Failure,
-                failure);
+            throw error;
         }
     }
 
     private static Address AddressOf(ActorSystem system) => ((ExtendedActorSystem)system).Provider.DefaultAddress;
 
-    private static async Task StopAtEndOfInputAsync(Commands.Interrupts stop)
+    private static async Task StopAtEndOfInputAsync(Interrupts stop)
     {
         await using var input = Console.OpenStandardInput();
-        var buffer = new byte[256];
-        while (await input.ReadAsync(buffer) > 0)
-        {
-        }
-
+        await input.CopyToAsync(Stream.Null);
         stop.Cancel();
     }
 }

@@ -12,12 +12,7 @@ internal static class NodeRemoting
     /// <summary>Adds the event loop as a fallback. The key-value state machine never blocks, so it runs on the loop too.</summary>
     public static Config AddTo(Config file)
     {
-        if (!SwitchReader.Of(file, $"akkaraft.{Key}", byDefault: true))
-        {
-            return file;
-        }
-
-        var changed = file.WithEventLoop();
+        var changed = SwitchReader.Of(file, $"akkaraft.{Key}", byDefault: true) ? file.WithEventLoop() : file;
         return ReferenceEquals(changed, file) ? file : changed.WithFallback(StateMachineOnLoop);
     }
 }

@@ -1,13 +1,15 @@
 using Akka.Actor;
 using Akka.Configuration;
 using AkkaRaft.Diagnostics;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
 
 namespace AkkaRaft.Node.Hosting;
 
 /// <summary>A node's HTTP endpoints and telemetry. Their assemblies are loaded only if they are configured.</summary>
 internal sealed class NodeServices : IAsyncDisposable
 {
-    private ServerHealth? _health;
+    private readonly ServerHealth _health = new();
     private NodeTelemetry? _telemetry;
     private LoopbackHttp? _http;
 
@@ -23,17 +25,16 @@ internal sealed class NodeServices : IAsyncDisposable
         return services;
     }
 
-    public void Watch(IActorRef raft) => _health?.Watch(raft);
+    public void Watch(IActorRef raft) => _health.Watch(raft);
 
     public ValueTask DisposeAsync() => _telemetry is null ? ValueTask.CompletedTask : EndAsync();
 
     private async Task BeginAsync(HttpSettings? http, OtlpSettings? otlp, RaftSettings settings)
     {
-        _health = new ServerHealth();
         _telemetry = new NodeTelemetry(http, otlp, settings.ServerId.Value);
         if (http is not null)
         {
-            _http = await NodeHttp.StartAsync(http, _health, _telemetry);
+            _http = await LoopbackHttp.StartAsync(http.Address, http.Port, ("akkaraft.http.port", "akkaraft.http.hostname and port"), Map);
         }
     }
 
@@ -45,5 +46,25 @@ internal sealed class NodeServices : IAsyncDisposable
         }
 
         _telemetry?.Dispose();
+    }
+
+    private void Map(WebApplication application)
+    {
+        application.MapGet("/livez", context => AnswerAsync(context, _health.LiveAsync()));
+        application.MapGet("/readyz", context => AnswerAsync(context, _health.ReadyAsync()));
+        _telemetry?.MapMetrics(application);
+    }
+
+    /// <summary>Uses etcd's format: "ok", or all checks if one failed or the request has <c>?verbose</c>.</summary>
+    private static async Task AnswerAsync(HttpContext context, Task<IReadOnlyList<HealthCheck>> checking)
+    {
+        var checks = await checking;
+        var isHealthy = checks.All(check => check.Failure is null);
+        var lines = checks.Select(check => check.Failure is null ? $"[+]{check.Name} ok\n" : $"[-]{check.Name} failed: {check.Failure}\n");
+        var details = !isHealthy || context.Request.Query.ContainsKey("verbose") ? string.Concat(lines) : "";
+        context.Response.StatusCode = isHealthy ? StatusCodes.Status200OK : StatusCodes.Status503ServiceUnavailable;
+        context.Response.ContentType = "text/plain; charset=utf-8";
+        context.Response.Headers.CacheControl = "no-store";
+        await context.Response.WriteAsync(isHealthy ? details + "ok\n" : details);
     }
 }

@@ -10,13 +10,9 @@ internal static class ProcessSignals
 
     public static bool AreThere => !OperatingSystem.IsWindows();
 
-    private static int Stop => OperatingSystem.IsMacOS() ? 17 : 19;
+    public static void Pause(int process) => Send(process, OperatingSystem.IsMacOS() ? 17 : 19);
 
-    private static int Continue => OperatingSystem.IsMacOS() ? 19 : 18;
-
-    public static void Pause(int process) => Send(process, Stop);
-
-    public static void Resume(int process) => Send(process, Continue);
+    public static void Resume(int process) => Send(process, OperatingSystem.IsMacOS() ? 19 : 18);
 
     public static void Send(int process, int signal)
     {

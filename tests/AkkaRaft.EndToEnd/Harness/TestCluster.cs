@@ -166,7 +166,9 @@ internal sealed class TestCluster : IAsyncDisposable
     {
         var place = _nodes.Count;
         var (port, root) = (Ports.Free(1)[0], Path.Combine(Folder, dataRoot));
-        _nodes.Add(ClusterFiles.WriteJoining(Folder, name ?? $"node{place + 1}", port, root, _options.ClusterId, Overrides, _options.Journal));
+        name ??= $"node{place + 1}";
+        var members = $"join = on\n  members = [{{ id = {name}, address = \"{ContactPoint.AddressAt("127.0.0.1", port, tls: false)}\" }}]";
+        _nodes.Add(ClusterFiles.WriteNode(Folder, name, port, root, _options.ClusterId, members, Overrides, tls: false, _options.Journal));
         _processes.Add(null);
         StartNode(place);
         return place;

@@ -1,3 +1,0 @@
-namespace AkkaRaft.Node.Configuration;
-
-internal sealed class NodeConfigurationException(string message, Exception? cause = null) : Exception(message, cause);
