@@ -12,7 +12,7 @@ namespace AkkaRaft;
 /// </summary>
 public sealed class Raft
 {
-    private static readonly Lazy<Config> Reference = new(ReadReference);
+    private static readonly Lazy<Config> Reference = new(() => ConfigurationFactory.FromResource<Raft>("AkkaRaft.reference.conf"));
 
     private Raft()
     {
@@ -47,7 +47,10 @@ public sealed class Raft
         ClusterDiscovery? discovery = null;
         if (settings.Discovery == MemberDiscovery.Cluster)
         {
-            (settings, discovery) = DiscoverByCluster(system, settings, $"/user/{name}");
+            var path = $"/user/{name}";
+            var self = new RaftMember(settings.ServerId, RaftMember.AddressIn(((ExtendedActorSystem)system).Provider.DefaultAddress, path));
+            settings = settings with { Members = [self, .. settings.Members.Where(member => member.Id != self.Id)] };
+            discovery = new ClusterDiscovery(settings, KnownServers.NodesOf(system, settings.DiscoveryRole), path);
         }
         else
         {
@@ -68,7 +71,7 @@ public sealed class Raft
     /// <exception cref="RulesUnsupportedException">The state machine's code is older than the active rules.</exception>
     public static async Task WhenStarted(IActorRef raft, CancellationToken cancellationToken = default)
     {
-        var answer = await raft.Ask<object>(AwaitStarted.Instance, cancellationToken).ConfigureAwait(false);
+        var answer = await raft.Ask<object>(new AwaitStarted(), cancellationToken).ConfigureAwait(false);
         if (answer is ServerRefused refused)
         {
             throw refused.Cause;
@@ -85,7 +88,7 @@ public sealed class Raft
     {
         ArgumentNullException.ThrowIfNull(raft);
         var stopped = raft.WatchAsync(cancellationToken);
-        raft.Tell(StopGracefully.Instance, ActorRefs.NoSender);
+        raft.Tell(new StopGracefully(), ActorRefs.NoSender);
         await stopped.ConfigureAwait(false);
     }
 
@@ -98,7 +101,7 @@ public sealed class Raft
     {
         ArgumentNullException.ThrowIfNull(raft);
         using var over = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        var asked = raft.Ask<LeadershipFeed>(GetLeadershipFeed.Instance, over.Token);
+        var asked = raft.Ask<LeadershipFeed>(new GetLeadershipFeed(), over.Token);
         if (await Task.WhenAny(asked, raft.WatchAsync(over.Token)).ConfigureAwait(false) != asked)
         {
             await over.CancelAsync().ConfigureAwait(false);
@@ -174,14 +177,6 @@ public sealed class Raft
         }
     }
 
-    private static (RaftSettings Settings, ClusterDiscovery Discovery) DiscoverByCluster(
-        ActorSystem system, RaftSettings settings, string path)
-    {
-        var self = new RaftMember(settings.ServerId, RaftMember.AddressIn(((ExtendedActorSystem)system).Provider.DefaultAddress, path));
-        var located = settings with { Members = [self, .. settings.Members.Where(member => member.Id != self.Id)] };
-        return (located, new ClusterDiscovery(located, KnownServers.NodesOf(system, settings.DiscoveryRole), path));
-    }
-
     private static void CheckAddress(ActorSystem system, RaftSettings settings)
     {
         var own = ActorPath.Parse(settings.Members.First(member => member.Id == settings.ServerId).ServerPath).Address;
@@ -193,14 +188,6 @@ public sealed class Raft
                 $"'{own}' for {settings.ServerId}",
                 $"this actor system's address is {actual}. The two must match");
         }
-    }
-
-    private static Config ReadReference()
-    {
-        using var stream = typeof(Raft).Assembly.GetManifestResourceStream("AkkaRaft.reference.conf")
-            ?? throw new InvalidOperationException("reference.conf is missing from the assembly.");
-        using var reader = new StreamReader(stream);
-        return ConfigurationFactory.ParseString(reader.ReadToEnd());
     }
 
     /// <summary>

@@ -3,45 +3,43 @@ using Akka.Persistence;
 namespace AkkaRaft.Journal;
 
 /// <summary>Replays the journal, and refuses one that belongs to another server or has a gap.</summary>
-internal sealed class JournalReplay(
-    RaftSettings settings, Eventsourced journal, JournalIdentity identity, JournalExtent extent, ServerCore server)
+internal sealed class JournalReplay(RaftSettings settings, Eventsourced actor, ServerJournal journal, ServerCore server)
 {
-    public PersistentState State { get; private set; } = new();
+    private long _firstRecord;
 
-    public long FirstRecord { get; private set; }
+    public PersistentState State { get; set; } = new();
 
     public long LastRecord { get; private set; }
 
-    public bool IsEmpty => LastRecord == 0;
+    public bool HasOwner { get; private set; }
+
+    public bool HasUnfinishedTrim => _firstRecord > 0 && _firstRecord <= journal.Extent.TrimmedUpTo;
 
     public void Replay(JournalOwner owner)
     {
         Note(owner);
-        var record = journal.LastSequenceNr;
-        if (owner.TrimmedUpTo >= record)
+        if (owner.TrimmedUpTo >= LastRecord)
         {
-            throw new InvariantViolationException($"record {record} says that the journal was trimmed up to {owner.TrimmedUpTo}");
+            throw new InvariantViolationException($"record {LastRecord} says that the journal was trimmed up to {owner.TrimmedUpTo}");
         }
 
-        identity.Recover(owner.Incarnation);
-
+        (journal.Incarnation, HasOwner) = (owner.Incarnation, true);
         if (owner.ClusterId != settings.ClusterId)
         {
             var owned = $"the journal of {owner.ServerId} belongs to the cluster '{owner.ClusterId}'";
-            server.Failures.Refuse("akka-raft.cluster-id", $"'{settings.ClusterId}'", owned);
+            server.Refuse("akka-raft.cluster-id", $"'{settings.ClusterId}'", owned);
         }
 
         if (owner.ServerId != settings.ServerId)
         {
-            server.Failures.Refuse(
-                "akka-raft.server-id", $"'{settings.ServerId}'", $"the journal belongs to the server '{owner.ServerId}'");
+            server.Refuse("akka-raft.server-id", $"'{settings.ServerId}'", $"the journal belongs to the server '{owner.ServerId}'");
         }
     }
 
     public void Replay(RaftEvent raftEvent)
     {
         Note(raftEvent);
-        if (FirstRecord == 1 && !identity.HasOwner)
+        if (_firstRecord == 1 && !HasOwner)
         {
             RefuseForeign();
         }
@@ -53,22 +51,22 @@ internal sealed class JournalReplay(
     public void Complete()
     {
         // Akka now reports the highest sequence number ever written, including records that the plugin did not replay.
-        var written = journal.LastSequenceNr;
+        var (written, trimmedUpTo) = (actor.LastSequenceNr, journal.Extent.TrimmedUpTo);
         if (written != LastRecord)
         {
-            server.Failures.RefuseDamaged(
+            server.RefuseDamaged(
                 $"The journal is truncated: records up to {written} were written, but the last readable record is {LastRecord}.");
         }
 
-        if (LastRecord > 0 && !identity.HasOwner)
+        if (LastRecord > 0 && !HasOwner)
         {
             RefuseForeign();
         }
 
-        if (FirstRecord - 1 > extent.TrimmedUpTo)
+        if (_firstRecord - 1 > trimmedUpTo)
         {
-            server.Failures.RefuseDamaged(
-                $"The journal begins with record {FirstRecord}, but was trimmed only up to {extent.TrimmedUpTo}: records are missing.");
+            server.RefuseDamaged(
+                $"The journal begins with record {_firstRecord}, but was trimmed only up to {trimmedUpTo}: records are missing.");
         }
 
         try
@@ -77,24 +75,17 @@ internal sealed class JournalReplay(
         }
         catch (InvariantViolationException cause)
         {
-            server.Failures.RefuseDamaged(cause.Message, cause);
+            server.RefuseDamaged(cause.Message, cause);
         }
-    }
-
-    public PersistentState ReleaseState()
-    {
-        var state = State;
-        State = new PersistentState();
-        return state;
     }
 
     // Without this check, a missing record goes unnoticed if the remaining entries happen to be contiguous.
     private void Note(object record)
     {
-        var number = journal.LastSequenceNr;
-        if (FirstRecord == 0)
+        var number = actor.LastSequenceNr;
+        if (_firstRecord == 0)
         {
-            FirstRecord = number;
+            _firstRecord = number;
         }
         else if (number != LastRecord + 1)
         {
@@ -102,10 +93,10 @@ internal sealed class JournalReplay(
         }
 
         LastRecord = number;
-        extent.Note(number, record);
+        journal.Extent.Note(number, record);
     }
 
-    private void RefuseForeign() => server.Failures.Refuse(
+    private void RefuseForeign() => server.Refuse(
         "akka-raft.journal-plugin-id",
         $"'{settings.JournalPluginId}'",
         "the journal does not begin with a server's name: it was not written by AkkaRaft");

@@ -2,18 +2,185 @@ using Akka.Persistence;
 
 namespace AkkaRaft.Journal;
 
-internal sealed record ServerJournal(
-    JournalIdentity Identity, JournalReplay Replay, JournalWriter Writer, JournalTrimmer Trimmer, DiskMonitor Disk)
+/// <summary>A journal's first record. It is written again before each trim, so a trimmed journal still names its owner.</summary>
+internal sealed record JournalOwner(string ClusterId, ServerId ServerId) : IRaftWireMessage
 {
-    public static ServerJournal Of(Eventsourced actor, RaftSettings settings, ServerCore server, Action confirmed)
+    public long Incarnation { get; init; }
+
+    /// <summary>Records up to this sequence number may be missing. A later gap means data loss.</summary>
+    public long TrimmedUpTo { get; init; }
+}
+
+/// <summary>Writes records, and deletes those that a snapshot covers. Deletions are small, because they block writes.</summary>
+internal sealed class ServerJournal(Eventsourced journal, RaftSettings settings, ServerCore server, Action confirmed)
+{
+    private const int RecordsPerDeletion = 256;
+    private const long BytesPerDeletion = 4 * 1024 * 1024;
+
+    /// <summary>When the journal last confirmed a write, or received one while idle. Null if metrics are off.</summary>
+    private TimeSpan? _progressAt;
+    private bool _isDeleting;
+    private int _pendingTrims;
+
+    /// <summary>A random id of the data directory. Every message carries it, so it is persisted before the first is sent.</summary>
+    public long Incarnation { get; set; } = Random.Shared.NextInt64(1, long.MaxValue / 2);
+
+    public JournalExtent Extent { get; } = new();
+
+    public DiskMonitor Disk { get; } = new(settings, server);
+
+    public int TrimWork => _pendingTrims + (_isDeleting ? 1 : 0);
+
+    public int PendingWrites { get; private set; }
+
+    public TimeSpan Waited => PendingWrites > 0 && _progressAt is { } since ? server.Now - since : TimeSpan.Zero;
+
+    public void Write(Persist persist)
     {
-        var (identity, extent) = (new JournalIdentity(settings), new JournalExtent());
-        var writer = new JournalWriter(actor, extent, server, confirmed);
-        return new ServerJournal(
-            identity,
-            new JournalReplay(settings, actor, identity, extent, server),
-            writer,
-            new JournalTrimmer(actor, writer, identity, extent, server),
-            new DiskMonitor(DiskSpace.Of(settings), server));
+        var waitingFor = persist.Events.Count;
+        var begun = MeasuredNow();
+        _progressAt = PendingWrites == 0 ? begun : _progressAt;
+        PendingWrites++;
+        var span = server.Diagnostics.Traces.StartWrite(persist);
+        CrashPoint.Reached(CrashPoint.BeforePersist);
+        journal.PersistAllAsync<object>(persist.Events, written =>
+        {
+            Extent.Note(journal.LastSequenceNr, written);
+            if (--waitingFor == 0)
+            {
+                PendingWrites--;
+                _progressAt = MeasuredNow();
+                if (begun is { } since && _progressAt is { } now)
+                {
+                    server.Diagnostics.Written(persist, now - since);
+                }
+
+                RaftTracing.End(span);
+                CrashPoint.Reached(CrashPoint.AfterPersist);
+                server.Step(new Persisted(server.Now, persist.Sequence));
+                confirmed();
+            }
+        });
     }
+
+    public void WriteOwner(long trimmedUpTo, Action written)
+    {
+        PendingWrites++;
+        var owner = new JournalOwner(settings.ClusterId, settings.ServerId) { Incarnation = Incarnation, TrimmedUpTo = trimmedUpTo };
+        journal.PersistAsync(owner, record =>
+        {
+            PendingWrites--;
+            Extent.Note(journal.LastSequenceNr, record);
+            written();
+            confirmed();
+        });
+    }
+
+    /// <summary>Persists the trim point first; otherwise a replay would report the deleted records as lost.</summary>
+    public void Trim(Compact compact)
+    {
+        var upTo = Extent.TrimmableUpTo(compact.UpTo, compact.OldestBase);
+        if (upTo > Extent.TrimmedUpTo)
+        {
+            CrashPoint.Reached(CrashPoint.BeforeJournalTrim);
+            _pendingTrims++;
+            WriteOwner(upTo, () =>
+            {
+                _pendingTrims--;
+                if (!_isDeleting)
+                {
+                    DeleteNextBatch();
+                }
+            });
+        }
+    }
+
+    public void DeleteNextBatch()
+    {
+        CrashPoint.Reached(CrashPoint.AfterJournalTrim);
+        var upTo = Extent.TakeStep(Extent.TrimmedUpTo, RecordsPerDeletion, BytesPerDeletion);
+        _isDeleting = upTo is not null;
+        if (upTo is { } last)
+        {
+            journal.DeleteMessages(last);
+        }
+    }
+
+    /// <summary>No retry is needed: the next trim deletes these records too.</summary>
+    public void OnNotDeleted(DeleteMessagesFailure failure)
+    {
+        _isDeleting = false;
+        server.Log.NotTrimmed(server.CurrentTerm, failure.ToSequenceNr, failure.Cause);
+    }
+
+    private TimeSpan? MeasuredNow() => RaftMetrics.WriteDuration.Enabled ? server.Now : null;
+}
+
+/// <summary>Tracks the journal's records to determine which of them can be trimmed.</summary>
+internal sealed class JournalExtent
+{
+    private readonly Queue<EntriesRecord> _entries = new();
+    private readonly List<(long SequenceNr, SnapshotMetadata Snapshot)> _snapshots = [];
+    private long _lastVote;
+    private long _deletedUpTo;
+
+    /// <summary>Records up to this sequence number are deleted or marked for deletion.</summary>
+    public long TrimmedUpTo { get; private set; }
+
+    public void Note(long sequenceNr, object record)
+    {
+        switch (record)
+        {
+            case EntriesAppended { Entries: var entries }:
+                _entries.Enqueue(new EntriesRecord(sequenceNr, entries[^1].Index, entries.Sum(entry => (long)entry.SizeBytes)));
+                break;
+            case TermAndVote:
+                _lastVote = sequenceNr;
+                break;
+            case SnapshotRecorded { Snapshot: var snapshot }:
+                // Keep the term and vote that were current at this snapshot.
+                _snapshots.Add((_lastVote > 0 ? _lastVote : sequenceNr, snapshot));
+                break;
+            case JournalOwner owner:
+                TrimmedUpTo = Math.Max(TrimmedUpTo, owner.TrimmedUpTo);
+                break;
+        }
+    }
+
+    public long TrimmableUpTo(LogIndex upTo, SnapshotMetadata? oldestBase)
+    {
+        var first = _snapshots.FindLastIndex(recorded => recorded.Snapshot == oldestBase);
+        if (first < 0)
+        {
+            return TrimmedUpTo;
+        }
+
+        var firstNeededEntries = _entries.Where(record => record.Last > upTo).Select(record => record.SequenceNr);
+        var needed = Math.Min(_snapshots[first].SequenceNr, firstNeededEntries.FirstOrDefault(long.MaxValue));
+        return Math.Max(TrimmedUpTo, needed - 1);
+    }
+
+    /// <summary>Removes the next batch to delete. Returns its last sequence number, or null if nothing is left.</summary>
+    public long? TakeStep(long upTo, int maxRecords, long maxBytes)
+    {
+        if (upTo <= _deletedUpTo)
+        {
+            return null;
+        }
+
+        var (records, bytes, last) = (0, 0L, 0L);
+        while (records < maxRecords && bytes < maxBytes && _entries.TryPeek(out var record) && record.SequenceNr <= upTo)
+        {
+            _entries.Dequeue();
+            records++;
+            bytes += record.SizeBytes;
+            last = record.SequenceNr;
+        }
+
+        _snapshots.RemoveAll(recorded => recorded.SequenceNr <= upTo);
+        _deletedUpTo = _entries.TryPeek(out var next) && next.SequenceNr <= upTo ? last : upTo;
+        return _deletedUpTo;
+    }
+
+    private readonly record struct EntriesRecord(long SequenceNr, LogIndex Last, long SizeBytes);
 }

@@ -8,7 +8,7 @@ internal sealed class LeadershipFeed(EventStream eventStream, string clusterId, 
 {
     public const int MaxUnread = 64;
 
-    private readonly object _lock = new();
+    private readonly Lock _lock = new();
     private readonly List<Channel<LeadershipEvent>> _readers = [];
     private LeadershipGained? _current;
     private bool _ended;
@@ -82,49 +82,4 @@ internal sealed class LeadershipFeed(EventStream eventStream, string clusterId, 
         eventStream.Publish(happened);
         _readers.ForEach(reader => reader.Writer.TryWrite(happened));
     }
-}
-
-internal sealed class GetLeadershipFeed
-{
-    public static readonly GetLeadershipFeed Instance = new();
-}
-
-/// <summary>
-/// Announces leadership once the first entry of the term is applied. Only then has a majority accepted the leader, and its state includes
-/// everything that earlier leaders committed.
-/// </summary>
-internal sealed class LeadershipAnnouncer(ServerCore server, LeadershipFeed feed)
-{
-    private (Term Term, LogIndex From)? _unannounced;
-    private Term? _leads;
-
-    public void OnRoleChanged(RoleChanged changed)
-    {
-        server.Log.RoleChanged(changed.Role, changed.Term, changed.Leader);
-        Term? leads = changed.Role == RaftRole.Leader ? changed.Term : null;
-        if (leads == _leads)
-        {
-            return;
-        }
-
-        _leads = leads;
-        _unannounced = null;
-        feed.Lost();
-        if (leads is { } term)
-        {
-            // The step that won the election has already appended the term's first entries.
-            _unannounced = (term, server.LastLogIndex);
-        }
-    }
-
-    public void OnApplied()
-    {
-        if (_unannounced is { } leadership && server.Role == RaftRole.Leader && server.LastApplied >= leadership.From)
-        {
-            _unannounced = null;
-            feed.Gained(leadership.Term);
-        }
-    }
-
-    public void Stop() => feed.Lost();
 }

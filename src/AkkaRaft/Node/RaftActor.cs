@@ -7,7 +7,7 @@ namespace AkkaRaft.Node;
 /// The shell around <see cref="RaftServer"/>: requests → core → effects → journal, peers and state machine. It never blocks, so it
 /// keeps processing messages during disk writes. Each part uses only the parts that are listed before it.
 /// </summary>
-internal sealed class RaftActor : ReceivePersistentActor, IEffectHandler
+internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
 {
     private readonly ServerCore _core;                  // Turns each input into effects, which Interpret carries out.
     private readonly ServerJournal _journal;            // Makes the term, the vote and the log durable.
@@ -15,7 +15,7 @@ internal sealed class RaftActor : ReceivePersistentActor, IEffectHandler
     private readonly ClientRequestHandler _requests;    // Batches client requests, and holds them until the core decides.
     private readonly StateMachineDriver _stateMachine;  // Passes committed entries and queries to the user's code.
     private readonly SnapshotCoordinator _snapshots;    // Takes, sends and stores snapshots.
-    private readonly StatusReporter _status;            // Reports the server's status and leadership.
+    private readonly StatusReporter _status;            // Reports the server's status.
     private readonly ServerStart _start;                // Starts the protocol after the replay.
 
     private readonly RaftOptions _options;
@@ -27,19 +27,20 @@ internal sealed class RaftActor : ReceivePersistentActor, IEffectHandler
     {
         (JournalPluginId, SnapshotPluginId) = (settings.JournalPluginId, settings.SnapshotPluginId);
         _options = settings.Protocol;
-        _core = new ServerCore(Context, settings, this);
-        _journal = ServerJournal.Of(this, settings, _core, confirmed: ReportIfFinished);
-        _peers = new PeerTransport(settings, _core, new PeerDirectory(Context, settings, _core, discovery), _journal.Identity);
+        _core = new ServerCore(Context, settings, this, leadership);
+        _journal = new ServerJournal(this, settings, _core, confirmed: ReportIfFinished);
+        _peers = new PeerTransport(settings, _core, new PeerDirectory(Context, settings, _core, discovery), _journal);
         var reports = new StateReports(settings, _core, _peers, stateMachines);
         _requests = new ClientRequestHandler(Context, settings, _core, _peers, stateMachines, reports);
         var machine = Context.ActorOf(StateMachineActor.PropsOf(settings, stateMachines, _core.Diagnostics), "state-machine");
         _stateMachine = new StateMachineDriver(Context.Watch(machine), settings, _core, _peers.Directory, reports, _requests);
         _snapshots = SnapshotCoordinator.Start(Context, settings, _core, _peers, machine);
-        _status = new StatusReporter(settings, _core, _journal, _peers, _stateMachine, _snapshots, leadership, lastFailure);
-        _start = new ServerStart(Context, settings, _core, _journal, _peers, stateMachines, machine, _snapshots.StoreActor, Enter);
+        _status = new StatusReporter(settings, _core, _journal, _peers, _stateMachine, _snapshots, lastFailure);
+        var replay = new JournalReplay(settings, this, _journal, _core);
+        _start = new ServerStart(Context, settings, _core, _journal, replay, _peers, stateMachines, machine, _snapshots.StoreActor, Enter);
 
-        Recover<JournalOwner>(_journal.Replay.Replay);
-        Recover<RaftEvent>(_journal.Replay.Replay);
+        Recover<JournalOwner>(replay.Replay);
+        Recover<RaftEvent>(replay.Replay);
         Recover<RecoveryCompleted>(_ => _start.OnReplayed());
         Follower();
     }
@@ -50,18 +51,12 @@ internal sealed class RaftActor : ReceivePersistentActor, IEffectHandler
 
     public ITimerScheduler Timers { get; set; } = null!;
 
-    public static Props PropsOf(
-        RaftSettings settings, StateMachineFactory stateMachines, ClusterDiscovery? discovery, LeadershipFeed leadership,
-        string? lastFailure) =>
-        Props.Create(() => new RaftActor(settings, stateMachines, discovery, leadership, lastFailure))
-            .WithDispatcher(settings.Dispatcher).WithMailbox("akka-raft.guarded-mailbox");
-
-    void IEffectHandler.Interpret(RaftEffect effect)
+    public void Interpret(RaftEffect effect)
     {
         switch (effect)
         {
             case Persist persist:
-                _journal.Writer.Write(persist);
+                _journal.Write(persist);
                 break;
             case Send send:
                 _peers.Send(send.Message);
@@ -69,8 +64,11 @@ internal sealed class RaftActor : ReceivePersistentActor, IEffectHandler
             case Joined joined:
                 _start.OnJoined(joined);
                 break;
-            case FormationChanged or OtherHistoryFound:
-                _start.Report(effect);
+            case FormationChanged formation:
+                _core.Log.Waits(_core.CurrentTerm, FormationText.Of(_core.Id, formation.Status));
+                break;
+            case OtherHistoryFound found:
+                _core.Log.OtherHistory(_core.CurrentTerm, found.Other, _core.History);
                 break;
             case Apply apply:
                 _stateMachine.Queue.Tell(new ApplyEntries(_core.CurrentTerm, _core.Now, _requests.Pending.Commit(apply.Entries)));
@@ -101,7 +99,7 @@ internal sealed class RaftActor : ReceivePersistentActor, IEffectHandler
                 break;
             case Compact compact:
                 _snapshots.Free(compact);
-                _journal.Trimmer.Free(compact);
+                _journal.Trim(compact);
                 break;
             case SetTimer setTimer:
                 _core.SetTimer(setTimer);
@@ -114,39 +112,38 @@ internal sealed class RaftActor : ReceivePersistentActor, IEffectHandler
         }
     }
 
-    void IEffectHandler.EndStep()
+    /// <summary>Sends batched messages after the last effect of a step.</summary>
+    public void EndStep()
     {
         _requests.Pending.Flush();
         if (RaftMetrics.Term.Enabled && _core.Diagnostics.MustPublish(_core.Now))
         {
-            _core.Diagnostics.Publish(_core.Now, _core.Status(), _journal.Writer.PendingWrites, _journal.Writer.Waited);
+            _core.Diagnostics.Publish(_core.Now, _core.Status(), _journal.PendingWrites, _journal.Waited);
         }
     }
 
     /// <summary>A state machine failure stops the server too. The supervisor restarts both from the journal.</summary>
     protected override SupervisorStrategy SupervisorStrategy() => new OneForOneStrategy(cause =>
     {
-        _core.Failures.ReportFailure($"{cause.GetType().Name}: {FailureText.Of(cause)}", cause);
+        _core.ReportFailure($"{cause.GetType().Name}: {FailureText.Of(cause)}", cause);
         return Directive.Escalate;
     });
 
     protected override void PostStop()
     {
-        _core.CancelRaftTimers();
-        _status.Leadership.Stop();
-        _core.Diagnostics.Dispose();
+        _core.Stop();
         base.PostStop();
     }
 
     protected override void OnPersistFailure(Exception cause, object @event, long sequenceNr)
     {
-        _core.Failures.ReportFailure($"a write to the journal failed: {FailureText.Of(cause)}", cause, ofJournal: true);
+        _core.ReportFailure($"a write to the journal failed: {FailureText.Of(cause)}", cause, ofJournal: true);
         base.OnPersistFailure(cause, @event, sequenceNr);
     }
 
     protected override void OnPersistRejected(Exception cause, object @event, long sequenceNr)
     {
-        _core.Failures.ReportFailure($"the journal rejected a write: {FailureText.Of(cause)}", cause, ofJournal: true);
+        _core.ReportFailure($"the journal rejected a write: {FailureText.Of(cause)}", cause, ofJournal: true);
         base.OnPersistRejected(cause, @event, sequenceNr);
 
         // Akka would keep the actor running with a log that it does not have on disk.
@@ -155,7 +152,7 @@ internal sealed class RaftActor : ReceivePersistentActor, IEffectHandler
 
     protected override void OnRecoveryFailure(Exception reason, object? message = null)
     {
-        _core.Failures.ReportReplayFailure(_journal.Replay.LastRecord, reason);
+        _start.OnReplayFailed(reason);
         base.OnRecoveryFailure(reason, message);
     }
 
@@ -236,8 +233,8 @@ internal sealed class RaftActor : ReceivePersistentActor, IEffectHandler
     {
         Command<ConnectionEnded>(_peers.OnConnectionEnded);
         Command<ISnapshotOutcome>(_snapshots.OnOutcome);
-        Command<DeleteMessagesSuccess>(_ => _journal.Trimmer.OnTrimmed());
-        Command<DeleteMessagesFailure>(_journal.Trimmer.OnNotTrimmed);
+        Command<DeleteMessagesSuccess>(_ => _journal.DeleteNextBatch());
+        Command<DeleteMessagesFailure>(_journal.OnNotDeleted);
         Command<ClientMessage>(message => _requests.OnMessage(message, Sender));
         Command<SubmitRequests>(_ => _requests.Submit());
         Command<EntriesApplied>(OnApplied);
@@ -259,7 +256,7 @@ internal sealed class RaftActor : ReceivePersistentActor, IEffectHandler
     private void OnApplied(EntriesApplied applied)
     {
         _stateMachine.OnApplied(applied);
-        _status.Leadership.OnApplied();
+        _core.AnnounceLeadershipIfReady();
         ReportIfFinished();
     }
 
@@ -275,14 +272,12 @@ internal sealed class RaftActor : ReceivePersistentActor, IEffectHandler
         Context.System.EventStream.Subscribe(Self, typeof(ConnectionEnded));
         _start.Start();
         _stateMachine.Start();
-        _journal.Disk.Measure();
-        _journal.Trimmer.Resume(_journal.Replay.FirstRecord);
         Stash.UnstashAll();
     }
 
     private void ChangeRole(RoleChanged changed)
     {
-        _status.Leadership.OnRoleChanged(changed);
+        _core.OnRoleChanged(changed);
         _stateMachine.OnRoleChanged();
         if (_isFinishing)
         {
@@ -331,19 +326,27 @@ internal sealed class RaftActor : ReceivePersistentActor, IEffectHandler
 
     private void ReportIfFinished()
     {
-        if (_isFinishing && _journal.Writer.PendingWrites == 0 && _core.LastApplied == _core.CommitIndex)
+        if (_isFinishing && _journal.PendingWrites == 0 && _core.LastApplied == _core.CommitIndex)
         {
-            Context.Parent.Tell(ReadyToStop.Instance);
+            Context.Parent.Tell(new ReadyToStop());
         }
     }
 
     private void StopUnfinished()
     {
-        _core.Log.StopsUnfinished(_core.CurrentTerm, _journal.Writer.PendingWrites, _options.MaxWriteStall);
-        Context.Parent.Tell(ReadyToStop.Instance);
+        _core.Log.StopsUnfinished(_core.CurrentTerm, _journal.PendingWrites, _options.MaxWriteStall);
+        Context.Parent.Tell(new ReadyToStop());
     }
 
     private sealed record TransferEnded;
 
     private sealed record WritesTakeTooLong;
 }
+
+internal sealed record TimerTick(RaftTimer Timer, TimeSpan Due);
+
+internal sealed record AskedLongEnough;
+
+internal sealed record MeasureDisk;
+
+internal sealed record PrepareToStop;

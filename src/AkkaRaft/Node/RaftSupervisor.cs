@@ -13,11 +13,11 @@ internal sealed class RaftSupervisor : ReceiveActor, IWithTimers
     private readonly Func<string?, Props> _propsOfServer;
     private readonly RaftServerLogger _log;
     private readonly StartOutcome _start = new();
-    private readonly RestartBackoff _backoff;
     private readonly LeadershipFeed _leadership;
     private readonly PublicRequests _requests;
     private IActorRef? _server;
     private ServerFailed? _failure;
+    private (TimeSpan At, TimeSpan Backoff) _lastStart;
     private bool _isStopping;
     private string _whyDown = ServerHealth.Starting;
 
@@ -25,9 +25,9 @@ internal sealed class RaftSupervisor : ReceiveActor, IWithTimers
     {
         _settings = settings;
         _log = new RaftServerLogger(Context.GetLogger(), settings.ClusterId, settings.ServerId);
-        _backoff = new RestartBackoff(settings.RestartBackoffMin, settings.RestartBackoffMax);
         _leadership = new LeadershipFeed(Context.System.EventStream, settings.ClusterId, settings.ServerId);
-        _propsOfServer = lastFailure => RaftActor.PropsOf(settings, stateMachines, discovery, _leadership, lastFailure);
+        _propsOfServer = lastFailure => Props.Create(() => new RaftActor(settings, stateMachines, discovery, _leadership, lastFailure))
+            .WithDispatcher(settings.Dispatcher).WithMailbox("akka-raft.guarded-mailbox");
         var scheduler = Context.System.Scheduler;
         _requests = new PublicRequests(settings, stateMachines.Codec, Self, () => Timers, () => scheduler.HighResMonotonicClock);
         Receive<Raft.Request>(request => _requests.OnRequest(request, Sender));
@@ -57,8 +57,6 @@ internal sealed class RaftSupervisor : ReceiveActor, IWithTimers
 
     public ITimerScheduler Timers { get; set; } = null!;
 
-    private DiskSpace? Disk => DiskSpace.Of(_settings);
-
     private TimeSpan Now => Context.System.Scheduler.HighResMonotonicClock;
 
     public static Props PropsOf(RaftSettings settings, StateMachineFactory stateMachines, ClusterDiscovery? discovery) =>
@@ -79,14 +77,9 @@ internal sealed class RaftSupervisor : ReceiveActor, IWithTimers
     /// <summary>After a failed write, waits for free disk space; otherwise the journal would fail again.</summary>
     private void StartAgain()
     {
-        if (_isStopping)
+        if (_failure is { OfJournal: true } && DiskMonitor.MeasureAsync(_settings, wasFull: true) is { } measuring)
         {
-            return;
-        }
-
-        if (Disk is { } disk && _failure is { OfJournal: true })
-        {
-            disk.PollAsync().PipeTo(Self);
+            measuring.PipeTo(Self);
         }
         else
         {
@@ -94,25 +87,22 @@ internal sealed class RaftSupervisor : ReceiveActor, IWithTimers
         }
     }
 
-    private void OnDiskMeasured(DiskMeasured look)
+    private void OnDiskMeasured(DiskMeasured space)
     {
-        var space = Disk!;
-        if (!space.IsFull(look, wasFull: true))
+        if (!space.IsFull)
         {
             Start();
             return;
         }
 
         const string disk = "its disk is full; it will restart when space is available";
-        var details = space.Describe(look);
         if (!_whyDown.StartsWith(disk, StringComparison.Ordinal))
         {
-            _log.DiskStaysFull(details);
+            _log.DiskStaysFull(space.Details);
         }
 
-        _whyDown = $"{disk}: {_failure?.Why}; {details}";
-
-        Timers.StartSingleTimer(StartServer.Instance, StartServer.Instance, DiskSpace.Interval);
+        _whyDown = $"{disk}: {_failure?.Why}; {space.Details}";
+        Timers.StartSingleTimer(nameof(StartServer), new StartServer(), DiskMonitor.Interval);
     }
 
     private void OnStopGracefully()
@@ -120,12 +110,12 @@ internal sealed class RaftSupervisor : ReceiveActor, IWithTimers
         _isStopping = true;
         if (_server is { } server)
         {
-            server.Tell(PrepareToStop.Instance);
+            server.Tell(new PrepareToStop());
 
             // A replaying server cannot respond, but has written nothing. A started server has its own, shorter timeouts.
             var protocol = _settings.Protocol;
             var patience = (2 * protocol.ElectionTimeoutMax) + (_start.IsStarted ? 2 * protocol.MaxWriteStall : TimeSpan.Zero);
-            Timers.StartSingleTimer(ReadyToStop.Instance, ReadyToStop.Instance, patience);
+            Timers.StartSingleTimer(nameof(ReadyToStop), new ReadyToStop(), patience);
         }
         else
         {
@@ -137,8 +127,8 @@ internal sealed class RaftSupervisor : ReceiveActor, IWithTimers
     {
         var before = _failure?.Why;
         _failure = null;
-        _start.NoteRestart();
-        _backoff.NoteStart(Now);
+        _start.IsStarted = false;
+        _lastStart.At = Now;
         _server = Context.Watch(Context.ActorOf(_propsOfServer(before), "server"));
     }
 
@@ -178,9 +168,11 @@ internal sealed class RaftSupervisor : ReceiveActor, IWithTimers
         }
 
         _whyDown = $"it failed and will be restarted from its journal{(_failure is null ? "" : $": {_failure.Why}")}";
-        var backoff = _backoff.Next(Now);
+        var (min, max) = (_settings.RestartBackoffMin, _settings.RestartBackoffMax);
+        var isRepeated = _lastStart.Backoff > TimeSpan.Zero && Now - _lastStart.At <= max;
+        var backoff = _lastStart.Backoff = isRepeated ? TimeSpan.FromTicks(Math.Min(2 * _lastStart.Backoff.Ticks, max.Ticks)) : min;
         _log.RestartsIn(backoff, _failure?.Why ?? "it stopped");
-        Timers.StartSingleTimer(StartServer.Instance, StartServer.Instance, backoff);
+        Timers.StartSingleTimer(nameof(StartServer), new StartServer(), backoff);
     }
 
     private void OnClientMessage(ClientMessage message)
@@ -241,28 +233,51 @@ internal sealed class RaftSupervisor : ReceiveActor, IWithTimers
         }));
     }
 
-    private sealed class StartServer
-    {
-        public static readonly StartServer Instance = new();
-    }
+    private sealed record StartServer;
 }
 
-internal sealed class RestartBackoff(TimeSpan min, TimeSpan max)
+internal sealed record AwaitStarted;
+
+internal sealed record GetLeadershipFeed;
+
+internal sealed record StopGracefully;
+
+internal sealed record ReadyToStop;
+
+internal sealed record ServerStarted;
+
+/// <summary>The server stays stopped until an operator acts: its settings or its data are wrong, or an invariant is violated.</summary>
+internal sealed record ServerRefused(Exception Cause);
+
+/// <summary>The server failed and can be restarted.</summary>
+internal sealed record ServerFailed(string Why, bool OfJournal);
+
+internal sealed class StartOutcome
 {
-    private TimeSpan? _next;
-    private TimeSpan _startedAt;
+    private readonly List<IActorRef> _waiting = [];
+    private object? _outcome;
 
-    public void NoteStart(TimeSpan now) => _startedAt = now;
+    public bool IsStarted { get; set; }
 
-    public TimeSpan Next(TimeSpan now)
+    public ServerRefused? Refusal => _outcome as ServerRefused;
+
+    public void Note(object outcome)
     {
-        if (now - _startedAt > max)
-        {
-            _next = null;
-        }
+        _outcome = outcome;
+        IsStarted = outcome is ServerStarted;
+        _waiting.ForEach(waiting => waiting.Tell(outcome));
+        _waiting.Clear();
+    }
 
-        var backoff = _next ?? min;
-        _next = TimeSpan.FromTicks(Math.Min(backoff.Ticks * 2, max.Ticks));
-        return backoff;
+    public void Tell(IActorRef waiting)
+    {
+        if (_outcome is { } outcome)
+        {
+            waiting.Tell(outcome);
+        }
+        else
+        {
+            _waiting.Add(waiting);
+        }
     }
 }

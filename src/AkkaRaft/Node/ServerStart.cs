@@ -1,3 +1,4 @@
+using System.Runtime.Serialization;
 using Akka.Actor;
 
 namespace AkkaRaft.Node;
@@ -8,30 +9,29 @@ internal sealed class ServerStart(
     RaftSettings settings,
     ServerCore core,
     ServerJournal journal,
+    JournalReplay replay,
     PeerTransport peers,
     StateMachineFactory stateMachines,
     IActorRef stateMachine,
     IActorRef? snapshots,
     Action<StartPhase> enter)
 {
-    private const int HistoryChanceBits = 20;
+    private const int RandomBits = 20;
 
     private IEnumerable<ServerId> OtherVoters =>
         core.Configuration.Voters.Union(core.Configuration.OutgoingVoters).Where(voter => voter != settings.ServerId);
 
     public void OnReplayed()
     {
-        var replay = journal.Replay;
         replay.Complete();
         if (snapshots is not null)
         {
             enter(StartPhase.Opening);
-            snapshots.Tell(new OpenSnapshots([.. replay.State.Snapshots], JournalIsEmpty: replay.IsEmpty));
+            snapshots.Tell(new OpenSnapshots([.. replay.State.Snapshots], JournalIsEmpty: replay.LastRecord == 0));
         }
         else if (replay.State.Snapshot is { } snapshot)
         {
-            core.Failures.Refuse(
-                "akka-raft.snapshot-directory", "\"\"", $"the journal refers to a {snapshot}; specify the folder that contains it");
+            core.Refuse("akka-raft.snapshot-directory", "\"\"", $"the journal refers to a {snapshot}; specify the folder that contains it");
         }
         else
         {
@@ -43,16 +43,15 @@ internal sealed class ServerStart(
     {
         if (opened.Refusal is { } refusal)
         {
-            core.Failures.Refuse("akka-raft.snapshot-directory", $"'{settings.SnapshotDirectory}'", refusal);
+            core.Refuse("akka-raft.snapshot-directory", $"'{settings.SnapshotDirectory}'", refusal);
         }
 
-        var state = journal.Replay.State;
+        var state = replay.State;
         foreach (var fault in opened.Faults)
         {
             if (state.Snapshots.Count < 2 || !state.FallBack())
             {
-                core.Failures.RefuseDamaged(
-                    $"{string.Join("; ", opened.Faults)}. The journal does not hold the entries that the snapshot covers.");
+                core.RefuseDamaged($"{string.Join("; ", opened.Faults)}. The journal does not hold the entries that the snapshot covers.");
             }
 
             core.Log.FellBack(state.CurrentTerm, fault, state.Snapshot!);
@@ -67,7 +66,7 @@ internal sealed class ServerStart(
         peers.AcceptsFrom(peerMessage, sender);
         if (peers.StartCheck.IsAnsweredBy(OtherVoters))
         {
-            core.CancelTimer(AskedLongEnough.Instance);
+            core.CancelTimer(nameof(AskedLongEnough));
             enter(StartPhase.Ready);
         }
     }
@@ -94,6 +93,12 @@ internal sealed class ServerStart(
         {
             core.Log.WaitsToBeAdded(core.CurrentTerm);
         }
+
+        journal.Disk.Measure();
+        if (replay.HasUnfinishedTrim)
+        {
+            journal.DeleteNextBatch();
+        }
     }
 
     public void OnJoined(Joined joined)
@@ -102,25 +107,24 @@ internal sealed class ServerStart(
         stateMachine.Tell(new StateBegins(joined.Configuration));
     }
 
-    public void Report(RaftEffect effect)
+    public void OnReplayFailed(Exception cause)
     {
-        if (effect is FormationChanged formation)
+        var why = $"the journal cannot be replayed after its record {replay.LastRecord}: {FailureText.Of(cause)}";
+        core.ReportFailure(why, cause switch
         {
-            core.Log.Waits(core.CurrentTerm, FormationText.Of(settings.ServerId, formation.Status));
-        }
-        else if (effect is OtherHistoryFound found)
-        {
-            core.Log.OtherHistory(core.CurrentTerm, found.Other, core.History);
-        }
+            InvariantViolationException or DataDamagedException => new DataDamagedException($"{why}.", cause),
+            SerializationException => new SerializationException($"{why}.", cause),
+            _ => cause,
+        });
     }
 
     private void Begin(int snapshotRules)
     {
-        var state = journal.Replay.State;
+        var state = replay.State;
         var rules = state.Entries.Select(entry => (entry.Payload as ActivateRules)?.Version ?? 1).Append(snapshotRules).Max();
         if (rules > stateMachines.LatestRules)
         {
-            core.Failures.Refuse(new RulesUnsupportedException(rules, stateMachines.LatestRules));
+            core.Refuse(new RulesUnsupportedException(rules, stateMachines.LatestRules));
         }
 
         if (state.IsEmpty)
@@ -136,34 +140,25 @@ internal sealed class ServerStart(
         var options = snapshots is null ? settings.Protocol with { SnapshotEntries = 0, SnapshotBytes = 0 } : settings.Protocol;
         var onDisk = new Promise(state.CurrentTerm, state.LastIndex);
         peers.StartCheck = new StartCheck(settings.ServerId, UnixMilliseconds(), onDisk, state.IsEmpty);
-        core.Open(new RaftServer(
-            settings.ServerId,
-            settings.Join ? [] : settings.Members.Select(member => member.Id),
-            state,
-            options,
-            settings.Seed(),
-            journal.Identity.Incarnation,
-            NewHistory()));
-        journal.Replay.ReleaseState();
-        if (journal.Identity.HasOwner)
+        var founders = settings.Join ? [] : settings.Members.Select(member => member.Id);
+        core.Open(new RaftServer(settings.ServerId, founders, state, options, settings.Seed(), journal.Incarnation, NewHistory()));
+
+        // The core has the entries now. A second reference would keep them in memory after a trim.
+        replay.State = new PersistentState();
+        if (replay.HasOwner)
         {
-            BeginChecked();
+            AskForPromises();
             return;
         }
 
         // Peers identify the server by its incarnation, so it must be durable before the first message is sent.
         enter(StartPhase.Opening);
-        journal.Writer.WriteOwner(journal.Identity.Record(), _ => BeginChecked());
-    }
-
-    private void BeginChecked()
-    {
-        context.Parent.Tell(new ServerStarted(core.CurrentTerm));
-        AskForPromises();
+        journal.WriteOwner(trimmedUpTo: 0, AskForPromises);
     }
 
     private void AskForPromises()
     {
+        context.Parent.Tell(new ServerStarted());
         if (peers.StartCheck.IsAnsweredBy(OtherVoters))
         {
             enter(StartPhase.Ready);
@@ -181,12 +176,11 @@ internal sealed class ServerStart(
             peers.Send(announcement);
         }
 
-        core.StartTimer(AskedLongEnough.Instance, AskedLongEnough.Instance, patience);
+        core.StartTimer(nameof(AskedLongEnough), new AskedLongEnough(), patience);
     }
 
     /// <summary>Milliseconds followed by random bits, so that clients can tell which of two histories is newer.</summary>
-    private long NewHistory() =>
-        (UnixMilliseconds() << HistoryChanceBits) | (settings.NewId() & ((1 << HistoryChanceBits) - 1));
+    private long NewHistory() => (UnixMilliseconds() << RandomBits) | (settings.NewId() & ((1 << RandomBits) - 1));
 
     private long UnixMilliseconds() => context.System.Scheduler.Now.ToUnixTimeMilliseconds();
 }
@@ -196,41 +190,4 @@ internal enum StartPhase
     Opening,
     Asking,
     Ready,
-}
-
-internal sealed class AskedLongEnough
-{
-    public static readonly AskedLongEnough Instance = new();
-}
-
-internal sealed class StartOutcome
-{
-    private readonly List<IActorRef> _waiting = [];
-    private object? _outcome;
-
-    public bool IsStarted { get; private set; }
-
-    public ServerRefused? Refusal => _outcome as ServerRefused;
-
-    public void NoteRestart() => IsStarted = false;
-
-    public void Note(object outcome)
-    {
-        _outcome = outcome;
-        IsStarted = outcome is ServerStarted;
-        _waiting.ForEach(waiting => waiting.Tell(outcome));
-        _waiting.Clear();
-    }
-
-    public void Tell(IActorRef waiting)
-    {
-        if (_outcome is { } outcome)
-        {
-            waiting.Tell(outcome);
-        }
-        else
-        {
-            _waiting.Add(waiting);
-        }
-    }
 }

@@ -9,12 +9,9 @@ internal sealed class StatusReporter(
     PeerTransport peers,
     StateMachineDriver stateMachine,
     SnapshotCoordinator snapshots,
-    LeadershipFeed leadership,
     string? lastFailure)
 {
     private readonly TimeSpan _startedAt = server.Now;
-
-    public LeadershipAnnouncer Leadership { get; } = new(server, leadership);
 
     public void OnGetStatus(GetStatus getStatus, IActorRef client)
     {
@@ -38,7 +35,7 @@ internal sealed class StatusReporter(
     public void OnProbe(MemberProbe probe, IActorRef prober) =>
         prober.Tell(new MemberProbeAnswer(probe.Number, settings.ClusterId, settings.ServerId)
         {
-            Incarnation = journal.Identity.Incarnation,
+            Incarnation = journal.Incarnation,
             LastLogIndex = server.LastLogIndex,
             IsWaiting = !server.Configuration.Members.Any(),
         });
@@ -76,7 +73,7 @@ internal sealed class StatusReporter(
             Members = core.Formation is null ? peers.Directory.Members() : settings.Members,
             UnresponsiveMembers = peers.Directory.Unresponsive(),
             LostMembers = peers.Directory.Lost(),
-            PendingWrites = journal.Writer.PendingWrites,
+            PendingWrites = journal.PendingWrites,
             DroppedMessages = peers.Filter.Dropped,
             UnappliedEntries = core.UnappliedEntries,
             UnappliedBytes = core.UnappliedBytes,
@@ -93,7 +90,7 @@ internal sealed class StatusReporter(
             SnapshotWrittenBytes = snapshots.WrittenBytes,
             IsSnapshotUnreadable = core.IsSnapshotUnreadable,
             LastIncludedIndex = core.LastIncludedIndex,
-            SnapshotWork = snapshots.Work + journal.Trimmer.Work,
+            SnapshotWork = snapshots.Work + journal.TrimWork,
             LongestLeaderContactGap = server.Role == RaftRole.Leader ? TimeSpan.Zero : peers.LongestContactGap,
             IsDiskFull = journal.Disk.IsFull,
             FreeDiskBytes = journal.Disk.FreeBytes,

@@ -3,7 +3,7 @@ using Akka.Event;
 
 namespace AkkaRaft.Peers;
 
-internal sealed class PeerTransport(RaftSettings settings, ServerCore server, PeerDirectory directory, JournalIdentity identity)
+internal sealed class PeerTransport(RaftSettings settings, ServerCore server, PeerDirectory directory, ServerJournal journal)
 {
     private readonly List<PeerMessage> _heldVotes = [];
     private (ServerId Leader, Term Term, TimeSpan At) _leaderContact;
@@ -26,7 +26,7 @@ internal sealed class PeerTransport(RaftSettings settings, ServerCore server, Pe
     {
         var peerMessage = new PeerMessage(settings.ClusterId, message)
         {
-            Incarnation = identity.Incarnation,
+            Incarnation = journal.Incarnation,
             Start = StartCheck.Start,
             History = server.History,
             IsUnheard = directory.IsUnheard(message.To),
@@ -108,7 +108,7 @@ internal sealed class PeerTransport(RaftSettings settings, ServerCore server, Pe
         var reception = StartCheck.Receive(peerMessage.Message, peerMessage.Incarnation, peerMessage.Start);
         if (reception.Proof is { } proof)
         {
-            server.Failures.Refuse(
+            server.Refuse(
                 "akka-raft.journal-plugin-id",
                 $"'{settings.JournalPluginId}'",
                 $"{proof}. The data directory is an outdated copy. Restore the latest one. If there is none, move this one"

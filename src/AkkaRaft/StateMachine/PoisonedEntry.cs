@@ -10,11 +10,11 @@ internal sealed class PoisonedEntry(ServerCore server, StateReports reports, Sta
 
     public void OnFailed(ApplyFailedException cause)
     {
-        (_failure, reports.FailedAt, queue.IsLimited) = ((cause, server.Now, reports.Round + 1), cause.Index, false);
+        (_failure, reports.FailedAt) = ((cause, server.Now, reports.Round + 1), cause.Index);
         OnTick();
     }
 
-    public void OnReplaced() => (_failure, reports.FailedAt, reports.Failure, queue.IsLimited) = (null, LogIndex.Zero, null, true);
+    public void OnReplaced() => (_failure, reports.FailedAt, reports.Failure) = (null, LogIndex.Zero, null);
 
     public void OnTick()
     {
@@ -40,8 +40,7 @@ internal sealed class PoisonedEntry(ServerCore server, StateReports reports, Sta
         var isLagging = applied.Exists(voter => reports.Of(voter)!.LastApplied > server.CommitIndex) && reports.Failure is not null;
         if (applied.Count > voters.Length / 2 && !isLagging && !queue.IsRestoring)
         {
-            server.Failures.ReportFailure(
-                $"{cause.Message}; {string.Join(", ", applied)} applied it, so the fault is this server's", cause);
+            server.ReportFailure($"{cause.Message}; {string.Join(", ", applied)} applied it, so the fault is this server's", cause);
             throw cause;
         }
 

@@ -1,19 +1,82 @@
+using System.Runtime.Serialization;
+using Akka.Actor;
+
 namespace AkkaRaft.StateMachine;
 
-internal sealed class QueryRunner(ReplicatedState state, BackupService backups, ResultEncoder results, StateMachineFactory stateMachines)
+/// <summary>
+/// Answers queries. A blocking query waits, and is added to <c>due</c> if it must run again after the next entries. A rerun reads a later
+/// state, so its answer is as consistent as an immediate one.
+/// </summary>
+internal sealed class QueryRunner(
+    RaftSettings settings, StateMachineFactory stateMachines, ReplicatedState state, BackupService backups, ReplyBatcher replies,
+    List<WaitingQuery> due, ITimeProvider clock, IWithTimers actor)
 {
-    public object Decode(Payload query) => stateMachines.DecodeQuery(query);
+    /// <summary>Ordered by deadline.</summary>
+    private readonly List<WaitingQuery> _waiting = [];
+
+    private TimeSpan Now => clock.HighResMonotonicClock;
+
+    public void Serve(PendingQuery query)
+    {
+        try
+        {
+            // An empty query, such as ServerHealth's, only requests the applied index.
+            var decoded = query.Payload == Payload.None ? null : stateMachines.DecodeQuery(query.Payload);
+            var result = decoded is null ? new ResultAnswer(0, state.LastApplied, null) : Run(decoded);
+            Reply(query, result as Answer ?? Hold(query, decoded!, (BlockingQuery)result));
+        }
+        catch (SerializationException cause)
+        {
+            Reply(query, new NoResultAnswer(0, state.LastApplied, cause.Message));
+        }
+    }
+
+    public void RunDue() => Rerun([.. due]);
+
+    public void RunAll() => Rerun([.. _waiting]);
+
+    public void FailAll()
+    {
+        foreach (var waiting in _waiting)
+        {
+            waiting.Blocking?.End();
+            Reply(waiting.Query, TimedOut("the state machine has failed"));
+        }
+
+        _waiting.Clear();
+        due.Clear();
+    }
+
+    /// <summary>Runs woken queries first, because timing them out would lose the event that woke them.</summary>
+    public void OnWaitOver()
+    {
+        RunDue();
+        var now = Now;
+        foreach (var waiting in _waiting.TakeWhile(waiting => waiting.Until <= now))
+        {
+            Reply(waiting.Query, waiting.Blocking?.End() is { } result
+                ? state.Encode(state.LastApplied, result, waiting.Decoded)
+                : TimedOut($"the awaited change did not happen within {SettingsReader.ToText(settings.QueryWaitMax)}"));
+        }
+
+        _waiting.RemoveAll(waiting => waiting.Until <= now);
+        due.RemoveAll(waiting => waiting.Until <= now);
+        replies.Flush();
+        if (_waiting is [var next, ..])
+        {
+            actor.Timers.StartSingleTimer(nameof(WaitIsOver), new WaitIsOver(), next.Until - now);
+        }
+    }
 
     public void Stop() => backups.Stop();
 
-    /// <summary>Returns null and sets <paramref name="blocking"/> if the query has to wait.</summary>
-    public Answer? Run(object query, out BlockingQuery? blocking)
+    /// <summary>Returns an <see cref="Answer"/>, or a <see cref="BlockingQuery"/> if the query has to wait.</summary>
+    private object Run(object query)
     {
-        blocking = null;
         object? result;
         try
         {
-            result = query is BackupQuery backup ? backups.Answer(backup) : state.Query(query);
+            result = query is BackupQuery backup ? backups.Answer(backup) : state.Machine.Query(query);
         }
         catch (Exception cause)
         {
@@ -21,9 +84,77 @@ internal sealed class QueryRunner(ReplicatedState state, BackupService backups, 
             return new NoResultAnswer(0, state.LastApplied, $"the state machine threw {cause.GetType().Name}: {cause.Message}");
         }
 
-        blocking = result as BlockingQuery;
-        return blocking is null ? Encode(result, query) : null;
+        return result is BlockingQuery ? result : state.Encode(state.LastApplied, result, query);
     }
 
-    public Answer Encode(object? result, object query) => results.Encode(state.LastApplied, result, query);
+    private Answer Hold(PendingQuery query, object decoded, BlockingQuery blocking)
+    {
+        if (_waiting.Count >= settings.MaxWaitingQueries)
+        {
+            blocking.End();
+            return FailureAnswer.Refusal(replies.Term, RejectionReason.Overloaded);
+        }
+
+        _waiting.Add(new WaitingQuery(query, Now + settings.QueryWaitMax) { Decoded = decoded });
+        Wait(_waiting[^1], blocking);
+        if (!actor.Timers.IsTimerActive(nameof(WaitIsOver)))
+        {
+            actor.Timers.StartSingleTimer(nameof(WaitIsOver), new WaitIsOver(), settings.QueryWaitMax);
+        }
+
+        return new WaitingAnswer(0, settings.QueryWaitMax);
+    }
+
+    private void Rerun(WaitingQuery[] queries)
+    {
+        due.Clear();
+        foreach (var waiting in queries)
+        {
+            switch (Run(waiting.Decoded))
+            {
+                case BlockingQuery blocking:
+                    Wait(waiting, blocking);
+                    break;
+                case Answer answer:
+                    waiting.Blocking = null;
+                    Reply(waiting.Query, answer);
+                    break;
+            }
+        }
+
+        if (Array.Exists(queries, waiting => waiting.Blocking is null))
+        {
+            _waiting.RemoveAll(waiting => waiting.Blocking is null);
+        }
+
+        replies.Flush();
+    }
+
+    private void Wait(WaitingQuery waiting, BlockingQuery blocking)
+    {
+        waiting.Blocking = blocking;
+        if (blocking == BlockingQuery.Instance)
+        {
+            due.Add(waiting);
+            return;
+        }
+
+        blocking.Woken = query =>
+        {
+            waiting.Decoded = query;
+            due.Add(waiting);
+        };
+    }
+
+    private NoResultAnswer TimedOut(string why) => new(0, state.LastApplied, why) { TimedOut = true };
+
+    private void Reply(PendingQuery query, Answer answer) => replies.Add(query.Client, query.Id, answer, query.MaxAnswerBytes);
+}
+
+internal sealed record WaitingQuery(PendingQuery Query, TimeSpan Until)
+{
+    public required object Decoded { get; set; }
+
+    /// <summary>Null once the query is answered.</summary>
+    public BlockingQuery? Blocking { get; set; }
 }

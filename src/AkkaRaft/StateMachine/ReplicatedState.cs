@@ -1,17 +1,18 @@
+using System.Runtime.Serialization;
+
 namespace AkkaRaft.StateMachine;
 
 /// <summary>The user's state machine, the client sessions and the position in the log.</summary>
-internal sealed class ReplicatedState(StateMachineFactory stateMachines, string clusterId, ResultEncoder results)
+internal sealed class ReplicatedState(RaftSettings settings, StateMachineFactory stateMachines)
 {
     private (int Rules, LogIndex LastCommand, LogIndex LastCompared) _marks = (1, LogIndex.Zero, LogIndex.Zero);
     private SessionTable<Answer> _sessions = new();
     private object? _command;
+    private Term _lastTerm;
 
     public LogIndex LastApplied { get; private set; } = LogIndex.Zero;
 
-    public Term LastTerm { get; private set; }
-
-    public ClusterConfiguration Configuration { get; private set; } = ClusterConfiguration.Empty;
+    public ClusterConfiguration Configuration { get; set; } = ClusterConfiguration.Empty;
 
     public IStateMachine Machine { get; private set; } = stateMachines.Create();
 
@@ -24,16 +25,9 @@ internal sealed class ReplicatedState(StateMachineFactory stateMachines, string 
 
     public bool HasSnapshots => Machine is ISnapshotStateMachine;
 
-    public EntriesApplied Progress =>
-        new(LastApplied, _sessions.Count > 0 || Machine is ITimedStateMachine { NeedsTime: true }, _sessions.Count)
-    {
-        Rules = _marks.Rules,
-        LastCommand = _marks.LastCommand,
-        LastCompared = _marks.LastCompared,
-        HasDigest = Machine is IStateDigest or ISnapshotStateMachine,
-    };
-
-    public void Begin(ClusterConfiguration configuration) => Configuration = configuration;
+    public EntriesApplied Progress => new(
+        LastApplied, NeedsTime: _sessions.Count > 0 || Machine is ITimedStateMachine { NeedsTime: true }, _sessions.Count, _marks.Rules,
+        _marks.LastCommand, _marks.LastCompared, HasDigest: Machine is IStateDigest or ISnapshotStateMachine);
 
     public Answer? Apply(LogEntry entry, PendingProposal? proposal, Term term)
     {
@@ -43,25 +37,36 @@ internal sealed class ReplicatedState(StateMachineFactory stateMachines, string 
         }
 
         _command = null;
-        Answer? answer;
         try
         {
-            answer = ApplyPayload(entry, proposal, term);
+            var answer = ApplyPayload(entry, proposal, term);
+            (LastApplied, _lastTerm) = (entry.Index, entry.Term);
+            return answer;
         }
         catch (Exception cause) when (cause is not (InvariantViolationException or RulesUnsupportedException))
         {
             throw new ApplyFailedException(entry.Index, TextFor(entry.Payload), cause);
         }
-
-        LastApplied = entry.Index;
-        LastTerm = entry.Term;
-        return answer;
     }
 
-    public object? Query(object query) => Machine.Query(query);
+    public Answer Encode(LogIndex index, object? result, object? request)
+    {
+        try
+        {
+            var answer = new ResultAnswer(0, index, result is null ? null : stateMachines.Codec.EncodeResult(result, request));
+            return answer.SizeBytes <= settings.MaxAnswerBytes
+                ? answer
+                : new NoResultAnswer(
+                    0, index, $"the result has {answer.SizeBytes} bytes, but only {settings.MaxAnswerBytes} fit into a frame");
+        }
+        catch (SerializationException cause)
+        {
+            return new NoResultAnswer(0, index, cause.Message);
+        }
+    }
 
     public WriteSnapshot Capture() => new(
-        new SnapshotHeader(clusterId, LastApplied, LastTerm, Configuration) { Rules = _marks.Rules },
+        new SnapshotHeader(settings.ClusterId, LastApplied, _lastTerm, Configuration) { Rules = _marks.Rules },
         _sessions.Capture(),
         ((ISnapshotStateMachine)Machine).Capture());
 
@@ -73,7 +78,7 @@ internal sealed class ReplicatedState(StateMachineFactory stateMachines, string 
         (_marks, Replacement) = ((1, snapshot.LastIncludedIndex, LogIndex.Zero), null);
         UseRules(snapshot.Rules);
         LastApplied = ReplacedAt = snapshot.LastIncludedIndex;
-        LastTerm = snapshot.LastIncludedTerm;
+        _lastTerm = snapshot.LastIncludedTerm;
         Configuration = snapshot.Configuration;
     }
 
@@ -93,7 +98,7 @@ internal sealed class ReplicatedState(StateMachineFactory stateMachines, string 
         {
             case Command command:
                 var result = Run(entry.Index, command, proposal);
-                return proposal is null ? null : results.Encode(entry.Index, result, _command);
+                return proposal is null ? null : Encode(entry.Index, result, _command);
             case SessionCommand command:
                 return ApplyOnce(entry.Index, command, proposal, term);
             case OpenSession open:
@@ -104,7 +109,8 @@ internal sealed class ReplicatedState(StateMachineFactory stateMachines, string 
                 _sessions.Close(close.SessionId);
                 break;
             case TimeEntry time:
-                AdvanceTime(entry.Index, time);
+                _sessions.AdvanceTime(time.Elapsed);
+                (Machine as ITimedStateMachine)?.AdvanceTime(entry.Index, _sessions.ReplicatedTime);
                 break;
             case ConfigurationChange change:
                 ChangeConfiguration(entry.Index, change.Configuration);
@@ -125,7 +131,7 @@ internal sealed class ReplicatedState(StateMachineFactory stateMachines, string 
         switch (_sessions.Judge(command, out var answer))
         {
             case SessionVerdict.New:
-                answer = results.Encode(index, Run(index, command.Command, proposal), _command);
+                answer = Encode(index, Run(index, command.Command, proposal), _command);
                 _sessions.Keep(command, answer);
                 return answer;
             case SessionVerdict.Answered:
@@ -153,15 +159,6 @@ internal sealed class ReplicatedState(StateMachineFactory stateMachines, string 
         (Machine as IVersionedStateMachine)?.UseRules(version);
     }
 
-    private void AdvanceTime(LogIndex index, TimeEntry time)
-    {
-        _sessions.AdvanceTime(time.Elapsed);
-        if (Machine is ITimedStateMachine timed)
-        {
-            timed.AdvanceTime(index, _sessions.ReplicatedTime);
-        }
-    }
-
     private string TextFor(EntryPayload payload) => (_command, payload) switch
     {
         ({ } decoded, _) => decoded.GetType().Name,
@@ -179,3 +176,82 @@ internal sealed class ApplyFailedException(LogIndex index, string what, Exceptio
 
     public override string Message => $"the state machine failed at entry {index}: {Error}";
 }
+
+/// <summary>Creates state machines and decodes their commands and queries. Thread-safe.</summary>
+internal sealed class StateMachineFactory
+{
+    private readonly Func<IStateMachine> _create;
+    private readonly TypeSet _commands;
+    private readonly TypeSet _queries;
+    private volatile IStateMachine _latest;
+    private IStateMachine? _first;
+
+    /// <summary>Creates the first state machine immediately, so that mistakes in it surface at startup.</summary>
+    public StateMachineFactory(Func<IStateMachine> create, PayloadCodec codec)
+    {
+        (_create, Codec) = (create, codec);
+        _first = _latest = create();
+        (_commands, _queries) = (TypeSet.Of(_first.CommandType), TypeSet.Of(_first.QueryType));
+        LatestRules = (_first as IVersionedStateMachine)?.LatestRules ?? 1;
+        foreach (var (name, type) in _commands.ByName.Concat(_queries.ByName))
+        {
+            codec.Check(type);
+            if (_queries.ByName.GetValueOrDefault(name, type) is var query && query != type)
+            {
+                throw new SerializationException(
+                    $"The command {type.Name} and the query {query.Name} are both named '{name}'. Rename one.");
+            }
+        }
+    }
+
+    public PayloadCodec Codec { get; }
+
+    public int LatestRules { get; }
+
+    public IStateMachine Create() => _latest = Interlocked.Exchange(ref _first, null) ?? _create();
+
+    public Acceptance Accepts(object command) => _latest.Accepts(command);
+
+    public int RulesFor(object command) => (_latest as IVersionedStateMachine)?.RulesFor(command) ?? 1;
+
+    public void RequireRules(int version)
+    {
+        if (version > LatestRules)
+        {
+            throw new RulesUnsupportedException(version, LatestRules);
+        }
+    }
+
+    public object DecodeCommand(int serializerId, string manifest, ReadOnlyMemory<byte> data) =>
+        Decode(serializerId, manifest, data, isCommand: true);
+
+    public object DecodeQuery(Payload query) => Decode(query.SerializerId, query.Manifest, query.Data, isCommand: false);
+
+    private object Decode(int serializerId, string manifest, ReadOnlyMemory<byte> data, bool isCommand)
+    {
+        var (expected, other) = isCommand ? (_commands, _queries) : (_queries, _commands);
+        if (serializerId == PayloadCodec.TypedJsonId)
+        {
+            return expected.ByName.TryGetValue(manifest, out var type)
+                ? PayloadCodec.Read(data, type, RaftJson.Commands)
+                : throw Unknown($"'{manifest}'", other.ByName.ContainsKey(manifest));
+        }
+
+        var value = Codec.Decode(serializerId, manifest, data);
+        return expected.BaseType.IsInstanceOfType(value) || (!isCommand && value is BackupQuery)
+            ? value
+            : throw Unknown(value.GetType().ToString(), other.BaseType != typeof(object) && other.BaseType.IsInstanceOfType(value));
+
+        UnknownTypeException Unknown(string sent, bool isOther)
+        {
+            var (kind, kinds, otherKind) = isCommand ? ("command", "commands", "query") : ("query", "queries", "command");
+            return new UnknownTypeException($"{sent} is {(isOther ? $"a {otherKind}, " : "")}not a {kind} of this state machine; "
+                + (expected.BaseType == typeof(object)
+                    ? "to accept types with [JsonDerivedType], implement IStateMachine<TCommand, TQuery>"
+                    : $"its {kinds} are {expected}")
+                + (serializerId == PayloadCodec.TypedJsonId && !isOther ? ". If the type is new, upgrade the servers first" : ""));
+        }
+    }
+}
+
+internal sealed class UnknownTypeException(string message) : SerializationException(message);

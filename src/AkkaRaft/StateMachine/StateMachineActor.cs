@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using System.Runtime.Serialization;
 using Akka.Actor;
 
 namespace AkkaRaft.StateMachine;
@@ -15,8 +14,9 @@ internal sealed class StateMachineActor : ReceiveActor, IWithTimers, IWithUnboun
     private readonly ReplicatedState _state;
     private readonly ReplyBatcher _replies;
     private readonly QueryRunner _queries;
-    private readonly WaitingQueries _waiting;
+    private readonly List<WaitingQuery> _dueQueries = [];
     private readonly SnapshotRestorer _restorer;
+    private bool _isRerunQueued;
 
     /// <summary>Null unless the state machine has failed.</summary>
     private UnansweredRequests? _unanswered;
@@ -26,24 +26,25 @@ internal sealed class StateMachineActor : ReceiveActor, IWithTimers, IWithUnboun
         var self = Self;
         _diagnostics = diagnostics;
         _time = settings.SchedulerOf(Context.System);
-        var results = new ResultEncoder(settings, stateMachines.Codec);
-        _state = new ReplicatedState(stateMachines, settings.ClusterId, results);
+        _state = new ReplicatedState(settings, stateMachines);
         _replies = new ReplyBatcher(settings, Context.Parent);
-        var backups = new BackupService(settings, _state, () => self.Tell(BackupWritten.Instance, self));
-        _queries = new QueryRunner(_state, backups, results, stateMachines);
-        _waiting = new WaitingQueries(settings, _queries, _state, _replies, self, Context.System.Scheduler, () => Timers);
+        var backups = new BackupService(settings, _state, () => self.Tell(new RunDueQueries(), self));
+        _queries = new QueryRunner(settings, stateMachines, _state, backups, _replies, _dueQueries, Context.System.Scheduler, this);
         _restorer = new SnapshotRestorer(settings, stateMachines);
         Receive<ApplyEntries>(OnApply);
         Receive<ServeQueries>(OnServe);
-        Receive<WaitIsOver>(_ => _waiting.OnWaitOver());
-        Receive<RunWaitingQueries>(_ => _waiting.OnRunDue());
+        Receive<WaitIsOver>(_ => _queries.OnWaitOver());
+        Receive<RunDueQueries>(_ =>
+        {
+            _isRerunQueued = false;
+            _queries.RunDue();
+        });
         Receive<StateMachineFailure>(failure => _unanswered?.Explain(failure.ToString()));
         Receive<ReinstallState>(OnReinstall);
         Receive<AddDigest>(OnAddDigest);
         Receive<StateBegins>(OnBegins);
         Receive<CaptureState>(OnCapture);
         Receive<RestoreState>(OnRestore);
-        Receive<BackupWritten>(_ => _waiting.Run());
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
@@ -63,7 +64,7 @@ internal sealed class StateMachineActor : ReceiveActor, IWithTimers, IWithUnboun
 
     private void OnBegins(StateBegins begins)
     {
-        _state.Begin(begins.Configuration);
+        _state.Configuration = begins.Configuration;
         _replies.History = _state.History;
     }
 
@@ -72,7 +73,7 @@ internal sealed class StateMachineActor : ReceiveActor, IWithTimers, IWithUnboun
         _replies.Term = apply.Term;
         if (_unanswered is { } unanswered)
         {
-            unanswered.Add(apply.Entries);
+            unanswered.Add(apply.Entries, []);
             return;
         }
 
@@ -83,7 +84,11 @@ internal sealed class StateMachineActor : ReceiveActor, IWithTimers, IWithUnboun
         }
         catch (ApplyFailedException failed)
         {
-            OnFailed(failed, apply.Entries);
+            // The entry may be partly applied, so the state is no longer used for queries or snapshots.
+            _unanswered = new UnansweredRequests(_replies);
+            _unanswered.Add(apply.Entries.Where(entry => entry.Entry.Index >= failed.Index), []);
+            _queries.FailAll();
+            Context.Parent.Tell(new ApplyFailed(failed));
         }
 
         _replies.Flush();
@@ -122,16 +127,12 @@ internal sealed class StateMachineActor : ReceiveActor, IWithTimers, IWithUnboun
         }
 
         CrashPoint.Reached(CrashPoint.AfterApply);
-        _waiting.RunLater();
-    }
-
-    /// <summary>The entry may be partly applied, so the state is no longer used for queries or snapshots.</summary>
-    private void OnFailed(ApplyFailedException failed, IReadOnlyList<EntryToApply> entries)
-    {
-        _unanswered = new UnansweredRequests(_replies);
-        _unanswered.Add(entries.Where(entry => entry.Entry.Index >= failed.Index));
-        _waiting.Clear();
-        Context.Parent.Tell(new ApplyFailed(failed));
+        if (_dueQueries.Count > 0 && !_isRerunQueued)
+        {
+            // The queries run once after all queued entries, instead of after each batch.
+            _isRerunQueued = true;
+            Self.Tell(new RunDueQueries());
+        }
     }
 
     private void TellApplied() => Context.Parent.Tell(_unanswered is null ? _state.Progress : _state.Progress with { NeedsTime = false });
@@ -141,7 +142,7 @@ internal sealed class StateMachineActor : ReceiveActor, IWithTimers, IWithUnboun
         _replies.Term = serve.Term;
         if (_unanswered is { } unanswered)
         {
-            unanswered.Add(serve.Queries);
+            unanswered.Add([], serve.Queries);
             return;
         }
 
@@ -153,29 +154,10 @@ internal sealed class StateMachineActor : ReceiveActor, IWithTimers, IWithUnboun
 
         foreach (var query in serve.Queries)
         {
-            _replies.Add(query.Client, query.Id, AnswerTo(query), query.MaxAnswerBytes);
+            _queries.Serve(query);
         }
 
         _replies.Flush();
-    }
-
-    private Answer AnswerTo(PendingQuery query)
-    {
-        // An empty query, such as ServerHealth's, only requests the applied index.
-        if (query.Payload == Payload.None)
-        {
-            return new ResultAnswer(0, _state.LastApplied, null);
-        }
-
-        try
-        {
-            var decoded = _queries.Decode(query.Payload);
-            return _queries.Run(decoded, out var blocking) ?? _waiting.Add(query, decoded, blocking!);
-        }
-        catch (SerializationException cause)
-        {
-            return new NoResultAnswer(0, _state.LastApplied, cause.Message);
-        }
     }
 
     private void OnAddDigest(AddDigest request)
@@ -190,7 +172,7 @@ internal sealed class StateMachineActor : ReceiveActor, IWithTimers, IWithUnboun
     {
         if (!_state.HasSnapshots)
         {
-            Context.Parent.Tell(StateNotCaptured.Instance);
+            Context.Parent.Tell(new StateNotCaptured());
             return;
         }
 
@@ -268,12 +250,30 @@ internal sealed class StateMachineActor : ReceiveActor, IWithTimers, IWithUnboun
         _unanswered = null;
         Context.Parent.Tell(new StateReplaced(_state.LastApplied, isReinstalled));
         _replies.History = _state.History;
-        _waiting.RunAll();
+        _queries.RunAll();
         TellApplied();
     }
 
-    private sealed class BackupWritten
-    {
-        public static readonly BackupWritten Instance = new();
-    }
+    private sealed record RunDueQueries;
 }
+
+internal sealed record ApplyEntries(Term Term, TimeSpan CommittedAt, IReadOnlyList<EntryToApply> Entries);
+
+internal readonly record struct EntryToApply(LogEntry Entry, PendingProposal? Proposal);
+
+internal sealed record ServeQueries(Term Term, LogIndex ReadIndex, IReadOnlyList<PendingQuery> Queries);
+
+internal sealed record AddDigest(IActorRef Client, StatusAnswer Answer);
+
+internal sealed record StateBegins(ClusterConfiguration Configuration);
+
+internal sealed record CaptureState(LogIndex AtLeast, IActorRef Store);
+
+/// <summary>The state machine does not support snapshots.</summary>
+internal sealed record StateNotCaptured : ISnapshotOutcome;
+
+internal sealed record RestoreState(SnapshotMetadata Snapshot);
+
+internal sealed record ReinstallState(string Source, LogIndex DifferedAt);
+
+internal sealed record WaitIsOver;

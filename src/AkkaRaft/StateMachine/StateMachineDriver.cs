@@ -56,7 +56,7 @@ internal sealed class StateMachineDriver
 
         var wasCurrent = _reports.IsCurrent;
         _reports.Applied = applied;
-        _server.Diagnostics.StateMachine = (applied.Sessions, applied.Rules, _reports.FailedAt, _comparison.Divergence?.FirstDifferent);
+        _server.Diagnostics.StateMachine = _server.Diagnostics.StateMachine with { Sessions = applied.Sessions, Rules = applied.Rules };
         if (!wasCurrent)
         {
             _decisions.OnTick();
@@ -70,12 +70,14 @@ internal sealed class StateMachineDriver
         switch (message)
         {
             case ApplyFailed failed:
+                Queue.OnFailed();
                 _poisoned.OnFailed(failed.Cause);
 
                 // By then the followers have received the commit index, and have applied the entry if they can.
                 _server.StartTimer(nameof(StateMachineDriver), new Tick(), Interval / 4);
                 break;
             case StateReplaced replaced:
+                Queue.OnReplaced();
                 _poisoned.OnReplaced();
                 _comparison.OnReplaced(replaced);
                 break;
@@ -110,6 +112,195 @@ internal sealed class StateMachineDriver
 
 internal sealed record ApplyFailed(ApplyFailedException Cause) : IMonitorMessage;
 
-internal sealed record StateReplaced(Core.LogIndex Index, bool IsReinstalled) : IMonitorMessage;
+internal sealed record StateReplaced(LogIndex Index, bool IsReinstalled) : IMonitorMessage;
 
 internal sealed record ComparisonFailed(string What, Exception Cause) : IMonitorMessage;
+
+internal sealed record TimeEntryDue : IMonitorMessage;
+
+/// <summary>LastCommand is the index of the last command or restored snapshot; 0 while the state is still the initial one.</summary>
+internal sealed record EntriesApplied(
+    LogIndex UpTo, bool NeedsTime, int Sessions, int Rules, LogIndex LastCommand, LogIndex LastCompared, bool HasDigest);
+
+/// <summary>
+/// Keeps the mailbox of a slow state machine bounded. Messages that wait here only refer to entries that the log holds anyway. One message
+/// may exceed the limit.
+/// </summary>
+internal sealed class StateMachineQueue(IActorRef stateMachine, long maxEntries)
+{
+    private readonly Queue<object> _waiting = [];
+    private LogIndex _sent;
+    private LogIndex _applied;
+    private bool _hasFailed;
+
+    public bool IsRestoring { get; private set; }
+
+    public int Waiting => _waiting.Count;
+
+    public void Tell(object message)
+    {
+        IsRestoring |= message is RestoreState;
+        _waiting.Enqueue(message);
+        SendWaiting();
+    }
+
+    public void Applied(LogIndex upTo)
+    {
+        _applied = upTo;
+        SendWaiting();
+    }
+
+    /// <summary>Lifts the limit, because the actor must receive all entries in order to fail their requests.</summary>
+    public void OnFailed()
+    {
+        _hasFailed = true;
+        SendWaiting();
+    }
+
+    public void OnReplaced() => (_hasFailed, IsRestoring) = (false, false);
+
+    private void SendWaiting()
+    {
+        while (_waiting.TryPeek(out var next) && (_hasFailed || next is not ApplyEntries || _sent - _applied < maxEntries))
+        {
+            _waiting.Dequeue();
+            _sent = next switch
+            {
+                ApplyEntries apply => apply.Entries[^1].Entry.Index,
+                RestoreState restore => restore.Snapshot.LastIncludedIndex,
+                _ => _sent,
+            };
+            stateMachine.Tell(next);
+        }
+    }
+}
+
+/// <summary>A member's report on its state machine. Indexes are comparable only within one history.</summary>
+internal sealed record StateReport(
+    Forwarding Route, long History, LogIndex LastApplied, LogIndex FailedAt, int LatestRules, IReadOnlyList<StateDigest> Digests,
+    bool WantsReply)
+    : IRaftWireMessage, IMonitorMessage;
+
+internal sealed class StateReports(RaftSettings settings, ServerCore server, PeerTransport peers, StateMachineFactory stateMachines)
+{
+    private readonly Dictionary<ServerId, (StateReport Report, long Round)> _received = [];
+
+    public long Round { get; private set; }
+
+    public EntriesApplied Applied { get; set; } = new(default, NeedsTime: false, Sessions: 0, Rules: 1, default, default, HasDigest: false);
+
+    /// <summary>The entry that this server failed to apply, or 0.</summary>
+    public LogIndex FailedAt { get; set; }
+
+    /// <summary>The failure as clients see it. It is set once the other members have had time to report.</summary>
+    public StateMachineFailure? Failure { get; set; }
+
+    public List<StateDigest> Digests { get; } = [];
+
+    /// <summary>The end of the log when the role or the leader last changed.</summary>
+    public LogIndex InheritedUpTo { get; set; }
+
+    public bool IsCurrent => Applied.UpTo >= InheritedUpTo;
+
+    public int LatestRules => stateMachines.LatestRules;
+
+    public ServerId Self => settings.ServerId;
+
+    public IEnumerable<ServerId> OtherMembers => server.Configuration.Members.Where(member => member != Self);
+
+    public StateReport? Of(ServerId member, long since = 0) => member == Self ? ReportTo(Self, wantsReply: false)
+        : _received.TryGetValue(member, out var latest) && latest.Round >= since ? latest.Report
+        : null;
+
+    public void Exchange()
+    {
+        Round++;
+        foreach (var member in OtherMembers)
+        {
+            Send(member, wantsReply: true);
+        }
+
+        foreach (var removed in _received.Keys.Except(OtherMembers).ToList())
+        {
+            _received.Remove(removed);
+        }
+    }
+
+    public bool Accept(StateReport report)
+    {
+        if (report.History != server.History || !server.Configuration.IsMember(report.Route.From) || !peers.Filter.Accepts(report.Route))
+        {
+            return false;
+        }
+
+        _received[report.Route.From] = (report, Round);
+        if (report.WantsReply)
+        {
+            Send(report.Route.From, wantsReply: false);
+        }
+
+        return true;
+    }
+
+    private void Send(ServerId member, bool wantsReply) => peers.Directory.Tell(member, ReportTo(member, wantsReply), server.Self);
+
+    private StateReport ReportTo(ServerId member, bool wantsReply) => new(
+        new Forwarding(settings.ClusterId, Self, member), server.History, Applied.UpTo, FailedAt, stateMachines.LatestRules, [.. Digests],
+        wantsReply);
+}
+
+/// <summary>
+/// Proposes time entries, one at a time, while sessions or the state machine need them. Only time that passes during this server's
+/// leadership counts.
+/// </summary>
+internal sealed class ReplicatedTime(RaftSettings settings, ServerCore server, PendingRequests pending)
+{
+    private bool _isNeeded;
+    private bool _timerIsSet;
+    private TimeSpan? _proposedUpTo;
+    private bool _isPending;
+
+    public void OnRoleChanged() => _proposedUpTo = null;
+
+    public void Update(bool isNeeded)
+    {
+        _isNeeded = isNeeded;
+        if (!_isNeeded || server.Role != RaftRole.Leader)
+        {
+            _proposedUpTo = null;
+            return;
+        }
+
+        _proposedUpTo ??= server.Now;
+        if (!_timerIsSet)
+        {
+            _timerIsSet = true;
+            server.StartTimer(nameof(TimeEntryDue), new TimeEntryDue(), settings.TimeEntryInterval);
+        }
+    }
+
+    public void OnDue()
+    {
+        _timerIsSet = false;
+        Update(_isNeeded);
+        if (_proposedUpTo is not { } from || _isPending)
+        {
+            return;
+        }
+
+        var id = pending.Add(new OwnRequest(failure => OnEnded(from, failure)));
+        var now = server.Now;
+        (_isPending, _proposedUpTo) = (true, now);
+        server.Step(new Propose(now, [new Proposal(id, new TimeEntry(now - from), Forwarded: true)]));
+    }
+
+    /// <summary>If the entry was never appended, the next one includes its time.</summary>
+    private void OnEnded(TimeSpan from, RequestFailure? failure)
+    {
+        _isPending = false;
+        if (failure is Rejected && _proposedUpTo is not null)
+        {
+            _proposedUpTo = from;
+        }
+    }
+}

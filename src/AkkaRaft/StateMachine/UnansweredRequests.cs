@@ -10,31 +10,19 @@ internal sealed class UnansweredRequests(ReplyBatcher replies)
     private readonly List<PendingQuery> _queries = [];
     private string? _error;
 
-    public void Add(IEnumerable<EntryToApply> entries)
+    public void Add(IEnumerable<EntryToApply> entries, IEnumerable<PendingQuery> queries)
     {
         _entries.AddRange(entries.Where(entry => entry.Proposal is not null));
-        Answer();
-    }
-
-    public void Add(IEnumerable<PendingQuery> queries)
-    {
         _queries.AddRange(queries);
-        Answer();
+        if (_error is not null)
+        {
+            Explain(_error);
+        }
     }
 
     public void Explain(string error)
     {
         _error = error;
-        Answer();
-    }
-
-    private void Answer()
-    {
-        if (_error is not { } error)
-        {
-            return;
-        }
-
         foreach (var (entry, proposal) in _entries)
         {
             // A command is applied later unless it is skipped. Membership changes take effect without the state machine.
