@@ -12,13 +12,13 @@ internal sealed class RaftSupervisor : ReceiveActor, IWithTimers
     private readonly RaftSettings _settings;
     private readonly Func<string?, Props> _propsOfServer;
     private readonly RaftServerLogger _log;
-    private readonly StartOutcome _start = new();
+    private readonly List<IActorRef> _awaitingStart = [];
     private readonly LeadershipFeed _leadership;
     private readonly PublicRequests _requests;
     private IActorRef? _server;
     private ServerFailed? _failure;
-    private (TimeSpan At, TimeSpan Backoff) _lastStart;
-    private bool _isStopping;
+    private (TimeSpan At, TimeSpan Backoff, bool IsComplete) _lastStart;
+    private object? _startOutcome;
     private string _whyDown = ServerHealth.Starting;
 
     public RaftSupervisor(RaftSettings settings, StateMachineFactory stateMachines, ClusterDiscovery? discovery)
@@ -38,11 +38,13 @@ internal sealed class RaftSupervisor : ReceiveActor, IWithTimers
         Receive<ClientMessage>(OnClientMessage);
         Receive<GetStatus>(OnGetStatus);
         Receive<MemberProbe>(OnProbe);
-        Receive<AwaitStarted>(_ => _start.Tell(Sender));
+        Receive<AwaitStarted>(_ => _startOutcome is null, _ => _awaitingStart.Add(Sender));
+        Receive<AwaitStarted>(_ => Sender.Tell(_startOutcome!));
         Receive<GetLeadershipFeed>(_ => Sender.Tell(_leadership));
-        Receive<ServerStarted>(_start.Note);
-        Receive<ServerRefused>(OnRefusal);
-        Receive<ReviewMembers>(OnReview);
+        Receive<ServerStarted>(OnStartOutcome);
+        Receive<ServerRefused>(OnStartOutcome);
+        Receive<ReviewMembers>(_ => _lastStart.IsComplete, review => _server?.Forward(review));
+        Receive<ReviewMembers>(_ => { });
         Receive<ServerFailed>(failed => _failure = failed);
         Receive<Terminated>(_ => OnServerStopped());
         Receive<StartServer>(_ => StartAgain());
@@ -56,6 +58,8 @@ internal sealed class RaftSupervisor : ReceiveActor, IWithTimers
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
+
+    private bool IsStopping => Timers.IsTimerActive(nameof(ReadyToStop));
 
     private TimeSpan Now => Context.System.Scheduler.HighResMonotonicClock;
 
@@ -107,14 +111,13 @@ internal sealed class RaftSupervisor : ReceiveActor, IWithTimers
 
     private void OnStopGracefully()
     {
-        _isStopping = true;
         if (_server is { } server)
         {
             server.Tell(new PrepareToStop());
 
             // A replaying server cannot respond, but has written nothing. A started server has its own, shorter timeouts.
             var protocol = _settings.Protocol;
-            var patience = (2 * protocol.ElectionTimeoutMax) + (_start.IsStarted ? 2 * protocol.MaxWriteStall : TimeSpan.Zero);
+            var patience = (2 * protocol.ElectionTimeoutMax) + (_lastStart.IsComplete ? 2 * protocol.MaxWriteStall : TimeSpan.Zero);
             Timers.StartSingleTimer(nameof(ReadyToStop), new ReadyToStop(), patience);
         }
         else
@@ -125,40 +128,32 @@ internal sealed class RaftSupervisor : ReceiveActor, IWithTimers
 
     private void Start()
     {
-        var before = _failure?.Why;
+        _lastStart = (Now, _lastStart.Backoff, IsComplete: false);
+        _server = Context.Watch(Context.ActorOf(_propsOfServer(_failure?.Why), "server"));
         _failure = null;
-        _start.IsStarted = false;
-        _lastStart.At = Now;
-        _server = Context.Watch(Context.ActorOf(_propsOfServer(before), "server"));
     }
 
-    private void OnRefusal(ServerRefused refusal)
+    private void OnStartOutcome(object outcome)
     {
-        _start.Note(refusal);
-        if (_server is { } server)
+        (_startOutcome, _lastStart.IsComplete) = (outcome, outcome is ServerStarted);
+        _awaitingStart.ForEach(waiting => waiting.Tell(outcome));
+        _awaitingStart.Clear();
+        if (outcome is ServerRefused && _server is { } server)
         {
             Context.Stop(server);
-        }
-    }
-
-    private void OnReview(ReviewMembers review)
-    {
-        if (_start.IsStarted)
-        {
-            _server?.Forward(review);
         }
     }
 
     private void OnServerStopped()
     {
         _server = null;
-        if (_isStopping)
+        if (IsStopping)
         {
             Context.Stop(Self);
             return;
         }
 
-        if (_start.Refusal is { } refused)
+        if (_startOutcome is ServerRefused refused)
         {
             _whyDown =
                 refused.Cause is DataDamagedException damaged ? $"{damaged.Message} {DataDamagedException.Advice}" : refused.Cause.Message;
@@ -251,33 +246,3 @@ internal sealed record ServerRefused(Exception Cause);
 
 /// <summary>The server failed and can be restarted.</summary>
 internal sealed record ServerFailed(string Why, bool OfJournal);
-
-internal sealed class StartOutcome
-{
-    private readonly List<IActorRef> _waiting = [];
-    private object? _outcome;
-
-    public bool IsStarted { get; set; }
-
-    public ServerRefused? Refusal => _outcome as ServerRefused;
-
-    public void Note(object outcome)
-    {
-        _outcome = outcome;
-        IsStarted = outcome is ServerStarted;
-        _waiting.ForEach(waiting => waiting.Tell(outcome));
-        _waiting.Clear();
-    }
-
-    public void Tell(IActorRef waiting)
-    {
-        if (_outcome is { } outcome)
-        {
-            waiting.Tell(outcome);
-        }
-        else
-        {
-            _waiting.Add(waiting);
-        }
-    }
-}

@@ -82,16 +82,6 @@ internal sealed class ReplicatedState(RaftSettings settings, StateMachineFactory
         Configuration = snapshot.Configuration;
     }
 
-    private void ChangeConfiguration(LogIndex index, ClusterConfiguration configuration)
-    {
-        var former = Configuration.History;
-        Configuration = configuration;
-        if (former != 0 && configuration.History > 0 && configuration.History != former)
-        {
-            (Machine as IHistoryStateMachine)?.BeginHistory(index);
-        }
-    }
-
     private Answer? ApplyPayload(LogEntry entry, PendingProposal? proposal, Term term)
     {
         switch (entry.Payload)
@@ -113,7 +103,12 @@ internal sealed class ReplicatedState(RaftSettings settings, StateMachineFactory
                 (Machine as ITimedStateMachine)?.AdvanceTime(entry.Index, _sessions.ReplicatedTime);
                 break;
             case ConfigurationChange change:
-                ChangeConfiguration(entry.Index, change.Configuration);
+                (var former, Configuration) = (Configuration.History, change.Configuration);
+                if (former != 0 && History > 0 && History != former)
+                {
+                    (Machine as IHistoryStateMachine)?.BeginHistory(entry.Index);
+                }
+
                 break;
             case CompareStates:
                 _marks.LastCompared = entry.Index;

@@ -148,8 +148,7 @@ internal sealed class StateMachineActor : ReceiveActor, IWithTimers, IWithUnboun
 
         if (_state.LastApplied < serve.ReadIndex)
         {
-            throw new InvariantViolationException(
-                $"Queries that must see {serve.ReadIndex} arrived when only {_state.LastApplied} was applied.");
+            throw new InvariantViolationException($"Queries that must see {serve.ReadIndex} arrived at entry {_state.LastApplied}.");
         }
 
         foreach (var query in serve.Queries)

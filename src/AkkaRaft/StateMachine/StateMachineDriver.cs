@@ -288,19 +288,14 @@ internal sealed class ReplicatedTime(RaftSettings settings, ServerCore server, P
             return;
         }
 
-        var id = pending.Add(new OwnRequest(failure => OnEnded(from, failure)));
+        var id = pending.Add(new OwnRequest(failure =>
+        {
+            // If the entry was never appended, the next one includes its time.
+            _proposedUpTo = failure is Rejected && _proposedUpTo is not null ? from : _proposedUpTo;
+            _isPending = false;
+        }));
         var now = server.Now;
         (_isPending, _proposedUpTo) = (true, now);
         server.Step(new Propose(now, [new Proposal(id, new TimeEntry(now - from), Forwarded: true)]));
-    }
-
-    /// <summary>If the entry was never appended, the next one includes its time.</summary>
-    private void OnEnded(TimeSpan from, RequestFailure? failure)
-    {
-        _isPending = false;
-        if (failure is Rejected && _proposedUpTo is not null)
-        {
-            _proposedUpTo = from;
-        }
     }
 }

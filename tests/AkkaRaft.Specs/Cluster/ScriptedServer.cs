@@ -67,7 +67,7 @@ internal sealed class ScriptedServer : ReceiveActor
 
     private void Say(Answer? answer, long id)
     {
-        _network.CountClientMessage();
+        _network.CountMessage();
         if (answer is not null)
         {
             Sender.Tell(new Answers(Id, _cluster.Term, [answer with { Id = id }]) { ClusterId = _cluster.Id, History = _cluster.History });
