@@ -15,12 +15,9 @@ public sealed record Persist(long Sequence, IReadOnlyList<RaftEvent> Events) : R
 public sealed record Send(RaftMessage Message) : RaftEffect;
 
 /// <summary>Apply the next committed entries to the state machine in order, then report <see cref="Applied"/>.</summary>
-public sealed record Apply(IReadOnlyList<CommittedEntry> Entries) : RaftEffect;
-
-/// <summary>A committed entry and its pending request.</summary>
-/// <param name="Entry">The entry, or a no-op if it is skipped (<see cref="SkipEntry"/>).</param>
-/// <param name="Request">The request that waits for its result on this server, or null.</param>
-public readonly record struct CommittedEntry(LogEntry Entry, RequestId? Request);
+/// <param name="Entries">At least one. A skipped entry (<see cref="SkipEntry"/>) is replaced by a no-op.</param>
+/// <param name="Requests">For each entry, the request that waits for its result on this server, or null.</param>
+public sealed record Apply(IReadOnlyList<LogEntry> Entries, IReadOnlyList<RequestId?> Requests) : RaftEffect;
 
 /// <summary>Answer a read from state that includes the read index. Follows every <see cref="Apply"/> that the read must see.</summary>
 public sealed record Serve(RequestId Request, LogIndex ReadIndex) : RaftEffect;

@@ -86,6 +86,39 @@ public sealed class RaftServer
     /// <summary>The history id, or 0 if the server has no data. Every message carries it.</summary>
     public long History => _state.History.Id;
 
+    /// <summary>Index of the last entry discarded from memory, or 0 if none was discarded.</summary>
+    public LogIndex LastIncludedIndex => _state.Log.LastIncludedIndex;
+
+    /// <summary>The last snapshot, or null.</summary>
+    public SnapshotMetadata? Snapshot => _snapshots.Last;
+
+    /// <summary>Whether <see cref="Snapshot"/> is damaged and has not been replaced yet.</summary>
+    public bool IsSnapshotUnreadable => _snapshots.LastIsUnreadable;
+
+    /// <summary>The server's membership status.</summary>
+    public MembershipStatus Membership => _state.Membership;
+
+    /// <summary>The status of cluster formation. Null if the server has a history or is waiting to be added.</summary>
+    public FormationStatus? Formation => _formation.Status();
+
+    /// <summary>Members whose data directory is not the admitted one. They have lost their data and do not count toward a quorum.</summary>
+    public IReadOnlyList<ServerId> MembersWithoutData => [.. _state.History.UnadmittedMembers.Select(member => member.Key).Order()];
+
+    /// <summary>Servers with this cluster's id that belong to other histories.</summary>
+    public IReadOnlyList<HistoryFound> OtherHistories => [.. _state.History.Others];
+
+    /// <summary>Whether the latest configuration is joint or uncommitted.</summary>
+    public bool IsChangingMembers => _state.IsChangingMembers;
+
+    /// <summary>How many committed entries the state machine has not applied.</summary>
+    public long UnappliedEntries => Math.Max(0, CommitIndex - _state.Commits.AppliedOrRestored);
+
+    /// <summary>The total size of committed entries that the state machine has not applied.</summary>
+    public long UnappliedBytes => _state.Commits.UnappliedBytes(CommitIndex);
+
+    /// <summary>On a leader, the other members sorted by name; otherwise empty.</summary>
+    public IReadOnlyList<MemberStatus> Progress => Followers?.Statuses() ?? [];
+
     internal ProtocolRules Rules
     {
         get => _state.Rules;
@@ -99,23 +132,6 @@ public sealed class RaftServer
 
     /// <summary>Why a new cluster cannot be formed without some members (<see cref="FormCluster"/>), or null if it can.</summary>
     public string? WhyNotFormWithout(IReadOnlyList<ServerId> absent) => _formation.WhyNotWithout(absent);
-
-    /// <summary>Returns the server's current status.</summary>
-    public ProtocolStatus Status() =>
-        new(Id, Role, CurrentTerm, Leader, LastLogIndex, CommitIndex, LastApplied, Configuration, Followers?.Statuses() ?? [])
-        {
-            LastIncludedIndex = _state.Log.LastIncludedIndex,
-            Snapshot = _snapshots.Last,
-            IsSnapshotUnreadable = _snapshots.LastIsUnreadable,
-            IsChangingMembers = _state.IsChangingMembers,
-            History = History,
-            Membership = _state.Membership,
-            Formation = _formation.Status(),
-            MembersWithoutData = [.. _state.History.UnadmittedMembers.Select(member => member.Key).Order()],
-            OtherHistories = [.. _state.History.Others],
-            UnappliedEntries = Math.Max(0, CommitIndex - _state.Commits.AppliedOrRestored),
-            UnappliedBytes = _state.Commits.UnappliedBytes(CommitIndex),
-        };
 
     /// <summary>Processes one input and returns the effects to run, in order.</summary>
     /// <exception cref="InvariantViolationException">The server's state violates the protocol. The server must be stopped.</exception>

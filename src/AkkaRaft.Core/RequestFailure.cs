@@ -10,10 +10,10 @@ public abstract record RequestFailure(Term Term, ServerId? Leader)
 }
 
 /// <summary>The request was not appended to any log and never will be. It is safe to retry.</summary>
-public sealed record Rejected(Term Term, ServerId? Leader, RejectionReason Reason) : RequestFailure(Term, Leader);
+public sealed record Rejection(Term Term, ServerId? Leader, RejectionReason Reason) : RequestFailure(Term, Leader);
 
 /// <summary>The command was appended to a log and may or may not be committed.</summary>
-public sealed record Indeterminate(Term Term, ServerId? Leader, IndeterminateReason Reason) : RequestFailure(Term, Leader);
+public sealed record UnknownOutcome(Term Term, ServerId? Leader, IndeterminateReason Reason) : RequestFailure(Term, Leader);
 
 /// <summary>Why a request was rejected.</summary>
 public enum RejectionReason

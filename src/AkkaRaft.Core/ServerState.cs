@@ -154,12 +154,12 @@ internal sealed class ServerState
     {
         if (request is { } waiting)
         {
-            Emit(new Reply(waiting, new Rejected(CurrentTerm, Term.Leader, reason) { Detail = detail }));
+            Emit(new Reply(waiting, new Rejection(CurrentTerm, Term.Leader, reason) { Detail = detail }));
         }
     }
 
     public void ReportIndeterminate(RequestId request) =>
-        Emit(new Reply(request, new Indeterminate(Term.CurrentTerm, Term.Leader, IndeterminateReason.LeadershipLost)));
+        Emit(new Reply(request, new UnknownOutcome(Term.CurrentTerm, Term.Leader, IndeterminateReason.LeadershipLost)));
 
     public void ForwardOrReject(RequestId request, bool forwarded)
     {

@@ -102,7 +102,7 @@ internal static class SqliteFile
         try
         {
             return Scalar(connection, "SELECT message FROM journal WHERE manifest = 'jo' LIMIT 1") is byte[] record
-                ? $" of cluster '{Wire.JournalSchema.ClusterOf(record)}'"
+                ? $" of cluster '{Wire.JournalRecord.ClusterOf(record)}'"
                 : "";
         }
         catch (Exception failure) when (failure is DataDamagedException or SqliteException)

@@ -25,30 +25,27 @@ internal sealed class SpecClient
 
     public long Activity => Interlocked.Read(ref _answers);
 
-    public TestRequest Propose(ICanTell server, object command) =>
-        Send(server, id => new ProposeRequests(null, [new ClientRequest(id, _codec.Encode(command))]));
+    public TestRequest Propose(ICanTell server, object command) => Send(server, new ProposeRequest(_codec.Encode(command)));
 
-    public TestRequest Query(ICanTell server, object query) =>
-        Send(server, id => new QueryRequests(null, [new ClientRequest(id, _codec.Encode(query))]));
+    public TestRequest Query(ICanTell server, object query) => Send(server, new QueryRequest(_codec.Encode(query)));
 
-    public TestRequest ChangeMembers(ICanTell server, IReadOnlyList<MemberChange> changes) =>
-        Send(server, id => new ChangeMembersRequest(null, id, changes));
+    public TestRequest ChangeMembers(ICanTell server, IReadOnlyList<MemberChange> changes) => Send(server, new ChangeMembersRequest(changes));
 
     public Task<RaftStatus> Status(ICanTell server, bool withDigest)
     {
         var id = Interlocked.Increment(ref _lastId);
         var completion = new TaskCompletionSource<RaftStatus>(TaskCreationOptions.RunContinuationsAsynchronously);
         _statusRequests[id] = completion;
-        server.Tell(new GetStatus(id, withDigest), _actor);
+        server.Tell(new GetStatus(withDigest) { Id = id }, _actor);
         return completion.Task;
     }
 
-    private TestRequest Send(ICanTell server, Func<long, object> messageOf)
+    private TestRequest Send(ICanTell server, ClientRequest sent)
     {
         var id = Interlocked.Increment(ref _lastId);
         var request = new TestRequest();
         _requests[id] = request;
-        server.Tell(messageOf(id), _actor);
+        server.Tell(new ClientMessage(sent with { Id = id }), _actor);
         return request;
     }
 

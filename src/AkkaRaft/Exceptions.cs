@@ -8,6 +8,8 @@ namespace AkkaRaft;
 /// <param name="Elapsed">The time spent on the request.</param>
 public sealed record RequestFacts(ServerId? Server, Term Term, ServerId? Leader, IReadOnlyList<string> NoAnswerFrom, TimeSpan Elapsed)
 {
+    internal static readonly RequestFacts None = new(null, Term.Zero, null, [], TimeSpan.Zero);
+
     /// <summary>One message for each contact point that belongs to another cluster.</summary>
     public IReadOnlyList<string> OfOtherClusters { get; init; } = [];
 

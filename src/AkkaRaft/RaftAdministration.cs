@@ -10,11 +10,8 @@ public static class RaftAdministration
     /// <exception cref="AdministrationRejectedException">Leadership was not transferred; the message says why.</exception>
     /// <exception cref="AdministrationIndeterminateException">The outcome is unknown.</exception>
     public static Task TransferLeadershipAsync(
-        this RaftClient client, ServerId? target = null, CancellationToken cancellationToken = default)
-    {
-        var request = new Request(RequestKind.Transfer, Payload.None) { Message = id => new TransferRequest(null, id, target) };
-        return client.AskAsync(request, cancellationToken);
-    }
+        this RaftClient client, ServerId? target = null, CancellationToken cancellationToken = default) =>
+        client.CallAsync(new TransferRequest(target), cancellationToken);
 
     /// <summary>
     /// Changes the membership atomically and waits for the commit (dissertation, chapter 4). The leader first checks that each new member
@@ -35,9 +32,7 @@ public static class RaftAdministration
             throw new ArgumentException("At least one change is needed.", nameof(changes));
         }
 
-        var request = new Request(RequestKind.Change, Payload.None) { Message = id => new ChangeMembersRequest(null, id, list) };
-        var outcome = await client.AskAsync(request, cancellationToken).ConfigureAwait(false);
-        return outcome.Index;
+        return (await client.CallAsync(new ChangeMembersRequest(list), cancellationToken).ConfigureAwait(false)).Index;
     }
 
     /// <summary>
@@ -78,7 +73,7 @@ public static class RaftAdministration
     public static Task SkipEntryAsync(this RaftClient client, LogIndex index, CancellationToken cancellationToken = default)
     {
         ArgumentOutOfRangeException.ThrowIfNegativeOrZero(index.Value, nameof(index));
-        return DecideAsync(client, new SkipEntry(index), cancellationToken);
+        return client.CallAsync(new ProposeRequest(new SkipEntry(index)), cancellationToken);
     }
 
     /// <summary>Activates a version of the state machine's rules. Throws like <see cref="ChangeMembersAsync"/>.</summary>
@@ -88,9 +83,6 @@ public static class RaftAdministration
     public static Task ActivateRulesAsync(this RaftClient client, int version, CancellationToken cancellationToken = default)
     {
         ArgumentOutOfRangeException.ThrowIfNegativeOrZero(version);
-        return DecideAsync(client, new ActivateRules(version), cancellationToken);
+        return client.CallAsync(new ProposeRequest(new ActivateRules(version)), cancellationToken);
     }
-
-    private static Task DecideAsync(RaftClient client, EntryPayload decision, CancellationToken cancellationToken) => client.AskAsync(
-        new Request(RequestKind.Change, Payload.None) { Message = id => new DecideRequest(null, id, decision) }, cancellationToken);
 }

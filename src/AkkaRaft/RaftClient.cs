@@ -18,17 +18,17 @@ public sealed class RaftClient : IDisposable
     private readonly RaftClientSettings _settings;
     private readonly PayloadCodec _codec;
     private readonly IActorRef _actor;
-    private readonly ObservedHistory _history = new();
-    private readonly RequestIntake _intake = new();
+    private readonly KnownLeader _leader = new();
+    private readonly CallQueue _calls = new();
 
     private RaftClient(ActorSystem system, RaftClientSettings settings, IReadOnlyList<string> contactPoints, IServerNodes? nodes)
     {
         System = system;
         _settings = settings;
         _codec = new PayloadCodec(system, settings.AllowJsonPayloads);
-        var (history, intake) = (_history, _intake);
+        var (leader, calls) = (_leader, _calls);
         _actor = system.ActorOf(
-            Props.Create(() => new ClientActor(settings, contactPoints, nodes, history, intake)).WithDispatcher(settings.Dispatcher),
+            Props.Create(() => new ClientActor(settings, contactPoints, nodes, leader, calls)).WithDispatcher(settings.Dispatcher),
             $"raft-client-{Interlocked.Increment(ref _clients)}");
     }
 
@@ -36,19 +36,14 @@ public sealed class RaftClient : IDisposable
     /// The latest known id of the cluster's history, or 0. It changes when the cluster is restored, recovered or formed again, which
     /// invalidates all earlier indexes.
     /// </summary>
-    public long History => _history.Name;
+    public long History => _leader.History;
 
     internal ActorSystem System { get; }
 
     internal IActorRef Actor => _actor;
 
     /// <summary>Creates a client with the settings under <c>akka-raft.client</c>.</summary>
-    /// <param name="system">The client's own system; it needs remoting unless the servers are in it.</param>
-    /// <param name="contactPoints">
-    /// Server addresses, as <c>akka.tcp://system@host:port</c> with an optional path. If empty, the client uses <c>akka-raft.members</c>,
-    /// or Akka.Cluster with <c>akka-raft.discovery = cluster</c>.
-    /// </param>
-    /// <exception cref="ArgumentException">The contact points are missing or invalid, or two are aliases of one node.</exception>
+    /// <inheritdoc cref="Create(ActorSystem, RaftClientSettings, IEnumerable{string})" />
     /// <exception cref="RaftConfigurationException">A setting is invalid.</exception>
     public static RaftClient Create(ActorSystem system, params IEnumerable<string> contactPoints) =>
         Create(system, RaftClientSettings.From(system.Settings.Config), contactPoints);
@@ -131,27 +126,31 @@ public sealed class RaftClient : IDisposable
         var payload = _codec.Encode(command);
         if (WhyTooLarge(payload) is { } why)
         {
-            throw new ProposalRejectedException(RejectionReason.TooLarge, why, NothingAsked);
+            throw new ProposalRejectedException(RejectionReason.TooLarge, why, RequestFacts.None);
         }
 
         using var span = RaftTracing.StartProposal();
-        var outcome = await AskTracedAsync(payload, span, cancellationToken).ConfigureAwait(false);
+        var request = new ProposeRequest(payload) { TraceParent = RaftTracing.TraceParentOf(span) };
+        Outcome? outcome = null;
         try
         {
+            outcome = await CallAsync(request, cancellationToken).ConfigureAwait(false);
+            span?.SetTag("raft.log.index", outcome.Index.Value);
             return new Committed<T>(outcome.Index, Decode<T>(outcome.Result));
         }
-        catch (SerializationException cause)
+        catch (SerializationException cause) when (outcome is not null)
         {
             throw new ResultUnavailableException(outcome.Index, cause.Message, outcome.Facts, cause);
+        }
+        catch (Exception cause) when (span is not null)
+        {
+            span.SetStatus(ActivityStatusCode.Error, cause.Message);
+            throw;
         }
     }
 
     /// <summary>Runs a linearizable query: the result reflects every command committed before the request.</summary>
-    /// <typeparam name="T">The result type; nullable if the state machine can return null.</typeparam>
-    /// <param name="query">The query; its type is listed with <c>[JsonDerivedType]</c>, or has an Akka serializer.</param>
-    /// <param name="cancellationToken">Cancels the wait.</param>
-    /// <exception cref="QueryFailedException">There was no answer in time, or the state machine threw an exception.</exception>
-    /// <exception cref="SerializationException">The query or its result cannot be serialized. Nothing was sent.</exception>
+    /// <inheritdoc cref="QueryAsync{T}(object, Consistency, string?, CancellationToken)" />
     public Task<T> QueryAsync<T>(object query, CancellationToken cancellationToken = default) =>
         QueryAsync<T>(query, Consistency.Linearizable, cancellationToken: cancellationToken);
 
@@ -170,24 +169,17 @@ public sealed class RaftClient : IDisposable
         var payload = _codec.Encode(query);
         if (WhyTooLarge(payload) is { } why)
         {
-            throw new QueryFailedException(why, NothingAsked, RejectionReason.TooLarge) { IsFinal = true };
+            throw new QueryFailedException(why, RequestFacts.None, RejectionReason.TooLarge) { IsFinal = true };
         }
 
-        var request = new Request(RequestKind.Query, payload)
-        {
-            Target = new QueryTarget(consistency, contactPoint is null ? null : PathOf(contactPoint)),
-        };
-        var outcome = await AskAsync(request, cancellationToken).ConfigureAwait(false);
+        var outcome = await CallAsync(new QueryRequest(payload, consistency), cancellationToken, contactPoint).ConfigureAwait(false);
         try
         {
             return Decode<T>(outcome.Result);
         }
         catch (SerializationException cause)
         {
-            throw new QueryFailedException($"its result cannot be read: {cause.Message}", outcome.Facts, cause: cause)
-            {
-                IsFinal = true,
-            };
+            throw new QueryFailedException($"its result cannot be read: {cause.Message}", outcome.Facts, cause: cause) { IsFinal = true };
         }
     }
 
@@ -197,7 +189,7 @@ public sealed class RaftClient : IDisposable
     /// <param name="cancellationToken">Cancels the wait.</param>
     /// <exception cref="ContactUnreachableException">The server did not answer in time.</exception>
     public Task<RaftStatus> StatusAsync(string contactPoint, bool withDigest = false, CancellationToken cancellationToken = default) =>
-        AskAsync(new StatusRequest(PathOf(contactPoint), withDigest), cancellationToken);
+        StatusAsync(new GetStatus(withDigest), contactPoint, cancellationToken);
 
     /// <summary>Makes one server take a snapshot now and compact its log.</summary>
     /// <param name="contactPoint">The server: <c>akka.tcp://system@host:port/user/raft</c>, or the address without the path.</param>
@@ -207,8 +199,7 @@ public sealed class RaftClient : IDisposable
     /// <exception cref="InvalidOperationException">The server is down, or has no folder for snapshots.</exception>
     public async Task<RaftStatus> TakeSnapshotAsync(string contactPoint, CancellationToken cancellationToken = default)
     {
-        var path = PathOf(contactPoint);
-        var first = await AskAsync(new StatusRequest(path, withDigest: false), cancellationToken).ConfigureAwait(false);
+        var first = await StatusAsync(new GetStatus(), contactPoint, cancellationToken).ConfigureAwait(false);
         for (var status = first; ; await Task.Delay(SnapshotPollInterval, cancellationToken).ConfigureAwait(false))
         {
             if (status.Down is { } down)
@@ -226,8 +217,8 @@ public sealed class RaftClient : IDisposable
                 return status;
             }
 
-            var wanted = new StatusRequest(path, withDigest: false, first.LastApplied);
-            status = await AskAsync(wanted, cancellationToken).ConfigureAwait(false);
+            var wanted = new GetStatus { WantedSnapshot = first.LastApplied };
+            status = await StatusAsync(wanted, contactPoint, cancellationToken).ConfigureAwait(false);
         }
     }
 
@@ -243,7 +234,7 @@ public sealed class RaftClient : IDisposable
     /// <exception cref="InvalidOperationException">The cluster exists, or an absent server responds or is not a member.</exception>
     public Task<RaftStatus> FormClusterWithoutAsync(
         string contactPoint, IEnumerable<ServerId> absent, CancellationToken cancellationToken = default) =>
-        AskAsync(new StatusRequest(PathOf(contactPoint), withDigest: false) { FormWithout = [.. absent] }, cancellationToken);
+        StatusAsync(new GetStatus { FormWithout = [.. absent] }, contactPoint, cancellationToken);
 
     /// <summary>Writes a consistent backup that includes every command committed before the call. The cluster stays available.</summary>
     /// <param name="target">Receives the backup, in the snapshot file format.</param>
@@ -257,31 +248,27 @@ public sealed class RaftClient : IDisposable
     /// <summary>Stops the client. Pending requests fail, and new ones throw <see cref="ObjectDisposedException"/>.</summary>
     public void Dispose()
     {
-        _intake.Close();
+        _calls.Close();
         System.Stop(_actor);
     }
 
-    private Task<RaftStatus> AskAsync(StatusRequest request, CancellationToken cancellationToken) =>
-        AskAsync(request, request.Completion.Task, cancellationToken);
+    internal Task<Outcome> CallAsync(ClientRequest request, CancellationToken cancellationToken, string? contactPoint = null) =>
+        CallAsync(new Call(request, contactPoint is null ? null : PathOf(contactPoint)), cancellationToken);
 
-    internal Task<Outcome> AskAsync(Request request, CancellationToken cancellationToken) =>
-        AskAsync(request, request.Completion.Task, cancellationToken);
-
-    private async Task<T> AskAsync<T>(object request, Task<T> completion, CancellationToken cancellationToken)
+    private async Task<Outcome> CallAsync(Call call, CancellationToken cancellationToken)
     {
-        _intake.Add(request, _actor);
-        if (!cancellationToken.CanBeCanceled)
-        {
-            return await completion.ConfigureAwait(false);
-        }
-
-        await using var registration = cancellationToken.Register(() => _actor.Tell(new CancelRequest(request), ActorRefs.NoSender));
-        return await completion.WaitAsync(cancellationToken).ConfigureAwait(false);
+        _calls.Add(call, _actor);
+        using var registration = cancellationToken.Register(() => _actor.Tell(new CancelCall(call), ActorRefs.NoSender));
+        return await call.Task.WaitAsync(cancellationToken).ConfigureAwait(false);
     }
 
-    private static RequestFacts NothingAsked => new(null, Term.Zero, null, [], TimeSpan.Zero);
+    private async Task<RaftStatus> StatusAsync(GetStatus request, string contactPoint, CancellationToken cancellationToken)
+    {
+        var (_, status, refusal) = (await CallAsync(request, cancellationToken, contactPoint).ConfigureAwait(false)).Status!;
+        return refusal is null ? status : throw new InvalidOperationException($"{status.Server} refused: {refusal}.");
+    }
 
-    private string? WhyTooLarge(Payload payload) => payload.Data.Length <= _settings.MaxCommandBytes
+    private string? WhyTooLarge(Command payload) => payload.Data.Length <= _settings.MaxCommandBytes
         ? null
         : $"it has {payload.Data.Length} bytes and akka-raft.max-command-size is {_settings.MaxCommandBytes}. Split it, or raise "
             + "that setting (if it is auto, akka.remote.dot-netty.tcp.maximum-frame-size) on all servers and clients";
@@ -293,22 +280,6 @@ public sealed class RaftClient : IDisposable
             ? path
             : throw new ArgumentException(
                 $"'{contactPoint}' is not a contact point. Use the form akka.tcp://raft@127.0.0.1:5001/user/raft.", nameof(contactPoint));
-    }
-
-    private async Task<Outcome> AskTracedAsync(Payload payload, Activity? span, CancellationToken cancellationToken)
-    {
-        try
-        {
-            var request = new Request(RequestKind.Proposal, payload) { TraceParent = RaftTracing.TraceParentOf(span) };
-            var outcome = await AskAsync(request, cancellationToken).ConfigureAwait(false);
-            span?.SetTag("raft.log.index", outcome.Index.Value);
-            return outcome;
-        }
-        catch (Exception cause) when (span is not null)
-        {
-            span.SetStatus(ActivityStatusCode.Error, cause.Message);
-            throw;
-        }
     }
 
     private T Decode<T>(Payload? result)

@@ -23,9 +23,7 @@ public static class RaftClientReadiness
         {
             try
             {
-                // A query without a payload does not reach the state machine.
-                var read = new Request(RequestKind.Query, Payload.None) { Target = new QueryTarget(Consistency.Linearizable, null) };
-                await client.AskAsync(read, cancellationToken).ConfigureAwait(false);
+                await client.CallAsync(new QueryRequest(Query: null), cancellationToken).ConfigureAwait(false);
                 return;
             }
             catch (QueryFailedException failure) when (!failure.IsFinal)

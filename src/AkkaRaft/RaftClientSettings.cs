@@ -50,10 +50,6 @@ public sealed record RaftClientSettings
     /// <summary>Whether commands, queries and results may use Akka's JSON serializer.</summary>
     public required bool AllowJsonPayloads { get; init; }
 
-    internal TimeSpan RetryBackoffMin { get; } = TimeSpan.FromMilliseconds(20);
-
-    internal TimeSpan RetryBackoffMax { get; } = TimeSpan.FromMilliseconds(500);
-
     /// <summary>An active client refreshes the member list, so that it can outlive its contact points.</summary>
     internal TimeSpan MembersInterval { get; init; } = TimeSpan.FromSeconds(5);
 

@@ -10,22 +10,22 @@ public sealed record RaftStatus
     public required ServerId Server { get; init; }
 
     /// <summary>Its role.</summary>
-    public required RaftRole Role { get; init; }
+    public RaftRole Role { get; init; }
 
     /// <summary>The latest term it has seen.</summary>
-    public required Term Term { get; init; }
+    public Term Term { get; init; }
 
     /// <summary>Index of the last entry in its log.</summary>
-    public required LogIndex LastLogIndex { get; init; }
+    public LogIndex LastLogIndex { get; init; }
 
     /// <summary>Index of the last entry that it knows to be committed.</summary>
-    public required LogIndex CommitIndex { get; init; }
+    public LogIndex CommitIndex { get; init; }
 
     /// <summary>Index of the last entry that its state machine has applied.</summary>
-    public required LogIndex LastApplied { get; init; }
+    public LogIndex LastApplied { get; init; }
 
     /// <summary>The number of journal writes that are not yet durable. If it never drops, the disk has stalled.</summary>
-    public required int PendingWrites { get; init; }
+    public int PendingWrites { get; init; }
 
     /// <summary>
     /// The number of committed entries that are not yet applied. A leader rejects proposals when these and the uncommitted entries reach
@@ -37,19 +37,19 @@ public sealed record RaftStatus
     public long UnappliedBytes { get; init; }
 
     /// <summary>The leader, or null if unknown.</summary>
-    public required ServerId? Leader { get; init; }
+    public ServerId? Leader { get; init; }
 
     /// <summary>The members and their addresses. An unknown address is empty.</summary>
-    public required IReadOnlyList<RaftMember> Members { get; init; }
+    public IReadOnlyList<RaftMember> Members { get; init; } = [];
 
     /// <summary>Members that have been silent for twice the maximum election timeout. Only leaders and candidates report them.</summary>
-    public required IReadOnlyList<ServerId> UnresponsiveMembers { get; init; }
+    public IReadOnlyList<ServerId> UnresponsiveMembers { get; init; } = [];
 
     /// <summary>Members that have been silent for a minute and should be repaired or removed. Only the leader reports them.</summary>
     public IReadOnlyList<ServerId> LostMembers { get; init; } = [];
 
     /// <summary>Messages dropped since the server started, because of a wrong cluster, unknown sender or wrong recipient.</summary>
-    public required long DroppedMessages { get; init; }
+    public long DroppedMessages { get; init; }
 
     /// <summary>The <see cref="Members"/> that receive the log but do not vote.</summary>
     public IReadOnlyList<ServerId> Learners { get; init; } = [];
@@ -66,6 +66,12 @@ public sealed record RaftStatus
     /// <summary>Servers with this cluster's id that belong to other histories. They and this server refuse each other's messages.</summary>
     public IReadOnlyList<HistoryFound> OtherHistories { get; init; } = [];
 
+    /// <summary>The random id of the server's data directory; 0 until it is durable.</summary>
+    public long Incarnation { get; init; }
+
+    /// <summary>Whether the server is waiting to form a cluster, or to be added to one.</summary>
+    public bool IsWaiting { get; init; }
+
     /// <summary>Whether a membership change is in progress.</summary>
     public bool IsChangingMembers { get; init; }
 
@@ -75,7 +81,7 @@ public sealed record RaftStatus
     /// </summary>
     public long History { get; init; }
 
-    /// <summary>Whether the server has a snapshot directory. Older versions do not report this.</summary>
+    /// <summary>Whether the server has a snapshot directory.</summary>
     public bool TakesSnapshots { get; init; }
 
     /// <summary>Index of the last entry in the server's last snapshot; 0 when it has none.</summary>
@@ -120,7 +126,7 @@ public sealed record RaftStatus
     public long? FreeDiskBytes { get; init; }
 
     /// <summary>The replication progress of the other members. Only the leader reports it.</summary>
-    public IReadOnlyList<RaftMemberProgress> Progress { get; init; } = [];
+    public IReadOnlyList<MemberStatus> Progress { get; init; } = [];
 
     /// <summary>The state machine's digest, if it was asked for and the state machine has one (<see cref="IStateDigest"/>).</summary>
     public string? Digest { get; init; }
@@ -133,21 +139,6 @@ public sealed record RaftStatus
 
     /// <summary>Why the server is not running; null if it is. If set, only the server id and the cluster id are meaningful.</summary>
     public string? Down { get; init; }
-}
-
-/// <summary>A member's replication progress, as tracked by the leader.</summary>
-/// <param name="Id">The member.</param>
-/// <param name="MatchIndex">The highest index known to be durably replicated on the member.</param>
-public sealed record RaftMemberProgress(ServerId Id, LogIndex MatchIndex)
-{
-    /// <summary>The last index of the snapshot being sent to the member; 0 if there is none.</summary>
-    public LogIndex InstallingIndex { get; init; }
-
-    /// <summary>How many bytes of that snapshot the member has stored.</summary>
-    public long InstalledBytes { get; init; }
-
-    /// <summary>The size of that snapshot in bytes.</summary>
-    public long SnapshotBytes { get; init; }
 }
 
 /// <summary>

@@ -58,7 +58,7 @@ public class FaultTests
 
         scene.Accept(S2, 0);
 
-        Assert.Equal(I(0), scene.Server.Status().Members[0].MatchIndex);
+        Assert.Equal(I(0), scene.Server.Progress[0].MatchIndex);
     }
 
     [Fact]

@@ -29,12 +29,12 @@ public class FormationTests
         Assert.Equal([S2, S3], scene.Opening.Sent<JoinRequest>().Select(request => request.To));
 
         Assert.Empty(Confirm(scene, S2, 20).Written<Bootstrapped>());
-        Assert.Equal([S3], scene.Server.Status().Formation!.Unresponsive);
+        Assert.Equal([S3], scene.Server.Formation!.Unresponsive);
         var formed = Assert.Single(Confirm(scene, S3, 30).Written<Bootstrapped>());
 
         Assert.Equal((New, New), (scene.Server.History, formed.Configuration.History));
         Assert.Equal([10, 20, 30], Three.Select(id => formed.Configuration.Incarnations[id]));
-        Assert.Null(scene.Server.Status().Formation);
+        Assert.Null(scene.Server.Formation);
     }
 
     [Fact]
@@ -54,7 +54,7 @@ public class FormationTests
         Confirm(scene, S2, 20);
 
         Confirm(scene, S3, 30, founder: 9).ShouldBe("to s3: join? members s1 s2 s3", "wait to form: unresponsive none; found none");
-        Assert.Null(scene.Server.Status().Leader);
+        Assert.Null(scene.Server.Leader);
         Assert.Equal(0, scene.Server.History);
     }
 
@@ -66,7 +66,7 @@ public class FormationTests
 
         scene.Receive(new JoinRequest(S3, S1, T(0), [S1, S3], [], 10, I(0)), incarnation: 30);
 
-        Assert.Equal([S3], scene.Server.Status().Formation!.Disagreeing);
+        Assert.Equal([S3], scene.Server.Formation!.Disagreeing);
         Assert.Equal(0, scene.Server.History);
     }
 
@@ -78,7 +78,7 @@ public class FormationTests
         scene.Pass(500);
 
         Assert.Empty(Confirm(scene, S3, 30).Written<Bootstrapped>());
-        Assert.Equal([S2], scene.Server.Status().Formation!.Unresponsive);
+        Assert.Equal([S2], scene.Server.Formation!.Unresponsive);
     }
 
     [Fact]
@@ -89,7 +89,7 @@ public class FormationTests
 
         scene.Receive(new JoinReply(S3, S1, T(4), Members(3), I(0)), incarnation: 30, history: 7);
 
-        var found = Assert.Single(scene.Server.Status().Formation!.Found);
+        var found = Assert.Single(scene.Server.Formation!.Found);
         Assert.Equal((S3, 7), (found.Member, found.History));
         Assert.Equal(0, scene.Server.History);
     }
@@ -141,14 +141,14 @@ public class FormationTests
         cluster.StartNew(S1, incarnation: 11, Members(3));
         cluster.StartNew(S2, incarnation: 21, Members(3));
         cluster.RunFor(TimeSpan.FromSeconds(5));
-        Assert.Equal([S3], cluster[S1].Status().Formation!.Unresponsive);
+        Assert.Equal([S3], cluster[S1].Formation!.Unresponsive);
         cluster.Restart(S3);
         cluster.RunFor(TimeSpan.FromSeconds(5));
 
         Assert.Empty(cluster.Leaders());
         Assert.Equal(length, cluster[S3].LastLogIndex);
-        Assert.Equal([S1, S2], cluster[S3].Status().MembersWithoutData);
-        Assert.Equal(S3, Assert.Single(cluster[S1].Status().Formation!.Found).Member);
+        Assert.Equal([S1, S2], cluster[S3].MembersWithoutData);
+        Assert.Equal(S3, Assert.Single(cluster[S1].Formation!.Found).Member);
     }
 
     [Fact]
@@ -208,12 +208,12 @@ public class FormationTests
     {
         var scene = Founder(Members(3));
         scene.Receive(new JoinRequest(S2, S1, T(0), Three, Absent: [S3], 20, I(9)), incarnation: 20);
-        Assert.Equal([S2], scene.Server.Status().Formation!.Restored);
-        Assert.Empty(scene.Server.Status().Formation!.Unresponsive);
+        Assert.Equal([S2], scene.Server.Formation!.Restored);
+        Assert.Empty(scene.Server.Formation!.Unresponsive);
 
         Confirm(scene, S2, 21);
 
-        Assert.Equal([S3], scene.Server.Status().Formation!.Unresponsive);
+        Assert.Equal([S3], scene.Server.Formation!.Unresponsive);
         Assert.Equal(0, scene.Server.History);
     }
 
@@ -242,7 +242,7 @@ public class FormationTests
         Assert.Equal(S2, Assert.Single(effects.Sent<JoinReply>()).To);
         Assert.Empty(scene.Receive(other, incarnation: 25, history: 8).OfType<OtherHistoryFound>());
         Assert.Equal((T(1), I(2)), (scene.Server.CurrentTerm, scene.Server.LastLogIndex));
-        Assert.Equal(8, Assert.Single(scene.Server.Status().OtherHistories).History);
+        Assert.Equal(8, Assert.Single(scene.Server.OtherHistories).History);
     }
 
     [Fact]
@@ -254,7 +254,7 @@ public class FormationTests
 
         scene.Receive(heartbeat, incarnation: 20, history: 7);
 
-        Assert.Empty(scene.Server.Status().OtherHistories);
+        Assert.Empty(scene.Server.OtherHistories);
     }
 
     [Fact]
@@ -262,7 +262,7 @@ public class FormationTests
     {
         var restored = new ClusterConfiguration([S1], [], [S2, S3], [], [S2, S3], [KeyValuePair.Create(S1, 10L)]) { History = 7 };
         var scene = new Scene(DiskOf(restored, history: 0), members: Members(3), incarnation: 10, newHistory: New);
-        Assert.Equal([S1], scene.Server.Status().Formation!.Restored);
+        Assert.Equal([S1], scene.Server.Formation!.Restored);
         Assert.Empty(scene.ElectionTimeout().Sent<RequestVote>());
 
         Confirm(scene, S2, 20);
@@ -285,7 +285,7 @@ public class FormationTests
         Confirm(scene, S2, 20, restored: 5);
         Confirm(scene, S3, 30);
 
-        Assert.Equal([S1, S2], scene.Server.Status().Formation!.Restored);
+        Assert.Equal([S1, S2], scene.Server.Formation!.Restored);
         Assert.Equal(0, scene.Server.History);
     }
 

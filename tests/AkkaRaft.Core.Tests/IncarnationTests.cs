@@ -18,9 +18,9 @@ public class IncarnationTests
         Answer(scene, S3, 3, incarnation: 31).ShouldBe();
 
         Assert.Equal(I(2), scene.Server.CommitIndex);
-        Assert.Equal([S3], scene.Server.Status().MembersWithoutData);
+        Assert.Equal([S3], scene.Server.MembersWithoutData);
         Assert.Equal([I(3)], Answer(scene, S3, 3, incarnation: 30).Applied());
-        Assert.Empty(scene.Server.Status().MembersWithoutData);
+        Assert.Empty(scene.Server.MembersWithoutData);
     }
 
     [Fact]
@@ -91,7 +91,7 @@ public class IncarnationTests
                 Assert.Equal(
                     "voters {s1, s2}, outgoing {s1, s2, s3}, learners {s3}, to be promoted {s3}", change.Configuration.ToString());
                 Assert.Equal(31, change.Configuration.Incarnations[S3]);
-                Assert.Equal(I(0), scene.Server.Status().Members.Single(member => member.Id == S3).MatchIndex);
+                Assert.Equal(I(0), scene.Server.Progress.Single(member => member.Id == S3).MatchIndex);
                 return;
             }
         }
@@ -119,7 +119,7 @@ public class IncarnationTests
         Answer(scene, S3, 5, incarnation: 30).ShouldBe();
 
         Assert.Empty(scene.HeartbeatTimeout().Written<EntriesAppended>());
-        Assert.Equal(I(0), scene.Server.Status().Members.Single(member => member.Id == S3).MatchIndex);
+        Assert.Equal(I(0), scene.Server.Progress.Single(member => member.Id == S3).MatchIndex);
     }
 
     [Fact]
@@ -139,7 +139,7 @@ public class IncarnationTests
         cluster.CutOff(other);
         cluster.Propose(leader, 3);
         cluster.RunFor(TimeSpan.FromSeconds(1));
-        Assert.Equal(R(3), cluster.AnswersOf(leader).OfType<Apply>().Last().Entries[^1].Request);
+        Assert.Equal(R(3), cluster.AnswersOf(leader).OfType<Apply>().Last().Requests[^1]);
     }
 
     [Fact]
@@ -149,11 +149,11 @@ public class IncarnationTests
         var scene = Scene.Follower();
 
         scene.Receive(new AppendEntries(S2, S1, T(1), I(0), T(0), [new LogEntry(I(1), T(1), new ConfigurationChange(joint))], I(0), 1));
-        Assert.Equal(MembershipStatus.Joining, scene.Server.Status().Membership);
+        Assert.Equal(MembershipStatus.Joining, scene.Server.Membership);
 
         var final = new LogEntry(I(2), T(1), new ConfigurationChange(Members(3)));
         scene.Receive(new AppendEntries(S2, S1, T(1), I(1), T(1), [final], I(1), 2));
-        Assert.Equal(MembershipStatus.Voter, scene.Server.Status().Membership);
+        Assert.Equal(MembershipStatus.Voter, scene.Server.Membership);
     }
 
     [Fact]

@@ -322,7 +322,7 @@ public class InstallTests
             cluster.Settle();
         }
 
-        Assert.True(cluster[leader].Status().LastIncludedIndex > I(20));
+        Assert.True(cluster[leader].LastIncludedIndex > I(20));
         return cluster;
     }
 
@@ -341,14 +341,14 @@ public class InstallTests
         return scene;
     }
 
-    private static MemberStatus MemberOf(Scene scene, ServerId id) => scene.Server.Status().Members.Single(member => member.Id == id);
+    private static MemberStatus MemberOf(Scene scene, ServerId id) => scene.Server.Progress.Single(member => member.Id == id);
 
     private static IReadOnlyList<RaftEffect> RefuseAll(Scene scene, ServerId follower) =>
         scene.Refuse(follower, rejected: 9, hint: 0, conflictTerm: 0);
 
     private static IReadOnlyList<RaftEffect> Stored(Scene scene, ServerId follower, long bytes) =>
         scene.Receive(new InstallSnapshotReply(
-            follower, S1, scene.Server.CurrentTerm, scene.Server.Status().Members[1].Installing!.LastIncludedIndex, bytes, false, 1));
+            follower, S1, scene.Server.CurrentTerm, scene.Server.Progress[1].Installing!.LastIncludedIndex, bytes, false, 1));
 
     private static IReadOnlyList<RaftEffect> Installed(Scene scene, ServerId follower) =>
         scene.Receive(new InstallSnapshotReply(follower, S1, scene.Server.CurrentTerm, I(9), 0, Installed: true, 1));

@@ -15,7 +15,7 @@ public class MembershipTests
         scene.Change(7, new RemoveMember(S3));
 
         Assert.Equal("voters {s1, s2}, outgoing {s1, s2, s3}", scene.Server.Configuration.ToString());
-        Assert.True(scene.Server.Status().IsChangingMembers);
+        Assert.True(scene.Server.IsChangingMembers);
     }
 
     [Fact]
@@ -34,7 +34,7 @@ public class MembershipTests
 
         scene.DiskCatchesUp();
         Assert.Contains("apply [3/2] #7", scene.Accept(S2, 3).Select(EffectText.Of));
-        Assert.False(scene.Server.Status().IsChangingMembers);
+        Assert.False(scene.Server.IsChangingMembers);
     }
 
     [Fact]
@@ -101,7 +101,7 @@ public class MembershipTests
         effects.ShouldBe("reject #7: InvalidChange, leader s1");
         Assert.Equal(
             "s5 is not a member; the members are s1, s2, s3",
-            Assert.IsType<Rejected>(Assert.Single(effects.OfType<Reply>()).Failure).Detail);
+            Assert.IsType<Rejection>(Assert.Single(effects.OfType<Reply>()).Failure).Detail);
     }
 
     /// <summary>Once such a change was begun, could never be committed, and let nothing else be.</summary>
@@ -118,7 +118,7 @@ public class MembershipTests
         var effects = scene.Change(7, new RemoveMember(S2));
 
         effects.ShouldBe("reject #7: InvalidChange, leader s1");
-        var failure = Assert.IsType<Rejected>(Assert.Single(effects.OfType<Reply>()).Failure);
+        var failure = Assert.IsType<Rejection>(Assert.Single(effects.OfType<Reply>()).Failure);
         Assert.StartsWith("of the resulting voters, s3 cannot be reached", failure.Detail);
         Assert.NotEmpty(scene.Change(8, new RemoveMember(S3)).Written<EntriesAppended>());
     }
@@ -145,7 +145,7 @@ public class MembershipTests
 
         scene.Accept(S3, 3).ShouldBe();
         Assert.DoesNotContain(scene.HeartbeatTimeout().Sent<AppendEntries>(), append => append.To == S3);
-        Assert.Equal([S2], scene.Server.Status().Members.Select(member => member.Id));
+        Assert.Equal([S2], scene.Server.Progress.Select(member => member.Id));
     }
 
     [Fact]

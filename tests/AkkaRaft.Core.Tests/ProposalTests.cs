@@ -92,10 +92,10 @@ public class ProposalTests
 
         scene.Propose(4).ShouldBe("reject #4: Overloaded, leader s1");
         Assert.Equal(3, scene.HeartbeatTimeout().Count);
-        Assert.Equal(3, scene.Server.Status().UnappliedEntries);
+        Assert.Equal(3, scene.Server.UnappliedEntries);
 
         scene.Apply();
-        Assert.Equal((0, 0), (scene.Server.Status().UnappliedEntries, scene.Server.Status().UnappliedBytes));
+        Assert.Equal((0, 0), (scene.Server.UnappliedEntries, scene.Server.UnappliedBytes));
         Assert.Empty(scene.Propose(5, 6, 7).OfType<Reply>());
     }
 
@@ -108,7 +108,7 @@ public class ProposalTests
         scene.Propose(1, 2);
         scene.DiskCatchesUp();
         scene.Accept(S2, 3);
-        Assert.Equal(2 * size, scene.Server.Status().UnappliedBytes);
+        Assert.Equal(2 * size, scene.Server.UnappliedBytes);
 
         scene.Propose(3).ShouldBe("reject #3: Overloaded, leader s1");
 

@@ -165,7 +165,7 @@ public class ReadTests
         cluster.Read(S1, 9);
         cluster.RunFor(TimeSpan.FromSeconds(1));
 
-        var rejected = cluster.AnswersOf(S1).OfType<Reply>().Where(reply => reply.Failure is Rejected);
+        var rejected = cluster.AnswersOf(S1).OfType<Reply>().Where(reply => reply.Failure is Rejection);
         Assert.Equal([R(9)], rejected.Select(reply => reply.Request));
         Assert.DoesNotContain(cluster.AnswersOf(S1), answer => answer is Serve);
     }

@@ -93,7 +93,7 @@ public class ReceivedSnapshotTests
 
         scene.Step(new SnapshotReceived(scene.Now, Nine)).ShouldBe(
             "write 1: term 1 vote none; snapshot 9/1 in place of the log", "restore snapshot 9/1");
-        Assert.Equal((I(9), I(9), I(9)), (scene.Server.Status().LastIncludedIndex, scene.Server.CommitIndex, scene.Server.LastLogIndex));
+        Assert.Equal((I(9), I(9), I(9)), (scene.Server.LastIncludedIndex, scene.Server.CommitIndex, scene.Server.LastLogIndex));
         scene.DiskCatchesUp().ShouldBe("to s2: installed 9, term 1", "compact up to 0, keep snapshot 9/1");
     }
 

@@ -79,6 +79,6 @@ public class ReplacementTests
     {
         cluster.Change(cluster.Leaders().Single(), request, change);
         cluster.RunFor(TimeSpan.FromSeconds(2));
-        Assert.False(cluster[cluster.Leaders().Single()].Status().IsChangingMembers);
+        Assert.False(cluster[cluster.Leaders().Single()].IsChangingMembers);
     }
 }

@@ -86,7 +86,7 @@ public class ReplicationTests
         scene.Accept(S2, 5, round: 2);
         scene.Refuse(S2, rejected: 4, hint: 2, conflictTerm: 1, round: 2).ShouldBe();
 
-        Assert.Equal(I(5), scene.Server.Status().Members[0].MatchIndex);
+        Assert.Equal(I(5), scene.Server.Progress[0].MatchIndex);
     }
 
     [Fact]
@@ -98,7 +98,7 @@ public class ReplicationTests
 
         scene.Accept(S2, 2);
 
-        Assert.Equal(I(3), scene.Server.Status().Members[0].MatchIndex);
+        Assert.Equal(I(3), scene.Server.Progress[0].MatchIndex);
     }
 
     [Fact]
@@ -198,12 +198,12 @@ public class ReplicationTests
         cluster.HeartbeatTimeout(S1);
         Assert.All(cluster.Bag.OfType<AppendEntries>(), append => Assert.Empty(append.Entries));
         cluster.Settle();
-        Assert.Equal(I(1), cluster[S1].Status().Members[1].MatchIndex);
+        Assert.Equal(I(1), cluster[S1].Progress[1].MatchIndex);
 
         cluster.ResumeDisk(S3);
         cluster.Settle();
 
-        Assert.Equal(I(2), cluster[S1].Status().Members[1].MatchIndex);
+        Assert.Equal(I(2), cluster[S1].Progress[1].MatchIndex);
     }
 
     [Fact]
@@ -220,7 +220,7 @@ public class ReplicationTests
         cluster.Settle();
 
         Assert.Equal("1 1", cluster.TermsOf(S3));
-        Assert.Equal(I(2), cluster[S1].Status().Members[1].MatchIndex);
+        Assert.Equal(I(2), cluster[S1].Progress[1].MatchIndex);
     }
 
     [Fact]

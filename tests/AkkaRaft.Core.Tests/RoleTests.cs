@@ -68,7 +68,7 @@ public class RoleTests
         scene.Accept(S2, 1).ShouldBe();
         scene.HeartbeatTimeout().ShouldBe();
 
-        Assert.Empty(scene.Server.Status().Members);
+        Assert.Empty(scene.Server.Progress);
     }
 
     [Fact]

@@ -137,7 +137,7 @@ public class SkipTests
         var effects = scene.Accept(S2, 3, round);
 
         Assert.Empty(effects.OfType<Serve>());
-        Assert.Equal(RejectionReason.NotCaughtUp, Assert.IsType<Rejected>(Assert.Single(effects.OfType<Reply>()).Failure).Reason);
+        Assert.Equal(RejectionReason.NotCaughtUp, Assert.IsType<Rejection>(Assert.Single(effects.OfType<Reply>()).Failure).Reason);
     }
 
     private static Scene FailedFollower(RaftOptions? options = null)
@@ -164,5 +164,5 @@ public class SkipTests
     }
 
     private static EntryPayload[] Payloads(IEnumerable<RaftEffect> effects) =>
-        [.. effects.OfType<Apply>().SelectMany(apply => apply.Entries).Select(committed => committed.Entry.Payload)];
+        [.. effects.OfType<Apply>().SelectMany(apply => apply.Entries).Select(entry => entry.Payload)];
 }

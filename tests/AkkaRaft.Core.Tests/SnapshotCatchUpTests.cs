@@ -15,7 +15,7 @@ public class SnapshotCatchUpTests
 
         CommitAndTake(scene, 2, 3).ShouldBe("compact up to 0, keep snapshot 3/2");
 
-        Assert.Equal(I(2), scene.Server.Status().LastIncludedIndex);
+        Assert.Equal(I(2), scene.Server.LastIncludedIndex);
     }
 
     [Fact]
@@ -23,7 +23,7 @@ public class SnapshotCatchUpTests
     {
         var scene = LeaderWithTwoSnapshots();
 
-        Assert.Equal(I(5), scene.Server.Status().LastIncludedIndex);
+        Assert.Equal(I(5), scene.Server.LastIncludedIndex);
         Assert.Null(scene.Server.EntryAt(I(5)));
         Assert.NotNull(scene.Server.EntryAt(I(6)));
     }
@@ -37,7 +37,7 @@ public class SnapshotCatchUpTests
 
         var scene = new Scene(disk, EachThreeEntries);
 
-        Assert.Equal((I(5), I(6), I(8)), (scene.Server.Status().LastIncludedIndex, scene.Server.CommitIndex, scene.Server.LastLogIndex));
+        Assert.Equal((I(5), I(6), I(8)), (scene.Server.LastIncludedIndex, scene.Server.CommitIndex, scene.Server.LastLogIndex));
         scene.Receive(scene.Append(S2, 8, 2, Nothing, commit: 8)).ShouldBe(
             "Follower in term 2, leader s2", "apply [7/2 8/2]", "to s2: match 8, term 2");
     }

@@ -89,14 +89,14 @@ public class StartTests
         scene.Pass(20);
         scene.Step(new Applied(scene.Now, I(1)));
 
-        var status = scene.Server.Status();
+        var status = scene.Server;
 
-        Assert.Equal((S1, RaftRole.Leader, T(2), S1), (status.Id, status.Role, status.Term, status.Leader));
+        Assert.Equal((S1, RaftRole.Leader, T(2), S1), (status.Id, status.Role, status.CurrentTerm, status.Leader));
         Assert.Equal((I(2), I(1), I(1)), (status.LastLogIndex, status.CommitIndex, status.LastApplied));
         Assert.Equal(
-            [S2, S3], status.Members.Select(member => member.Id));
+            [S2, S3], status.Progress.Select(member => member.Id));
         Assert.All(
-            status.Members, member => Assert.Equal(new MemberStatus(member.Id, I(1), I(3), TimeSpan.FromMilliseconds(20)), member));
-        Assert.Empty(Scene.Follower().Server.Status().Members);
+            status.Progress, member => Assert.Equal(new MemberStatus(member.Id, I(1), I(3), TimeSpan.FromMilliseconds(20)), member));
+        Assert.Empty(Scene.Follower().Server.Progress);
     }
 }

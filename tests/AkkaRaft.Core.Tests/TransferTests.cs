@@ -119,7 +119,7 @@ public class TransferTests
         var scene = Scene.ReadyLeader();
         scene.Transfer(9, S3);
 
-        var failure = Assert.IsType<Rejected>(Assert.Single(GiveUp(scene).OfType<Reply>()).Failure);
+        var failure = Assert.IsType<Rejection>(Assert.Single(GiveUp(scene).OfType<Reply>()).Failure);
 
         Assert.Equal(RejectionReason.TransferFailed, failure.Reason);
         Assert.Equal("s3 has not become leader within an election timeout", failure.Detail);
@@ -170,7 +170,7 @@ public class TransferTests
         var effects = scene.Receive(scene.Append(S2, 1, 2, Nothing, term: 3));
 
         Assert.Contains(new Forward(R(1), S2), effects);
-        var failure = Assert.IsType<Rejected>(Assert.Single(effects.OfType<Reply>()).Failure);
+        var failure = Assert.IsType<Rejection>(Assert.Single(effects.OfType<Reply>()).Failure);
         Assert.Equal("s2 became leader instead of s3", failure.Detail);
     }
 

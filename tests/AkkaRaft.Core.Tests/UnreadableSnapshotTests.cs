@@ -19,12 +19,12 @@ public class UnreadableSnapshotTests
         Beat(scene);
 
         scene.Step(new SnapshotUnreadable(scene.Now, Nine)).ShouldBe("take a snapshot at 10");
-        Assert.True(scene.Server.Status().IsSnapshotUnreadable);
+        Assert.True(scene.Server.IsSnapshotUnreadable);
         Assert.Null(MemberOf(scene, S3).Installing);
 
         scene.Step(new SnapshotTaken(scene.Now, Snapshot(10, 2, Members(3), size: 30)));
         scene.DiskCatchesUp();
-        Assert.False(scene.Server.Status().IsSnapshotUnreadable);
+        Assert.False(scene.Server.IsSnapshotUnreadable);
         Beat(scene).OfType<SendSnapshotChunk>().ToList().ShouldBe(
             "to s3: bytes 0 to 10 of snapshot 10/2", "to s3: bytes 10 to 20 of snapshot 10/2");
     }
@@ -46,7 +46,7 @@ public class UnreadableSnapshotTests
 
         scene.Step(new SnapshotTaken(scene.Now, ten with { SizeBytes = 31 }));
         scene.DiskCatchesUp();
-        Assert.False(scene.Server.Status().IsSnapshotUnreadable);
+        Assert.False(scene.Server.IsSnapshotUnreadable);
         Beat(scene).OfType<SendSnapshotChunk>().ToList().ShouldBe(
             "to s3: bytes 0 to 10 of snapshot 10/2", "to s3: bytes 10 to 20 of snapshot 10/2");
     }
@@ -59,7 +59,7 @@ public class UnreadableSnapshotTests
         scene.Step(new SnapshotUnreadable(scene.Now, Nine));
         scene.Step(new SnapshotTaken(scene.Now, Nine));
 
-        Assert.False(scene.Server.Status().IsSnapshotUnreadable);
+        Assert.False(scene.Server.IsSnapshotUnreadable);
         RefuseAll(scene, S3).ShouldBe("to s3: bytes 0 to 10 of snapshot 9/1", "to s3: bytes 10 to 20 of snapshot 9/1");
     }
 
@@ -87,7 +87,7 @@ public class UnreadableSnapshotTests
     {
         var scene = LeaderBehindSnapshot();
         scene.Step(new SnapshotUnreadable(scene.Now, Snapshot(5, 1, Members(3)))).ShouldBe();
-        Assert.False(scene.Server.Status().IsSnapshotUnreadable);
+        Assert.False(scene.Server.IsSnapshotUnreadable);
     }
 
     private static Scene LeaderBehindSnapshot()
@@ -104,7 +104,7 @@ public class UnreadableSnapshotTests
         return scene;
     }
 
-    private static MemberStatus MemberOf(Scene scene, ServerId id) => scene.Server.Status().Members.Single(member => member.Id == id);
+    private static MemberStatus MemberOf(Scene scene, ServerId id) => scene.Server.Progress.Single(member => member.Id == id);
 
     private static IReadOnlyList<RaftEffect> RefuseAll(Scene scene, ServerId follower) =>
         scene.Refuse(follower, rejected: 9, hint: 0, conflictTerm: 0);

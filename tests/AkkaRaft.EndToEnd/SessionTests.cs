@@ -1,5 +1,6 @@
 using AkkaRaft.Client;
 using AkkaRaft.Core;
+using AkkaRaft.Core.Log;
 using AkkaRaft.EndToEnd.Harness;
 using AkkaRaft.KeyValue;
 using AkkaRaft.Node.Hosting;
@@ -16,23 +17,23 @@ public sealed class SessionTests
         await using var cluster = TestCluster.Start(overrides: "akka-raft { snapshot-entries = 50 }");
         await using var raw = new RawClient();
         await ClusterChecks.LeaderAsync(cluster);
-        var session = (await raw.AskAsync(cluster.Contacts, new SessionOpening(TimeSpan.FromMinutes(10)))).OpenedSession!.Value;
-        var once = new SessionStep(session, 1, 0);
-        var first = await raw.AskAsync(cluster.Contacts, once, new SetKey("once", "first"));
+        var session = (await raw.AskAsync(cluster.Contacts, new OpenSession(TimeSpan.FromMinutes(10)))).OpenedSession!.Value;
+        SessionCommand Once(SetKey command) => new(session, 1, 0, raw.Encode(command));
+        var first = await raw.AskAsync(cluster.Contacts, Once(new SetKey("once", "first")));
         await Task.WhenAll(Enumerable.Range(0, 300).Select(i => cluster.SetAsync($"key{i}", "value")));
         await Eventually.IsTrueAsync("all nodes to have snapshots", () => Task.FromResult(
             Enumerable.Range(0, 3).All(node => Directory.GetFiles(cluster.DataFolder(node), "*", SearchOption.AllDirectories)
                 .Any(file => file.Contains("snapshots", StringComparison.Ordinal) && !file.EndsWith(".part", StringComparison.Ordinal)))));
 
         await cluster.KillAsync(await ClusterChecks.LeaderAsync(cluster));
-        var atTheNext = await raw.AskAsync(cluster.Contacts, once, new SetKey("once", "again"));
+        var atTheNext = await raw.AskAsync(cluster.Contacts, Once(new SetKey("once", "again")));
         await cluster.KillAllAsync();
         for (var node = 0; node < 3; node++)
         {
             cluster.StartNode(node);
         }
 
-        var afterRestart = await raw.AskAsync(cluster.Contacts, once, new SetKey("once", "once more"));
+        var afterRestart = await raw.AskAsync(cluster.Contacts, Once(new SetKey("once", "once more")));
 
         Assert.Equal((first.Index, first.Result), (atTheNext.Index, atTheNext.Result));
         Assert.Equal((first.Index, first.Result), (afterRestart.Index, afterRestart.Result));

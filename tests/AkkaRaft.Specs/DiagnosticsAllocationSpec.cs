@@ -54,7 +54,6 @@ public sealed class DiagnosticsAllocationSpec
             server.Written(persist, TimeSpan.FromMilliseconds(1));
             server.Sent(append);
             server.ReadsServed(ReadConsistency.Stale, 3);
-            server.Rejected(RejectionReason.Overloaded);
             _ = RaftTracing.Read(null);
             _ = server.Traces.TraceParentOf(append);
             _ = server.Traces.StartWrite(persist);

@@ -16,30 +16,30 @@ public sealed class PublicSchemaSpec : IDisposable
     [Fact]
     public void A_request_comes_with_its_command_unread()
     {
-        var propose = Assert.IsType<PublicRequest>(RoundTrip(new Raft.Propose("x") { ClusterId = "kv" }));
-        var query = Assert.IsType<PublicRequest>(RoundTrip(new Raft.Query(5L) { Consistency = Consistency.AtIndex(new LogIndex(3)) }));
-        var status = Assert.IsType<PublicRequest>(RoundTrip(new Raft.Status { WithDigest = true }));
+        var propose = Assert.IsType<AskMessage>(RoundTrip(new Raft.Propose("x") { ClusterId = "kv" }));
+        var query = Assert.IsType<AskMessage>(RoundTrip(new Raft.Query(5L) { Consistency = Consistency.AtIndex(new LogIndex(3)) }));
+        var status = Assert.IsType<AskMessage>(RoundTrip(new Raft.Status { WithDigest = true }));
 
-        Assert.Equal((PublicRequestKind.Propose, "kv", 17), (propose.Kind, propose.ClusterId, propose.Payload.SerializerId));
-        Assert.Equal((PublicRequestKind.Query, Consistency.AtIndex(new LogIndex(3))), (query.Kind, query.Consistency));
-        Assert.Equal((PublicRequestKind.Status, true), (status.Kind, status.WithDigest));
+        Assert.True(propose is { ClusterId: "kv", Request: ProposeRequest { Entry: Core.Log.Command { SerializerId: 17 } } });
+        Assert.Equal(Consistency.AtIndex(new LogIndex(3)), Assert.IsType<QueryRequest>(query.Request).Consistency);
+        Assert.True(Assert.IsType<GetStatus>(status.Request).WithDigest);
         Assert.Equal(propose, RoundTrip(propose));
     }
 
     [Fact]
     public void What_cannot_be_written_becomes_a_refusal()
     {
-        var request = Assert.IsType<PublicRequest>(RoundTrip(new Raft.Propose(new object())));
+        var request = Assert.IsType<AskMessage>(RoundTrip(new Raft.Propose(new object())));
 
-        Assert.Equal(RejectionReason.Unreadable, request.Refusal?.Reason);
+        Assert.Equal(RejectionReason.Unreadable, Assert.IsType<Rejection>(request.Refusal).Reason);
     }
 
     [Fact]
     public void A_result_that_the_receiver_cannot_read_is_told_in_words()
     {
-        var unreadable = new Wire.Proto.PublicResult
+        var unreadable = new Wire.Proto.Answer
         {
-            Index = 4, Payload = new Wire.Proto.Payload { SerializerId = 99_999, Manifest = "unknown" },
+            Result = new() { Index = 4, Payload = new() { SerializerId = 99_999, Manifest = "unknown" } },
         };
         var serializer = (SerializerWithStringManifest)_system.Serialization.FindSerializerForType(typeof(Raft.Reply));
         var bytes = Google.Protobuf.MessageExtensions.ToByteArray(unreadable);

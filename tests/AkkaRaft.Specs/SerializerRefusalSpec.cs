@@ -65,7 +65,7 @@ public sealed class SerializerRefusalSpec : IDisposable
     {
         var bytes = JournalRecord.Seal(new Wire.Proto.Bootstrapped
         {
-            Format = JournalSchema.Format,
+            Format = JournalRecord.Format,
             Configuration = new Wire.Proto.Configuration { Voters = { "node1" }, Learners = { "node1" } },
         });
 
@@ -76,8 +76,8 @@ public sealed class SerializerRefusalSpec : IDisposable
     public void An_unknown_manifest_is_refused_and_so_is_garbage()
     {
         Assert.Contains("'zz'", Assert.Throws<SerializationException>(() => _serializer.FromBinary([], "zz")).Message);
-        Assert.Throws<SerializationException>(() => _serializer.FromBinary([0xff, 0xff, 0xff], "ae"));
-        Assert.Throws<SerializationException>(() => _serializer.FromBinary([], "ae"));
+        Assert.Throws<SerializationException>(() => _serializer.FromBinary([0xff, 0xff, 0xff], "p"));
+        Assert.Throws<SerializationException>(() => _serializer.FromBinary([], "p"));
         Assert.Throws<SerializationException>(() => _serializer.ToBinary("no message"));
     }
 

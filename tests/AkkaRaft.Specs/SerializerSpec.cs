@@ -44,30 +44,30 @@ public sealed class SerializerSpec : IDisposable
 
     public static TheoryData<string, object> Messages => new()
     {
-        { "pv", Peer(new PreVote(Node1, Node2, new Term(3), new LogIndex(7), new Term(2))) },
-        { "rv", Peer(new RequestVote(Node1, Node2, new Term(3), new LogIndex(7), new Term(2), false)) with { IsUnheard = true } },
-        { "pvr", Peer(new PreVoteReply(Node1, Node2, new Term(3), new Term(2), true)) },
-        { "rv", Peer(new RequestVote(Node1, Node2, new Term(3), new LogIndex(7), new Term(2), true)) },
-        { "rvr", Peer(new RequestVoteReply(Node1, Node2, new Term(3), true)) },
-        { "ae", Peer(new AppendEntries(Node1, Node2, new Term(3), new LogIndex(7), new Term(2), [], new LogIndex(6), 99)) },
+        { "p", Peer(new PreVote(Node1, Node2, new Term(3), new LogIndex(7), new Term(2))) },
+        { "p", Peer(new RequestVote(Node1, Node2, new Term(3), new LogIndex(7), new Term(2), false)) with { IsUnheard = true } },
+        { "p", Peer(new PreVoteReply(Node1, Node2, new Term(3), new Term(2), true)) },
+        { "p", Peer(new RequestVote(Node1, Node2, new Term(3), new LogIndex(7), new Term(2), true)) },
+        { "p", Peer(new RequestVoteReply(Node1, Node2, new Term(3), true)) },
+        { "p", Peer(new AppendEntries(Node1, Node2, new Term(3), new LogIndex(7), new Term(2), [], new LogIndex(6), 99)) },
         {
-            "aer",
+            "p",
             Peer(new AppendEntriesReply(
                 Node1, Node2, new Term(3), 99, false, new LogIndex(1), new LogIndex(7), new LogIndex(5), new Term(1)))
         },
-        { "pv", Peer(new PreVote(Node1, Node2, new Term(3), new LogIndex(7), new Term(2)) { ToIncarnation = 5 }) },
-        { "rv", Peer(new RequestVote(Node1, Node2, new Term(3), new LogIndex(7), new Term(2), false) { ToIncarnation = 5 }) },
-        { "ae", Peer(new AppendEntries(Node1, Node2, new Term(3), default, default, [], default, 9) { Initial = SomeSnapshot.Configuration }) },
+        { "p", Peer(new PreVote(Node1, Node2, new Term(3), new LogIndex(7), new Term(2)) { ToIncarnation = 5 }) },
+        { "p", Peer(new RequestVote(Node1, Node2, new Term(3), new LogIndex(7), new Term(2), false) { ToIncarnation = 5 }) },
+        { "p", Peer(new AppendEntries(Node1, Node2, new Term(3), default, default, [], default, 9) { Initial = SomeSnapshot.Configuration }) },
         {
-            "aer",
+            "p",
             Peer(new AppendEntriesReply(Node1, Node2, new Term(3), 9, true, new LogIndex(1), default, default, default) { Priority = -1 })
         },
-        { "isr", Peer(new InstallSnapshotReply(Node1, Node2, new Term(3), new LogIndex(7), 70_000, true, 9)) },
-        { "tn", Peer(new TimeoutNow(Node1, Node2, new Term(3))) },
-        { "ri", Peer(new ReadIndexRequest(Node1, Node2, new Term(3), 12)) },
-        { "rir", Peer(new ReadIndexReply(Node1, Node2, new Term(3), 12, new LogIndex(7))) },
-        { "rvr", Peer(new RequestVoteReply(Node1, Node2, new Term(3), true)) with { Incarnation = long.MaxValue / 2, History = 7 } },
-        { "jrr", Peer(new JoinReply(Node1, Node2, new Term(3), SomeSnapshot.Configuration, new LogIndex(7))) with { Start = 5 } },
+        { "p", Peer(new InstallSnapshotReply(Node1, Node2, new Term(3), new LogIndex(7), 70_000, true, 9)) },
+        { "p", Peer(new TimeoutNow(Node1, Node2, new Term(3))) },
+        { "p", Peer(new ReadIndexRequest(Node1, Node2, new Term(3), 12)) },
+        { "p", Peer(new ReadIndexReply(Node1, Node2, new Term(3), 12, new LogIndex(7))) },
+        { "p", Peer(new RequestVoteReply(Node1, Node2, new Term(3), true)) with { Incarnation = long.MaxValue / 2, History = 7 } },
+        { "p", Peer(new JoinReply(Node1, Node2, new Term(3), SomeSnapshot.Configuration, new LogIndex(7))) with { Start = 5 } },
         { "jo", new JournalOwner("kv", Node1) },
         { "jo", new JournalOwner("kv", Node1) { Incarnation = 5, TrimmedUpTo = 80 } },
         { "js", new SnapshotRecorded(SomeSnapshot, true) },
@@ -117,7 +117,7 @@ public sealed class SerializerSpec : IDisposable
     [Fact]
     public void A_request_for_a_status_comes_back()
     {
-        var request = new GetStatus(7, WithDigest: true) { IsUnheard = true, WantedSnapshot = new LogIndex(12), FormWithout = [Node2] };
+        var request = new GetStatus(WithDigest: true) { Id = 7, IsUnheard = true, WantedSnapshot = new LogIndex(12), FormWithout = [Node2] };
 
         var read = Assert.IsType<GetStatus>(RoundTrip(request));
 
@@ -144,7 +144,7 @@ public sealed class SerializerSpec : IDisposable
 
         var read = Assert.IsType<InstallSnapshot>(Assert.IsType<PeerMessage>(RoundTrip(Peer(install))).Message);
 
-        Assert.Equal("is", _serializer.Manifest(Peer(install)));
+        Assert.Equal("p", _serializer.Manifest(Peer(install)));
         Assert.Equal(install.Data.ToArray(), read.Data.ToArray());
         Assert.Equal(install with { Data = read.Data }, read);
     }
@@ -162,35 +162,30 @@ public sealed class SerializerSpec : IDisposable
         Assert.Null(TraceOf(new string('0', 100_000)));
 
         string? TraceOf(string? written) =>
-            ((ProposeRequests)RoundTrip(new ProposeRequests(null, [new(1, SomePayload) { TraceParent = written }]))).Requests[0].TraceParent;
+            ((ProposeRequest)InBatch(new ProposeRequest(SomeCommand) { TraceParent = written })).TraceParent;
     }
 
     [Fact]
     public void Clients_requests_come_back_and_say_who_passed_them_on()
     {
         var forwarding = new Forwarding("kv", Node1, Node2);
-        ClientRequest[] requests = [new(1, SomePayload), new(2, SomePayload)];
-
-        var proposals = Assert.IsType<ProposeRequests>(RoundTrip(new ProposeRequests(forwarding, requests)));
-        var queries = Assert.IsType<QueryRequests>(RoundTrip(new QueryRequests(null, requests)));
-
-        Assert.Equal(forwarding, proposals.Forwarding);
-        Assert.Equal(requests, proposals.Requests);
-        Assert.Null(queries.Forwarding);
-        Assert.Equal(requests, queries.Requests);
-    }
-
-    [Fact]
-    public void What_a_proposal_is_to_a_session_comes_back()
-    {
         ClientRequest[] requests =
         [
-            new(1, Payload.None) { Session = new SessionOpening(TimeSpan.FromMinutes(1)) },
-            new(2, SomePayload) { Session = new SessionStep(new SessionId(7), 3, 2) },
-            new(3, Payload.None) { Session = new SessionClosing(new SessionId(7)) },
+            new ProposeRequest(SomeCommand) { Id = 1, MaxAnswerBytes = 9 },
+            new ProposeRequest(new OpenSession(TimeSpan.FromMinutes(1))),
+            new ProposeRequest(new SessionCommand(new SessionId(7), 3, 2, SomeCommand)),
+            new ProposeRequest(new CloseSession(new SessionId(7))),
+            new QueryRequest(SomeCommand) { Id = 2 },
+            new QueryRequest(Query: null),
+            new TransferRequest(Node2),
+            new TransferRequest(Target: null),
         ];
 
-        Assert.Equal(requests, Assert.IsType<ProposeRequests>(RoundTrip(new ProposeRequests(null, requests))).Requests);
+        var read = Assert.IsType<ClientMessage>(RoundTrip(new ClientMessage(requests) { Forwarding = forwarding, ClusterId = "kv" }));
+
+        Assert.Equal((forwarding, "kv"), (read.Forwarding, read.ClusterId));
+        Assert.Equal(requests, read.Requests);
+        Assert.Null(Assert.IsType<ClientMessage>(RoundTrip(new ClientMessage(requests))).Forwarding);
     }
 
     [Fact]
@@ -204,25 +199,22 @@ public sealed class SerializerSpec : IDisposable
 
         Assert.All(all, consistency => Assert.Equal(
             consistency,
-            Assert.IsType<QueryRequests>(RoundTrip(new QueryRequests(null, []) { Consistency = consistency })).Consistency));
+            Assert.IsType<QueryRequest>(InBatch(new QueryRequest(SomeCommand, consistency))).Consistency));
     }
 
     [Fact]
     public void What_operators_ask_for_comes_back()
     {
-        var forwarding = new Forwarding("kv", Node1, Node2);
         MemberChange[] changes =
         [
             new AddMember(Node1, "akka.tcp://r@127.0.0.1:1", 12, AsLearner: true), new PromoteMember(Node1), new RemoveMember(Node2),
             new MoveMember(Node2, "akka.tcp://r@127.0.0.1:2"),
         ];
 
-        var request = new ChangeMembersRequest(forwarding, 6, changes) { ProbeTime = TimeSpan.FromSeconds(3) };
-        var read = Assert.IsType<ChangeMembersRequest>(RoundTrip(request));
-        Assert.Equal((forwarding, 6, request.ProbeTime), (read.Forwarding, read.Id, read.ProbeTime));
+        var read = Assert.IsType<ChangeMembersRequest>(InBatch(new ChangeMembersRequest(changes, TimeSpan.FromSeconds(3))));
+
+        Assert.Equal(TimeSpan.FromSeconds(3), read.ProbeTime);
         Assert.Equal(changes, read.Changes);
-        Assert.Equal(new TransferRequest(forwarding, 7, Node2), RoundTrip(new TransferRequest(forwarding, 7, Node2)));
-        Assert.Equal(new TransferRequest(null, 8, null), RoundTrip(new TransferRequest(null, 8, null)));
     }
 
     [Fact]
@@ -238,8 +230,8 @@ public sealed class SerializerSpec : IDisposable
             new ResultAnswer(8, new LogIndex(11), null) { OpenedSession = new SessionId(1234) },
         ];
         var rejected = new FailureAnswer(
-            4, new Rejected(new Term(3), Node2, RejectionReason.Overloaded) { Detail = "very" }, "akka.tcp://r@127.0.0.1:1", [Node1]);
-        var indeterminate = new FailureAnswer(5, new Indeterminate(new Term(3), null, IndeterminateReason.LeadershipLost), null, []);
+            4, new Rejection(new Term(3), Node2, RejectionReason.Overloaded) { Detail = "very" }, "akka.tcp://r@127.0.0.1:1", [Node1]);
+        var indeterminate = new FailureAnswer(5, new UnknownOutcome(new Term(3), null, IndeterminateReason.LeadershipLost), null, []);
 
         var read = Assert.IsType<Answers>(RoundTrip(new Answers(Node1, new Term(3), [.. items, rejected, indeterminate])));
 
@@ -278,12 +270,12 @@ public sealed class SerializerSpec : IDisposable
             Formation = new FormationStatus([Node1], [Node2], [Node1, Node2], [new HistoryFound(Node2, 7, SomeSnapshot.Configuration)]),
             MembersWithoutData = [Node2],
             OtherHistories = [new HistoryFound(Node2, 8, SomeSnapshot.Configuration)],
-            IsChangingMembers = true,
+            IsChangingMembers = true, Incarnation = 8, IsWaiting = true,
             SnapshotIndex = new LogIndex(5),
             IsDiskFull = true, FreeDiskBytes = 12, SnapshotSizeBytes = 13, SnapshotWrittenBytes = 0,
-            Progress = [new RaftMemberProgress(Node2, new LogIndex(4))
+            Progress = [new MemberStatus(Node2, new LogIndex(4), new LogIndex(5), TimeSpan.FromSeconds(1))
             {
-                InstallingIndex = new LogIndex(5), InstalledBytes = 6, SnapshotBytes = 7,
+                Installing = SomeSnapshot, InstalledBytes = 6,
             }],
         };
 
@@ -311,28 +303,12 @@ public sealed class SerializerSpec : IDisposable
     }
 
     [Fact]
-    public void A_question_to_a_server_that_is_to_become_a_member_and_its_answer_come_back()
-    {
-        var answer = new MemberProbeAnswer(7, "kv", Node1)
-        {
-            Incarnation = 8,
-            LastLogIndex = new LogIndex(9),
-            IsWaiting = true,
-            Down = "why",
-        };
-
-        Assert.Equal(new MemberProbe(7), RoundTrip(new MemberProbe(7)));
-        Assert.Equal(answer, RoundTrip(answer));
-        Assert.Equal(new MemberProbeAnswer(1, "kv", Node1), RoundTrip(new MemberProbeAnswer(1, "kv", Node1)));
-    }
-
-    [Fact]
     public void The_bytes_of_a_vote_and_of_a_journal_record_stay_as_they_are()
     {
         var vote = Peer(new RequestVote(Node1, Node2, new Term(3), new LogIndex(7), new Term(2), false));
         var entries = new EntriesAppended([new LogEntry(new LogIndex(8), new Term(3), SomeCommand)]);
 
-        Assert.Equal("0a160a026b7612056e6f6465311a056e6f64653220033001" + "1007" + "1802", Hex(vote));
+        Assert.Equal("0a026b7612056e6f6465311a056e6f64653220033001" + "7a04" + "0807" + "1002", Hex(vote));
         Assert.Equal("0801" + "1008" + "1a10" + "0803" + "1a0c" + "0811" + "120153" + "1a0568656c6c6f" + "f618d051", Hex(entries));
     }
 
@@ -353,10 +329,10 @@ public sealed class SerializerSpec : IDisposable
         var trusting = new PayloadCodec(_system, allowJson: true);
 
         Assert.Contains("serialization-bindings", Assert.Throws<SerializationException>(() => strict.Encode(new Unregistered(3))).Message);
-        var payload = trusting.Encode(new Unregistered(3));
+        var payload = trusting.EncodeResult(new Unregistered(3), request: null);
         Assert.Equal(new Unregistered(3), trusting.Decode(payload));
         Assert.Throws<SerializationException>(() => strict.Decode(payload));
-        Assert.Equal("hello", strict.Decode(strict.Encode("hello")));
+        Assert.Equal("hello", strict.Decode(strict.EncodeResult("hello", request: null)));
     }
 
     private static PeerMessage Peer(RaftMessage message) => new("kv", message);
@@ -372,6 +348,8 @@ public sealed class SerializerSpec : IDisposable
         Assert.Equal(expected.UnresponsiveMembers, actual.UnresponsiveMembers);
         Assert.Equal(expected with { UnresponsiveMembers = actual.UnresponsiveMembers }, actual);
     }
+
+    private ClientRequest InBatch(ClientRequest request) => Assert.Single(((ClientMessage)RoundTrip(new ClientMessage(request))).Requests);
 
     private object RoundTrip(object message) => _serializer.FromBinary(_serializer.ToBinary(message), _serializer.Manifest(message));
 

@@ -49,11 +49,12 @@ public sealed class StateMachineQueueSpec : Akka.TestKit.Xunit2.TestKit
         Assert.Equal(101, First());
     }
 
-    private long First() => Assert.IsType<ApplyEntries>(ReceiveOne(TimeSpan.FromSeconds(10))).Entries[0].Entry.Index.Value;
+    private long First() => Assert.IsType<ApplyEntries>(ReceiveOne(TimeSpan.FromSeconds(10))).Entries[0].Index.Value;
 
     private static ApplyEntries Entries(long first, long last) => new(
         new Term(1),
         TimeSpan.Zero,
         [.. Enumerable.Range((int)first, (int)(last - first + 1))
-            .Select(index => new EntryToApply(new LogEntry(new LogIndex(index), new Term(1), NoOp.Instance), null))]);
+            .Select(index => new LogEntry(new LogIndex(index), new Term(1), NoOp.Instance))],
+        []);
 }

@@ -40,10 +40,10 @@ internal static class SourceRules
         where fields > MaxFields
         select $"{path}:{LineOf(type)}: {type.Identifier} has {fields} fields; at most {MaxFields}";
 
-    /// <summary>Classes that are spread over files. One whose other part is the compiler's regular expression is not.</summary>
+    /// <summary>Classes that are spread over files. A generated part does not count.</summary>
     public static IEnumerable<string> Partial(string path, string text) =>
         from type in Members<TypeDeclarationSyntax>(text)
-        where type.Modifiers.Any(SyntaxKind.PartialKeyword) && !type.Members.Any(IsGenerated)
+        where type.Modifiers.Any(SyntaxKind.PartialKeyword) && !IsGenerated(type) && !type.Members.Any(IsGenerated)
         select $"{path}:{LineOf(type)}: {type.Identifier} is partial";
 
     /// <summary>Notes of unfinished work.</summary>
@@ -64,7 +64,7 @@ internal static class SourceRules
         select (name, $"{path}:{LineOf(member)}");
 
     private static bool IsGenerated(MemberDeclarationSyntax member) =>
-        member.AttributeLists.SelectMany(list => list.Attributes).Any(attribute => attribute.Name.ToString() == "GeneratedRegex");
+        member.AttributeLists.SelectMany(list => list.Attributes).Any(attribute => $"{attribute.Name}" is "GeneratedRegex" or "Mapper");
 
     private static int FieldsOf(ClassDeclarationSyntax type)
     {

@@ -83,7 +83,7 @@ internal sealed class CommitState(ServerState state, LogIndex commitIndex)
         while (next <= end)
         {
             var last = LogIndex.Min(end, next.Previous + state.Options.MaxBatchEntries);
-            state.Emit(new Apply(CollectCommitted(next, last, proposers)));
+            state.Emit(CollectCommitted(next, last, proposers));
             next = last.Next;
         }
 
@@ -150,18 +150,17 @@ internal sealed class CommitState(ServerState state, LogIndex commitIndex)
         _waiting.RemoveAll(waiting => waiting.Index <= LastIssued);
     }
 
-    private CommittedEntry[] CollectCommitted(LogIndex first, LogIndex last, IProposers? proposers)
+    private Apply CollectCommitted(LogIndex first, LogIndex last, IProposers? proposers)
     {
-        var committed = new CommittedEntry[last - first + 1];
-        for (var i = 0; i < committed.Length; i++)
+        var (entries, requests) = (new LogEntry[last - first + 1], new RequestId?[last - first + 1]);
+        for (var i = 0; i < entries.Length; i++)
         {
             var entry = state.Log[first + i];
-            var request = entry.Index > _highestIssued ? proposers?.RemoveRequest(entry) : null;
-            committed[i] = new CommittedEntry(
-                state.Skips.IsSkipped(entry.Index, CommitIndex) ? entry with { Payload = NoOp.Instance } : entry, request);
+            requests[i] = entry.Index > _highestIssued ? proposers?.RemoveRequest(entry) : null;
+            entries[i] = state.Skips.IsSkipped(entry.Index, CommitIndex) ? entry with { Payload = NoOp.Instance } : entry;
         }
 
         _highestIssued = LogIndex.Max(_highestIssued, last);
-        return committed;
+        return new Apply(entries, requests);
     }
 }

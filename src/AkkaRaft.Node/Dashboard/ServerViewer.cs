@@ -41,13 +41,12 @@ internal sealed class ServerViewer(ActorSystem system, RaftSettings settings)
 
     private (ServerView, List<LogEntry>) Read(RaftServer server, SlowNetwork network)
     {
-        var status = server.Status();
-        var first = Math.Max(status.LastIncludedIndex.Value, status.LastLogIndex.Value - ShownEntries) + 1;
+        var first = Math.Max(server.LastIncludedIndex.Value, server.LastLogIndex.Value - ShownEntries) + 1;
         var entries = Enumerable.Range(0, ShownEntries).Select(i => server.EntryAt(new LogIndex(first + i))).OfType<LogEntry>();
         var untilElection = server.ElectionDeadline - network.Scheduler.HighResMonotonicClock;
         var view = new ServerView(
-            status.Role.ToString(), status.Term.Value, status.Leader?.Value, server.VotedFor?.Value,
-            status.LastLogIndex.Value, status.CommitIndex.Value, [.. status.Configuration.Voters.Select(voter => voter.Value)],
+            server.Role.ToString(), server.CurrentTerm.Value, server.Leader?.Value, server.VotedFor?.Value,
+            server.LastLogIndex.Value, server.CommitIndex.Value, [.. server.Configuration.Voters.Select(voter => voter.Value)],
             untilElection.TotalMilliseconds, _electionTimeout.TotalMilliseconds, network.Transit.TotalMilliseconds);
         return (view, entries.ToList());
     }

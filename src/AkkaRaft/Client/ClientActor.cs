@@ -1,293 +1,324 @@
-using System.Diagnostics.CodeAnalysis;
+using System.Runtime.InteropServices;
 using System.Threading.Channels;
 using Akka.Actor;
 
 namespace AkkaRaft.Client;
 
-/// <summary>Batches, sends and retries the requests of a <see cref="RaftClient"/>.</summary>
+/// <summary>Finds the leader, and sends it the calls of a <see cref="RaftClient"/> in batches.</summary>
 internal sealed class ClientActor : ReceiveActor, IWithTimers
 {
     private readonly RaftClientSettings _settings;
+    private readonly CallQueue _arrivals;
     private readonly Contacts _contacts;
-    private readonly ClientPort _port;
-    private readonly RequestQueue _requests = new();
-    private readonly RequestOutcomes _outcomes;
-    private readonly LeaderProbe _leader;
-    private readonly RequestDeadlines _deadlines;
-    private readonly StatusRequests _statuses;
-    private readonly AnswerHandler _answers;
-    private readonly RequestIntake _intake;
+    private readonly PendingCalls _calls;
+    private (IActorRef Server, Term Term, TimeSpan At)? _lastFromLeader;
+    private TimeSpan _lastAnswer;
+    private TimeSpan? _lastProbe;
+    private TimeSpan? _askedForMembers;
+    private TimeSpan? _disconnectedAt;
+    private long _lastId;
 
-    private bool _checkIsScheduled;
-
-    public ClientActor(
-        RaftClientSettings settings, IReadOnlyList<string> contactPaths, IServerNodes? nodes, ObservedHistory history, RequestIntake intake)
+    public ClientActor(RaftClientSettings settings, IReadOnlyList<string> contactPaths, IServerNodes? nodes, KnownLeader leader, CallQueue arrivals)
     {
-        _settings = settings;
-        _intake = intake;
-        _contacts = new Contacts(Context, contactPaths, nodes, settings, history);
-        _port = new ClientPort(Self, Context.System.Scheduler, () => Timers);
-        _outcomes = new RequestOutcomes(_contacts, _port);
-        var session = new ClientSession(settings, _contacts, _port, _requests, _outcomes);
-        _leader = new LeaderProbe(settings, _contacts, _port, _requests);
-        _deadlines = new RequestDeadlines(settings, _contacts, _port, _requests, _outcomes, session, _leader);
-        _statuses = new StatusRequests(settings, _contacts, _port, _outcomes);
-        _answers = new AnswerHandler(settings, _contacts, _port, _requests, _outcomes, session, _leader);
-        var sender = new RequestSender(settings, _contacts, _port, _requests, session, _leader);
-        Receive<RequestsArrived>(_ => OnRequestsArrived(sender));
-        Receive<CancelRequest>(OnCancel);
-        Receive<Flush>(_ => sender.Flush());
+        (_settings, _arrivals) = (settings, arrivals);
+        _contacts = new Contacts(Context, contactPaths, nodes, settings, leader);
+        _calls = new PendingCalls(settings, _contacts, () => Now);
+        Context.System.EventStream.Subscribe(Self, typeof(ConnectionEnded));
+        Receive<CallQueue>(_ => OnCallsArrived());
+        Receive<Answers>(OnAnswers);
+        Receive<StatusAnswer>(OnStatus);
+        Receive<CancelCall>(OnCancel);
+        Receive<BackoffEnded>(_ => SendWaiting());
         Receive<CheckDeadlines>(_ => OnCheckDeadlines());
-        Receive<Answers>(answers => _answers.OnAnswers(answers, Sender));
-        Receive<StatusAnswer>(OnStatusAnswer);
         Receive<ConnectionEnded>(OnConnectionEnded);
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
 
-    protected override void PreStart()
-    {
-        base.PreStart();
-        Context.System.EventStream.Subscribe(Self, typeof(ConnectionEnded));
-    }
+    private static TimeSpan Now => Context.System.Scheduler.HighResMonotonicClock;
+
+    private KnownLeader Leader => _contacts.Leader;
+
+    /// <summary>Without a session, require the leader's own confirmation: a command sent to a dead leader is indeterminate.</summary>
+    private bool KnowsLeader => Leader.Path is not null && (_settings.Session || Leader.IsConfirmed);
+
+    /// <summary>Probes are more frequent for a while after the leader has disconnected.</summary>
+    private TimeSpan ProbeInterval =>
+        _settings.ProbeInterval / (!KnowsLeader && Now - _disconnectedAt < 10 * _settings.ProbeInterval ? 4 : 1);
 
     protected override void PostStop()
     {
-        _intake.Close();
+        _arrivals.Close();
+        _arrivals.MoveTo(_calls);
         FailAll();
-        while (_intake.TryTake(out var request))
-        {
-            FailUnsent(request);
-        }
-
-        base.PostStop();
     }
 
-    /// <summary>Skips PostStop, so that the intake stays open for the next incarnation.</summary>
+    /// <summary>Skips PostStop, so that the queue stays open for the next incarnation.</summary>
     protected override void PreRestart(Exception reason, object message)
     {
         FailAll();
-        Self.Tell(RequestsArrived.Instance);
+        Self.Tell(_arrivals);
     }
 
     private void FailAll()
     {
-        _deadlines.FailAll();
-        _statuses.FailAll();
-    }
-
-    private void FailUnsent(object arrived)
-    {
-        switch (arrived)
+        _calls.FailAll();
+        if (_calls.Session is { } session && Leader.Path is { } leader)
         {
-            case Request request:
-                request.AskedAt = _port.Now;
-                _outcomes.Fail(request, RequestOutcomes.ClientStopped, isUnderWay: false);
-                break;
-            case StatusRequest request:
-                request.AskedAt = _port.Now;
-                _outcomes.FailStopped(request);
-                break;
+            var close = new ClientMessage(new ProposeRequest(new CloseSession(session))) { ClusterId = _contacts.ClusterId };
+            _contacts[leader].Tell(close, ActorRefs.NoSender);
         }
     }
 
-    private void OnRequestsArrived(RequestSender sender)
+    private void OnCallsArrived()
     {
-        var hasRequests = false;
-        for (var left = _intake.BeginBatch(); left > 0 && _intake.TryTake(out var arrived); left--)
+        _arrivals.MoveTo(_calls);
+        SendWaiting();
+        if (!Timers.IsTimerActive(nameof(CheckDeadlines)))
         {
-            if (arrived is Request request)
-            {
-                OnRequest(request);
-                hasRequests = true;
-            }
-            else
-            {
-                _statuses.Add((StatusRequest)arrived);
-                ScheduleCheck();
-            }
-        }
-
-        if (hasRequests)
-        {
-            sender.Flush();
+            ScheduleCheck();
         }
     }
 
-    private void OnRequest(Request request)
+    private void SendWaiting()
     {
-        request.AskedAt = _port.Now;
-        request.Deadline = _port.Now + _settings.Timeout;
-        if (_requests.Count >= _settings.MaxPendingRequests)
+        if (_calls.Waiting.Count == 0)
         {
-            var words = $"this client already has {_settings.MaxPendingRequests} pending requests. Reduce the load, or raise "
-                + "akka-raft.client.max-pending-requests";
-            request.Rejections.Last = (new Rejected(_contacts.Term, _contacts.Leader, RejectionReason.Overloaded), words);
-            _outcomes.Fail(request, words, isUnderWay: false);
             return;
         }
 
-        _requests.Enqueue(request);
-        ScheduleCheck();
-    }
-
-    private void OnCancel(CancelRequest cancel)
-    {
-        switch (cancel.Request)
+        var now = Now;
+        var mayAskLeader = KnowsLeader && !IsLeaderUnresponsive(now);
+        if (mayAskLeader)
         {
-            case Request request:
-                request.Completion.TrySetCanceled();
-                request.LeaveSession();
-                _requests.RemoveSent(request.Id);
-                break;
-            case StatusRequest statusRequest:
-                statusRequest.Completion.TrySetCanceled();
-                break;
+            _calls.OpenSessionIfNeeded();
+        }
+        else if (_contacts.WhyNobody is not null || _calls.Waiting.Exists(call => call.NeedsLeader))
+        {
+            Probe();
+        }
+
+        Dictionary<ICanTell, List<ClientRequest>> batches = [];
+        _calls.Waiting.RemoveAll(call => call.IsDone || ((mayAskLeader || !call.NeedsLeader) && TrySend(call, now, batches)));
+        foreach (var (server, requests) in batches)
+        {
+            foreach (var message in ClientMessage.Split(requests, _settings.MaxBatchBytes, _contacts.ClusterId))
+            {
+                server.Tell(message, Self);
+            }
+        }
+
+        if (_calls.Waiting.Min(call => call.Backoff.Until > now ? call.Backoff.Until : (TimeSpan?)null) is { } next)
+        {
+            Timers.StartSingleTimer(nameof(BackoffEnded), new BackoffEnded(), next - now);
+        }
+
+        // Refresh the members before they are all replaced, and keep a connection open to the next leader.
+        if (mayAskLeader && batches.Count > 0 && !(now - _askedForMembers < _settings.MembersInterval))
+        {
+            _askedForMembers = now;
+            _contacts.AskForStatus(now, only: _settings.AsksOneFirst ? Leader.Path : null);
         }
     }
 
-    private void ScheduleCheck()
+    private bool TrySend(Call call, TimeSpan now, Dictionary<ICanTell, List<ClientRequest>> batches)
     {
-        if (!_checkIsScheduled)
+        if (call.Backoff.Until > now || (call.ContactPath is null && _contacts.WhyNobody is not null) || !_calls.TryJoinSession(call))
         {
-            _checkIsScheduled = true;
-            Timers.StartSingleTimer(CheckDeadlines.Instance, CheckDeadlines.Instance, _leader.Interval);
+            return false;
         }
+
+        // Attempts share an id if an answer to any of them may complete the call.
+        call.Id = call.Id != 0 && (call.InSession is not null || call.Request is GetStatus) ? call.Id : ++_lastId;
+        var path = call.NeedsLeader ? null : call.ContactPath ?? _contacts.PathToRead(call.Attempt.Count);
+        var server = path is null ? LeaderFor(call, now) : _contacts[path];
+        (call.Attempt, call.WaitsAtServer) = ((call.Attempt.Count + 1, now, path, Leader.Term, Leader.History), false);
+        _calls.Sent.Add(call.Id, call);
+        var request = RequestOf(call, now);
+        if (request is GetStatus)
+        {
+            server.Tell(request, Self);
+        }
+        else
+        {
+            (CollectionsMarshal.GetValueRefOrAddDefault(batches, server, out _) ??= []).Add(request);
+        }
+
+        return true;
+    }
+
+    /// <summary>Bypasses the supervisor of a leader that has just answered. Otherwise its server may be down, and it must say so.</summary>
+    private ICanTell LeaderFor(Call call, TimeSpan now) =>
+        call.IsRepeatable && _lastFromLeader is { } last && last.Term == Leader.Term && now - last.At < _settings.ProbeInterval
+            ? last.Server
+            : _contacts[Leader.Path!];
+
+    private ClientRequest RequestOf(Call call, TimeSpan now) => call.Request switch
+    {
+        ProposeRequest { Entry: Command command } proposal when call.InSession is var (session, sequence) => proposal with
+        {
+            Id = call.Id, MaxAnswerBytes = _settings.MaxAnswerBytes,
+            Entry = new SessionCommand(session.Id, sequence, session.Acknowledged, command),
+        },
+
+        // A tenth of the remaining time is left for the answer.
+        ChangeMembersRequest change when call.Deadline > now => change with { Id = call.Id, ProbeTime = (call.Deadline - now) * 0.9 },
+        var request => request with { Id = call.Id, MaxAnswerBytes = _settings.MaxAnswerBytes },
+    };
+
+    private void OnAnswers(Answers answers)
+    {
+        if (_contacts.IsOfCluster(answers.ClusterId, Sender))
+        {
+            _lastAnswer = Now;
+            _contacts.RecordContact(Sender.Path.Address, _lastAnswer);
+            if (Leader.AcceptHistory(answers.History) && answers.Server == Leader.Id)
+            {
+                _lastFromLeader = (Sender, answers.Term, _lastAnswer);
+            }
+
+            foreach (var answer in answers.Items)
+            {
+                _calls.OnAnswer(answers, answer, _lastAnswer);
+            }
+        }
+        else
+        {
+            _calls.OnOtherCluster(answers.Server, answers.Items);
+        }
+
+        SendWaiting();
+    }
+
+    private void OnStatus(StatusAnswer answer)
+    {
+        var (status, now) = (answer.Status, Now);
+        _calls.OnStatus(answer);
+        if (!_contacts.IsOfCluster(status.ClusterId, Sender))
+        {
+            _calls.OnOtherCluster(status.Server, []);
+            return;
+        }
+
+        _contacts.OnStatus(status);
+        _contacts.RecordContact(Sender.Path.Address, now);
+        _lastAnswer = status.Role == RaftRole.Leader && status.Server == Leader.Id ? now : _lastAnswer;
+        if (Leader.Path is null)
+        {
+            return;
+        }
+
+        // A former leader would have answered by now. A transfer causes the change of term, so its answer may still arrive.
+        _calls.Abandon(call => call is { Attempt: { SentTo: null } attempt, Request: not TransferRequest }
+            && (attempt.Term < Leader.Term || (attempt.History != 0 && attempt.History != Leader.History))
+            && (now - attempt.SentAt >= _settings.ProbeInterval || IsCutOff(call)));
+        if (KnowsLeader)
+        {
+            SendWaiting();
+        }
+        else
+        {
+            _contacts[Leader.Path].Tell(new GetStatus(), Self);
+        }
+    }
+
+    private void OnCancel(CancelCall cancel)
+    {
+        cancel.Call.Fail(cause: null);
+        _calls.Sent.Remove(cancel.Call.Id);
     }
 
     private void OnCheckDeadlines()
     {
-        _checkIsScheduled = false;
-        var now = _port.Now;
-        _deadlines.Expire(now);
-        _statuses.Expire(now);
-        _statuses.SendAgain(now);
-        if (_requests.Count + _statuses.Count == 0)
+        var now = Now;
+        _calls.Expire(now);
+        if (_calls.Count == 0)
         {
             return;
         }
 
-        _deadlines.SendAgain(now);
-        _leader.ProbeIfDue(now);
+        _calls.Abandon(call => call.IsRepeatable && !call.WaitsAtServer && now - call.Attempt.SentAt >= ResendAfter(call));
+        SendWaiting();
+
+        // Blocking queries cause no traffic, so a change of leader would go unnoticed without probes.
+        var isProbeOld = !(now - _lastProbe < _settings.QueryResendAfter);
+        if (IsLeaderUnresponsive(now) || _calls.Sent.Values.Any(call => (!KnowsLeader && IsCutOff(call)) || (isProbeOld && call.WaitsAtServer)))
+        {
+            Probe();
+        }
+
         ScheduleCheck();
     }
 
     private void OnConnectionEnded(ConnectionEnded ended)
     {
-        if (!_contacts.Disconnected(ended.Node))
+        if (Leader.Path is not { } path || ActorPath.Parse(path).Address != ended.Node)
         {
             return;
         }
 
-        _leader.NoteDisconnected();
-        if (_requests.Count > 0)
+        Leader.Disconnect();
+        _disconnectedAt = Now;
+        if (_calls.Count > 0)
         {
             // No new leader is known yet, but probing now opens the connection to it during the election.
-            _leader.Probe();
-            _checkIsScheduled = false;
+            Probe();
             ScheduleCheck();
         }
     }
 
-    private void OnStatusAnswer(StatusAnswer answer)
+    private void Probe()
     {
-        _statuses.OnAnswer(answer);
-        if (!_contacts.IsOfCluster(answer.Status.ClusterId, Sender))
+        if (!(Now - _lastProbe < ProbeInterval))
         {
-            _answers.FailIfAllAreForeign();
-            return;
-        }
-
-        _contacts.OnStatus(answer.Status);
-        _contacts.RecordContact(Sender.Path.Address, _port.Now);
-        if (answer.Status.Role == RaftRole.Leader && answer.Status.Server == _contacts.Leader)
-        {
-            _leader.NoteAnswer(_port.Now);
-        }
-
-        if (_contacts.LeaderPath is null)
-        {
-            return;
-        }
-
-        _deadlines.GiveUpOnEarlierTerms();
-        if (_leader.KnowsLeader)
-        {
-            _port.FlushLater();
-        }
-        else
-        {
-            _contacts.TellLeader(new GetStatus(_port.NextId(), WithDigest: false), Self);
+            _contacts.AskForStatus(Now, only: _settings.AsksOneFirst && _lastProbe is null ? _contacts.First : null);
+            _lastProbe = Now;
         }
     }
 
-    private sealed class CheckDeadlines
-    {
-        public static readonly CheckDeadlines Instance = new();
-    }
+    private void ScheduleCheck() => Timers.StartSingleTimer(nameof(CheckDeadlines), new CheckDeadlines(), ProbeInterval);
+
+    /// <summary>Backs off, because resending adds load to a slow server.</summary>
+    private TimeSpan ResendAfter(Call call) => call.Request is GetStatus
+        ? _settings.ProbeInterval * (1 << Math.Min(call.Attempt.Count, 3))
+        : _settings.QueryResendAfter * (1 << Math.Min(call.Attempt.Count - 1, 3));
+
+    private bool IsCutOff(Call call) => call.Attempt.SentTo is null && call.Attempt.SentAt <= _disconnectedAt;
+
+    private bool IsLeaderUnresponsive(TimeSpan now) => now - _lastAnswer >= _settings.ProbeInterval && _calls.Sent.Values.Any(
+        call => call is { Attempt.SentTo: null, WaitsAtServer: false } && now - call.Attempt.SentAt >= _settings.ProbeInterval);
+
+    private sealed record CheckDeadlines;
+
+    private sealed record BackoffEnded;
 }
 
-/// <summary>Gives the parts of the client actor access to its clock, timers and request ids.</summary>
-internal sealed class ClientPort(IActorRef self, ITimeProvider scheduler, Func<ITimerScheduler> timers)
+internal sealed record CancelCall(Call Call);
+
+/// <summary>Queues calls outside the mailbox, so that the actor can fail them when it stops instead of losing them.</summary>
+internal sealed class CallQueue : INoSerializationVerificationNeeded
 {
-    private long _lastId;
-    private bool _flushIsDue;
-
-    public IActorRef Self => self;
-
-    public TimeSpan Now => scheduler.HighResMonotonicClock;
-
-    public long NextId() => ++_lastId;
-
-    /// <summary>Flushes after the messages already in the mailbox, so that retries share a batch.</summary>
-    public void FlushLater()
-    {
-        if (!_flushIsDue)
-        {
-            _flushIsDue = true;
-            self.Tell(Flush.Instance);
-        }
-    }
-
-    public void NoteFlush() => _flushIsDue = false;
-
-    public void StartTimer(object key, object message, TimeSpan after) => timers().StartSingleTimer(key, message, after);
-}
-
-internal sealed class Flush
-{
-    public static readonly Flush Instance = new();
-}
-
-/// <summary>Queues requests outside the mailbox, so that the actor can fail them when it stops instead of losing them.</summary>
-internal sealed class RequestIntake
-{
-    private readonly Channel<object> _requests = Channel.CreateUnbounded<object>();
+    private readonly Channel<Call> _calls = Channel.CreateUnbounded<Call>();
     private bool _isAnnounced;
 
-    /// <summary>One message announces all requests that arrive before the actor receives it, so they share a batch.</summary>
-    public void Add(object request, IActorRef actor)
+    /// <summary>One message announces all calls that arrive before the actor receives it, so they share a batch.</summary>
+    public void Add(Call call, IActorRef actor)
     {
-        ObjectDisposedException.ThrowIf(!_requests.Writer.TryWrite(request), typeof(RaftClient));
+        ObjectDisposedException.ThrowIf(!_calls.Writer.TryWrite(call), typeof(RaftClient));
         if (!Interlocked.Exchange(ref _isAnnounced, true))
         {
-            actor.Tell(RequestsArrived.Instance, ActorRefs.NoSender);
+            actor.Tell(this, ActorRefs.NoSender);
         }
     }
 
-    /// <summary>Returns the number of waiting requests. Later ones are announced again.</summary>
-    public int BeginBatch()
+    public void MoveTo(PendingCalls pending)
     {
         Interlocked.Exchange(ref _isAnnounced, false);
-        return _requests.Reader.Count;
+        for (var left = _calls.Reader.Count; left > 0 && _calls.Reader.TryRead(out var call); left--)
+        {
+            pending.Add(call);
+        }
     }
 
-    public bool TryTake([MaybeNullWhen(false)] out object request) => _requests.Reader.TryRead(out request);
-
-    public void Close() => _requests.Writer.TryComplete();
-}
-
-internal sealed class RequestsArrived
-{
-    public static readonly RequestsArrived Instance = new();
+    public void Close() => _calls.Writer.TryComplete();
 }

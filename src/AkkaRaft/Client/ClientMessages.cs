@@ -1,128 +1,76 @@
+using System.Diagnostics;
+using Akka.Actor;
 using Akka.Event;
 
 namespace AkkaRaft.Client;
 
-internal sealed record Payload(int SerializerId, string Manifest, ReadOnlyMemory<byte> Data)
+/// <summary>A batch of requests. A server that is not the leader forwards it at most once.</summary>
+internal sealed record ClientMessage(params IReadOnlyList<ClientRequest> Requests) : IRaftWireMessage, IDeadLetterSuppression
 {
-    public static readonly Payload None = new(RaftMessageSerializer.Id, "none", default);
+    /// <summary>Empty if unknown. Servers of other clusters must reject the requests.</summary>
+    public string ClusterId { get; init; } = "";
 
-    public int SizeBytes => Data.Length + Manifest.Length + 32;
+    public Forwarding? Forwarding { get; init; }
 
-    public bool Equals(Payload? other) =>
-        other is not null && SerializerId == other.SerializerId && Manifest == other.Manifest && Data.Span.SequenceEqual(other.Data.Span);
-
-    public override int GetHashCode() => HashCode.Combine(SerializerId, Manifest, Data.Length);
+    /// <summary>A request larger than the limit gets its own message.</summary>
+    public static IEnumerable<ClientMessage> Split(List<ClientRequest> requests, int maxBytes, string clusterId)
+    {
+        for (int first = 0, next = 1, sizeBytes = 0; next <= requests.Count; next++)
+        {
+            sizeBytes += requests[next - 1].SizeBytes();
+            if (next == requests.Count || sizeBytes + requests[next].SizeBytes() > maxBytes)
+            {
+                yield return new ClientMessage(requests[first..next]) { ClusterId = clusterId };
+                (first, sizeBytes) = (next, 0);
+            }
+        }
+    }
 }
 
-/// <summary>Marks a forwarded request. A request is forwarded at most once.</summary>
 internal sealed record Forwarding(string ClusterId, ServerId From, ServerId To);
 
-internal abstract record ClientMessage(Forwarding? Forwarding) : IRaftWireMessage
+internal abstract record ClientRequest
 {
-    public abstract IEnumerable<long> Ids { get; }
+    public long Id { get; init; }
 
-    /// <summary>Empty if unknown. Servers of other clusters must reject the request.</summary>
-    public string ClusterId { get; init; } = "";
-}
-
-internal readonly record struct ClientRequest(long Id, Payload Payload)
-{
-    public SessionPart? Session { get; init; }
-
-    /// <summary>0 if unspecified.</summary>
+    /// <summary>The largest answer that fits into the client's frame; 0 for Akka's default frame.</summary>
     public int MaxAnswerBytes { get; init; }
 
+    /// <summary>Set by the receiving server, as is <see cref="IsForwarded"/>.</summary>
+    public IActorRef Client { get; init; } = ActorRefs.Nobody;
+
+    public bool IsForwarded { get; init; }
+
+    public int SizeBytes() => this switch
+    {
+        ProposeRequest proposal => 56 + proposal.Entry.SizeBytes + (proposal.TraceParent?.Length ?? 0),
+        QueryRequest query => 80 + (query.Query?.SizeBytes ?? 0),
+        _ => 4096,
+    };
+}
+
+internal sealed record ProposeRequest(EntryPayload Entry) : ClientRequest
+{
     public string? TraceParent { get; init; }
 
-    public int SizeBytes => Payload.SizeBytes + 32 + (TraceParent?.Length ?? 0);
+    /// <summary>Set by the leader on its own copy, so that it decodes the command only once.</summary>
+    public object? Decoded { get; set; }
+
+    public TimeSpan? SubmittedAt { get; set; }
+
+    public Activity? Span { get; set; }
 }
 
-internal abstract record SessionPart;
+/// <summary>Without a query, it only waits for the consistency and returns the applied index.</summary>
+internal sealed record QueryRequest(Command? Query, Consistency Consistency = default) : ClientRequest;
 
-internal sealed record SessionOpening(TimeSpan Timeout) : SessionPart;
+internal sealed record TransferRequest(ServerId? Target) : ClientRequest;
 
-internal sealed record SessionClosing(SessionId SessionId) : SessionPart;
+/// <summary><c>ProbeTime</c> limits the probe of a new member, so that the answer arrives before the client times out.</summary>
+internal sealed record ChangeMembersRequest(IReadOnlyList<MemberChange> Changes, TimeSpan ProbeTime = default) : ClientRequest;
 
-/// <summary>The client has the answers to all commands up to <c>Acknowledged</c>.</summary>
-internal sealed record SessionStep(SessionId SessionId, long Sequence, long Acknowledged) : SessionPart;
-
-internal abstract record ClientRequests(Forwarding? Forwarding, IReadOnlyList<ClientRequest> Requests) : ClientMessage(Forwarding)
-{
-    public override IEnumerable<long> Ids => Requests.Select(request => request.Id);
-}
-
-internal sealed record ProposeRequests(Forwarding? Forwarding, IReadOnlyList<ClientRequest> Requests)
-    : ClientRequests(Forwarding, Requests);
-
-internal sealed record QueryRequests(Forwarding? Forwarding, IReadOnlyList<ClientRequest> Requests)
-    : ClientRequests(Forwarding, Requests)
-{
-    public Consistency Consistency { get; init; }
-}
-
-internal sealed record TransferRequest(Forwarding? Forwarding, long Id, ServerId? Target) : ClientMessage(Forwarding)
-{
-    public override IEnumerable<long> Ids => [Id];
-}
-
-internal sealed record ChangeMembersRequest(Forwarding? Forwarding, long Id, IReadOnlyList<MemberChange> Changes)
-    : ClientMessage(Forwarding)
-{
-    /// <summary>Limits the probe of a new member, so that the answer arrives before the client times out; 0 if unspecified.</summary>
-    public TimeSpan ProbeTime { get; init; }
-
-    public override IEnumerable<long> Ids => [Id];
-}
-
-internal sealed record DecideRequest(Forwarding? Forwarding, long Id, EntryPayload Decision) : ClientMessage(Forwarding)
-{
-    public override IEnumerable<long> Ids => [Id];
-}
-
-internal sealed record Answers(ServerId Server, Term Term, IReadOnlyList<Answer> Items) : IRaftWireMessage
-{
-    public string ClusterId { get; init; } = "";
-
-    /// <summary>0 if unknown. Terms and indexes are comparable only within one history.</summary>
-    public long History { get; init; }
-}
-
-internal abstract record Answer(long Id)
-{
-    public abstract int SizeBytes { get; }
-}
-
-internal sealed record ResultAnswer(long Id, LogIndex Index, Payload? Result) : Answer(Id)
-{
-    public SessionId? OpenedSession { get; init; }
-
-    public override int SizeBytes => 32 + (Result?.SizeBytes ?? 0);
-}
-
-/// <summary>The request ran, but its result cannot be delivered.</summary>
-internal sealed record NoResultAnswer(long Id, LogIndex Index, string Why) : Answer(Id)
-{
-    public bool TimedOut { get; init; }
-
-    public override int SizeBytes => 32 + (3 * Why.Length);
-}
-
-/// <summary>The query is blocking at the server; another answer follows.</summary>
-internal sealed record WaitingAnswer(long Id, TimeSpan AtMost) : Answer(Id)
-{
-    public override int SizeBytes => 32;
-}
-
-internal sealed record FailureAnswer(
-    long Id, RequestFailure Failure, string? LeaderAddress, IReadOnlyList<ServerId> UnresponsiveMembers) : Answer(Id)
-{
-    public override int SizeBytes =>
-        256 + (80 * UnresponsiveMembers.Count) + (3 * (Failure.Detail?.Length ?? 0));
-
-    public static FailureAnswer Refusal(Term term, RejectionReason reason) => new(0, new Rejected(term, null, reason), null, []);
-}
-
-internal sealed record GetStatus(long Id, bool WithDigest) : IRaftWireMessage, Akka.Event.IDeadLetterSuppression
+/// <summary>Sent without a batch, because a server answers it even while it is starting.</summary>
+internal sealed record GetStatus(bool WithDigest = false) : ClientRequest, IRaftWireMessage, IDeadLetterSuppression
 {
     /// <summary>Whether the sender has asked several times and received nothing.</summary>
     public bool IsUnheard { get; init; }
@@ -133,7 +81,44 @@ internal sealed record GetStatus(long Id, bool WithDigest) : IRaftWireMessage, A
     public IReadOnlyList<ServerId> FormWithout { get; init; } = [];
 }
 
-internal sealed record StatusAnswer(long Id, RaftStatus Status) : IRaftWireMessage, IDeadLetterSuppression
+internal sealed record StatusAnswer(long Id, RaftStatus Status, string? Refusal = null) : IRaftWireMessage, IDeadLetterSuppression;
+
+/// <summary>Terms and indexes are comparable only within one history. It is 0 if unknown.</summary>
+internal sealed record Answers(ServerId Server, Term Term, IReadOnlyList<Answer> Items, string ClusterId = "", long History = 0)
+    : IRaftWireMessage;
+
+internal abstract record Answer(long Id)
 {
-    public string? Refusal { get; init; }
+    public int SizeBytes => this switch
+    {
+        ResultAnswer { Result: { } result } => 32 + result.SizeBytes,
+        NoResultAnswer none => 32 + (3 * none.Why.Length),
+        FailureAnswer failed => 256 + (80 * failed.UnresponsiveMembers.Count) + (3 * (failed.Failure.Detail?.Length ?? 0)),
+        _ => 32,
+    };
+}
+
+internal sealed record ResultAnswer(long Id, LogIndex Index, Payload? Result, SessionId? OpenedSession = null) : Answer(Id);
+
+/// <summary>The request ran, but its result cannot be delivered.</summary>
+internal sealed record NoResultAnswer(long Id, LogIndex Index, string Why, bool TimedOut = false) : Answer(Id);
+
+/// <summary>The query is blocking at the server; another answer follows.</summary>
+internal sealed record WaitingAnswer(long Id, TimeSpan AtMost) : Answer(Id);
+
+internal sealed record FailureAnswer(
+    long Id, RequestFailure Failure, string? LeaderAddress, IReadOnlyList<ServerId> UnresponsiveMembers) : Answer(Id)
+{
+    public static FailureAnswer Refusal(Term term, RejectionReason reason) => new(0, new Rejection(term, null, reason), null, []);
+}
+
+/// <summary>A serialized result.</summary>
+internal sealed record Payload(int SerializerId, string Manifest, ReadOnlyMemory<byte> Data)
+{
+    public int SizeBytes => Data.Length + Manifest.Length + 32;
+
+    public bool Equals(Payload? other) =>
+        other is not null && SerializerId == other.SerializerId && Manifest == other.Manifest && Data.Span.SequenceEqual(other.Data.Span);
+
+    public override int GetHashCode() => HashCode.Combine(SerializerId, Manifest, Data.Length);
 }

@@ -13,26 +13,17 @@ internal sealed class Contacts
 
     private readonly IActorContext _context;
     private readonly IServerNodes? _nodes;
-    private readonly ILoggingAdapter _log;
-    private readonly ObservedHistory _history;
     private readonly TimeSpan _reconnectAfter;
     private readonly Associations _associations;
-    private readonly KnownLeader _leader = new();
     private readonly Dictionary<string, Contact> _byPath = [];
 
     private TimeSpan? _memberAnsweredAt;
     private int _nextToRead;
-    private LogIndex _membersAsOf;
 
     public Contacts(
-        IActorContext context, IEnumerable<string> contactPaths, IServerNodes? nodes, RaftClientSettings settings, ObservedHistory history)
+        IActorContext context, IEnumerable<string> contactPaths, IServerNodes? nodes, RaftClientSettings settings, KnownLeader leader)
     {
-        _context = context;
-        _nodes = nodes;
-        _log = context.GetLogger();
-        _reconnectAfter = settings.ReconnectAfter;
-        ClusterId = settings.ClusterId;
-        _history = history;
+        (_context, _nodes, _reconnectAfter, ClusterId, Leader) = (context, nodes, settings.ReconnectAfter, settings.ClusterId, leader);
         _associations = Associations.Of(context.System);
         _associations.LiftsBans |= settings.LiftQuarantine;
         foreach (var path in contactPaths)
@@ -43,26 +34,18 @@ internal sealed class Contacts
 
     public string ClusterId { get; private set; }
 
-    public long History
-    {
-        get => _history.Name;
-        private set => _history.Name = value;
-    }
+    public KnownLeader Leader { get; }
+
+    public string? First => _byPath.Keys.FirstOrDefault();
 
     public bool AreAllForeign => _nodes is null && _byPath.Values.All(contact => contact.OtherCluster is not null);
 
     public string? WhyNobody => _byPath.Count == 0 ? _nodes?.WhyNone : null;
 
-    public string? LeaderPath => _leader.Path;
-
-    public bool LeaderHasSpoken => _leader.HasSpoken;
-
-    public ServerId? Leader => _leader.Id;
-
-    public Term Term => _leader.Term;
+    public ICanTell this[string path] => Add(path).Target;
 
     /// <summary>Refreshes discovered contact points. Keeps the old ones if discovery finds none.</summary>
-    public void Discover()
+    private void Discover()
     {
         var found = (_nodes?.Current() ?? []).Take(MaxContacts)
             .Select(node => new RaftMember(default, $"{node.Address}").ContactPath).ToHashSet();
@@ -86,18 +69,16 @@ internal sealed class Contacts
         }
     }
 
-    public void TellLeader(object message, IActorRef? sender) => Add(LeaderPath!).Target.Tell(message, sender);
-
     /// <summary>
     /// A non-member contact point may be an alias of a member's node, and using it would break that association. It is asked only while no
     /// member answers.
     /// </summary>
-    public void TellAll(GetStatus message, TimeSpan now, IActorRef sender, int most = int.MaxValue)
+    public void AskForStatus(TimeSpan now, string? only)
     {
         Discover();
         var membersSuffice = now - _memberAnsweredAt < MembersSuffice;
-        foreach (var contact in _byPath.Values.Where(
-            contact => contact.IsMember || !(membersSuffice || _associations.HasAliasOf(contact.Address))).Take(most))
+        foreach (var contact in only is not null ? [Add(only)] : _byPath.Values.Where(
+            contact => contact.IsMember || !(membersSuffice || _associations.HasAliasOf(contact.Address))))
         {
             contact.AskedAt = now;
             if (contact.IsMember || _memberAnsweredAt is null)
@@ -105,32 +86,34 @@ internal sealed class Contacts
                 _associations.NoteRequest(contact.Watch, contact.Address, now);
             }
 
-            contact.Target.Tell(message with { IsUnheard = contact.Watch.IsUnheard }, sender);
+            contact.Target.Tell(new GetStatus { IsUnheard = contact.Watch.IsUnheard }, _context.Self);
         }
     }
 
     /// <summary>Unless the cluster id is configured, the first server that answers determines it.</summary>
     public bool IsOfCluster(string clusterId, IActorRef server)
     {
-        if (ClusterId.Length == 0)
+        ClusterId = ClusterId.Length == 0 ? clusterId : ClusterId;
+        var isForeign = clusterId != ClusterId;
+        if (!isForeign && _byPath.Values.All(contact => contact.OtherCluster is null))
         {
-            ClusterId = clusterId;
+            return true;
         }
 
-        var isForeign = clusterId != ClusterId;
         var from = server.Path.ToStringWithAddress(((ExtendedActorSystem)_context.System).Provider.DefaultAddress);
         foreach (var (path, contact) in _byPath.Where(
             pair => from == pair.Key || from.StartsWith($"{pair.Key}/", StringComparison.Ordinal)))
         {
             if (isForeign && contact.OtherCluster != clusterId)
             {
-                _log.Warning("{0} belongs to the cluster '{1}', but this client uses '{2}'. Ignoring it.", path, clusterId, ClusterId);
+                _context.GetLogger().Warning(
+                    "{0} belongs to the cluster '{1}', but this client uses '{2}'. Ignoring it.", path, clusterId, ClusterId);
             }
 
             contact.OtherCluster = isForeign ? clusterId : null;
-            if (isForeign && path == LeaderPath)
+            if (isForeign && path == Leader.Path)
             {
-                _leader.Forget();
+                Leader.Forget();
             }
         }
 
@@ -149,80 +132,42 @@ internal sealed class Contacts
     /// <summary>Prefers responsive servers, and moves to the next one only on a retry.</summary>
     public string PathToRead(int tries)
     {
-        if (tries > 0)
-        {
-            _nextToRead++;
-        }
-
-        var paths = _byPath.Where(pair => pair.Value is { AskedAt: null, OtherCluster: null }).Select(pair => pair.Key).ToList();
-        if (paths.Count == 0)
-        {
-            paths = [.. _byPath.Keys];
-        }
-
+        _nextToRead += tries > 0 ? 1 : 0;
+        var responsive = _byPath.Where(pair => pair.Value is { AskedAt: null, OtherCluster: null }).Select(pair => pair.Key).ToList();
+        var paths = responsive.Count > 0 ? responsive : [.. _byPath.Keys];
         return paths[_nextToRead % paths.Count];
-    }
-
-    public void Tell(string path, object message, IActorRef sender) => Add(path).Target.Tell(message, sender);
-
-    public void LeaderLost() => _leader.Forget();
-
-    /// <summary>Returns whether the node was the leader's.</summary>
-    public bool Disconnected(Address node)
-    {
-        if (LeaderPath is not { } path || Add(path).Address != node)
-        {
-            return false;
-        }
-
-        _leader.Disconnect();
-        return true;
     }
 
     public void OnStatus(RaftStatus status)
     {
         // A server may know a member's name before it knows its address.
         var members = status.Members.Where(member => member.Address.Length > 0).ToList();
-        foreach (var member in members)
+        foreach (var member in members.TakeWhile(_ => _byPath.Count < MaxContacts))
         {
-            if (_byPath.Count < MaxContacts)
-            {
-                Add(member.ContactPath);
-            }
+            Add(member.ContactPath);
         }
 
         // A server that is catching up may report an old membership with the current term.
-        if (NoteHistory(status.History) && members.Count > 0 && status.CommitIndex >= _membersAsOf)
+        if (Leader.AcceptHistory(status.History) && members.Count > 0 && status.CommitIndex >= Leader.MembersAsOf)
         {
-            _membersAsOf = status.CommitIndex;
+            Leader.MembersAsOf = status.CommitIndex;
             ForgetFormerMembers(members);
         }
 
-        var self = members.FirstOrDefault(member => member.Id == status.Server);
-        if (self is not null && _byPath.TryGetValue(self.ContactPath, out var contact))
+        _byPath.GetValueOrDefault(members.Find(member => member.Id == status.Server)?.ContactPath ?? "")?.AskedAt = null;
+        Leader.LastAnswer = status.Server;
+        if (status.Down is null && Leader.AcceptHistory(status.History))
         {
-            contact.AskedAt = null;
-        }
-
-        if (status.Down is not null)
-        {
-            _leader.NoteAnswerOf(status.Server);
-            return;
-        }
-
-        var leader = members.FirstOrDefault(member => member.Id == status.Leader);
-        if (NoteHistory(status.History))
-        {
-            _leader.Learn(status.Server, status.Term, status.Leader, leader?.Address, status.UnresponsiveMembers);
+            var address = members.Find(member => member.Id == status.Leader)?.Address;
+            Leader.Learn(status.Server, status.Term, status.Leader, address, status.UnresponsiveMembers);
         }
     }
 
     public void OnFailure(Answers answers, FailureAnswer answer)
     {
-        if (NoteHistory(answers.History))
+        if (Leader.AcceptHistory(answers.History))
         {
-            _leader.Learn(
-                answers.Server, answer.Failure.Term, answer.Failure.Leader, answer.LeaderAddress, answer.UnresponsiveMembers);
+            Leader.Learn(answers.Server, answer.Failure.Term, answer.Failure.Leader, answer.LeaderAddress, answer.UnresponsiveMembers);
         }
     }
 
@@ -230,8 +175,8 @@ internal sealed class Contacts
     {
         // A contact that was last asked long before this request may have recovered since.
         var unanswered = _byPath.Where(pair => pair.Value.AskedAt >= askedAt - MembersSuffice).Select(pair => pair.Key);
-        var unresponsive = _leader.UnresponsiveMembers.Select(member => member.Value);
-        return new RequestFacts(_leader.LastAnswer, Term, Leader, [.. unanswered, .. unresponsive], now - askedAt)
+        var unresponsive = Leader.UnresponsiveMembers.Select(member => member.Value);
+        return new RequestFacts(Leader.LastAnswer, Leader.Term, Leader.Id, [.. unanswered, .. unresponsive], now - askedAt)
         {
             OfOtherClusters =
             [
@@ -240,24 +185,6 @@ internal sealed class Contacts
                    select $"{pair.Key} belongs to the cluster '{pair.Value.OtherCluster}' and not to '{ClusterId}'",
             ],
         };
-    }
-
-    /// <summary>A newer history invalidates the known term and members. Returns false for an older history.</summary>
-    public bool NoteHistory(long history)
-    {
-        if (history > History)
-        {
-            if (History != 0)
-            {
-                _leader.Reset();
-                _membersAsOf = LogIndex.Zero;
-            }
-
-            History = history;
-        }
-
-        // A server that has just started may not have a history yet.
-        return history == History || history == 0;
     }
 
     private void ForgetFormerMembers(IReadOnlyList<RaftMember> members)
@@ -285,15 +212,9 @@ internal sealed class Contacts
         return contact;
     }
 
-    private sealed class Contact(ActorSelection target, Address address, ContactGapWatch watch)
+    /// <summary>The target is a selection, because a resolved reference would keep pointing to a stopped actor.</summary>
+    private sealed record Contact(ActorSelection Target, Address Address, ContactGapWatch Watch)
     {
-        /// <summary>A selection, because a resolved reference would keep pointing to a stopped actor.</summary>
-        public ActorSelection Target { get; } = target;
-
-        public Address Address { get; } = address;
-
-        public ContactGapWatch Watch { get; } = watch;
-
         public bool IsMember { get; set; }
 
         public bool IsGiven { get; set; }

@@ -3,6 +3,10 @@ namespace AkkaRaft.Client;
 internal sealed class KnownLeader
 {
     private (ServerId Leader, Term Term)? _disconnected;
+    private long _history;
+
+    /// <summary>The latest history id, or 0. Any thread may read it.</summary>
+    public long History => Volatile.Read(ref _history);
 
     public Term Term { get; private set; }
 
@@ -11,9 +15,11 @@ internal sealed class KnownLeader
     public string? Path { get; private set; }
 
     /// <summary>Whether the leader itself has confirmed its leadership.</summary>
-    public bool HasSpoken { get; private set; }
+    public bool IsConfirmed { get; private set; }
 
-    public ServerId? LastAnswer { get; private set; }
+    public ServerId? LastAnswer { get; set; }
+
+    public LogIndex MembersAsOf { get; set; }
 
     public IReadOnlyList<ServerId> UnresponsiveMembers { get; private set; } = [];
 
@@ -26,9 +32,17 @@ internal sealed class KnownLeader
         Path = null;
     }
 
-    public void Reset() => (Term, Id, Path, _disconnected) = (Term.Zero, null, null, null);
+    /// <summary>A newer history invalidates the known term and members. Returns false for an older history.</summary>
+    public bool AcceptHistory(long history)
+    {
+        if (history > History && Interlocked.Exchange(ref _history, history) != 0)
+        {
+            (Term, Id, Path, _disconnected, MembersAsOf) = (Term.Zero, null, null, null, LogIndex.Zero);
+        }
 
-    public void NoteAnswerOf(ServerId server) => LastAnswer = server;
+        // A server that has just started may not have a history yet.
+        return history == History || history == 0;
+    }
 
     public void Learn(ServerId server, Term term, ServerId? leader, string? address, IReadOnlyList<ServerId> unresponsiveMembers)
     {
@@ -48,20 +62,8 @@ internal sealed class KnownLeader
         if (leader is { } id && address is not null && _disconnected != (id, term))
         {
             var path = new RaftMember(id, address).ContactPath;
-            HasSpoken = id == server || (HasSpoken && path == Path);
+            IsConfirmed = id == server || (IsConfirmed && path == Path);
             (Id, Path) = (id, path);
         }
-    }
-}
-
-/// <summary>The latest history id, or 0. The client's actor writes it, and any thread reads it.</summary>
-internal sealed class ObservedHistory
-{
-    private long _name;
-
-    public long Name
-    {
-        get => Volatile.Read(ref _name);
-        set => Volatile.Write(ref _name, value);
     }
 }

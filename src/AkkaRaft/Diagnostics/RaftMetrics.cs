@@ -110,11 +110,11 @@ internal static class RaftMetrics
 
     private static IEnumerable<Measurement<long>> MeasureBacklogs() =>
         from server in Servers
-        from member in server.Value.Status.Members
+        from member in server.Value.Status.Progress
         let backlog = Math.Max(0, server.Value.Status.LastLogIndex - member.MatchIndex)
         select new Measurement<long>(backlog, server.Key.AttributesWith("raft.peer.id", member.Id.Value));
 }
 
 /// <summary>An immutable copy of a server's state, for other threads to read.</summary>
 internal sealed record ServerGauges(
-    ProtocolStatus Status, int PendingWrites, (int Sessions, int Rules, LogIndex FailedAt, LogIndex? DivergedAt) StateMachine);
+    RaftStatus Status, int PendingWrites, (int Sessions, int Rules, LogIndex FailedAt, LogIndex? DivergedAt) StateMachine);

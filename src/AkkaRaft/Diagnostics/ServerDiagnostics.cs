@@ -46,7 +46,7 @@ internal sealed class ServerDiagnostics : IDisposable
 
     public bool MustPublish(TimeSpan now) => RaftMetrics.Term.Enabled && now - PublishInterval >= _publishedAt;
 
-    public void Publish(TimeSpan now, ProtocolStatus status, int pendingWrites, TimeSpan waited)
+    public void Publish(TimeSpan now, RaftStatus status, int pendingWrites, TimeSpan waited)
     {
         _publishedAt = now;
         RaftMetrics.Servers[this] = new ServerGauges(status, pendingWrites, StateMachine);
@@ -87,16 +87,14 @@ internal sealed class ServerDiagnostics : IDisposable
     {
         switch (failure)
         {
-            case Rejected rejected:
-                Rejected(rejected.Reason);
+            case Rejection rejected:
+                RaftMetrics.ProposalsRejected.Add(1, _byRejection[(int)rejected.Reason]);
                 break;
-            case Indeterminate indeterminate:
+            case UnknownOutcome indeterminate:
                 RaftMetrics.ProposalsIndeterminate.Add(1, _byDoubt[(int)indeterminate.Reason]);
                 break;
         }
     }
-
-    public void Rejected(RejectionReason reason) => RaftMetrics.ProposalsRejected.Add(1, _byRejection[(int)reason]);
 
     public void ReadsServed(ReadConsistency consistency, int count) => RaftMetrics.Reads.Add(count, _byConsistency[(int)consistency]);
 

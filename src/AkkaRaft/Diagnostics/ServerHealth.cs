@@ -66,7 +66,7 @@ internal sealed class ServerHealth : IExtension
 
         try
         {
-            var answer = await raft.Ask<StatusAnswer>(new GetStatus(1, WithDigest: false), Patience).ConfigureAwait(false);
+            var answer = await raft.Ask<StatusAnswer>(new GetStatus(), Patience).ConfigureAwait(false);
             return answer.Status.Down is { } down
                 ? (new HealthCheck(ServerCheck, down == Starting ? null : $"{answer.Status.Server} is down: {down}"), null)
                 : (new HealthCheck(ServerCheck, null), answer.Status);
@@ -81,13 +81,13 @@ internal sealed class ServerHealth : IExtension
     {
         try
         {
-            var read = new QueryRequests(null, [new ClientRequest(1, Payload.None)]) { Consistency = Consistency.LinearizableLocal };
+            var read = new ClientMessage(new QueryRequest(Query: null, Consistency.LinearizableLocal));
             var answer = (await _raft!.Ask<Answers>(read, Patience).ConfigureAwait(false)).Items[0];
             _hasCaughtUp = answer is ResultAnswer;
             return answer switch
             {
                 ResultAnswer => null,
-                FailureAnswer { Failure: Rejected rejected } => $"a read was rejected: {RejectionText.Of(rejected, status.Server)}",
+                FailureAnswer { Failure: Rejection rejected } => $"a read was rejected: {Refusal.Of(rejected, status.Server).Text}",
                 _ => $"a read returned an unexpected {answer.GetType().Name}",
             };
         }

@@ -11,7 +11,7 @@ internal sealed class JournalReplay(RaftSettings settings, Eventsourced actor, S
 
     public long LastRecord { get; private set; }
 
-    public bool HasOwner { get; private set; }
+    public bool HasOwner => journal.Extent.HasOwner;
 
     public bool HasUnfinishedTrim => _firstRecord > 0 && _firstRecord <= journal.Extent.TrimmedUpTo;
 
@@ -23,7 +23,7 @@ internal sealed class JournalReplay(RaftSettings settings, Eventsourced actor, S
             throw new InvariantViolationException($"record {LastRecord} says that the journal was trimmed up to {owner.TrimmedUpTo}");
         }
 
-        (journal.Incarnation, HasOwner) = (owner.Incarnation, true);
+        journal.Incarnation = owner.Incarnation;
         if (owner.ClusterId != settings.ClusterId)
         {
             var owned = $"the journal of {owner.ServerId} belongs to the cluster '{owner.ClusterId}'";

@@ -1,4 +1,5 @@
 using Akka.Persistence;
+using SnapshotMetadata = AkkaRaft.Core.Snapshots.SnapshotMetadata;
 
 namespace AkkaRaft.Journal;
 
@@ -127,6 +128,8 @@ internal sealed class JournalExtent
     /// <summary>Records up to this sequence number are deleted or marked for deletion.</summary>
     public long TrimmedUpTo { get; private set; }
 
+    public bool HasOwner { get; private set; }
+
     public void Note(long sequenceNr, object record)
     {
         switch (record)
@@ -142,7 +145,7 @@ internal sealed class JournalExtent
                 _snapshots.Add((_lastVote > 0 ? _lastVote : sequenceNr, snapshot));
                 break;
             case JournalOwner owner:
-                TrimmedUpTo = Math.Max(TrimmedUpTo, owner.TrimmedUpTo);
+                (HasOwner, TrimmedUpTo) = (true, Math.Max(TrimmedUpTo, owner.TrimmedUpTo));
                 break;
         }
     }

@@ -9,44 +9,48 @@ namespace AkkaRaft.Node;
 /// A mailbox that drops <see cref="PoisonPill"/> and <see cref="Kill"/>. Any remote sender can send them, and an actor cannot refuse them
 /// itself. Local code can still stop the actor through its actor system.
 /// </summary>
-public sealed class GuardedMailbox : MailboxType, IProducesMessageQueue<GuardedMessageQueue>
+internal sealed class GuardedMailbox(Akka.Actor.Settings settings, Config config)
+    : MailboxType(settings, config), IProducesMessageQueue<GuardedMessageQueue>
 {
-    /// <summary>Called by Akka.</summary>
-    public GuardedMailbox(Akka.Actor.Settings settings, Config config)
-        : base(settings, config)
-    {
-    }
-
-    /// <inheritdoc />
     public override IMessageQueue Create(IActorRef owner, ActorSystem system) => new GuardedMessageQueue();
 }
 
-/// <summary>The unbounded queue of a <see cref="GuardedMailbox"/>. It supports stashing.</summary>
-public sealed class GuardedMessageQueue : IMessageQueue, IUnboundedDequeBasedMessageQueueSemantics
+/// <summary>The unbounded queue of a <see cref="GuardedMailbox"/>. It supports stashing, and counts the batches of requests in it.</summary>
+internal sealed class GuardedMessageQueue : IMessageQueue, IUnboundedDequeBasedMessageQueueSemantics
 {
     private readonly UnboundedDequeMessageQueue _queue = new();
+    private int _requests;
 
-    /// <inheritdoc />
     public bool HasMessages => _queue.HasMessages;
 
-    /// <inheritdoc />
     public int Count => _queue.Count;
 
-    /// <inheritdoc />
+    public static bool HasRequests(IActorContext actor) =>
+        ((ActorCell)actor).Mailbox?.MessageQueue is GuardedMessageQueue queue && Volatile.Read(ref queue._requests) > 0;
+
     public void Enqueue(IActorRef receiver, Envelope envelope)
     {
         if (envelope.Message is not (PoisonPill or Kill))
         {
+            Track(envelope, 1);
             _queue.Enqueue(receiver, envelope);
         }
     }
 
-    /// <inheritdoc />
-    public void EnqueueFirst(Envelope envelope) => _queue.EnqueueFirst(envelope);
+    public void EnqueueFirst(Envelope envelope)
+    {
+        Track(envelope, 1);
+        _queue.EnqueueFirst(envelope);
+    }
 
-    /// <inheritdoc />
-    public bool TryDequeue(out Envelope envelope) => _queue.TryDequeue(out envelope);
+    public bool TryDequeue(out Envelope envelope)
+    {
+        var found = _queue.TryDequeue(out envelope);
+        Track(envelope, -1);
+        return found;
+    }
 
-    /// <inheritdoc />
     public void CleanUp(IActorRef owner, IMessageQueue deadletters) => _queue.CleanUp(owner, deadletters);
+
+    private void Track(Envelope envelope, int change) => Interlocked.Add(ref _requests, envelope.Message is ClientMessage ? change : 0);
 }

@@ -71,7 +71,7 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
                 _core.Log.OtherHistory(_core.CurrentTerm, found.Other, _core.History);
                 break;
             case Apply apply:
-                _stateMachine.Queue.Tell(new ApplyEntries(_core.CurrentTerm, _core.Now, _requests.Pending.Commit(apply.Entries)));
+                _stateMachine.Queue.Tell(new ApplyEntries(_core.CurrentTerm, _core.Now, apply.Entries, _requests.Pending.Commit(apply)));
                 break;
             case Serve serve:
                 _stateMachine.Queue.Tell(new ServeQueries(_core.CurrentTerm, serve.ReadIndex, _requests.Pending.Serve(serve.Request)));
@@ -118,7 +118,7 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
         _requests.Pending.Flush();
         if (RaftMetrics.Term.Enabled && _core.Diagnostics.MustPublish(_core.Now))
         {
-            _core.Diagnostics.Publish(_core.Now, _core.Status(), _journal.PendingWrites, _journal.Waited);
+            _core.Diagnostics.Publish(_core.Now, _status.Collect(), _journal.PendingWrites, _journal.Waited);
         }
     }
 
@@ -170,7 +170,6 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
         Command<PeerMessage>(message => _start.OnPeerMessage(message, Sender));
         Command<AskedLongEnough>(_ => _start.OnAskedLongEnough());
         Command<GetStatus>(getStatus => _status.OnGetStatus(getStatus with { WantedSnapshot = LogIndex.Zero }, Sender));
-        Command<MemberProbe>(probe => _status.OnProbe(probe, Sender));
         CommandAny(_ => Stash.Stash());
     }
 
@@ -236,18 +235,16 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
         Command<DeleteMessagesSuccess>(_ => _journal.DeleteNextBatch());
         Command<DeleteMessagesFailure>(_journal.OnNotDeleted);
         Command<ClientMessage>(message => _requests.OnMessage(message, Sender));
-        Command<SubmitRequests>(_ => _requests.Submit());
         Command<EntriesApplied>(OnApplied);
         Command<IMonitorMessage>(_stateMachine.OnMessage);
         Command<GetStatus>(getStatus => _status.OnGetStatus(getStatus, Sender));
-        Command<MemberProbe>(probe => _status.OnProbe(probe, Sender));
-        Command<ReadCore>(request => Sender.Tell(_core.Read(request)));
+        Command<ReadCore>(request => Sender.Tell(request.Read(_core.Protocol)));
         Command<DiskMeasured>(_journal.Disk.OnMeasured);
         Command<MeasureDisk>(_ => _journal.Disk.Measure());
         Command<PrepareToStop>(_ => BeginStop());
         Command<TransferEnded>(_ => FinishWrites());
-        Command<MemberProbeAnswer>(_requests.Members.OnProbeAnswer);
-        Command<ProbeAgain>(_ => _requests.Members.OnProbeAgain());
+        Command<StatusAnswer>(_requests.Members.OnStatus);
+        Command<ProbeAgain>(_ => _requests.Members.Probe());
         Command<ReviewMembers>(review => _requests.Members.OnReview(review, Sender));
         Command<AskedLongEnough>(_ => _start.AskAgain());
         Command<Terminated>(_ => throw new InvalidOperationException("The state machine's actor has stopped."));

@@ -14,7 +14,7 @@ internal sealed class RaftSupervisor : ReceiveActor, IWithTimers
     private readonly RaftServerLogger _log;
     private readonly List<IActorRef> _awaitingStart = [];
     private readonly LeadershipFeed _leadership;
-    private readonly PublicRequests _requests;
+    private readonly PendingAsks _asks;
     private IActorRef? _server;
     private ServerFailed? _failure;
     private (TimeSpan At, TimeSpan Backoff, bool IsComplete) _lastStart;
@@ -28,16 +28,14 @@ internal sealed class RaftSupervisor : ReceiveActor, IWithTimers
         _leadership = new LeadershipFeed(Context.System.EventStream, settings.ClusterId, settings.ServerId);
         _propsOfServer = lastFailure => Props.Create(() => new RaftActor(settings, stateMachines, discovery, _leadership, lastFailure))
             .WithDispatcher(settings.Dispatcher).WithMailbox("akka-raft.guarded-mailbox");
-        var scheduler = Context.System.Scheduler;
-        _requests = new PublicRequests(settings, stateMachines.Codec, Self, () => Timers, () => scheduler.HighResMonotonicClock);
-        Receive<Raft.Request>(request => _requests.OnRequest(request, Sender));
-        Receive<PublicRequest>(request => _requests.OnRequest(request, Sender));
-        Receive<Answers>(_requests.OnAnswers);
-        Receive<StatusAnswer>(_requests.OnStatus);
-        Receive<RequestsTick>(_ => _requests.OnTick());
+        _asks = new PendingAsks(settings, stateMachines.Codec, Context, this);
+        Receive<Raft.Request>(_asks.OnRequest);
+        Receive<AskMessage>(_asks.OnRequest);
+        Receive<Answers>(_asks.OnAnswers);
+        Receive<StatusAnswer>(_asks.OnStatus);
+        Receive<CheckAsks>(_ => _asks.OnCheck());
         Receive<ClientMessage>(OnClientMessage);
         Receive<GetStatus>(OnGetStatus);
-        Receive<MemberProbe>(OnProbe);
         Receive<AwaitStarted>(_ => _startOutcome is null, _ => _awaitingStart.Add(Sender));
         Receive<AwaitStarted>(_ => Sender.Tell(_startOutcome!));
         Receive<GetLeadershipFeed>(_ => Sender.Tell(_leadership));
@@ -74,7 +72,7 @@ internal sealed class RaftSupervisor : ReceiveActor, IWithTimers
     protected override void PostStop()
     {
         _leadership.End();
-        _requests.End();
+        _asks.End();
         base.PostStop();
     }
 
@@ -178,23 +176,9 @@ internal sealed class RaftSupervisor : ReceiveActor, IWithTimers
             return;
         }
 
-        var failure = new Rejected(Term.Zero, null, RejectionReason.ShuttingDown) { Detail = _whyDown };
-        Sender.Tell(new Answers(_settings.ServerId, Term.Zero, [.. message.Ids.Select(id => new FailureAnswer(id, failure, null, []))])
-        {
-            ClusterId = _settings.ClusterId,
-        });
-    }
-
-    private void OnProbe(MemberProbe probe)
-    {
-        if (_server is { } server)
-        {
-            server.Forward(probe);
-        }
-        else
-        {
-            Sender.Tell(new MemberProbeAnswer(probe.Number, _settings.ClusterId, _settings.ServerId) { Down = _whyDown });
-        }
+        var failure = new Rejection(Term.Zero, null, RejectionReason.ShuttingDown) { Detail = _whyDown };
+        var answers = message.Requests.Select(request => new FailureAnswer(request.Id, failure, null, []));
+        Sender.Tell(new Answers(_settings.ServerId, Term.Zero, [.. answers], _settings.ClusterId));
     }
 
     private void OnGetStatus(GetStatus getStatus)
@@ -212,19 +196,7 @@ internal sealed class RaftSupervisor : ReceiveActor, IWithTimers
 
         Sender.Tell(new StatusAnswer(getStatus.Id, new RaftStatus
         {
-            ClusterId = _settings.ClusterId,
-            Server = _settings.ServerId,
-            Role = RaftRole.Follower,
-            Term = Term.Zero,
-            LastLogIndex = LogIndex.Zero,
-            CommitIndex = LogIndex.Zero,
-            LastApplied = LogIndex.Zero,
-            Leader = null,
-            Members = _settings.Members,
-            UnresponsiveMembers = [],
-            PendingWrites = 0,
-            DroppedMessages = 0,
-            Down = _whyDown,
+            ClusterId = _settings.ClusterId, Server = _settings.ServerId, Members = _settings.Members, Down = _whyDown,
         }));
     }
 

@@ -26,40 +26,34 @@ internal sealed class ServerCore(IActorContext context, RaftSettings settings, R
 
     public Term CurrentTerm => _server?.CurrentTerm ?? ReplayedTerm;
 
-    public RaftRole Role => Server.Role;
+    public RaftRole Role => Protocol.Role;
 
     public TimeSpan RoleSince { get; private set; }
 
-    public ServerId? Leader => Server.Leader;
+    public ServerId? Leader => Protocol.Leader;
 
-    public ClusterConfiguration Configuration => Server.Configuration;
+    public ClusterConfiguration Configuration => Protocol.Configuration;
 
-    public LogIndex LastLogIndex => Server.LastLogIndex;
+    public LogIndex LastLogIndex => Protocol.LastLogIndex;
 
-    public LogIndex CommitIndex => Server.CommitIndex;
+    public LogIndex CommitIndex => Protocol.CommitIndex;
 
-    public LogIndex LastApplied => Server.LastApplied;
+    public LogIndex LastApplied => Protocol.LastApplied;
 
-    public long History => Server.History;
+    public long History => Protocol.History;
 
     public bool IsOpen => _server is not null;
 
-    private RaftServer Server => _server ?? throw new InvalidOperationException("The server has not read its journal yet.");
+    public RaftServer Protocol => _server ?? throw new InvalidOperationException("The server has not read its journal yet.");
 
     public void Open(RaftServer server) => _server = server;
-
-    public ProtocolStatus Status() => Server.Status();
-
-    public string? WhyNotFormWithout(IReadOnlyList<ServerId> absent) => Server.WhyNotFormWithout(absent);
-
-    public object Read(ReadCore request) => request.Read(Server);
 
     public void Step(RaftInput input)
     {
         IReadOnlyList<RaftEffect> effects;
         try
         {
-            effects = Server.Step(input);
+            effects = Protocol.Step(input);
         }
         catch (InvariantViolationException cause)
         {

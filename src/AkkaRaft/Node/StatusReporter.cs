@@ -15,7 +15,7 @@ internal sealed class StatusReporter(
 
     public void OnGetStatus(GetStatus getStatus, IActorRef client)
     {
-        if (getStatus.WantedSnapshot > SnapshotIndexOf(server.Status()) && snapshots.TakesSnapshots)
+        if (getStatus.WantedSnapshot > SnapshotIndexOf(server.Protocol) && snapshots.TakesSnapshots)
         {
             server.Step(new SnapshotWanted(server.Now));
         }
@@ -32,23 +32,15 @@ internal sealed class StatusReporter(
         }
     }
 
-    public void OnProbe(MemberProbe probe, IActorRef prober) =>
-        prober.Tell(new MemberProbeAnswer(probe.Number, settings.ClusterId, settings.ServerId)
-        {
-            Incarnation = journal.Incarnation,
-            LastLogIndex = server.LastLogIndex,
-            IsWaiting = !server.Configuration.Members.Any(),
-        });
-
     /// <summary>Returns why the cluster cannot be formed, or null if it is formed.</summary>
     private string? FormWithout(IReadOnlyList<ServerId> absent)
     {
-        if (server.Status().Formation is null)
+        if (server.Protocol.Formation is null)
         {
             return server.Configuration.Members.Any() ? null : $"{settings.ServerId} is waiting to be added to a cluster";
         }
 
-        if (server.WhyNotFormWithout(absent) is { } why)
+        if (server.Protocol.WhyNotFormWithout(absent) is { } why)
         {
             return why;
         }
@@ -57,9 +49,9 @@ internal sealed class StatusReporter(
         return null;
     }
 
-    private RaftStatus Collect()
+    public RaftStatus Collect()
     {
-        var core = server.Status();
+        var core = server.Protocol;
         return new RaftStatus
         {
             ClusterId = settings.ClusterId,
@@ -95,16 +87,11 @@ internal sealed class StatusReporter(
             IsDiskFull = journal.Disk.IsFull,
             FreeDiskBytes = journal.Disk.FreeBytes,
             LastFailure = server.Now - _startedAt <= settings.RestartBackoffMax ? lastFailure : null,
-            Progress = [.. core.Members.Select(ProgressOf)],
+            Progress = core.Progress,
+            Incarnation = journal.Extent.HasOwner ? journal.Incarnation : 0,
+            IsWaiting = !core.Configuration.Members.Any(),
         };
     }
 
-    private static LogIndex SnapshotIndexOf(ProtocolStatus core) => core.Snapshot?.LastIncludedIndex ?? LogIndex.Zero;
-
-    private RaftMemberProgress ProgressOf(MemberStatus member) => new(member.Id, member.MatchIndex)
-    {
-        InstallingIndex = member.Installing?.LastIncludedIndex ?? LogIndex.Zero,
-        InstalledBytes = member.InstalledBytes,
-        SnapshotBytes = member.Installing?.SizeBytes ?? 0,
-    };
+    private static LogIndex SnapshotIndexOf(RaftServer core) => core.Snapshot?.LastIncludedIndex ?? LogIndex.Zero;
 }

@@ -47,7 +47,7 @@ internal sealed class ServerFinder(RaftSettings settings, IServerNodes nodes, st
             case PollNodes:
                 OnPoll();
                 break;
-            case MemberProbeAnswer answer:
+            case StatusAnswer { Status: var answer }:
                 OnProbeAnswer(answer);
                 break;
             case Answers answers:
@@ -62,7 +62,7 @@ internal sealed class ServerFinder(RaftSettings settings, IServerNodes nodes, st
         table.Update(nodes.Current());
         foreach (var node in table.TakeDue(Now, Interval))
         {
-            Context.ActorSelection(node + path).Tell(new MemberProbe(0));
+            Context.ActorSelection(node + path).Tell(new GetStatus());
         }
 
         PublishFound();
@@ -72,7 +72,7 @@ internal sealed class ServerFinder(RaftSettings settings, IServerNodes nodes, st
         }
     }
 
-    private void OnProbeAnswer(MemberProbeAnswer answer)
+    private void OnProbeAnswer(RaftStatus answer)
     {
         var address = Sender.Path.Address;
         table.OnAnswer(address, answer, RaftMember.AddressIn(address, path), Now);

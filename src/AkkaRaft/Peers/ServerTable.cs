@@ -47,7 +47,7 @@ internal sealed class ServerTable(RaftMember self, string clusterId, TimeSpan re
         return [.. due.Select(node => node.Seen.Address)];
     }
 
-    public void OnAnswer(Address from, MemberProbeAnswer answer, string address, TimeSpan now)
+    public void OnAnswer(Address from, RaftStatus answer, string address, TimeSpan now)
     {
         if (!_nodes.TryGetValue(from, out var node))
         {

@@ -1,80 +1,46 @@
+using System.Diagnostics;
+using System.Runtime.Serialization;
 using Akka.Actor;
 
 namespace AkkaRaft.Requests;
 
-/// <summary>Checks and batches client requests, and submits them to the core.</summary>
-internal sealed class ClientRequestHandler
+/// <summary>Checks client requests, and submits them to the core.</summary>
+internal sealed class ClientRequestHandler(
+    IActorContext context, RaftSettings settings, ServerCore server, PeerTransport peers, StateMachineFactory stateMachines,
+    StateReports reports)
 {
-    private readonly RaftSettings _settings;
-    private readonly ServerCore _server;
-    private readonly MessageFilter _filter;
-    private readonly ProposalBatcher _proposals;
-    private readonly QueryBatcher _queries;
-    private bool _submitIsDue;
+    private readonly List<ProposeRequest> _proposals = [];
+    private readonly List<QueryRequest> _queries = [];
 
-    public ClientRequestHandler(
-        IActorContext context, RaftSettings settings, ServerCore server, PeerTransport peers, StateMachineFactory stateMachines,
-        StateReports reports)
-    {
-        (_settings, _server, _filter) = (settings, server, peers.Filter);
-        Pending = new PendingRequests(settings, server, peers.Directory);
-        Members = new MemberChanges(context, settings, server, peers.Directory, Pending);
-        Decisions = new StateMachineDecisions(settings, server, reports, Pending);
-        _proposals = new ProposalBatcher(settings, server, new ProposalValidator(settings, server, stateMachines, reports), Pending);
-        _queries = new QueryBatcher(settings, server, Pending);
-    }
+    public PendingRequests Pending { get; } = new(settings, server, peers.Directory);
 
-    public PendingRequests Pending { get; }
+    public MemberChanges Members => field ??= new(context, settings, server, peers.Directory, Pending);
 
-    public MemberChanges Members { get; }
-
-    public StateMachineDecisions Decisions { get; }
+    public StateMachineDecisions Decisions => field ??= new(settings, server, reports, Pending);
 
     public bool IsClosed { get; private set; }
 
+    /// <summary>The requests of all messages in the mailbox share one write and one round of replication.</summary>
     public void OnMessage(ClientMessage message, IActorRef client)
     {
-        switch (message)
+        // The sender is the client, so its address does not identify the forwarding server.
+        if (message.Forwarding is null || peers.Filter.Accepts(message.Forwarding))
         {
-            case { ClusterId: { Length: > 0 } cluster } when cluster != _settings.ClusterId:
-                var detail = $"its cluster is '{_settings.ClusterId}', but the client's is '{cluster}'";
-                Refuse(message, client, RejectionReason.WrongCluster, detail);
-                break;
+            foreach (var request in message.Requests)
+            {
+                Add(request with { Client = client, IsForwarded = message.Forwarding is not null }, message.ClusterId);
+            }
+        }
 
-            // The sender is the client, so its address does not identify the forwarding server.
-            case { Forwarding: { } forwarding } when !_filter.Accepts(forwarding):
-                break;
-            case ClientMessage when IsClosed:
-                Refuse(message, client, RejectionReason.ShuttingDown, detail: null);
-                break;
-            case ProposeRequests proposals:
-                SubmitLater(_proposals.Add(proposals, client));
-                break;
-            case QueryRequests queries:
-                SubmitLater(_queries.Add(queries, client));
-                break;
-            case TransferRequest transfer:
-                Transfer(new PendingTransfer(client, transfer.Id, transfer.Target), transfer.Forwarding is not null);
-                break;
-            case ChangeMembersRequest change:
-                Members.Submit(change, client);
-                break;
-            case DecideRequest decision:
-                Decisions.Submit(decision, client);
-                break;
+        if (!GuardedMessageQueue.HasRequests(context) || _proposals.Count + _queries.Count >= settings.Protocol.MaxBatchEntries)
+        {
+            Submit();
         }
 
         Pending.Flush();
     }
 
-    public void TransferTo(ServerId target) => Transfer(new PendingTransfer(ActorRefs.Nobody, 0, target), forwarded: false);
-
-    public void Submit()
-    {
-        _submitIsDue = false;
-        _proposals.Submit();
-        _queries.Submit();
-    }
+    public void TransferTo(ServerId target) => Add(new TransferRequest(target), settings.ClusterId);
 
     /// <summary>Submits the current batch, and rejects all later requests.</summary>
     public void Close()
@@ -83,39 +49,143 @@ internal sealed class ClientRequestHandler
         IsClosed = true;
     }
 
-    private void Transfer(PendingTransfer transfer, bool forwarded) =>
-        _server.Step(new TransferLeadership(_server.Now, Pending.Add(transfer), transfer.Target, forwarded));
-
-    /// <summary>Submits after the requests already in the mailbox, or immediately if the batch is full.</summary>
-    private void SubmitLater(int batched)
+    private void Add(ClientRequest request, string cluster)
     {
-        if (batched >= _settings.Protocol.MaxBatchEntries)
+        switch (request)
         {
-            Submit();
-        }
-        else if (!_submitIsDue)
-        {
-            _submitIsDue = true;
-            _server.Self.Tell(SubmitRequests.Instance);
+            case not null when cluster.Length > 0 && cluster != settings.ClusterId:
+                Pending.Refuse(request, RejectionReason.WrongCluster, $"its cluster is '{settings.ClusterId}', but the client's is '{cluster}'");
+                break;
+            case not null when IsClosed:
+                Pending.Refuse(request, RejectionReason.ShuttingDown);
+                break;
+            case ProposeRequest { Entry: SessionCommand or Command or CloseSession } proposal:
+                _proposals.Add(proposal);
+                break;
+            case ProposeRequest { Entry: OpenSession open } proposal:
+                _proposals.Add(proposal with { Entry = open with { Id = new SessionId(settings.NewId()) } });
+                break;
+            case ProposeRequest { Entry: SkipEntry or ActivateRules or CompareStates } decision:
+                Decisions.Submit(decision);
+                break;
+            case QueryRequest when _queries.Count + Pending.Queries >= settings.Protocol.MaxPendingReads:
+                Pending.Refuse(request, RejectionReason.Overloaded);
+                break;
+            case QueryRequest query:
+                _queries.Add(query);
+                break;
+            case TransferRequest transfer:
+                server.Step(new TransferLeadership(server.Now, Pending.Add(transfer), transfer.Target, transfer.IsForwarded));
+                break;
+            case ChangeMembersRequest change:
+                Members.Submit(change);
+                break;
+            case not null:
+                Pending.Refuse(request, RejectionReason.InvalidCommand, "a client cannot propose this kind of entry");
+                break;
         }
     }
 
-    private void Refuse(ClientMessage message, IActorRef client, RejectionReason reason, string? detail)
+    private void Submit()
     {
-        foreach (var id in message.Ids)
+        if (_proposals.Count > 0)
         {
-            if (message is ProposeRequests && reason == RejectionReason.ShuttingDown)
+            SubmitProposals();
+        }
+
+        foreach (var same in _queries.Count == 0 ? [] : _queries.GroupBy(query => (query.Consistency, query.IsForwarded)))
+        {
+            var (level, isForwarded) = same.Key;
+            var read = Pending.Add(same.ToList());
+            server.Step(new Read(server.Now, read, isForwarded) { Consistency = level.Kind, MaxAge = level.MaxAge, Index = level.Index });
+        }
+
+        _queries.Clear();
+    }
+
+    /// <summary>Validates here, not on arrival: a server that became leader in between must not append unchecked commands.</summary>
+    private void SubmitProposals()
+    {
+        var (now, isLeader) = (server.Now, server.Role == RaftRole.Leader);
+        List<ActivityContext> traces = [];
+        List<Proposal> proposals = new(_proposals.Count);
+        foreach (var request in _proposals)
+        {
+            if (isLeader && WhyRejected(request) is var (reason, detail))
             {
-                _server.Diagnostics.Rejected(reason);
+                Pending.Refuse(request, reason, detail);
+                continue;
             }
 
-            Pending.Refuse(client, id, reason, detail);
+            if (isLeader && request.TraceParent is not null && RaftTracing.Read(request.TraceParent) is { } parent
+                && RaftTracing.Start("raft.replicate", ActivityKind.Server, parent, server.Diagnostics) is { } span)
+            {
+                request.Span = span;
+                traces.Add(span.Context);
+            }
+
+            request.SubmittedAt = now;
+            proposals.Add(new Proposal(Pending.Add(request), request.Entry, request.IsForwarded));
+        }
+
+        _proposals.Clear();
+        if (traces.Count == 0)
+        {
+            server.Step(new Propose(now, proposals));
+            return;
+        }
+
+        server.Diagnostics.Traces.Begin(traces, server.LastLogIndex.Next);
+        server.Step(new Propose(now, proposals));
+        server.Diagnostics.Traces.End(server.LastLogIndex);
+    }
+
+    /// <summary>Keeps commands that cannot be applied out of the log. The core rejects those that are too large.</summary>
+    private (RejectionReason Reason, string? Detail)? WhyRejected(ProposeRequest request)
+    {
+        if (reports.Failure is { } failure)
+        {
+            return (RejectionReason.StateMachineFailed, failure.ToString());
+        }
+
+        var command = (request.Entry as SessionCommand)?.Command ?? request.Entry as Command;
+        if (command is null || command.Data.Length > settings.Protocol.MaxCommandBytes)
+        {
+            return null;
+        }
+
+        try
+        {
+            request.Decoded = stateMachines.Decode(command, isCommand: true);
+            return stateMachines.Accepts(request.Decoded).Reason is { } reason
+                ? (RejectionReason.InvalidCommand, FailureText.Shortened(reason))
+                : WhyRulesForbid(request.Decoded);
+        }
+        catch (SerializationException cause)
+        {
+            return (cause is UnknownTypeException ? RejectionReason.InvalidCommand : RejectionReason.Unreadable, FailureText.Of(cause));
+        }
+        catch (Exception cause)
+        {
+            // This runs in the leader's actor, which must not stop because of a user's mistake.
+            var why = $"checking {request.Decoded?.GetType()} failed: {cause.GetType()}: {FailureText.Of(cause)}";
+            return (RejectionReason.InvalidCommand, why);
         }
     }
-}
 
-/// <summary>Sent to self, so that a batch includes all requests that are already in the mailbox.</summary>
-internal sealed class SubmitRequests
-{
-    public static readonly SubmitRequests Instance = new();
+    private (RejectionReason Reason, string? Detail)? WhyRulesForbid(object command)
+    {
+        // The first commands of a new cluster wait for the latest rules, and a new leader must first find out which rules are active.
+        var (required, active) = (stateMachines.RulesFor(command), reports.Applied.Rules);
+        var isNew = reports.Applied.LastCommand == LogIndex.Zero && server.Now - server.RoleSince < StateMachineDriver.Interval;
+        if ((isNew && settings.ActivateRules && stateMachines.LatestRules > active) || (required > active && !reports.IsCurrent))
+        {
+            return (RejectionReason.LeaderNotReady, null);
+        }
+
+        return required > active
+            ? (RejectionReason.InvalidCommand,
+                $"{command.GetType().Name} requires version {required} of the state machine's rules, but version {active} is active")
+            : null;
+    }
 }

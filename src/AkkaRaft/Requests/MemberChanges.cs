@@ -2,136 +2,115 @@ using Akka.Actor;
 
 namespace AkkaRaft.Requests;
 
-/// <summary>Handles membership changes. The leader probes a new member before it appends the change.</summary>
+/// <summary>Handles membership changes. The leader asks each new member for its status before it appends the change.</summary>
 internal sealed class MemberChanges(
     IActorContext context, RaftSettings settings, ServerCore server, PeerDirectory directory, PendingRequests pending)
 {
-    private MemberInspection? _inspection;
+    private readonly Dictionary<ServerId, RaftStatus> _answers = [];
+    private Dictionary<long, RaftMember> _unanswered = [];
+    private ChangeMembersRequest? _probed;
+    private TimeSpan _deadline;
     private long _lastProbe;
 
-    public void Submit(ChangeMembersRequest request, IActorRef client)
+    private List<RaftMember> KnownMembers => [.. directory.Members().Where(member => member.Address.Length > 0)];
+
+    public void Submit(ChangeMembersRequest request)
     {
-        var change = new PendingMemberChange(client, request.Id, request.Changes, request.Forwarding is not null);
-        RaftMember[] candidates = [.. change.Changes.Select(MemberChecks.Candidate).OfType<RaftMember>()];
+        RaftMember[] candidates = [.. request.Changes.Select(MemberChecks.Candidate).OfType<RaftMember>()];
         if (candidates.Length == 0 || server.Role != RaftRole.Leader)
         {
-            server.Step(new ChangeMembers(server.Now, pending.Add(change), change.Changes, change.Forwarded));
+            server.Step(new ChangeMembers(server.Now, pending.Add(request), request.Changes, request.IsForwarded));
         }
-        else if (_inspection is not null)
+        else if (_probed is not null)
         {
-            Refuse(change, RejectionReason.ChangeInProgress, "the candidates of another change are being checked");
+            Refuse(request, RejectionReason.ChangeInProgress, "the candidates of another change are being checked");
         }
-        else if (candidates.Select(WhyNoAddress).FirstOrDefault(why => why is not null) is { } why)
+        else if (candidates.Select(one => MemberChecks.WhyNoAddress(one, KnownMembers)).OfType<string>().FirstOrDefault() is { } why)
         {
-            Refuse(change, RejectionReason.InvalidChange, why);
+            Refuse(request, RejectionReason.InvalidChange, why);
         }
         else
         {
-            var time = request.ProbeTime > TimeSpan.Zero && request.ProbeTime < settings.MemberProbeTimeout
-                ? request.ProbeTime
-                : settings.MemberProbeTimeout;
-            _inspection = new MemberInspection(change, candidates.ToDictionary(_ => ++_lastProbe), server.Now + time);
-            Probe(_inspection);
+            var isShorter = request.ProbeTime > TimeSpan.Zero && request.ProbeTime < settings.MemberProbeTimeout;
+            _deadline = server.Now + (isShorter ? request.ProbeTime : settings.MemberProbeTimeout);
+            (_probed, _unanswered) = (request, candidates.ToDictionary(_ => ++_lastProbe));
+            _answers.Clear();
+            Probe();
         }
     }
 
     public void OnReview(ReviewMembers review, IActorRef finder)
     {
-        if (server.Role == RaftRole.Leader && _inspection is null && !pending.HasMemberChange
+        if (server.Role == RaftRole.Leader && _probed is null && !pending.HasMemberChange
             && review.Found.ChangeTo(server.Configuration, review.MayJoin, review.Turn) is { } change)
         {
-            Submit(new ChangeMembersRequest(null, review.Turn, [change]), finder);
+            Submit(new ChangeMembersRequest([change]) { Id = review.Turn, Client = finder });
         }
     }
-
-    public void OnProbeAgain()
-    {
-        if (_inspection is not { } inspection)
-        {
-            return;
-        }
-
-        if (server.Now >= inspection.Deadline || server.Role != RaftRole.Leader)
-        {
-            End(inspection);
-        }
-        else
-        {
-            Probe(inspection);
-        }
-    }
-
-    public void OnProbeAnswer(MemberProbeAnswer answer)
-    {
-        if (_inspection is { } inspection && inspection.Accept(answer) && inspection.IsComplete)
-        {
-            End(inspection);
-        }
-    }
-
-    private string? WhyNoAddress(RaftMember candidate) => MemberChecks.WhyNoAddress(candidate, [.. KnownMembers()]);
 
     /// <summary>Probes are repeated, because a node that is still starting drops them.</summary>
-    private void Probe(MemberInspection inspection)
+    public void Probe()
     {
-        foreach (var (number, candidate) in inspection.Unanswered)
+        var left = _deadline - server.Now;
+        if (_probed is null || left <= TimeSpan.Zero || server.Role != RaftRole.Leader)
         {
-            context.ActorSelection(candidate.ContactPath).Tell(new MemberProbe(number), server.Self);
-        }
-
-        var left = inspection.Deadline - server.Now;
-        var wait = left < settings.Protocol.ElectionTimeoutMax ? left : settings.Protocol.ElectionTimeoutMax;
-        server.StartTimer(nameof(ProbeAgain), new ProbeAgain(), wait);
-    }
-
-    private void End(MemberInspection inspection)
-    {
-        _inspection = null;
-        var change = inspection.Change;
-        if (WhyRefused(change, inspection) is { } why)
-        {
-            var reason = inspection.IsComplete ? RejectionReason.InvalidChange : RejectionReason.MemberUnresponsive;
-            Refuse(change, reason, why);
+            Decide();
             return;
         }
 
-        MemberChange[] named = [.. change.Changes.Select(one =>
-            one is AddMember add && inspection.AnswerOf(add.Id) is { } answer ? add with { Incarnation = answer.Incarnation } : one)];
-        MemberChange[] all = [.. named, .. MissingAddresses(named)];
-        server.Step(new ChangeMembers(server.Now, pending.Add(change), all, change.Forwarded));
-    }
-
-    private string? WhyRefused(PendingMemberChange change, MemberInspection inspection)
-    {
-        if (server.Role != RaftRole.Leader)
+        foreach (var (id, candidate) in _unanswered)
         {
-            return null;
+            context.ActorSelection(candidate.ContactPath).Tell(new GetStatus { Id = id }, server.Self);
         }
 
-        var status = server.Status();
-        return change.Changes.Where(one => MemberChecks.Candidate(one) is not null)
-            .Select(one => MemberChecks.WhyRefused(one, inspection.AnswerOf(one.Id), settings.ClusterId, status))
-            .FirstOrDefault(why => why is not null);
+        var interval = settings.Protocol.ElectionTimeoutMax;
+        server.StartTimer(nameof(ProbeAgain), new ProbeAgain(), left < interval ? left : interval);
     }
 
-    /// <summary>A new member has no configured addresses for the others, so the log must contain them all.</summary>
-    private IEnumerable<MemberChange> MissingAddresses(MemberChange[] changes)
+    /// <summary>Ignores a running server whose incarnation is not durable yet.</summary>
+    public void OnStatus(StatusAnswer answer)
     {
-        var configuration = server.Configuration;
-        return changes.Any(change => change is AddMember)
-            ? from member in KnownMembers()
-              where !configuration.Addresses.ContainsKey(member.Id)
-                  && !Array.Exists(changes, change => change.Id == member.Id)
-              select new MoveMember(member.Id, member.Address)
-            : [];
+        if (answer.Status is not { Incarnation: 0, Down: null } && _unanswered.Remove(answer.Id, out var candidate))
+        {
+            _answers[candidate.Id] = answer.Status;
+        }
+
+        if (_unanswered.Count == 0)
+        {
+            Decide();
+        }
     }
 
-    private IEnumerable<RaftMember> KnownMembers() => directory.Members().Where(member => member.Address.Length > 0);
+    private void Decide()
+    {
+        if (_probed is not { } request)
+        {
+            return;
+        }
 
-    private void Refuse(PendingMemberChange change, RejectionReason reason, string detail)
+        _probed = null;
+        var refusals = request.Changes.Select(one => MemberChecks.WhyRefused(one, _answers.GetValueOrDefault(one.Id), settings, server));
+        if (server.Role == RaftRole.Leader && refusals.OfType<string>().FirstOrDefault() is { } why)
+        {
+            Refuse(request, _unanswered.Count == 0 ? RejectionReason.InvalidChange : RejectionReason.MemberUnresponsive, why);
+            return;
+        }
+
+        var changes = request.Changes.Select(one =>
+            one is AddMember add && _answers.TryGetValue(add.Id, out var status) ? add with { Incarnation = status.Incarnation } : one);
+
+        // A new member has no configured addresses for the others, so the log must contain them all.
+        var missingAddresses =
+            from member in request.Changes.Any(one => one is AddMember) ? KnownMembers : []
+            where !server.Configuration.Addresses.ContainsKey(member.Id) && request.Changes.All(one => one.Id != member.Id)
+            select new MoveMember(member.Id, member.Address);
+        server.Step(new ChangeMembers(server.Now, pending.Add(request), [.. changes, .. missingAddresses], request.IsForwarded));
+    }
+
+    private void Refuse(ChangeMembersRequest request, RejectionReason reason, string detail)
     {
         server.Log.RefusedMemberChange(server.CurrentTerm, detail);
-        pending.Refuse(change.Client, change.Id, reason, detail);
+        pending.Refuse(request, reason, detail);
         pending.Flush();
     }
 }

@@ -34,45 +34,26 @@ internal static class MemberChecks
         return same is null ? null : $"{candidate.Address} is the address of {same.Id}";
     }
 
-    public static string? WhyRefused(MemberChange change, MemberProbeAnswer? answer, string clusterId, ProtocolStatus status)
-    {
-        var address = Candidate(change)?.Address;
-        if (answer is null)
-        {
-            return $"no server answers at {address}: start {change.Id} there first, and check that {status.Id} can reach that address";
-        }
-
-        if (answer.ClusterId != clusterId)
-        {
-            return $"the server at {address} belongs to the cluster '{answer.ClusterId}', not '{clusterId}'";
-        }
-
-        if (answer.Server != change.Id)
-        {
-            return $"the server at {address} is {answer.Server}, not {change.Id}";
-        }
-
-        if (answer.Down is { } down)
-        {
-            return $"{change.Id} at {address} is not running: {down}";
-        }
-
-        var recorded = status.Configuration.Incarnations.GetValueOrDefault(change.Id);
-        var isKnown = recorded != 0 && recorded == answer.Incarnation;
-        return change is MoveMember ? WhyNotMoved(change.Id, answer, recorded) : isKnown ? null : WhyNotNew(change.Id, answer);
-    }
-
-    private static string? WhyNotMoved(ServerId id, MemberProbeAnswer answer, long recorded) =>
-        answer.IsWaiting || (recorded != 0 && recorded != answer.Incarnation)
-            ? $"the server that now runs as {id} does not have the member's data directory: it has lost its data, or is another server"
-            : null;
-
-    private static string? WhyNotNew(ServerId id, MemberProbeAnswer answer)
+    public static string? WhyRefused(MemberChange change, RaftStatus? status, RaftSettings settings, ServerCore leader)
     {
         const string remedy = "check the address. If it is right, stop the server, move its data directory aside, and start it with"
             + " akka-raft.join = on. This cluster does not get the writes in that directory";
-        return answer.LastLogIndex > LogIndex.Zero
-            ? $"{id} has a used data directory, whose log ends at entry {answer.LastLogIndex}: {remedy}"
-            : answer.IsWaiting ? null : $"{id} was started as a member of a cluster of its own: {remedy}";
+        var (id, address) = (change.Id, Candidate(change)?.Address);
+        var recorded = leader.Configuration.Incarnations.GetValueOrDefault(id);
+        return status switch
+        {
+            _ when address is null => null,
+            null => $"no server answers at {address}: start {id} there first, and check that {leader.Id} can reach that address",
+            _ when status.ClusterId != settings.ClusterId =>
+                $"the server at {address} belongs to the cluster '{status.ClusterId}', not '{settings.ClusterId}'",
+            _ when status.Server != id => $"the server at {address} is {status.Server}, not {id}",
+            { Down: { } down } => $"{id} at {address} is not running: {down}",
+            _ when change is MoveMember && (status.IsWaiting || (recorded != 0 && recorded != status.Incarnation)) =>
+                $"the server that now runs as {id} does not have the member's data directory: it has lost its data, or is another server",
+            _ when change is MoveMember || recorded == status.Incarnation => null,
+            { LastLogIndex.Value: > 0 } => $"{id} has a used data directory, whose log ends at entry {status.LastLogIndex}: {remedy}",
+            { IsWaiting: false } => $"{id} was started as a member of a cluster of its own: {remedy}",
+            _ => null,
+        };
     }
 }

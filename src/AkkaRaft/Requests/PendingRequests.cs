@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Akka.Actor;
 
 namespace AkkaRaft.Requests;
@@ -6,185 +5,182 @@ namespace AkkaRaft.Requests;
 /// <summary>Holds each request until an effect of the core ends it. The state machine's actor sends the results.</summary>
 internal sealed class PendingRequests(RaftSettings settings, ServerCore server, PeerDirectory directory)
 {
-    private readonly Dictionary<RequestId, PendingRequest> _requests = [];
+    private readonly Dictionary<RequestId, ClientRequest> _requests = [];
+    private readonly Dictionary<RequestId, List<QueryRequest>> _reads = [];
+    private readonly Dictionary<(ServerId Leader, IActorRef Client), List<ClientRequest>> _toForward = [];
     private readonly ReplyBatcher _replies = new(settings, server.Self);
     private long _lastId;
 
-    public RequestForwarder Forwarder { get; } = new(settings, directory);
-
     public int Queries { get; private set; }
 
-    public bool HasMemberChange => _requests.Values.Any(request => request is PendingMemberChange);
+    public bool HasMemberChange => _requests.Values.Any(request => request is ChangeMembersRequest);
 
-    public RequestId Add(PendingRequest request)
+    public RequestId Add(ClientRequest request)
     {
-        var id = new RequestId(++_lastId);
-        _requests.Add(id, request);
-        Queries += (request as PendingQueries)?.Queries.Count ?? 0;
-        return id;
+        _requests.Add(new RequestId(++_lastId), request);
+        return new RequestId(_lastId);
     }
 
-    public EntryToApply[] Commit(IReadOnlyList<CommittedEntry> entries)
+    /// <summary>Queries with the same consistency are one read for the core.</summary>
+    public RequestId Add(List<QueryRequest> queries)
+    {
+        Queries += queries.Count;
+        _reads.Add(new RequestId(++_lastId), queries);
+        return new RequestId(_lastId);
+    }
+
+    /// <summary>Returns the request that waits for each entry, if any.</summary>
+    public ClientRequest?[] Commit(Apply apply)
     {
         TimeSpan? now = RaftMetrics.CommitDuration.Enabled ? server.Now : null;
-        var result = new EntryToApply[entries.Count];
-        for (var i = 0; i < result.Length; i++)
-        {
-            var (entry, request) = entries[i];
-            result[i] = new EntryToApply(entry, request is { } id ? Commit(id, now) : null);
-        }
-
-        if (entries.Count > 0)
-        {
-            server.Diagnostics.Traces.Committed(entries[^1].Entry.Index);
-        }
-
-        return result;
+        server.Diagnostics.Traces.Committed(apply.Entries[^1].Index);
+        return [.. apply.Requests.Select(request => request is { } id ? Succeed(id, now) : null)];
     }
 
-    public List<PendingQuery> Serve(RequestId id)
+    public List<QueryRequest> Serve(RequestId id)
     {
-        var (queries, consistency) = Remove(id) as PendingQueries ?? throw Unknown(id);
-        server.Diagnostics.ReadsServed(consistency, queries.Count);
+        var queries = RemoveRead(id);
+        server.Diagnostics.ReadsServed(queries[0].Consistency.Kind, queries.Count);
         return queries;
     }
 
     public void Complete(RequestId id)
     {
-        switch (Remove(id))
+        if (Succeed(id, now: null) is { } request)
         {
-            case PendingTransfer transfer:
-                Reply(transfer.Client, new ResultAnswer(transfer.Id, server.CommitIndex, null));
-                break;
-            case OwnRequest own:
-                own.Ended(null);
-                break;
+            Reply(request, new ResultAnswer(0, server.CommitIndex, null));
         }
     }
 
-    public void Fail(RequestId id, RequestFailure failure)
-    {
-        switch (Remove(id))
-        {
-            case PendingProposal proposal:
-                server.Diagnostics.Failed(failure);
-                RaftTracing.End(proposal.Span, (failure as Rejected)?.Reason.ToString() ?? "indeterminate");
-                Fail(proposal.Client, proposal.Request.Id, failure);
-                break;
-            case PendingQueries read:
-                read.Queries.ForEach(query => Fail(query.Client, query.Id, failure));
-                break;
-            case PendingMemberChange change:
-                server.Diagnostics.Failed(failure);
-                Fail(change.Client, change.Id, failure);
-                break;
-            case PendingTransfer transfer:
-                Fail(transfer.Client, transfer.Id, failure);
-                break;
-            case OwnRequest own:
-                own.Ended(failure);
-                break;
-            default:
-                throw Unknown(id);
-        }
-    }
-
-    public void Forward(RequestId id, ServerId leader)
-    {
-        switch (Remove(id))
-        {
-            case PendingProposal proposal:
-                RaftTracing.End(proposal.Span, "forwarded");
-                Forwarder.AddProposal(leader, proposal.Client, proposal.Request);
-                break;
-            case PendingQueries read:
-                foreach (var query in read.Queries)
-                {
-                    Forwarder.AddQuery(leader, query.Client, new(query.Id, query.Payload) { MaxAnswerBytes = query.MaxAnswerBytes });
-                }
-
-                break;
-            case PendingMemberChange change:
-                Forwarder.Forward(leader, change.Client, new ChangeMembersRequest(null, change.Id, change.Changes));
-                break;
-            case PendingTransfer transfer:
-                Forwarder.Forward(leader, transfer.Client, new TransferRequest(null, transfer.Id, transfer.Target));
-                break;
-            default:
-                throw Unknown(id);
-        }
-    }
+    public void Fail(RequestId id, RequestFailure failure) => Remove(id).ForEach(request => Fail(request, failure));
 
     /// <summary>Rejects a request that never reached the core.</summary>
-    public void Refuse(IActorRef client, long id, RejectionReason reason, string? detail = null) =>
-        Fail(client, id, new Rejected(server.CurrentTerm, server.Leader, reason) { Detail = detail });
+    public void Refuse(ClientRequest request, RejectionReason reason, string? detail = null) =>
+        Fail(request, new Rejection(server.CurrentTerm, server.Leader, reason) { Detail = detail });
+
+    public void Forward(RequestId id, ServerId leader) => Remove(id).ForEach(request => Forward(request, leader));
+
+    public void Forward(ClientRequest request, ServerId leader)
+    {
+        if (request is ProposeRequest proposal)
+        {
+            RaftTracing.End(proposal.Span, "forwarded");
+            (proposal.Span, proposal.Decoded) = (null, null);
+        }
+
+        _toForward.TryAdd((leader, request.Client), []);
+        _toForward[(leader, request.Client)].Add(request);
+    }
 
     public void Flush()
     {
         _replies.Flush();
-        Forwarder.Flush();
-    }
-
-    private static InvariantViolationException Unknown(RequestId id) => new($"The request {id} is unknown.");
-
-    private PendingProposal? Commit(RequestId id, TimeSpan? now)
-    {
-        switch (Remove(id))
+        foreach (var ((leader, client), requests) in _toForward)
         {
-            case PendingProposal proposal:
-                if (now - proposal.SubmittedAt is { } took)
-                {
-                    server.Diagnostics.Committed(took);
-                }
-
-                RaftTracing.End(proposal.Span);
-                return proposal;
-            case PendingMemberChange change:
-                return new PendingProposal(change.Client, new ClientRequest(change.Id, Payload.None), null);
-            case OwnRequest own:
-                own.Ended(null);
-                break;
+            foreach (var message in ClientMessage.Split(requests, settings.Protocol.MaxBatchBytes, settings.ClusterId))
+            {
+                directory.Tell(leader, message with { Forwarding = new Forwarding(settings.ClusterId, settings.ServerId, leader) }, client);
+            }
         }
 
-        return null;
+        _toForward.Clear();
     }
 
-    private PendingRequest? Remove(RequestId id)
+    private ClientRequest? Succeed(RequestId id, TimeSpan? now)
     {
         _requests.Remove(id, out var request);
-        Queries -= (request as PendingQueries)?.Queries.Count ?? 0;
+        if (request is OwnRequest own)
+        {
+            own.Ended(null);
+            return null;
+        }
+
+        if (now - (request as ProposeRequest)?.SubmittedAt is { } took)
+        {
+            server.Diagnostics.Committed(took);
+        }
+
+        RaftTracing.End((request as ProposeRequest)?.Span);
         return request;
     }
 
-    private void Fail(IActorRef client, long id, RequestFailure failure)
+    private void Fail(ClientRequest request, RequestFailure failure)
     {
+        if (request is OwnRequest own)
+        {
+            own.Ended(failure);
+            return;
+        }
+
+        if (request is ProposeRequest or ChangeMembersRequest)
+        {
+            server.Diagnostics.Failed(failure);
+            RaftTracing.End((request as ProposeRequest)?.Span, (failure as Rejection)?.Reason.ToString() ?? "indeterminate");
+        }
+
         var leaderAddress = failure.Leader is { } leader ? directory.AddressOf(leader) : null;
-        Reply(client, new FailureAnswer(id, failure, leaderAddress, directory.Unresponsive()));
+        Reply(request, new FailureAnswer(0, failure, leaderAddress, directory.Unresponsive()));
     }
 
-    private void Reply(IActorRef client, Answer answer)
+    private List<ClientRequest> Remove(RequestId id) => _requests.Remove(id, out var request) ? [request] : [.. RemoveRead(id)];
+
+    private List<QueryRequest> RemoveRead(RequestId id)
+    {
+        Queries -= _reads.Remove(id, out var queries) ? queries.Count : throw new InvariantViolationException($"Request {id} is unknown.");
+        return queries;
+    }
+
+    private void Reply(ClientRequest request, Answer answer)
     {
         (_replies.Term, _replies.History) = (server.CurrentTerm, server.History);
-        _replies.Add(client, answer.Id, answer);
+        _replies.Add(request, answer);
     }
 }
 
-internal abstract record PendingRequest;
-
-internal sealed record PendingProposal(IActorRef Client, ClientRequest Request, object? Decoded) : PendingRequest
-{
-    public TimeSpan? SubmittedAt { get; init; }
-
-    public Activity? Span { get; init; }
-}
-
-internal readonly record struct PendingQuery(IActorRef Client, long Id, Payload Payload, int MaxAnswerBytes);
-
-internal sealed record PendingQueries(List<PendingQuery> Queries, ReadConsistency Consistency) : PendingRequest;
-
-internal sealed record PendingMemberChange(IActorRef Client, long Id, IReadOnlyList<MemberChange> Changes, bool Forwarded) : PendingRequest;
-
-internal sealed record PendingTransfer(IActorRef Client, long Id, ServerId? Target) : PendingRequest;
-
 /// <summary>A request of the server itself, which is never forwarded. <c>Ended</c> receives null on success.</summary>
-internal sealed record OwnRequest(Action<RequestFailure?> Ended) : PendingRequest;
+internal sealed record OwnRequest(Action<RequestFailure?> Ended) : ClientRequest;
+
+/// <summary>Sends each client its answers in as few messages as its frame size allows.</summary>
+internal sealed class ReplyBatcher(RaftSettings settings, IActorRef sender)
+{
+    private readonly Dictionary<IActorRef, (List<Answer> Answers, int SizeBytes)> _byClient = [];
+
+    public Term Term { get; set; }
+
+    public long History { get; set; }
+
+    public void Add(ClientRequest request, Answer answer)
+    {
+        // An oversized frame would close the connection on every retry.
+        var frame = request.MaxAnswerBytes > 0 ? request.MaxAnswerBytes : SettingsChecks.DefaultFrameBytes - SettingsChecks.EnvelopeBytes;
+        var maxBytes = Math.Min(frame, settings.MaxAnswerBytes);
+        if (answer is ResultAnswer result && answer.SizeBytes > maxBytes)
+        {
+            answer = new NoResultAnswer(0, result.Index, $"the result has {answer.SizeBytes} bytes, but only {maxBytes} fit into "
+                + (frame < settings.MaxAnswerBytes ? $"the client's frame: raise its {SettingsChecks.FrameKey}" : "a frame"));
+        }
+
+        var (answers, sizeBytes) = _byClient.TryGetValue(request.Client, out var batch) ? batch : ([], 0);
+        if (answers.Count > 0 && sizeBytes + answer.SizeBytes > Math.Min(maxBytes, settings.Protocol.MaxBatchBytes))
+        {
+            Send(request.Client, answers);
+            (answers, sizeBytes) = ([], 0);
+        }
+
+        answers.Add(answer with { Id = request.Id });
+        _byClient[request.Client] = (answers, sizeBytes + answer.SizeBytes);
+    }
+
+    public void Flush()
+    {
+        foreach (var (client, (answers, _)) in _byClient)
+        {
+            Send(client, answers);
+        }
+
+        _byClient.Clear();
+    }
+
+    private void Send(IActorRef client, List<Answer> answers) =>
+        client.Tell(new Answers(settings.ServerId, Term, answers, settings.ClusterId, History), sender);
+}

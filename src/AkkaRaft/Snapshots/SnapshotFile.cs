@@ -49,7 +49,7 @@ internal sealed class SnapshotFileWriter(Stream file) : ForwardStream
             ClusterId = header.ClusterId,
             LastIncludedIndex = header.LastIncludedIndex.Value,
             LastIncludedTerm = header.LastIncludedTerm.Value,
-            Configuration = CommonSchema.Write(header.Configuration),
+            Configuration = ProtoWriter.Write(header.Configuration),
             ReplicatedTime = sessions.ReplicatedTime.Ticks,
             Rules = header.Rules,
         }.ToByteArray());
@@ -107,7 +107,7 @@ internal sealed class SnapshotFileWriter(Stream file) : ForwardStream
             output.WriteMessage(head);
             foreach (var (sequence, answer) in session.Answers.OrderBy(pair => pair.Key))
             {
-                output.WriteMessage(new Wire.Proto.SnapshotAnswer { Sequence = sequence, Answer = AnswerSchema.WriteAnswer(answer) });
+                output.WriteMessage(new Wire.Proto.SnapshotAnswer { Sequence = sequence, Answer = ProtoWriter.Write(answer) });
             }
         }
     }
@@ -149,14 +149,14 @@ internal sealed class SnapshotFileReader : ForwardStream
         var header = Wire.Proto.SnapshotHeader.Parser.ParseFrom(_unread.Span);
         Header = new SnapshotHeader(
             header.ClusterId,
-            Checked.Index(header.LastIncludedIndex),
-            Checked.Term(header.LastIncludedTerm),
-            CommonSchema.Read(Checked.Present(header.Configuration)))
+            ProtoReader.Index(header.LastIncludedIndex),
+            ProtoReader.Term(header.LastIncludedTerm),
+            ProtoReader.Read(ProtoReader.Present(header.Configuration)))
         {
             Rules = Math.Max(1, header.Rules),
         };
         ReadBlock();
-        Sessions = new SessionsCapture<Answer>(Checked.Time(header.ReplicatedTime), ReadSessions().ToList());
+        Sessions = new SessionsCapture<Answer>(ProtoReader.Time(header.ReplicatedTime), ReadSessions().ToList());
     }
 
     public SnapshotHeader Header { get; }
@@ -234,15 +234,15 @@ internal sealed class SnapshotFileReader : ForwardStream
         {
             var session = Wire.Proto.SnapshotSession.Parser.ParseFrom(ReadMessage(reader));
             var answers = new Dictionary<long, Answer>();
-            for (var left = Checked.Number(session.Answers); left > 0; left--)
+            for (var left = ProtoReader.Number(session.Answers); left > 0; left--)
             {
                 var kept = Wire.Proto.SnapshotAnswer.Parser.ParseFrom(ReadMessage(reader));
-                answers.Add(Checked.Number(kept.Sequence), AnswerSchema.ReadAnswer(Checked.Present(kept.Answer)));
+                answers.Add(ProtoReader.Number(kept.Sequence), ProtoReader.Read(ProtoReader.Present(kept.Answer)));
             }
 
-            TimeSpan? idleSince = session.HasIdleSince ? Checked.Time(session.IdleSince) : null;
+            TimeSpan? idleSince = session.HasIdleSince ? ProtoReader.Time(session.IdleSince) : null;
             yield return new SessionCapture<Answer>(
-                Checked.Session(session.Id), Checked.Time(session.Timeout), idleSince, Checked.Number(session.Acknowledged), answers);
+                ProtoReader.Session(session.Id), ProtoReader.Time(session.Timeout), idleSince, ProtoReader.Number(session.Acknowledged), answers);
         }
     }
 
@@ -250,7 +250,7 @@ internal sealed class SnapshotFileReader : ForwardStream
     {
         try
         {
-            var bytes = new byte[Checked.Number(reader.Read7BitEncodedInt())];
+            var bytes = new byte[ProtoReader.Number(reader.Read7BitEncodedInt())];
             ReadExactly(bytes);
             return bytes;
         }

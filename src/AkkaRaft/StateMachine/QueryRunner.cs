@@ -16,18 +16,18 @@ internal sealed class QueryRunner(
 
     private TimeSpan Now => clock.HighResMonotonicClock;
 
-    public void Serve(PendingQuery query)
+    public void Serve(QueryRequest query)
     {
         try
         {
             // An empty query, such as ServerHealth's, only requests the applied index.
-            var decoded = query.Payload == Payload.None ? null : stateMachines.DecodeQuery(query.Payload);
+            var decoded = query.Query is null ? null : stateMachines.Decode(query.Query, isCommand: false);
             var result = decoded is null ? new ResultAnswer(0, state.LastApplied, null) : Run(decoded);
-            Reply(query, result as Answer ?? Hold(query, decoded!, (BlockingQuery)result));
+            replies.Add(query, result as Answer ?? Hold(query, decoded!, (BlockingQuery)result));
         }
         catch (SerializationException cause)
         {
-            Reply(query, new NoResultAnswer(0, state.LastApplied, cause.Message));
+            replies.Add(query, new NoResultAnswer(0, state.LastApplied, cause.Message));
         }
     }
 
@@ -40,7 +40,7 @@ internal sealed class QueryRunner(
         foreach (var waiting in _waiting)
         {
             waiting.Blocking?.End();
-            Reply(waiting.Query, TimedOut("the state machine has failed"));
+            replies.Add(waiting.Query, TimedOut("the state machine has failed"));
         }
 
         _waiting.Clear();
@@ -54,7 +54,7 @@ internal sealed class QueryRunner(
         var now = Now;
         foreach (var waiting in _waiting.TakeWhile(waiting => waiting.Until <= now))
         {
-            Reply(waiting.Query, waiting.Blocking?.End() is { } result
+            replies.Add(waiting.Query, waiting.Blocking?.End() is { } result
                 ? state.Encode(state.LastApplied, result, waiting.Decoded)
                 : TimedOut($"the awaited change did not happen within {SettingsReader.ToText(settings.QueryWaitMax)}"));
         }
@@ -87,7 +87,7 @@ internal sealed class QueryRunner(
         return result is BlockingQuery ? result : state.Encode(state.LastApplied, result, query);
     }
 
-    private Answer Hold(PendingQuery query, object decoded, BlockingQuery blocking)
+    private Answer Hold(QueryRequest query, object decoded, BlockingQuery blocking)
     {
         if (_waiting.Count >= settings.MaxWaitingQueries)
         {
@@ -117,7 +117,7 @@ internal sealed class QueryRunner(
                     break;
                 case Answer answer:
                     waiting.Blocking = null;
-                    Reply(waiting.Query, answer);
+                    replies.Add(waiting.Query, answer);
                     break;
             }
         }
@@ -147,11 +147,9 @@ internal sealed class QueryRunner(
     }
 
     private NoResultAnswer TimedOut(string why) => new(0, state.LastApplied, why) { TimedOut = true };
-
-    private void Reply(PendingQuery query, Answer answer) => replies.Add(query.Client, query.Id, answer, query.MaxAnswerBytes);
 }
 
-internal sealed record WaitingQuery(PendingQuery Query, TimeSpan Until)
+internal sealed record WaitingQuery(QueryRequest Query, TimeSpan Until)
 {
     public required object Decoded { get; set; }
 

@@ -29,7 +29,7 @@ internal sealed class ReplicatedState(RaftSettings settings, StateMachineFactory
         LastApplied, NeedsTime: _sessions.Count > 0 || Machine is ITimedStateMachine { NeedsTime: true }, _sessions.Count, _marks.Rules,
         _marks.LastCommand, _marks.LastCompared, HasDigest: Machine is IStateDigest or ISnapshotStateMachine);
 
-    public Answer? Apply(LogEntry entry, PendingProposal? proposal, Term term)
+    public Answer? Apply(LogEntry entry, ClientRequest? proposal, Term term)
     {
         if (entry.Index != LastApplied.Next)
         {
@@ -49,21 +49,8 @@ internal sealed class ReplicatedState(RaftSettings settings, StateMachineFactory
         }
     }
 
-    public Answer Encode(LogIndex index, object? result, object? request)
-    {
-        try
-        {
-            var answer = new ResultAnswer(0, index, result is null ? null : stateMachines.Codec.EncodeResult(result, request));
-            return answer.SizeBytes <= settings.MaxAnswerBytes
-                ? answer
-                : new NoResultAnswer(
-                    0, index, $"the result has {answer.SizeBytes} bytes, but only {settings.MaxAnswerBytes} fit into a frame");
-        }
-        catch (SerializationException cause)
-        {
-            return new NoResultAnswer(0, index, cause.Message);
-        }
-    }
+    public Answer Encode(LogIndex index, object? result, object? request) =>
+        stateMachines.Codec.AnswerOf(index, result, request, settings.MaxAnswerBytes);
 
     public WriteSnapshot Capture() => new(
         new SnapshotHeader(settings.ClusterId, LastApplied, _lastTerm, Configuration) { Rules = _marks.Rules },
@@ -82,7 +69,7 @@ internal sealed class ReplicatedState(RaftSettings settings, StateMachineFactory
         Configuration = snapshot.Configuration;
     }
 
-    private Answer? ApplyPayload(LogEntry entry, PendingProposal? proposal, Term term)
+    private Answer? ApplyPayload(LogEntry entry, ClientRequest? proposal, Term term)
     {
         switch (entry.Payload)
         {
@@ -121,7 +108,7 @@ internal sealed class ReplicatedState(RaftSettings settings, StateMachineFactory
         return proposal is null ? null : new ResultAnswer(0, entry.Index, null);
     }
 
-    private Answer ApplyOnce(LogIndex index, SessionCommand command, PendingProposal? proposal, Term term)
+    private Answer ApplyOnce(LogIndex index, SessionCommand command, ClientRequest? proposal, Term term)
     {
         switch (_sessions.Judge(command, out var answer))
         {
@@ -140,9 +127,9 @@ internal sealed class ReplicatedState(RaftSettings settings, StateMachineFactory
         }
     }
 
-    private object? Run(LogIndex index, Command command, PendingProposal? proposal)
+    private object? Run(LogIndex index, Command command, ClientRequest? proposal)
     {
-        _command = proposal?.Decoded ?? stateMachines.DecodeCommand(command.SerializerId, command.Manifest, command.Data);
+        _command = (proposal as ProposeRequest)?.Decoded ?? stateMachines.Decode(command, isCommand: true);
         _marks.LastCommand = index;
         return Machine.Apply(index, _command);
     }
@@ -217,13 +204,9 @@ internal sealed class StateMachineFactory
         }
     }
 
-    public object DecodeCommand(int serializerId, string manifest, ReadOnlyMemory<byte> data) =>
-        Decode(serializerId, manifest, data, isCommand: true);
-
-    public object DecodeQuery(Payload query) => Decode(query.SerializerId, query.Manifest, query.Data, isCommand: false);
-
-    private object Decode(int serializerId, string manifest, ReadOnlyMemory<byte> data, bool isCommand)
+    public object Decode(Command serialized, bool isCommand)
     {
+        var (serializerId, manifest, data) = serialized;
         var (expected, other) = isCommand ? (_commands, _queries) : (_queries, _commands);
         if (serializerId == PayloadCodec.TypedJsonId)
         {
@@ -232,7 +215,7 @@ internal sealed class StateMachineFactory
                 : throw Unknown($"'{manifest}'", other.ByName.ContainsKey(manifest));
         }
 
-        var value = Codec.Decode(serializerId, manifest, data);
+        var value = Codec.Decode(serialized);
         return expected.BaseType.IsInstanceOfType(value) || (!isCommand && value is BackupQuery)
             ? value
             : throw Unknown(value.GetType().ToString(), other.BaseType != typeof(object) && other.BaseType.IsInstanceOfType(value));

@@ -1,5 +1,3 @@
-using Akka.Actor;
-
 namespace AkkaRaft.StateMachine;
 
 /// <summary>Requests <see cref="CompareStates"/> entries and compares the members' digests at those entries.</summary>
@@ -52,14 +50,14 @@ internal sealed class StateComparison(
 
     public void OnTick()
     {
-        var (applied, snapshot) = (reports.Applied, server.Status().Snapshot?.LastIncludedIndex ?? LogIndex.Zero);
+        var (applied, snapshot) = (reports.Applied, server.Protocol.Snapshot?.LastIncludedIndex ?? LogIndex.Zero);
         var isDue = LogIndex.Max(snapshot, _reinstalledAt) > applied.LastCompared
             || (server.Role == RaftRole.Leader && server.Now - _comparedAt >= Interval);
         if (isDue && applied.HasDigest && applied.LastCommand > applied.LastCompared && reports.IsCurrent
             && reports.FailedAt == LogIndex.Zero && server.Now >= _nextRequest)
         {
             _nextRequest = server.Now + RetryInterval;
-            requests.Decisions.Submit(new DecideRequest(null, 0, CompareStates.Instance), ActorRefs.Nobody);
+            requests.Decisions.Submit(new ProposeRequest(CompareStates.Instance));
         }
 
         // Reports can be lost.

@@ -73,7 +73,7 @@ internal sealed class StateMachineActor : ReceiveActor, IWithTimers, IWithUnboun
         _replies.Term = apply.Term;
         if (_unanswered is { } unanswered)
         {
-            unanswered.Add(apply.Entries, []);
+            unanswered.Add(apply, LogIndex.Zero);
             return;
         }
 
@@ -86,7 +86,7 @@ internal sealed class StateMachineActor : ReceiveActor, IWithTimers, IWithUnboun
         {
             // The entry may be partly applied, so the state is no longer used for queries or snapshots.
             _unanswered = new UnansweredRequests(_replies);
-            _unanswered.Add(apply.Entries.Where(entry => entry.Entry.Index >= failed.Index), []);
+            _unanswered.Add(apply, failed.Index);
             _queries.FailAll();
             Context.Parent.Tell(new ApplyFailed(failed));
         }
@@ -98,9 +98,10 @@ internal sealed class StateMachineActor : ReceiveActor, IWithTimers, IWithUnboun
 
     private void Apply(ApplyEntries apply)
     {
-        foreach (var (entry, proposal) in apply.Entries)
+        for (var i = 0; i < apply.Entries.Count; i++)
         {
-            var span = proposal?.Span is { } replicated
+            var (entry, proposal) = (apply.Entries[i], apply.Requests[i]);
+            var span = proposal is ProposeRequest { Span: { } replicated }
                 ? RaftTracing.Start("raft.apply", ActivityKind.Internal, replicated.Context, _diagnostics)
                 : null;
             var answer = _state.Apply(entry, proposal, apply.Term);
@@ -108,12 +109,11 @@ internal sealed class StateMachineActor : ReceiveActor, IWithTimers, IWithUnboun
             _replies.History = _state.History;
             if (proposal is not null)
             {
-                _replies.Add(proposal.Client, proposal.Request.Id, answer!, proposal.Request.MaxAnswerBytes);
+                _replies.Add(proposal, answer!);
             }
 
             // A replay can hold many such entries, and only the last one matters.
-            if (entry.Payload is CompareStates
-                && apply.Entries.Last(each => each.Entry.Payload is CompareStates).Entry.Index == entry.Index)
+            if (entry.Payload is CompareStates && apply.Entries.Last(each => each.Payload is CompareStates).Index == entry.Index)
             {
                 _digests.Compute(_state.Machine, entry.Index);
             }
@@ -142,7 +142,7 @@ internal sealed class StateMachineActor : ReceiveActor, IWithTimers, IWithUnboun
         _replies.Term = serve.Term;
         if (_unanswered is { } unanswered)
         {
-            unanswered.Add([], serve.Queries);
+            unanswered.Add(serve.Queries);
             return;
         }
 
@@ -256,11 +256,9 @@ internal sealed class StateMachineActor : ReceiveActor, IWithTimers, IWithUnboun
     private sealed record RunDueQueries;
 }
 
-internal sealed record ApplyEntries(Term Term, TimeSpan CommittedAt, IReadOnlyList<EntryToApply> Entries);
+internal sealed record ApplyEntries(Term Term, TimeSpan CommittedAt, IReadOnlyList<LogEntry> Entries, ClientRequest?[] Requests);
 
-internal readonly record struct EntryToApply(LogEntry Entry, PendingProposal? Proposal);
-
-internal sealed record ServeQueries(Term Term, LogIndex ReadIndex, IReadOnlyList<PendingQuery> Queries);
+internal sealed record ServeQueries(Term Term, LogIndex ReadIndex, IReadOnlyList<QueryRequest> Queries);
 
 internal sealed record AddDigest(IActorRef Client, StatusAnswer Answer);
 

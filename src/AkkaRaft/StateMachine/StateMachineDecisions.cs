@@ -1,5 +1,3 @@
-using Akka.Actor;
-
 namespace AkkaRaft.StateMachine;
 
 /// <summary>
@@ -8,35 +6,36 @@ namespace AkkaRaft.StateMachine;
 /// </summary>
 internal sealed class StateMachineDecisions(RaftSettings settings, ServerCore server, StateReports reports, PendingRequests requests)
 {
-    private (DecideRequest Request, IActorRef Client, TimeSpan AskedAt, long Round)? _pending;
+    private (ProposeRequest Request, TimeSpan AskedAt, long Round)? _pending;
 
     /// <summary>The round that asked for supported rules. Older reports may come from code that has since been rolled back.</summary>
     private long? _askedForRules;
 
-    public void Submit(DecideRequest request, IActorRef client)
+    public void Submit(ProposeRequest request)
     {
         if (server.Role != RaftRole.Leader)
         {
-            if (server.Leader is { } leader && request.Forwarding is null)
+            if (server.Leader is { } leader && !request.IsForwarded)
             {
-                requests.Forwarder.Forward(leader, client, request);
+                requests.Forward(request, leader);
+                requests.Flush();
                 return;
             }
 
-            Refuse(request, client, server.Leader is null ? RejectionReason.NoLeaderKnown : RejectionReason.NotLeader, null);
+            Refuse(request, server.Leader is null ? RejectionReason.NoLeaderKnown : RejectionReason.NotLeader, null);
         }
-        else if (request.Decision is CompareStates)
+        else if (request.Entry is CompareStates)
         {
-            Propose(request.Decision, client, request.Id);
+            Propose(request);
         }
         else if (_pending is not null)
         {
-            Refuse(request, client, RejectionReason.ChangeInProgress, "another skip or activation is being checked");
+            Refuse(request, RejectionReason.ChangeInProgress, "another skip or activation is being checked");
         }
         else
         {
             reports.Exchange();
-            _pending = (request, client, server.Now, reports.Round);
+            _pending = (request, server.Now, reports.Round);
             Review();
         }
     }
@@ -60,16 +59,16 @@ internal sealed class StateMachineDecisions(RaftSettings settings, ServerCore se
             && supported > reports.Applied.Rules)
         {
             _askedForRules = null;
-            Propose(new ActivateRules(supported), ActorRefs.Nobody, 0);
+            Propose(new ProposeRequest(new ActivateRules(supported)));
         }
 
-        if (_pending is var (request, client, askedAt, round))
+        if (_pending is var (request, askedAt, round))
         {
-            Decide(request, client, askedAt, round);
+            Decide(request, askedAt, round);
         }
     }
 
-    private void Decide(DecideRequest request, IActorRef client, TimeSpan askedAt, long round)
+    private void Decide(ProposeRequest request, TimeSpan askedAt, long round)
     {
         var missing = string.Join(", ", reports.OtherMembers.Where(member => reports.Of(member, round) is null));
         if (missing.Length > 0 && server.Now - askedAt < StateMachineDriver.Interval)
@@ -80,15 +79,15 @@ internal sealed class StateMachineDecisions(RaftSettings settings, ServerCore se
         _pending = null;
         var why = missing.Length > 0
             ? $"every member must agree, but there is no answer from {missing}: start or remove {missing} first"
-            : server.Configuration.Members.Select(member => WhyNot(request.Decision, reports.Of(member)!))
+            : server.Configuration.Members.Select(member => WhyNot(request.Entry, reports.Of(member)!))
                 .OfType<string>().FirstOrDefault();
         if (why is null)
         {
-            Propose(request.Decision, client, request.Id);
+            Propose(request);
         }
         else
         {
-            Refuse(request, client, RejectionReason.InvalidChange, why);
+            Refuse(request, RejectionReason.InvalidChange, why);
         }
     }
 
@@ -106,15 +105,12 @@ internal sealed class StateMachineDecisions(RaftSettings settings, ServerCore se
         _ => null,
     };
 
-    private void Propose(EntryPayload decision, IActorRef client, long request)
-    {
-        var id = requests.Add(new PendingProposal(client, new ClientRequest(request, Payload.None), null));
-        server.Step(new Propose(server.Now, [new Proposal(id, decision, Forwarded: true)]));
-    }
+    private void Propose(ProposeRequest request) =>
+        server.Step(new Propose(server.Now, [new Proposal(requests.Add(request), request.Entry, Forwarded: true)]));
 
-    private void Refuse(DecideRequest request, IActorRef client, RejectionReason reason, string? detail)
+    private void Refuse(ProposeRequest request, RejectionReason reason, string? detail)
     {
-        requests.Refuse(client, request.Id, reason, detail);
+        requests.Refuse(request, reason, detail);
         requests.Flush();
     }
 }

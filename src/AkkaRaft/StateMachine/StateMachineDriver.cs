@@ -166,7 +166,7 @@ internal sealed class StateMachineQueue(IActorRef stateMachine, long maxEntries)
             _waiting.Dequeue();
             _sent = next switch
             {
-                ApplyEntries apply => apply.Entries[^1].Entry.Index,
+                ApplyEntries apply => apply.Entries[^1].Index,
                 RestoreState restore => restore.Snapshot.LastIncludedIndex,
                 _ => _sent,
             };
@@ -291,7 +291,7 @@ internal sealed class ReplicatedTime(RaftSettings settings, ServerCore server, P
         var id = pending.Add(new OwnRequest(failure =>
         {
             // If the entry was never appended, the next one includes its time.
-            _proposedUpTo = failure is Rejected && _proposedUpTo is not null ? from : _proposedUpTo;
+            _proposedUpTo = failure is Rejection && _proposedUpTo is not null ? from : _proposedUpTo;
             _isPending = false;
         }));
         var now = server.Now;

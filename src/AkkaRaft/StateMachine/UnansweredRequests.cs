@@ -6,41 +6,41 @@ namespace AkkaRaft.StateMachine;
 /// </summary>
 internal sealed class UnansweredRequests(ReplyBatcher replies)
 {
-    private readonly List<EntryToApply> _entries = [];
-    private readonly List<PendingQuery> _queries = [];
+    private readonly List<(ClientRequest Request, LogEntry? Entry)> _requests = [];
     private string? _error;
 
-    public void Add(IEnumerable<EntryToApply> entries, IEnumerable<PendingQuery> queries)
+    public void Add(ApplyEntries apply, LogIndex from)
     {
-        _entries.AddRange(entries.Where(entry => entry.Proposal is not null));
-        _queries.AddRange(queries);
-        if (_error is not null)
-        {
-            Explain(_error);
-        }
+        _requests.AddRange(apply.Requests.Zip(apply.Entries).Where(pair => pair.First is not null && pair.Second.Index >= from)!);
+        Explain(_error);
     }
 
-    public void Explain(string error)
+    public void Add(IEnumerable<ClientRequest> queries)
+    {
+        _requests.AddRange(queries.Select(query => (query, (LogEntry?)null)));
+        Explain(_error);
+    }
+
+    public void Explain(string? error)
     {
         _error = error;
-        foreach (var (entry, proposal) in _entries)
+        if (error is null)
+        {
+            return;
+        }
+
+        foreach (var (request, entry) in _requests)
         {
             // A command is applied later unless it is skipped. Membership changes take effect without the state machine.
-            var pending = new Indeterminate(replies.Term, null, IndeterminateReason.StateMachineFailed) { Detail = error };
-            Answer answer = entry.Payload is ConfigurationChange or SkipEntry
+            RequestFailure failure = entry is null
+                ? new Rejection(replies.Term, null, RejectionReason.StateMachineFailed)
+                : new UnknownOutcome(replies.Term, null, IndeterminateReason.StateMachineFailed);
+            replies.Add(request, entry?.Payload is ConfigurationChange or SkipEntry
                 ? new ResultAnswer(0, entry.Index, null)
-                : new FailureAnswer(0, pending, null, []);
-            replies.Add(proposal!.Client, proposal.Request.Id, answer, proposal.Request.MaxAnswerBytes);
+                : new FailureAnswer(0, failure with { Detail = error }, null, []));
         }
 
-        foreach (var query in _queries)
-        {
-            var rejected = new Rejected(replies.Term, null, RejectionReason.StateMachineFailed) { Detail = error };
-            replies.Add(query.Client, query.Id, new FailureAnswer(0, rejected, null, []), query.MaxAnswerBytes);
-        }
-
-        _entries.Clear();
-        _queries.Clear();
+        _requests.Clear();
         replies.Flush();
     }
 }

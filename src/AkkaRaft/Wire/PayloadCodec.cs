@@ -29,14 +29,29 @@ internal sealed class PayloadCodec(ActorSystem system, bool allowJson)
     /// <summary>Checks that a command or query of a type, and its result, can be serialized.</summary>
     public void Check(Type request) => FormatOf(request);
 
-    public Payload Encode(object request)
+    public Command Encode(object request)
     {
         var format = FormatOf(request.GetType());
-        return Write(request, format.Serializer, request.GetType(), format.Name, RaftJson.Commands);
+        var (id, manifest, data) = Write(request, format.Serializer, request.GetType(), format.Name, RaftJson.Commands);
+        return new Command(id, manifest, data);
     }
 
-    /// <param name="result">The result.</param>
-    /// <param name="request">The command or query that it answers, if known.</param>
+    /// <summary>Does not throw: the answer says why a result cannot be delivered.</summary>
+    public Answer AnswerOf(LogIndex index, object? result, object? request, int maxBytes)
+    {
+        try
+        {
+            var answer = new ResultAnswer(0, index, result is null ? null : EncodeResult(result, request));
+            return answer.SizeBytes <= maxBytes
+                ? answer
+                : new NoResultAnswer(0, index, $"the result has {answer.SizeBytes} bytes, but only {maxBytes} fit into a frame");
+        }
+        catch (SerializationException cause)
+        {
+            return new NoResultAnswer(0, index, cause.Message);
+        }
+    }
+
     public Payload EncodeResult(object result, object? request)
     {
         var declared = request is null ? null : FormatOf(request.GetType()).Result;
@@ -63,12 +78,11 @@ internal sealed class PayloadCodec(ActorSystem system, bool allowJson)
         }
     }
 
-    /// <summary>Reads a result.</summary>
-    /// <param name="payload">The result.</param>
-    /// <param name="expected">The type that the caller expects, if known.</param>
     public object Decode(Payload payload, Type? expected = null) => payload.SerializerId == TypedJsonId
         ? Read(payload.Data, expected ?? ResultTypes.GetValueOrDefault(payload.Manifest, typeof(JsonElement)), RaftJson.Results)
         : Decode(payload.SerializerId, payload.Manifest, payload.Data);
+
+    public object Decode(Command command) => Decode(command.SerializerId, command.Manifest, command.Data);
 
     /// <summary>Reads what an Akka serializer wrote.</summary>
     public object Decode(int serializerId, string manifest, ReadOnlyMemory<byte> data)

@@ -13,42 +13,27 @@ public sealed class RaftMessageSerializer : SerializerWithStringManifest
 
     private static readonly Format[] InternalFormats =
     [
-        Peer<AppendEntries, Proto.AppendEntries>("ae", PeerMessageReader.Read),
-        Peer<AppendEntriesReply, Proto.AppendEntriesReply>("aer", PeerMessageReader.Read),
-        Peer<PreVote, Proto.PreVote>("pv", PeerMessageReader.Read),
-        Peer<PreVoteReply, Proto.PreVoteReply>("pvr", PeerMessageReader.Read),
-        Peer<RequestVote, Proto.RequestVote>("rv", PeerMessageReader.Read),
-        Peer<RequestVoteReply, Proto.RequestVoteReply>("rvr", PeerMessageReader.Read),
-        Peer<InstallSnapshot, Proto.InstallSnapshot>("is", PeerMessageReader.Read),
-        Peer<InstallSnapshotReply, Proto.InstallSnapshotReply>("isr", PeerMessageReader.Read),
-        Peer<TimeoutNow, Proto.TimeoutNow>("tn", PeerMessageReader.Read),
-        Peer<ReadIndexRequest, Proto.ReadIndexRequest>("ri", PeerMessageReader.Read),
-        Peer<ReadIndexReply, Proto.ReadIndexReply>("rir", PeerMessageReader.Read),
-        Peer<StartAnnounced, Proto.StartAnnounced>("san", PeerMessageReader.Read),
-        Peer<StartAcknowledged, Proto.StartAcknowledged>("sac", PeerMessageReader.Read),
-        Peer<JoinRequest, Proto.JoinRequest>("jr", PeerMessageReader.Read),
-        Peer<JoinReply, Proto.JoinReply>("jrr", PeerMessageReader.Read),
-        Stored<EntriesAppended, Proto.EntriesAppended>("je", JournalSchema.Write, JournalSchema.Read),
-        Stored<TermAndVote, Proto.TermAndVote>("jt", JournalSchema.Write, JournalSchema.Read),
-        Stored<Bootstrapped, Proto.Bootstrapped>("jb", JournalSchema.Write, JournalSchema.Read),
-        Stored<SnapshotRecorded, Proto.SnapshotRecorded>("js", JournalSchema.Write, JournalSchema.Read),
-        Stored<JournalOwner, Proto.JournalOwner>("jo", JournalSchema.Write, JournalSchema.Read),
-        Plain<ProposeRequests, Proto.ClientRequests>("cp", RequestSchema.Write, RequestSchema.ReadProposals),
-        Plain<QueryRequests, Proto.ClientRequests>("cq", RequestSchema.Write, RequestSchema.ReadQueries),
-        Plain<TransferRequest, Proto.TransferRequest>("ct", RequestSchema.Write, RequestSchema.Read),
-        Plain<ChangeMembersRequest, Proto.ChangeMembersRequest>("cm", RequestSchema.Write, RequestSchema.Read),
-        Plain<DecideRequest, Proto.DecideRequest>("cd", RequestSchema.Write, RequestSchema.Read),
-        Plain<StateReport, Proto.StateReport>("sr", MemberSchema.Write, MemberSchema.Read),
-        Plain<Answers, Proto.Answers>("ca", AnswerSchema.Write, AnswerSchema.Read),
-        Plain<GetStatus, Proto.GetStatus>("cs", StatusSchema.Write, StatusSchema.Read),
-        Plain<StatusAnswer, Proto.StatusAnswer>("csa", StatusSchema.Write, StatusSchema.Read),
-        Plain<MemberProbe, Proto.MemberProbe>("mp", MemberSchema.Write, MemberSchema.Read),
-        Plain<MemberProbeAnswer, Proto.MemberProbeAnswer>("mpa", MemberSchema.Write, MemberSchema.Read),
-        Plain<TakeBackup, Proto.BackupQuery>("bt", BackupSchema.Write, BackupSchema.ReadTake),
-        Plain<BackupTaken, Proto.BackupTaken>("bta", BackupSchema.Write, BackupSchema.Read),
-        Plain<ReadBackup, Proto.BackupQuery>("br", BackupSchema.Write, BackupSchema.ReadRead),
-        Plain<BackupPart, Proto.BackupPart>("bra", BackupSchema.Write, BackupSchema.Read),
-        Plain<DropBackup, Proto.BackupQuery>("bd", BackupSchema.Write, BackupSchema.ReadDrop),
+        Plain<PeerMessage, Proto.PeerMessage>("p", ProtoWriter.Write, ProtoReader.Read),
+        Plain<ClientMessage, Proto.ClientMessage>("c", ProtoWriter.Write, ProtoReader.Read),
+        Plain<Answers, Proto.Answers>("a", ProtoWriter.Write, ProtoReader.Read),
+        Plain<GetStatus, Proto.ClientRequest>("s", ProtoWriter.Write, ProtoReader.Read),
+        Plain<StatusAnswer, Proto.StatusAnswer>("sa", ProtoWriter.Write, ProtoReader.Read),
+        Plain<StateReport, Proto.StateReport>("r", ProtoWriter.Write, ProtoReader.Read),
+        Plain<Raft.Rejected, Proto.AskFailed>("ur", ProtoWriter.Write, ProtoReader.ReadRejected),
+        Plain<Raft.Indeterminate, Proto.AskFailed>("ui", ProtoWriter.Write, ProtoReader.ReadIndeterminate),
+        Plain<Raft.QueryFailed, Proto.QueryFailed>("uf", ProtoWriter.Write, ProtoReader.Read),
+        Plain<BackupTaken, Proto.BackupTaken>("bta", ProtoWriter.Write, ProtoReader.Read),
+        Plain<BackupPart, Proto.BackupPart>("bra", ProtoWriter.Write, ProtoReader.Read),
+        Plain<TakeBackup, Proto.BackupQuery>("bt", take => new() { Token = take.Token }, take => new TakeBackup(take.Token)),
+        Plain<DropBackup, Proto.BackupQuery>("bd", drop => new() { Token = drop.Token }, drop => new DropBackup(drop.Token)),
+        Plain<ReadBackup, Proto.BackupQuery>(
+            "br", ProtoWriter.Write, read => new ReadBackup(read.Token, ProtoReader.Number(read.Offset), (int)ProtoReader.Number(read.Length))),
+        Plain<Raft.StatusReply, Proto.Status>("us", reply => ProtoWriter.Write(reply.Status), read => new Raft.StatusReply(ProtoReader.Read(read))),
+        Stored<EntriesAppended, Proto.EntriesAppended>("je", ProtoWriter.Write, ProtoReader.Read, record => record.Format),
+        Stored<TermAndVote, Proto.TermAndVote>("jt", ProtoWriter.Write, ProtoReader.Read, record => record.Format),
+        Stored<Bootstrapped, Proto.Bootstrapped>("jb", ProtoWriter.Write, ProtoReader.Read, record => record.Format),
+        Stored<SnapshotRecorded, Proto.SnapshotRecorded>("js", ProtoWriter.Write, ProtoReader.Read, record => record.Format),
+        Stored<JournalOwner, Proto.JournalOwner>("jo", ProtoWriter.Write, ProtoReader.Read, record => record.Format),
     ];
 
     private readonly Dictionary<Type, Format> _byType;
@@ -58,30 +43,22 @@ public sealed class RaftMessageSerializer : SerializerWithStringManifest
     public RaftMessageSerializer(ExtendedActorSystem system)
         : base(system)
     {
-        // Lazy, because the system's other serializers do not exist yet.
-        var schema = new Lazy<PublicSchema>(() => PublicSchemaOf(system));
         Format[] formats =
         [
             .. InternalFormats,
-            Ask<Raft.Propose>("up", PublicRequestKind.Propose),
-            Ask<Raft.Query>("uq", PublicRequestKind.Query),
-            Ask<Raft.Status>("us", PublicRequestKind.Status),
-            Plain<Raft.Committed, Proto.PublicResult>("uc", reply => schema.Value.Write(reply), read => schema.Value.ReadCommitted(read)),
-            Plain<Raft.Answered, Proto.PublicResult>("ua", reply => schema.Value.Write(reply), read => schema.Value.ReadAnswered(read)),
-            Plain<Raft.Rejected, Proto.PublicFailure>("ur", PublicSchema.Write, PublicSchema.ReadRejected),
-            Plain<Raft.Indeterminate, Proto.PublicFailure>("ui", PublicSchema.Write, PublicSchema.ReadIndeterminate),
-            Plain<Raft.QueryFailed, Proto.PublicFailure>("uf", PublicSchema.Write, PublicSchema.ReadQueryFailed),
-            Plain<Raft.StatusReply, Proto.StatusAnswer>("usr", PublicSchema.Write, PublicSchema.ReadStatus),
+            Plain<Raft.Request, Proto.AskMessage>("u", request => ProtoWriter.Write(Asks.Encode(request)), ProtoReader.Read),
+            Plain<AskMessage, Proto.AskMessage>("um", ProtoWriter.Write, ProtoReader.Read),
+            Result<Raft.Committed>("uc", reply => Asks.AnswerOf(reply.Index, reply.Result, reply.NoResult), isQuery: false),
+            Result<Raft.Answered>("ua", reply => Asks.AnswerOf(reply.Index, reply.Result), isQuery: true),
         ];
         (_byType, _byManifest) = (formats.ToDictionary(format => format.Type), formats.ToDictionary(format => format.Manifest));
-
-        Format Ask<T>(string manifest, PublicRequestKind kind) =>
-            Plain<object, Proto.PublicRequest>(manifest, ask => schema.Value.WriteRequest(ask), read => PublicSchema.Read(kind, read))
-                with { Type = typeof(T) };
     }
 
     /// <inheritdoc />
     public override int Identifier => Id;
+
+    /// <summary>Lazy, because the system's other serializers do not exist yet when this one is created.</summary>
+    private AskCodec Asks => field ??= CreateAskCodec();
 
     /// <inheritdoc />
     public override string Manifest(object o) => FormatOf(o).Manifest;
@@ -104,23 +81,27 @@ public sealed class RaftMessageSerializer : SerializerWithStringManifest
             return format?.Read(bytes) ?? throw new SerializationException(
                 $"'{manifest}' is not an AkkaRaft manifest (serializer {Id}): a newer version may have written the message.");
         }
-        catch (InvalidProtocolBufferException cause)
+        catch (Exception cause) when (cause is InvalidProtocolBufferException or ArgumentException)
         {
-            throw new SerializationException($"The bytes are not a valid AkkaRaft message with the manifest '{manifest}'.", cause);
+            throw new SerializationException($"The AkkaRaft message with the manifest '{manifest}' is invalid: {cause.Message}", cause);
         }
     }
 
-    private static Format Plain<T, TProto>(string manifest, Func<T, IMessage> write, Func<TProto, object> read)
+    private static Format Plain<T, TProto>(string manifest, Func<T, TProto> write, Func<TProto, object> read)
         where TProto : IMessage, new() =>
         new(manifest, typeof(T), message => write((T)message).ToByteArray(), bytes => read(Parse<TProto>(bytes)));
 
-    private static Format Peer<T, TProto>(string manifest, Func<TProto, object> read)
-        where TProto : IMessage, new() => Plain<PeerMessage, TProto>(manifest, PeerMessageWriter.Write, read) with { Type = typeof(T) };
+    private Format Result<T>(string manifest, Func<T, Answer> write, bool isQuery) => Plain<T, Proto.Answer>(
+        manifest, reply => ProtoWriter.Write(write(reply)), answer => Asks.ReplyOf(ProtoReader.Read(answer), isQuery, RequestFacts.None));
 
-    private static Format Stored<T, TProto>(string manifest, Func<T, IMessage> write, Func<TProto, object> read)
-        where TProto : IMessage, new() => new(
-            manifest, typeof(T), record => JournalRecord.Seal(write((T)record)),
-            bytes => read(Parse<TProto>(JournalRecord.Open(bytes, manifest))));
+    private static Format Stored<T, TProto>(string manifest, Func<T, uint, TProto> write, Func<TProto, object> read, Func<TProto, uint> format)
+        where TProto : IMessage, new() => new(manifest, typeof(T), record => JournalRecord.Seal(write((T)record, JournalRecord.Format)), bytes =>
+        {
+            var record = Parse<TProto>(JournalRecord.Open(bytes, manifest));
+            return format(record) == JournalRecord.Format ? read(record) : throw new SerializationException(
+                $"The journal is in format {format(record)}, and this version of AkkaRaft reads format {JournalRecord.Format}. "
+                + "Start the version that wrote it.");
+        });
 
     private static TProto Parse<TProto>(ReadOnlySpan<byte> bytes)
         where TProto : IMessage, new()
@@ -130,30 +111,14 @@ public sealed class RaftMessageSerializer : SerializerWithStringManifest
         return message;
     }
 
-    private static PublicSchema PublicSchemaOf(ExtendedActorSystem system)
+    private AskCodec CreateAskCodec()
     {
-        var reader = new SettingsReader(system.Settings.Config.WithFallback(Raft.DefaultConfig));
-        var codec = new PayloadCodec(system, reader.Switch("akka-raft.allow-json-payloads"));
-        var maxAnswerBytes = SettingsChecks.FrameBytes(reader) - SettingsChecks.EnvelopeBytes;
-        var encoder = new PublicRequestEncoder(codec, SettingsChecks.CommandBytes(reader), maxAnswerBytes);
-        return new PublicSchema(encoder, codec, maxAnswerBytes);
+        var settings = RaftClientSettings.From(system.Settings.Config);
+        return new AskCodec(new PayloadCodec(system, settings.AllowJsonPayloads), settings.MaxCommandBytes, settings.MaxAnswerBytes);
     }
 
-    private Format FormatOf(object message)
-    {
-        var type = message switch
-        {
-            PeerMessage envelope => envelope.Message.GetType(),
-            RaftMessage => null, // It needs its envelope.
-            PublicRequest { Kind: PublicRequestKind.Propose } => typeof(Raft.Propose),
-            PublicRequest { Kind: PublicRequestKind.Query } => typeof(Raft.Query),
-            PublicRequest => typeof(Raft.Status),
-            _ => message.GetType(),
-        };
-        return type is not null && _byType.TryGetValue(type, out var format)
-            ? format
-            : throw new SerializationException($"{message.GetType()} is not an AkkaRaft message and cannot be written by serializer {Id}.");
-    }
+    private Format FormatOf(object message) => _byType.GetValueOrDefault(message is Raft.Request ? typeof(Raft.Request) : message.GetType())
+        ?? throw new SerializationException($"{message.GetType()} is not an AkkaRaft message and cannot be written by serializer {Id}.");
 
     private sealed record Format(string Manifest, Type Type, Func<object, byte[]> Write, Func<byte[], object> Read);
 }

@@ -77,7 +77,7 @@ internal sealed class CoreCluster
                     _inputs.Enqueue((_servers[send.Message.To], new MessageReceived(input.Now, send.Message)));
                     break;
                 case Apply apply:
-                    _inputs.Enqueue((server, new Applied(input.Now, apply.Entries[^1].Entry.Index)));
+                    _inputs.Enqueue((server, new Applied(input.Now, apply.Entries[^1].Index)));
                     break;
                 default:
                     // Timers do not elapse, and nobody waits for answers.

@@ -32,10 +32,10 @@ public class SerializerBenchmarks
         var (leader, follower) = (Samples.Servers[0], Samples.Servers[1]);
         _append = new PeerMessage("micro", new AppendEntries(
             leader, follower, new Term(3), new LogIndex(99), new Term(3), Samples.Entries(100, Entries), new LogIndex(98), 5));
-        var payload = new Payload(Samples.Command.SerializerId, Samples.Command.Manifest, Samples.CommandData);
+        var payload = new Command(Samples.Command.SerializerId, Samples.Command.Manifest, Samples.CommandData);
         var requests = Enumerable.Range(1, Entries)
-            .Select(i => new ClientRequest(i, payload) { Session = new SessionStep(new SessionId(7), i, 0) });
-        _propose = new ProposeRequests(null, [.. requests]);
+            .Select(i => new ProposeRequest(new SessionCommand(new SessionId(7), i, 0, payload)) { Id = i });
+        _propose = new ClientMessage([.. requests]);
         (_appendBytes, _proposeBytes) = (_serializer.ToBinary(_append), _serializer.ToBinary(_propose));
     }
 

@@ -8,11 +8,11 @@ internal static class EffectText
         RoleChanged changed => $"{changed.Role} in term {changed.Term}, leader {changed.Leader?.Value ?? "none"}",
         Persist persist => $"write {persist.Sequence}: {string.Join("; ", persist.Events.Select(Of))}",
         Send send => $"to {send.Message.To}: {Of(send.Message)}",
-        Apply apply => $"apply {Positions(apply.Entries.Select(committed => committed.Entry))}{Requests(apply)}",
+        Apply apply => $"apply {Positions(apply.Entries)}{Requests(apply)}",
         Serve serve => $"serve {serve.Request} at {serve.ReadIndex}",
-        Reply { Failure: Rejected rejected } reply =>
+        Reply { Failure: Rejection rejected } reply =>
             $"reject {reply.Request}: {rejected.Reason}, leader {rejected.Leader?.Value ?? "none"}",
-        Reply { Failure: Indeterminate indeterminate } reply => $"indeterminate {reply.Request}: {indeterminate.Reason}",
+        Reply { Failure: UnknownOutcome indeterminate } reply => $"indeterminate {reply.Request}: {indeterminate.Reason}",
         Forward forward => $"forward {forward.Request} to {forward.Leader}",
         SetTimer timer => $"timer {timer.Timer}",
         Done done => $"done {done.Request}",
@@ -68,7 +68,7 @@ internal static class EffectText
 
     private static string Requests(Apply apply)
     {
-        var requests = apply.Entries.Where(committed => committed.Request is not null).Select(committed => committed.Request.ToString());
+        var requests = apply.Requests.OfType<RequestId>().Select(request => request.ToString());
         return string.Join(" ", requests.Prepend("").ToArray());
     }
 }

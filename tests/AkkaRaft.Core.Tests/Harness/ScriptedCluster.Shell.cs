@@ -40,8 +40,8 @@ internal sealed partial class ScriptedCluster
                 node.Initial = joined.Configuration;
                 break;
             case Apply apply:
-                node.Applied.AddRange(apply.Entries.Select(committed => committed.Entry));
-                node.Inputs.Enqueue(new Applied(Now, apply.Entries[^1].Entry.Index));
+                node.Applied.AddRange(apply.Entries);
+                node.Inputs.Enqueue(new Applied(Now, apply.Entries[^1].Index));
                 break;
             case TakeSnapshot:
                 var last = node.Applied[^1];

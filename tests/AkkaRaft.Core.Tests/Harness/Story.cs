@@ -72,7 +72,7 @@ internal static class Story
         effects.OfType<Persist>().SelectMany(persist => persist.Events).OfType<TEvent>();
 
     public static IEnumerable<LogIndex> Applied(this IEnumerable<RaftEffect> effects) =>
-        effects.OfType<Apply>().SelectMany(apply => apply.Entries).Select(committed => committed.Entry.Index);
+        effects.OfType<Apply>().SelectMany(apply => apply.Entries).Select(entry => entry.Index);
 
     /// <summary>The effects, exactly and in order, in the words of <see cref="EffectText"/>.</summary>
     public static void ShouldBe(this IReadOnlyList<RaftEffect> effects, params string[] lines) =>

@@ -190,8 +190,8 @@ internal sealed class ScriptCluster(ProtocolRules rules)
                 server.Initial = joined.Configuration;
                 break;
             case Apply apply:
-                server.Applied.AddRange(apply.Entries.Select(committed => committed.Entry));
-                answers.Add(new Applied(Now, apply.Entries[^1].Entry.Index));
+                server.Applied.AddRange(apply.Entries);
+                answers.Add(new Applied(Now, apply.Entries[^1].Index));
                 break;
             case TakeSnapshot:
                 answers.Add(new SnapshotTaken(Now, SnapshotOf(server)));

@@ -61,7 +61,7 @@ internal sealed class ScriptProperties
     {
         var term = leader.Server!.CurrentTerm;
         var log = leader.Log().ToDictionary(entry => entry.Index);
-        var gone = leader.Server.Status().LastIncludedIndex;
+        var gone = leader.Server.LastIncludedIndex;
         foreach (var entry in _leadersLogs.GetValueOrDefault(term, []).Where(entry => entry.Index > gone))
         {
             Require("Leader Append-Only", log.GetValueOrDefault(entry.Index) == entry, $"{leader.Id} has lost {ScriptText.Of(entry)}");
@@ -73,7 +73,7 @@ internal sealed class ScriptProperties
     /// <summary>A leader that was elected by votes that came late may be of an earlier term than what was committed since.</summary>
     private void CheckLeaderCompleteness(ScriptServer leader)
     {
-        var (term, gone) = (leader.Server!.CurrentTerm, leader.Server.Status().LastIncludedIndex);
+        var (term, gone) = (leader.Server!.CurrentTerm, leader.Server.LastIncludedIndex);
         foreach (var (entry, since) in _committed.Values.Where(committed => committed.Since < term && committed.Entry.Index > gone))
         {
             Require("Leader Completeness", leader.Server.EntryAt(entry.Index) == entry, $"{leader.Id} lacks {ScriptText.Of(entry)} of term {since}");

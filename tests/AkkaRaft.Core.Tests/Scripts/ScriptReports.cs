@@ -57,7 +57,7 @@ internal static class ScriptReports
     public static void Progress(ScriptCluster cluster, ScriptServer leader)
     {
         List<IReadOnlyList<string>> rows = [["member", "match", "next"]];
-        rows.AddRange(leader.Server!.Status().Members.Select(
+        rows.AddRange(leader.Server!.Progress.Select(
             member => (IReadOnlyList<string>)[member.Id.Value, member.MatchIndex.ToString(), member.NextIndex.ToString()]));
         cluster.Output.AddTable(rows);
     }

@@ -76,7 +76,7 @@ internal sealed class ScriptServer(ServerId id, PersistentState disk, long incar
     /// <summary>The log as the server has it, durable or not.</summary>
     public IEnumerable<LogEntry> Log()
     {
-        for (var index = Server!.Status().LastIncludedIndex.Next; index <= Server.LastLogIndex; index = index.Next)
+        for (var index = Server!.LastIncludedIndex.Next; index <= Server.LastLogIndex; index = index.Next)
         {
             yield return Server.EntryAt(index)!;
         }

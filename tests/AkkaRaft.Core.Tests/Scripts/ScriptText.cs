@@ -17,7 +17,7 @@ internal static class ScriptText
         return effect switch
         {
             Persist persist => text + MembersIn(persist) + (server.DiskIsStalled ? " (not durable yet)" : ""),
-            Reply { Failure: Rejected { Detail: { } detail } } => $"{text} ({detail})",
+            Reply { Failure: Rejection { Detail: { } detail } } => $"{text} ({detail})",
             Serve => $"{text}: {(server.State.Length == 0 ? "nothing" : server.State)}",
             _ => text,
         };

@@ -73,7 +73,7 @@ public sealed class StatusReportSpec
         {
             Status = leader.Status! with
             {
-                LastLogIndex = new LogIndex(20), Progress = [new RaftMemberProgress(new ServerId("node2"), new LogIndex(13))],
+                LastLogIndex = new LogIndex(20), Progress = [new MemberStatus(new ServerId("node2"), new LogIndex(13), default, default)],
             },
         };
 

@@ -2,6 +2,7 @@ using System.Threading.Channels;
 using Akka.Actor;
 using Akka.Configuration;
 using AkkaRaft.Client;
+using AkkaRaft.Core.Log;
 using AkkaRaft.KeyValue;
 using AkkaRaft.Wire;
 
@@ -38,16 +39,15 @@ internal sealed class RawClient : IAsyncDisposable
     }
 
     /// <summary>Asks whoever leads until it is answered with a result.</summary>
-    public async Task<ResultAnswer> AskAsync(IReadOnlyList<string> contacts, SessionPart part, object? command = null)
+    public async Task<ResultAnswer> AskAsync(IReadOnlyList<string> contacts, EntryPayload part)
     {
         ResultAnswer? result = null;
         await Eventually.IsTrueAsync("an answer", async () =>
         {
-            var payload = command is null ? Payload.None : _codec.Encode(command);
             foreach (var contact in contacts)
             {
-                var request = new ClientRequest(++_lastId, payload) { Session = part };
-                _system.ActorSelection(contact).Tell(new ProposeRequests(null, [request]), _actor);
+                var request = new ProposeRequest(part) { Id = ++_lastId };
+                _system.ActorSelection(contact).Tell(new ClientMessage([request]), _actor);
                 result = await AnswerAsync(request.Id) as ResultAnswer;
                 if (result is not null)
                 {
@@ -59,6 +59,8 @@ internal sealed class RawClient : IAsyncDisposable
         });
         return result!;
     }
+
+    public Command Encode(object command) => _codec.Encode(command);
 
     public object? Decode(ResultAnswer answer) => answer.Result is { } payload ? _codec.Decode(payload) : null;
 

@@ -79,7 +79,7 @@ public sealed class SerializerSpec : IDisposable
     public void An_empty_payload_cannot_be_decoded_as_a_command()
     {
         using var system = ActorSystem.Create("server", KeyValueConfiguration.DefaultConfig);
-        Assert.Throws<SerializationException>(() => new PayloadCodec(system, allowJson: false).Decode(Payload.None));
+        Assert.Throws<SerializationException>(() => new PayloadCodec(system, allowJson: false).Decode(new Payload(120, "none", default)));
         Assert.Throws<SerializationException>(() => new PayloadCodec(system, allowJson: false).Decode(0, "", Array.Empty<byte>()));
     }
 

@@ -104,16 +104,16 @@ internal sealed class SimulatedClient(World world, int number, SimulationRandom 
             case null:
                 Complete(attempt, answer);
                 break;
-            case Rejected { Reason: RejectionReason.SessionExpired }:
+            case Rejection { Reason: RejectionReason.SessionExpired }:
                 _session = null;
                 GiveUp(attempt);
                 break;
-            case Rejected rejected:
+            case Rejection rejected:
                 world.Statistics.Rejections++;
                 RetryOrGiveUp(attempt);
                 GoTo(rejected.Leader);
                 break;
-            case Indeterminate indeterminate:
+            case UnknownOutcome indeterminate:
                 RetryOrGiveUp(attempt);
                 GoTo(indeterminate.Leader);
                 break;
@@ -225,7 +225,7 @@ internal sealed class SimulatedClient(World world, int number, SimulationRandom 
     private void GiveUp(Attempt attempt)
     {
         var first = attempt.First;
-        var wasRejected = attempt.Answer?.Failure is Rejected && (first.Rejections == first.Tries || first.Tries == 1);
+        var wasRejected = attempt.Answer?.Failure is Rejection && (first.Rejections == first.Tries || first.Tries == 1);
         if (first.Operation is { } operation && (attempt.IsRead || wasRejected))
         {
             attempt.History!.Operations.Discard(operation);

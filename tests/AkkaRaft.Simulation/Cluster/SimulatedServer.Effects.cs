@@ -270,7 +270,7 @@ internal sealed partial class SimulatedServer
     {
         if (_requests.Remove(reply.Request.Value, out var attempt))
         {
-            if (reply.Failure is Rejected)
+            if (reply.Failure is Rejection)
             {
                 History.Invariants.OnRejected(this, attempt);
             }
@@ -334,9 +334,8 @@ internal sealed partial class SimulatedServer
 
     private LogIndex ApplyAll(Apply apply)
     {
-        foreach (var committed in apply.Entries)
+        foreach (var (entry, waiting) in apply.Entries.Zip(apply.Requests))
         {
-            var entry = committed.Entry;
             var origin = _world.AttemptOf(entry.Payload);
             if (StateMachine.FailedAt > 0 || (origin?.Remedy is not null && !_world.Developer.HasFixed(this, entry.Index.Value)))
             {
@@ -348,7 +347,7 @@ internal sealed partial class SimulatedServer
             var outcome = StateMachine.Apply(entry, origin?.Input);
             NoteSession(entry, origin, outcome);
             History.Invariants.AfterApply(this, entry);
-            if (committed.Request is { } request && _requests.Remove(request.Value, out var attempt))
+            if (waiting is { } request && _requests.Remove(request.Value, out var attempt))
             {
                 _world.Network.Answer(Index, attempt, AnswerTo(attempt, entry, outcome));
             }
@@ -375,7 +374,7 @@ internal sealed partial class SimulatedServer
     {
         if (outcome.Verdict is not (null or SessionVerdict.New or SessionVerdict.Answered))
         {
-            return new Answer(default, new Rejected(Core!.CurrentTerm, Core.Leader, RejectionReason.SessionExpired), 0);
+            return new Answer(default, new Rejection(Core!.CurrentTerm, Core.Leader, RejectionReason.SessionExpired), 0);
         }
 
         if (attempt.Input is not null)

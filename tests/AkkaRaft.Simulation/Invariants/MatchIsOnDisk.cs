@@ -34,7 +34,7 @@ internal sealed class MatchIsOnDisk : Invariant
             return;
         }
 
-        foreach (var status in server.Core.Status().Members)
+        foreach (var status in server.Core.Progress)
         {
             var match = status.MatchIndex.Value;
             if (status.Id == member.Id && match > server.Log.LastIncludedIndex)

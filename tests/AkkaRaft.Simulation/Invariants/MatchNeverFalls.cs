@@ -39,7 +39,7 @@ internal sealed class MatchNeverFalls : Invariant
             return;
         }
 
-        foreach (var member in core.Status().Members)
+        foreach (var member in core.Progress)
         {
             if (member.Id == reply.From && member.MatchIndex.Value < acknowledged)
             {

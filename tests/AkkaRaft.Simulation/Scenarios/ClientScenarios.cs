@@ -94,7 +94,7 @@ internal static class ClientScenarios
         var attempts = Enumerable.Range(0, Bound + 3).Select(i => stage.Ask(leader, new WriteRegister("x", $"{i}"))).ToList();
         stage.RunFor(300 * Duration.Millisecond);
 
-        var refused = attempts.Count(attempt => attempt.Answer is { Failure: Rejected { Reason: RejectionReason.Overloaded } });
+        var refused = attempts.Count(attempt => attempt.Answer is { Failure: Rejection { Reason: RejectionReason.Overloaded } });
         stage.Check(refused == 3, $"{refused} of {attempts.Count} are refused as too many");
         stage.Check(leader.IsLeader && leader.Core.CurrentTerm == term, "heartbeats are unharmed");
         stage.World.Network.Drops = null;
@@ -114,7 +114,7 @@ internal static class ClientScenarios
         var attempt = stage.Ask(leader, new WriteRegister("x", "1"), padding: 2000);
         stage.RunFor(100 * Duration.Millisecond);
 
-        stage.Check(attempt.Answer is { Failure: Rejected { Reason: RejectionReason.TooLarge } }, $"it is answered {attempt.Answer}");
+        stage.Check(attempt.Answer is { Failure: Rejection { Reason: RejectionReason.TooLarge } }, $"it is answered {attempt.Answer}");
         stage.Check(stage.Servers.All(server => server.Log.LastIndex == length), "it is in no log");
     }
 
@@ -131,13 +131,13 @@ internal static class ClientScenarios
         var lost = stage.Ask(leader, new WriteRegister("x", "1"));
         stage.Await(() => lost.Answer is not null, 3 * stage.ElectionTimeout, "the leader gives up and says so");
         stage.Check(
-            lost.Answer is { Failure: Indeterminate { Reason: IndeterminateReason.LeadershipLost } failure } && failure.Term >= term,
+            lost.Answer is { Failure: UnknownOutcome { Reason: IndeterminateReason.LeadershipLost } failure } && failure.Term >= term,
             $"what it had taken may or may not happen, and is answered {lost.Answer}");
         var refused = stage.Ask(leader, new WriteRegister("x", "2"));
         stage.RunFor(50 * Duration.Millisecond);
 
         stage.Check(
-            refused.Answer is { Failure: Rejected { Reason: RejectionReason.NoLeaderKnown, Leader: null } },
+            refused.Answer is { Failure: Rejection { Reason: RejectionReason.NoLeaderKnown, Leader: null } },
             $"what it no longer takes is refused, and is answered {refused.Answer}");
     }
 }

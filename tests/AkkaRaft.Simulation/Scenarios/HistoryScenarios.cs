@@ -79,14 +79,14 @@ internal static class HistoryScenarios
 
         RequireStandstill(stage, "the only server with data is away");
         stage.Check(
-            stage.Others(survivor).All(server => server.Core!.Status().Formation!.Unresponsive.SequenceEqual([survivor.Id])),
+            stage.Others(survivor).All(server => server.Core!.Formation!.Unresponsive.SequenceEqual([survivor.Id])),
             $"all say that they wait for {survivor.Id}");
 
         survivor.RestartAfter(0);
         RequireStandstill(stage, "one server of five has data");
         stage.Check(
             stage.Others(survivor).All(
-                server => server.Core!.Status().Formation!.Found is [{ Member: var member }] && member == survivor.Id),
+                server => server.Core!.Formation!.Found is [{ Member: var member }] && member == survivor.Id),
             $"all say that {survivor.Id} has data");
         RecoverFrom(stage, survivor);
     }
@@ -120,7 +120,7 @@ internal static class HistoryScenarios
 
         RequireStandstill(stage, "two members have restored data");
         var both = stage.Servers.Take(2).Select(server => server.Id);
-        stage.Check(stage.Servers.All(server => server.Core!.Status().Formation!.Restored.SequenceEqual(both)), "all name the two members");
+        stage.Check(stage.Servers.All(server => server.Core!.Formation!.Restored.SequenceEqual(both)), "all name the two members");
 
         stage.Servers[1].Wipe(restartAfter: 0);
         stage.AwaitVoters(0, 1, 2);
@@ -156,7 +156,7 @@ internal static class HistoryScenarios
         stage.Check(
             stage.Servers.All(server => server.DurableLog.LastIndex >= logs[server.Index]), "each server keeps what it has");
         stage.Check(
-            alone.Core!.Status().OtherHistories.Count > 0 && stage.AwaitLeader().Core!.Status().OtherHistories is [{ Member: var member }]
+            alone.Core!.OtherHistories.Count > 0 && stage.AwaitLeader().Core!.OtherHistories is [{ Member: var member }]
                 && member == alone.Id,
             "both sides report the other's history");
         RequireData(stage);

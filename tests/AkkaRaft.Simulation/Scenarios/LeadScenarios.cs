@@ -79,7 +79,7 @@ internal static class LeadScenarios
         leader = stage.AwaitLeader();
         var write = stage.Ask(leader, new WriteRegister("x", "2"));
         stage.Await(() => write.Answer is not null, Duration.Second, "the write is answered");
-        stage.Check(write.Answer is { Failure: Rejected { Reason: RejectionReason.DiskFull } }, $"it is answered {write.Answer}");
+        stage.Check(write.Answer is { Failure: Rejection { Reason: RejectionReason.DiskFull } }, $"it is answered {write.Answer}");
         var read = stage.Ask(leader, new ReadRegister("x"));
         stage.Await(() => read.Answer is { Output.Value: "1" }, Duration.Second, "reads go on");
 

@@ -25,7 +25,7 @@ internal static class MembershipScenarios
 
         var refused = stage.Change(leader, stage.Add(3));
         stage.Check(
-            refused is { Failure: Rejected { Reason: RejectionReason.LeaderNotReady } }, $"before its first commit it answers {refused}");
+            refused is { Failure: Rejection { Reason: RejectionReason.LeaderNotReady } }, $"before its first commit it answers {refused}");
         stage.World.Network.Drops = null;
 
         stage.ChangeAtLast(stage.Add(3));
@@ -97,7 +97,7 @@ internal static class MembershipScenarios
         }
 
         stage.RunFor(100 * Duration.Millisecond);
-        var match = leader.Core!.Status().Members.Single(member => member.Id == again.Id).MatchIndex;
+        var match = leader.Core!.Progress.Single(member => member.Id == again.Id).MatchIndex;
         stage.Check(leader.IsLeader && match == LogIndex.Zero, $"its disk is empty, and the leader takes {match} to be there");
         stage.World.Network.Drops = null;
         stage.AwaitVoters(0, 1, 2, 3);
@@ -170,7 +170,7 @@ internal static class MembershipScenarios
         {
             var answer = stage.Change(leader, changes);
             stage.Check(
-                answer is { Failure: Rejected { Reason: RejectionReason.InvalidChange, Detail.Length: > 0 } },
+                answer is { Failure: Rejection { Reason: RejectionReason.InvalidChange, Detail.Length: > 0 } },
                 $"{string.Join(", ", changes.Select(change => change.ToString()))} is answered {answer}");
         }
 

@@ -29,7 +29,7 @@ internal sealed class Script(ulong seed, Trace? trace)
 /// <summary>A world and the words to write a scenario with.</summary>
 internal sealed class Stage
 {
-    private static readonly Answer NoAnswer = new(default, new Indeterminate(default, null, IndeterminateReason.TimedOut), 0);
+    private static readonly Answer NoAnswer = new(default, new UnknownOutcome(default, null, IndeterminateReason.TimedOut), 0);
 
     private int _nextClient;
 
@@ -195,7 +195,7 @@ internal sealed class Stage
     {
         for (var tries = 0; tries < 20; tries++)
         {
-            if (Change(AwaitLeader(), changes).Failure is null or Indeterminate)
+            if (Change(AwaitLeader(), changes).Failure is null or UnknownOutcome)
             {
                 break;
             }

@@ -24,7 +24,7 @@ public sealed class BacklogSpec : RaftTestKit
 
         var refused = all.Where(proposal => proposal.IsAnswered).ToList();
         Assert.Equal(50, refused.Count);
-        Assert.All(refused, proposal => Assert.Equal(RejectionReason.Overloaded, Assert.IsType<Rejected>(proposal.Failure).Reason));
+        Assert.All(refused, proposal => Assert.Equal(RejectionReason.Overloaded, Assert.IsType<Rejection>(proposal.Failure).Reason));
         Assert.Equal((50, term, RaftRole.Leader), (Status(leader).UnappliedEntries, Status(leader).Term, Status(leader).Role));
         Assert.InRange(Status(leader).UnappliedBytes, 50 * 24, 50 * 128);
 

@@ -24,7 +24,7 @@ public sealed class CutOffSpec : RaftTestKit
         Network.Heal();
         await AwaitConvergence();
         Assert.Equal(["kept", "written"], Applied(leader).Select(applied => applied.Command));
-        Assert.IsType<Indeterminate>(lost.Failure);
+        Assert.IsType<UnknownOutcome>(lost.Failure);
     }
 
     [Fact]
@@ -61,8 +61,8 @@ public sealed class CutOffSpec : RaftTestKit
         await Await(() => Status(leader).Role != RaftRole.Leader, "the leader to step down", within: TimeSpan.FromSeconds(1));
 
         Assert.Equal(commit, Status(leader).CommitIndex);
-        Assert.IsType<Indeterminate>(proposal.Failure);
-        Assert.IsType<Rejected>(query.Failure);
+        Assert.IsType<UnknownOutcome>(proposal.Failure);
+        Assert.IsType<Rejection>(query.Failure);
     }
 
     [Fact]

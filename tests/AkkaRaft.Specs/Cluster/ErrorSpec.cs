@@ -1,5 +1,6 @@
 using AkkaRaft.Client;
 using AkkaRaft.Core;
+using AkkaRaft.Core.Log;
 using AkkaRaft.TestKit;
 
 namespace AkkaRaft.Specs.Cluster;
@@ -108,8 +109,8 @@ public sealed class ErrorSpec() : RaftTestKit(servers: 1)
         var sessions = 0;
         using var client = ClientOf((request, _) => request switch
         {
-            ClientRequest { Session: SessionOpening } => ScriptedServer.Accept(++sessions),
-            ClientRequest { Session: SessionStep { SessionId.Value: 1 } } => ScriptedServer.Refuse(RejectionReason.SessionExpired),
+            ProposeRequest { Entry: OpenSession } => ScriptedServer.Accept(++sessions),
+            ProposeRequest { Entry: SessionCommand { SessionId.Value: 1 } } => ScriptedServer.Refuse(RejectionReason.SessionExpired),
             _ => ScriptedServer.Accept(10),
         });
 
@@ -133,10 +134,10 @@ public sealed class ErrorSpec() : RaftTestKit(servers: 1)
     [Fact]
     public async Task A_command_in_doubt_keeps_its_number_through_all_tries()
     {
-        var steps = new List<SessionStep>();
+        var steps = new List<SessionCommand>();
         using var client = ClientOf((request, tries) =>
         {
-            if (request is ClientRequest { Session: SessionStep step })
+            if (request is ProposeRequest { Entry: SessionCommand step })
             {
                 steps.Add(step);
             }
@@ -156,7 +157,7 @@ public sealed class ErrorSpec() : RaftTestKit(servers: 1)
         var acknowledged = new List<long>();
         using var client = ClientOf((request, _) =>
         {
-            if (request is ClientRequest { Session: SessionStep step })
+            if (request is ProposeRequest { Entry: SessionCommand step })
             {
                 acknowledged.Add(step.Acknowledged);
             }
@@ -172,7 +173,7 @@ public sealed class ErrorSpec() : RaftTestKit(servers: 1)
     }
 
     private static Answer? Opens(object request) =>
-        request is ClientRequest { Session: SessionOpening } ? ScriptedServer.Accept(3) : null;
+        request is ProposeRequest { Entry: OpenSession } ? ScriptedServer.Accept(3) : null;
 
     private static void AssertTells(RaftRequestException failure, params string[] words)
     {

@@ -1,5 +1,6 @@
 using AkkaRaft.Client;
 using AkkaRaft.Core;
+using AkkaRaft.Core.Log;
 using AkkaRaft.TestKit;
 
 namespace AkkaRaft.Specs.Cluster;
@@ -53,12 +54,12 @@ public sealed class IdentitySpec() : RaftTestKit(servers: 1)
     {
         var leader = await AwaitLeader();
         var last = Status(leader).LastLogIndex;
-        var request = new ClientRequest(1, new Payload(1, "", new byte[4]));
-        RaftOf(leader).Tell(new ProposeRequests(null, [request]) { ClusterId = "another" }, TestActor);
+        var request = new ProposeRequest(new Command(1, "", new byte[4])) { Id = 1 };
+        RaftOf(leader).Tell(new ClientMessage([request]) { ClusterId = "another" }, TestActor);
 
         var answers = ExpectMsg<Answers>();
 
-        var rejected = Assert.IsType<Rejected>(Assert.IsType<FailureAnswer>(Assert.Single(answers.Items)).Failure);
+        var rejected = Assert.IsType<Rejection>(Assert.IsType<FailureAnswer>(Assert.Single(answers.Items)).Failure);
         Assert.Equal(RejectionReason.WrongCluster, rejected.Reason);
         Assert.Contains($"'{answers.ClusterId}'", rejected.Detail);
         Assert.Contains("'another'", rejected.Detail);

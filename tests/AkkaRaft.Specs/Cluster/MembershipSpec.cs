@@ -26,7 +26,7 @@ public sealed class MembershipSpec() : RaftTestKit(servers: 3, joining: 2)
         Assert.DoesNotContain(Network.Captured<PreVote>(), vote => vote.From == Fourth);
         var proposal = Propose(Fourth, "anything");
         await AwaitAnswer(proposal);
-        Assert.Equal(RejectionReason.NotAMember, Assert.IsType<Rejected>(proposal.Failure).Reason);
+        Assert.Equal(RejectionReason.NotAMember, Assert.IsType<Rejection>(proposal.Failure).Reason);
     }
 
     [Fact]
@@ -190,7 +190,7 @@ public sealed class MembershipSpec() : RaftTestKit(servers: 3, joining: 2)
         var last = Status(leader).LastLogIndex;
         var request = ChangeMembers(leader, change);
         await AwaitAnswer(request);
-        var rejected = Assert.IsType<Rejected>(request.Failure);
+        var rejected = Assert.IsType<Rejection>(request.Failure);
         Assert.True(rejected.Reason is RejectionReason.InvalidChange or RejectionReason.MemberUnresponsive, $"{rejected.Reason}");
         Assert.All(words, word => Assert.Contains(word, rejected.Detail));
         Assert.Equal(last, Status(leader).LastLogIndex);
@@ -204,8 +204,8 @@ public sealed class MembershipSpec() : RaftTestKit(servers: 3, joining: 2)
         for (var tries = 0; tries < 100; tries++)
         {
             // It says nothing before its name is on disk.
-            var answer = foreigner.Ask<MemberProbeAnswer>(new MemberProbe(1));
-            if (await Task.WhenAny(answer, Task.Delay(250)) == answer)
+            var answer = foreigner.Ask<Client.StatusAnswer>(new Client.GetStatus());
+            if (await Task.WhenAny(answer, Task.Delay(250)) == answer && (await answer).Status.Incarnation != 0)
             {
                 return;
             }

@@ -79,13 +79,13 @@ public sealed class MetricsSpec() : RaftTestKit(config: $"akka-raft {{ cluster-i
         await AwaitAnswer(Query(leader, "b"));
         HoldStateMachine(leader);
         var proposals = Enumerable.Range(0, 60).Select(i => Propose(leader, $"{i}")).ToList();
-        await Await(() => proposals.Exists(proposal => proposal.Failure is Rejected), "a proposal to be rejected");
+        await Await(() => proposals.Exists(proposal => proposal.Failure is Rejection), "a proposal to be rejected");
         ReleaseStateMachine(leader);
         await Await(() => proposals.TrueForAll(proposal => proposal.IsAnswered), "all proposals to be answered");
 
         Assert.Equal(2, measured.Of("raft.reads").Where(each => each["raft.read.consistency"] == "linearizable").Sum(each => each.Value));
         Assert.Equal(
-            proposals.Count(proposal => proposal.Failure is Rejected { Reason: RejectionReason.Overloaded }),
+            proposals.Count(proposal => proposal.Failure is Rejection { Reason: RejectionReason.Overloaded }),
             measured.Of("raft.proposals.rejected").Where(each => each["raft.rejection.reason"] == "overloaded").Sum(each => each.Value));
     }
 

@@ -1,6 +1,7 @@
 using Akka.Actor;
 using AkkaRaft.Client;
 using AkkaRaft.Core;
+using AkkaRaft.Core.Log;
 using AkkaRaft.TestKit;
 
 namespace AkkaRaft.Specs.Cluster;
@@ -26,15 +27,14 @@ internal sealed class ScriptedServer : ReceiveActor
         _cluster = cluster;
         var tries = 0;
         Receive<GetStatus>(status => Sender.Tell(new StatusAnswer(status.Id, Status)));
-        Receive<ClientRequests>(requests =>
+        Receive<ClientMessage>(requests =>
         {
             cluster.AskedFor.Add(requests.ClusterId);
             foreach (var request in requests.Requests)
             {
-                Say(answer(request, request.Session is SessionOpening ? 0 : ++tries), request.Id);
+                Say(answer(request, request is ProposeRequest { Entry: OpenSession } ? 0 : ++tries), request.Id);
             }
         });
-        Receive<ClientMessage>(message => Say(answer(message, ++tries), message.Ids.First()));
     }
 
     private RaftStatus Status => new()
@@ -58,10 +58,10 @@ internal sealed class ScriptedServer : ReceiveActor
         Props.Create(() => new ScriptedServer(network, answer, cluster ?? new ScriptedCluster()));
 
     public static Answer Refuse(RejectionReason reason, string? detail = null) =>
-        new FailureAnswer(0, new Rejected(SomeTerm, Id, reason) { Detail = detail }, Address, [new ServerId("silent")]);
+        new FailureAnswer(0, new Rejection(SomeTerm, Id, reason) { Detail = detail }, Address, [new ServerId("silent")]);
 
     public static Answer Doubt() =>
-        new FailureAnswer(0, new Indeterminate(SomeTerm, Id, IndeterminateReason.LeadershipLost), Address, []);
+        new FailureAnswer(0, new UnknownOutcome(SomeTerm, Id, IndeterminateReason.LeadershipLost), Address, []);
 
     public static Answer Accept(long index) => new ResultAnswer(0, new LogIndex(index), null);
 

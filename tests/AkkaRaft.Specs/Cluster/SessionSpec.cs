@@ -1,6 +1,7 @@
 using Akka.Actor;
 using AkkaRaft.Client;
 using AkkaRaft.Core;
+using AkkaRaft.Core.Log;
 using AkkaRaft.Core.Messages;
 using AkkaRaft.Core.Sessions;
 using AkkaRaft.TestKit;
@@ -50,11 +51,11 @@ public sealed class SessionSpec() : RaftTestKit(stateMachine: () => new Counter(
     {
         var leader = await AwaitLeader();
         var session = await Open(leader, TimeSpan.FromMinutes(1));
-        var first = await Ask(leader, 2, 5, new SessionStep(session, 1, 0));
+        var first = await Ask(leader, 2, new SessionCommand(session, 1, 0, Number(5)));
 
         await Crash(leader);
         var next = await AwaitLeader(leader);
-        var second = await Ask(next, 3, 5, new SessionStep(session, 1, 0));
+        var second = await Ask(next, 3, new SessionCommand(session, 1, 0, Number(5)));
         await Restart(leader);
         await AwaitConvergence();
         foreach (var server in Servers)
@@ -67,7 +68,7 @@ public sealed class SessionSpec() : RaftTestKit(stateMachine: () => new Counter(
             await Restart(server);
         }
 
-        var third = await Ask(await AwaitLeader(), 4, 5, new SessionStep(session, 1, 0));
+        var third = await Ask(await AwaitLeader(), 4, new SessionCommand(session, 1, 0, Number(5)));
 
         Assert.Equal((first.Index, first.Result), (second.Index, second.Result));
         Assert.Equal((first.Index, first.Result), (third.Index, third.Result));
@@ -80,9 +81,9 @@ public sealed class SessionSpec() : RaftTestKit(stateMachine: () => new Counter(
         var leader = await AwaitLeader();
         var session = await Open(leader, TimeSpan.FromMinutes(1));
 
-        var first = await Ask(leader, 2, 5, new SessionStep(session, 1, 0));
-        var other = await Ask(leader, 3, 7, new SessionStep(session, 2, 0));
-        var again = await Ask(leader, 4, 5, new SessionStep(session, 1, 0));
+        var first = await Ask(leader, 2, new SessionCommand(session, 1, 0, Number(5)));
+        var other = await Ask(leader, 3, new SessionCommand(session, 2, 0, Number(7)));
+        var again = await Ask(leader, 4, new SessionCommand(session, 1, 0, Number(5)));
 
         Assert.Equal((5L, 12L, 5L), (Decode(first), Decode(other), Decode(again)));
         Assert.Equal(first.Index, again.Index);
@@ -94,10 +95,10 @@ public sealed class SessionSpec() : RaftTestKit(stateMachine: () => new Counter(
     {
         var leader = await AwaitLeader();
         var session = await Open(leader, TimeSpan.FromMinutes(1));
-        await Ask(leader, 2, 5, new SessionStep(session, 1, 0));
-        await Ask(leader, 3, 7, new SessionStep(session, 2, 1));
+        await Ask(leader, 2, new SessionCommand(session, 1, 0, Number(5)));
+        await Ask(leader, 3, new SessionCommand(session, 2, 1, Number(7)));
 
-        Tell(leader, 4, 5, new SessionStep(session, 1, 0));
+        Tell(leader, 4, new SessionCommand(session, 1, 0, Number(5)));
 
         Assert.IsType<NoResultAnswer>(await NextAnswer());
         Assert.Equal(2, Applied(leader).Count);
@@ -108,13 +109,13 @@ public sealed class SessionSpec() : RaftTestKit(stateMachine: () => new Counter(
     {
         var leader = await AwaitLeader();
         var session = await Open(leader, TimeSpan.FromSeconds(3));
-        await Ask(leader, 2, 5, new SessionStep(session, 1, 0));
+        await Ask(leader, 2, new SessionCommand(session, 1, 0, Number(5)));
 
         await Advance(TimeSpan.FromSeconds(5));
-        Tell(leader, 3, 7, new SessionStep(session, 2, 1));
+        Tell(leader, 3, new SessionCommand(session, 2, 1, Number(7)));
 
         var refused = Assert.IsType<FailureAnswer>(await NextAnswer());
-        Assert.Equal(RejectionReason.SessionExpired, Assert.IsType<Rejected>(refused.Failure).Reason);
+        Assert.Equal(RejectionReason.SessionExpired, Assert.IsType<Rejection>(refused.Failure).Reason);
         await AwaitConvergence();
         Assert.All(Servers, server => Assert.Single(Applied(server)));
     }
@@ -125,14 +126,14 @@ public sealed class SessionSpec() : RaftTestKit(stateMachine: () => new Counter(
     {
         var leader = await AwaitLeader();
         var session = await Open(leader, TimeSpan.FromMinutes(1));
-        var other = await Ask(leader, 2, 0, new SessionOpening(TimeSpan.FromMinutes(1)));
+        var other = await Ask(leader, 2, new OpenSession(TimeSpan.FromMinutes(1)));
 
         Assert.NotEqual(session, other.OpenedSession);
         Assert.True(session.Value > Status(leader).LastLogIndex.Value, $"The id is {session}.");
-        Tell(leader, 3, 5, new SessionStep(new SessionId(other.Index.Value), 1, 0));
+        Tell(leader, 3, new SessionCommand(new SessionId(other.Index.Value), 1, 0, Number(5)));
 
         var refused = Assert.IsType<FailureAnswer>(await NextAnswer());
-        Assert.Equal(RejectionReason.SessionExpired, Assert.IsType<Rejected>(refused.Failure).Reason);
+        Assert.Equal(RejectionReason.SessionExpired, Assert.IsType<Rejection>(refused.Failure).Reason);
         Assert.Empty(Applied(leader));
     }
 
@@ -201,26 +202,25 @@ public sealed class SessionSpec() : RaftTestKit(stateMachine: () => new Counter(
         Assert.Equal(3, (await Finish(client.ProposeAsync<long>(1L))).Result);
     }
 
-    private static readonly Payload SomeNumber = new(17, "System.Int64, System.Private.CoreLib", default);
+    private static readonly Command SomeNumber = new(17, "System.Int64, System.Private.CoreLib", default);
 
     private static object? Decode(ResultAnswer answer) => BitConverter.ToInt64(answer.Result!.Data.Span);
 
-    private void Tell(ServerId server, long id, long number, SessionPart part)
-    {
-        var payload = part is SessionStep ? SomeNumber with { Data = BitConverter.GetBytes(number) } : Payload.None;
-        RaftOf(server).Tell(new ProposeRequests(null, [new ClientRequest(id, payload) { Session = part }]), TestActor);
-    }
+    private static Command Number(long number) => SomeNumber with { Data = BitConverter.GetBytes(number) };
+
+    private void Tell(ServerId server, long id, EntryPayload part) =>
+        RaftOf(server).Tell(new ClientMessage(new ProposeRequest(part) { Id = id }), TestActor);
 
     private async Task<SessionId> Open(ServerId leader, TimeSpan timeout)
     {
         // A new cluster's leader hears first that all members know sessions.
         await Advance(TimeSpan.FromMilliseconds(100));
-        return (await Ask(leader, 1, 0, new SessionOpening(timeout))).OpenedSession!.Value;
+        return (await Ask(leader, 1, new OpenSession(timeout))).OpenedSession!.Value;
     }
 
-    private async Task<ResultAnswer> Ask(ServerId server, long id, long number, SessionPart part)
+    private async Task<ResultAnswer> Ask(ServerId server, long id, EntryPayload part)
     {
-        Tell(server, id, number, part);
+        Tell(server, id, part);
         return Assert.IsType<ResultAnswer>(await NextAnswer());
     }
 

@@ -109,7 +109,7 @@ public sealed class SnapshotSpec : RaftTestKit
         await WithoutNode3Async(60);
         var held = Network.Drop<InstallSnapshot>(when: part => part.Offset > 0);
         await StartNode3Async();
-        await Await(() => Status(Node1).Progress.Any(member => member.InstallingIndex > LogIndex.Zero), "a snapshot to be on its way");
+        await Await(() => Status(Node1).Progress.Any(member => member.Installing is not null), "a snapshot to be on its way");
         await WriteAsync(5);
 
         Assert.True(Status(Node3).LastApplied < Status(Node1).LastApplied);
@@ -238,7 +238,7 @@ public sealed class SnapshotSpec : RaftTestKit
         Assert.True(File.Exists(foreign));
     }
 
-    private void Want(LogIndex index) => RaftOf(Node1).Tell(new GetStatus(1, WithDigest: false) { WantedSnapshot = index }, TestActor);
+    private void Want(LogIndex index) => RaftOf(Node1).Tell(new GetStatus { WantedSnapshot = index }, TestActor);
 
     private protected override RaftSettings Adjust(RaftSettings settings) =>
         settings with { Protocol = settings.Protocol with { SnapshotChunkBytes = 64, MaxSnapshotChunksInFlight = 2 } };

@@ -37,7 +37,7 @@ public sealed class StopSpec() : RaftTestKit(servers: 1)
         await AwaitAnswer(late);
         await Stop(Only);
 
-        Assert.Equal(RejectionReason.ShuttingDown, Assert.IsType<Rejected>(late.Failure).Reason);
+        Assert.Equal(RejectionReason.ShuttingDown, Assert.IsType<Rejection>(late.Failure).Reason);
         Assert.Equal(["first", "second", "third"], await AppliedAfterRestart());
     }
 

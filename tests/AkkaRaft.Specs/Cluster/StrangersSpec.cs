@@ -31,8 +31,8 @@ public sealed class StrangersSpec : RaftTestKit
             server.Tell(message);
         }
 
-        var request = new ClientRequest(1, new Payload(17, "", default));
-        server.Tell(new ProposeRequests(new Forwarding("another", leader, follower), [request]), TestActor);
+        var request = new ProposeRequest(new Command(17, "", default)) { Id = 1 };
+        server.Tell(new ClientMessage(request) { Forwarding = new Forwarding("another", leader, follower) }, TestActor);
         await Await(() => Status(follower).DroppedMessages == 5, "five messages to be dropped", within: TimeSpan.FromMilliseconds(1));
 
         Assert.Equal(before.Term, Status(follower).Term);
@@ -82,10 +82,10 @@ public sealed class StrangersSpec : RaftTestKit
         var leader = await AwaitLeader();
         var json = System.Text.Encoding.UTF8.GetBytes($$"""{"$type":"{{typeof(Tripwire).AssemblyQualifiedName}}"}""");
 
-        RaftOf(leader).Tell(new ProposeRequests(null, [new ClientRequest(7, new Payload(1, "", json))]), TestActor);
+        RaftOf(leader).Tell(new ClientMessage([new ProposeRequest(new Command(1, "", json)) { Id = 7 }]), TestActor);
         var answer = Assert.Single(ExpectMsg<Answers>(TimeSpan.FromSeconds(10)).Items);
 
-        Assert.Equal(RejectionReason.Unreadable, Assert.IsType<Rejected>(Assert.IsType<FailureAnswer>(answer).Failure).Reason);
+        Assert.Equal(RejectionReason.Unreadable, Assert.IsType<Rejection>(Assert.IsType<FailureAnswer>(answer).Failure).Reason);
         await Advance(TimeSpan.FromSeconds(1));
         Assert.DoesNotContain(Journal(leader).Entries, entry => entry.Payload is Command);
         Assert.Equal(0, Tripwire.Built);
@@ -100,7 +100,7 @@ public sealed class StrangersSpec : RaftTestKit
         var proposal = Propose(leader, new string('x', 1024 * 1024));
         await AwaitAnswer(proposal);
 
-        Assert.Equal(RejectionReason.TooLarge, Assert.IsType<Rejected>(proposal.Failure).Reason);
+        Assert.Equal(RejectionReason.TooLarge, Assert.IsType<Rejection>(proposal.Failure).Reason);
         Assert.Equal(last, Status(leader).LastLogIndex);
     }
 

@@ -43,8 +43,8 @@ public sealed class SupervisorSpec() : RaftTestKit(servers: 1)
         var query = Query(Only, "query");
         await Await(() => proposal.IsAnswered && query.IsAnswered, "both to be refused", within: TimeSpan.FromMilliseconds(1));
 
-        Assert.Equal(RejectionReason.ShuttingDown, Assert.IsType<Rejected>(proposal.Failure).Reason);
-        Assert.Equal(RejectionReason.ShuttingDown, Assert.IsType<Rejected>(query.Failure).Reason);
+        Assert.Equal(RejectionReason.ShuttingDown, Assert.IsType<Rejection>(proposal.Failure).Reason);
+        Assert.Equal(RejectionReason.ShuttingDown, Assert.IsType<Rejection>(query.Failure).Reason);
         Assert.NotNull(Status(Only).Down);
     }
 

@@ -64,8 +64,8 @@ public sealed class ServerTableSpec
     {
         _table.Update([First, Second]);
 
-        _table.OnAnswer(First.Address, new MemberProbeAnswer(0, "other", Other), $"{First.Address}", TimeSpan.Zero);
-        _table.OnAnswer(Second.Address, new MemberProbeAnswer(0, "kv", Other) { Down = "it failed" }, $"{Second.Address}", TimeSpan.Zero);
+        _table.OnAnswer(First.Address, new() { ClusterId = "other", Server = Other }, $"{First.Address}", TimeSpan.Zero);
+        _table.OnAnswer(Second.Address, new() { ClusterId = "kv", Server = Other, Down = "it failed" }, $"{Second.Address}", TimeSpan.Zero);
 
         Assert.Null(Found);
     }
@@ -103,7 +103,7 @@ public sealed class ServerTableSpec
     }
 
     private void Answer(ServerNode node, double seconds) => _table.OnAnswer(
-        node.Address, new MemberProbeAnswer(0, "kv", Other), $"{node.Address}", TimeSpan.FromSeconds(seconds));
+        node.Address, new() { ClusterId = "kv", Server = Other }, $"{node.Address}", TimeSpan.FromSeconds(seconds));
 
     private string? AddressOf(string? logged) => _table.Found.AddressOf(Other, logged);
 }

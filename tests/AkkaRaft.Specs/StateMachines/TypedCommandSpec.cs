@@ -46,7 +46,7 @@ public sealed class TypedCommandSpec() : LedgerKit(latestRules: 2)
         {
             var request = Propose(leader, command);
             await AwaitAnswer(request);
-            Assert.Equal(RejectionReason.InvalidCommand, Assert.IsType<Rejected>(request.Failure).Reason);
+            Assert.Equal(RejectionReason.InvalidCommand, Assert.IsType<Rejection>(request.Failure).Reason);
             return request.Failure.Detail;
         }
     }

@@ -100,7 +100,7 @@ internal static class MemberCommand
     {
         _ when status.MembersWithoutData.Contains(member) => "has lost its data and is rejoining",
         _ when status.UnresponsiveMembers.Contains(member) => "does not answer",
-        { InstallingIndex.Value: > 0 } installing => StatusReport.InstallText(installing),
+        { Installing: not null } installing => StatusReport.InstallText(installing),
         { MatchIndex.Value: 0 } => "has not answered the new leader yet",
         { } progress when progress.MatchIndex < status.CommitIndex => "catching up",
         _ => "up to date",

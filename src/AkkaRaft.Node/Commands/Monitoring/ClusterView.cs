@@ -109,9 +109,9 @@ internal sealed class ClusterView(RaftClient client, IReadOnlyList<string> conta
     private static string ShowProgress(ServerId member, RaftStatus status, WorkProgress shown)
     {
         var progress = status.Progress.FirstOrDefault(other => other.Id == member);
-        if (progress is { InstallingIndex.Value: > 0 })
+        if (progress is { Installing: not null })
         {
-            shown.Report($"{member} is receiving the snapshot", ProgressUnit.Bytes, progress.InstalledBytes, progress.SnapshotBytes);
+            shown.Report($"{member} is receiving the snapshot", ProgressUnit.Bytes, progress.InstalledBytes, progress.Installing.SizeBytes);
             return $"{member} {StatusReport.InstallText(progress)}";
         }
 

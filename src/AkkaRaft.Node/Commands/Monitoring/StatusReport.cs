@@ -137,8 +137,8 @@ internal static class StatusReport
         advice = AdviceOn(all),
     });
 
-    public static string InstallText(RaftMemberProgress progress) => $"is receiving the snapshot at {progress.InstallingIndex}:"
-        + $" {progress.InstalledBytes / Mebibyte:0.0} of {progress.SnapshotBytes / Mebibyte:0.0} MiB";
+    public static string InstallText(MemberStatus progress) => $"is receiving the snapshot at {progress.Installing!.LastIncludedIndex}:"
+        + $" {progress.InstalledBytes / Mebibyte:0.0} of {progress.Installing.SizeBytes / Mebibyte:0.0} MiB";
 
     public static string RoleOf(NodeReport report) => report.Status switch
     {
@@ -165,7 +165,7 @@ internal static class StatusReport
             ? Math.Max(0, leader.LastLogIndex - progress.MatchIndex)
             : null;
 
-    private static RaftMemberProgress? ProgressOf(NodeReport report, RaftStatus? leader) =>
+    private static MemberStatus? ProgressOf(NodeReport report, RaftStatus? leader) =>
         leader?.Progress.FirstOrDefault(member => member.Id.Value == (report.Status?.Server.Value ?? report.Name));
 
     private static string MembershipOf(RaftStatus status) =>
@@ -220,7 +220,7 @@ internal static class StatusReport
                 ? $"{status.UnappliedEntries} entries ({status.UnappliedBytes / Mebibyte:0.0} MiB) waiting to be applied"
                 : null,
             status is { IsSnapshotUnreadable: true } ? "its snapshot is damaged and is being replaced" : null,
-            ProgressOf(report, all.LatestLeader()?.Status) is { InstallingIndex.Value: > 0 } progress ? InstallText(progress) : null,
+            ProgressOf(report, all.LatestLeader()?.Status) is { Installing: not null } progress ? InstallText(progress) : null,
         ];
         return string.Join("; ", notes.OfType<string>());
     }

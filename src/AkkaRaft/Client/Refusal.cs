@@ -1,9 +1,16 @@
 namespace AkkaRaft.Client;
 
-/// <summary>The cause of a rejection and its remedy: the text after "The proposal was rejected: ".</summary>
-internal static class RejectionText
+/// <summary>A rejection with its cause and its remedy: the text after "The proposal was rejected: ".</summary>
+internal sealed record Refusal(RejectionReason Reason, string Text, string? Detail = null)
 {
-    public static string Of(Rejected rejected, ServerId server)
+    public bool IsFinal => Reason
+        is RejectionReason.TooLarge or RejectionReason.Unreadable or RejectionReason.InvalidChange or RejectionReason.InvalidCommand
+            or RejectionReason.StateMachineFailed or RejectionReason.TransferFailed;
+
+    public bool MeansNotLeader => Reason
+        is RejectionReason.NoLeaderKnown or RejectionReason.NotLeader or RejectionReason.NotAMember or RejectionReason.ShuttingDown;
+
+    public static Refusal Of(Rejection rejected, ServerId server)
     {
         var words = rejected.Reason switch
         {
@@ -38,6 +45,6 @@ internal static class RejectionText
                 $"{server} belongs to another cluster. Correct the contact points or akka-raft.client.cluster-id",
             _ => $"{server} gave a reason that this version does not know ({(int)rejected.Reason})",
         };
-        return rejected.Detail is { } detail ? $"{words} ({detail})" : words;
+        return new Refusal(rejected.Reason, rejected.Detail is { } detail ? $"{words} ({detail})" : words, rejected.Detail);
     }
 }

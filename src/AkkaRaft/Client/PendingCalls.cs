@@ -1,0 +1,350 @@
+namespace AkkaRaft.Client;
+
+/// <summary>Holds a client's calls until they end, and decides whether a call succeeds, fails or is sent again.</summary>
+internal sealed class PendingCalls(RaftClientSettings settings, Contacts contacts, Func<TimeSpan> clock)
+{
+    private ClientSession? _session;
+    private Call? _opening;
+    private Refusal? _openingRefusal;
+
+    public List<Call> Waiting { get; } = [];
+
+    public Dictionary<long, Call> Sent { get; } = [];
+
+    public int Count => Waiting.Count + Sent.Count;
+
+    public SessionId? Session => _session?.Id;
+
+    public void Add(Call call)
+    {
+        call.AskedAt = clock();
+        call.Deadline = call.AskedAt + settings.Timeout;
+        if (Count < settings.MaxPendingRequests || call.IsOpening || call.Request is GetStatus)
+        {
+            Waiting.Add(call);
+            return;
+        }
+
+        Fail(call, new Refusal(RejectionReason.Overloaded, $"this client already has {settings.MaxPendingRequests} pending requests. "
+            + "Reduce the load, or raise akka-raft.client.max-pending-requests"));
+    }
+
+    public void OpenSessionIfNeeded()
+    {
+        if (_session is null && _opening is not { IsDone: false } && Waiting.Exists(call => NeedsSession(call) && !call.IsDone))
+        {
+            _opening = new Call(new ProposeRequest(new OpenSession(settings.SessionTimeout)));
+            Add(_opening);
+        }
+    }
+
+    /// <summary>Gives a command its sequence number. Returns false if it must wait for a session, or for room in it.</summary>
+    public bool TryJoinSession(Call call)
+    {
+        if (NeedsSession(call) && _session is { HasRoom: true })
+        {
+            (call.InSession, call.Id) = ((_session, _session.Next()), 0);
+        }
+
+        return !NeedsSession(call);
+    }
+
+    public void OnAnswer(Answers answers, Answer answer, TimeSpan now)
+    {
+        if (!Sent.Remove(answer.Id, out var call))
+        {
+            return;
+        }
+
+        switch (answer)
+        {
+            case ResultAnswer result:
+                call.Succeed(new Outcome(result.Index, result.Result, new(answers.Server, answers.Term, answers.Server, [], now - call.AskedAt)));
+                if (call == _opening)
+                {
+                    (_session, _opening, _openingRefusal) = (new(result.OpenedSession ?? new SessionId(result.Index.Value)), null, null);
+                }
+
+                break;
+            case WaitingAnswer waiting:
+                (call.WaitsAtServer, call.Deadline) = (true, now + waiting.AtMost + settings.Timeout);
+                Sent.Add(call.Id, call);
+                break;
+            case NoResultAnswer none:
+                call.Fail(call.Request is QueryRequest
+                    ? new QueryFailedException(none.Why, FactsOf(call)) { TimedOut = none.TimedOut, IsFinal = !none.TimedOut }
+                    : new ResultUnavailableException(none.Index, none.Why, FactsOf(call)));
+                break;
+            case FailureAnswer failure:
+                OnFailure(answers, call, failure);
+                break;
+        }
+    }
+
+    public void OnStatus(StatusAnswer answer)
+    {
+        if (Sent.Remove(answer.Id, out var call))
+        {
+            call.Succeed(new Outcome(answer.Status.LastApplied, null, FactsOf(call), answer));
+        }
+    }
+
+    /// <summary>Retrying is safe: only reads are sent before the cluster id is known.</summary>
+    public void OnOtherCluster(ServerId server, IEnumerable<Answer> answers)
+    {
+        foreach (var answer in answers)
+        {
+            if (Sent.Remove(answer.Id, out var call))
+            {
+                call.Refusal = Refusal.Of(new Rejection(Term.Zero, null, RejectionReason.WrongCluster), server);
+                RetryLater(call);
+            }
+        }
+
+        foreach (var call in Waiting.Where(call => contacts.AreAllForeign && call.Request is not GetStatus))
+        {
+            Fail(call, new Refusal(RejectionReason.WrongCluster, "all contact points belong to another cluster"));
+        }
+    }
+
+    /// <summary>Stops waiting for an answer. The call is sent again if that is safe.</summary>
+    public void Abandon(Func<Call, bool> isLost)
+    {
+        foreach (var call in Sent.Values.Where(isLost))
+        {
+            Sent.Remove(call.Id);
+            if (call.IsRepeatable)
+            {
+                call.MayBeInLog = call.IsCommand;
+                Waiting.Add(call);
+            }
+            else
+            {
+                Fail(call, $"the leader of term {call.Attempt.Term} was replaced before it answered", IndeterminateReason.LeadershipLost);
+            }
+        }
+    }
+
+    public void Expire(TimeSpan now)
+    {
+        foreach (var call in Sent.Values.Where(call => call.Deadline <= now))
+        {
+            Sent.Remove(call.Id);
+            var asked = call.Attempt.SentTo ?? contacts.Leader.Id?.Value ?? "the leader";
+            var silence = call.Request is GetStatus ? "does not answer" : "did not answer in time";
+            var before = call.Refusal is { } refusal ? $". An earlier attempt was rejected: {refusal.Text}" : "";
+            Fail(call, $"{asked} {silence}{before}", IndeterminateReason.TimedOut);
+        }
+
+        foreach (var call in Waiting.Where(call => call.Deadline <= now))
+        {
+            call.Refusal ??= NeedsSession(call) ? _openingRefusal : null;
+            Fail(call, call.Refusal?.Text ?? contacts.WhyNobody ?? WhyNotSent(call));
+        }
+
+        Waiting.RemoveAll(call => call.IsDone);
+    }
+
+    public void FailAll()
+    {
+        foreach (var call in Waiting.Concat(Sent.Values))
+        {
+            var unanswered = call.Request is GetStatus ? $"{call.ContactPath} did not answer before " : "";
+            Fail(call, $"{unanswered}the client was stopped", Sent.ContainsKey(call.Id) ? IndeterminateReason.TimedOut : null);
+        }
+    }
+
+    private bool NeedsSession(Call call) => settings.Session && call is { InSession: null, IsCommand: true };
+
+    private void OnFailure(Answers answers, Call call, FailureAnswer answer)
+    {
+        var formerLeader = contacts.Leader.Path;
+        contacts.OnFailure(answers, answer);
+        switch (answer.Failure)
+        {
+            case UnknownOutcome { Reason: IndeterminateReason.StateMachineFailed } halted when !call.IsOpening:
+                Fail(call, $"{halted.Detail}", halted.Reason);
+                break;
+            case UnknownOutcome unknown when !call.IsRepeatable:
+                Fail(call, $"{answers.Server} lost its leadership before the entry was committed", unknown.Reason);
+                break;
+            case UnknownOutcome:
+                call.MayBeInLog = true;
+                RetryLater(call);
+                break;
+            case Rejection rejected:
+                OnRejected(call, Refusal.Of(rejected, answers.Server), isSameLeader: contacts.Leader.Path == formerLeader);
+                break;
+        }
+    }
+
+    private void OnRejected(Call call, Refusal refusal, bool isSameLeader)
+    {
+        call.Refusal = refusal;
+        if (call.IsOpening)
+        {
+            _openingRefusal = refusal;
+            Waiting.FindAll(command => refusal.IsFinal && command.IsCommand).ForEach(command => Fail(command, refusal));
+        }
+
+        // A retry that runs into the deadline would turn a rejected change into an indeterminate one.
+        var isChange = call.Request is ChangeMembersRequest or ProposeRequest { Entry: SkipEntry or ActivateRules };
+        if (refusal.IsFinal || (isChange && call.Deadline - clock() <= settings.Timeout / 8))
+        {
+            Fail(call, refusal);
+        }
+        else if (refusal.Reason == RejectionReason.SessionExpired)
+        {
+            OnSessionExpired(call, refusal);
+        }
+        else
+        {
+            if (refusal.MeansNotLeader && call.Attempt.SentTo is null && isSameLeader)
+            {
+                contacts.Leader.Forget();
+            }
+
+            RetryLater(call);
+        }
+    }
+
+    /// <summary>A command can move to a new session only if no earlier attempt may have been applied.</summary>
+    private void OnSessionExpired(Call call, Refusal refusal)
+    {
+        _session = call.InSession?.Session == _session ? null : _session;
+        if (call.MayBeInLog)
+        {
+            Fail(call, $"{refusal.Text}. An earlier attempt may have been applied", IndeterminateReason.SessionExpired);
+            return;
+        }
+
+        call.LeaveSession();
+        Waiting.Add(call);
+    }
+
+    private void RetryLater(Call call)
+    {
+        var delay = TimeSpan.FromMilliseconds(Math.Clamp(2 * call.Backoff.Delay.TotalMilliseconds, 20, 500));
+        call.Backoff = (delay, clock() + delay);
+        Waiting.Add(call);
+    }
+
+    private void Fail(Call call, Refusal refusal)
+    {
+        call.Refusal = refusal;
+        Fail(call, refusal.Text);
+    }
+
+    private void Fail(Call call, string why, IndeterminateReason? unknown = null)
+    {
+        unknown ??= call.MayBeInLog ? IndeterminateReason.TimedOut : null;
+        var (facts, rejection) = (FactsOf(call), call.Refusal?.Reason ?? RejectionReason.NoLeaderKnown);
+        call.Fail((call, unknown) switch
+        {
+            // Nobody awaits the opening. The commands that wait for the session have their own deadlines.
+            ({ IsOpening: true }, _) => null,
+            ({ Request: GetStatus }, _) => new ContactUnreachableException(why, facts),
+            ({ Request: QueryRequest }, _) => new QueryFailedException(why, facts, call.Refusal?.Reason),
+            ({ IsCommand: true }, { } reason) => new ProposalIndeterminateException(reason, why, facts),
+            ({ IsCommand: true }, null) => new ProposalRejectedException(rejection, why, facts),
+            (_, { } reason) => new AdministrationIndeterminateException(reason, why, facts),
+            (_, null) => new AdministrationRejectedException(rejection, why, facts) { Detail = call.Refusal?.Detail },
+        });
+    }
+
+    private RequestFacts FactsOf(Call call) => contacts.Facts(call.AskedAt, clock());
+
+    private string WhyNotSent(Call call) => contacts.Leader switch
+    {
+        { Path: null } => "no leader was found. An election is in progress, or a majority of the members is unreachable",
+        var leader when _opening is not null && call.InSession is null => $"{leader.Id} did not open a session in time",
+        var leader => $"{leader.Id}, the last known leader, is not responding",
+    };
+}
+
+/// <summary>A request and its attempts. Only the client's actor modifies it.</summary>
+internal sealed class Call(ClientRequest request, string? contactPath = null)
+{
+    private readonly TaskCompletionSource<Outcome> _completion = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    public ClientRequest Request => request;
+
+    public string? ContactPath => contactPath;
+
+    public Task<Outcome> Task => _completion.Task;
+
+    public long Id { get; set; }
+
+    public TimeSpan AskedAt { get; set; }
+
+    public TimeSpan Deadline { get; set; }
+
+    /// <summary>The latest attempt. SentTo is null for the leader.</summary>
+    public (int Count, TimeSpan SentAt, string? SentTo, Term Term, long History) Attempt { get; set; }
+
+    public (TimeSpan Delay, TimeSpan Until) Backoff { get; set; }
+
+    public (ClientSession Session, long Sequence)? InSession { get; set; }
+
+    public Refusal? Refusal { get; set; }
+
+    public bool WaitsAtServer { get; set; }
+
+    /// <summary>An earlier attempt may be in the log, so a retry is safe only in the same session.</summary>
+    public bool MayBeInLog { get; set; }
+
+    public bool IsDone => Task.IsCompleted;
+
+    public bool IsCommand => request is ProposeRequest { Entry: Command };
+
+    public bool IsOpening => request is ProposeRequest { Entry: OpenSession };
+
+    public bool NeedsLeader => request is not (GetStatus or QueryRequest { Consistency.IsLocal: true });
+
+    public bool IsRepeatable => InSession is not null || request is QueryRequest or GetStatus || IsOpening;
+
+    public void Succeed(Outcome outcome)
+    {
+        _completion.TrySetResult(outcome);
+        LeaveSession();
+    }
+
+    /// <summary>Without a cause, the call is canceled.</summary>
+    public void Fail(Exception? cause)
+    {
+        _ = cause is null ? _completion.TrySetCanceled() : _completion.TrySetException(cause);
+        LeaveSession();
+    }
+
+    public void LeaveSession()
+    {
+        InSession?.Session.Acknowledge(InSession.Value.Sequence);
+        InSession = null;
+    }
+}
+
+internal sealed record Outcome(LogIndex Index, Payload? Result, RequestFacts Facts, StatusAnswer? Status = null);
+
+internal sealed class ClientSession(SessionId id)
+{
+    private readonly HashSet<long> _answered = [];
+    private long _last;
+
+    public SessionId Id => id;
+
+    /// <summary>All commands up to this sequence number have been answered.</summary>
+    public long Acknowledged { get; private set; }
+
+    public bool HasRoom => _last - Acknowledged < SessionLimits.MaxUnacknowledged;
+
+    public long Next() => ++_last;
+
+    public void Acknowledge(long sequence)
+    {
+        _answered.Add(sequence);
+        while (_answered.Remove(Acknowledged + 1))
+        {
+            Acknowledged++;
+        }
+    }
+}

@@ -1,0 +1,190 @@
+using System.Runtime.Serialization;
+using Google.Protobuf;
+using Riok.Mapperly.Abstractions;
+
+namespace AkkaRaft.Wire;
+
+/// <summary>The reverse of <see cref="ProtoWriter"/>. It rejects values that no server would send, so the protocol need not handle them.</summary>
+[Mapper(RequiredMappingStrategy = RequiredMappingStrategy.Target, ThrowOnPropertyMappingNullMismatch = true)]
+internal static partial class ProtoReader
+{
+    /// <summary>Leaves room for additions without overflow.</summary>
+    public const long MaxNumber = long.MaxValue / 2;
+
+    public static partial StatusAnswer Read(Proto.StatusAnswer answer);
+    public static partial RaftStatus Read(Proto.Status status);
+    public static partial StateReport Read(Proto.StateReport report);
+    public static partial BackupTaken Read(Proto.BackupTaken taken);
+    public static partial BackupPart Read(Proto.BackupPart part);
+    public static partial AskMessage Read(Proto.AskMessage message);
+    public static partial Raft.Rejected ReadRejected(Proto.AskFailed reply);
+    public static partial Raft.Indeterminate ReadIndeterminate(Proto.AskFailed reply);
+    public static partial Raft.QueryFailed Read(Proto.QueryFailed reply);
+    public static partial JournalOwner Read(Proto.JournalOwner owner);
+    public static partial Bootstrapped Read(Proto.Bootstrapped record);
+    public static partial SnapshotRecorded Read(Proto.SnapshotRecorded record);
+
+    public static long Number(long value) => value is >= 0 and <= MaxNumber
+        ? value
+        : throw new SerializationException($"A message has the number {value}, which is outside the range 0 to {MaxNumber}.");
+
+    public static ServerId Server(string name) => new(name);
+    public static Term Term(long value) => new(Number(value));
+    public static LogIndex Index(long value) => new(Number(value));
+    public static SessionId Session(long value) => new(Number(value));
+    public static TimeSpan Time(long value) => TimeSpan.FromTicks(Number(value));
+
+    public static T Present<T>(T? part) => part ?? throw new SerializationException($"A message has no {typeof(T).Name}.");
+
+    // Mapperly does not use our own mappings for the items of a repeated field (findings/mapperly-repeated-fields.sh).
+    public static ClientMessage Read(Proto.ClientMessage message) => new([.. message.Requests.Select(Read)])
+    {
+        ClusterId = message.ClusterId, Forwarding = message.Forwarding is { } route ? Read(route) : null,
+    };
+
+    public static Answers Read(Proto.Answers answers) =>
+        new(Server(answers.Server), Term(answers.Term), [.. answers.Items.Select(Read)], answers.ClusterId, Number(answers.History));
+
+    public static ClusterConfiguration Read(Proto.Configuration members) => new(
+        members.Voters.Select(Server), members.OutgoingVoters.Select(Server), members.Learners.Select(Server),
+        members.Addresses.ToDictionary(pair => Server(pair.Key), pair => pair.Value), members.Promotable.Select(Server),
+        members.Incarnations.ToDictionary(pair => Server(pair.Key), pair => Number(pair.Value))) { History = Number(members.History) };
+
+    public static EntriesAppended Read(Proto.EntriesAppended record) => new(Read(record.Entries, record.FirstIndex));
+
+    public static TermAndVote Read(Proto.TermAndVote record) =>
+        new(Term(record.CurrentTerm), record.HasVotedFor ? Server(record.VotedFor) : null, Number(record.History));
+
+    public static PeerMessage Read(Proto.PeerMessage received)
+    {
+        var (from, to, term) = (Server(received.From), Server(received.To), Term(received.Term));
+        return Read(received, received switch
+        {
+            { AppendEntries: { } message } => Read(message, from, to, term, Read(message.Entries, message.PrevLogIndex + 1)),
+            { InstallSnapshot: { } chunk } when Number(chunk.Offset) + chunk.Data.Length > chunk.Snapshot?.SizeBytes =>
+                throw new SerializationException($"A chunk ends after the {chunk.Snapshot.SizeBytes} bytes of its snapshot."),
+            { AppendEntriesReply: { } message } => Read(message, from, to, term),
+            { PreVote: { } message } => Read(message, from, to, term),
+            { PreVoteReply: { } message } => Read(message, from, to, term),
+            { RequestVote: { } message } => Read(message, from, to, term),
+            { RequestVoteReply: { } message } => Read(message, from, to, term),
+            { InstallSnapshot: { } message } => Read(message, from, to, term),
+            { InstallSnapshotReply: { } message } => Read(message, from, to, term),
+            { ReadIndexRequest: { } message } => Read(message, from, to, term),
+            { ReadIndexReply: { } message } => Read(message, from, to, term),
+            { JoinRequest: { } message } => Read(message, from, to, term),
+            { JoinReply: { } message } => Read(message, from, to, term),
+            { TimeoutNow: not null } => new TimeoutNow(from, to, term),
+            { StartAnnounced: not null } => new StartAnnounced(from, to, term, Number(received.Start)),
+            { StartAcknowledged: { } reply } => Read(reply, from, to, term, new(Term(reply.PromisedTerm), Index(reply.PromisedIndex))),
+            _ => throw Unknown("A message"),
+        });
+    }
+
+    public static ClientRequest Read(Proto.ClientRequest request)
+    {
+        ClientRequest result = request switch
+        {
+            { Propose: { } entry } => new ProposeRequest(Read(entry)) { TraceParent = ReadTrace(request.TraceParent) },
+            { Query: { } query } => new QueryRequest(query.Query is null ? null : Read(query.Query), Read(Present(query.Consistency))),
+            { Transfer: { } transfer } => new TransferRequest(transfer.Target is null ? null : Server(transfer.Target)),
+            { ChangeMembers: { } change } => new ChangeMembersRequest([.. change.Changes.Select(Read)], Time(change.ProbeTime)),
+            { Status: { } status } => Read(status),
+            _ => throw Unknown("A request"),
+        };
+        return result with { Id = request.Id, MaxAnswerBytes = request.MaxAnswerBytes };
+    }
+
+    public static Answer Read(Proto.Answer answer) => answer switch
+    {
+        { Result: { } result } =>
+            new ResultAnswer(answer.Id, Index(result.Index), ReadResult(result.Payload), result.SessionId == 0 ? null : Session(result.SessionId)),
+        { NoResult: { } none } => new NoResultAnswer(answer.Id, Index(none.Index), none.Why, none.TimedOut),
+        { HasWaiting: true } => new WaitingAnswer(answer.Id, Time(answer.Waiting)),
+        { Failure: { } failure } => Read(failure, answer.Id),
+        _ => throw Unknown("An answer"),
+    };
+
+    private static partial AppendEntriesReply Read(Proto.AppendEntriesReply message, ServerId from, ServerId to, Term term);
+    private static partial PreVote Read(Proto.PreVote message, ServerId from, ServerId to, Term term);
+    private static partial PreVoteReply Read(Proto.PreVoteReply message, ServerId from, ServerId to, Term term);
+    private static partial RequestVote Read(Proto.RequestVote message, ServerId from, ServerId to, Term term);
+    private static partial RequestVoteReply Read(Proto.RequestVoteReply message, ServerId from, ServerId to, Term term);
+    private static partial InstallSnapshot Read(Proto.InstallSnapshot message, ServerId from, ServerId to, Term term);
+    private static partial InstallSnapshotReply Read(Proto.InstallSnapshotReply message, ServerId from, ServerId to, Term term);
+    private static partial ReadIndexRequest Read(Proto.ReadIndexRequest message, ServerId from, ServerId to, Term term);
+    private static partial ReadIndexReply Read(Proto.ReadIndexReply message, ServerId from, ServerId to, Term term);
+    private static partial JoinRequest Read(Proto.JoinRequest message, ServerId from, ServerId to, Term term);
+    private static partial JoinReply Read(Proto.JoinReply message, ServerId from, ServerId to, Term term);
+    private static partial StartAcknowledged Read(Proto.StartAcknowledged message, ServerId from, ServerId to, Term term, Promise promised);
+    private static partial FailureAnswer Read(Proto.FailureAnswer answer, long id);
+    private static partial Rejection ReadRejection(Proto.Failure failure);
+    private static partial UnknownOutcome ReadUnknownOutcome(Proto.Failure failure);
+    private static partial SessionCommand Read(Proto.SessionCommand command);
+    private static partial Forwarding Read(Proto.Forwarding route);
+    private static partial Command Read(Proto.Payload command);
+    private static partial Payload? ReadResult(Proto.Payload? result);
+
+    [MapperIgnoreSource(nameof(message.Entries))]
+    private static partial AppendEntries Read(Proto.AppendEntries message, ServerId from, ServerId to, Term term, LogEntry[] entries);
+
+    [MapProperty(nameof(snapshot.Checksum), nameof(SnapshotMetadata.Checksum), Use = nameof(ReadChecksum))]
+    private static partial SnapshotMetadata Read(Proto.Snapshot snapshot);
+
+    [MapperRequiredMapping(RequiredMappingStrategy.Source)]
+    private static partial GetStatus Read(Proto.GetStatus request);
+
+    [MapProperty(nameof(received.TraceParent), nameof(PeerMessage.TraceParent), Use = nameof(ReadTrace))]
+    private static partial PeerMessage Read(Proto.PeerMessage received, RaftMessage message);
+
+    /// <summary>Ignores a malformed traceparent, because no request depends on it.</summary>
+    [UserMapping(Default = false)]
+    private static string? ReadTrace(string traceParent) => traceParent.Length == RaftTracing.TraceParentLength ? traceParent : null;
+
+    private static LogEntry[] Read(IList<Proto.Entry> entries, long index) =>
+        [.. entries.Select(entry => new LogEntry(Index(index++), Term(entry.Term), Read(entry)))];
+
+    private static EntryPayload Read(Proto.Entry entry) => entry switch
+    {
+        { SessionCommand: { } command } => Read(command),
+        { Command: { } command } => Read(command),
+        { HasNoOp: true } => NoOp.Instance,
+        { Configuration: { } configuration } => new ConfigurationChange(Read(configuration)),
+        { OpenSession: { } open } => new OpenSession(Time(open.Timeout), open.Id == 0 ? null : Session(open.Id)),
+        { HasCloseSession: true } => new CloseSession(Session(entry.CloseSession)),
+        { HasTimeEntry: true } => new TimeEntry(Time(entry.TimeEntry)),
+        { HasCompareStates: true } => CompareStates.Instance,
+        { HasSkipEntry: true } => new SkipEntry(Index(entry.SkipEntry)),
+        { HasActivateRules: true } => new ActivateRules((int)Number(entry.ActivateRules)),
+        _ => throw Unknown("An entry"),
+    };
+
+    private static Consistency Read(Proto.Consistency consistency) => (ReadConsistency)consistency.Kind switch
+    {
+        ReadConsistency.Linearizable => Consistency.Linearizable,
+        ReadConsistency.LinearizableLocal => Consistency.LinearizableLocal,
+        ReadConsistency.Local => Consistency.Local,
+        ReadConsistency.Stale => Consistency.Stale(Time(consistency.MaxAge)),
+        ReadConsistency.AtIndex => Consistency.AtIndex(Index(consistency.Index)),
+        _ => throw Unknown("A query's consistency"),
+    };
+
+    private static MemberChange Read(Proto.MemberChange change) => change switch
+    {
+        { Add: { } add } => new AddMember(Server(change.Id), add.Address, Number(add.Incarnation), add.AsLearner),
+        { HasPromote: true } => new PromoteMember(Server(change.Id)),
+        { HasRemove: true } => new RemoveMember(Server(change.Id)),
+        { HasMoveTo: true } => new MoveMember(Server(change.Id), change.MoveTo),
+        _ => throw Unknown("A membership change"),
+    };
+
+    private static RequestFailure Read(Proto.Failure failure) => failure.IsIndeterminate ? ReadUnknownOutcome(failure) : ReadRejection(failure);
+
+    private static ReadOnlyMemory<byte> Read(ByteString data) => data.Memory;
+
+    private static string ReadChecksum(ByteString checksum) => checksum.Length == 32
+        ? Convert.ToHexStringLower(checksum.Span)
+        : throw new SerializationException($"A snapshot's checksum has {checksum.Length} bytes instead of 32.");
+
+    private static SerializationException Unknown(string what) => new($"{what} has unknown content: a newer version wrote it.");
+}

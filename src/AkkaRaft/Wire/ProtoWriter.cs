@@ -1,0 +1,158 @@
+using System.Runtime.Serialization;
+using Google.Protobuf;
+using Riok.Mapperly.Abstractions;
+
+namespace AkkaRaft.Wire;
+
+/// <summary>Converts messages to Protobuf. Mapperly generates the partial methods by name, and fails the build if a field is left out.</summary>
+[Mapper(RequiredMappingStrategy = RequiredMappingStrategy.Target)]
+internal static partial class ProtoWriter
+{
+    public static partial Proto.ClientMessage Write(ClientMessage message);
+    public static partial Proto.Answers Write(Answers answers);
+    public static partial Proto.StatusAnswer Write(StatusAnswer answer);
+    public static partial Proto.Status Write(RaftStatus status);
+    public static partial Proto.StateReport Write(StateReport report);
+    public static partial Proto.BackupTaken Write(BackupTaken taken);
+    public static partial Proto.BackupPart Write(BackupPart part);
+    public static partial Proto.BackupQuery Write(ReadBackup read);
+    public static partial Proto.AskMessage Write(AskMessage message);
+    public static partial Proto.AskFailed Write(Raft.Rejected reply);
+    public static partial Proto.AskFailed Write(Raft.Indeterminate reply);
+    public static partial Proto.QueryFailed Write(Raft.QueryFailed reply);
+    public static partial Proto.Configuration Write(ClusterConfiguration configuration);
+    public static partial Proto.JournalOwner Write(JournalOwner owner, uint format);
+    public static partial Proto.Bootstrapped Write(Bootstrapped record, uint format);
+    public static partial Proto.SnapshotRecorded Write(SnapshotRecorded record, uint format);
+
+    public static Proto.EntriesAppended Write(EntriesAppended record, uint format) =>
+        new() { Format = format, FirstIndex = record.Entries[0].Index.Value, Entries = { record.Entries.Select(Write) } };
+
+    public static Proto.TermAndVote Write(TermAndVote record, uint format)
+    {
+        var result = new Proto.TermAndVote { Format = format, CurrentTerm = record.CurrentTerm.Value, History = record.History };
+        return record.VotedFor is { } candidate ? new(result) { VotedFor = candidate.Value } : result;
+    }
+
+    public static Proto.PeerMessage Write(PeerMessage sent)
+    {
+        Proto.PeerMessage result = sent.Message switch
+        {
+            AppendEntries message => new() { AppendEntries = Write(message) },
+            AppendEntriesReply message => new() { AppendEntriesReply = Write(message) },
+            PreVote message => new() { PreVote = Write(message) },
+            PreVoteReply message => new() { PreVoteReply = Write(message) },
+            RequestVote message => new() { RequestVote = Write(message) },
+            RequestVoteReply message => new() { RequestVoteReply = Write(message) },
+            InstallSnapshot message => new() { InstallSnapshot = Write(message) },
+            InstallSnapshotReply message => new() { InstallSnapshotReply = Write(message) },
+            ReadIndexRequest message => new() { ReadIndexRequest = Write(message) },
+            ReadIndexReply message => new() { ReadIndexReply = Write(message) },
+            StartAcknowledged message => new() { StartAcknowledged = Write(message) },
+            JoinRequest message => new() { JoinRequest = Write(message) },
+            JoinReply message => new() { JoinReply = Write(message) },
+            TimeoutNow => new() { TimeoutNow = new() },
+            StartAnnounced => new() { StartAnnounced = new() },
+            _ => throw NoSchema(sent.Message),
+        };
+        (result.From, result.To, result.Term) = (sent.Message.From.Value, sent.Message.To.Value, sent.Message.Term.Value);
+        (result.ClusterId, result.History, result.Incarnation, result.Start) = (sent.ClusterId, sent.History, sent.Incarnation, sent.Start);
+        (result.Version, result.IsUnheard, result.TraceParent) = (sent.Version, sent.IsUnheard, sent.TraceParent ?? "");
+        return result;
+    }
+
+    public static Proto.ClientRequest Write(ClientRequest request)
+    {
+        Proto.ClientRequest result = request switch
+        {
+            ProposeRequest proposal => new() { Propose = Write(proposal.Entry), TraceParent = proposal.TraceParent ?? "" },
+            QueryRequest query => new() { Query = ContentOf(query) },
+            TransferRequest transfer => new() { Transfer = new() { Target = transfer.Target?.Value } },
+            ChangeMembersRequest change => new() { ChangeMembers = ContentOf(change) },
+            GetStatus status => new() { Status = ContentOf(status) },
+            _ => throw NoSchema(request),
+        };
+        (result.Id, result.MaxAnswerBytes) = (request.Id, request.MaxAnswerBytes);
+        return result;
+    }
+
+    public static Proto.Answer Write(Answer answer) => answer switch
+    {
+        ResultAnswer(var id, var index, var result, var session) =>
+            new() { Id = id, Result = new() { Index = index.Value, Payload = Write(result), SessionId = session?.Value ?? 0 } },
+        NoResultAnswer none => new() { Id = none.Id, NoResult = ContentOf(none) },
+        WaitingAnswer waiting => new() { Id = waiting.Id, Waiting = waiting.AtMost.Ticks },
+        FailureAnswer failure => new() { Id = failure.Id, Failure = ContentOf(failure) },
+        _ => throw NoSchema(answer),
+    };
+
+    private static partial Proto.AppendEntries Write(AppendEntries message);
+    private static partial Proto.AppendEntriesReply Write(AppendEntriesReply message);
+    private static partial Proto.PreVote Write(PreVote message);
+    private static partial Proto.PreVoteReply Write(PreVoteReply message);
+    private static partial Proto.RequestVote Write(RequestVote message);
+    private static partial Proto.RequestVoteReply Write(RequestVoteReply message);
+    private static partial Proto.InstallSnapshot Write(InstallSnapshot message);
+    private static partial Proto.InstallSnapshotReply Write(InstallSnapshotReply message);
+    private static partial Proto.ReadIndexRequest Write(ReadIndexRequest message);
+    private static partial Proto.ReadIndexReply Write(ReadIndexReply message);
+    private static partial Proto.StartAcknowledged Write(StartAcknowledged message);
+    private static partial Proto.JoinRequest Write(JoinRequest message);
+    private static partial Proto.JoinReply Write(JoinReply message);
+    private static partial Proto.Payload? Write(Payload? result);
+    private static partial Proto.Payload ContentOf(Command command);
+    private static partial Proto.SessionCommand ContentOf(SessionCommand command);
+    private static partial Proto.QueryRequest ContentOf(QueryRequest request);
+    private static partial Proto.ChangeMembersRequest ContentOf(ChangeMembersRequest request);
+    private static partial Proto.GetStatus ContentOf(GetStatus request);
+    private static partial Proto.NoResult ContentOf(NoResultAnswer answer);
+    private static partial Proto.FailureAnswer ContentOf(FailureAnswer answer);
+    private static partial Proto.AddMember ContentOf(AddMember change);
+
+    private static Proto.Entry Write(LogEntry entry)
+    {
+        var result = Write(entry.Payload);
+        result.Term = entry.Term.Value;
+        return result;
+    }
+
+    private static Proto.Entry Write(EntryPayload payload) => payload switch
+    {
+        SessionCommand command => new() { SessionCommand = ContentOf(command) },
+        Command command => new() { Command = ContentOf(command) },
+        NoOp => new() { NoOp = true },
+        ConfigurationChange change => new() { Configuration = Write(change.Configuration) },
+        OpenSession open => new() { OpenSession = new() { Timeout = open.Timeout.Ticks, Id = open.Id?.Value ?? 0 } },
+        CloseSession close => new() { CloseSession = close.SessionId.Value },
+        TimeEntry time => new() { TimeEntry = time.Elapsed.Ticks },
+        CompareStates => new() { CompareStates = true },
+        SkipEntry skip => new() { SkipEntry = skip.Skipped.Value },
+        ActivateRules activate => new() { ActivateRules = activate.Version },
+        _ => throw NoSchema(payload),
+    };
+
+    private static Proto.MemberChange Write(MemberChange change) => change switch
+    {
+        AddMember add => new() { Id = change.Id.Value, Add = ContentOf(add) },
+        PromoteMember => new() { Id = change.Id.Value, Promote = true },
+        RemoveMember => new() { Id = change.Id.Value, Remove = true },
+        MoveMember move => new() { Id = change.Id.Value, MoveTo = move.Address },
+        _ => throw NoSchema(change),
+    };
+
+    private static Proto.Failure Write(RequestFailure failure) => new()
+    {
+        Term = failure.Term.Value, Leader = failure.Leader?.Value, Detail = failure.Detail, IsIndeterminate = failure is UnknownOutcome,
+        Reason = failure is UnknownOutcome unknown ? (int)unknown.Reason : (int)((Rejection)failure).Reason,
+    };
+
+    private static long Write(Term term) => term.Value;
+    private static long Write(LogIndex index) => index.Value;
+    private static long Write(SessionId session) => session.Value;
+    private static long Write(TimeSpan time) => time.Ticks;
+    private static string Write(ServerId server) => server.Value;
+    private static ByteString Write(ReadOnlyMemory<byte> data) => UnsafeByteOperations.UnsafeWrap(data);
+    private static ByteString Write(string checksum) => ByteString.CopyFrom(Convert.FromHexString(checksum));
+
+    private static SerializationException NoSchema(object message) => new($"{message.GetType()} has no schema.");
+}
