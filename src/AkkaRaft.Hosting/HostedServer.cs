@@ -14,7 +14,6 @@ internal sealed class HostedServer(RaftServerOptions options, Func<IServiceProvi
 {
     private const string StopPhase = CoordinatedShutdown.PhaseBeforeActorSystemTerminate;
 
-    private IOpenJournal? _journal;
     private IActorRef? _raft;
 
     /// <summary>Starts the server, and waits until it has read its journal.</summary>
@@ -46,11 +45,10 @@ internal sealed class HostedServer(RaftServerOptions options, Func<IServiceProvi
             if (options is { Journal: { } journal, DataDirectory: { } directory })
             {
                 Directory.CreateDirectory(directory);
-                _journal = await journal.OpenAsync(system, settings.ServerId, host.Stopping).ConfigureAwait(false);
+                journal.Prepare(system, settings.ServerId);
             }
 
             _raft = Raft.Start(system, () => Interlocked.Exchange<IStateMachine?>(ref first, null) ?? stateMachine(services), settings);
-            _ = StopOnRefusalAsync(system, failure);
             RaftHealth.Of(system).Watch(_raft);
             var started = Raft.WhenStarted(_raft);
             try
@@ -141,29 +139,7 @@ internal sealed class HostedServer(RaftServerOptions options, Func<IServiceProvi
             await Raft.StopAsync(raft).ConfigureAwait(false);
         }
 
-        // After the server's last write.
-        if (_journal is { } journal)
-        {
-            await journal.DisposeAsync().ConfigureAwait(false);
-        }
-
         return Done.Instance;
-    }
-
-    /// <summary>Stops the server when it is no longer safe to write to its journal.</summary>
-    private async Task StopOnRefusalAsync(ActorSystem system, TaskCompletionSource failure)
-    {
-        try
-        {
-            await (_journal?.Refusal ?? Task.CompletedTask).ConfigureAwait(false);
-        }
-        catch (Exception refusal)
-        {
-            LogOf(system).Error(refusal, "The Raft server stops: {Why}", refusal.Message);
-            RaftHealth.Of(system).Fail(refusal.Message);
-            failure.TrySetResult();
-            await Raft.StopAsync(_raft!).ConfigureAwait(false);
-        }
     }
 
     /// <summary>A server that cannot start always stops the host, even if its replay took longer than the host has waited.</summary>

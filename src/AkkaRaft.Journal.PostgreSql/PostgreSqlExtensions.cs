@@ -6,6 +6,7 @@ namespace AkkaRaft;
 public static class PostgreSqlExtensions
 {
     /// <summary>Keeps the journal in a database, and the snapshots in <c>snapshots</c> in a directory.</summary>
+    /// <remarks>You must ensure that <c>fsync</c> and <c>synchronous_commit</c> are on, and that one process uses the database.</remarks>
     /// <param name="options">The server's options.</param>
     /// <param name="connectionString">An Npgsql connection string. The database must exist, and servers should not share one.</param>
     /// <param name="directory">The server's own directory. It is created if it does not exist.</param>

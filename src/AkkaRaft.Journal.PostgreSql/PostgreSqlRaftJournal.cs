@@ -1,24 +1,30 @@
 using Akka.Actor;
-using Akka.Configuration;
-using Akka.Event;
 using Akka.Persistence.Sql;
 using AkkaRaft.Core;
-using AkkaRaft.Settings;
+using AkkaRaft.Node;
+using Npgsql;
 
 namespace AkkaRaft.Journal.PostgreSql;
 
-internal sealed class PostgreSqlRaftJournal(string connectionString)
-    : RaftJournal(SqlPlugin, SettingsOf(connectionString), SqlDefaults.WithFallback(SqlPersistence.DefaultConfiguration))
+/// <summary>The dialect of version 15 works with newer servers too.</summary>
+internal sealed class PostgreSqlRaftJournal(string connectionString) : RaftJournal(
+    SqlPlugin, SqlSettings("PostgreSQL.15", connectionString, createsTables: true),
+    SqlDefaults.WithFallback(SqlPersistence.DefaultConfiguration))
 {
-    public override async Task<IOpenJournal?> OpenAsync(ActorSystem system, ServerId server, CancellationToken cancellation)
-    {
-        var log = Logging.GetLogger(system, typeof(PostgreSqlRaftJournal));
-        var journal = new PostgresJournal(Plugin, connectionString, server.Value);
-        return await PostgresDatabase.OpenAsync(journal, waits: true, line => log.Warning("{Line}", line), cancellation)
-            .ConfigureAwait(false);
-    }
+    public override void Prepare(ActorSystem system, ServerId server) => CheckConnection(connectionString);
 
-    // The dialect of version 15 works with newer servers too.
-    private static Config SettingsOf(string connectionString) => new HoconLines().Add($"{SqlPlugin}.provider-name", "PostgreSQL.15")
-        .Add($"{SqlPlugin}.connection-string", connectionString).Add($"{SqlPlugin}.auto-initialize", true).ToConfig();
+    /// <summary>The plugin would retry forever, and log several stack traces each second.</summary>
+    public static void CheckConnection(string connectionString)
+    {
+        try
+        {
+            using var connection = new NpgsqlConnection(connectionString);
+            connection.Open();
+        }
+        catch (Exception cause) when (cause is NpgsqlException or ArgumentException or System.Net.Sockets.SocketException)
+        {
+            throw new RaftJournalException(
+                $"The journal's database cannot be opened: {FailureText.Of(cause)}. Check PostgreSQL and connection-string.", cause);
+        }
+    }
 }

@@ -7,8 +7,8 @@ namespace AkkaRaft.Journal.Sqlite;
 /// <summary>Makes a SQLite file durable. Pooled connections keep earlier settings, so each is configured when it opens.</summary>
 internal static class SqliteFile
 {
+    public const string Provider = "SQLite.MS";
     private const long FullSynchronous = 2;
-    private const string Healthy = "ok";
 
     /// <summary>SQLite's result codes for a file that is damaged, or is not a database.</summary>
     private static readonly int[] DamageCodes = [11, 26];
@@ -35,65 +35,96 @@ internal static class SqliteFile
           CONSTRAINT PK_tags PRIMARY KEY (ordering_id, tag));
         """;
 
-    public static void Prepare(string connectionString)
+    public static string PathIn(string directory) => Path.Combine(directory, "raft.db");
+
+    public static string NameOf(string connectionString) => new SqliteConnectionStringBuilder(connectionString).DataSource;
+
+    /// <summary>Creates the journal if necessary. Refuses one that is not durable, is damaged, or belongs to another server.</summary>
+    public static void Prepare(string connectionString, string serverId)
     {
         var file = NameOf(connectionString);
         try
         {
             using var connection = new SqliteConnection(connectionString);
             connection.Open();
-            if (SQLitePCL.raw.sqlite3_db_readonly(connection.Handle, "main") == 1)
-            {
-                // SQLite opens such a file without an error, and fails at the first write.
-                throw new RaftJournalException(
-                    $"The journal {file} is read-only for this user. Give the user write access to the file and its folder.");
-            }
-
-            MakeSafe(connection);
-            var mode = (string?)Scalar(connection, "PRAGMA journal_mode=WAL");
-            if (NeedsTables(connection))
-            {
-                Scalar(connection, $"BEGIN IMMEDIATE; {Tables} COMMIT");
-            }
-
-            var synchronous = (long?)Scalar(connection, "PRAGMA synchronous");
-            if (mode != "wal" || synchronous != FullSynchronous)
-            {
-                throw new RaftJournalException(
-                    $"The journal {file} would lose writes: SQLite gives journal_mode={mode} and synchronous={synchronous},"
-                    + " not wal and 2 (FULL).");
-            }
-        }
-        catch (SqliteException failure)
-        {
-            throw FailureOf(file, failure);
-        }
-    }
-
-    public static void Check(string connectionString, string serverId)
-    {
-        var file = NameOf(connectionString);
-        try
-        {
-            using var connection = new SqliteConnection(connectionString);
-            connection.Open();
-            var tail = JournalTail.Of(connection, serverId);
-            if (tail.OtherOwner is { } owner && owner != serverId)
+            Initialize(connection, file);
+            if (LastIndexed(connection, serverId) is null && LastRow(connection, "persistence_id") is string owner && owner != serverId)
             {
                 throw new RaftJournalException(
                     $"The journal {file} belongs to the server '{owner}'{OfCluster(connection)}, not to '{serverId}'."
                     + " Check connection-string and akka-raft.server-id.");
             }
 
-            var fault = tail.Fault(serverId) ?? Scalar(connection, "PRAGMA quick_check(1)") as string;
-            if (fault != Healthy)
+            if ((FaultOfTail(connection, serverId) ?? Scalar(connection, "PRAGMA quick_check(1)")) is var fault and not "ok")
             {
                 throw new DataDamagedException($"The journal {file} is damaged: {fault}.");
             }
         }
         catch (SqliteException failure)
         {
-            throw FailureOf(file, failure);
+            throw DamageCodes.Contains(failure.SqliteErrorCode)
+                ? new DataDamagedException($"The journal {file} is damaged: {failure.Message}.", failure)
+                : new RaftJournalException($"The journal {file} cannot be opened: {failure.Message}", failure);
+        }
+    }
+
+    /// <summary>Compares the last row with SQLite's row counter and the index. A replay would not notice a lost last row.</summary>
+    public static string? FaultOfTail(SqliteConnection connection, string serverId)
+    {
+        var written = Scalar(connection, "SELECT seq FROM sqlite_sequence WHERE name = 'journal'");
+        var number = LastRow(connection, "sequence_number");
+        var owner = LastRow(connection, "persistence_id");
+        var indexed = LastIndexed(connection, serverId);
+        return LastRow(connection, "ordering") switch
+        {
+            null => written is > 0L ? $"{written} rows were written to it, but it has none" : null,
+            _ when !Equals(owner, serverId) => $"its last row is record {number} of '{owner}', not of '{serverId}'",
+            var row when written is long && !Equals(written, row) =>
+                $"{written} rows were written to it, but the last one is row {row} with record {number}",
+            _ when number is null || !number.Equals(indexed) =>
+                $"its last row is record {number}, but its index ends with record {indexed ?? "none"}",
+            _ => LastRow(connection, "deleted") is 0L ? null : $"its last record, {number}, is marked as deleted",
+        };
+    }
+
+    public static DataOptions OptionsOf(string provider, string connectionString) =>
+        new DataOptions().UseConnectionString(provider, connectionString).UseAfterConnectionOpened(MakeSafe, (connection, _) =>
+        {
+            MakeSafe(connection);
+            return Task.CompletedTask;
+        });
+
+    public static object? Scalar(DbConnection connection, string statement, params SqliteParameter[] parameters)
+    {
+        using var command = connection.CreateCommand();
+        command.CommandText = statement;
+        command.Parameters.AddRange(parameters);
+        return command.ExecuteScalar() is var value and not DBNull ? value : null;
+    }
+
+    private static void Initialize(SqliteConnection connection, string file)
+    {
+        if (SQLitePCL.raw.sqlite3_db_readonly(connection.Handle, "main") == 1)
+        {
+            // SQLite opens such a file without an error, and fails at the first write.
+            throw new RaftJournalException(
+                $"The journal {file} is read-only for this user. Give the user write access to the file and its folder.");
+        }
+
+        MakeSafe(connection);
+        var mode = Scalar(connection, "PRAGMA journal_mode=WAL");
+
+        // Check first, because creating the tables takes the write lock.
+        if (Scalar(connection, "SELECT count(*) FROM sqlite_master WHERE name IN ('journal', 'journal_uq', 'tags')") is not 3L)
+        {
+            Scalar(connection, $"BEGIN IMMEDIATE; {Tables} COMMIT");
+        }
+
+        var synchronous = Scalar(connection, "PRAGMA synchronous");
+        if (mode is not "wal" || synchronous is not FullSynchronous)
+        {
+            throw new RaftJournalException(
+                $"The journal {file} would lose writes: it has journal_mode={mode} and synchronous={synchronous}, not wal and 2 (FULL).");
         }
     }
 
@@ -112,32 +143,12 @@ internal static class SqliteFile
         }
     }
 
-    private static Exception FailureOf(string file, SqliteException failure) => DamageCodes.Contains(failure.SqliteErrorCode)
-        ? new DataDamagedException($"The journal {file} is damaged: {failure.Message}.", failure)
-        : new RaftJournalException($"The journal {file} cannot be opened: {failure.Message}", failure);
-
-    public static DataOptions OptionsOf(string provider, string connectionString) =>
-        new DataOptions().UseConnectionString(provider, connectionString).UseAfterConnectionOpened(MakeSafe, MakeSafeAsync);
-
     /// <summary>Makes SQLite sync the write-ahead log in each commit on this connection.</summary>
-    public static void MakeSafe(DbConnection connection) => Scalar(connection, "PRAGMA synchronous=FULL");
+    private static void MakeSafe(DbConnection connection) => Scalar(connection, "PRAGMA synchronous=FULL");
 
-    public static string NameOf(string connectionString) => new SqliteConnectionStringBuilder(connectionString).DataSource;
+    private static object? LastRow(SqliteConnection connection, string column) =>
+        Scalar(connection, $"SELECT {column} FROM journal NOT INDEXED ORDER BY ordering DESC LIMIT 1");
 
-    private static Task MakeSafeAsync(DbConnection connection, CancellationToken cancellationToken)
-    {
-        MakeSafe(connection);
-        return Task.CompletedTask;
-    }
-
-    /// <summary>Checked first because creating the tables takes the write lock.</summary>
-    private static bool NeedsTables(SqliteConnection connection) =>
-        (long?)Scalar(connection, "SELECT count(*) FROM sqlite_master WHERE name IN ('journal', 'journal_uq', 'tags')") != 3;
-
-    private static object? Scalar(DbConnection connection, string statement)
-    {
-        using var command = connection.CreateCommand();
-        command.CommandText = statement;
-        return command.ExecuteScalar();
-    }
+    private static object? LastIndexed(SqliteConnection connection, string serverId) =>
+        Scalar(connection, "SELECT max(sequence_number) FROM journal WHERE persistence_id = @id", new SqliteParameter("@id", serverId));
 }

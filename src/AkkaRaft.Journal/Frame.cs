@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.Buffers.Binary;
 using System.Text;
 using AkkaRaft.Wire;
@@ -35,24 +34,31 @@ internal readonly record struct Frame(FrameKind Kind, long Previous, long Last, 
     private const int HeaderLength = 8;
     private const int FixedBodyLength = 24;
 
-    /// <summary>Overwrites the buffer. The result is valid until the buffer is reused.</summary>
-    public static ReadOnlyMemory<byte> Write(ArrayBufferWriter<byte> buffer, Frame frame, ulong salt)
+    /// <summary>The length on disk, with padding.</summary>
+    public int Length => PaddedLength(HeaderLength + BodyLength);
+
+    private int BodyLength => FixedBodyLength + Encoding.UTF8.GetByteCount(Writer) + Records.Length;
+
+    /// <summary>Fills a span of exactly <see cref="Length"/> bytes.</summary>
+    public void Write(Span<byte> frame, ulong salt)
     {
-        buffer.ResetWrittenCount();
-        Begin(buffer, frame);
-        buffer.Write(frame.Records.Span);
-        return End(buffer, salt);
+        var body = frame.Slice(HeaderLength, BodyLength);
+        var writerLength = Encoding.UTF8.GetBytes(Writer, body[FixedBodyLength..]);
+        BinaryPrimitives.WriteInt64LittleEndian(body, Previous);
+        BinaryPrimitives.WriteInt64LittleEndian(body[8..], Last);
+        BinaryPrimitives.WriteUInt16LittleEndian(body[16..], (ushort)Kind);
+        BinaryPrimitives.WriteUInt16LittleEndian(body[18..], checked((ushort)writerLength));
+        BinaryPrimitives.WriteInt32LittleEndian(body[20..], Count);
+        Records.Span.CopyTo(body[(FixedBodyLength + writerLength)..]);
+        frame[(HeaderLength + body.Length)..].Clear();
+        BinaryPrimitives.WriteInt32LittleEndian(frame, body.Length);
+        BinaryPrimitives.WriteUInt32LittleEndian(frame[4..], ChecksumOf(body, salt));
     }
 
     /// <summary>The padded length of the frame at the start of the bytes, or 0 if there is no valid frame.</summary>
     public static int LengthAt(ReadOnlySpan<byte> bytes, ulong salt)
     {
-        if (bytes.Length < HeaderLength + FixedBodyLength)
-        {
-            return 0;
-        }
-
-        var bodyLength = BinaryPrimitives.ReadInt32LittleEndian(bytes);
+        var bodyLength = bytes.Length < HeaderLength ? 0 : BinaryPrimitives.ReadInt32LittleEndian(bytes);
         if (bodyLength < FixedBodyLength || bodyLength > bytes.Length - HeaderLength)
         {
             return 0;
@@ -66,56 +72,14 @@ internal readonly record struct Frame(FrameKind Kind, long Previous, long Last, 
     {
         var body = bytes.Slice(HeaderLength, BinaryPrimitives.ReadInt32LittleEndian(bytes.Span));
         var span = body.Span;
-        var kind = (FrameKind)BinaryPrimitives.ReadUInt16LittleEndian(span[16..]);
-        if (kind is not (FrameKind.Records or FrameKind.Deletion))
-        {
-            throw new InvalidDataException($"a frame is of kind {(ushort)kind}, which this version does not know: a newer one wrote it");
-        }
-
         var writerLength = BinaryPrimitives.ReadUInt16LittleEndian(span[18..]);
         return new Frame(
-            kind,
+            (FrameKind)BinaryPrimitives.ReadUInt16LittleEndian(span[16..]),
             BinaryPrimitives.ReadInt64LittleEndian(span),
             BinaryPrimitives.ReadInt64LittleEndian(span[8..]),
             BinaryPrimitives.ReadInt32LittleEndian(span[20..]),
             Encoding.UTF8.GetString(span.Slice(FixedBodyLength, writerLength)),
             body[(FixedBodyLength + writerLength)..]);
-    }
-
-    /// <summary>Recomputes the checksum with another segment's salt.</summary>
-    public static void Reseal(ReadOnlyMemory<byte> frame, ulong salt) =>
-        Seal(System.Runtime.InteropServices.MemoryMarshal.AsMemory(frame).Span, BinaryPrimitives.ReadInt32LittleEndian(frame.Span), salt);
-
-    private static void Begin(ArrayBufferWriter<byte> buffer, Frame frame)
-    {
-        var (kind, _, _, count, writer, _) = frame;
-        var writerLength = Encoding.UTF8.GetByteCount(writer);
-        var length = HeaderLength + FixedBodyLength + writerLength;
-        var span = buffer.GetSpan(length);
-        BinaryPrimitives.WriteInt64LittleEndian(span[HeaderLength..], frame.Previous);
-        BinaryPrimitives.WriteInt64LittleEndian(span[(HeaderLength + 8)..], frame.Last);
-        BinaryPrimitives.WriteUInt16LittleEndian(span[(HeaderLength + 16)..], (ushort)kind);
-        BinaryPrimitives.WriteUInt16LittleEndian(span[(HeaderLength + 18)..], checked((ushort)writerLength));
-        BinaryPrimitives.WriteInt32LittleEndian(span[(HeaderLength + 20)..], count);
-        Encoding.UTF8.GetBytes(writer, span[(HeaderLength + FixedBodyLength)..]);
-        buffer.Advance(length);
-    }
-
-    private static ReadOnlyMemory<byte> End(ArrayBufferWriter<byte> buffer, ulong salt)
-    {
-        var bodyLength = buffer.WrittenCount - HeaderLength;
-        var padding = PaddedLength(buffer.WrittenCount) - buffer.WrittenCount;
-        buffer.GetSpan(Alignment)[..padding].Clear();
-        buffer.Advance(padding);
-        var whole = System.Runtime.InteropServices.MemoryMarshal.AsMemory(buffer.WrittenMemory);
-        Seal(whole.Span, bodyLength, salt);
-        return whole;
-    }
-
-    private static void Seal(Span<byte> frame, int bodyLength, ulong salt)
-    {
-        BinaryPrimitives.WriteInt32LittleEndian(frame, bodyLength);
-        BinaryPrimitives.WriteUInt32LittleEndian(frame[4..], ChecksumOf(frame.Slice(HeaderLength, bodyLength), salt));
     }
 
     private static uint ChecksumOf(ReadOnlySpan<byte> body, ulong salt)
@@ -126,5 +90,5 @@ internal readonly record struct Frame(FrameKind Kind, long Previous, long Last, 
         return Crc32C.Of(prefix, body);
     }
 
-    private static int PaddedLength(int length) => (length + Alignment - 1) & ~(Alignment - 1);
+    public static int PaddedLength(int length) => (length + Alignment - 1) & ~(Alignment - 1);
 }

@@ -1,11 +1,4 @@
 namespace AkkaRaft.Journal;
 
 /// <summary>A log cannot be used because durable records were lost: a file is missing or corrupt.</summary>
-public sealed class JournalDamagedException : DataDamagedException
-{
-    /// <summary>Describes the damage.</summary>
-    public JournalDamagedException(string message)
-        : base(message)
-    {
-    }
-}
+public sealed class JournalDamagedException(string message) : DataDamagedException(message);

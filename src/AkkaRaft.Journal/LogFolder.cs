@@ -27,13 +27,16 @@ internal static class LogFolder
                 + $" 1 to {MaxNameLength} are allowed.");
     }
 
-    public static string SegmentPath(string folder, long segment) =>
-        Path.Combine(folder, segment.ToString("D10", CultureInfo.InvariantCulture) + Ending);
+    public static string SegmentPath(string folder, long segment) => Path.Combine(folder, $"{segment:D10}{Ending}");
 
+    public static string[] Files(string folder) => Directory.Exists(folder) ? Directory.GetFiles(folder, "*" + Ending) : [];
+
+    /// <summary>The segment files in order. Throws unless their numbers are consecutive.</summary>
     public static IReadOnlyList<string> Segments(string folder)
     {
-        var found = new SortedList<long, string>();
-        foreach (var path in Directory.Exists(folder) ? Directory.GetFiles(folder, "*" + Ending) : [])
+        var paths = Files(folder).Order(StringComparer.Ordinal).ToList();
+        long? next = null;
+        foreach (var path in paths)
         {
             if (!long.TryParse(Path.GetFileNameWithoutExtension(path), NumberStyles.None, CultureInfo.InvariantCulture, out var number)
                 || SegmentPath(folder, number) != path)
@@ -41,18 +44,60 @@ internal static class LogFolder
                 throw new JournalDamagedException($"{path} is not a valid segment name: a ten-digit number is expected.");
             }
 
-            found.Add(number, path);
-        }
-
-        for (var i = 1; i < found.Count; i++)
-        {
-            if (found.Keys[i] != found.Keys[i - 1] + 1)
+            if (next < number)
             {
-                var missing = SegmentPath(folder, found.Keys[i - 1] + 1);
-                throw new JournalDamagedException($"{missing} is missing, but a later segment exists.");
+                throw new JournalDamagedException($"{SegmentPath(folder, next.Value)} is missing, but a later segment exists.");
             }
+
+            next = number + 1;
         }
 
-        return [.. found.Values];
+        return paths;
+    }
+
+    /// <summary>Checks the last segment, and returns it at the position where the log ends.</summary>
+    public static SegmentScan ScanTail(string folder, string persistenceId) => Scan(folder, persistenceId, long.MaxValue).Last();
+
+    /// <summary>Starts at the segment that contains the record, so earlier frames may be included.</summary>
+    public static IEnumerable<Frame> Frames(string folder, string persistenceId, long from) =>
+        Scan(folder, persistenceId, from).SelectMany(scan => scan.Frames());
+
+    /// <summary>Checks that the segments form one log. The caller must read a segment's frames before it moves to the next.</summary>
+    private static IEnumerable<SegmentScan> Scan(string folder, string persistenceId, long from)
+    {
+        var paths = Segments(folder);
+        var starts = paths.Select(path => SegmentScan.HeaderOf(path).PreviousRecord).ToList();
+        SegmentScan? previous = null;
+        foreach (var scan in paths.Skip(starts.FindLastIndex(start => start < from)).Select(SegmentScan.Of))
+        {
+            var (path, header) = (scan.Path, scan.Header);
+            if (header.PersistenceId != persistenceId)
+            {
+                throw new IOException($"{path} belongs to the persistence id '{header.PersistenceId}', not to '{persistenceId}'.");
+            }
+
+            if (previous is not null && header.PreviousRecord != previous.LastRecord)
+            {
+                throw new JournalDamagedException(
+                    $"{previous.Path} is damaged at {previous.End}: its records end with {previous.LastRecord}, but the next segment,"
+                    + $" {path}, starts after {header.PreviousRecord}.");
+            }
+
+            if (SegmentPath(folder, header.Segment) != path)
+            {
+                throw new JournalDamagedException($"{path} is segment {header.Segment}: it was renamed.");
+            }
+
+            yield return scan;
+            previous = scan;
+        }
+
+        previous?.ReadToEnd();
+        if (previous is not null && starts[0] > previous.DeletedUpTo)
+        {
+            throw new JournalDamagedException(
+                $"The log in {folder} starts after record {starts[0]}, but was only deleted up to {previous.DeletedUpTo}:"
+                + " segments are missing.");
+        }
     }
 }

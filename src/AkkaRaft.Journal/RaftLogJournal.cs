@@ -4,6 +4,7 @@ using Akka.Actor;
 using Akka.Configuration;
 using Akka.Persistence;
 using Akka.Persistence.Journal;
+using Akka.Serialization;
 
 namespace AkkaRaft.Journal;
 
@@ -12,23 +13,18 @@ namespace AkkaRaft.Journal;
 /// Each persistence id has its own folder of segments. Requests run in order on a dedicated thread. There are no queries, tags or circuit
 /// breaker, so callers must detect a hung disk. Duplicate sequence numbers are rejected, which exposes a second writer.
 /// </remarks>
-public sealed class RaftLogJournal : WriteJournalBase
+/// <param name="config">The plugin's section. A missing or invalid setting causes a <see cref="ConfigurationException"/>.</param>
+public sealed class RaftLogJournal(Config config) : WriteJournalBase
 {
-    private readonly RaftLogJournalSettings _settings;
-    private readonly JournalRecordCodec _codec;
+    private readonly RaftLogJournalSettings _settings =
+        RaftLogJournalSettings.Of(config.WithFallback(DefaultConfig.GetConfig(RaftLogJournalSettings.Plugin)));
+
+    private readonly Serialization _serialization = Context.System.Serialization;
     private readonly Dictionary<string, SegmentedLog> _logs = [];
 
     /// <summary>Persistence ids whose last write failed. They must replay first, or queued writes could leave a gap.</summary>
     private readonly Dictionary<string, Exception> _failed = [];
     private readonly ArrayBufferWriter<byte> _records = new(64 * 1024);
-
-    /// <summary>Called by Akka.Persistence with the plugin's section.</summary>
-    /// <exception cref="ConfigurationException">A setting is missing or invalid.</exception>
-    public RaftLogJournal(Config config)
-    {
-        _settings = RaftLogJournalSettings.Of(config.WithFallback(DefaultConfig.GetConfig(RaftLogJournalSettings.Plugin)));
-        _codec = new JournalRecordCodec(Context.System);
-    }
 
     /// <summary>The plugin's defaults. Add them as a fallback to the system's configuration.</summary>
     public static Config DefaultConfig { get; } =
@@ -135,14 +131,16 @@ public sealed class RaftLogJournal : WriteJournalBase
             {
                 foreach (var message in messages)
                 {
-                    _codec.Write(_records, message);
+                    StoredRecord.Write(_records, message, _serialization);
                 }
 
                 accepted.AddRange(messages);
             }
             catch (SerializationException cause)
             {
-                Truncate(_records, begin);
+                // Resetting keeps the bytes, so this discards only the rejected write.
+                _records.ResetWrittenCount();
+                _records.Advance(begin);
                 rejections.Add(write, cause);
             }
         }
@@ -173,28 +171,18 @@ public sealed class RaftLogJournal : WriteJournalBase
     private void Replay(SegmentedLog log, ReplayMessages replay)
     {
         var from = Math.Max(replay.FromSequenceNr, log.DeletedUpTo + 1);
-        var left = replay.Max;
-        if (left <= 0 || from > Math.Min(replay.ToSequenceNr, log.LastRecord))
+        if (from > Math.Min(replay.ToSequenceNr, log.LastRecord))
         {
             return;
         }
 
-        foreach (var message in log.Read(from).SelectMany(frame => _codec.Read(frame, replay.PersistenceId)))
+        var messages = log.Read(from).SelectMany(frame => StoredRecord.Read(frame, replay.PersistenceId, _serialization))
+            .SkipWhile(message => message.SequenceNr < from)
+            .TakeWhile(message => message.SequenceNr <= replay.ToSequenceNr)
+            .Take(int.CreateSaturating(replay.Max));
+        foreach (var message in messages.SelectMany(AdaptFromJournal))
         {
-            if (message.SequenceNr < from)
-            {
-                continue;
-            }
-
-            if (message.SequenceNr > replay.ToSequenceNr || left-- == 0)
-            {
-                return;
-            }
-
-            foreach (var adapted in AdaptFromJournal(message))
-            {
-                replay.PersistentActor.Tell(new ReplayedMessage(adapted), ActorRefs.NoSender);
-            }
+            replay.PersistentActor.Tell(new ReplayedMessage(message), ActorRefs.NoSender);
         }
     }
 
@@ -212,15 +200,8 @@ public sealed class RaftLogJournal : WriteJournalBase
         }
     }
 
-    private SegmentedLog LogOf(string persistenceId)
-    {
-        if (!_logs.TryGetValue(persistenceId, out var log))
-        {
-            log = _logs[persistenceId] = SegmentedLog.Open(_settings, persistenceId);
-        }
-
-        return log;
-    }
+    private SegmentedLog LogOf(string persistenceId) =>
+        _logs.GetValueOrDefault(persistenceId) ?? (_logs[persistenceId] = SegmentedLog.Open(_settings, persistenceId));
 
     /// <summary>The next use reopens the log and recovers its state from disk.</summary>
     private void Close(string persistenceId)
@@ -229,12 +210,5 @@ public sealed class RaftLogJournal : WriteJournalBase
         {
             log.Dispose();
         }
-    }
-
-    private static void Truncate(ArrayBufferWriter<byte> buffer, int length)
-    {
-        var kept = buffer.WrittenSpan[..length].ToArray();
-        buffer.ResetWrittenCount();
-        buffer.Write(kept);
     }
 }

@@ -1,37 +1,49 @@
+using System.Runtime.InteropServices;
 using Microsoft.Win32.SafeHandles;
 
 namespace AkkaRaft.Journal;
 
-internal sealed class Segment : IDisposable
+/// <summary>The last segment of a log, open for appending at <c>end</c>.</summary>
+internal sealed class Segment(string path, SegmentHeader header, long end) : IDisposable
 {
-    private readonly SafeFileHandle _file;
-    private readonly long _sizeBytes;
-    private long _end;
+    private const int Interrupted = 4;
+    private readonly long _sizeBytes = new FileInfo(path).Length;
+    private readonly SafeFileHandle _file = File.OpenHandle(path, FileMode.Open, FileAccess.Write, FileShare.Read);
 
-    private Segment(SafeFileHandle file, SegmentHeader header, long end)
-    {
-        _file = file;
-        Header = header;
-        _sizeBytes = RandomAccess.GetLength(file);
-        _end = end;
-    }
+    public SegmentHeader Header => header;
 
-    public SegmentHeader Header { get; }
+    public bool IsHalfFull => end >= _sizeBytes / 2;
 
-    public static Segment Open(string path, SegmentHeader header, long end) =>
-        new(File.OpenHandle(path, FileMode.Open, FileAccess.Write, FileShare.Read), header, end);
-
-    public bool IsHalfFull => _end >= _sizeBytes / 2;
-
-    public bool HasRoom(int length) => _end + length <= _sizeBytes;
+    public bool HasRoom(int length) => end + length <= _sizeBytes;
 
     /// <summary>After a failure the frame may or may not be on disk, and the segment must be reopened.</summary>
     public void Append(ReadOnlySpan<byte> frame)
     {
-        RandomAccess.Write(_file, frame, _end);
-        FileSync.Flush(_file);
-        _end += frame.Length;
+        WriteAndSync(_file, frame, end);
+        end += frame.Length;
     }
 
     public void Dispose() => _file.Dispose();
+
+    /// <summary>Uses fdatasync on Linux, which avoids a second disk write for the modification time.</summary>
+    public static void WriteAndSync(SafeFileHandle file, ReadOnlySpan<byte> bytes, long offset)
+    {
+        RandomAccess.Write(file, bytes, offset);
+        if (!OperatingSystem.IsLinux())
+        {
+            RandomAccess.FlushToDisk(file);
+            return;
+        }
+
+        while (Sync(file) != 0)
+        {
+            if (Marshal.GetLastPInvokeError() is var error and not Interrupted)
+            {
+                throw new IOException($"fdatasync failed: {Marshal.GetPInvokeErrorMessage(error)}");
+            }
+        }
+    }
+
+    [DllImport("libc", EntryPoint = "fdatasync", SetLastError = true)]
+    private static extern int Sync(SafeFileHandle file);
 }

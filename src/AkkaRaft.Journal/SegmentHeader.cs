@@ -32,7 +32,7 @@ internal sealed record SegmentHeader(ulong Salt, long Segment, long PreviousReco
 
     public long FileLength { get; init; }
 
-    public int Length => LengthFor(Encoding.UTF8.GetByteCount(PersistenceId));
+    public int Length => Frame.PaddedLength(FixedLength + Encoding.UTF8.GetByteCount(PersistenceId) + sizeof(uint));
 
     public byte[] ToBytes()
     {
@@ -87,6 +87,4 @@ internal sealed record SegmentHeader(ulong Salt, long Segment, long PreviousReco
             BinaryPrimitives.ReadInt64LittleEndian(bytes[40..]),
             Encoding.UTF8.GetString(bytes.Slice(FixedLength, idLength))) { Format = format, FileLength = fileLength };
     }
-
-    private static int LengthFor(int idLength) => (FixedLength + idLength + 4 + Frame.Alignment - 1) & ~(Frame.Alignment - 1);
 }

@@ -17,13 +17,7 @@ internal sealed class SegmentPool(string folder, int segmentSize) : IDisposable
     private long _made;
     private bool _isDisposed;
 
-    public void Clear()
-    {
-        foreach (var file in Directory.GetFiles(folder, "*" + Ending))
-        {
-            File.Delete(file);
-        }
-    }
+    public void Clear() => Array.ForEach(Directory.GetFiles(folder, "*" + Ending), File.Delete);
 
     /// <summary>Creates or replaces a segment atomically and durably, with at least <c>room</c> bytes free.</summary>
     public void Make(SegmentHeader header, string path, ReadOnlySpan<byte> frames, int room)
@@ -36,8 +30,7 @@ internal sealed class SegmentPool(string folder, int segmentSize) : IDisposable
         {
             Fill(file, length);
             RandomAccess.Write(file, (header with { FileLength = length }).ToBytes(), 0);
-            RandomAccess.Write(file, frames, header.Length);
-            FileSync.Flush(file);
+            Segment.WriteAndSync(file, frames, header.Length);
         }
 
         CrashPoint.Reached(CrashPoint.AfterWrite);
@@ -67,7 +60,17 @@ internal sealed class SegmentPool(string folder, int segmentSize) : IDisposable
     {
         foreach (var path in paths)
         {
-            Recycle(path);
+            if (_spares.Count < MaxSpares && new FileInfo(path).Length == segmentSize)
+            {
+                var spare = NextPath();
+                File.Move(path, spare);
+                _spares.Enqueue(spare);
+            }
+            else
+            {
+                File.Delete(path);
+            }
+
             CrashPoint.Reached(CrashPoint.AfterRename);
         }
 
@@ -81,19 +84,6 @@ internal sealed class SegmentPool(string folder, int segmentSize) : IDisposable
     {
         Volatile.Write(ref _isDisposed, true);
         EndFilling();
-    }
-
-    private void Recycle(string path)
-    {
-        if (_spares.Count >= MaxSpares || new FileInfo(path).Length != segmentSize)
-        {
-            File.Delete(path);
-            return;
-        }
-
-        var spare = NextPath();
-        File.Move(path, spare);
-        _spares.Enqueue(spare);
     }
 
     /// <summary>
@@ -110,12 +100,9 @@ internal sealed class SegmentPool(string folder, int segmentSize) : IDisposable
     private void Fill(SafeFileHandle file, long length)
     {
         var zeros = new byte[FillAtATime];
-        for (var at = RandomAccess.GetLength(file); at < length && !Volatile.Read(ref _isDisposed);)
+        for (var at = RandomAccess.GetLength(file); at < length && !Volatile.Read(ref _isDisposed); at += FillAtATime)
         {
-            var part = (int)Math.Min(length - at, FillAtATime);
-            RandomAccess.Write(file, zeros.AsSpan(0, part), at);
-            FileSync.Flush(file);
-            at += part;
+            Segment.WriteAndSync(file, zeros.AsSpan(0, (int)Math.Min(length - at, FillAtATime)), at);
         }
     }
 }

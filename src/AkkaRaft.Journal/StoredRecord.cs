@@ -1,6 +1,10 @@
 using System.Buffers;
 using System.Buffers.Binary;
+using System.Runtime.Serialization;
 using System.Text;
+using Akka.Persistence;
+using Akka.Persistence.Journal;
+using Akka.Serialization;
 
 namespace AkkaRaft.Journal;
 
@@ -17,54 +21,84 @@ namespace AkkaRaft.Journal;
 ///     28      -  the serializer's manifest and the event's manifest, UTF-8; the event
 /// </code>
 /// </summary>
-internal readonly record struct StoredRecord(
-    long Number, int SerializerId, string Manifest, string EventManifest, long Timestamp, ReadOnlyMemory<byte> Data)
+internal static class StoredRecord
 {
     private const int FixedLength = 28;
 
-    public static IEnumerable<StoredRecord> In(Frame frame)
+    public static void Write(ArrayBufferWriter<byte> buffer, IPersistentRepresentation message, Serialization serialization)
+    {
+        if (message.Payload is Tagged)
+        {
+            throw new SerializationException("Tags cannot be written: this journal has no queries by tag. Write the event without them.");
+        }
+
+        var (serializerId, manifest, data) = Serialize(message.Payload, serialization);
+        var manifestLength = Encoding.UTF8.GetByteCount(manifest);
+        var eventManifestLength = Encoding.UTF8.GetByteCount(message.Manifest ?? "");
+        if (Math.Max(manifestLength, eventManifestLength) > ushort.MaxValue)
+        {
+            throw new SerializationException($"A manifest of {message.Payload.GetType()} is longer than {ushort.MaxValue} bytes.");
+        }
+
+        var dataAt = FixedLength + manifestLength + eventManifestLength;
+        var span = buffer.GetSpan(dataAt + data.Length);
+        BinaryPrimitives.WriteInt64LittleEndian(span, message.SequenceNr);
+
+        // Akka.Persistence expects the plugin to set the timestamp.
+        BinaryPrimitives.WriteInt64LittleEndian(span[8..], DateTime.UtcNow.Ticks);
+        BinaryPrimitives.WriteInt32LittleEndian(span[16..], serializerId);
+        BinaryPrimitives.WriteInt32LittleEndian(span[20..], data.Length);
+        BinaryPrimitives.WriteUInt16LittleEndian(span[24..], (ushort)manifestLength);
+        BinaryPrimitives.WriteUInt16LittleEndian(span[26..], (ushort)eventManifestLength);
+        Encoding.UTF8.GetBytes(manifest, span[FixedLength..]);
+        Encoding.UTF8.GetBytes(message.Manifest, span[(FixedLength + manifestLength)..]);
+        data.CopyTo(span[dataAt..]);
+        buffer.Advance(dataAt + data.Length);
+    }
+
+    public static IEnumerable<Persistent> Read(Frame frame, string persistenceId, Serialization serialization)
     {
         var rest = frame.Records;
         for (var left = frame.Count; left > 0; left--)
         {
-            yield return ReadNext(ref rest);
+            var span = rest.Span;
+            var eventManifestAt = FixedLength + BinaryPrimitives.ReadUInt16LittleEndian(span[24..]);
+            var dataAt = eventManifestAt + BinaryPrimitives.ReadUInt16LittleEndian(span[26..]);
+            var data = span.Slice(dataAt, BinaryPrimitives.ReadInt32LittleEndian(span[20..])).ToArray();
+            var manifest = Encoding.UTF8.GetString(span[FixedLength..eventManifestAt]);
+            rest = rest[(dataAt + data.Length)..];
+            yield return new Persistent(
+                Deserialize(data, BinaryPrimitives.ReadInt32LittleEndian(span[16..]), manifest, serialization),
+                sequenceNr: BinaryPrimitives.ReadInt64LittleEndian(span),
+                persistenceId,
+                manifest: Encoding.UTF8.GetString(span[eventManifestAt..dataAt]),
+                writerGuid: frame.Writer,
+                timestamp: BinaryPrimitives.ReadInt64LittleEndian(span[8..]));
         }
     }
 
-    public void Write(ArrayBufferWriter<byte> buffer)
+    private static (int SerializerId, string Manifest, byte[] Data) Serialize(object payload, Serialization serialization)
     {
-        var manifestLength = Encoding.UTF8.GetByteCount(Manifest);
-        var eventManifestLength = Encoding.UTF8.GetByteCount(EventManifest);
-        var length = FixedLength + manifestLength + eventManifestLength + Data.Length;
-        var span = buffer.GetSpan(length);
-        BinaryPrimitives.WriteInt64LittleEndian(span, Number);
-        BinaryPrimitives.WriteInt64LittleEndian(span[8..], Timestamp);
-        BinaryPrimitives.WriteInt32LittleEndian(span[16..], SerializerId);
-        BinaryPrimitives.WriteInt32LittleEndian(span[20..], Data.Length);
-        BinaryPrimitives.WriteUInt16LittleEndian(span[24..], checked((ushort)manifestLength));
-        BinaryPrimitives.WriteUInt16LittleEndian(span[26..], checked((ushort)eventManifestLength));
-        var at = FixedLength;
-        at += Encoding.UTF8.GetBytes(Manifest, span[at..]);
-        at += Encoding.UTF8.GetBytes(EventManifest, span[at..]);
-        Data.Span.CopyTo(span[at..]);
-        buffer.Advance(length);
+        try
+        {
+            var serializer = serialization.FindSerializerFor(payload);
+            return (serializer.Identifier, Serialization.ManifestFor(serializer, payload), serialization.Serialize(payload));
+        }
+        catch (Exception cause) when (cause is not SerializationException)
+        {
+            throw new SerializationException($"{payload.GetType()} cannot be serialized: {cause.Message}", cause);
+        }
     }
 
-    private static StoredRecord ReadNext(ref ReadOnlyMemory<byte> rest)
+    private static object Deserialize(byte[] data, int serializer, string manifest, Serialization serialization)
     {
-        var span = rest.Span;
-        var manifestLength = BinaryPrimitives.ReadUInt16LittleEndian(span[24..]);
-        var eventManifestLength = BinaryPrimitives.ReadUInt16LittleEndian(span[26..]);
-        var dataLength = BinaryPrimitives.ReadInt32LittleEndian(span[20..]);
-        var dataAt = FixedLength + manifestLength + eventManifestLength;
-        var record = new StoredRecord(
-            BinaryPrimitives.ReadInt64LittleEndian(span),
-            BinaryPrimitives.ReadInt32LittleEndian(span[16..]),
-            Encoding.UTF8.GetString(span.Slice(FixedLength, manifestLength)),
-            Encoding.UTF8.GetString(span.Slice(FixedLength + manifestLength, eventManifestLength)),
-            BinaryPrimitives.ReadInt64LittleEndian(span[8..]),
-            rest.Slice(dataAt, dataLength));
-        rest = rest[(dataAt + dataLength)..];
-        return record;
+        try
+        {
+            return serialization.Deserialize(data, serializer, manifest);
+        }
+        catch (Exception cause) when (cause is not SerializationException)
+        {
+            throw new SerializationException($"A record of serializer {serializer}, '{manifest}', cannot be read: {cause.Message}", cause);
+        }
     }
 }

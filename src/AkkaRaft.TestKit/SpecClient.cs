@@ -29,7 +29,8 @@ internal sealed class SpecClient
 
     public TestRequest Query(ICanTell server, object query) => Send(server, new QueryRequest(_codec.Encode(query)));
 
-    public TestRequest ChangeMembers(ICanTell server, IReadOnlyList<MemberChange> changes) => Send(server, new ChangeMembersRequest(changes));
+    public TestRequest ChangeMembers(ICanTell server, IReadOnlyList<MemberChange> changes) =>
+        Send(server, new ChangeMembersRequest(changes));
 
     public Task<RaftStatus> Status(ICanTell server, bool withDigest)
     {

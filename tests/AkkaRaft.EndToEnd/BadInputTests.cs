@@ -109,10 +109,7 @@ public sealed class BadInputTests : IDisposable
     public async Task A_data_directory_of_another_server_is_refused()
     {
         var node = OneNode();
-        using (var directory = DataDirectory.Open(Path.Combine(_folder.Path, "node1"), "another-cluster", "node9"))
-        {
-            directory.Name();
-        }
+        DataDirectory.Open(Path.Combine(_folder.Path, "node1"), "another-cluster", "node9").Dispose();
 
         (await CommandLineRun.RunAsync("node", "--config", node.ConfigFile))
             .AssertRefused(ExitCodes.WrongUse, "another-cluster", "node9", "bad-input", "node1");

@@ -2,9 +2,7 @@ using Akka.Hosting;
 using AkkaRaft.Core;
 using AkkaRaft.EndToEnd.Harness;
 using AkkaRaft.Hosting;
-using AkkaRaft.Journal.PostgreSql;
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
 
 namespace AkkaRaft.EndToEnd;
@@ -13,10 +11,8 @@ namespace AkkaRaft.EndToEnd;
 [Trait("Lane", "process")]
 public sealed class HostedPostgresTests
 {
-    private readonly TaskCompletionSource<int> _exitCode = new(TaskCreationOptions.RunContinuationsAsynchronously);
-
     [FactWith(SystemPackage.PostgreSql)]
-    public async Task A_host_has_its_journal_for_itself_and_stops_its_server_when_writes_would_be_lost()
+    public async Task A_host_keeps_its_state_across_a_restart()
     {
         await using var database = await PostgresServer.StartNewAsync();
         await database.ExecuteAsync("CREATE DATABASE akkaraft_only");
@@ -31,20 +27,6 @@ public sealed class HostedPostgresTests
         using var second = HostOf(database, folder);
         await second.StartAsync();
         Assert.Equal(5, await second.Services.GetRequiredService<RaftClient>().QueryAsync<long>("sum"));
-        var journal = new PostgresJournal("journal", database.JournalOf("only"), "only");
-        var inUse = await Assert.ThrowsAsync<RaftJournalException>(
-            () => PostgresDatabase.OpenAsync(journal, waits: false, _ => { }, CancellationToken.None));
-        Assert.Contains("is in use", inUse.Message);
-
-        await database.ExecuteAsync("ALTER SYSTEM SET synchronous_commit = off");
-        await database.ExecuteAsync("SELECT pg_reload_conf()");
-        await Eventually.IsTrueAsync("the server to be unhealthy", async () =>
-        {
-            var health = await second.Services.GetRequiredService<HealthCheckService>().CheckHealthAsync();
-            return health.Entries["raft-live"] is { Status: HealthStatus.Unhealthy, Description: { } words }
-                && words.Contains("would lose writes", StringComparison.Ordinal);
-        });
-        Assert.Equal(1, await _exitCode.Task.WaitAsync(TimeSpan.FromMinutes(1)));
         await second.StopAsync();
     }
 
@@ -58,8 +40,7 @@ public sealed class HostedPostgresTests
             raft.UsePostgreSql(database.JournalOf("only"), folder.Path);
             raft.KeepWholeLog = true;
         }));
-        builder.Services.AddRaftClient().AddHealthChecks().AddRaft();
-        builder.Services.AddSingleton<SetExitCode>(_exitCode.SetResult);
+        builder.Services.AddRaftClient();
         return builder.Build();
     }
 

@@ -105,7 +105,7 @@ public sealed class LostDisksTests
         await cluster.KillAsync(2);
         Directory.Delete(cluster.DataFolder(2), recursive: true);
         Directory.Move(old, cluster.DataFolder(2));
-        var before = InspectionOf(cluster, 2);
+        var before = await InspectionOfAsync(cluster, 2);
         cluster.StartNode(2);
 
         foreach (var (node, other) in new[] { (2, "node1"), (0, "node3") })
@@ -121,7 +121,7 @@ public sealed class LostDisksTests
         Assert.DoesNotContain("\"answering\":3", report);
         await cluster.SetAsync("k", "newer");
         await cluster.KillAsync(2);
-        Assert.Equal(before, InspectionOf(cluster, 2));
+        Assert.Equal(before, await InspectionOfAsync(cluster, 2));
     }
 
     [Trait("Lane", "process")]
@@ -259,9 +259,9 @@ public sealed class LostDisksTests
         }
     }
 
-    private static (LogIndex Last, Term Term) InspectionOf(TestCluster cluster, int node)
+    private static async Task<(LogIndex Last, Term Term)> InspectionOfAsync(TestCluster cluster, int node)
     {
-        var state = DataDirectoryInspection.Of(cluster.DataFolder(node)).Journal.State;
+        var state = (await DataDirectoryInspection.OfAsync(cluster.DataFolder(node))).Journal.State;
         return (state.LastIndex, state.CurrentTerm);
     }
 

@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using AkkaRaft.EndToEnd.Harness;
-using AkkaRaft.Journal.PostgreSql;
 using AkkaRaft.KeyValue;
 using AkkaRaft.Node.Commands;
 using AkkaRaft.Node.Hosting;
@@ -26,7 +25,7 @@ public sealed class PostgresTests
             Overrides = server.Overrides,
             Output = (node, line) => lines.Enqueue($"{node}: {line}"),
         });
-        await LineAsync(lines, "all nodes to wait for PostgreSQL", count: 3, "is waiting", "does not answer", "refused");
+        await LineAsync(lines, "all nodes to wait for PostgreSQL", count: 3, "is waiting", "refused");
         await server.StartAsync();
         await cluster.SetAsync("colour", "blue");
         foreach (var node in cluster.Nodes)
@@ -37,11 +36,6 @@ public sealed class PostgresTests
         }
 
         await cluster.Session.KeyValue.DeleteAsync("colour");
-        var journal = new PostgresJournal(Sql, server.JournalOf("node1"), "node1");
-        var inUse = await Assert.ThrowsAsync<RaftJournalException>(
-            () => PostgresDatabase.OpenAsync(journal, waits: false, _ => { }, CancellationToken.None));
-        Assert.Contains("is in use", inUse.Message);
-
         await using (var writers = new Writers(cluster, clients: 4))
         {
             for (var round = 0; round < 3; round++)
@@ -72,18 +66,14 @@ public sealed class PostgresTests
     }
 
     [FactWith(SystemPackage.PostgreSql)]
-    public async Task A_database_that_would_lose_writes_or_is_not_there_is_refused_at_start_with_one_line()
+    public async Task A_missing_database_or_a_wrong_setting_is_refused_at_start_with_one_line()
     {
         await using var server = await PostgresServer.StartNewAsync();
-        await MakeDatabasesAsync(server, "node1");
-        await server.ExecuteAsync("ALTER DATABASE akkaraft_node1 SET synchronous_commit = off");
         using var folder = new TemporaryFolder();
 
-        (await RunNodeAsync(server, folder, "node1")).AssertRefused(1, "akkaraft_node1", "would lose writes", "synchronous_commit = off");
-        (await RunNodeAsync(server, folder, "node2")).AssertRefused(1, "akkaraft_node2", "does not exist", "CREATE DATABASE");
+        (await RunNodeAsync(server, folder, "node2")).AssertRefused(1, "akkaraft_node2", "does not exist");
+        (await RunNodeAsync(server, folder, "node3", $"{Sql}.connection-string=Server")).AssertRefused(1, "connection-string");
         (await RunNodeAsync(server, folder, "node3", $"{Sql}.provider-name=MySql")).AssertRefused(2, "MySql", "SQLite.MS", "PostgreSQL.15");
-        (await RunNodeAsync(server, folder, "node3", $"{Sql}.connection-string=Server"))
-            .AssertRefused(2, $"{Sql}.connection-string");
     }
 
     /// <summary>Runs a node by the file as it is shipped.</summary>

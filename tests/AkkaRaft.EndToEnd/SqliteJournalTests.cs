@@ -20,7 +20,7 @@ public sealed class SqliteJournalTests
     {
         using var folder = new TemporaryFolder();
         var (config, connectionString) = ConfigFor(folder);
-        SqliteFile.Prepare(connectionString);
+        SqliteFile.Prepare(connectionString, "writer");
         Assert.Equal(0L, Execute(connectionString, "PRAGMA synchronous=OFF; PRAGMA synchronous"));
         Assert.Equal(0L, Execute(connectionString, "PRAGMA synchronous"));
 
@@ -47,10 +47,10 @@ public sealed class SqliteJournalTests
     {
         using var folder = new TemporaryFolder();
         var (_, connectionString) = ConfigFor(folder);
-        SqliteFile.Prepare(connectionString);
-        Assert.Equal(("wal", "full"), (FactsOf(folder).JournalMode, FactsOf(folder).Synchronous));
+        SqliteFile.Prepare(connectionString, "writer");
+        Assert.Equal(("wal", 2L), (FactsOf(folder).JournalMode, (long)Execute(connectionString, "PRAGMA synchronous")!));
 
-        var refusal = Assert.Throws<RaftJournalException>(() => SqliteFile.Prepare($"{connectionString};Mode=ReadOnly"));
+        var refusal = Assert.Throws<RaftJournalException>(() => SqliteFile.Prepare($"{connectionString};Mode=ReadOnly", "writer"));
 
         Assert.Contains("is read-only for this user", refusal.Message);
     }
@@ -70,7 +70,7 @@ public sealed class SqliteJournalTests
 
     private static (Config Config, string ConnectionString) ConfigFor(TemporaryFolder folder)
     {
-        var connectionString = $"Data Source={SqliteJournalSource.PathIn(folder.Path)}";
+        var connectionString = $"Data Source={SqliteFile.PathIn(folder.Path)}";
         var config = ConfigurationFactory.ParseString(
             $$"""
             akka.loglevel = WARNING
@@ -84,8 +84,8 @@ public sealed class SqliteJournalTests
 
     private static SqliteFacts FactsOf(TemporaryFolder folder)
     {
-        using var journal = SqliteJournalSource.Open(SqliteJournalSource.PathIn(folder.Path));
-        return (SqliteFacts)journal.Facts()!;
+        using var copy = new TemporaryFolder();
+        return (SqliteFacts)SqliteCopy.Make(SqliteFile.PathIn(folder.Path), "writer", copy.Path, isInUse: false).Facts!;
     }
 
     private static object? Execute(string connectionString, string statement)

@@ -33,6 +33,7 @@ public sealed class DiagnosticsAllocationSpec
         var (first, second) = (new ServerId("node1"), new ServerId("node2"));
         LogEntry[] entries = [new(new LogIndex(1), new Term(1), NoOp.Instance), new(new LogIndex(2), new Term(1), NoOp.Instance)];
         var append = new AppendEntries(first, second, new Term(1), LogIndex.Zero, Term.Zero, entries, LogIndex.Zero, 1);
+        var rejection = new Rejection(Term.Zero, null, RejectionReason.Overloaded);
         var persist = new Persist(1, [new EntriesAppended(entries)]);
 
         Measure();
@@ -54,6 +55,7 @@ public sealed class DiagnosticsAllocationSpec
             server.Written(persist, TimeSpan.FromMilliseconds(1));
             server.Sent(append);
             server.ReadsServed(ReadConsistency.Stale, 3);
+            server.Failed(rejection);
             _ = RaftTracing.Read(null);
             _ = server.Traces.TraceParentOf(append);
             _ = server.Traces.StartWrite(persist);

@@ -1,3 +1,4 @@
+using System.Data.Common;
 using System.Runtime;
 using Akka.Actor;
 using Akka.Configuration;
@@ -26,17 +27,26 @@ internal static class NodeHost
         var repair = new DataRepair(config, settings, () => LoadIdentity(file, config, settings));
         try
         {
-            while (true)
+            for (var attempt = 0; ; attempt++)
             {
                 try
                 {
-                    await using var storage = await NodeStorage.OpenAsync(config, settings, waits: true, stop.Token);
+                    using var storage = NodeStorage.Open(config, settings);
                     return await RunAsync(config, settings, identity, storage, repair, stop.Token);
                 }
                 catch (DataDamagedException damage) when (repair.IsPossible)
                 {
                     await repair.UntilOthersHaveDataAsync(damage, stop.Token);
                     repair.SetAside(DateTimeOffset.UtcNow);
+                }
+                catch (RaftJournalException down) when (down.InnerException is DbException { IsTransient: true })
+                {
+                    if (attempt % 60 == 0)
+                    {
+                        Console.WriteLine($"{settings.ServerId} is waiting. {down.Message}");
+                    }
+
+                    await Task.Delay(TimeSpan.FromSeconds(1), stop.Token);
                 }
             }
         }
@@ -51,7 +61,7 @@ internal static class NodeHost
     }
 
     private static async Task<int> RunAsync(
-        Config config, RaftSettings settings, TlsIdentity? identity, NodeStorage storage, DataRepair repair, CancellationToken stop)
+        Config config, RaftSettings settings, TlsIdentity? identity, DataDirectory storage, DataRepair repair, CancellationToken stop)
     {
         // With a large state a blocking collection of the whole heap takes longer than an election timeout.
         GCSettings.LatencyMode = GCLatencyMode.SustainedLowLatency;
@@ -66,8 +76,8 @@ internal static class NodeHost
         await using var stopping = stop.Register(() => _ = StopAsync(system, raft));
         var started = Raft.WhenStarted(raft, stop);
         Console.WriteLine(
-            $"{settings.ServerId} of cluster '{settings.ClusterId}' listens on {AddressOf(system)}, data in {storage.Directory.Path}.");
-        await Task.WhenAny(started, storage.Refusal, system.WhenTerminated);
+            $"{settings.ServerId} of cluster '{settings.ClusterId}' listens on {AddressOf(system)}, data in {storage.Path}.");
+        await Task.WhenAny(started, system.WhenTerminated);
         if (started.Exception?.InnerException is RaftConfigurationException refusal)
         {
             await system.Terminate();
@@ -80,12 +90,6 @@ internal static class NodeHost
             await repair.UntilOthersHaveDataAsync(damage, stop);
             await system.Terminate();
             throw damage;
-        }
-
-        if (await Task.WhenAny(storage.Refusal, system.WhenTerminated) == storage.Refusal)
-        {
-            await StopAsync(system, raft);
-            await storage.Refusal;
         }
 
         await system.WhenTerminated;

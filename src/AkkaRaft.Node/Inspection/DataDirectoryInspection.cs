@@ -1,112 +1,62 @@
-using AkkaRaft.Core;
-using AkkaRaft.Core.Snapshots;
 using AkkaRaft.Journal;
 using AkkaRaft.Snapshots;
 
 namespace AkkaRaft.Node.Inspection;
 
 /// <summary>A read-only check of a data directory's journal and snapshots.</summary>
-internal sealed class DataDirectoryInspection
+internal sealed record DataDirectoryInspection(
+    string Path, DirectoryIdentity Identity, JournalInspection Journal, List<InspectedSnapshot> Snapshots)
 {
-    private const int MaxReadings = 3;
-    private readonly List<string> _faults;
-    private readonly List<InspectedSnapshot> _snapshots = [];
+    private const int MaxAttempts = 3;
 
-    private DataDirectoryInspection(string path, DirectoryIdentity identity, JournalInspection journal)
+    public IReadOnlyList<string> Faults => [.. Journal.Faults, .. SnapshotFaults()];
+
+    /// <summary>The newest intact snapshot that the journal refers to.</summary>
+    public InspectedSnapshot? UsableSnapshot => Journal.State.Snapshots
+        .SelectMany(recorded => Snapshots.Where(file => file.Checksum == recorded.Checksum && file.Fault is null)).LastOrDefault();
+
+    public static async Task<DataDirectoryInspection> OfAsync(
+        string path, string? journal = null, string? snapshots = null, bool isInUse = false, WorkProgress? progress = null)
     {
-        Path = path;
-        Identity = identity;
-        Journal = journal;
-        _faults = [.. journal.Faults];
-    }
-
-    public string Path { get; }
-
-    public DirectoryIdentity Identity { get; }
-
-    public JournalInspection Journal { get; }
-
-    public IReadOnlyList<InspectedSnapshot> Snapshots => _snapshots;
-
-    public IReadOnlyList<string> Faults => _faults;
-
-    public (SnapshotMetadata Metadata, InspectedSnapshot File)? UsableSnapshot
-    {
-        get
-        {
-            foreach (var metadata in Journal.State.Snapshots.Reverse())
-            {
-                if (_snapshots.Find(file => file.Checksum == metadata.Checksum && file.Fault is null) is { } intact)
-                {
-                    return (metadata, intact);
-                }
-            }
-
-            return null;
-        }
-    }
-
-    public static DataDirectoryInspection Of(
-        string dataDirectory, string? journal = null, bool isInUse = false, WorkProgress? progress = null)
-    {
-        var path = System.IO.Path.GetFullPath(dataDirectory);
+        path = System.IO.Path.GetFullPath(path);
         var identity = DataDirectory.IdentityOf(path);
-        var inspection = new DataDirectoryInspection(path, identity, InspectJournal(path, identity, journal, isInUse));
-        inspection.ReadSnapshots(progress);
-        inspection.CompareSnapshotsWithJournal();
-        return inspection;
-    }
-
-    /// <summary>A running node may change files during the read, so retry before reporting damage.</summary>
-    private static JournalInspection InspectJournal(string path, DirectoryIdentity identity, string? location, bool isInUse)
-    {
-        for (var reading = 1; ; reading++)
+        journal ??= JournalSource.Locate(path, identity.Server);
+        snapshots ??= System.IO.Path.Combine(path, "snapshots");
+        for (var attempt = 1; ; attempt++)
         {
-            using var journal = JournalLocation.Open(path, identity.Server, location, isInUse);
-            var inspection = JournalInspection.Of(journal, identity);
-            if (!isInUse || reading == MaxReadings || inspection.Faults.Count == 0)
+            var replayed = await JournalInspection.OfAsync(journal, identity, isInUse);
+            var files = Directory.Exists(snapshots) ? Directory.GetFiles(snapshots, $"*{SnapshotFolder.Ending}") : [];
+            var inspection = new DataDirectoryInspection(
+                path, identity, replayed, [.. files.Order(StringComparer.Ordinal).Select(file => InspectedSnapshot.Read(file, progress))]);
+
+            // A running node may change files during the read, so retry before reporting damage.
+            if (!isInUse || attempt == MaxAttempts || inspection.Faults.Count == 0)
             {
                 return inspection;
             }
         }
     }
 
-    private void ReadSnapshots(WorkProgress? progress)
+    private IEnumerable<string> SnapshotFaults()
     {
-        var folder = System.IO.Path.Combine(Path, "snapshots");
-        var files = Directory.Exists(folder) ? Directory.GetFiles(folder, $"*{SnapshotFolder.Ending}") : [];
-        foreach (var file in files.Order(StringComparer.Ordinal))
+        foreach (var file in Snapshots.Where(file => file.Fault is not null || file.Header!.ClusterId != Identity.Cluster))
         {
-            var snapshot = InspectedSnapshot.Read(file, progress);
-            _snapshots.Add(snapshot);
-            if (snapshot.Fault is { } fault)
-            {
-                _faults.Add($"{System.IO.Path.GetFileName(file)}: {fault}");
-            }
-            else if (snapshot.Header!.ClusterId != Identity.Cluster)
-            {
-                _faults.Add($"{System.IO.Path.GetFileName(file)}: it belongs to the cluster '{snapshot.Header.ClusterId}'");
-            }
+            yield return $"{file.Name}: {file.Fault ?? $"it belongs to the cluster '{file.Header!.ClusterId}'"}";
         }
-    }
 
-    private void CompareSnapshotsWithJournal()
-    {
-        foreach (var metadata in Journal.State.Snapshots)
+        foreach (var recorded in Journal.State.Snapshots)
         {
-            var name = SnapshotFolder.NameOf(metadata);
-            var found = _snapshots.Find(file => System.IO.Path.GetFileName(file.Path) == name);
-            if (found is null)
+            var name = SnapshotFolder.NameOf(recorded);
+            var found = Snapshots.Find(file => file.Name == name);
+
+            // The server deletes a snapshot once it has two others, so the journal may still refer to a deleted one.
+            if (found is null && (recorded == Journal.State.Snapshot || UsableSnapshot is null))
             {
-                // The server deletes a snapshot once it has two others, so the journal may still refer to a deleted one.
-                if (metadata == Journal.State.Snapshot || UsableSnapshot is null)
-                {
-                    _faults.Add($"{name} is missing, but the journal refers to it");
-                }
+                yield return $"{name} is missing, but the journal refers to it. If it is in another folder, pass --snapshots";
             }
-            else if (found.Fault is null && found.Checksum != metadata.Checksum)
+            else if (found is { Fault: null } && found.Checksum != recorded.Checksum)
             {
-                _faults.Add($"{name}: its SHA-256 is {found.Checksum}, but the journal says {metadata.Checksum}");
+                yield return $"{name}: its SHA-256 is {found.Checksum}, but the journal says {recorded.Checksum}";
             }
         }
     }

@@ -7,6 +7,8 @@ namespace AkkaRaft.Node.Inspection;
 internal sealed record InspectedSnapshot(
     string Path, long SizeBytes, string Checksum, SnapshotHeader? Header, string? Digest, string? Fault)
 {
+    public string Name => System.IO.Path.GetFileName(Path);
+
     public static InspectedSnapshot Read(string path, WorkProgress? progress = null)
     {
         SnapshotHeader? header = null;

@@ -1,165 +1,125 @@
 using System.Data.Common;
+using Akka.Configuration;
+using Akka.Persistence.Sql;
 using AkkaRaft.Core;
 using AkkaRaft.Core.Log;
+using AkkaRaft.Core.Membership;
 using AkkaRaft.Journal;
 
 namespace AkkaRaft.Node.Inspection;
 
-internal sealed class JournalInspection
+/// <summary>The result of replaying a journal through its plugin, up to the first fault.</summary>
+internal sealed class JournalInspection(DirectoryIdentity identity)
 {
-    private readonly List<string> _faults = [];
-    private readonly DirectoryIdentity _identity;
-    private readonly string _name;
+    // A foreign record must not make the JSON serializer load a type.
+    private static readonly Config Defaults = ConfigurationFactory
+        .ParseString("""akka.actor.serializers.json = "AkkaRaft.Wire.RefusedJsonSerializer, AkkaRaft" """)
+        .WithFallback(Raft.DefaultConfig).WithFallback(RaftLogJournal.DefaultConfig)
+        .WithFallback(RaftJournal.SqlDefaults).WithFallback(SqlPersistence.DefaultConfiguration);
+
     private long _trimmedUpTo;
-    private long _lastDeleted;
 
-    private JournalInspection(IJournalSource journal, DirectoryIdentity identity)
-    {
-        _identity = identity;
-        _name = journal.Name;
-        Facts = journal.Facts();
-    }
-
-    public JournalFacts? Facts { get; }
+    public object? Facts { get; private init; }
 
     public JournalOwner? Owner { get; private set; }
 
-    /// <summary>The result of replaying the records up to the first fault.</summary>
     public PersistentState State { get; } = new();
-
-    public long FirstRecord { get; private set; }
-
-    public long LastRecord { get; private set; }
 
     public long Records { get; private set; }
 
-    public IReadOnlyList<string> Faults => _faults;
+    public long LastRecord { get; private set; }
 
-    public static JournalInspection Of(IJournalSource journal, DirectoryIdentity identity)
-    {
-        var inspection = new JournalInspection(journal, identity);
-        inspection.Read(journal);
-        return inspection;
-    }
+    public long FirstRecord => Records == 0 ? 0 : LastRecord - Records + 1;
 
-    private void Read(IJournalSource journal)
+    public List<string> Faults { get; } = [];
+
+    public ClusterConfiguration? Configuration =>
+        State.Entries.Select(entry => entry.Payload).OfType<ConfigurationChange>().LastOrDefault()?.Configuration
+        ?? State.Snapshot?.Configuration ?? State.Bootstrap;
+
+    public static async Task<JournalInspection> OfAsync(string location, DirectoryIdentity identity, bool isInUse = false)
     {
-        _faults.AddRange(journal.FaultsOfFile().Select(fault => $"{_name}: {fault}"));
-        var isReadable = true;
+        DirectoryInfo? temporary = null;
         try
         {
-            foreach (var row in journal.Rows(_identity.Server))
+            temporary = Directory.CreateTempSubdirectory("akkaraft-inspect-");
+            var copyFolder = Directory.CreateDirectory(LogFolder.Of(temporary.FullName, identity.Server)).FullName;
+            var source = JournalSource.Open(location, identity.Server, copyFolder, isInUse);
+            var inspection = new JournalInspection(identity) { Facts = source.Facts };
+            inspection.Faults.AddRange(source.Faults.Select(fault => $"{source.Name}: {fault}"));
+            if (await inspection.ReplayAsync(source) is { } fault)
             {
-                isReadable &= InspectRow(row, isReadable);
+                inspection.Faults.Add(fault.Replace(copyFolder, source.Folder, StringComparison.Ordinal));
             }
 
-            if (isReadable)
-            {
-                CheckEnds();
-            }
-
-            CheckTail(journal);
+            return inspection;
         }
-        catch (Exception fault) when (fault is DbException or IOException or UnauthorizedAccessException or DataDamagedException)
+        catch (Exception failure) when (failure is DbException or IOException or UnauthorizedAccessException)
         {
-            _faults.Add($"{_name} after record {LastRecord}: {fault.Message}");
+            // A connection string may contain a password.
+            var name = Path.Exists(location) ? location : "in the database";
+            throw new NodeException($"The journal {name} cannot be opened: {failure.Message}", ExitCodes.Failure, failure);
+        }
+        finally
+        {
+            temporary?.Delete(recursive: true);
         }
     }
 
-    private bool InspectRow(JournalRow row, bool isReplayed)
+    /// <summary>Returns the fault that ended the replay, or null.</summary>
+    private async Task<string?> ReplayAsync(JournalSource source)
     {
-        if (row.IsDeleted)
-        {
-            _lastDeleted = Math.Max(_lastDeleted, row.SequenceNr);
-            return true;
-        }
-
-        if (row.Fault is { } fault)
-        {
-            LastRecord += row.SequenceNr == LastRecord + 1 ? 1 : 0;
-            _faults.Add($"{_name}, record {row.SequenceNr}: {fault}");
-            return false;
-        }
-
-        var expected = LastRecord + 1;
-        FirstRecord = Records == 0 ? row.SequenceNr : FirstRecord;
-        (Records, LastRecord) = (Records + 1, row.SequenceNr);
-        if (row.SequenceNr != expected && Records > 1)
-        {
-            _faults.Add(row.SequenceNr > expected
-                ? $"{_name}: records {expected} to {row.SequenceNr - 1} are missing"
-                : $"{_name}: record {row.SequenceNr} appears where record {expected} is expected");
-            return false;
-        }
-
-        return row.Content is JournalOwner owner ? TakeOwner(owner, row.SequenceNr) : !isReplayed || TryReplay(row);
-    }
-
-    private bool TakeOwner(JournalOwner owner, long sequenceNr)
-    {
-        Owner = owner;
-        _trimmedUpTo = Math.Max(_trimmedUpTo, owner.TrimmedUpTo);
-        if (owner.ClusterId != _identity.Cluster || owner.ServerId.Value != _identity.Server)
-        {
-            _faults.Add($"{_name}, record {sequenceNr}: it belongs to the server '{owner.ServerId}' of the cluster '{owner.ClusterId}'");
-            return false;
-        }
-
-        if (owner.TrimmedUpTo >= sequenceNr)
-        {
-            _faults.Add($"{_name}, record {sequenceNr}: it says that the journal was trimmed up to {owner.TrimmedUpTo}");
-            return false;
-        }
-
-        return true;
-    }
-
-    private bool TryReplay(JournalRow row)
-    {
+        // The replay filter would discard readable records when it fails.
+        var plugin = ConfigurationFactory.ParseString(
+            $"akka-raft.journal-plugin-id = {source.Plugin}, {source.Plugin}.replay-filter.mode = off");
+        await using var journal = new OfflineJournal(plugin.WithFallback(source.Settings).WithFallback(Defaults), identity.Server);
         try
         {
-            State.Replay((RaftEvent)row.Content!);
-            return true;
-        }
-        catch (Exception fault)
-        {
-            // A damaged record can cause any exception.
-            _faults.Add($"{_name}, record {row.SequenceNr}: {fault.Message}");
-            return false;
-        }
-    }
-
-    private void CheckEnds()
-    {
-        if (Owner is null)
-        {
-            _faults.Add($"{_name} has no owner record for '{_identity.Server}'");
-        }
-        else if (FirstRecord - 1 > _trimmedUpTo)
-        {
-            _faults.Add($"{_name} begins with record {FirstRecord} but was trimmed up to {_trimmedUpTo} only: records are missing");
-        }
-
-        try
-        {
+            var written = await journal.ReplayAsync(Replay);
+            Require(written == LastRecord, $"records {LastRecord + 1} to {written} are missing");
+            Require(Owner is not null, $"it has no owner record for '{identity.Server}'");
+            Require(FirstRecord - 1 <= _trimmedUpTo, $"records {_trimmedUpTo + 1} to {FirstRecord - 1} are missing, but were not trimmed");
             State.Complete();
+            return null;
         }
-        catch (InvariantViolationException fault)
+        catch (RaftJournalException failure) when (source.Facts is null && Records == 0)
         {
-            _faults.Add($"{_name}: {fault.Message}");
+            // An unreachable database is not damaged.
+            throw new NodeException($"The journal's database cannot be read: {failure.Message}.", ExitCodes.Failure, failure);
+        }
+        catch (Exception fault) when (fault is RaftJournalException or DataDamagedException or InvariantViolationException)
+        {
+            var place = fault is RaftJournalException && Records > 0 ? $", record {LastRecord + 1}" : "";
+            return $"{source.Name}{place}: {fault.Message}";
         }
     }
 
-    private void CheckTail(IJournalSource journal)
+    private void Replay(long number, object record)
     {
-        if (_lastDeleted > _trimmedUpTo)
+        Require(Records == 0 || number == LastRecord + 1, $"it is missing; the next record is {number}");
+        if (record is JournalOwner owner)
         {
-            _faults.Add($"{_name}: record {_lastDeleted} is marked as deleted, but the journal was trimmed up to {_trimmedUpTo} only");
+            Require(
+                owner.ClusterId == identity.Cluster && owner.ServerId.Value == identity.Server,
+                $"it belongs to the server '{owner.ServerId}' of the cluster '{owner.ClusterId}'");
+            Require(owner.TrimmedUpTo < number, $"it says that the journal was trimmed up to {owner.TrimmedUpTo}");
+            Owner = owner;
+            _trimmedUpTo = Math.Max(_trimmedUpTo, owner.TrimmedUpTo);
+        }
+        else
+        {
+            State.Replay(record as RaftEvent ?? throw new DataDamagedException("it was not written by AkkaRaft"));
         }
 
-        if (journal.FaultOfTail(_identity.Server) is { } fault)
+        Records++;
+        LastRecord = number;
+    }
+
+    private static void Require(bool condition, string fault)
+    {
+        if (!condition)
         {
-            _faults.Add($"{_name}: {fault}");
+            throw new DataDamagedException(fault);
         }
     }
 }

@@ -12,43 +12,24 @@ using AkkaRaft.Snapshots;
 namespace AkkaRaft.Node.Storage;
 
 /// <summary>Creates the first node of a new history from a backup or a survivor. The other members join it without data.</summary>
-internal static class DataRecovery
+internal sealed class DataRecovery(Config config, RaftSettings settings, WorkProgress progress)
 {
     private const int EntriesPerRecord = 256;
     private const int RecordsPerBatch = 16;
 
-    public static ClusterConfiguration? ConfigurationOf(PersistentState state) =>
-        state.Entries.Select(entry => entry.Payload).OfType<ConfigurationChange>().LastOrDefault()?.Configuration
-        ?? state.Snapshot?.Configuration ?? state.Bootstrap;
+    private readonly JournalOwner _owner =
+        new(settings.ClusterId, settings.ServerId) { Incarnation = Random.Shared.NextInt64(1, long.MaxValue / 2) };
 
-    public static InspectedSnapshot CheckBackup(string file, WorkProgress progress)
-    {
-        var backup = InspectedSnapshot.Read(file, progress);
-        return backup.Fault is { } fault ? throw new NodeException($"{file} cannot be restored: {fault}", ExitCodes.Failure) : backup;
-    }
+    private string DataPath => Path.GetFullPath(config.GetString("akkaraft.data-directory"));
 
-    /// <summary>Drops client sessions, because the backup lacks the results of later commands.</summary>
-    public static async Task RestoreAsync(
-        InspectedSnapshot backup, Config config, RaftSettings settings, DataDirectory directory, WorkProgress progress)
-    {
-        await using var journal = await NewJournal.OpenAsync(config, settings);
-        var header = backup.Header!;
-        var snapshot = Rewrite(backup.Path, settings, directory, keepSessions: false, progress);
-        var owner = NewOwner(settings);
-        var term = header.LastIncludedTerm.Next;
-        await journal.WriteAsync(
-        [
-            [
-                owner, new TermAndVote(term, null), new SnapshotRecorded(snapshot, Installed: false),
-                NewMembers(settings, owner, header.LastIncludedIndex, term, header.Configuration.History),
-            ],
-        ]);
-    }
+    public Task<string> RestoreAsync(InspectedSnapshot backup) => WriteAsync(RecordsOf(backup));
+
+    public Task<string> RecoverAsync(DataDirectoryInspection survivor) => WriteAsync(RecordsOf(survivor));
 
     /// <summary>A damaged snapshot is acceptable if the log continues from an earlier one.</summary>
     public static void CheckSurvivor(DataDirectoryInspection survivor)
     {
-        var first = survivor.UsableSnapshot?.Metadata.LastIncludedIndex ?? LogIndex.Zero;
+        var first = survivor.UsableSnapshot?.Header?.LastIncludedIndex ?? LogIndex.Zero;
         if (survivor.Journal.Faults.Count > 0 || first < survivor.Journal.State.LastIncludedIndex)
         {
             throw new NodeException(
@@ -56,48 +37,72 @@ internal static class DataRecovery
         }
     }
 
-    /// <summary>Keeps every entry in the survivor's log, committed or not. Does not change the survivor's files.</summary>
-    public static async Task RecoverAsync(
-        DataDirectoryInspection survivor, Config config, RaftSettings settings, DataDirectory directory, WorkProgress progress)
+    /// <summary>Fills the node's empty journal, and returns the path of its data directory.</summary>
+    private async Task<string> WriteAsync(IEnumerable<object> records)
     {
-        await using var journal = await NewJournal.OpenAsync(config, settings);
-        await journal.WriteAsync(RecordsOf(survivor, settings, directory, progress).Chunk(RecordsPerBatch));
+        using var directory = NodeStorage.Open(config, settings);
+        await using var journal = new OfflineJournal(config, settings.ServerId.Value);
+        try
+        {
+            if (await journal.ReplayAsync((_, _) => { }) is > 0 and var count)
+            {
+                throw new NodeException(
+                    $"The journal already holds {count} records of '{settings.ServerId}'. Choose an empty data directory or database.",
+                    ExitCodes.Failure);
+            }
+
+            foreach (var batch in records.Prepend(_owner).Chunk(RecordsPerBatch))
+            {
+                await journal.WriteAsync(batch);
+            }
+
+            return directory.Path;
+        }
+        catch (RaftJournalException failure)
+        {
+            throw new NodeException($"The journal cannot be written: {failure.Message}.", ExitCodes.Failure, failure);
+        }
     }
 
-    private static IEnumerable<object> RecordsOf(
-        DataDirectoryInspection survivor, RaftSettings settings, DataDirectory directory, WorkProgress progress)
+    /// <summary>Drops client sessions, because the backup lacks the results of later commands.</summary>
+    private IEnumerable<object> RecordsOf(InspectedSnapshot backup)
+    {
+        var snapshot = Rewrite(backup.Path, keepSessions: false);
+        var term = snapshot.LastIncludedTerm.Next;
+        yield return new TermAndVote(term, null);
+        yield return new SnapshotRecorded(snapshot, Installed: false);
+        yield return NewMembers(snapshot.LastIncludedIndex, term, snapshot.Configuration.History);
+    }
+
+    /// <summary>Keeps every entry in the survivor's log, committed or not. Does not change the survivor's files.</summary>
+    private IEnumerable<object> RecordsOf(DataDirectoryInspection survivor)
     {
         var state = survivor.Journal.State;
         var term = state.CurrentTerm.Next;
         var snapshot = survivor.UsableSnapshot;
-        var owner = NewOwner(settings);
-        yield return owner;
         if (state.Bootstrap is { } bootstrap && snapshot is null)
         {
             yield return new Bootstrapped(bootstrap);
         }
 
         yield return new TermAndVote(term, null);
-        if (snapshot is var (_, file))
+        if (snapshot is not null)
         {
-            yield return new SnapshotRecorded(Rewrite(file.Path, settings, directory, keepSessions: true, progress), Installed: false);
+            yield return new SnapshotRecorded(Rewrite(snapshot.Path, keepSessions: true), Installed: false);
         }
 
-        var first = snapshot?.Metadata.LastIncludedIndex ?? LogIndex.Zero;
+        var first = snapshot?.Header?.LastIncludedIndex ?? LogIndex.Zero;
         foreach (var entries in state.Entries.Where(entry => entry.Index > first).Chunk(EntriesPerRecord))
         {
             progress.Report("writing the log", ProgressUnit.Entries, entries[^1].Index - first, state.LastIndex - first);
             yield return new EntriesAppended(entries);
         }
 
-        yield return NewMembers(settings, owner, state.LastIndex, term, ConfigurationOf(state)?.History ?? 0);
+        yield return NewMembers(state.LastIndex, term, survivor.Journal.Configuration?.History ?? 0);
     }
 
-    private static JournalOwner NewOwner(RaftSettings settings) =>
-        new(settings.ClusterId, settings.ServerId) { Incarnation = Random.Shared.NextInt64(1, long.MaxValue / 2) };
-
     /// <summary>Makes this server the only voter, because only it has the data. The others catch up as learners.</summary>
-    private static EntriesAppended NewMembers(RaftSettings settings, JournalOwner owner, LogIndex last, Term term, long formerHistory)
+    private EntriesAppended NewMembers(LogIndex last, Term term, long formerHistory)
     {
         var others = settings.Members.Select(member => member.Id).Where(member => member != settings.ServerId).ToList();
         var members = new ClusterConfiguration(
@@ -106,18 +111,17 @@ internal static class DataRecovery
             others,
             settings.Members.Select(member => KeyValuePair.Create(member.Id, member.Address)),
             promotable: others,
-            [KeyValuePair.Create(settings.ServerId, owner.Incarnation)])
+            [KeyValuePair.Create(settings.ServerId, _owner.Incarnation)])
         {
             History = formerHistory,
         };
         return new EntriesAppended([new LogEntry(last.Next, term, new ConfigurationChange(members))]);
     }
 
-    private static SnapshotMetadata Rewrite(
-        string source, RaftSettings settings, DataDirectory directory, bool keepSessions, WorkProgress progress)
+    private SnapshotMetadata Rewrite(string source, bool keepSessions)
     {
         using var folder = SnapshotFolder.Open(
-            settings.SnapshotDirectory.Length > 0 ? settings.SnapshotDirectory : Path.Combine(directory.Path, "snapshots"));
+            settings.SnapshotDirectory.Length > 0 ? settings.SnapshotDirectory : Path.Combine(DataPath, "snapshots"));
         using var file = SnapshotFolder.OpenToRead(source);
         var reader = new SnapshotFileReader(progress.Watch(file, "writing the state"));
         var header = reader.Header with { ClusterId = settings.ClusterId };

@@ -51,7 +51,9 @@ internal sealed class DataRepair(Config config, RaftSettings settings, Func<TlsI
         // A pooled connection would keep using the renamed file.
         SqliteConnection.ClearAllPools();
         var suffix = $"{Mark}{now.UtcDateTime:yyyyMMdd-HHmmss}";
-        foreach (var path in Paths().Where(path => File.Exists(path) || Directory.Exists(path)))
+        var identityFile = DataDirectory.IdentityFileIn(config.GetString("akkaraft.data-directory"));
+        string[] paths = [identityFile, settings.SnapshotDirectory, .. JournalPaths()];
+        foreach (var path in paths.Where(Path.Exists).Select(Path.GetFullPath))
         {
             try
             {
@@ -87,24 +89,7 @@ internal sealed class DataRepair(Config config, RaftSettings settings, Func<TlsI
         return statuses.OfType<RaftStatus>();
     }
 
-    private IEnumerable<string> Paths()
-    {
-        yield return DataDirectory.IdentityFileIn(config.GetString("akkaraft.data-directory"));
-        if (settings.SnapshotDirectory.Length > 0)
-        {
-            yield return Path.GetFullPath(settings.SnapshotDirectory);
-        }
-
-        if (SqliteJournal.IsUsedBy(config))
-        {
-            var file = Path.GetFullPath(SqliteJournal.FileOf(config));
-            yield return $"{file}-wal";
-            yield return $"{file}-shm";
-            yield return file;
-        }
-        else
-        {
-            yield return Path.GetFullPath(LogFolder.Of(RaftLogStorage.SettingsOf(config).Directory, settings.ServerId.Value));
-        }
-    }
+    private string[] JournalPaths() => SqliteJournal.IsUsedBy(config) && SqliteJournal.FileOf(config) is { } file
+        ? [$"{file}-wal", $"{file}-shm", file]
+        : [LogFolder.Of(RaftLogStorage.SettingsOf(config).Directory, settings.ServerId.Value)];
 }

@@ -8,6 +8,11 @@ internal static class RaftLogStorage
     public static RaftLogJournalSettings SettingsOf(Config config) =>
         RaftLogJournalSettings.Of(config.GetConfig(RaftLogJournalSettings.Plugin));
 
+    public static string PathIn(string dataDirectory) => Path.Combine(dataDirectory, "raft-log");
+
+    public static bool Exists(string? directory, string serverId) =>
+        Directory.Exists(directory) && LogFolder.Files(LogFolder.Of(directory, serverId)).Length > 0;
+
     public static void Open(Config config, string serverId, bool isNew)
     {
         var settings = SettingsOf(config);
@@ -18,9 +23,20 @@ internal static class RaftLogStorage
             {
                 SegmentedLog.Open(settings, serverId).Dispose();
             }
+            else if (Exists(settings.Directory, serverId))
+            {
+                // Check only the tail, which the plugin rewrites when it opens the log. The replay checks the rest.
+                using var held = SegmentedLog.Lock(folder);
+                LogFolder.ScanTail(folder, serverId);
+            }
             else
             {
-                Check(settings, folder, serverId);
+                var logs = Directory.Exists(settings.Directory) ? Directory.GetDirectories(settings.Directory) : [];
+                throw logs.FirstOrDefault(log => !DataRepair.IsSetAside(log) && LogFolder.Files(log).Length > 0) is { } other
+                    ? new RaftJournalException(
+                        $"The journal {settings.Directory} belongs to the server '{Path.GetFileName(other)}', not to '{serverId}'."
+                        + $" Check {RaftLogJournalSettings.Plugin}.directory.")
+                    : new DataDamagedException($"The journal {folder} is missing or empty, but the data directory is not new.");
             }
         }
         catch (JournalDamagedException damage)
@@ -31,26 +47,5 @@ internal static class RaftLogStorage
         {
             throw new NodeException($"The journal {folder} cannot be opened: {failure.Message}", ExitCodes.Failure, failure);
         }
-    }
-
-    /// <summary>Checks only the tail, which the journal rewrites when it opens the log. Recovery reads the rest.</summary>
-    private static void Check(RaftLogJournalSettings settings, string folder, string serverId)
-    {
-        if (!RaftLogSource.HasLog(settings.Directory, serverId))
-        {
-            var logs = Directory.Exists(settings.Directory) ? Directory.GetDirectories(settings.Directory) : [];
-            if (logs.FirstOrDefault(log => !DataRepair.IsSetAside(log) && RaftLogSource.HasSegments(log)) is { } other)
-            {
-                throw new NodeException(
-                    $"The journal {settings.Directory} belongs to the server '{Path.GetFileName(other)}', not to '{serverId}'."
-                    + $" Check {RaftLogJournalSettings.Plugin}.directory.",
-                    ExitCodes.Failure);
-            }
-
-            throw new DataDamagedException($"The journal {folder} is missing or empty, but the data directory is not new.");
-        }
-
-        SegmentedLog.CheckIsFree(folder);
-        _ = new LogReader(folder, serverId).Frames(from: long.MaxValue).Count();
     }
 }

@@ -8,24 +8,21 @@ namespace AkkaRaft.Node.Storage;
 
 internal static class SqliteJournal
 {
-    private const string Plugin = "akka.persistence.journal.sql";
+    private const string Plugin = NodeStorage.SqlPlugin;
 
     public static bool IsUsedBy(Config config) =>
-        NodeStorage.PluginOf(config) == Plugin
-        && config.GetString($"{Plugin}.provider-name") is { } provider
-        && provider.StartsWith("SQLite", StringComparison.OrdinalIgnoreCase);
+        NodeStorage.PluginOf(config) == Plugin && config.GetString($"{Plugin}.provider-name") is "SQLite" or SqliteFile.Provider;
+
+    public static bool Exists(string? file) => File.Exists(file) && new FileInfo(file).Length > 0;
 
     public static void Open(Config config, string serverId, bool isNew)
     {
-        var connectionString = ConnectionStringOf(config);
-        var file = SqliteFile.NameOf(connectionString);
-        if (!isNew && new FileInfo(file) is not { Exists: true, Length: > 0 })
+        if (!isNew && FileOf(config) is { } file && !Exists(file))
         {
             throw new DataDamagedException($"The journal {file} is missing or empty, but the data directory is not new.");
         }
 
-        SqliteFile.Prepare(connectionString);
-        SqliteFile.Check(connectionString, serverId);
+        SqliteFile.Prepare(ConnectionStringOf(config), serverId);
     }
 
     public static ActorSystemSetup SetupOf(Config config)
@@ -48,7 +45,18 @@ internal static class SqliteJournal
         return (prepared, [connections]);
     }
 
-    public static string FileOf(Config config) => SqliteFile.NameOf(ConnectionStringOf(config));
+    /// <summary>Null if the connection string is not for SQLite.</summary>
+    public static string? FileOf(Config config)
+    {
+        try
+        {
+            return SqliteFile.NameOf(ConnectionStringOf(config));
+        }
+        catch (ArgumentException)
+        {
+            return null;
+        }
+    }
 
     private static string ConnectionStringOf(Config config) => config.GetString($"{Plugin}.connection-string");
 }

@@ -18,7 +18,8 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
     private TimeSpan? _disconnectedAt;
     private long _lastId;
 
-    public ClientActor(RaftClientSettings settings, IReadOnlyList<string> contactPaths, IServerNodes? nodes, KnownLeader leader, CallQueue arrivals)
+    public ClientActor(
+        RaftClientSettings settings, IReadOnlyList<string> contactPaths, IServerNodes? nodes, KnownLeader leader, CallQueue arrivals)
     {
         (_settings, _arrivals) = (settings, arrivals);
         _contacts = new Contacts(Context, contactPaths, nodes, settings, leader);
@@ -242,7 +243,8 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
 
         // Blocking queries cause no traffic, so a change of leader would go unnoticed without probes.
         var isProbeOld = !(now - _lastProbe < _settings.QueryResendAfter);
-        if (IsLeaderUnresponsive(now) || _calls.Sent.Values.Any(call => (!KnowsLeader && IsCutOff(call)) || (isProbeOld && call.WaitsAtServer)))
+        if (IsLeaderUnresponsive(now)
+            || _calls.Sent.Values.Any(call => (!KnowsLeader && IsCutOff(call)) || (isProbeOld && call.WaitsAtServer)))
         {
             Probe();
         }

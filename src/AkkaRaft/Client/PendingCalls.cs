@@ -59,7 +59,8 @@ internal sealed class PendingCalls(RaftClientSettings settings, Contacts contact
         switch (answer)
         {
             case ResultAnswer result:
-                call.Succeed(new Outcome(result.Index, result.Result, new(answers.Server, answers.Term, answers.Server, [], now - call.AskedAt)));
+                var facts = new RequestFacts(answers.Server, answers.Term, answers.Server, [], now - call.AskedAt);
+                call.Succeed(new Outcome(result.Index, result.Result, facts));
                 if (call == _opening)
                 {
                     (_session, _opening, _openingRefusal) = (new(result.OpenedSession ?? new SessionId(result.Index.Value)), null, null);

@@ -15,12 +15,9 @@ internal sealed class ServerHealth : IExtension
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);
 
     private volatile IActorRef? _raft;
-    private volatile string? _fault;
     private volatile bool _hasCaughtUp;
 
     public void Watch(IActorRef raft) => _raft = raft;
-
-    public void Fail(string why) => _fault = why;
 
     public async Task<IReadOnlyList<HealthCheck>> LiveAsync() => [(await PollAsync().ConfigureAwait(false)).Check];
 
@@ -59,9 +56,9 @@ internal sealed class ServerHealth : IExtension
 
     private async Task<(HealthCheck Check, RaftStatus? Status)> PollAsync()
     {
-        if (_fault is not null || _raft is not { } raft)
+        if (_raft is not { } raft)
         {
-            return (new HealthCheck(ServerCheck, _fault), null);
+            return (new HealthCheck(ServerCheck, null), null);
         }
 
         try

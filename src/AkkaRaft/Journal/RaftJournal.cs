@@ -7,7 +7,7 @@ namespace AkkaRaft.Journal;
 /// <summary>A journal plugin that only the Raft server uses. Each journal package provides one.</summary>
 internal class RaftJournal(string plugin, Config settings, Config defaults)
 {
-    protected const string SqlPlugin = "akka.persistence.journal.raft-sql";
+    public const string SqlPlugin = "akka.persistence.journal.raft-sql";
 
     public static Config SqlDefaults => ConfigurationFactory.FromResource("AkkaRaft.sql-journal.conf", typeof(RaftJournal).Assembly);
 
@@ -22,13 +22,11 @@ internal class RaftJournal(string plugin, Config settings, Config defaults)
     public virtual Setup? SetupFor(IEnumerable<Setup> existing) => null;
 
     /// <summary>Checks the journal before the server starts.</summary>
-    /// <returns>Null unless something must be held while the server runs.</returns>
-    public virtual Task<IOpenJournal?> OpenAsync(ActorSystem system, ServerId server, CancellationToken cancellation) =>
-        Task.FromResult<IOpenJournal?>(null);
-}
+    public virtual void Prepare(ActorSystem system, ServerId server)
+    {
+    }
 
-internal interface IOpenJournal : IAsyncDisposable
-{
-    /// <summary>Fails when it is no longer safe to write to the journal.</summary>
-    Task Refusal { get; }
+    public static Config SqlSettings(string provider, string connectionString, bool createsTables = false) => new HoconLines()
+        .Add($"{SqlPlugin}.provider-name", provider).Add($"{SqlPlugin}.connection-string", connectionString)
+        .Add($"{SqlPlugin}.auto-initialize", createsTables).ToConfig();
 }

@@ -15,7 +15,7 @@ internal sealed class GuardedMailbox(Akka.Actor.Settings settings, Config config
     public override IMessageQueue Create(IActorRef owner, ActorSystem system) => new GuardedMessageQueue();
 }
 
-/// <summary>The unbounded queue of a <see cref="GuardedMailbox"/>. It supports stashing, and counts the batches of requests in it.</summary>
+/// <summary>The unbounded queue of a <see cref="GuardedMailbox"/>. It supports stashing, and counts the client messages in it.</summary>
 internal sealed class GuardedMessageQueue : IMessageQueue, IUnboundedDequeBasedMessageQueueSemantics
 {
     private readonly UnboundedDequeMessageQueue _queue = new();

@@ -54,7 +54,8 @@ internal sealed class ClientRequestHandler(
         switch (request)
         {
             case not null when cluster.Length > 0 && cluster != settings.ClusterId:
-                Pending.Refuse(request, RejectionReason.WrongCluster, $"its cluster is '{settings.ClusterId}', but the client's is '{cluster}'");
+                Pending.Refuse(
+                    request, RejectionReason.WrongCluster, $"its cluster is '{settings.ClusterId}', but the client's is '{cluster}'");
                 break;
             case not null when IsClosed:
                 Pending.Refuse(request, RejectionReason.ShuttingDown);

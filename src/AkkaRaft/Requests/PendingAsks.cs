@@ -28,7 +28,8 @@ internal sealed class PendingAsks(RaftSettings settings, PayloadCodec payloads, 
         };
         if (_pending.Count >= settings.MaxPendingRequests)
         {
-            Fail(ask, AskCodec.Refuse(RejectionReason.Overloaded, $"akka-raft.client.max-pending-requests is {settings.MaxPendingRequests}"));
+            Fail(ask, AskCodec.Refuse(
+                RejectionReason.Overloaded, $"akka-raft.client.max-pending-requests is {settings.MaxPendingRequests}"));
             return;
         }
 
@@ -54,7 +55,8 @@ internal sealed class PendingAsks(RaftSettings settings, PayloadCodec payloads, 
         if (ask?.Failure is { } failure)
         {
             var leader = status.Members.FirstOrDefault(member => member.Id == status.Leader && member.Address.Length > 0);
-            Fail(ask, failure with { Term = status.Term, Leader = status.Leader }, status.Server, leader?.Address, status.UnresponsiveMembers);
+            Fail(
+                ask, failure with { Term = status.Term, Leader = status.Leader }, status.Server, leader?.Address, status.UnresponsiveMembers);
         }
         else if (ask is not null)
         {

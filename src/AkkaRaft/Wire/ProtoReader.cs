@@ -4,7 +4,7 @@ using Riok.Mapperly.Abstractions;
 
 namespace AkkaRaft.Wire;
 
-/// <summary>The reverse of <see cref="ProtoWriter"/>. It rejects values that no server would send, so the protocol need not handle them.</summary>
+/// <summary>The reverse of <see cref="ProtoWriter"/>. It rejects values that no server would send.</summary>
 [Mapper(RequiredMappingStrategy = RequiredMappingStrategy.Target, ThrowOnPropertyMappingNullMismatch = true)]
 internal static partial class ProtoReader
 {
@@ -97,8 +97,8 @@ internal static partial class ProtoReader
 
     public static Answer Read(Proto.Answer answer) => answer switch
     {
-        { Result: { } result } =>
-            new ResultAnswer(answer.Id, Index(result.Index), ReadResult(result.Payload), result.SessionId == 0 ? null : Session(result.SessionId)),
+        { Result: { } result } => new ResultAnswer(
+            answer.Id, Index(result.Index), ReadResult(result.Payload), result.SessionId == 0 ? null : Session(result.SessionId)),
         { NoResult: { } none } => new NoResultAnswer(answer.Id, Index(none.Index), none.Why, none.TimedOut),
         { HasWaiting: true } => new WaitingAnswer(answer.Id, Time(answer.Waiting)),
         { Failure: { } failure } => Read(failure, answer.Id),
@@ -178,7 +178,8 @@ internal static partial class ProtoReader
         _ => throw Unknown("A membership change"),
     };
 
-    private static RequestFailure Read(Proto.Failure failure) => failure.IsIndeterminate ? ReadUnknownOutcome(failure) : ReadRejection(failure);
+    private static RequestFailure Read(Proto.Failure failure) =>
+        failure.IsIndeterminate ? ReadUnknownOutcome(failure) : ReadRejection(failure);
 
     private static ReadOnlyMemory<byte> Read(ByteString data) => data.Memory;
 

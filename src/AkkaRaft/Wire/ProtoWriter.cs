@@ -4,7 +4,7 @@ using Riok.Mapperly.Abstractions;
 
 namespace AkkaRaft.Wire;
 
-/// <summary>Converts messages to Protobuf. Mapperly generates the partial methods by name, and fails the build if a field is left out.</summary>
+/// <summary>Converts messages to Protobuf. Mapperly generates the partial methods, and fails the build if a field is missing.</summary>
 [Mapper(RequiredMappingStrategy = RequiredMappingStrategy.Target)]
 internal static partial class ProtoWriter
 {

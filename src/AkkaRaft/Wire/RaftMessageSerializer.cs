@@ -26,9 +26,10 @@ public sealed class RaftMessageSerializer : SerializerWithStringManifest
         Plain<BackupPart, Proto.BackupPart>("bra", ProtoWriter.Write, ProtoReader.Read),
         Plain<TakeBackup, Proto.BackupQuery>("bt", take => new() { Token = take.Token }, take => new TakeBackup(take.Token)),
         Plain<DropBackup, Proto.BackupQuery>("bd", drop => new() { Token = drop.Token }, drop => new DropBackup(drop.Token)),
-        Plain<ReadBackup, Proto.BackupQuery>(
-            "br", ProtoWriter.Write, read => new ReadBackup(read.Token, ProtoReader.Number(read.Offset), (int)ProtoReader.Number(read.Length))),
-        Plain<Raft.StatusReply, Proto.Status>("us", reply => ProtoWriter.Write(reply.Status), read => new Raft.StatusReply(ProtoReader.Read(read))),
+        Plain<ReadBackup, Proto.BackupQuery>("br", ProtoWriter.Write, read =>
+            new ReadBackup(read.Token, ProtoReader.Number(read.Offset), (int)ProtoReader.Number(read.Length))),
+        Plain<Raft.StatusReply, Proto.Status>(
+            "us", reply => ProtoWriter.Write(reply.Status), read => new Raft.StatusReply(ProtoReader.Read(read))),
         Stored<EntriesAppended, Proto.EntriesAppended>("je", ProtoWriter.Write, ProtoReader.Read, record => record.Format),
         Stored<TermAndVote, Proto.TermAndVote>("jt", ProtoWriter.Write, ProtoReader.Read, record => record.Format),
         Stored<Bootstrapped, Proto.Bootstrapped>("jb", ProtoWriter.Write, ProtoReader.Read, record => record.Format),
@@ -94,8 +95,10 @@ public sealed class RaftMessageSerializer : SerializerWithStringManifest
     private Format Result<T>(string manifest, Func<T, Answer> write, bool isQuery) => Plain<T, Proto.Answer>(
         manifest, reply => ProtoWriter.Write(write(reply)), answer => Asks.ReplyOf(ProtoReader.Read(answer), isQuery, RequestFacts.None));
 
-    private static Format Stored<T, TProto>(string manifest, Func<T, uint, TProto> write, Func<TProto, object> read, Func<TProto, uint> format)
-        where TProto : IMessage, new() => new(manifest, typeof(T), record => JournalRecord.Seal(write((T)record, JournalRecord.Format)), bytes =>
+    private static Format Stored<T, TProto>(
+        string manifest, Func<T, uint, TProto> write, Func<TProto, object> read, Func<TProto, uint> format)
+        where TProto : IMessage, new() =>
+        new(manifest, typeof(T), record => JournalRecord.Seal(write((T)record, JournalRecord.Format)), bytes =>
         {
             var record = Parse<TProto>(JournalRecord.Open(bytes, manifest));
             return format(record) == JournalRecord.Format ? read(record) : throw new SerializationException(

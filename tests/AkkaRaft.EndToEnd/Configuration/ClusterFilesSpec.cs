@@ -13,10 +13,7 @@ public sealed class ClusterFilesSpec
         using var folder = new TemporaryFolder();
         var data = Path.Combine(folder.Path, "node1");
         ClusterFiles.For(3, 5101, folder.Path, JournalKind.RaftLog);
-        using (var directory = DataDirectory.Open(data, "local-5101", "node1"))
-        {
-            directory.Name();
-        }
+        DataDirectory.Open(data, "local-5101", "node1").Dispose();
 
         ClusterFiles.For(3, 5101, folder.Path, JournalKind.RaftLog);
         var ofCluster = Assert.Throws<NodeException>(() => ClusterFiles.For(3, ClusterFiles.FirstPort, folder.Path, JournalKind.RaftLog));

@@ -71,9 +71,9 @@ public sealed class DamagedFolderTests(NodeData data) : IClassFixture<NodeData>
         var words = string.Join(" and ", damages.Select(damage => $"{damage.Name} {damage.Damage}"));
         try
         {
-            await RefusesInWordsAsync(() => DataDirectoryInspection.Of(folder.Path));
-            await RefusesInWordsAsync(() => data.RecoverFrom(folder.Path));
-            var isRefused = await RefusesInWordsAsync(() => data.StartOnAsync(folder.Path));
+            await RefusesInWordsAsync(() => DataDirectoryInspection.OfAsync(folder.Path));
+            await RefusesInWordsAsync(() => data.RecoverFromAsync(folder.Path));
+            var isRefused = await RefusesInWordsAsync(() => data.StartOn(folder.Path));
             var hasName = damages.All(damage => damage.Name != "identity.json");
             var hasJournal = damages.All(damage =>
                 damage is not { Name: "raft.db", Damage: Damage.Missing or Damage.Empty or Damage.Directory });

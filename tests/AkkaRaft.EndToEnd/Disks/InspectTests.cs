@@ -1,4 +1,5 @@
 using AkkaRaft.EndToEnd.Harness;
+using AkkaRaft.Journal.Sqlite;
 using AkkaRaft.Node.Hosting;
 using AkkaRaft.Node.Inspection;
 
@@ -8,15 +9,15 @@ namespace AkkaRaft.EndToEnd.Disks;
 public sealed class InspectTests(NodeData data) : IClassFixture<NodeData>
 {
     [Fact]
-    public void A_flipped_bit_in_the_journals_file_is_a_fault_or_changes_nothing()
+    public async Task A_flipped_bit_in_the_journals_file_is_a_fault_or_changes_nothing()
     {
         const int sample = 400;
         using var folder = new TemporaryFolder();
         NodeData.Copy(data.Settled, folder.Path);
         NodeData.Execute(folder.Path, "PRAGMA journal_mode = DELETE; PRAGMA page_size = 512; VACUUM");
-        var whole = DataDirectoryInspection.Of(folder.Path);
+        var whole = await DataDirectoryInspection.OfAsync(folder.Path);
         Assert.Empty(whole.Faults);
-        var file = SqliteJournalSource.PathIn(folder.Path);
+        var file = SqliteFile.PathIn(folder.Path);
         var bytes = File.ReadAllBytes(file);
         var random = new Random(1);
         var found = 0;
@@ -25,7 +26,7 @@ public sealed class InspectTests(NodeData data) : IClassFixture<NodeData>
             var bit = random.Next(8 * bytes.Length);
             bytes[bit / 8] ^= (byte)(1 << (bit % 8));
             File.WriteAllBytes(file, bytes);
-            found += IsFound(folder.Path, whole, bit) ? 1 : 0;
+            found += await IsFoundAsync(folder.Path, whole, bit) ? 1 : 0;
             bytes[bit / 8] ^= (byte)(1 << (bit % 8));
         }
 
@@ -63,9 +64,10 @@ public sealed class InspectTests(NodeData data) : IClassFixture<NodeData>
     }
 
     [Fact]
-    public void What_is_in_the_write_ahead_log_alone_is_seen()
+    public async Task What_is_in_the_write_ahead_log_alone_is_seen()
     {
-        var (killed, settled) = (DataDirectoryInspection.Of(data.Killed), DataDirectoryInspection.Of(data.Settled));
+        var killed = await DataDirectoryInspection.OfAsync(data.Killed);
+        var settled = await DataDirectoryInspection.OfAsync(data.Settled);
         var (after, before) = (killed.Journal, settled.Journal);
         Assert.Equal((before.LastRecord, before.State.LastIndex), (after.LastRecord, after.State.LastIndex));
     }
@@ -86,7 +88,7 @@ public sealed class InspectTests(NodeData data) : IClassFixture<NodeData>
     }
 
     [Fact]
-    public void A_survivor_whose_last_snapshot_is_damaged_or_missing_can_be_recovered_from_the_one_before()
+    public async Task A_survivor_whose_last_snapshot_is_damaged_or_missing_can_be_recovered_from_the_one_before()
     {
         using var folder = new TemporaryFolder();
         NodeData.Copy(data.Settled, folder.Path);
@@ -96,31 +98,64 @@ public sealed class InspectTests(NodeData data) : IClassFixture<NodeData>
         bytes[^9] ^= 1;
         File.WriteAllBytes(snapshots[1], bytes);
 
-        Assert.NotEmpty(DataDirectoryInspection.Of(folder.Path).Faults);
-        data.RecoverFrom(folder.Path);
+        Assert.NotEmpty((await DataDirectoryInspection.OfAsync(folder.Path)).Faults);
+        await data.RecoverFromAsync(folder.Path);
         File.Delete(snapshots[1]);
-        data.RecoverFrom(folder.Path);
+        await data.RecoverFromAsync(folder.Path);
 
         File.Delete(snapshots[0]);
-        Assert.Throws<NodeException>(() => data.RecoverFrom(folder.Path));
+        await Assert.ThrowsAsync<NodeException>(() => data.RecoverFromAsync(folder.Path));
     }
 
     [Fact]
-    public void An_older_snapshot_that_the_server_has_deleted_is_not_a_fault()
+    public async Task An_older_snapshot_that_the_server_has_deleted_is_not_a_fault()
     {
         using var folder = new TemporaryFolder();
         NodeData.Copy(data.Settled, folder.Path);
         File.Delete(Directory.GetFiles(Path.Combine(folder.Path, "snapshots"), "*.snapshot").Order(StringComparer.Ordinal).First());
 
-        Assert.Empty(DataDirectoryInspection.Of(folder.Path).Faults);
+        Assert.Empty((await DataDirectoryInspection.OfAsync(folder.Path)).Faults);
     }
 
-    private static bool IsFound(string directory, DataDirectoryInspection whole, int bit)
+    [Fact]
+    public async Task Snapshots_in_a_custom_directory_are_found_with_an_option()
+    {
+        using var folder = new TemporaryFolder();
+        NodeData.Copy(data.Settled, folder.Path);
+        var elsewhere = Path.Combine(folder.Path, "elsewhere");
+        Directory.Move(Path.Combine(folder.Path, "snapshots"), elsewhere);
+
+        Assert.Contains("pass --snapshots", (await DataDirectoryInspection.OfAsync(folder.Path)).Faults[0]);
+        var run = await CommandLineRun.RunAsync("inspect", folder.Path, "--snapshots", elsewhere);
+        Assert.True(run.ExitCode == 0, run.Output + run.Error);
+    }
+
+    [Fact]
+    public async Task A_journal_that_is_in_use_is_read_with_its_write_ahead_log()
+    {
+        using var folder = new TemporaryFolder();
+        NodeData.Copy(data.Killed, folder.Path);
+
+        var inUse = await DataDirectoryInspection.OfAsync(folder.Path, isInUse: true);
+
+        Assert.Empty(inUse.Faults);
+        Assert.Equal((await DataDirectoryInspection.OfAsync(data.Settled)).Journal.LastRecord, inUse.Journal.LastRecord);
+    }
+
+    [Fact]
+    public async Task An_unreachable_database_is_not_reported_as_damaged()
+    {
+        var refusal = await Assert.ThrowsAsync<NodeException>(() => DataDirectoryInspection.OfAsync(data.Settled, "Host=127.0.0.1;Port=1"));
+
+        Assert.Contains("database cannot be read", refusal.Message);
+    }
+
+    private static async Task<bool> IsFoundAsync(string directory, DataDirectoryInspection whole, int bit)
     {
         DataDirectoryInspection inspection;
         try
         {
-            inspection = DataDirectoryInspection.Of(directory);
+            inspection = await DataDirectoryInspection.OfAsync(directory);
         }
         catch (NodeException)
         {

@@ -13,11 +13,11 @@ public sealed class JournalEndTests(NodeData data) : IClassFixture<NodeData>
     [Fact]
     public async Task A_whole_journal_is_taken_and_has_no_faults()
     {
-        Assert.Empty(DataDirectoryInspection.Of(data.Killed).Faults);
-        Assert.Empty(DataDirectoryInspection.Of(data.Settled).Faults);
+        Assert.Empty((await DataDirectoryInspection.OfAsync(data.Killed)).Faults);
+        Assert.Empty((await DataDirectoryInspection.OfAsync(data.Settled)).Faults);
         using var folder = new TemporaryFolder();
         NodeData.Copy(data.Killed, folder.Path);
-        await data.StartOnAsync(folder.Path);
+        data.StartOn(folder.Path);
     }
 
     [Theory]
@@ -32,23 +32,25 @@ public sealed class JournalEndTests(NodeData data) : IClassFixture<NodeData>
         NodeData.Copy(data.Settled, folder.Path);
         NodeData.Execute(folder.Path, damage);
 
-        Assert.Contains(DataDirectoryInspection.Of(folder.Path).Faults, fault => fault.Contains(word, StringComparison.Ordinal));
-        var refusal = await Assert.ThrowsAsync<DataDamagedException>(() => data.StartOnAsync(folder.Path));
+        var faults = (await DataDirectoryInspection.OfAsync(folder.Path)).Faults;
+        Assert.Contains(faults, fault => fault.Contains(word, StringComparison.Ordinal));
+        var refusal = Assert.Throws<DataDamagedException>(() => data.StartOn(folder.Path));
         Assert.Contains(word, refusal.Message);
     }
 
     [Theory]
     [InlineData("missing", $"UPDATE journal SET sequence_number = sequence_number + 8 WHERE sequence_number = {Last}")]
-    [InlineData("marked as deleted", $"UPDATE journal SET deleted = 1 WHERE sequence_number = {Last} - 2")]
-    [InlineData("'node9'", $"UPDATE journal SET persistence_id = 'node9' WHERE sequence_number = {First} + 3")]
+    [InlineData("missing", $"UPDATE journal SET deleted = 1 WHERE sequence_number = {Last} - 2")]
+    [InlineData("missing", $"UPDATE journal SET persistence_id = 'node9' WHERE sequence_number = {First} + 3")]
     [InlineData("missing", $"UPDATE journal SET sequence_number = sequence_number + 1000 WHERE sequence_number = {First} + 3")]
-    public void Inspect_finds_what_a_replay_finds_as_a_gap(string word, string damage)
+    public async Task Inspect_finds_what_a_replay_finds_as_a_gap(string word, string damage)
     {
         using var folder = new TemporaryFolder();
         NodeData.Copy(data.Settled, folder.Path);
         Assert.Equal(1, NodeData.Execute(folder.Path, damage));
 
-        Assert.Contains(DataDirectoryInspection.Of(folder.Path).Faults, fault => fault.Contains(word, StringComparison.Ordinal));
+        var faults = (await DataDirectoryInspection.OfAsync(folder.Path)).Faults;
+        Assert.Contains(faults, fault => fault.Contains(word, StringComparison.Ordinal));
     }
 
     [Fact]
@@ -58,19 +60,20 @@ public sealed class JournalEndTests(NodeData data) : IClassFixture<NodeData>
         NodeData.Copy(data.Killed, folder.Path);
         folder.File("identity.json", """{"Format":1,"Cluster":"end-to-end","Server":"node2"}""");
 
-        Assert.Contains(DataDirectoryInspection.Of(folder.Path).Faults, fault => fault.Contains("'node1'", StringComparison.Ordinal));
-        var refusal = await Assert.ThrowsAsync<NodeException>(() => data.StartOnAsync(folder.Path, serverId: "node2"));
+        var faults = (await DataDirectoryInspection.OfAsync(folder.Path)).Faults;
+        Assert.Contains(faults, fault => fault.Contains("'node1'", StringComparison.Ordinal));
+        var refusal = Assert.Throws<NodeException>(() => data.StartOn(folder.Path, serverId: "node2"));
         Assert.Contains("belongs to the server 'node1' of cluster 'end-to-end', not to 'node2'. Check connection-string", refusal.Message);
     }
 
     [Fact]
-    public void Inspect_finds_a_name_that_contradicts_the_journal_and_the_snapshots()
+    public async Task Inspect_finds_a_name_that_contradicts_the_journal_and_the_snapshots()
     {
         using var folder = new TemporaryFolder();
         NodeData.Copy(data.Killed, folder.Path);
         folder.File("identity.json", """{"Format":1,"Cluster":"another","Server":"node1"}""");
 
-        var faults = DataDirectoryInspection.Of(folder.Path).Faults;
+        var faults = (await DataDirectoryInspection.OfAsync(folder.Path)).Faults;
         Assert.Contains(faults, fault => fault.Contains("'node1' of the cluster 'end-to-end'", StringComparison.Ordinal));
         Assert.Contains(faults, fault => fault.Contains(".snapshot: it belongs to the cluster 'end-to-end'", StringComparison.Ordinal));
     }

@@ -1,5 +1,6 @@
 using Akka.Configuration;
 using AkkaRaft.EndToEnd.Harness;
+using AkkaRaft.Journal.Sqlite;
 using AkkaRaft.Node.Configuration;
 using AkkaRaft.Node.Hosting;
 using AkkaRaft.Node.Inspection;
@@ -48,9 +49,9 @@ public sealed class NodeData : IAsyncLifetime, IDisposable
     public void Dispose() => _folder.Dispose();
 
     /// <summary>Does what a node does with its data directory before it listens.</summary>
-    internal async Task StartOnAsync(string directory, string clusterId = ClusterId, string serverId = ServerId)
+    internal void StartOn(string directory, string clusterId = ClusterId, string serverId = ServerId)
     {
-        var connection = $"Data Source={SqliteJournalSource.PathIn(directory)};Pooling=False";
+        var connection = $"Data Source={SqliteFile.PathIn(directory)};Pooling=False";
         var config = ConfigurationFactory.ParseString(
             $$"""
             akkaraft.data-directory = "{{directory}}"
@@ -60,14 +61,14 @@ public sealed class NodeData : IAsyncLifetime, IDisposable
         {
             ClusterId = clusterId, ServerId = new Core.ServerId(serverId), SnapshotDirectory = Path.Combine(directory, "snapshots"),
         };
-        await using var storage = await NodeStorage.OpenAsync(config, settings, waits: false);
+        NodeStorage.Open(config, settings).Dispose();
     }
 
     /// <summary>Looks at the data directory of a survivor as `recover` does that was not told to do it.</summary>
-    internal void RecoverFrom(string directory)
+    internal async Task RecoverFromAsync(string directory)
     {
-        using var held = DataDirectory.Hold(directory);
-        DataRecovery.CheckSurvivor(DataDirectoryInspection.Of(directory));
+        using var held = DataDirectory.TryHold(directory, out _);
+        DataRecovery.CheckSurvivor(await DataDirectoryInspection.OfAsync(directory));
     }
 
     internal static void Copy(string source, string target)
@@ -84,7 +85,7 @@ public sealed class NodeData : IAsyncLifetime, IDisposable
     /// <summary>Runs a statement on a journal and leaves all of it in its one file.</summary>
     internal static int Execute(string directory, string statement)
     {
-        using var connection = new SqliteConnection($"Data Source={SqliteJournalSource.PathIn(directory)};Pooling=False");
+        using var connection = new SqliteConnection($"Data Source={SqliteFile.PathIn(directory)};Pooling=False");
         connection.Open();
         using var command = connection.CreateCommand();
         command.CommandText = statement;

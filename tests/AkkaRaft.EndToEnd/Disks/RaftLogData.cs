@@ -2,7 +2,6 @@ using AkkaRaft.EndToEnd.Harness;
 using AkkaRaft.Journal;
 using AkkaRaft.Node.Configuration;
 using AkkaRaft.Node.Hosting;
-using AkkaRaft.Node.Inspection;
 using AkkaRaft.Node.Storage;
 
 namespace AkkaRaft.EndToEnd.Disks;
@@ -56,10 +55,10 @@ public sealed class RaftLogData : IAsyncLifetime, IDisposable
     internal static IReadOnlyList<string> Segments(string directory) => LogFolder.Segments(Log(directory));
 
     /// <summary>The folder of the server's log.</summary>
-    internal static string Log(string directory) => LogFolder.Of(RaftLogSource.PathIn(directory), ServerId);
+    internal static string Log(string directory) => LogFolder.Of(RaftLogStorage.PathIn(directory), ServerId);
 
     /// <summary>Does what a node does with its data directory before it listens.</summary>
-    internal static async Task StartOnAsync(string directory, params string[] settings)
+    internal static void StartOn(string directory, params string[] settings)
     {
         var (config, raft) = NodeHost.Load(NodeConfiguration.Load(
             Path.Combine(ClusterFiles.HoconFolder, JournalKind.RaftLog.ConfigFile()),
@@ -67,7 +66,7 @@ public sealed class RaftLogData : IAsyncLifetime, IDisposable
                 $"akkaraft.data-directory={directory}", $"akka-raft.server-id={ServerId}", $"akka-raft.cluster-id={NodeData.ClusterId}",
                 "akka.remote.dot-netty.tcp.port=4051", .. settings,
             ]));
-        await using var storage = await NodeStorage.OpenAsync(config, raft, waits: false);
+        NodeStorage.Open(config, raft).Dispose();
     }
 
     private static bool HasAll(TestCluster cluster)

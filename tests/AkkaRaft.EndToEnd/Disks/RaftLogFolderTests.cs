@@ -1,5 +1,6 @@
 using AkkaRaft.EndToEnd.Harness;
 using AkkaRaft.Journal;
+using AkkaRaft.Journal.Sqlite;
 using AkkaRaft.Node.Hosting;
 using AkkaRaft.Node.Inspection;
 using AkkaRaft.Node.Storage;
@@ -16,7 +17,7 @@ public sealed class RaftLogFolderTests(RaftLogData data) : IClassFixture<RaftLog
         var directory = data.CopyTo(folder);
         var before = InspectTests.ListingOf(directory);
 
-        var inspection = DataDirectoryInspection.Of(directory);
+        var inspection = await DataDirectoryInspection.OfAsync(directory);
         Assert.Empty(inspection.Faults);
         Assert.True(inspection.Journal.FirstRecord > 1, "No record is deleted.");
         var facts = Assert.IsType<RaftLogFacts>(inspection.Journal.Facts);
@@ -26,16 +27,16 @@ public sealed class RaftLogFolderTests(RaftLogData data) : IClassFixture<RaftLog
         Assert.Contains($"\"journalLog\":{{\"segments\":{facts.Segments},\"sizeBytes\":{facts.SizeBytes}", run.Output);
         Assert.Equal(before, InspectTests.ListingOf(directory));
 
-        await RaftLogData.StartOnAsync(directory);
+        RaftLogData.StartOn(directory);
     }
 
     [Fact]
-    public void A_flipped_bit_is_a_fault_or_changes_nothing_but_the_last_frame()
+    public async Task A_flipped_bit_is_a_fault_or_changes_nothing_but_the_last_frame()
     {
         const int sample = 400;
         using var folder = new TemporaryFolder();
         var directory = data.CopyTo(folder);
-        var whole = DataDirectoryInspection.Of(directory).Journal;
+        var whole = (await DataDirectoryInspection.OfAsync(directory)).Journal;
         var random = new Random(1);
         var found = 0;
         for (var i = 0; i < sample; i++)
@@ -47,7 +48,7 @@ public sealed class RaftLogFolderTests(RaftLogData data) : IClassFixture<RaftLog
             var bit = random.Next(8 * end.Last);
             bytes[bit / 8] ^= (byte)(1 << (bit % 8));
             File.WriteAllBytes(segment, bytes);
-            var inspection = DataDirectoryInspection.Of(directory).Journal;
+            var inspection = (await DataDirectoryInspection.OfAsync(directory)).Journal;
             if (inspection.Faults.Count == 0)
             {
                 var isLastFrame = segment == segments[^1] && bit / 8 >= end.BeforeLast;
@@ -64,7 +65,7 @@ public sealed class RaftLogFolderTests(RaftLogData data) : IClassFixture<RaftLog
     }
 
     [Fact]
-    public void Damage_in_two_places_is_told_with_file_offset_and_record_of_each()
+    public async Task Damage_in_two_places_is_told_with_file_offset_and_record_of_each()
     {
         using var folder = new TemporaryFolder();
         var directory = data.CopyTo(folder);
@@ -76,16 +77,39 @@ public sealed class RaftLogFolderTests(RaftLogData data) : IClassFixture<RaftLog
             File.WriteAllBytes(segment, bytes);
         }
 
-        var faults = DataDirectoryInspection.Of(directory).Faults;
+        var faults = (await DataDirectoryInspection.OfAsync(directory)).Faults;
 
         Assert.All(segments.Take(2), segment => Assert.Contains(faults, fault =>
             fault.Contains($"{segment} is damaged at ", StringComparison.Ordinal) && fault.Contains("record ", StringComparison.Ordinal)));
     }
 
+    [Fact]
+    public async Task The_records_before_damage_in_the_last_segment_are_reported()
+    {
+        using var folder = new TemporaryFolder();
+        var directory = data.CopyTo(folder);
+        var whole = (await DataDirectoryInspection.OfAsync(directory)).Journal;
+        using (var log = SegmentedLog.Open(new RaftLogJournalSettings(RaftLogStorage.PathIn(directory), 1 << 20), RaftLogData.ServerId))
+        {
+            log.Append(log.LastRecord + 1, log.LastRecord + 1, 1, "", "to be damaged"u8.ToArray());
+            log.Append(log.LastRecord + 1, log.LastRecord + 1, 1, "", new byte[8]);
+        }
+
+        var segment = RaftLogData.Segments(directory)[^1];
+        var bytes = File.ReadAllBytes(segment);
+        bytes[bytes.AsSpan().IndexOf("to be damaged"u8)] ^= 1;
+        File.WriteAllBytes(segment, bytes);
+
+        var damaged = (await DataDirectoryInspection.OfAsync(directory)).Journal;
+
+        Assert.Contains($"{segment} is damaged at ", Assert.Single(damaged.Faults));
+        Assert.Equal(whole.State.LastIndex, damaged.State.LastIndex);
+    }
+
     [Theory]
     [InlineData("no folder", "missing or empty, but the data directory is not new", "There is no journal")]
     [InlineData("no segments", "missing or empty, but the data directory is not new", "There is no journal")]
-    [InlineData("the first is missing", "segments are missing", "begins after record")]
+    [InlineData("the first is missing", "segments are missing", "segments are missing")]
     [InlineData("one between is missing", "is missing, but a later segment exists", "is missing, but a later segment exists")]
     [InlineData("the last is cut short", "bytes long, but was created with", "bytes long, but was created with")]
     [InlineData("the last is empty", "does not begin with ARAFTLOG", "does not begin with ARAFTLOG")]
@@ -97,21 +121,21 @@ public sealed class RaftLogFolderTests(RaftLogData data) : IClassFixture<RaftLog
         var directory = data.CopyTo(folder);
         Apply(directory, damage);
 
-        var refusal = await Assert.ThrowsAsync<DataDamagedException>(() => RaftLogData.StartOnAsync(directory));
+        var refusal = Assert.Throws<DataDamagedException>(() => RaftLogData.StartOn(directory));
 
         Assert.Contains(word, refusal.Message);
-        var faults = FaultsOf(directory);
+        var faults = await FaultsOfAsync(directory);
         Assert.Contains(faults, fault => fault.Contains(inspected, StringComparison.Ordinal));
     }
 
     [Fact]
-    public async Task The_journal_folder_of_another_server_is_refused_and_not_treated_as_damage()
+    public void The_journal_folder_of_another_server_is_refused_and_not_treated_as_damage()
     {
         using var folder = new TemporaryFolder();
         var directory = data.CopyTo(folder);
-        Directory.Move(RaftLogData.Log(directory), Path.Combine(RaftLogSource.PathIn(directory), "node2"));
+        Directory.Move(RaftLogData.Log(directory), Path.Combine(RaftLogStorage.PathIn(directory), "node2"));
 
-        var refusal = await Assert.ThrowsAsync<NodeException>(() => RaftLogData.StartOnAsync(directory));
+        var refusal = Assert.Throws<NodeException>(() => RaftLogData.StartOn(directory));
 
         Assert.Contains("belongs to the server 'node2', not to 'node1'", refusal.Message);
     }
@@ -123,10 +147,10 @@ public sealed class RaftLogFolderTests(RaftLogData data) : IClassFixture<RaftLog
         var directory = data.CopyTo(folder);
         Apply(directory, "the last is of another server");
 
-        var refusal = await Assert.ThrowsAsync<NodeException>(() => RaftLogData.StartOnAsync(directory));
+        var refusal = Assert.Throws<NodeException>(() => RaftLogData.StartOn(directory));
 
         Assert.Contains("belongs to the persistence id 'node9'", refusal.Message);
-        Assert.Contains(FaultsOf(directory), fault => fault.Contains("is a segment of 'node9'", StringComparison.Ordinal));
+        Assert.Contains(await FaultsOfAsync(directory), fault => fault.Contains("persistence id 'node9'", StringComparison.Ordinal));
     }
 
     [Fact]
@@ -167,12 +191,12 @@ public sealed class RaftLogFolderTests(RaftLogData data) : IClassFixture<RaftLog
     {
         using var folder = new TemporaryFolder();
         var directory = data.CopyTo(folder);
-        using var log = SegmentedLog.Open(new RaftLogJournalSettings(RaftLogSource.PathIn(directory), 64 * 1024), RaftLogData.ServerId);
+        using var log = SegmentedLog.Open(new RaftLogJournalSettings(RaftLogStorage.PathIn(directory), 64 * 1024), RaftLogData.ServerId);
 
-        var refusal = await Assert.ThrowsAsync<NodeException>(() => RaftLogData.StartOnAsync(directory));
+        var refusal = Assert.Throws<NodeException>(() => RaftLogData.StartOn(directory));
 
         Assert.Contains("in use by another process", refusal.Message);
-        Assert.Empty(DataDirectoryInspection.Of(directory, isInUse: true).Faults);
+        Assert.Empty((await DataDirectoryInspection.OfAsync(directory, isInUse: true)).Faults);
     }
 
     [Fact]
@@ -180,15 +204,15 @@ public sealed class RaftLogFolderTests(RaftLogData data) : IClassFixture<RaftLog
     {
         using var folder = new TemporaryFolder();
         var directory = data.CopyTo(folder);
-        var wanted = await Assert.ThrowsAsync<NodeException>(() =>
-            RaftLogData.StartOnAsync(directory, "akka.persistence.journal.plugin=akka.persistence.journal.sql"));
+        var wanted = Assert.Throws<NodeException>(() =>
+            RaftLogData.StartOn(directory, "akka.persistence.journal.plugin=akka.persistence.journal.sql"));
         Assert.Contains("in a raft-log, but the configuration selects akka.persistence.journal.sql", wanted.Message);
 
-        Directory.Delete(RaftLogSource.PathIn(directory), recursive: true);
-        await File.WriteAllTextAsync(SqliteJournalSource.PathIn(directory), "SQLite format 3");
-        var refused = await Assert.ThrowsAsync<NodeException>(() => RaftLogData.StartOnAsync(directory));
+        Directory.Delete(RaftLogStorage.PathIn(directory), recursive: true);
+        await File.WriteAllTextAsync(SqliteFile.PathIn(directory), "SQLite format 3");
+        var refused = Assert.Throws<NodeException>(() => RaftLogData.StartOn(directory));
         Assert.Contains("in SQLite, but the configuration selects akka.persistence.journal.raft-log", refused.Message);
-        Assert.False(Directory.Exists(RaftLogSource.PathIn(directory)), "A log was made.");
+        Assert.False(Directory.Exists(RaftLogStorage.PathIn(directory)), "A log was made.");
     }
 
     [Fact]
@@ -197,20 +221,20 @@ public sealed class RaftLogFolderTests(RaftLogData data) : IClassFixture<RaftLog
         using var folder = new TemporaryFolder();
         var directory = data.CopyTo(folder);
         var elsewhere = Path.Combine(folder.Path, "elsewhere");
-        Directory.Move(RaftLogSource.PathIn(directory), elsewhere);
+        Directory.Move(RaftLogStorage.PathIn(directory), elsewhere);
 
-        var refusal = Assert.Throws<NodeException>(() => DataDirectoryInspection.Of(directory));
+        var refusal = await Assert.ThrowsAsync<NodeException>(() => DataDirectoryInspection.OfAsync(directory));
         Assert.Contains("pass --journal with its raft-log folder", refusal.Message);
-        Assert.Empty(DataDirectoryInspection.Of(directory, elsewhere).Faults);
-        Assert.Empty(DataDirectoryInspection.Of(directory, Path.Combine(elsewhere, RaftLogData.ServerId)).Faults);
-        await RaftLogData.StartOnAsync(directory, $"akka.persistence.journal.raft-log.directory={elsewhere}");
+        Assert.Empty((await DataDirectoryInspection.OfAsync(directory, elsewhere)).Faults);
+        Assert.Empty((await DataDirectoryInspection.OfAsync(directory, Path.Combine(elsewhere, RaftLogData.ServerId))).Faults);
+        RaftLogData.StartOn(directory, $"akka.persistence.journal.raft-log.directory={elsewhere}");
     }
 
-    private static IReadOnlyList<string> FaultsOf(string directory)
+    private static async Task<IReadOnlyList<string>> FaultsOfAsync(string directory)
     {
         try
         {
-            return DataDirectoryInspection.Of(directory).Faults;
+            return (await DataDirectoryInspection.OfAsync(directory)).Faults;
         }
         catch (NodeException refusal)
         {
@@ -224,7 +248,7 @@ public sealed class RaftLogFolderTests(RaftLogData data) : IClassFixture<RaftLog
         switch (damage)
         {
             case "no folder":
-                Directory.Delete(RaftLogSource.PathIn(directory), recursive: true);
+                Directory.Delete(RaftLogStorage.PathIn(directory), recursive: true);
                 break;
             case "no segments":
                 Assert.All(segments, File.Delete);

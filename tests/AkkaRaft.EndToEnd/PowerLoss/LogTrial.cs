@@ -35,14 +35,14 @@ internal sealed class LogTrial(PowerLossRecording recording, int seed, SyncFault
         _states.Write(moment, random, directory);
         try
         {
-            await OpenAsync(directory);
+            Open(directory);
         }
         catch (Exception failure) when (failure is NodeException or IOException or DataDamagedException)
         {
             return $"at {moment:O} the log does not open: {failure.Message}";
         }
 
-        var journal = Inspect(directory);
+        var journal = await JournalInspection.OfAsync(RaftLogStorage.PathIn(directory), DataDirectory.IdentityOf(directory));
         var acknowledged = recording.Writes.Where(write => write.Told <= moment).Select(write => write.Index).DefaultIfEmpty(0).Max();
         if (journal.State.LastIndex.Value < acknowledged)
         {
@@ -54,22 +54,16 @@ internal sealed class LogTrial(PowerLossRecording recording, int seed, SyncFault
     }
 
     /// <summary>What a node's start does with its journal: the look at it, and then the journal's own opening.</summary>
-    private async Task OpenAsync(string directory)
+    private void Open(string directory)
     {
         var config = ConfigurationFactory.ParseString(
             $$"""
             akkaraft.data-directory = "{{directory}}"
-            akka.persistence.journal.raft-log { directory = "{{RaftLogSource.PathIn(directory)}}", segment-size = 64KiB }
+            akka.persistence.journal.raft-log { directory = "{{RaftLogStorage.PathIn(directory)}}", segment-size = 64KiB }
             """).WithFallback(_node.Config);
-        await using (await NodeStorage.OpenAsync(config, _node.Settings, waits: false))
+        using (NodeStorage.Open(config, _node.Settings))
         {
             SegmentedLog.Open(RaftLogStorage.SettingsOf(config), Server).Dispose();
         }
-    }
-
-    private static JournalInspection Inspect(string directory)
-    {
-        using var journal = RaftLogSource.Open(RaftLogSource.PathIn(directory), Server);
-        return JournalInspection.Of(journal, DataDirectory.IdentityOf(directory));
     }
 }

@@ -13,12 +13,14 @@ internal static class InspectCommand
         }.NotEmpty();
         var json = new Option<bool>("--json") { Description = "Print one JSON object instead of text." };
         var journal = JournalOption();
+        var snapshots = SnapshotsOption();
         var command = new Command(
             "inspect", "Shows what a data directory, a snapshot or a backup holds and checks every checksum; exit code 1 if one is wrong.")
         {
-            path, json, journal,
+            path, json, journal, snapshots,
         };
-        command.SetAction(parsed => Run(parsed.GetRequiredValue(path), parsed.GetValue(json), parsed.GetValue(journal)));
+        command.SetAction(parsed =>
+            RunAsync(parsed.GetRequiredValue(path), parsed.GetValue(json), parsed.GetValue(journal), parsed.GetValue(snapshots)));
         return command;
     }
 
@@ -28,13 +30,16 @@ internal static class InspectCommand
             + " string of a PostgreSQL database.",
     }.NotEmpty();
 
-    private static int Run(string path, bool json, string? journal)
+    public static Option<string?> SnapshotsOption() =>
+        new Option<string?>("--snapshots") { Description = "The node's snapshot-directory, if it is not the default." }.NotEmpty();
+
+    private static async Task<int> RunAsync(string path, bool json, string? journal, string? snapshots)
     {
         if (File.Exists(path))
         {
-            if (journal is not null)
+            if (journal is not null || snapshots is not null)
             {
-                throw new NodeException($"{path} is a file, but --journal requires a data directory.", ExitCodes.WrongUse);
+                throw new NodeException($"{path} is a file, but --journal and --snapshots require a data directory.", ExitCodes.WrongUse);
             }
 
             var snapshot = InspectedSnapshot.Read(path);
@@ -42,59 +47,40 @@ internal static class InspectCommand
             return snapshot.Fault is null ? ExitCodes.Success : ExitCodes.Failure;
         }
 
-        using var held = DataDirectory.TryHold(path, out var isInUse);
-        var inspection = DataDirectoryInspection.Of(path, journal, isInUse);
-        if (json)
-        {
-            Console.WriteLine(JsonSerializer.Serialize(ToJson(inspection)));
-        }
-        else
-        {
-            Print(inspection);
-        }
-
+        using var held = DataDirectory.TryHold(path, out var obstacle);
+        var inspection = await DataDirectoryInspection.OfAsync(path, journal, snapshots, isInUse: obstacle is not null);
+        Console.WriteLine(json ? JsonSerializer.Serialize(ToJson(inspection), JsonSerializerOptions.Web) : ToText(inspection));
         return inspection.Faults.Count == 0 ? ExitCodes.Success : ExitCodes.Failure;
     }
 
-    private static void Print(DataDirectoryInspection inspection)
+    private static string ToText(DataDirectoryInspection inspection)
     {
         var journal = inspection.Journal;
         var (state, owner) = (journal.State, journal.Owner);
-        Console.WriteLine($"{inspection.Path}: server '{inspection.Identity.Server}' of cluster '{inspection.Identity.Cluster}'.");
-        if (journal.Facts is { } facts)
-        {
-            Console.WriteLine($"{facts.Subject}: {facts}.");
-        }
-
-        Console.WriteLine($"Journal: {journal.Records} records, from {journal.FirstRecord} to {journal.LastRecord}"
-            + (owner is { TrimmedUpTo: > 0 } ? $", trimmed up to {owner.TrimmedUpTo}" : "")
-            + (owner is null or { Incarnation: 0 } ? ", in the first format" : $", incarnation {owner.Incarnation:x}") + ".");
-        Console.WriteLine($"Term {state.CurrentTerm}, vote for {state.VotedFor?.Value ?? "nobody"}.");
-        Console.WriteLine(state.Entries.Count == 0
-            ? $"Log: no entries after {state.LastIncludedIndex}."
-            : $"Log: entries {state.Entries[0].Index} to {state.LastIndex}, the last of term {state.Entries[^1].Term}.");
-        Console.WriteLine($"Members: {MembersOf(inspection)}.");
-        foreach (var snapshot in inspection.Snapshots)
-        {
-            Console.WriteLine(ToText(snapshot));
-        }
-
-        foreach (var fault in inspection.Faults)
-        {
-            Console.WriteLine($"DAMAGED {fault}");
-        }
-
-        Console.WriteLine(inspection.Faults.Count == 0 ? "All checksums are valid." : $"{inspection.Faults.Count} faults.");
+        string?[] lines =
+        [
+            $"{inspection.Path}: server '{inspection.Identity.Server}' of cluster '{inspection.Identity.Cluster}'.",
+            journal.Facts?.ToString(),
+            $"Journal: {journal.Records} records, from {journal.FirstRecord} to {journal.LastRecord}"
+                + (owner is { TrimmedUpTo: > 0 } ? $", trimmed up to {owner.TrimmedUpTo}" : "")
+                + (owner is null ? "." : $", incarnation {owner.Incarnation:x}."),
+            $"Term {state.CurrentTerm}, vote for {state.VotedFor?.Value ?? "nobody"}.",
+            state.Entries.Count == 0
+                ? $"Log: no entries after {state.LastIncludedIndex}."
+                : $"Log: entries {state.Entries[0].Index} to {state.LastIndex}, the last of term {state.Entries[^1].Term}.",
+            $"Members: {journal.Configuration?.ToString() ?? "not known"}.",
+            .. inspection.Snapshots.Select(ToText),
+            .. inspection.Faults.Select(fault => $"DAMAGED {fault}"),
+            inspection.Faults.Count == 0 ? "All checksums are valid." : $"{inspection.Faults.Count} faults.",
+        ];
+        return string.Join(Environment.NewLine, lines.OfType<string>());
     }
 
-    private static string MembersOf(DataDirectoryInspection inspection) =>
-        DataRecovery.ConfigurationOf(inspection.Journal.State)?.ToString() ?? "not known";
-
     private static string ToText(InspectedSnapshot snapshot) => snapshot.Header is { } header
-        ? $"{Path.GetFileName(snapshot.Path)}: {snapshot.SizeBytes} bytes of cluster '{header.ClusterId}', up to entry"
+        ? $"{snapshot.Name}: {snapshot.SizeBytes} bytes of cluster '{header.ClusterId}', up to entry"
             + $" {header.LastIncludedIndex} of term {header.LastIncludedTerm}, {header.Configuration}, "
             + (snapshot.Fault is { } fault ? $"DAMAGED: {fault}" : $"digest {snapshot.Digest}, SHA-256 {snapshot.Checksum}.")
-        : $"{Path.GetFileName(snapshot.Path)}: {snapshot.SizeBytes} bytes, DAMAGED: {snapshot.Fault}";
+        : $"{snapshot.Name}: {snapshot.SizeBytes} bytes, DAMAGED: {snapshot.Fault}";
 
     private static object ToJson(InspectedSnapshot snapshot) => new
     {
@@ -115,8 +101,8 @@ internal static class InspectCommand
         server = inspection.Identity.Server,
         cluster = inspection.Identity.Cluster,
         incarnation = inspection.Journal.Owner?.Incarnation,
-        journalFile = (inspection.Journal.Facts as SqliteFacts)?.ToJson(),
-        journalLog = (inspection.Journal.Facts as RaftLogFacts)?.ToJson(),
+        journalFile = inspection.Journal.Facts as SqliteFacts,
+        journalLog = inspection.Journal.Facts as RaftLogFacts,
         records = inspection.Journal.Records,
         firstRecord = inspection.Journal.FirstRecord,
         lastRecord = inspection.Journal.LastRecord,
@@ -125,7 +111,7 @@ internal static class InspectCommand
         votedFor = inspection.Journal.State.VotedFor?.Value,
         firstEntry = inspection.Journal.State.LastIncludedIndex.Value + 1,
         lastEntry = inspection.Journal.State.LastIndex.Value,
-        members = DataRecovery.ConfigurationOf(inspection.Journal.State)?.Members.Select(member => member.Value),
+        members = inspection.Journal.Configuration?.Members.Select(member => member.Value),
         snapshots = inspection.Snapshots.Select(ToJson),
         faults = inspection.Faults,
     };

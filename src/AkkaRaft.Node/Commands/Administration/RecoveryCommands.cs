@@ -17,15 +17,15 @@ internal static class RecoveryCommands
             file,
         };
         var options = new NodeOptions().AddTo(command);
-        command.SetAction(async (parsed, cancellation) =>
+        command.SetAction(async parsed =>
         {
             var (node, settings) = NodeHost.Load(options.Read(parsed));
             var (header, path) = await WorkProgress.ShowAsync(json: false, async progress =>
             {
-                var backup = DataRecovery.CheckBackup(parsed.GetRequiredValue(file), progress);
-                await using var storage = await NodeStorage.OpenAsync(node, settings, waits: false, cancellation);
-                await DataRecovery.RestoreAsync(backup, node, settings, storage.Directory, progress);
-                return (backup.Header!, storage.Directory.Path);
+                var backup = InspectedSnapshot.Read(parsed.GetRequiredValue(file), progress);
+                return backup.Fault is null
+                    ? (backup.Header!, await new DataRecovery(node, settings, progress).RestoreAsync(backup))
+                    : throw new NodeException($"{backup.Path} cannot be restored: {backup.Fault}", ExitCodes.Failure);
             });
             Console.WriteLine(
                 $"{path}: {settings.ServerId} of cluster '{settings.ClusterId}', restored to entry {header.LastIncludedIndex} of"
@@ -37,32 +37,34 @@ internal static class RecoveryCommands
 
     public static Command CreateRecover()
     {
-        var data = new Argument<string>("DATA_DIR")
-        {
-            Description = "The survivor's data directory; nothing in it is changed.",
-        }.NotEmpty();
+        var data = new Argument<string>("DATA_DIR") { Description = "The survivor's data directory. It is not changed." }.NotEmpty();
         var journal = InspectCommand.JournalOption();
+        var snapshots = InspectCommand.SnapshotsOption();
         var accepted = new Option<bool>(Confirmation) { Description = "Proceed. Without this, the command only shows what would be lost." };
         var command = new Command(
             "recover",
             "Rebuilds a cluster from the data of one survivor, when a majority of the members has lost its data for good.")
         {
-            data, journal, accepted,
+            data, journal, snapshots, accepted,
         };
         var options = new NodeOptions().AddTo(command);
-        command.SetAction((parsed, cancellation) =>
-            RecoverAsync(
-                parsed.GetRequiredValue(data), parsed.GetValue(journal), options.Read(parsed), parsed.GetValue(accepted), cancellation));
+        command.SetAction(parsed => RecoverAsync(
+            parsed.GetRequiredValue(data), parsed.GetValue(journal), parsed.GetValue(snapshots), options.Read(parsed),
+            parsed.GetValue(accepted)));
         return command;
     }
 
-    private static async Task<int> RecoverAsync(
-        string data, string? journal, NodeConfiguration file, bool accepted, CancellationToken cancellation)
+    private static async Task<int> RecoverAsync(string data, string? journal, string? snapshots, NodeConfiguration file, bool accepted)
     {
         var (node, settings) = NodeHost.Load(file);
-        using var held = DataDirectory.Hold(data);
+        using var held = DataDirectory.TryHold(data, out var obstacle);
+        if (obstacle is not null)
+        {
+            throw new NodeException($"The data directory {data} {obstacle}", ExitCodes.Failure);
+        }
+
         var survivor = await WorkProgress.ShowAsync(
-            json: false, progress => Task.FromResult(DataDirectoryInspection.Of(data, journal, progress: progress)));
+            json: false, progress => DataDirectoryInspection.OfAsync(data, journal, snapshots, progress: progress));
         DataRecovery.CheckSurvivor(survivor);
         Console.WriteLine(
             $"{survivor.Path} holds the log of '{survivor.Identity.Server}' up to entry {survivor.Journal.State.LastIndex} in term"
@@ -73,15 +75,9 @@ internal static class RecoveryCommands
             throw new NodeException($"Nothing was changed. To proceed, pass {Confirmation}.", ExitCodes.WrongUse);
         }
 
-        await using var storage = await NodeStorage.OpenAsync(node, settings, waits: false, cancellation);
-        await WorkProgress.ShowAsync(json: false, async progress =>
-        {
-            await DataRecovery.RecoverAsync(survivor, node, settings, storage.Directory, progress);
-            return survivor;
-        });
+        var path = await WorkProgress.ShowAsync(json: false, progress => new DataRecovery(node, settings, progress).RecoverAsync(survivor));
         Console.WriteLine(
-            $"{storage.Directory.Path}: {settings.ServerId} of cluster '{settings.ClusterId}',"
-            + $" with the data of '{survivor.Identity.Server}'."
+            $"{path}: {settings.ServerId} of cluster '{settings.ClusterId}', with the data of '{survivor.Identity.Server}'."
             + $" {NextSteps(settings)}");
         return ExitCodes.Success;
     }

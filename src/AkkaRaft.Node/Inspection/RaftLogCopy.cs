@@ -1,0 +1,55 @@
+using AkkaRaft.Journal;
+using AkkaRaft.Settings;
+using static AkkaRaft.Node.Inspection.JournalSource;
+
+namespace AkkaRaft.Node.Inspection;
+
+/// <summary>Copies the readable part of each segment, because the plugin would not open a log whose last segment is damaged.</summary>
+internal static class RaftLogCopy
+{
+    private const string Plugin = RaftLogJournalSettings.Plugin;
+
+    public static JournalSource Make(string path, string serverId, string copyFolder)
+    {
+        var folder = new DirectoryInfo(LogFolder.Files(path).Length > 0 ? path : LogFolder.Of(path, serverId));
+        var segments = LogFolder.Files(folder.FullName);
+        if (segments.Length == 0)
+        {
+            throw new NodeException($"There is no journal in {folder}: it has no segments.", ExitCodes.Failure);
+        }
+
+        var hocon = new HoconLines().Add($"{Plugin}.directory", Path.GetDirectoryName(copyFolder)).Add($"{Plugin}.segment-size", "64KiB");
+        var source = new JournalSource($"{folder.Parent?.Name}/{folder.Name}", Plugin, hocon.ToConfig()) { Folder = folder.FullName };
+        foreach (var segment in segments.Order(StringComparer.Ordinal))
+        {
+            SegmentScan? scan = null;
+            try
+            {
+                scan = SegmentScan.Of(segment);
+                scan.ReadToEnd();
+            }
+            catch (Exception fault) when (fault is JournalDamagedException or IOException)
+            {
+                source.Faults.Add(fault.Message.TrimEnd('.'));
+            }
+
+            if (scan is not null)
+            {
+                using var copy = File.Create(Path.Combine(copyFolder, Path.GetFileName(segment)));
+                copy.Write((scan.Header with { FileLength = scan.End }).ToBytes());
+                copy.Write(scan.FrameBytes);
+            }
+        }
+
+        var spares = Directory.GetFiles(folder.FullName, "*.spare");
+        source.Facts = new RaftLogFacts(
+            segments.Length, segments.Sum(SizeOf), spares.Length, spares.Sum(SizeOf), SegmentHeader.LatestFormat);
+        return source;
+    }
+}
+
+internal sealed record RaftLogFacts(int Segments, long SizeBytes, int Spares, long SpareSizeBytes, int Format)
+{
+    public override string ToString() =>
+        $"Log: {Segments} segments of {SizeBytes} bytes in all, in format {Format}, and {Spares} spare files of {SpareSizeBytes} bytes.";
+}

@@ -1,0 +1,69 @@
+using Microsoft.Data.Sqlite;
+using static AkkaRaft.Journal.Sqlite.SqliteFile;
+
+namespace AkkaRaft.Node.Inspection;
+
+/// <summary>Copies a SQLite journal, and checks for damage that a replay would not notice.</summary>
+internal static class SqliteCopy
+{
+    private const string SchemaQuery =
+        "SELECT group_concat(type || ' ' || name, ',' ORDER BY type DESC, name) FROM sqlite_master WHERE name NOT LIKE 'sqlite_%'";
+
+    private static readonly string[] Endings = ["", "-wal", "-journal"];
+
+    public static JournalSource Make(string path, string serverId, string copyFolder, bool isInUse)
+    {
+        using var copy = Connection(PathIn(copyFolder), SqliteOpenMode.ReadWriteCreate);
+        if (isInUse)
+        {
+            // Only SQLite can make a consistent copy while the node writes.
+            using var original = Connection(path, SqliteOpenMode.ReadOnly);
+            original.Open();
+            original.BackupDatabase(copy);
+        }
+        else
+        {
+            foreach (var ending in Endings.Where(ending => File.Exists(path + ending)))
+            {
+                // File.Copy would preserve a read-only file mode.
+                using var original = new FileStream(path + ending, FileMode.Open, FileAccess.Read, FileShare.ReadWrite);
+                using var target = File.Create(PathIn(copyFolder) + ending);
+                original.CopyTo(target);
+            }
+        }
+
+        copy.Open();
+        var source = JournalSource.Sql(Path.GetFileName(path), Provider, copy.ConnectionString);
+        source.Facts = new SqliteFacts(
+            JournalSource.SizeOf(path),
+            JournalSource.SizeOf($"{path}-wal"),
+            (long)Scalar(copy, "PRAGMA page_size")!,
+            Scalar(copy, "PRAGMA journal_mode") is "wal" ? "wal" : "rollback",
+            $"{Scalar(copy, SchemaQuery)}".Split(','));
+        try
+        {
+            var integrity = Scalar(copy, "SELECT group_concat(integrity_check, char(10)) FROM pragma_integrity_check");
+            source.Faults.AddRange($"{integrity}".Split('\n').Where(line => line != "ok").Take(20));
+            if (FaultOfTail(copy, serverId) is { } fault)
+            {
+                source.Faults.Add(fault);
+            }
+        }
+        catch (SqliteException failure)
+        {
+            source.Faults.Add(failure.Message);
+        }
+
+        return source;
+    }
+
+    private static SqliteConnection Connection(string path, SqliteOpenMode mode) =>
+        new(new SqliteConnectionStringBuilder { DataSource = path, Mode = mode, Pooling = false }.ConnectionString);
+}
+
+internal sealed record SqliteFacts(long SizeBytes, long LogSizeBytes, long PageSizeBytes, string JournalMode, string[] Schema)
+{
+    public override string ToString() =>
+        $"File raft.db: {SizeBytes} bytes and {LogSizeBytes} in its write-ahead log, pages of {PageSizeBytes} bytes,"
+        + $" journal_mode={JournalMode}, with {string.Join(", ", Schema)}.";
+}
