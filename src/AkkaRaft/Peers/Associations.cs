@@ -221,7 +221,7 @@ internal sealed class ContactGapWatch(TimeSpan patience)
 
     private int _factor = 1;
     private int _echoes;
-    private bool _isChecked;
+    private TimeSpan? _checkedAt;
     private TimeSpan _lastAsked;
     private TimeSpan? _since;
     private TimeSpan? _unresponsiveSince;
@@ -253,22 +253,24 @@ internal sealed class ContactGapWatch(TimeSpan patience)
         (_lastAsked, _echoes) = (now, echoes);
         _unresponsiveSince ??= now;
         _since ??= now;
-        if (now - _since >= patience * _factor)
+
+        // Requests may be far apart, so the check may have been sent late or not yet. It must have had time to return.
+        if (now - _since >= patience * _factor && now - _checkedAt >= patience / 4)
         {
             var gap = _factor == MaxFactor ? ContactGap.VeryLong : ContactGap.Long;
             _factor = Math.Min(_factor * 2, MaxFactor);
-            (_since, _isChecked) = (now, false);
+            (_since, _checkedAt) = (now, null);
             return gap;
         }
 
-        if (_isChecked || now - _since < patience / 2)
+        if (_checkedAt is not null || now - _since < patience / 2)
         {
             return ContactGap.None;
         }
 
-        _isChecked = true;
+        _checkedAt = now;
         return ContactGap.Short;
     }
 
-    private void NoteArrival() => (_since, _isChecked, _factor) = (null, false, 1);
+    private void NoteArrival() => (_since, _checkedAt, _factor) = (null, null, 1);
 }

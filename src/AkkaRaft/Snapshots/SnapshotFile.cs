@@ -243,7 +243,7 @@ internal sealed class SnapshotFileReader : ForwardStream
             TimeSpan? idleSince = session.HasIdleSince ? ProtoReader.Time(session.IdleSince) : null;
             yield return new SessionCapture<Answer>(
                 ProtoReader.Session(session.Id), ProtoReader.Time(session.Timeout), idleSince, ProtoReader.Number(session.Acknowledged),
-                    answers);
+                answers);
         }
     }
 

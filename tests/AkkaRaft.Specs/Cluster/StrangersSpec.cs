@@ -47,7 +47,7 @@ public sealed class StrangersSpec : RaftTestKit
         await AwaitConvergence();
         var secondLeader = new AppendEntries(other, victim, Status(leader).Term, LogIndex.Zero, Term.Zero, [], LogIndex.Zero, 1);
 
-        Sys.ActorSelection(RaftOf(victim).Path / "server").Tell(new PeerMessage("spec", secondLeader) { Start = long.MaxValue });
+        Sys.ActorSelection(RaftOf(victim).Path / "server").Tell(new PeerMessage("spec", secondLeader) { Start = long.MaxValue / 4 });
         await Await(() => Status(victim).Down is not null, "the server to stop");
         await Advance(TimeSpan.FromSeconds(10));
 

@@ -36,10 +36,15 @@ public sealed class ContactGapWatchSpec
     {
         Assert.Equal(ContactGap.None, Asked(0));
         Assert.Equal(ContactGap.None, Asked(60_000));
-        Assert.Equal(ContactGap.Short, Asked(60_900));
+        Assert.Equal(ContactGap.Short, Asked(60_500));
         Assert.Equal(ContactGap.Long, Asked(61_000));
         Assert.Equal(TimeSpan.FromSeconds(1), _watch.UnresponsiveFor);
     }
+
+    [Fact]
+    public void An_association_is_not_replaced_before_its_check_has_had_time_to_return() => Assert.Equal(
+        [ContactGap.None, ContactGap.None, ContactGap.Short, ContactGap.None, ContactGap.Long],
+        [Asked(0), Asked(400), Asked(1300), Asked(1400), Asked(1600)]);
 
     [Fact]
     public void An_association_that_carries_echoes_stays_however_long_the_server_is_silent()
@@ -68,7 +73,7 @@ public sealed class ContactGapWatchSpec
         _watch.RecordContact();
 
         Assert.Equal(ContactGap.None, Asked(5_000));
-        Assert.Equal(ContactGap.Short, Asked(5_900));
+        Assert.Equal(ContactGap.Short, Asked(5_500));
         Assert.Equal(ContactGap.Long, Asked(6_000));
     }
 
