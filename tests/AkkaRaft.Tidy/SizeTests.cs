@@ -5,8 +5,7 @@ namespace AkkaRaft.Tidy;
 /// <summary>To print the figures: <c>dotnet test tests/AkkaRaft.Tidy --filter SizeTests --logger "console;verbosity=detailed"</c>.</summary>
 public sealed class SizeTests(ITestOutputHelper output)
 {
-    /// <summary>The goal is 33,000. Until then, lower this limit whenever the code shrinks.</summary>
-    private const int MaxSourceLines = 40_200;
+    private const int MaxSourceLines = 33_000;
     private const int MaxPageLines = 1_800;
 
     private static IEnumerable<IGrouping<string, string>> Folders => Repository.Sources("src").GroupBy(path => path[..path.LastIndexOf('/')]);

@@ -40,6 +40,22 @@ public sealed class StrangersSpec : RaftTestKit
     }
 
     [Fact]
+    public async Task A_client_cannot_propose_the_entries_of_the_protocol()
+    {
+        var leader = await AwaitLeader();
+        var last = Status(leader).LastLogIndex;
+        EntryPayload[] entries =
+            [NoOp.Instance, new TimeEntry(TimeSpan.FromDays(1)), new ConfigurationChange(Core.Membership.ClusterConfiguration.Of(leader))];
+
+        RaftOf(leader).Tell(new ClientMessage([.. entries.Select(entry => new ProposeRequest(entry))]), TestActor);
+
+        var answers = ExpectMsg<Answers>(TimeSpan.FromSeconds(10)).Items;
+        await AwaitConvergence();
+        Assert.Equal(3, answers.Count(answer => answer is FailureAnswer { Failure: Rejection { Reason: RejectionReason.InvalidCommand } }));
+        Assert.Equal(last, Status(leader).LastLogIndex);
+    }
+
+    [Fact]
     public async Task A_server_that_finds_an_invariant_violated_stays_down_and_the_others_continue()
     {
         var leader = await AwaitLeader();
