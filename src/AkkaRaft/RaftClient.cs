@@ -131,7 +131,7 @@ public sealed class RaftClient : IDisposable
 
         using var span = RaftTracing.StartProposal();
         var request = new ProposeRequest(payload) { TraceParent = RaftTracing.TraceParentOf(span) };
-        Outcome? outcome = null;
+        CallResult? outcome = null;
         try
         {
             outcome = await CallAsync(request, cancellationToken).ConfigureAwait(false);
@@ -252,10 +252,10 @@ public sealed class RaftClient : IDisposable
         System.Stop(_actor);
     }
 
-    internal Task<Outcome> CallAsync(ClientRequest request, CancellationToken cancellationToken, string? contactPoint = null) =>
+    internal Task<CallResult> CallAsync(ClientRequest request, CancellationToken cancellationToken, string? contactPoint = null) =>
         CallAsync(new Call(request, contactPoint is null ? null : PathOf(contactPoint)), cancellationToken);
 
-    private async Task<Outcome> CallAsync(Call call, CancellationToken cancellationToken)
+    private async Task<CallResult> CallAsync(Call call, CancellationToken cancellationToken)
     {
         _calls.Add(call, _actor);
         using var registration = cancellationToken.Register(() => _actor.Tell(new CancelCall(call), ActorRefs.NoSender));

@@ -9,6 +9,7 @@ public sealed class DisasterTests
 {
     private static readonly TimeSpan LongTime = TimeSpan.FromHours(1);
 
+    [Trait("Lane", "process")]
     [Fact]
     public async Task A_backup_of_a_running_cluster_becomes_a_new_one()
     {

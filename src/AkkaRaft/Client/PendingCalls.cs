@@ -60,7 +60,7 @@ internal sealed class PendingCalls(RaftClientSettings settings, Contacts contact
         {
             case ResultAnswer result:
                 var facts = new RequestFacts(answers.Server, answers.Term, answers.Server, [], now - call.AskedAt);
-                call.Succeed(new Outcome(result.Index, result.Result, facts));
+                call.Succeed(new CallResult(result.Index, result.Result, facts));
                 if (call == _opening)
                 {
                     (_session, _opening, _openingRefusal) = (new(result.OpenedSession ?? new SessionId(result.Index.Value)), null, null);
@@ -86,7 +86,7 @@ internal sealed class PendingCalls(RaftClientSettings settings, Contacts contact
     {
         if (Sent.Remove(answer.Id, out var call))
         {
-            call.Succeed(new Outcome(answer.Status.LastApplied, null, FactsOf(call), answer));
+            call.Succeed(new CallResult(answer.Status.LastApplied, null, FactsOf(call), answer));
         }
     }
 
@@ -266,13 +266,13 @@ internal sealed class PendingCalls(RaftClientSettings settings, Contacts contact
 /// <summary>A request and its attempts. Only the client's actor modifies it.</summary>
 internal sealed class Call(ClientRequest request, string? contactPath = null)
 {
-    private readonly TaskCompletionSource<Outcome> _completion = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource<CallResult> _completion = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     public ClientRequest Request => request;
 
     public string? ContactPath => contactPath;
 
-    public Task<Outcome> Task => _completion.Task;
+    public Task<CallResult> Task => _completion.Task;
 
     public long Id { get; set; }
 
@@ -304,7 +304,7 @@ internal sealed class Call(ClientRequest request, string? contactPath = null)
 
     public bool IsRepeatable => InSession is not null || request is QueryRequest or GetStatus || IsOpening;
 
-    public void Succeed(Outcome outcome)
+    public void Succeed(CallResult outcome)
     {
         _completion.TrySetResult(outcome);
         LeaveSession();
@@ -324,7 +324,7 @@ internal sealed class Call(ClientRequest request, string? contactPath = null)
     }
 }
 
-internal sealed record Outcome(LogIndex Index, Payload? Result, RequestFacts Facts, StatusAnswer? Status = null);
+internal sealed record CallResult(LogIndex Index, Payload? Result, RequestFacts Facts, StatusAnswer? Status = null);
 
 internal sealed class ClientSession(SessionId id)
 {

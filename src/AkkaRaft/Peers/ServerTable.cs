@@ -8,8 +8,8 @@ internal sealed class ServerTable(RaftMember self, string clusterId, TimeSpan re
 {
     private const int MaxServers = 256;
     private static readonly TimeSpan LongestWait = TimeSpan.FromSeconds(5);
-    private Dictionary<Address, Node> _nodes = [];
-    private readonly Dictionary<ServerId, Node> _servers = [];
+    private Dictionary<Address, ProbedNode> _nodes = [];
+    private readonly Dictionary<ServerId, ProbedNode> _servers = [];
 
     /// <summary>Another node that has claimed this server's id for long enough that both must be running.</summary>
     public ServerNode? Double { get; private set; }
@@ -27,7 +27,7 @@ internal sealed class ServerTable(RaftMember self, string clusterId, TimeSpan re
         _nodes = [];
         foreach (var seen in nodes.Where(node => !node.IsSelf))
         {
-            _nodes[seen.Address] = previous.TryGetValue(seen.Address, out var known) && known.Seen.Uid == seen.Uid ? known : new Node(seen);
+            _nodes[seen.Address] = previous.TryGetValue(seen.Address, out var known) && known.Seen.Uid == seen.Uid ? known : new ProbedNode(seen);
             _nodes[seen.Address].Seen = seen;
         }
 
@@ -92,9 +92,9 @@ internal sealed class ServerTable(RaftMember self, string clusterId, TimeSpan re
         }
     }
 
-    private bool IsPresent(Node node) => _nodes.GetValueOrDefault(node.Seen.Address) == node;
+    private bool IsPresent(ProbedNode node) => _nodes.GetValueOrDefault(node.Seen.Address) == node;
 
-    private sealed class Node(ServerNode seen)
+    private sealed class ProbedNode(ServerNode seen)
     {
         public ServerNode Seen { get; set; } = seen;
 

@@ -20,6 +20,7 @@ public sealed class DamagedFolderTests(NodeData data) : IClassFixture<NodeData>
         Directory,
     }
 
+    [Trait("Lane", "process")]
     [Fact]
     public async Task Every_pair_of_damaged_files_is_refused_in_words_or_does_no_harm()
     {

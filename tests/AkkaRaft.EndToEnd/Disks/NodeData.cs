@@ -34,7 +34,8 @@ public sealed class NodeData : IAsyncLifetime, IDisposable
             await Task.WhenAll(Enumerable.Range(0, 10).Select(client => cluster.SetAsync($"key {client}", $"value {write}")));
         }
 
-        await Eventually.IsTrueAsync("the snapshots before the last two to be deleted", () => Task.FromResult(Snapshots(cluster).Length == 2));
+        await Eventually.IsTrueAsync("the last snapshot to be recorded, and all but two to be deleted", async () =>
+            await cluster.Client.StatusAsync(cluster.Contacts[0]) is { SnapshotWork: 0, PendingWrites: 0 } && Snapshots(cluster).Length == 2);
         await cluster.KillAsync(0);
         Copy(cluster.DataFolder(0), Killed);
         Copy(cluster.DataFolder(0), Settled);
