@@ -16,7 +16,7 @@ internal sealed class AkkaRaftCluster : BenchmarkCluster
     {
         var ports = Ports.Free(ClusterSettings.Nodes);
         Contacts = [.. ports.Select(port => ContactPoint.Parse($"127.0.0.1:{port}"))];
-        var httpPorts = system.IsScraped ? Ports.Free(ClusterSettings.Nodes) : [];
+        HttpPorts = system.IsScraped || settings.ServesMetrics ? Ports.Free(ClusterSettings.Nodes) : [];
         var members = string.Concat(ports.Select((port, i) =>
             $"    {{ id = node{i + 1}, address = \"{ContactPoint.AddressAt("127.0.0.1", port, tls: false)}\" }}\n"));
         var common = Path.Combine(Path.GetDirectoryName(Path.GetFullPath(system.Program))!, "hocon", "cluster.conf");
@@ -27,7 +27,7 @@ internal sealed class AkkaRaftCluster : BenchmarkCluster
                 include "{{common}}"
 
                 akkaraft.data-directory = "{{Path.Combine(Folder, $"node{i + 1}")}}"
-                akkaraft.http.port = {{(system.IsScraped ? httpPorts[i] : 0)}}
+                akkaraft.http.port = {{HttpPorts.ElementAtOrDefault(i)}}
                 akka.remote.dot-netty.tcp.port = {{port}}
                 akka-raft {
                   cluster-id = "benchmark"
@@ -42,11 +42,16 @@ internal sealed class AkkaRaftCluster : BenchmarkCluster
             _files.Add(file);
         }
 
-        _scraper = system.IsScraped ? new Scraper(httpPorts) : null;
+        _scraper = system.IsScraped ? new Scraper(HttpPorts) : null;
         _session = new Lazy<ClusterConnection>(() => ClusterConnection.Start(Contacts, StatusPatience));
     }
 
     public override IReadOnlyList<string> Contacts { get; }
+
+    /// <summary>Empty if the nodes serve no metrics.</summary>
+    public IReadOnlyList<int> HttpPorts { get; }
+
+    public IReadOnlyList<string> ConfigFiles => _files;
 
     public override async Task<NodeState> StateAsync(int node, CancellationToken cancellation)
     {

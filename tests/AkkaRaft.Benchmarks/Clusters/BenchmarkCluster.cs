@@ -41,7 +41,7 @@ internal abstract class BenchmarkCluster : IAsyncDisposable
         [.. _processes.OfType<NodeProcess>().Where(process => process.IsRunning).Select(process => process.Id)];
 
     /// <summary>The folder with the nodes' data.</summary>
-    protected string Folder { get; }
+    public string Folder { get; }
 
     /// <summary>Prepares a cluster and starts nothing yet.</summary>
     public static BenchmarkCluster Create(SystemUnderTest system, ClusterSettings settings) =>

@@ -18,6 +18,7 @@ internal static class BenchmarkCommands
         var root = new RootCommand("Measures AkkaRaft beside etcd on this machine. Without a command it runs `compare`.")
         {
             CompareCommand.Create(),
+            TargetsCommand.Create(),
             FailoverCommand.Create(),
             RecoveryCommand.Create(),
             GrowthCommand.Create(),
@@ -26,6 +27,7 @@ internal static class BenchmarkCommands
             TypedCommand.Create(),
             MicroCommand.Create(),
             LoadCommand.Create(),
+            HostCommand.Create(),
         };
         var parsed = root.Parse(WithCommand(arguments));
         if (parsed.Errors.Count > 0)

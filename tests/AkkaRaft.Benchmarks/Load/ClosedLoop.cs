@@ -15,6 +15,7 @@ internal sealed class ClosedLoop(IStoreClient client, KeySpace keys, LoadOrder o
     private readonly LatencyHistogram _gets = new();
     private readonly LatencyHistogram _all = new();
     private readonly ConcurrentQueue<string> _firstErrors = new();
+    private PauseMeter _pauses = new();
     private long _started;
     private long _errors;
     private volatile bool _isMeasured;
@@ -41,6 +42,7 @@ internal sealed class ClosedLoop(IStoreClient client, KeySpace keys, LoadOrder o
             await Task.Delay(TimeSpan.FromSeconds(order.WarmUpSeconds));
             tell(LoadEvent.Begin);
             watch.Restart();
+            _pauses = new PauseMeter();
             _isMeasured = true;
             await Task.Delay(TimeSpan.FromSeconds(order.Seconds));
             _isMeasured = false;
@@ -50,6 +52,8 @@ internal sealed class ClosedLoop(IStoreClient client, KeySpace keys, LoadOrder o
             await workers;
         }
 
+        // A pause that lasts until the end counts too.
+        _pauses.Mark();
         var seconds = watch.Elapsed.TotalSeconds;
         tell(LoadEvent.End);
         _isStopped = true;
@@ -63,6 +67,7 @@ internal sealed class ClosedLoop(IStoreClient client, KeySpace keys, LoadOrder o
         Operations = _all.Count,
         Errors = Interlocked.Read(ref _errors),
         FirstErrors = [.. _firstErrors],
+        LongestPause = _pauses.Longest.TotalMilliseconds,
         Latency = _all.Summary(),
         SetLatency = _sets.Count > 0 ? _sets.Summary() : null,
         GetLatency = _gets.Count > 0 ? _gets.Summary() : null,
@@ -97,6 +102,7 @@ internal sealed class ClosedLoop(IStoreClient client, KeySpace keys, LoadOrder o
                 var took = Stopwatch.GetTimestamp() - begun;
                 (isSet ? _sets : _gets).Record(took);
                 _all.Record(took);
+                _pauses.Mark();
             }
         }
         catch (Exception failure) when (StoreFailures.IsFailure(failure))

@@ -1,5 +1,5 @@
 using System.Diagnostics;
-using System.Globalization;
+using System.Runtime.InteropServices;
 using AkkaRaft.Benchmarks.Clusters;
 
 namespace AkkaRaft.Benchmarks.Load;
@@ -12,6 +12,8 @@ internal sealed class LoadProcess : IAsyncDisposable
 {
     /// <summary>The hidden command.</summary>
     public const string Command = "load";
+
+    private const string StateQuery = "state";
 
     // One that still works on an order when the program is interrupted has nothing to lose.
     private static readonly TimeSpan ExitPatience = TimeSpan.FromSeconds(5);
@@ -26,25 +28,33 @@ internal sealed class LoadProcess : IAsyncDisposable
     public static async Task<LoadProcess> StartAsync(BenchmarkCluster cluster, int keys, int valueBytes, CancellationToken cancellation)
     {
         var contacts = await cluster.LoadContactsAsync(cancellation);
-        var running = Environment.ProcessPath ?? throw new BenchmarkException("The path of the running program is not known.");
-        var start = new ProcessStartInfo(running) { RedirectStandardInput = true, RedirectStandardOutput = true };
-        if (Path.GetFileNameWithoutExtension(running) == "dotnet")
-        {
-            start.ArgumentList.Add(typeof(LoadProcess).Assembly.Location);
-        }
-
-        foreach (var argument in (string[])
-        [
-            Command, "--kind", cluster.System.Kind.ToString(), "--keys", keys.ToString(CultureInfo.InvariantCulture),
-            "--value-bytes", valueBytes.ToString(CultureInfo.InvariantCulture), "--contact", .. contacts,
-        ])
-        {
-            start.ArgumentList.Add(argument);
-        }
-
-        var load = new LoadProcess(Process.Start(start) ?? throw new BenchmarkException($"{running} could not be started."));
-        await load.ExpectAsync(LoadEvent.Ready, cancellation);
+        var load = Start(
+            [Command, "--kind", $"{cluster.System.Kind}", "--keys", $"{keys}", "--value-bytes", $"{valueBytes}", "--contact", .. contacts]);
+        await load.WaitUntilReadyAsync(cancellation);
         return load;
+    }
+
+    /// <summary>Starts this program again, optionally with the <c>runtimeconfig.json</c> of another program.</summary>
+    public static LoadProcess Start(IEnumerable<string> arguments, string? runtimeConfig = null)
+    {
+        var dotnet = Path.GetFullPath(Path.Combine(RuntimeEnvironment.GetRuntimeDirectory(), "..", "..", "..", "dotnet"));
+        string[] runtime = runtimeConfig is null ? [] : ["--runtimeconfig", runtimeConfig];
+        var start = new ProcessStartInfo(dotnet, ["exec", .. runtime, typeof(LoadProcess).Assembly.Location, .. arguments])
+        {
+            RedirectStandardInput = true,
+            RedirectStandardOutput = true,
+        };
+        return new LoadProcess(Process.Start(start) ?? throw new BenchmarkException($"{dotnet} could not be started."));
+    }
+
+    public Task WaitUntilReadyAsync(CancellationToken cancellation) => ExpectAsync(LoadEvent.Ready, cancellation);
+
+    /// <summary>Asks for the state of the node that the process hosts.</summary>
+    public async Task<NodeState> StateAsync(CancellationToken cancellation)
+    {
+        await _process.StandardInput.WriteLineAsync(StateQuery.AsMemory(), cancellation);
+        await _process.StandardInput.FlushAsync(cancellation);
+        return (await ExpectAsync(LoadEvent.State, cancellation)).State!;
     }
 
     /// <summary>Runs an order.</summary>
@@ -83,22 +93,33 @@ internal sealed class LoadProcess : IAsyncDisposable
     /// <summary>What the process itself does: it takes orders from its standard input until that ends.</summary>
     public static async Task<int> ServeAsync(SystemKind kind, IReadOnlyList<string> contacts, int keys, int valueBytes)
     {
-        var space = new KeySpace(keys, valueBytes);
         await using var client = StoreClient.Open(kind, contacts);
+        await ServeAsync(client, new KeySpace(keys, valueBytes), state: null);
+        return 0;
+    }
+
+    /// <summary>Runs orders on the given client. A process that hosts a node also reports its state.</summary>
+    public static async Task ServeAsync(IStoreClient client, KeySpace space, Func<Task<NodeState>>? state)
+    {
+        // Console.In would block a pool thread, which a hosted node needs.
+        static Task<string?> ReadAsync() =>
+            Task.Factory.StartNew(Console.ReadLine, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+
+        await using var output = new StreamWriter(Console.OpenStandardOutput()) { AutoFlush = true };
         Tell(new LoadMessage(LoadEvent.Ready));
-        while (await Console.In.ReadLineAsync() is { } line)
+        while (await ReadAsync() is { } line)
         {
+            if (line == StateQuery && state is not null)
+            {
+                Tell(new LoadMessage(LoadEvent.State, State: await state()));
+                continue;
+            }
+
             var result = await new ClosedLoop(client, space, LoadWire.Read<LoadOrder>(line)).RunAsync(kind => Tell(new LoadMessage(kind)));
             Tell(new LoadMessage(LoadEvent.Result, result));
         }
 
-        return 0;
-    }
-
-    private static void Tell(LoadMessage message)
-    {
-        Console.Out.WriteLine(LoadWire.Write(message));
-        Console.Out.Flush();
+        void Tell(LoadMessage message) => output.WriteLine(LoadWire.Write(message));
     }
 
     private async Task<LoadMessage> ExpectAsync(LoadEvent expected, CancellationToken cancellation)

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using AkkaRaft.Benchmarks.Clusters;
 
 namespace AkkaRaft.Benchmarks.Machine;
@@ -5,6 +6,12 @@ namespace AkkaRaft.Benchmarks.Machine;
 /// <summary>What a measured span took from the machine.</summary>
 internal sealed record Usage
 {
+    /// <summary>The length of the span.</summary>
+    public required double Seconds { get; init; }
+
+    /// <summary>How many cores <see cref="OtherProcesses"/> used on average. Unlike <see cref="OtherShare"/>, no kernel threads.</summary>
+    public required double OtherCores { get; init; }
+
     /// <summary>Processor time of each node, in seconds.</summary>
     public required IReadOnlyList<double> NodeCpuSeconds { get; init; }
 
@@ -31,11 +38,15 @@ internal sealed record Usage
 }
 
 /// <summary>Looks at the processes of a cluster, and at the machine, at the beginning and at the end of a span.</summary>
-internal sealed class Observation(BenchmarkCluster cluster, int? loadProcess)
+internal sealed class Observation(IReadOnlyList<int> nodes, int? loadProcess)
 {
-    private readonly IReadOnlyList<int> _nodes = cluster.ProcessIds;
     private Look? _before;
     private Look? _after;
+
+    public Observation(BenchmarkCluster cluster, int? loadProcess)
+        : this(cluster.ProcessIds, loadProcess)
+    {
+    }
 
     /// <summary>The span begins.</summary>
     public void Begin() => _before = LookNow();
@@ -49,8 +60,11 @@ internal sealed class Observation(BenchmarkCluster cluster, int? loadProcess)
         var (before, after) = (_before!, _after!);
         var cpu = after.Nodes.Zip(before.Nodes, (late, early) => late.CpuSeconds - early.CpuSeconds).ToList();
         var (load, own) = (after.LoadCpu - before.LoadCpu, after.OwnCpu - before.OwnCpu);
+        var seconds = Stopwatch.GetElapsedTime(before.Time, after.Time).TotalSeconds;
         return new Usage
         {
+            Seconds = seconds,
+            OtherCores = Math.Max(0, after.OtherCpu - before.OtherCpu) / seconds,
             NodeCpuSeconds = cpu,
             LoadCpuSeconds = load,
             NodeWrittenBytes = [.. after.Nodes.Zip(before.Nodes, (late, early) => late.WrittenBytes - early.WrittenBytes)],
@@ -62,10 +76,13 @@ internal sealed class Observation(BenchmarkCluster cluster, int? loadProcess)
     }
 
     private Look LookNow() => new(
-        [.. _nodes.Select(ProcessFigures.Of)],
+        [.. nodes.Select(ProcessFigures.Of)],
         loadProcess is { } load ? ProcessFigures.CpuSecondsOf(load) : 0,
         ProcessFigures.CpuSecondsOf(Environment.ProcessId),
-        MachineLoad.Now());
+        MachineLoad.Now(),
+        Stopwatch.GetTimestamp(),
+        OtherProcesses.CpuSeconds());
 
-    private sealed record Look(IReadOnlyList<ProcessFigures> Nodes, double LoadCpu, double OwnCpu, MachineLoad Machine);
+    private sealed record Look(
+        IReadOnlyList<ProcessFigures> Nodes, double LoadCpu, double OwnCpu, MachineLoad Machine, long Time, double OtherCpu);
 }

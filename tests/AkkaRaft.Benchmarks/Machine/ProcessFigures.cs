@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Runtime.InteropServices;
 
 namespace AkkaRaft.Benchmarks.Machine;
 
@@ -9,12 +10,6 @@ namespace AkkaRaft.Benchmarks.Machine;
 /// <param name="WrittenBytes">What it has caused to be written to disk.</param>
 internal sealed record ProcessFigures(double CpuSeconds, long ResidentBytes, long PeakResidentBytes, long WrittenBytes)
 {
-    private const double TicksPerSecond = 100;
-
-    // The fields behind the program's name, which stands in parentheses and may hold spaces.
-    private const int UserTime = 11;
-    private const int SystemTime = 12;
-
     /// <summary>Reads the figures of a process that runs.</summary>
     public static ProcessFigures Of(int process)
     {
@@ -24,13 +19,10 @@ internal sealed record ProcessFigures(double CpuSeconds, long ResidentBytes, lon
             CpuSecondsOf(process), 1024 * Field(status, "VmRSS:"), 1024 * Field(status, "VmHWM:"), Field(io, "write_bytes:"));
     }
 
-    /// <summary>The processor time of a process.</summary>
-    public static double CpuSecondsOf(int process)
-    {
-        var stat = File.ReadAllText($"/proc/{process}/stat");
-        var fields = stat[(stat.LastIndexOf(')') + 2)..].Split(' ');
-        return (Number(fields[UserTime]) + Number(fields[SystemTime])) / TicksPerSecond;
-    }
+    /// <summary>Reads the CPU clock of a process. It counts nanoseconds, and includes threads that have ended.</summary>
+    public static double CpuSecondsOf(int process) => GetCpuClock(process, out var clock) == 0 && GetTime(clock, out var time) == 0
+        ? time.Seconds + (time.Nanoseconds / 1e9)
+        : throw new BenchmarkException($"Process {process} has ended during a measurement.");
 
     private static long Field(string[] lines, string name) =>
         lines.FirstOrDefault(line => line.StartsWith(name, StringComparison.Ordinal)) is { } line
@@ -38,4 +30,12 @@ internal sealed record ProcessFigures(double CpuSeconds, long ResidentBytes, lon
             : 0;
 
     private static long Number(string text) => long.Parse(text, CultureInfo.InvariantCulture);
+
+    [DllImport("libc", EntryPoint = "clock_getcpuclockid")]
+    private static extern int GetCpuClock(int process, out int clock);
+
+    [DllImport("libc", EntryPoint = "clock_gettime")]
+    private static extern int GetTime(int clock, out TimeSpec time);
+
+    private readonly record struct TimeSpec(nint Seconds, nint Nanoseconds);
 }
