@@ -183,7 +183,8 @@ internal sealed class RaftSupervisor : ReceiveActor, IWithTimers
 
     private void OnGetStatus(GetStatus getStatus)
     {
-        if (getStatus.IsUnheard && !Sender.IsNobody())
+        // A server that is replaying its journal does not answer, however good the link is.
+        if (getStatus.IsUnheard && (_lastStart.IsComplete || _server is null) && !Sender.IsNobody())
         {
             Associations.Of(Context.System).RenewUnanswered(Sender.Path.Address, _settings.ReconnectAfter);
         }

@@ -225,11 +225,19 @@ internal sealed class ContactGapWatch(TimeSpan patience)
     private TimeSpan _lastAsked;
     private TimeSpan? _since;
     private TimeSpan? _unresponsiveSince;
+    private TimeSpan? _reportedSince;
 
     /// <summary>True if reconnecting did not help. The peer may be replying on a dead connection, so requests must report this.</summary>
     public bool IsUnheard => _factor > 1 && _lastAsked - _since >= patience / 2;
 
     public TimeSpan UnresponsiveFor => _unresponsiveSince is { } since ? _lastAsked - since : TimeSpan.Zero;
+
+    /// <summary>A report of missing replies counts only if it continues. The first ones may date from before the start.</summary>
+    public bool KeepsReporting(bool reportsNoReplies, TimeSpan now)
+    {
+        _reportedSince = reportsNoReplies ? _reportedSince ?? now : null;
+        return now - _reportedSince >= patience / 2;
+    }
 
     public void RecordContact()
     {

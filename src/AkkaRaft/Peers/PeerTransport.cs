@@ -264,12 +264,12 @@ internal sealed class PeerDirectory(IActorContext context, RaftSettings settings
     /// <summary>Replies to a non-member go to the sender: the entry that adds it may not have arrived yet.</summary>
     public void RecordContact(ServerId id, IActorRef sender, bool reportsNoReplies)
     {
-        if (reportsNoReplies)
+        var peer = PeerOf(id) ?? AddStranger(id);
+        if (peer.Watch.KeepsReporting(reportsNoReplies, server.Now))
         {
             _associations.RenewUnanswered(sender.Path.Address, settings.ReconnectAfter);
         }
 
-        var peer = PeerOf(id) ?? AddStranger(id);
         peer.RecordContact(sender, server.Now);
         if (peer.ReportedAt is not null)
         {

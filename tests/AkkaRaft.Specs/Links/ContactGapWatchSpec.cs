@@ -47,6 +47,15 @@ public sealed class ContactGapWatchSpec
         [Asked(0), Asked(400), Asked(1300), Asked(1400), Asked(1600)]);
 
     [Fact]
+    public void Reports_of_missing_replies_that_waited_during_a_replay_do_not_close_the_association()
+    {
+        bool Reports(bool noReplies, int at) => _watch.KeepsReporting(noReplies, TimeSpan.FromMilliseconds(at));
+
+        Assert.Equal([false, false, false], [Reports(true, 9000), Reports(true, 9001), Reports(false, 9100)]);
+        Assert.Equal([false, true], [Reports(true, 9600), Reports(true, 10_100)]);
+    }
+
+    [Fact]
     public void An_association_that_carries_echoes_stays_however_long_the_server_is_silent()
     {
         var (echoes, checks) = (0, 0);
