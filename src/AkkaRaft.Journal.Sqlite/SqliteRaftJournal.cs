@@ -9,7 +9,8 @@ namespace AkkaRaft.Journal.Sqlite;
 
 /// <summary>Creates the tables itself, because the plugin would take the write lock at each start.</summary>
 internal sealed class SqliteRaftJournal(string connectionString) : RaftJournal(
-    SqlPlugin, SqlSettings(SqliteFile.Provider, connectionString), SqlDefaults.WithFallback(SqlPersistence.DefaultConfiguration))
+    SqlPlugin, SqlSettings(SqliteFile.Provider, connectionString),
+    SqlDefaults.WithFallback(SqliteWriter.DefaultsFor(SqlPlugin)).WithFallback(SqlPersistence.DefaultConfiguration))
 {
     /// <summary>Shorter than the circuit breaker's timeout, so that the log names the lock as the cause.</summary>
     private const int LockTimeoutSeconds = 8;

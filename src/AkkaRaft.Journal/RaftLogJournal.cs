@@ -82,30 +82,7 @@ public sealed class RaftLogJournal(Config config) : WriteJournalBase
             Close(batch[0].PersistenceId);
         }
 
-        var (actor, instance) = (write.PersistentActor, write.ActorInstanceId);
-        actor.Tell(failure is null ? WriteMessagesSuccessful.Instance : new WriteMessagesFailed(failure, batch.Count), Self);
-        var next = 0;
-        foreach (var envelope in envelopes)
-        {
-            if (envelope is not AtomicWrite)
-            {
-                actor.Tell(new LoopMessageSuccess(envelope.Payload, instance), envelope.Sender);
-                continue;
-            }
-
-            var written = batch[next++];
-            rejections.TryGetValue(written, out var rejection);
-            foreach (var message in (IEnumerable<IPersistentRepresentation>)written.Payload)
-            {
-                object answer = (failure, rejection) switch
-                {
-                    ({ } cause, _) => new WriteMessageFailure(message, cause, instance),
-                    (_, { } cause) => new WriteMessageRejected(message, cause, instance),
-                    _ => new WriteMessageSuccess(message, instance),
-                };
-                actor.Tell(answer, message.Sender);
-            }
-        }
+        WriteReplies.Send(write, batch, failure, rejections);
     }
 
     /// <summary>Writes a batch as one frame. An atomic write that cannot be serialized is left out, with all its events.</summary>

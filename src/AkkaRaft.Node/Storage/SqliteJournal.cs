@@ -39,7 +39,8 @@ internal static class SqliteJournal
         }
 
         // The tables already exist. Initializing would take the write lock and recreate the plugin's indexes.
-        var prepared = ConfigurationFactory.ParseString($"{Plugin}.auto-initialize = off").WithFallback(config);
+        var prepared = ConfigurationFactory.ParseString($"{Plugin}.auto-initialize = off").WithFallback(config)
+            .WithFallback(SqliteWriter.DefaultsFor(Plugin));
         var connections = new MultiDataOptionsSetup();
         connections.AddDataOptions(Plugin, SqliteFile.OptionsOf(config.GetString($"{Plugin}.provider-name"), ConnectionStringOf(config)));
         return (prepared, [connections]);

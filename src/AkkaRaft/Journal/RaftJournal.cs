@@ -26,6 +26,14 @@ internal class RaftJournal(string plugin, Config settings, Config defaults)
     {
     }
 
+    /// <summary>With <c>direct-writes</c>, the server uses the journal in the plugin's subsection <c>direct</c>.</summary>
+    public static string WriterOf(ActorSystem system, RaftSettings server)
+    {
+        var config = system.Settings.Config;
+        var id = server.JournalPluginId.Length > 0 ? server.JournalPluginId : config.GetString("akka.persistence.journal.plugin");
+        return config.HasPath($"{id}.direct") && config.GetBoolean($"{id}.direct-writes") ? $"{id}.direct" : server.JournalPluginId;
+    }
+
     public static Config SqlSettings(string provider, string connectionString, bool createsTables = false) => new HoconLines()
         .Add($"{SqlPlugin}.provider-name", provider).Add($"{SqlPlugin}.connection-string", connectionString)
         .Add($"{SqlPlugin}.auto-initialize", createsTables).ToConfig();

@@ -25,7 +25,7 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
         RaftSettings settings, StateMachineFactory stateMachines, ClusterDiscovery? discovery, LeadershipFeed leadership,
         string? lastFailure)
     {
-        (JournalPluginId, SnapshotPluginId) = (settings.JournalPluginId, settings.SnapshotPluginId);
+        (JournalPluginId, SnapshotPluginId) = (RaftJournal.WriterOf(Context.System, settings), settings.SnapshotPluginId);
         _options = settings.Protocol;
         _core = new ServerCore(Context, settings, this, leadership);
         _journal = new ServerJournal(this, settings, _core, confirmed: ReportIfFinished);
