@@ -129,6 +129,9 @@ internal sealed class JournalTable(string connectionString) : IDisposable
         {
             _connection.Open();
             SqliteFile.Scalar(_connection, $"PRAGMA synchronous=FULL; PRAGMA busy_timeout={_connection.DefaultTimeout * 1000}");
+
+            // A checkpoint blocks writes. Keep it short, and vary its interval so that a majority of the servers rarely has one at once.
+            SqliteFile.Scalar(_connection, $"PRAGMA wal_autocheckpoint={Random.Shared.Next(400, 700)}");
         }
 
         if (!_statements.TryGetValue(sql, out var statement))

@@ -22,6 +22,9 @@ public sealed class KeyValueStore : ISnapshotStateMachine, ITimedStateMachine, I
     /// <summary>Revision minus log index; 0 in a cluster's first history.</summary>
     private long _revisionOffset;
 
+    /// <summary>While there are none, values are overwritten in place. Other threads release captures.</summary>
+    private int _openCaptures;
+
     /// <summary>Creates an empty store.</summary>
     public KeyValueStore()
         : this(new KeyValueLimits())
@@ -40,11 +43,13 @@ public sealed class KeyValueStore : ISnapshotStateMachine, ITimedStateMachine, I
 
     internal long Revision { get; private set; }
 
-    internal CopyOnWriteTree<string, KeyItem, OrdinalOrder> Items { get; private set; } = new();
+    internal CopyOnWriteTree<string, byte[], OrdinalOrder> Items { get; private set; } = new();
 
     internal LeaseTable Leases { get; private set; } = new();
 
     internal WatchHistory History { get; private set; }
+
+    private bool IsCaptured => Volatile.Read(ref _openCaptures) > 0;
 
     internal UInt128 Hash =>
         new StateHash().Add(Revision).Add(Now.Ticks).AddHash(_itemsHash).AddHash(History.Hash).AddHash(Leases.Hash).Result;
@@ -100,8 +105,12 @@ public sealed class KeyValueStore : ISnapshotStateMachine, ITimedStateMachine, I
     }
 
     /// <inheritdoc />
-    public IStateCapture Capture() =>
-        new StoreSnapshot(Revision, _revisionOffset, Now, Items.Capture(), Leases.ById.Capture(), History.Capture(), Hash);
+    public IStateCapture Capture()
+    {
+        Interlocked.Increment(ref _openCaptures);
+        var release = new Lazy<int>(() => Interlocked.Decrement(ref _openCaptures));
+        return new StoreSnapshot(Revision, _revisionOffset, Now, Items.Capture(), Leases.ById.Capture(), History.Capture(), Hash, release);
+    }
 
     /// <inheritdoc />
     public void Restore(Stream source) => StoreSnapshot.Read(source, this);
@@ -112,11 +121,15 @@ public sealed class KeyValueStore : ISnapshotStateMachine, ITimedStateMachine, I
         (Items, Leases, History) = (new(), new(), new(_limits));
     }
 
-    /// <summary>Updates the hash and the leases after a key has changed.</summary>
-    internal void Track(string key, KeyItem? before, KeyItem? after)
+    internal KeyItem? Find(string key) => Items[key] is { } record ? new KeyItem(record) : null;
+
+    /// <summary>Adds an item to the hash and to its lease. Returns the item's hash.</summary>
+    internal UInt128 Track(string key, KeyItem item, long formerLease)
     {
-        _itemsHash += (after?.HashWith(key) ?? 0) - (before?.HashWith(key) ?? 0);
-        Leases.Move(key, before?.Lease ?? 0, after?.Lease ?? 0);
+        var hash = item.HashWith(key);
+        _itemsHash += hash;
+        Leases.Move(key, formerLease, item.Head.Lease);
+        return hash;
     }
 
     /// <summary>Ignores expired leases, whose keys may take several time entries to remove.</summary>
@@ -127,12 +140,19 @@ public sealed class KeyValueStore : ISnapshotStateMachine, ITimedStateMachine, I
     /// <summary>Returns whether the key existed.</summary>
     private bool Put(string key, ValueBytes value, long lease)
     {
-        ref var item = ref Items.Slot(key);
-        var before = item;
-        item = new KeyItem(value, before?.CreateRevision ?? Revision, Revision, (before?.Version ?? 0) + 1, lease);
-        Track(key, before, item);
-        History.Add(new StoredEvent(KeyEventKind.Set, Revision, key, item));
-        return before is not null;
+        ref var record = ref Items.Slot(key);
+        var before = record is null ? new KeyHead(Revision, 0, 0, 0) : new KeyItem(record).Head;
+        _itemsHash -= record is null ? 0 : new KeyItem(record).HashWith(key);
+        if (record?.Length != KeyHead.Size + value.Length || IsCaptured)
+        {
+            record = new byte[KeyHead.Size + value.Length];
+        }
+
+        MemoryMarshal.Write(record, new KeyHead(before.CreateRevision, Revision, before.Version + 1, lease));
+        value.Span.CopyTo(record.AsSpan(KeyHead.Size));
+        var item = new KeyItem(record);
+        History.Add(new StoredEvent(KeyEventKind.Set, Revision, key, item), IsCaptured, Track(key, item, before.Lease));
+        return before.Version > 0;
     }
 
     private bool Remove(string key, KeyEventKind why)
@@ -142,19 +162,21 @@ public sealed class KeyValueStore : ISnapshotStateMachine, ITimedStateMachine, I
             return false;
         }
 
-        Track(key, removed, null);
-        History.Add(new StoredEvent(why, Revision, key, null));
+        var item = new KeyItem(removed);
+        _itemsHash -= item.HashWith(key);
+        Leases.Move(key, item.Head.Lease, 0);
+        History.Add(new StoredEvent(why, Revision, key, null), IsCaptured);
         return true;
     }
 
     private KeyCompared CompareAndSet(CompareAndSetKey set)
     {
-        var current = Items[set.Key];
+        var current = Find(set.Key)?.EntryOf(set.Key);
         var leaseMissing = IsLeaseMissing(set.Lease);
-        var asExpected = set.ExpectedRevision is { } revision ? revision == (current?.ModRevision ?? 0) : set.Expected == current?.Value;
+        var asExpected = set.ExpectedRevision is { } revision ? revision == (current?.Revision ?? 0) : set.Expected == current?.Value;
         if (!asExpected || leaseMissing)
         {
-            return new KeyCompared(Revision, false, current?.EntryOf(set.Key), leaseMissing);
+            return new KeyCompared(Revision, false, current, leaseMissing);
         }
 
         _ = set.Value is null ? Remove(set.Key, KeyEventKind.Deleted) : Put(set.Key, set.Value, set.Lease);
@@ -197,16 +219,25 @@ internal sealed record KeyValueLimits
     public int KeysExpiredAtOnce { get; init; } = 20_000;
 }
 
-internal sealed record KeyItem(ValueBytes Value, long CreateRevision, long ModRevision, long Version, long Lease)
+internal readonly record struct KeyHead(long CreateRevision, long ModRevision, long Version, long Lease)
 {
-    private UInt128 _hash;
+    public const int Size = 4 * sizeof(long);
+}
 
-    /// <summary>Cached, so an item must always be hashed with the same key.</summary>
-    public UInt128 HashWith(string key) => _hash != 0
-        ? _hash
-        : _hash = new StateHash().Add(key).Add(Value).Add(CreateRevision).Add(ModRevision).Add(Version).Add(Lease).Result;
+/// <summary>A view of a <see cref="KeyHead"/> followed by a value. The next write may change the bytes.</summary>
+internal readonly record struct KeyItem(ReadOnlyMemory<byte> Record)
+{
+    public KeyHead Head => MemoryMarshal.Read<KeyHead>(Record.Span);
 
-    public KeyEntry EntryOf(string key) => new(key, Value, ModRevision, CreateRevision, Version, Lease);
+    public ReadOnlySpan<byte> Value => Record.Span[KeyHead.Size..];
+
+    public UInt128 HashWith(string key)
+    {
+        var (created, modified, version, lease) = Head;
+        return new StateHash().Add(key).Add(Value).Add(created).Add(modified).Add(version).Add(lease).Result;
+    }
+
+    public KeyEntry EntryOf(string key) => new(key, Value.ToArray(), Head.ModRevision, Head.CreateRevision, Head.Version, Head.Lease);
 }
 
 /// <summary><c>ExpiresAt</c> is in replicated time, and null until the next time entry.</summary>
@@ -318,7 +349,7 @@ internal struct StateHash()
 
     public StateHash Add(string text) => Add(text.Length, MemoryMarshal.AsBytes(text.AsSpan()));
 
-    public StateHash Add(ValueBytes value) => Add(value.Length, value.Span);
+    public StateHash Add(ReadOnlySpan<byte> value) => Add(value.Length, value);
 
     private StateHash Add(int length, ReadOnlySpan<byte> bytes)
     {

@@ -13,8 +13,8 @@ internal static class StoreQueries
 
     public static object Answer(KeyValueStore store, KeyValueLimits limits, object query) => query switch
     {
-        GetKey get => store.Items[get.Key] is { } item
-            ? new KeyRead(true, item.Value, item.ModRevision, item.CreateRevision, item.Version, item.Lease)
+        GetKey get => store.Find(get.Key)?.EntryOf(get.Key) is { } item
+            ? new KeyRead(true, item.Value, item.Revision, item.CreateRevision, item.Version, item.Lease)
             : new KeyRead(false, ValueBytes.Empty, 0),
         GetLease get => store.LiveLease(get.Id) is { } lease
             ? new LeaseRead(true, lease.TimeToLive, (lease.ExpiresAt - store.Now) ?? lease.TimeToLive, store.Leases.KeysOf(get.Id).Count)
@@ -35,8 +35,9 @@ internal static class StoreQueries
 
         // Appending U+0000 gives the next key in ordinal order.
         var first = string.CompareOrdinal(list.After, list.Prefix) >= 0 ? list.After + '\0' : list.Prefix;
-        foreach (var (key, item) in store.Items.From(first).TakeWhile(pair => pair.Key.StartsWith(list.Prefix, StringComparison.Ordinal)))
+        foreach (var (key, record) in store.Items.From(first).TakeWhile(pair => pair.Key.StartsWith(list.Prefix, StringComparison.Ordinal)))
         {
+            var item = new KeyItem(record);
             sizeBytes += SizeOf(key, item);
             if (page.Count == limit || (sizeBytes > PageBytes && page.Count > 0))
             {

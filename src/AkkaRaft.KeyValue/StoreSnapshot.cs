@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.Runtime.InteropServices;
 using System.Text;
 
 namespace AkkaRaft.KeyValue;
@@ -8,10 +9,11 @@ internal sealed record StoreSnapshot(
     long Revision,
     long RevisionOffset,
     TimeSpan Now,
-    CopyOnWriteTree<string, KeyItem, OrdinalOrder> Items,
+    CopyOnWriteTree<string, byte[], OrdinalOrder> Items,
     CopyOnWriteTree<long, StoredLease, NumericOrder> Leases,
     WatchHistory History,
-    UInt128 Digest) : IStateCapture
+    UInt128 Digest,
+    Lazy<int> Release) : IStateCapture
 {
     private const byte Format = 1;
     private const int BufferBytes = 64 * 1024;
@@ -30,9 +32,9 @@ internal sealed record StoreSnapshot(
         }
 
         WriteNumbers(writer, Items.Count);
-        foreach (var (key, item) in Items.From(""))
+        foreach (var (key, record) in Items.From(""))
         {
-            WriteItem(writer, key, item);
+            WriteItem(writer, key, new KeyItem(record));
         }
 
         WriteNumbers(writer, History.First, History.CompactedRevision, History.Count);
@@ -57,9 +59,7 @@ internal sealed record StoreSnapshot(
         writer.Flush();
     }
 
-    public void Dispose()
-    {
-    }
+    public void Dispose() => _ = Release.Value;
 
     public static void Read(Stream source, KeyValueStore store)
     {
@@ -81,17 +81,17 @@ internal sealed record StoreSnapshot(
 
             for (var left = Number(); left > 0; left--)
             {
-                var (key, item) = (reader.ReadString(), Item());
-                store.Items.Slot(key) = item;
-                store.Track(key, null, item);
+                var (key, record) = (reader.ReadString(), Record());
+                store.Items.Slot(key) = record;
+                store.Track(key, new KeyItem(record), formerLease: 0);
             }
 
             store.History.Reset(first: Number(), compactedRevision: Number());
             for (var left = Number(); left > 0; left--)
             {
                 var (kind, key) = ((KeyEventKind)reader.ReadByte(), reader.ReadString());
-                var item = kind == KeyEventKind.Set ? Item() : null;
-                store.History.Add(new StoredEvent(kind, item?.ModRevision ?? Number(), key, item));
+                KeyItem? item = kind == KeyEventKind.Set ? new KeyItem(Record()) : null;
+                store.History.Add(new StoredEvent(kind, item?.Head.ModRevision ?? Number(), key, item), isCaptured: false);
             }
 
             var digest = BinaryPrimitives.ReadUInt128LittleEndian(reader.ReadBytes(DigestBytes));
@@ -107,30 +107,35 @@ internal sealed record StoreSnapshot(
 
         long Number() => reader.Read7BitEncodedInt64();
         TimeSpan Time() => TimeSpan.FromTicks(Number());
-        KeyItem Item() => new(ReadValue(reader), CreateRevision: Number(), ModRevision: Number(), Version: Number(), Lease: Number());
+        byte[] Record()
+        {
+            var record = ReadValueAfterHead(reader);
+            MemoryMarshal.Write(record, new KeyHead(CreateRevision: Number(), ModRevision: Number(), Version: Number(), Lease: Number()));
+            return record;
+        }
     }
 
     /// <summary>Grows the buffer gradually, because a damaged length may be huge.</summary>
-    private static ValueBytes ReadValue(BinaryReader reader)
+    private static byte[] ReadValueAfterHead(BinaryReader reader)
     {
         var valueLength = reader.Read7BitEncodedInt();
         ArgumentOutOfRangeException.ThrowIfNegative(valueLength);
-        byte[] bytes = [];
-        for (var at = 0; at < valueLength; at = bytes.Length)
+        var (record, length) = (Array.Empty<byte>(), KeyHead.Size + (long)valueLength);
+        for (var at = KeyHead.Size; record.Length < length; at = record.Length)
         {
-            Array.Resize(ref bytes, (int)Math.Min(valueLength, Math.Max(BufferBytes, 2L * at)));
-            reader.BaseStream.ReadExactly(bytes.AsSpan(at));
+            Array.Resize(ref record, (int)Math.Min(length, Math.Max(BufferBytes, 2L * at)));
+            reader.BaseStream.ReadExactly(record.AsSpan(at));
         }
 
-        return valueLength == 0 ? ValueBytes.Empty : new ValueBytes(bytes.AsMemory());
+        return record;
     }
 
     private static void WriteItem(BinaryWriter writer, string key, KeyItem item)
     {
         writer.Write(key);
         writer.Write7BitEncodedInt(item.Value.Length);
-        writer.Write(item.Value.Span);
-        WriteNumbers(writer, item.CreateRevision, item.ModRevision, item.Version, item.Lease);
+        writer.Write(item.Value);
+        WriteNumbers(writer, item.Head.CreateRevision, item.Head.ModRevision, item.Head.Version, item.Head.Lease);
     }
 
     private static void WriteNumbers(BinaryWriter writer, params ReadOnlySpan<long> numbers)

@@ -1,27 +1,27 @@
+using System.Runtime.CompilerServices;
+using System.Runtime.InteropServices;
 using System.Text;
+using AkkaRaft.Core.Log;
 
 namespace AkkaRaft.KeyValue;
 
 /// <summary>The latest events, in order, for watches. The oldest are dropped when a limit is exceeded.</summary>
 internal sealed class WatchHistory(KeyValueLimits limits)
 {
-    /// <summary>Chunks are append-only, so a capture can be read while events are added.</summary>
-    private const int ChunkSize = 256;
-
     /// <summary>Waiting watches are indexed by prefix, so that a write touches only those that match.</summary>
     private readonly Dictionary<string, HashSet<WaitingWatch>> _byPrefix = new(StringComparer.Ordinal);
 
     /// <summary>How many prefixes there are of each length.</summary>
     private readonly SortedList<int, int> _lengths = [];
 
-    private List<StoredEvent[]> _chunks = [];
+    private RecordQueue _events = new(0);
     private long _sizeBytes;
     private UInt128 _hash;
 
     /// <summary>Events are numbered from the first one ever added.</summary>
-    public long First { get; private set; }
+    public long First => _events.First;
 
-    public long Next { get; private set; }
+    public long Next => _events.Next;
 
     public long CompactedRevision { get; private set; }
 
@@ -36,48 +36,48 @@ internal sealed class WatchHistory(KeyValueLimits limits)
         while (low < high)
         {
             var middle = (low + high) >>> 1;
-            (low, high) = At(middle).Revision < revision ? (middle + 1, high) : (low, middle);
+            (low, high) = HeadOf(middle).Revision < revision ? (middle + 1, high) : (low, middle);
         }
 
         return low;
     }
 
-    public StoredEvent At(long number) => _chunks[(int)((number / ChunkSize) - (First / ChunkSize))][number % ChunkSize];
-
-    public void Add(StoredEvent added)
+    public StoredEvent At(long number)
     {
-        if (_chunks.Count == 0 || (Next % ChunkSize == 0 && Next > First))
-        {
-            _chunks.Add(new StoredEvent[ChunkSize]);
-        }
+        var record = _events[number];
+        var head = MemoryMarshal.Read<EventHead>(record.Span);
+        var key = new string(MemoryMarshal.Cast<byte, char>(record.Span.Slice(EventHead.Size, head.KeyBytes)));
+        var item = record[(EventHead.Size + head.KeyBytes)..];
+        return new StoredEvent(head.Kind, head.Revision, key, item.IsEmpty ? null : new KeyItem(item));
+    }
 
-        _chunks[^1][Next++ % ChunkSize] = added;
-        _sizeBytes += added.SizeBytes;
-        _hash += added.Hash;
-        WakeMatching(added.Key, added.Revision);
+    public void Add(StoredEvent added, bool isCaptured, UInt128? itemHash = null)
+    {
+        var (kind, revision, key, item) = added;
+        var hash = (itemHash ?? item?.HashWith(key)) * 3 ?? new StateHash().Add((int)kind).Add(revision).Add(key).Result;
+        var head = new EventHead(hash, revision, kind, 2 * key.Length, Encoding.UTF8.GetByteCount(key) + (item?.Value.Length ?? 0));
+        var record = _events.Append(EventHead.Size + head.KeyBytes + (item?.Record.Length ?? 0));
+        MemoryMarshal.Write(record, head);
+        MemoryMarshal.AsBytes(key.AsSpan()).CopyTo(record[EventHead.Size..]);
+        item?.Record.Span.CopyTo(record[(EventHead.Size + head.KeyBytes)..]);
+        (_sizeBytes, _hash) = (_sizeBytes + head.SizeBytes, _hash + hash);
+        WakeMatching(key, revision);
         while (Count > limits.HistoryEvents || (_sizeBytes > limits.HistoryBytes && Count > 1))
         {
-            var dropped = At(First);
-            CompactedRevision = dropped.Revision;
-            _sizeBytes -= dropped.SizeBytes;
-            _hash -= dropped.Hash;
-            if (++First % ChunkSize == 0)
-            {
-                _chunks.RemoveAt(0);
-            }
+            var dropped = HeadOf(First);
+            (CompactedRevision, _sizeBytes, _hash) = (dropped.Revision, _sizeBytes - dropped.SizeBytes, _hash - dropped.Hash);
+            _events.RemoveBefore(First + 1, reuseChunks: !isCaptured);
         }
     }
 
     public void Reset(long first, long compactedRevision)
     {
-        _chunks.Clear();
-        (First, Next, _sizeBytes, _hash, CompactedRevision) = (first, first, 0, 0, compactedRevision);
+        (_events, _sizeBytes, _hash, CompactedRevision) = (new RecordQueue(first), 0, 0, compactedRevision);
         WakeAll(_byPrefix.Values.SelectMany(watches => watches), compactedRevision);
     }
 
     /// <summary>A copy of the events, only for reading.</summary>
-    public WatchHistory Capture() =>
-        new(limits) { _chunks = [.. _chunks], First = First, Next = Next, CompactedRevision = CompactedRevision };
+    public WatchHistory Capture() => new(limits) { _events = _events.Capture(), CompactedRevision = CompactedRevision };
 
     public BlockingQuery Wait(WatchKeys query, KeyValueStore store)
     {
@@ -91,6 +91,8 @@ internal sealed class WatchHistory(KeyValueLimits limits)
         watches.Add(watch);
         return watch;
     }
+
+    private EventHead HeadOf(long number) => MemoryMarshal.Read<EventHead>(_events[number].Span);
 
     private void WakeMatching(string key, long revision)
     {
@@ -128,6 +130,12 @@ internal sealed class WatchHistory(KeyValueLimits limits)
         }
     }
 
+    /// <summary>The key and the item follow it in an event's record.</summary>
+    private readonly record struct EventHead(UInt128 Hash, long Revision, KeyEventKind Kind, int KeyBytes, int SizeBytes)
+    {
+        public static int Size => Unsafe.SizeOf<EventHead>();
+    }
+
     private sealed class WaitingWatch(WatchHistory history, WatchKeys query, KeyValueStore store) : BlockingQuery
     {
         /// <summary>Skips to this revision, because no earlier event matched.</summary>
@@ -147,9 +155,5 @@ internal sealed class WatchHistory(KeyValueLimits limits)
 
 internal readonly record struct StoredEvent(KeyEventKind Kind, long Revision, string Key, KeyItem? Item)
 {
-    public int SizeBytes => Encoding.UTF8.GetByteCount(Key) + (Item?.Value.Length ?? 0);
-
-    public UInt128 Hash => Item?.HashWith(Key) * 3 ?? new StateHash().Add((int)Kind).Add(Revision).Add(Key).Result;
-
     public KeyEvent ToMessage() => new(Kind, Item?.EntryOf(Key) ?? new KeyEntry(Key, ValueBytes.Empty, Revision, 0, 0, 0));
 }

@@ -138,6 +138,7 @@ internal enum EpollEvents : uint
 {
     Readable = 0x001,
     Writable = 0x004,
+    EdgeTriggered = 1u << 31,
 }
 
 /// <summary>
@@ -178,7 +179,9 @@ internal sealed class Epoll
 
         _epoll = Checked(Create(CloseOnExec), "epoll_create1");
         _wake = Checked(CreateCounter(0, CloseOnExec | NonBlocking), "eventfd");
-        Control(AddOperation, _wake, WakeNumber, EpollEvents.Readable);
+
+        // Each write is then an event, so the counter never has to be read.
+        Control(AddOperation, _wake, WakeNumber, EpollEvents.Readable | EpollEvents.EdgeTriggered);
     }
 
     ~Epoll()
@@ -188,21 +191,10 @@ internal sealed class Epoll
         Close(_epoll);
     }
 
-    /// <summary>An event from the last wait. Reading a wake-up event resets the eventfd.</summary>
-    public (int Number, EpollEvents Events) this[int place]
-    {
-        get
-        {
-            var entry = _events.AsSpan(place * EventSize);
-            var number = (int)MemoryMarshal.Read<long>(entry[NumberOffset..]);
-            if (number == WakeNumber)
-            {
-                Read(_wake, out _, sizeof(long));
-            }
-
-            return (number, (EpollEvents)MemoryMarshal.Read<uint>(entry));
-        }
-    }
+    /// <summary>An event from the last wait.</summary>
+    public (int Number, EpollEvents Events) this[int place] => (
+        (int)MemoryMarshal.Read<long>(_events.AsSpan((place * EventSize) + NumberOffset)),
+        MemoryMarshal.Read<EpollEvents>(_events.AsSpan(place * EventSize)));
 
     public void Watch(nint descriptor, int number) => Control(AddOperation, (int)descriptor, number, EpollEvents.Readable);
 
@@ -249,9 +241,6 @@ internal sealed class Epoll
 
     [DllImport("libc", EntryPoint = "write")]
     private static extern nint Write(int descriptor, in long count, nint size);
-
-    [DllImport("libc", EntryPoint = "read")]
-    private static extern nint Read(int descriptor, out long count, nint size);
 
     [DllImport("libc", EntryPoint = "close")]
     private static extern int Close(int descriptor);

@@ -252,12 +252,19 @@ public sealed class RaftClient : IDisposable
         System.Stop(_actor);
     }
 
-    internal Task<CallResult> CallAsync(ClientRequest request, CancellationToken cancellationToken, string? contactPoint = null) =>
-        CallAsync(new Call(request, contactPoint is null ? null : PathOf(contactPoint)), cancellationToken);
-
-    private async Task<CallResult> CallAsync(Call call, CancellationToken cancellationToken)
+    internal Task<CallResult> CallAsync(ClientRequest request, CancellationToken cancellationToken, string? contactPoint = null)
     {
-        _calls.Add(call, _actor);
+        var call = new Call(request, contactPoint is null ? null : PathOf(contactPoint));
+        if (!_calls.TryAdd(call, _actor))
+        {
+            return Task.FromException<CallResult>(new ObjectDisposedException(typeof(RaftClient).FullName));
+        }
+
+        return cancellationToken.CanBeCanceled ? WaitOrCancelAsync(call, cancellationToken) : call.Task;
+    }
+
+    private async Task<CallResult> WaitOrCancelAsync(Call call, CancellationToken cancellationToken)
+    {
         using var registration = cancellationToken.Register(() => _actor.Tell(new CancelCall(call), ActorRefs.NoSender));
         return await call.Task.WaitAsync(cancellationToken).ConfigureAwait(false);
     }

@@ -109,6 +109,7 @@ internal sealed class CommitState(ServerState state, LogIndex commitIndex)
     {
         state.Require(upTo <= _highestIssued, $"{upTo} was applied and only {_highestIssued} handed out");
         LastApplied = LogIndex.Max(LastApplied, upTo);
+        state.Log.PackUpTo(LastApplied);
         _restoring.RemoveAll(snapshot => snapshot.LastIncludedIndex <= LastApplied);
     }
 

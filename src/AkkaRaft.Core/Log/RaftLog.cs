@@ -1,17 +1,21 @@
+using System.Runtime.CompilerServices;
+using System.Runtime.InteropServices;
+
 namespace AkkaRaft.Core.Log;
 
 /// <summary>The in-memory log (Raft paper, section 5.3). Terms never decrease along it.</summary>
 internal sealed class RaftLog
 {
-    private readonly List<LogEntry> _entries = [];
+    private const int MaxPackedBytes = 4096;
 
-    /// <summary>Prefix sums of entry sizes, so that the size of a range is one subtraction.</summary>
-    private readonly List<long> _bytesBefore = [];
+    /// <summary>A null entry is in <c>_packed</c>. The prefix sums of the sizes make the size of a range one subtraction.</summary>
+    private readonly List<(LogEntry? Entry, Term Term, long BytesUpTo)> _entries = [];
+    private long _bytesDiscarded;
+    private RecordQueue _packed = new(1);
 
     public RaftLog(IReadOnlyList<LogEntry> entries, LogIndex lastIncludedIndex = default, Term lastIncludedTerm = default)
     {
-        LastIncludedIndex = lastIncludedIndex;
-        LastIncludedTerm = lastIncludedTerm;
+        Reset(lastIncludedIndex, lastIncludedTerm);
         foreach (var entry in entries)
         {
             Append(entry);
@@ -27,11 +31,11 @@ internal sealed class RaftLog
 
     public Term LastTerm => TermAt(LastIndex);
 
-    public LogEntry this[LogIndex index] => _entries[PositionOf(index)];
+    public LogEntry this[LogIndex index] => _entries[PositionOf(index)].Entry ?? Unpack(index);
 
     public bool HasEntry(LogIndex index) => index > LastIncludedIndex && index <= LastIndex;
 
-    public Term TermAt(LogIndex index) => index == LastIncludedIndex ? LastIncludedTerm : this[index].Term;
+    public Term TermAt(LogIndex index) => index == LastIncludedIndex ? LastIncludedTerm : _entries[PositionOf(index)].Term;
 
     public bool Holds(LogIndex index, Term term) => index >= LastIncludedIndex && index <= LastIndex && TermAt(index) == term;
 
@@ -42,60 +46,60 @@ internal sealed class RaftLog
             throw new InvariantViolationException($"Entry {entry.Index} cannot follow entry {LastIndex}.");
         }
 
-        _bytesBefore.Add(_entries.Count == 0 ? 0 : _bytesBefore[^1] + _entries[^1].SizeBytes);
-        _entries.Add(entry);
+        _entries.Add((entry, entry.Term, BytesUpTo(LastIndex) + entry.SizeBytes));
     }
 
-    public void CutFrom(LogIndex index)
-    {
-        var position = PositionOf(index);
-        _entries.RemoveRange(position, _entries.Count - position);
-        _bytesBefore.RemoveRange(position, _bytesBefore.Count - position);
-    }
+    public void CutFrom(LogIndex index) => _entries.RemoveRange(PositionOf(index), _entries.Count - PositionOf(index));
 
     public void TrimTo(LogIndex index)
     {
-        var term = TermAt(index);
-        var count = (int)(index - LastIncludedIndex);
-        _entries.RemoveRange(0, count);
-        _bytesBefore.RemoveRange(0, count);
+        (LastIncludedTerm, _bytesDiscarded) = (TermAt(index), BytesUpTo(index));
+        _entries.RemoveRange(0, (int)(index - LastIncludedIndex));
+        _packed.RemoveBefore(index.Next.Value, reuseChunks: true);
         LastIncludedIndex = index;
-        LastIncludedTerm = term;
     }
 
     public void Reset(LogIndex lastIncludedIndex, Term lastIncludedTerm)
     {
         _entries.Clear();
-        _bytesBefore.Clear();
-        LastIncludedIndex = lastIncludedIndex;
-        LastIncludedTerm = lastIncludedTerm;
+        (LastIncludedIndex, LastIncludedTerm, _packed) = (lastIncludedIndex, lastIncludedTerm, new(lastIncludedIndex.Next.Value));
+    }
+
+    /// <summary>Keeps applied commands as bytes instead of objects. Only a lagging follower needs them again.</summary>
+    public void PackUpTo(LogIndex applied)
+    {
+        while (_packed.Next <= LogIndex.Min(applied, LastIndex).Value)
+        {
+            ref var entry = ref CollectionsMarshal.AsSpan(_entries)[PositionOf(new LogIndex(_packed.Next))].Entry;
+            if (entry!.Payload is not SessionCommand(var session, var sequence, var acknowledged, { SizeBytes: < MaxPackedBytes } command))
+            {
+                _packed.Append(0);
+                continue;
+            }
+
+            var manifest = MemoryMarshal.AsBytes(command.Manifest.AsSpan());
+            var record = _packed.Append(PackedHead.Size + manifest.Length + command.Data.Length);
+            MemoryMarshal.Write(record, new PackedHead(session, sequence, acknowledged, command.SerializerId, manifest.Length));
+            manifest.CopyTo(record[PackedHead.Size..]);
+            command.Data.Span.CopyTo(record[^command.Data.Length..]);
+            entry = null;
+        }
     }
 
     /// <summary>Excludes the first index and includes the second.</summary>
-    public long BytesBetween(LogIndex after, LogIndex upTo)
-    {
-        after = LogIndex.Max(after, LastIncludedIndex);
-        if (upTo <= after)
-        {
-            return 0;
-        }
-
-        var last = PositionOf(upTo);
-        return _bytesBefore[last] + _entries[last].SizeBytes - _bytesBefore[PositionOf(after.Next)];
-    }
+    public long BytesBetween(LogIndex after, LogIndex upTo) => upTo <= after ? 0 : BytesUpTo(upTo) - BytesUpTo(after);
 
     /// <summary>Returns at least one entry, even if it exceeds the byte limit.</summary>
     public IReadOnlyList<LogEntry> Batch(LogIndex from, int maxEntries, long maxBytes)
     {
         var available = (int)Math.Min(LastIndex - from + 1, maxEntries);
-        long bytes = this[from].SizeBytes;
-        var count = 1;
-        while (count < available && (bytes += this[from + count].SizeBytes) <= maxBytes)
+        List<LogEntry> batch = new(available) { this[from] };
+        while (batch.Count < available && BytesBetween(from.Previous, from + batch.Count) <= maxBytes)
         {
-            count++;
+            batch.Add(this[from + batch.Count]);
         }
 
-        return _entries.GetRange(PositionOf(from), count);
+        return batch;
     }
 
     public LogIndex? LastIndexWithTermAtMost(Term term, LogIndex upTo)
@@ -124,6 +128,22 @@ internal sealed class RaftLog
     }
 
     private int PositionOf(LogIndex index) => (int)(index - LastIncludedIndex) - 1;
+
+    private long BytesUpTo(LogIndex index) => index <= LastIncludedIndex ? _bytesDiscarded : _entries[PositionOf(index)].BytesUpTo;
+
+    private LogEntry Unpack(LogIndex index)
+    {
+        var record = _packed[index.Value].Span;
+        var (session, sequence, acknowledged, serializer, manifestBytes) = MemoryMarshal.Read<PackedHead>(record);
+        var manifest = new string(MemoryMarshal.Cast<byte, char>(record.Slice(PackedHead.Size, manifestBytes)));
+        var command = new Command(serializer, manifest, record[(PackedHead.Size + manifestBytes)..].ToArray());
+        return new LogEntry(index, TermAt(index), new SessionCommand(session, sequence, acknowledged, command));
+    }
+
+    private readonly record struct PackedHead(SessionId Session, long Sequence, long Acknowledged, int SerializerId, int ManifestBytes)
+    {
+        public static int Size => Unsafe.SizeOf<PackedHead>();
+    }
 }
 
 /// <summary>The <see cref="SkipEntry"/> entries in the log. Their targets wait until the decision is committed or truncated.</summary>

@@ -304,13 +304,15 @@ internal sealed class CallQueue : INoSerializationVerificationNeeded
     private bool _isAnnounced;
 
     /// <summary>One message announces all calls that arrive before the actor receives it, so they share a batch.</summary>
-    public void Add(Call call, IActorRef actor)
+    public bool TryAdd(Call call, IActorRef actor)
     {
-        ObjectDisposedException.ThrowIf(!_calls.Writer.TryWrite(call), typeof(RaftClient));
-        if (!Interlocked.Exchange(ref _isAnnounced, true))
+        var isOpen = _calls.Writer.TryWrite(call);
+        if (isOpen && !Interlocked.Exchange(ref _isAnnounced, true))
         {
             actor.Tell(this, ActorRefs.NoSender);
         }
+
+        return isOpen;
     }
 
     public void MoveTo(PendingCalls pending)

@@ -16,7 +16,7 @@ internal sealed record JournalOwner(string ClusterId, ServerId ServerId) : IRaft
 internal sealed class ServerJournal(Eventsourced journal, RaftSettings settings, ServerCore server, Action confirmed)
 {
     private const int RecordsPerDeletion = 256;
-    private const long BytesPerDeletion = 4 * 1024 * 1024;
+    private const long BytesPerDeletion = 1024 * 1024;
 
     /// <summary>When the journal last confirmed a write, or received one while idle. Null if metrics are off.</summary>
     private TimeSpan? _progressAt;

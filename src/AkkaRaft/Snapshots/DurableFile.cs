@@ -9,7 +9,7 @@ namespace AkkaRaft.Snapshots;
 internal sealed class DurableFile : ForwardStream
 {
     /// <summary>Frequent syncs keep a large backlog from delaying the fsync of other files.</summary>
-    private const int SyncEachBytes = 4 * 1024 * 1024;
+    private const int SyncEachBytes = 1024 * 1024;
 
     private readonly string _temporaryPath;
     private readonly FileStream _file;

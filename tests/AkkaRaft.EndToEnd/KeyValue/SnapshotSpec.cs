@@ -41,6 +41,25 @@ public sealed class SnapshotSpec
     }
 
     [Fact]
+    public void An_open_capture_stops_the_reuse_of_values_and_history_chunks()
+    {
+        var store = new KeyValueStore(SmallLimits);
+        void Overwrite(int from)
+        {
+            for (var i = from; i < from + 2_000; i++)
+            {
+                store.Apply(new LogIndex(i), new SetKey($"k{i % 7}", $"{i}".PadLeft(256)));
+            }
+        }
+
+        Overwrite(from: 1);
+        using var capture = store.Capture();
+        var before = BytesOf(capture);
+        Overwrite(from: 2_001);
+        Assert.Equal(before, BytesOf(capture));
+    }
+
+    [Fact]
     public void A_watcher_resumes_at_its_position_on_a_restored_store()
     {
         var store = new KeyValueStore(SmallLimits);

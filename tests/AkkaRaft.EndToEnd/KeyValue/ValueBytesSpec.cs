@@ -28,12 +28,12 @@ public sealed class ValueBytesSpec
         var store = new KeyValueStore();
         store.Apply(new LogIndex(1), new SetKey("k", NoText));
 
-        // Both are U+FFFD twice to who takes them for text.
+        // As text, both decode to U+FFFD twice.
         ValueBytes similar = new byte[] { 0xfe, 0xff };
         Assert.False(Assert.IsType<KeyCompared>(store.Apply(new LogIndex(2), new CompareAndSetKey("k", similar, "v"))).Succeeded);
         Assert.False(Assert.IsType<KeyCompared>(store.Apply(new LogIndex(3), new CompareAndSetKey("k", "\ufffd\ufffd", "v"))).Succeeded);
         Assert.True(Assert.IsType<KeyCompared>(store.Apply(new LogIndex(4), new CompareAndSetKey("k", NoText, "v"))).Succeeded);
-        Assert.NotEqual(new StateHash().Add(similar).Result, new StateHash().Add((ValueBytes)NoText).Result);
+        Assert.NotEqual(new StateHash().Add(similar.Span).Result, new StateHash().Add(NoText.AsSpan()).Result);
     }
 
     [Fact]
