@@ -178,9 +178,17 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
                 _lastFromLeader = (Sender, answers.Term, _lastAnswer);
             }
 
+            var isGathering = answers.Items.Count > 1 && _calls.Count > 0 && _arrivals.TryGather();
             foreach (var answer in answers.Items)
             {
                 _calls.OnAnswer(answers, answer, _lastAnswer);
+            }
+
+            if (isGathering)
+            {
+                // This runs after the callers' continuations, so their next calls share a batch.
+                // If the thread pool is blocked, the next check of the deadlines sends them.
+                ThreadPool.UnsafeQueueUserWorkItem(self => self.Tell(_arrivals, ActorRefs.NoSender), Self, preferLocal: false);
             }
         }
         else
@@ -232,6 +240,7 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
     private void OnCheckDeadlines()
     {
         var now = Now;
+        _arrivals.MoveTo(_calls);
         _calls.Expire(now);
         if (_calls.Count == 0)
         {
@@ -314,6 +323,9 @@ internal sealed class CallQueue : INoSerializationVerificationNeeded
 
         return isOpen;
     }
+
+    /// <summary>Suppresses announcements until the next <see cref="MoveTo"/>. Returns false if one is already due.</summary>
+    public bool TryGather() => !Interlocked.Exchange(ref _isAnnounced, true);
 
     public void MoveTo(PendingCalls pending)
     {

@@ -1,5 +1,5 @@
 using System.Collections.Concurrent;
-using System.Diagnostics.CodeAnalysis;
+using System.Runtime.InteropServices;
 using Akka.Configuration;
 using Akka.Dispatch;
 
@@ -28,11 +28,11 @@ internal sealed class DedicatedThreadDispatcher(Config config, IDispatcherPrereq
         public override ExecutorService Produce(string id) => new DedicatedThread(id);
     }
 
-    [SuppressMessage("Design", "CA1001", Justification = "The event needs no disposal unless its wait handle is used.")]
     private sealed class DedicatedThread : ExecutorService
     {
         private readonly ConcurrentQueue<IRunnable> _work = new();
-        private readonly ManualResetEventSlim _signal = new(initialState: false, spinCount: 0);
+        private readonly ThreadSignal _signal = new();
+        private int _isAsleep;
         private volatile bool _isShutDown;
 
         public DedicatedThread(string id)
@@ -46,27 +46,111 @@ internal sealed class DedicatedThreadDispatcher(Config config, IDispatcherPrereq
             }
 
             _work.Enqueue(run);
-            _signal.Set();
+            Wake();
         }
 
         public override void Shutdown()
         {
             _isShutDown = true;
-            _signal.Set();
+            Wake();
+        }
+
+        private void Wake()
+        {
+            // The enqueued work must be visible before _isAsleep is read.
+            Interlocked.MemoryBarrier();
+            if (Volatile.Read(ref _isAsleep) == 1 && Interlocked.Exchange(ref _isAsleep, 0) == 1)
+            {
+                _signal.Set();
+            }
         }
 
         private void Run()
         {
             while (!_isShutDown || !_work.IsEmpty)
             {
-                // Reset before reading the queue, so that no signal is lost.
-                _signal.Wait();
-                _signal.Reset();
                 while (_work.TryDequeue(out var run))
                 {
                     run.Run();
                 }
+
+                // Later producers see the flag and signal; the check below sees the work of earlier ones.
+                Interlocked.Exchange(ref _isAsleep, 1);
+                if (_work.IsEmpty && !_isShutDown)
+                {
+                    _signal.Wait();
+                }
+
+                Volatile.Write(ref _isAsleep, 0);
             }
         }
     }
+}
+
+/// <summary>
+/// Wakes one waiting thread; a signal sent before the wait is kept. On Linux it uses a libc semaphore, which costs each side one system
+/// call. <see cref="Monitor"/> needs several, and the woken thread then has to wait for the lock.
+/// </summary>
+#pragma warning disable CA1001 // A SemaphoreSlim needs no disposal unless its wait handle is used.
+internal sealed class ThreadSignal
+#pragma warning restore CA1001
+{
+    /// <summary>Larger than sem_t in any libc.</summary>
+    private const int SemaphoreBytes = 64;
+
+    private readonly nint _semaphore;
+    private readonly SemaphoreSlim? _elsewhere;
+
+    public ThreadSignal()
+    {
+        if (!OperatingSystem.IsLinux())
+        {
+            _elsewhere = new SemaphoreSlim(0);
+            return;
+        }
+
+        _semaphore = Marshal.AllocHGlobal(SemaphoreBytes);
+        if (Initialize(_semaphore, 0, 0) != 0)
+        {
+            throw new InvalidOperationException($"sem_init failed: {Marshal.GetLastPInvokeErrorMessage()}");
+        }
+    }
+
+    ~ThreadSignal() => Marshal.FreeHGlobal(_semaphore);
+
+    public void Set()
+    {
+        if (_elsewhere is not null)
+        {
+            _elsewhere.Release();
+        }
+        else
+        {
+            _ = Post(_semaphore);
+            GC.KeepAlive(this);
+        }
+    }
+
+    /// <summary>May return without a signal, so the caller must check its condition again.</summary>
+    public void Wait()
+    {
+        if (_elsewhere is not null)
+        {
+            _elsewhere.Wait();
+        }
+        else
+        {
+            _ = Wait(_semaphore);
+            GC.KeepAlive(this);
+        }
+    }
+
+    [DllImport("libc", EntryPoint = "sem_init", SetLastError = true)]
+    private static extern int Initialize(nint semaphore, int shared, uint value);
+
+    [DllImport("libc", EntryPoint = "sem_post")]
+    private static extern int Post(nint semaphore);
+
+    [DllImport("libc", EntryPoint = "sem_wait")]
+    private static extern int Wait(nint semaphore);
 }
