@@ -113,6 +113,7 @@ public sealed class KeyValueStore : ISnapshotStateMachine, ITimedStateMachine, I
     }
 
     /// <inheritdoc />
+    /// <remarks>Discard the store if this throws: it may hold a part of the snapshot.</remarks>
     public void Restore(Stream source) => StoreSnapshot.Read(source, this);
 
     internal void Reset(long revision, long revisionOffset, TimeSpan now)

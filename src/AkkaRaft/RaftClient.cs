@@ -33,7 +33,7 @@ public sealed class RaftClient : IDisposable
     }
 
     /// <summary>
-    /// The latest known id of the cluster's history, or 0. It changes when the cluster is restored, recovered or formed again, which
+    /// The id that the cluster got when it formed, or 0 until a server answers. It changes when the cluster is restored, recovered or formed again, which
     /// invalidates all earlier indexes.
     /// </summary>
     public long History => _leader.History;
@@ -231,7 +231,7 @@ public sealed class RaftClient : IDisposable
     /// <param name="cancellationToken">Cancels the wait.</param>
     /// <returns>The server's status; it has a <see cref="RaftStatus.History"/> once the cluster is formed.</returns>
     /// <exception cref="ContactUnreachableException">The server did not answer in time.</exception>
-    /// <exception cref="InvalidOperationException">The cluster exists, or an absent server responds or is not a member.</exception>
+    /// <exception cref="InvalidOperationException">The cluster has formed, or an absent server runs or is not a member.</exception>
     public Task<RaftStatus> FormClusterWithoutAsync(
         string contactPoint, IEnumerable<ServerId> absent, CancellationToken cancellationToken = default) =>
         StatusAsync(new GetStatus { FormWithout = [.. absent] }, contactPoint, cancellationToken);

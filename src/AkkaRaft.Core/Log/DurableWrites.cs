@@ -32,7 +32,7 @@ internal sealed class DurableWrites(ServerState state, LogIndex durableIndex)
         _termSequence = NextSequence;
     }
 
-    /// <summary>Needed before the record that holds the term and vote is trimmed.</summary>
+    /// <summary>Rewrites the term and vote, so that trimming the journal cannot lose them.</summary>
     public void WriteTermAgain() => _termIsDirty = true;
 
     public void Write(RaftEvent raftEvent) => _events.Add(raftEvent);
@@ -104,7 +104,7 @@ internal sealed class DurableWrites(ServerState state, LogIndex durableIndex)
         }
         else if (_held.Count < state.Options.MaxHeldMessages || message is RequestVote)
         {
-            // Vote requests are exempt from the limit. Otherwise the same voters would be left out in every term.
+            // Vote requests are exempt from the limit. Vote requests ignore the limit, or the last voters would never be asked.
             _held.Add((needed, message));
         }
     }

@@ -39,7 +39,7 @@ internal static class NodeHost
                     await repair.UntilOthersHaveDataAsync(damage, stop.Token);
                     repair.SetAside(DateTimeOffset.UtcNow);
                 }
-                catch (RaftJournalException down) when (down.InnerException is DbException { IsTransient: true })
+                catch (NodeException down) when (down.InnerException?.InnerException is DbException { IsTransient: true })
                 {
                     if (attempt % 60 == 0)
                     {

@@ -11,7 +11,7 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
     private readonly CallQueue _arrivals;
     private readonly Contacts _contacts;
     private readonly PendingCalls _calls;
-    private (IActorRef Server, Term Term, TimeSpan At)? _lastFromLeader;
+    private (IActorRef Server, ServerId Id, Term Term, TimeSpan At)? _lastFromLeader;
     private TimeSpan _lastAnswer;
     private TimeSpan? _lastProbe;
     private TimeSpan? _askedForMembers;
@@ -150,7 +150,8 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
 
     /// <summary>Bypasses the supervisor of a leader that has just answered. Otherwise its server may be down, and it must say so.</summary>
     private ICanTell LeaderFor(Call call, TimeSpan now) =>
-        call.IsRepeatable && _lastFromLeader is { } last && last.Term == Leader.Term && now - last.At < _settings.ProbeInterval
+        call.IsRepeatable && _lastFromLeader is { } last && last.Id == Leader.Id && last.Term == Leader.Term
+        && now - last.At < _settings.ProbeInterval
             ? last.Server
             : _contacts[Leader.Path!];
 
@@ -175,7 +176,7 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
             _contacts.RecordContact(Sender.Path.Address, _lastAnswer);
             if (Leader.AcceptHistory(answers.History) && answers.Server == Leader.Id)
             {
-                _lastFromLeader = (Sender, answers.Term, _lastAnswer);
+                _lastFromLeader = (Sender, answers.Server, answers.Term, _lastAnswer);
             }
 
             var isGathering = answers.Items.Count > 1 && _calls.Count > 0 && _arrivals.TryGather();

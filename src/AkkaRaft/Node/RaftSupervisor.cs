@@ -177,8 +177,13 @@ internal sealed class RaftSupervisor : ReceiveActor, IWithTimers
         }
 
         var failure = new Rejection(Term.Zero, null, RejectionReason.ShuttingDown) { Detail = _whyDown };
-        var answers = message.Requests.Select(request => new FailureAnswer(request.Id, failure, null, []));
-        Sender.Tell(new Answers(_settings.ServerId, Term.Zero, [.. answers], _settings.ClusterId));
+        var replies = new ReplyBatcher(_settings, Self);
+        foreach (var request in message.Requests)
+        {
+            replies.Add(request with { Client = Sender }, new FailureAnswer(request.Id, failure, null, []));
+        }
+
+        replies.Flush();
     }
 
     private void OnGetStatus(GetStatus getStatus)

@@ -11,6 +11,7 @@ internal sealed class ClientRequestHandler(
 {
     private readonly List<ProposeRequest> _proposals = [];
     private readonly List<QueryRequest> _queries = [];
+    private int _received;
 
     public PendingRequests Pending { get; } = new(settings, server, peers.Directory);
 
@@ -32,7 +33,9 @@ internal sealed class ClientRequestHandler(
             }
         }
 
-        if (!GuardedMessageQueue.HasRequests(context) || _proposals.Count + _queries.Count >= settings.Protocol.MaxBatchEntries)
+        // Refused requests count too, or a flood of them would delay the batch forever.
+        _received += Math.Max(1, message.Requests.Count);
+        if (!GuardedMessageQueue.HasRequests(context) || _received >= settings.Protocol.MaxBatchEntries)
         {
             Submit();
         }
@@ -89,6 +92,7 @@ internal sealed class ClientRequestHandler(
 
     private void Submit()
     {
+        _received = 0;
         if (_proposals.Count > 0)
         {
             SubmitProposals();

@@ -159,6 +159,10 @@ internal sealed class ReplyBatcher(RaftSettings settings, IActorRef sender)
             answer = new NoResultAnswer(0, result.Index, $"the result has {answer.SizeBytes} bytes, but only {maxBytes} fit into "
                 + (frame < settings.MaxAnswerBytes ? $"the client's frame: raise its {SettingsChecks.FrameKey}" : "a frame"));
         }
+        else if (answer is NoResultAnswer failed && answer.SizeBytes > maxBytes)
+        {
+            answer = failed with { Why = FailureText.Shortened(failed.Why) };
+        }
 
         var (answers, sizeBytes) = _byClient.TryGetValue(request.Client, out var batch) ? batch : ([], 0);
         if (answers.Count > 0 && sizeBytes + answer.SizeBytes > Math.Min(maxBytes, settings.Protocol.MaxBatchBytes))
