@@ -29,7 +29,7 @@ internal static class TargetsCommand
             AllowMultipleArgumentsPerToken = true,
         };
         var repeats = Measures.Number("--repeats", "How often everything is measured.", 3, 1);
-        var settle = Measures.Number("--settle", "Seconds of sets on a new cluster before anything is measured.", 15.0, 0);
+        var settle = Measures.Number("--settle", "Seconds of sets on a new cluster before anything is measured.", 20.0, 0);
         var warmUp = Measures.Number("--warm-up", "Seconds of load before each measurement.", 1.0, 0);
         var seconds = Measures.Number("--seconds", "Measured seconds per cell of sets, callers and budget.", 3.0, 0.1);
         var soak = Measures.Number("--soak-seconds", "Measured seconds of soak.", 300.0, 0.1);
