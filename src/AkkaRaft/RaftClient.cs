@@ -88,7 +88,7 @@ public sealed class RaftClient : IDisposable
         return new RaftClient(system, settings, paths, nodes);
     }
 
-    /// <summary>Proposes a command, and returns the result that it declares once it is committed and applied.</summary>
+    /// <summary>Proposes a command, and returns its typed result once it is committed and applied.</summary>
     /// <inheritdoc cref="ProposeAsync{T}(object, CancellationToken)" />
     public async Task<T> ProposeAsync<T>(IReturns<T> command, CancellationToken cancellationToken = default) =>
         (await ProposeAsync<T>((object)command, cancellationToken).ConfigureAwait(false)).Result;
@@ -98,12 +98,12 @@ public sealed class RaftClient : IDisposable
     public async Task<LogIndex> ProposeAsync(object command, CancellationToken cancellationToken = default) =>
         (await ProposeAsync<object?>(command, cancellationToken).ConfigureAwait(false)).Index;
 
-    /// <summary>Runs a linearizable query, and returns the result that it declares.</summary>
+    /// <summary>Runs a linearizable query, and returns its typed result.</summary>
     /// <inheritdoc cref="QueryAsync{T}(object, CancellationToken)" />
     public Task<T> QueryAsync<T>(IReturns<T> query, CancellationToken cancellationToken = default) =>
         QueryAsync<T>((object)query, cancellationToken);
 
-    /// <summary>Runs a query with a given consistency, and returns the result that it declares.</summary>
+    /// <summary>Runs a query with a given consistency, and returns its typed result.</summary>
     /// <inheritdoc cref="QueryAsync{T}(object, Consistency, string?, CancellationToken)" />
     public Task<T> QueryAsync<T>(
         IReturns<T> query, Consistency consistency, string? contactPoint = null, CancellationToken cancellationToken = default) =>
@@ -119,7 +119,7 @@ public sealed class RaftClient : IDisposable
     /// sessions were off.
     /// </exception>
     /// <exception cref="ResultUnavailableException">The command is committed, but its result cannot be delivered.</exception>
-    /// <exception cref="SerializationException">The command or its result cannot be serialized. Nothing was sent.</exception>
+    /// <exception cref="SerializationException">The command or its result type cannot be serialized. Nothing was sent.</exception>
     public async Task<Committed<T>> ProposeAsync<T>(object command, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(command);
@@ -161,7 +161,7 @@ public sealed class RaftClient : IDisposable
     /// <param name="contactPoint">The server to query; null for any. Ignored for <see cref="Consistency.Linearizable"/>.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
     /// <exception cref="QueryFailedException">There was no answer in time, or the state machine threw an exception.</exception>
-    /// <exception cref="SerializationException">The query or its result cannot be serialized. Nothing was sent.</exception>
+    /// <exception cref="SerializationException">The query or its result type cannot be serialized. Nothing was sent.</exception>
     public async Task<T> QueryAsync<T>(
         object query, Consistency consistency, string? contactPoint = null, CancellationToken cancellationToken = default)
     {
@@ -209,7 +209,7 @@ public sealed class RaftClient : IDisposable
 
             if (!status.TakesSnapshots)
             {
-                throw new InvalidOperationException($"{status.Server} takes no snapshots: akka-raft.snapshot-directory is not set there.");
+                throw new InvalidOperationException($"{status.Server} cannot take snapshots. Set its akka-raft.snapshot-directory.");
             }
 
             if (status.SnapshotIndex >= first.LastApplied)
@@ -223,7 +223,7 @@ public sealed class RaftClient : IDisposable
     }
 
     /// <summary>
-    /// Forms a new cluster without members that will not start soon; they must join later. Normally, all members must first confirm that
+    /// Forms a new cluster without waiting for the absent members; they must join later. Normally, all members must first confirm that
     /// they have no data. If an absent member does have data, the new cluster will not contain it.
     /// </summary>
     /// <param name="contactPoint">The address of a member that is waiting to form the cluster.</param>

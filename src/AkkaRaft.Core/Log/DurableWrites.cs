@@ -61,7 +61,7 @@ internal sealed class DurableWrites(ServerState state, LogIndex durableIndex)
 
     public void NoteDurable(long upTo)
     {
-        state.Require(upTo <= _issuedSequence, $"write {upTo} is durable and only {_issuedSequence} were issued");
+        state.Require(upTo <= _issuedSequence, $"write {upTo} was reported durable, but only {_issuedSequence} were issued");
         if (upTo <= DurableSequence)
         {
             return;
@@ -109,7 +109,7 @@ internal sealed class DurableWrites(ServerState state, LogIndex durableIndex)
         }
     }
 
-    /// <summary>Called on a new term, in which the entries that a held reply acknowledges may be truncated.</summary>
+    /// <summary>A new leader may truncate the log, so held acknowledgements must not be sent.</summary>
     public void DropHeldMessages() => _held.Clear();
 
     private void ReleaseMessages()
