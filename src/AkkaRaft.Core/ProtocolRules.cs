@@ -29,11 +29,11 @@ internal class ProtocolRules
     public virtual bool MustWait(long neededSequence, long durableSequence) => neededSequence > durableSequence;
 
     /// <summary>Log matching: a follower appends only if it has the previous entry with the same term (section 5.3).</summary>
-    public virtual bool HoldsPrevious(RaftLog log, LogIndex prevLogIndex, Term prevLogTerm) =>
+    public virtual bool HasPrevious(RaftLog log, LogIndex prevLogIndex, Term prevLogTerm) =>
         prevLogIndex < log.LastIncludedIndex || log.Holds(prevLogIndex, prevLogTerm);
 
     /// <summary>A duplicate entry must not truncate the log (section 5.3).</summary>
-    public virtual bool Keeps(RaftLog log, LogEntry entry) =>
+    public virtual bool AlreadyHas(RaftLog log, LogEntry entry) =>
         entry.Index <= log.LastIncludedIndex || log.Holds(entry.Index, entry.Term);
 
     /// <summary>Election restriction: the candidate's log must be at least as up-to-date as the voter's (section 5.4.1).</summary>

@@ -153,3 +153,222 @@ internal sealed class Replicator(ServerState state, ProgressTracker progress, Sn
         }
     }
 }
+
+internal enum ProgressState
+{
+    /// <summary>The match point is unknown, so the leader sends one request at a time.</summary>
+    Probe,
+
+    /// <summary>The logs match, so the leader pipelines requests.</summary>
+    Replicate,
+
+    Snapshot,
+}
+
+/// <summary>The leader's view of one follower (Raft paper, figure 2, "volatile state on leaders").</summary>
+internal sealed class Progress(ServerId id, long incarnation, LogIndex nextIndex, long firstSequence, TimeSpan now)
+{
+    private readonly Queue<(LogIndex Last, long Bytes)> _inFlight = new();
+    private long _inFlightBytes;
+    private long _probeSinceSequence = firstSequence;
+
+    public ServerId Id { get; } = id;
+
+    public long Incarnation { get; } = incarnation;
+
+    public FollowerContact Contact { get; } = new(now);
+
+    public ProgressState State { get; private set; } = ProgressState.Probe;
+
+    /// <summary>Counts only durable entries. Never decreases, and is always less than <see cref="NextIndex"/>.</summary>
+    public LogIndex MatchIndex { get; private set; }
+
+    public LogIndex NextIndex { get; private set; } = nextIndex;
+
+    public LogIndex SentCommit { get; private set; }
+
+    public SnapshotInstall? Install { get; private set; }
+
+    public SnapshotMetadata? Installing => Install?.Snapshot;
+
+    /// <summary>The target index and start time of a learner's catch-up round (dissertation, section 4.2.1).</summary>
+    public (LogIndex UpTo, TimeSpan Since) CatchUp { get; set; }
+
+    public bool IsIdle => State == ProgressState.Replicate && _inFlight.Count == 0;
+
+    public bool MaySendEntries(int maxInFlight, long maxInFlightBytes) => State switch
+    {
+        ProgressState.Probe => _inFlight.Count == 0,
+        ProgressState.Replicate => _inFlight.Count < maxInFlight && _inFlightBytes < maxInFlightBytes,
+        _ => false,
+    };
+
+    public void Sent(int count, long bytes, LogIndex leaderCommit)
+    {
+        var last = NextIndex.Previous + count;
+        SentCommit = LogIndex.Max(SentCommit, LogIndex.Min(leaderCommit, last));
+        if (count > 0)
+        {
+            _inFlight.Enqueue((last, bytes));
+            _inFlightBytes += bytes;
+            NextIndex = State == ProgressState.Probe ? NextIndex : last.Next;
+        }
+    }
+
+    /// <summary>Returns whether the match index advanced. A success ends a probe even if it did not, because the logs match.</summary>
+    public bool Accepted(long sequence, LogIndex matchIndex)
+    {
+        var risen = matchIndex > MatchIndex;
+        MatchIndex = LogIndex.Max(MatchIndex, matchIndex);
+        NextIndex = LogIndex.Max(NextIndex, MatchIndex.Next);
+        while (State == ProgressState.Replicate && _inFlight.TryPeek(out var oldest) && oldest.Last <= MatchIndex)
+        {
+            _inFlightBytes -= _inFlight.Dequeue().Bytes;
+        }
+
+        if ((State == ProgressState.Probe && sequence >= _probeSinceSequence) || MatchIndex >= Installing?.LastIncludedIndex)
+        {
+            Enter(ProgressState.Replicate);
+        }
+
+        return risen;
+    }
+
+    public bool IsStaleReply(long sequence, LogIndex rejectedIndex) =>
+        State == ProgressState.Snapshot
+        || rejectedIndex <= MatchIndex
+        || sequence < _probeSinceSequence
+        || (State == ProgressState.Probe && rejectedIndex != NextIndex.Previous);
+
+    public void Probe(LogIndex prevIndex, long newSequence)
+    {
+        Enter(ProgressState.Probe);
+        NextIndex = LogIndex.Max(prevIndex, MatchIndex).Next;
+        _probeSinceSequence = newSequence;
+    }
+
+    public void BeginInstall(SnapshotMetadata snapshot, TimeSpan time) => Enter(ProgressState.Snapshot, new(snapshot, time));
+
+    /// <summary>Only for fault injection through <see cref="ProtocolRules.AfterMatch"/>.</summary>
+    public void LetMatchFall(LogIndex matchIndex) => MatchIndex = matchIndex;
+
+    private void Enter(ProgressState next, SnapshotInstall? install = null)
+    {
+        (State, Install) = (next, install);
+        _inFlight.Clear();
+        _inFlightBytes = 0;
+    }
+}
+
+internal sealed class FollowerContact(TimeSpan now)
+{
+    public long AnsweredSequence { get; private set; }
+
+    public TimeSpan Last { get; private set; } = now;
+
+    public bool HasAnswered { get; private set; }
+
+    public int Priority { get; set; }
+
+    public void Record(long sequence, TimeSpan time)
+    {
+        AnsweredSequence = Math.Max(AnsweredSequence, sequence);
+        Last = time;
+        HasAnswered = true;
+    }
+}
+
+/// <summary>The progress of all followers, and the values that a quorum has reached.</summary>
+internal sealed class ProgressTracker
+{
+    private readonly ServerState _state;
+    private ClusterConfiguration _configuration;
+
+    public ProgressTracker(ServerState state, long lastSequence)
+    {
+        _state = state;
+        Sequence = lastSequence + 1;
+        Peers = [.. state.OtherMembers.Select(ProgressOf)];
+        _configuration = state.Configuration;
+    }
+
+    /// <summary>Sorted by name. Removed members stay until the change is committed.</summary>
+    public Progress[] Peers { get; private set; }
+
+    /// <summary>Numbers the leader's requests. It is not reset between terms, so replies from an earlier term never count.</summary>
+    public long Sequence { get; private set; }
+
+    public TimeSpan LastQuorumContact => TimeSpan.FromTicks(
+        Quorum.Reached(_state.QuorumConfiguration, this, static (tracker, id) => tracker.LastContactOf(id).Ticks));
+
+    public LogIndex QuorumMatch =>
+        new(Quorum.Reached(_state.QuorumConfiguration, this, static (tracker, id) => tracker.MatchOf(id).Value));
+
+    public long QuorumSequence => Quorum.Reached(_state.QuorumConfiguration, this, static (tracker, id) => tracker.SequenceOf(id));
+
+    public long NextSequence() => ++Sequence;
+
+    public Progress? Of(ServerId id)
+    {
+        foreach (var peer in Peers)
+        {
+            if (peer.Id == id)
+            {
+                return peer;
+            }
+        }
+
+        return null;
+    }
+
+    public void AssertInvariants()
+    {
+        foreach (var peer in Peers)
+        {
+            _state.Require(peer.MatchIndex < peer.NextIndex, $"match {peer.MatchIndex} and next {peer.NextIndex} of {peer.Id}");
+            _state.Require(peer.NextIndex <= _state.Log.LastIndex.Next, $"next {peer.NextIndex} of {peer.Id}");
+        }
+    }
+
+    public bool IsResponsive(Progress peer) => peer.Contact.HasAnswered && !IsSilent(peer);
+
+    public bool IsSilent(Progress peer) => _state.Now - peer.Contact.Last >= 2 * _state.Options.ElectionTimeoutMax;
+
+    /// <summary>A member with a new incarnation starts over, because its earlier acknowledgements no longer count.</summary>
+    public void Update()
+    {
+        if (ReferenceEquals(_configuration, _state.Configuration))
+        {
+            return;
+        }
+
+        _configuration = _state.Configuration;
+        var added = _state.OtherMembers.Where(member => Of(member)?.Incarnation != _state.IncarnationOf(member)).ToList();
+        if (added.Count > 0)
+        {
+            NextSequence();
+            Peers = [.. Peers.Where(peer => !added.Contains(peer.Id)).Concat(added.Select(ProgressOf)).OrderBy(peer => peer.Id)];
+        }
+    }
+
+    public void Remove(Progress former) => Peers = [.. Peers.Where(peer => peer != former)];
+
+    public IReadOnlyList<MemberStatus> Statuses() =>
+    [
+        .. Peers.Select(peer => new MemberStatus(peer.Id, peer.MatchIndex, peer.NextIndex, _state.Now - peer.Contact.Last)
+        {
+            Installing = peer.Installing, InstalledBytes = peer.Install?.StoredBytes ?? 0,
+        }),
+    ];
+
+    private Progress ProgressOf(ServerId member) =>
+        new(member, _state.IncarnationOf(member), _state.Log.LastIndex.Next, Sequence, _state.Now);
+
+    private long SequenceOf(ServerId id) => id == _state.Id ? Sequence : Of(id)?.Contact.AnsweredSequence ?? 0;
+
+    private TimeSpan LastContactOf(ServerId id) => id == _state.Id ? _state.Now : Of(id)?.Contact.Last ?? TimeSpan.Zero;
+
+    private LogIndex MatchOf(ServerId id) => id == _state.Id
+        ? _state.Rules.OwnMatch(_state.Writes.DurableIndex, _state.Log.LastIndex)
+        : Of(id)?.MatchIndex ?? LogIndex.Zero;
+}

@@ -84,7 +84,7 @@ internal sealed class FollowerState(
             State.History.BeginLog(initial, State.History.Id);
         }
 
-        if (!State.Rules.HoldsPrevious(State.Log, request.PrevLogIndex, request.PrevLogTerm))
+        if (!State.Rules.HasPrevious(State.Log, request.PrevLogIndex, request.PrevLogTerm))
         {
             RejectAppend(request);
             return;
@@ -120,7 +120,7 @@ internal sealed class FollowerState(
     {
         // Entries covered by a snapshot are committed, so they always match.
         var held = 0;
-        while (held < entries.Count && State.Rules.Keeps(State.Log, entries[held]))
+        while (held < entries.Count && State.Rules.AlreadyHas(State.Log, entries[held]))
         {
             held++;
         }

@@ -49,12 +49,13 @@ internal sealed class TargetsRepeat(
     private async Task SetsIdleAndSoakAsync(SystemUnderTest system)
     {
         await using var cluster = await BenchmarkCluster.StartAsync(system, settings, cancellation);
-        await using var load = await LoadProcess.StartAsync(cluster, plan.Keys, ValueBytes, cancellation);
-        var subject = Subject.Of(cluster, load);
-        await SettleAsync(Part.Sets, subject);
-        await CellsAsync(Part.Sets, subject, plan.Has(Part.Sets) ? ClientCounts : []);
+        await using (var load = await LoadProcess.StartAsync(cluster, plan.Keys, ValueBytes, cancellation))
+        {
+            await SettleAsync(Part.Sets, Subject.Of(cluster, load));
+            await CellsAsync(Part.Sets, Subject.Of(cluster, load), plan.Has(Part.Sets) ? ClientCounts : []);
+        }
 
-        // Before the soak, so that both systems have the same history.
+        // No client is connected now. The soak comes later, so that both systems have the same history.
         if (Idles(system))
         {
             await RetryIfBusyAsync(() => IdleAsync(cluster));
@@ -62,6 +63,9 @@ internal sealed class TargetsRepeat(
 
         if (Soaks(system))
         {
+            await using var load = await LoadProcess.StartAsync(cluster, plan.Keys, ValueBytes, cancellation);
+            var subject = Subject.Of(cluster, load);
+            await SettleAsync(Part.Soak, subject);
             record(await LoadAsync(Part.Soak, subject, new LoadOrder(Workload.Sets, SoakClients, plan.WarmUpSeconds, plan.SoakSeconds)));
         }
     }

@@ -41,12 +41,12 @@ internal sealed class FaultyRules(RaftFault faults) : ProtocolRules
         !Has(RaftFault.AnswerBeforeWrite) && base.MustWait(neededSequence, durableSequence);
 
     /// <inheritdoc />
-    public override bool HoldsPrevious(RaftLog log, LogIndex prevLogIndex, Term prevLogTerm) =>
-        base.HoldsPrevious(log, prevLogIndex, prevLogTerm) || (Has(RaftFault.SkipLogCheck) && prevLogIndex <= log.LastIndex);
+    public override bool HasPrevious(RaftLog log, LogIndex prevLogIndex, Term prevLogTerm) =>
+        base.HasPrevious(log, prevLogIndex, prevLogTerm) || (Has(RaftFault.SkipLogCheck) && prevLogIndex <= log.LastIndex);
 
     /// <inheritdoc />
-    public override bool Keeps(RaftLog log, LogEntry entry) =>
-        Has(RaftFault.CutOnPrefix) ? entry.Index <= log.LastIncludedIndex : base.Keeps(log, entry);
+    public override bool AlreadyHas(RaftLog log, LogEntry entry) =>
+        Has(RaftFault.CutOnPrefix) ? entry.Index <= log.LastIncludedIndex : base.AlreadyHas(log, entry);
 
     /// <inheritdoc />
     public override bool IsUpToDate(RaftLog log, LogIndex lastLogIndex, Term lastLogTerm) =>

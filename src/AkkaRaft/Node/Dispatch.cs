@@ -1,7 +1,9 @@
 using System.Collections.Concurrent;
 using System.Runtime.InteropServices;
+using Akka.Actor;
 using Akka.Configuration;
 using Akka.Dispatch;
+using Akka.Dispatch.MessageQueues;
 
 namespace AkkaRaft.Node;
 
@@ -153,4 +155,54 @@ internal sealed class ThreadSignal
 
     [DllImport("libc", EntryPoint = "sem_wait")]
     private static extern int Wait(nint semaphore);
+}
+
+/// <summary>
+/// A mailbox that drops <see cref="PoisonPill"/> and <see cref="Kill"/>. Any remote sender can send them, and an actor cannot refuse them
+/// itself. Local code can still stop the actor through its actor system.
+/// </summary>
+internal sealed class GuardedMailbox(Akka.Actor.Settings settings, Config config)
+    : MailboxType(settings, config), IProducesMessageQueue<GuardedMessageQueue>
+{
+    public override IMessageQueue Create(IActorRef owner, ActorSystem system) => new GuardedMessageQueue();
+}
+
+/// <summary>The unbounded queue of a <see cref="GuardedMailbox"/>. It supports stashing, and counts the client messages in it.</summary>
+internal sealed class GuardedMessageQueue : IMessageQueue, IUnboundedDequeBasedMessageQueueSemantics
+{
+    private readonly UnboundedDequeMessageQueue _queue = new();
+    private int _requests;
+
+    public bool HasMessages => _queue.HasMessages;
+
+    public int Count => _queue.Count;
+
+    public static bool HasRequests(IActorContext actor) =>
+        ((ActorCell)actor).Mailbox?.MessageQueue is GuardedMessageQueue queue && Volatile.Read(ref queue._requests) > 0;
+
+    public void Enqueue(IActorRef receiver, Envelope envelope)
+    {
+        if (envelope.Message is not (PoisonPill or Kill))
+        {
+            Track(envelope, 1);
+            _queue.Enqueue(receiver, envelope);
+        }
+    }
+
+    public void EnqueueFirst(Envelope envelope)
+    {
+        Track(envelope, 1);
+        _queue.EnqueueFirst(envelope);
+    }
+
+    public bool TryDequeue(out Envelope envelope)
+    {
+        var found = _queue.TryDequeue(out envelope);
+        Track(envelope, -1);
+        return found;
+    }
+
+    public void CleanUp(IActorRef owner, IMessageQueue deadletters) => _queue.CleanUp(owner, deadletters);
+
+    private void Track(Envelope envelope, int change) => Interlocked.Add(ref _requests, envelope.Message is ClientMessage ? change : 0);
 }
