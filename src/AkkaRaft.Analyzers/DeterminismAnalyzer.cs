@@ -51,7 +51,7 @@ public sealed class DeterminismAnalyzer : DiagnosticAnalyzer
 
             if (Rules.BrokenBy(operation) is { } rule)
             {
-                // Editors show only what is reported at once. The rest needs the whole graph, and appears in a build.
+                // Editors show only diagnostics that are reported immediately. Those that need the call graph appear in a build.
                 Action<Diagnostic> report = isEntry ? context.ReportDiagnostic : node.Warnings.Enqueue;
                 var location = used is null ? operation.Syntax.GetFirstToken().GetLocation() : operation.Syntax.GetLocation();
                 report(Diagnostic.Create(rule, location, NameOf(used) ?? operation.Syntax.GetFirstToken().Text));
@@ -73,14 +73,14 @@ public sealed class DeterminismAnalyzer : DiagnosticAnalyzer
         private static string? NameOf(ISymbol? member) =>
             member is null ? null : member.Name == ".ctor" ? member.ContainingType.Name : $"{member.ContainingType?.Name}.{member.Name}";
 
-        /// <summary>Queries, checks and captures do not change the state, so they may differ between servers.</summary>
+        /// <summary>Entry points exclude Query, Accepts and Capture, which do not change the state.</summary>
         private bool IsEntry(ISymbol member) =>
             member is { IsStatic: false, ContainingType: { } type }
                 and not IMethodSymbol { MethodKind: MethodKind.Ordinary, DeclaredAccessibility: Accessibility.Private }
             && type.AllInterfaces.Contains(stateMachine, SymbolEqualityComparer.Default)
             && member.Name.Split('.').Last() is not ("Query" or "Accepts" or "Capture");
 
-        /// <summary>Accessors share the node of their property, and overrides that of the method that they override.</summary>
+        /// <summary>An accessor shares its property's node, and an override shares its base method's node.</summary>
         private Node NodeOf(ISymbol symbol) => symbol switch
         {
             IMethodSymbol { AssociatedSymbol: { } property } => NodeOf(property),

@@ -19,7 +19,7 @@ internal sealed class LeaseKey(RaftLeaseSettings settings, ActorSystem system, T
 
     public RaftRequestException? LastFailure { get; private set; }
 
-    /// <summary>Shared by the leases of a system that have the same contact points and timeout.</summary>
+    /// <summary>Leases in one actor system share a client if they have the same contact points and timeout.</summary>
     public KeyValueClient Client => Clients.GetOrCreateValue(system).GetOrAdd(
         $"{string.Join(' ', settings.ContactPoints)} {settings.Client.Timeout}",
         _ => new Lazy<KeyValueClient>(() => KeyValueClient.Create(system, settings.Client, settings.ContactPoints))).Value;
@@ -36,7 +36,7 @@ internal sealed class LeaseKey(RaftLeaseSettings settings, ActorSystem system, T
             {
                 try
                 {
-                    // Read first: a cluster with a different state machine fails the query, and must not receive a command.
+                    // Read before writing: if the cluster is not a key-value store, the read fails before any command reaches its log.
                     var entry = await Client.GetAsync(settings.Key, cancellationToken: over).ConfigureAwait(false);
                     if (entry is not null && !IsOwn(entry))
                     {
@@ -95,7 +95,7 @@ internal sealed class LeaseKey(RaftLeaseSettings settings, ActorSystem system, T
         }
     }
 
-    /// <summary>Retries for one time to live, after which the lease has expired anyway.</summary>
+    /// <summary>Retries until the time to live has passed. By then the lease has expired anyway.</summary>
     public async Task<bool> TryRevokeAsync(long lease)
     {
         using var over = new CancellationTokenSource(settings.TimeToLive.ForTimer(), clock);
@@ -113,7 +113,7 @@ internal sealed class LeaseKey(RaftLeaseSettings settings, ActorSystem system, T
             }
             catch (OperationCanceledException)
             {
-                log.Warning("{0} of {1} was not released within {2}; it has expired.", settings.Key, settings.Owner, settings.TimeToLive);
+                log.Warning("{0} could not release {1} within {2}; the lease expired.", settings.Owner, settings.Key, settings.TimeToLive);
                 return false;
             }
             catch (InvalidOperationException) when (system.WhenTerminated.IsCompleted)
@@ -130,8 +130,8 @@ internal sealed class LeaseKey(RaftLeaseSettings settings, ActorSystem system, T
             .ConfigureAwait(false);
         if (compared.Succeeded && entry is { Lease: not 0 })
         {
-            // Revoking the old lease notifies the earlier incarnation of this owner.
-            log.Info("{0} took the lease {1} over from an earlier incarnation of itself.", settings.Owner, settings.Key);
+            // An earlier instance of this owner may still be running. Revoking its lease makes its next renewal fail.
+            log.Info("{0} took over the lease {1} from an earlier instance with the same name.", settings.Owner, settings.Key);
             _ = TryRevokeAsync(entry.Lease);
         }
 

@@ -52,7 +52,7 @@ public sealed class RaftLease : Lease
         _clock = clock;
         _log = Logging.GetLogger(system, typeof(RaftLease));
         _key = new LeaseKey(_settings, system, clock, _log);
-        system.RegisterOnTermination(() => _held?.Renewal.Lose("the actor system of the owner has ended"));
+        system.RegisterOnTermination(() => _held?.Renewal.Lose("the owner's actor system has terminated"));
     }
 
     /// <summary>
@@ -192,7 +192,7 @@ public sealed class RaftLease : Lease
             _clock);
         if (!renewal.IsHeld)
         {
-            // The process was paused meanwhile.
+            // The local deadline passed while the lease was being acquired, for example because the process was paused.
             _ = _key.TryRevokeAsync(taken.Lease);
             throw new OperationCanceledException();
         }
@@ -227,7 +227,7 @@ public sealed class RaftLease : Lease
 
     private void EndHeld()
     {
-        // A lost lease must expire instead: a singleton manager releases it before the singleton has stopped.
+        // Let a lost lease expire instead of revoking it: the singleton manager calls Release before the singleton has stopped.
         if (_held is { } held && held.Renewal.End())
         {
             Interlocked.Exchange(ref _unreleased, held.Taken.Lease);
@@ -235,10 +235,10 @@ public sealed class RaftLease : Lease
     }
 
     private LeaseTimeoutException TimedOut(string operation, string state) => new(
-        $"{this} could not {operation} within {SettingsReader.ToText(_settings.OperationTimeout)}, and {state}."
+        $"{this} could not {operation} the lease within {SettingsReader.ToText(_settings.OperationTimeout)}, and {state}."
             + (_key.LastFailure is { } failure ? $" {failure.Message}" : ""),
         _key.LastFailure);
 
-    /// <summary>Locking <c>Callback</c> ensures that a loss reaches the callback of the last successful acquire.</summary>
+    /// <summary><c>Callback</c> is also a lock. It ensures that a loss is reported to the callback of the latest acquire.</summary>
     private sealed record HeldLease(TakenLease Taken, LeaseRenewal Renewal, StrongBox<Action<Exception?>> Callback);
 }

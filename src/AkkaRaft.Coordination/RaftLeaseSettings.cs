@@ -23,7 +23,7 @@ internal sealed class RaftLeaseSettings
         Key = lease.Text("key-prefix") + settings.LeaseName;
         if (Encoding.UTF8.GetString(Encoding.UTF8.GetBytes(Key)) != Key)
         {
-            throw new RaftConfigurationException($"{PathOf("key-prefix")} and the lease's name", $"'{Key}'", "text is expected");
+            throw new RaftConfigurationException($"{PathOf("key-prefix")} and the lease's name", $"'{Key}'", "Unicode text is expected");
         }
 
         TimeToLive = settings.TimeoutSettings.HeartbeatTimeout;
@@ -33,7 +33,7 @@ internal sealed class RaftLeaseSettings
         lease.Require(
             RenewalInterval > TimeSpan.Zero && RenewalInterval <= LocalTimeToLive / 2,
             "heartbeat-interval",
-            $"a duration up to {SettingsReader.ToText(LocalTimeToLive / 2)} is expected, half of heartbeat-timeout less max-clock-drift");
+            $"a duration up to {SettingsReader.ToText(LocalTimeToLive / 2)} is expected: heartbeat-timeout * (1 - max-clock-drift) / 2");
         OperationTimeout = settings.TimeoutSettings.OperationTimeout.ForTimer();
         lease.Require(OperationTimeout > TimeSpan.Zero, "lease-operation-timeout", "a duration above zero is expected, such as 5s");
 
@@ -61,7 +61,7 @@ internal sealed class RaftLeaseSettings
             : throw new RaftConfigurationException(
                 PathOf("contact-points"), "'[]'", $"the addresses of Raft servers are expected, {Example}; akka-raft.members has none");
 
-        // Akka.NET does not pass the path of the section.
+        // Akka.NET does not pass in the section's path, so errors name the default path only if its value matches.
         string PathOf(string key) => SettingsReader.Quote(section, key) == SettingsReader.Quote(config, $"{RaftLease.ConfigPath}.{key}")
             ? $"{RaftLease.ConfigPath}.{key}"
             : $"{key} of the lease's section";

@@ -91,7 +91,7 @@ public readonly record struct SessionId(long Value) : IComparable<SessionId>
     public override string ToString() => Value.ToString();
 }
 
-/// <summary>Matches a client request to its reply. The shell assigns it, unique until the server restarts. Never sent to peers.</summary>
+/// <summary>Matches a client request to its reply. Ids are local to one server, and unique until it restarts.</summary>
 public readonly record struct RequestId(long Value)
 {
     /// <inheritdoc />

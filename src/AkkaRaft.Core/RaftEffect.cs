@@ -19,7 +19,7 @@ public sealed record Send(RaftMessage Message) : RaftEffect;
 /// <param name="Requests">For each entry, the request that waits for its result on this server, or null.</param>
 public sealed record Apply(IReadOnlyList<LogEntry> Entries, IReadOnlyList<RequestId?> Requests) : RaftEffect;
 
-/// <summary>Answer a read from state that includes the read index. Follows every <see cref="Apply"/> that the read must see.</summary>
+/// <summary>Answer a read from state that includes the read index. Emitted after every <see cref="Apply"/> that it needs.</summary>
 public sealed record Serve(RequestId Request, LogIndex ReadIndex) : RaftEffect;
 
 /// <summary>Tell a client that its request failed.</summary>
@@ -68,7 +68,7 @@ public sealed record Compact(LogIndex UpTo, IReadOnlyList<SnapshotMetadata> Keep
     public SnapshotMetadata? OldestBase => Keep.Count == 0 ? null : Keep[0];
 }
 
-/// <summary>The server has joined a history. Start the state machine in its initial state with this initial configuration.</summary>
+/// <summary>The server has joined a cluster. Start the state machine from its initial state, with this configuration.</summary>
 public sealed record Joined(ClusterConfiguration Configuration, long History) : RaftEffect;
 
 /// <summary>Report that the status of cluster formation has changed.</summary>

@@ -104,13 +104,13 @@ public sealed record FormCluster(TimeSpan Now, IReadOnlyList<ServerId> Absent) :
 /// <summary>The disk is full, or has space again. A server with a full disk accepts no new commands but keeps running.</summary>
 public sealed record DiskSpaceChanged(TimeSpan Now, bool IsFull) : RaftInput(Now);
 
-/// <summary>The connection to a peer has closed, a hint that it may have crashed. A follower may start an election early.</summary>
+/// <summary>The connection to a peer has closed, so the peer may have crashed. A follower may start an election early.</summary>
 public sealed record PeerDisconnected(TimeSpan Now, ServerId Peer) : RaftInput(Now);
 
 /// <summary>A server's timers. At most one of each kind is pending.</summary>
 public enum RaftTimer
 {
-    /// <summary>Follower and candidates: campaign, or campaign again. Leader: check that a quorum still answers.</summary>
+    /// <summary>Follower or candidate: start an election. Leader: check that a quorum still answers.</summary>
     Election,
 
     /// <summary>Leader: send heartbeats.</summary>

@@ -101,7 +101,7 @@ public sealed class RaftServer
     /// <summary>The status of cluster formation. Null if the server has a history or is waiting to be added.</summary>
     public FormationStatus? Formation => _formation.Status();
 
-    /// <summary>Members whose data directory is not the admitted one. They have lost their data and do not count toward a quorum.</summary>
+    /// <summary>Members that came back with a different data directory. They do not count toward a quorum until readmitted.</summary>
     public IReadOnlyList<ServerId> MembersWithoutData => [.. _state.History.UnadmittedMembers.Select(member => member.Key).Order()];
 
     /// <summary>Servers with this cluster's id that belong to other histories.</summary>
@@ -139,7 +139,7 @@ public sealed class RaftServer
     {
         var before = new Before(CurrentTerm, VotedFor, CommitIndex, LastApplied);
         _state.Now = input.Now > _state.Now ? input.Now : _state.Now;
-        _state.Require(_started || input is Started, $"the first input is {input}");
+        _state.Require(_started || input is Started, $"the first input must be Started, but was {input}");
 
         // Check first, so that a paused leader does not count the replies that queued up during the pause.
         if (_role is LeaderState leader && (leader.HasExpired() || _state.Writes.HasStalled))
@@ -161,7 +161,7 @@ public sealed class RaftServer
     /// <summary>The four Become methods are the only way to change roles (Raft paper, figure 4).</summary>
     internal RoleState BecomeFollower(Term term, ServerId? leader)
     {
-        _state.Require(term >= CurrentTerm, $"cannot follow in the earlier term {term}");
+        _state.Require(term >= CurrentTerm, $"cannot become a follower in the earlier term {term}");
         (_state.Term.Role, _state.Term.Leader) = (RaftRole.Follower, leader);
         if (term > CurrentTerm)
         {
@@ -191,8 +191,8 @@ public sealed class RaftServer
 
     internal void BecomeLeader()
     {
-        _state.Require(Role == RaftRole.Candidate, $"only a candidate becomes leader");
-        _state.Require(VotedFor == Id && _state.Writes.TermAndVoteAreDurable, $"a leader has its own vote on disk");
+        _state.Require(Role == RaftRole.Candidate, $"only a candidate can become leader");
+        _state.Require(VotedFor == Id && _state.Writes.TermAndVoteAreDurable, $"cannot become leader before its own vote is durable");
         var leader = new LeaderState(_state, this, _snapshots, _lastHeartbeatSequence);
         (_role, _state.Term.Role, _state.Term.Leader) = (leader, RaftRole.Leader, Id);
         _snapshots.Followers = leader.Followers;
@@ -201,8 +201,8 @@ public sealed class RaftServer
 
     private CandidateState BeginCampaign(RaftRole role)
     {
-        _state.Require(Role != RaftRole.Leader, $"a leader does not campaign");
-        _state.Require(_state.MayBeNeededAsLeader, $"a server that does not vote does not campaign");
+        _state.Require(Role != RaftRole.Leader, $"a leader cannot campaign");
+        _state.Require(_state.MayBeNeededAsLeader, $"a non-voter cannot campaign");
         var candidate = new CandidateState(_state, this, isPreVote: role == RaftRole.PreCandidate);
         (_role, _state.Term.Role, _state.Term.Leader) = (candidate, role, null);
         return candidate;
@@ -319,7 +319,10 @@ public sealed class RaftServer
         }
     }
 
-    /// <summary>Replies count only from the admitted incarnation. Requests pass, because our configuration may be outdated.</summary>
+    /// <summary>
+    /// Accepts replies and ReadIndex requests only from the incarnation (data directory) that the configuration records for the sender.
+    /// Other requests are always accepted, because our configuration may be outdated.
+    /// </summary>
     private bool IsAdmitted(MessageReceived received) =>
         received.Message is not (RequestVoteReply or PreVoteReply or AppendEntriesReply or InstallSnapshotReply or ReadIndexRequest)
         || !Rules.ChecksIncarnations
@@ -332,17 +335,18 @@ public sealed class RaftServer
             return;
         }
 
-        _state.Require(CurrentTerm >= before.Term, $"the term was {before.Term}");
+        _state.Require(CurrentTerm >= before.Term, $"the term decreased from {before.Term}");
         _state.Require(
-            CurrentTerm > before.Term || before.Vote is null || VotedFor == before.Vote, $"the vote of this term was {before.Vote}");
-        _state.Require(CommitIndex >= before.Commit, $"the commit index was {before.Commit}");
-        _state.Require(CommitIndex <= LastLogIndex, $"the commit index passes the last index");
-        _state.Require(LastApplied >= before.Applied && LastApplied <= CommitIndex, $"applied is {LastApplied} and was {before.Applied}");
-        _state.Require(_state.Writes.DurableIndex <= LastLogIndex, $"durable is {_state.Writes.DurableIndex}");
+            CurrentTerm > before.Term || before.Vote is null || VotedFor == before.Vote, $"this term's vote changed from {before.Vote}");
+        _state.Require(CommitIndex >= before.Commit, $"the commit index decreased from {before.Commit}");
+        _state.Require(CommitIndex <= LastLogIndex, $"the commit index exceeds the last index");
+        _state.Require(
+            LastApplied >= before.Applied && LastApplied <= CommitIndex, $"lastApplied cannot move from {before.Applied} to {LastApplied}");
+        _state.Require(_state.Writes.DurableIndex <= LastLogIndex, $"durable index {_state.Writes.DurableIndex} exceeds the last index");
         Followers?.AssertInvariants();
     }
 
-    /// <summary>The role change comes first, then at most one write, so that the disk starts before the network.</summary>
+    /// <summary>Puts the role change first and the journal write second, so that the write starts before any message is sent.</summary>
     private IReadOnlyList<RaftEffect> DrainEffects()
     {
         _state.Writes.Issue(CurrentTerm, VotedFor, History);

@@ -63,14 +63,20 @@ internal sealed class ServerState
 
     public IEnumerable<ServerId> OtherVoters => OtherMembers.Where(Configuration.IsVoter);
 
-    /// <summary>Includes a voter whose removal is uncommitted: it may be the only electable server (dissertation, section 4.2.2).</summary>
+    /// <summary>
+    /// True for a voter, even while its removal is uncommitted, because it may be the only server that can win an election (dissertation,
+    /// section 4.2.2).
+    /// </summary>
     public bool MayBeNeededAsLeader => Configurations.IsVoterSince(SettledIndex, Id);
 
-    /// <summary>True until the leader admits this data directory. Meanwhile the server neither votes nor campaigns.</summary>
+    /// <summary>Whether the configuration records another data directory for this server. If so, it neither votes nor campaigns.</summary>
     public bool HasStaleIncarnation =>
         Rules.ChecksIncarnations && Configuration.IsMember(Id) && IncarnationOf(Id) != History.Identity.Incarnation;
 
-    /// <summary>Also true just after a restart, because the server may have granted a lease (dissertation, section 6.4.1).</summary>
+    /// <summary>
+    /// Whether a leader's lease may still depend on this server not voting. True just after a restart too, because the server may have
+    /// acknowledged a heartbeat before it stopped (dissertation, section 6.4.1).
+    /// </summary>
     public bool MustHonorLease => Options.LeaseReads
         && (Now - Term.StartedAt < Options.ElectionTimeoutMin || Now - Term.LastLeaderContact < Options.ElectionTimeoutMin);
 
@@ -80,14 +86,17 @@ internal sealed class ServerState
         var configuration when !configuration.IsMember(Id) => MembershipStatus.Removed,
         var configuration when HasStaleIncarnation || configuration.Promotable.Contains(Id) => MembershipStatus.Joining,
 
-        // The outgoing voters still need a majority of their own, so this server cannot make up for one of them yet.
+        // A new voter counts as joining until joint consensus ends, because it cannot help the old voters reach their majority.
         { IsJoint: true } joint when joint.IsVoter(Id) && !joint.OutgoingVoters.Contains(Id) => MembershipStatus.Joining,
         var configuration => configuration.IsVoter(Id) ? MembershipStatus.Voter : MembershipStatus.Learner,
     };
 
     public long IncarnationOf(ServerId id) => Configuration.Incarnations.GetValueOrDefault(id);
 
-    /// <summary>A server without data never votes, because the candidate may have lost its data too.</summary>
+    /// <summary>
+    /// Whether this server still has the data directory (incarnation) that the candidate expects. A server without data never votes,
+    /// because the candidate may have lost its data too.
+    /// </summary>
     public bool MayVoteAs(long incarnation) =>
         !Rules.ChecksIncarnations
         || (!HasStaleIncarnation && !Configuration.Voters.IsEmpty && incarnation == History.Identity.Incarnation);
@@ -123,7 +132,7 @@ internal sealed class ServerState
         {
             Require(
                 entry.Term >= Log.LastTerm && entry.Term <= Term.CurrentTerm,
-                $"entry {entry.Index} of term {entry.Term} after one of term {Log.LastTerm}");
+                $"entry {entry.Index} of term {entry.Term} cannot be appended after an entry of term {Log.LastTerm}");
             Log.Append(entry);
             TrackConfigurationOrSkip(entry);
         }

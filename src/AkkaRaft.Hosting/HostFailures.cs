@@ -6,7 +6,7 @@ using Microsoft.Extensions.Logging;
 
 namespace AkkaRaft.Hosting;
 
-/// <summary>Lets specs observe the exit code without changing that of their process.</summary>
+/// <summary>Lets tests observe the exit code without setting it on the test process.</summary>
 internal delegate void SetExitCode(int code);
 
 /// <summary>Reports failures to the host's log, and to the service manager through the exit code.</summary>
@@ -26,7 +26,9 @@ internal sealed class HostFailures
 
     public CancellationToken Stopping => _lifetime?.ApplicationStopping ?? CancellationToken.None;
 
-    /// <summary>.NET stops the host when a background service throws, but exits with 0. A service manager would not restart it.</summary>
+    /// <summary>
+    /// Sets exit code 1 if a background service throws. .NET would exit with 0, so a service manager would not restart the host.
+    /// </summary>
     public void WatchBackgroundServices()
     {
         var services = _services.GetServices<IHostedService>().OfType<BackgroundService>().ToList();

@@ -21,7 +21,7 @@ internal sealed class HostedServer(RaftServerOptions options, Func<IServiceProvi
     {
         if (registry.TryGet<Raft>(out _))
         {
-            throw new InvalidOperationException("WithRaft was called twice: a system has one server.");
+            throw new InvalidOperationException("WithRaft was called twice: an actor system can run only one Raft server.");
         }
 
         var host = new HostFailures(system);
@@ -30,12 +30,12 @@ internal sealed class HostedServer(RaftServerOptions options, Func<IServiceProvi
         var settings = SettingsOf(system) with { OnFatalFailure = () => failure.TrySetResult() };
         var services = resolver.GetService<IServiceProvider>();
 
-        // Created here, so that a missing dependency fails the host's start.
+        // Create the state machine now, so that a missing dependency prevents the host from starting.
         var first = stateMachine(services);
         if (ReferenceEquals(first, stateMachine(services)))
         {
             throw new InvalidOperationException($"WithRaft was given the same {first.GetType().Name} twice:"
-                + " each run of the server needs a new one, with no state. Is it a singleton?");
+                + " the server needs a new, empty instance each time it starts. Is it a singleton?");
         }
 
         try
@@ -123,7 +123,7 @@ internal sealed class HostedServer(RaftServerOptions options, Func<IServiceProvi
         if (shutdown.Timeout(StopPhase) is var timeout && timeout < longest)
         {
             LogOf(system).Warning(
-                "{Setting} is {Timeout}, and the Raft server may need {Longest} to transfer leadership and to finish its writes",
+                "{Setting} is {Timeout}, but the Raft server may need {Longest} to transfer leadership and to finish its writes",
                 $"akka.coordinated-shutdown.phases.{StopPhase}.timeout",
                 SettingsReader.ToText(timeout),
                 SettingsReader.ToText(longest));
@@ -142,7 +142,7 @@ internal sealed class HostedServer(RaftServerOptions options, Func<IServiceProvi
         return Done.Instance;
     }
 
-    /// <summary>A server that cannot start always stops the host, even if its replay took longer than the host has waited.</summary>
+    /// <summary>If the server fails to start, the host always stops, even if the failure comes after <c>StartTimeout</c>.</summary>
     private async Task FailHostAsync(HostFailures host, Task started, Task failure)
     {
         await failure.ConfigureAwait(false);

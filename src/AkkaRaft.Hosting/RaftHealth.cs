@@ -5,7 +5,7 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace AkkaRaft.Hosting;
 
-/// <summary>The check with the tag <c>live</c> or <c>ready</c>.</summary>
+/// <summary>The server's liveness or readiness check, depending on whether the tag is <c>live</c> or <c>ready</c>.</summary>
 internal sealed class RaftHealth(string tag, ActorSystem? system = null) : IAkkaHealthCheck, IHealthCheck
 {
     public static ServerHealth Of(ActorSystem system) => system.WithExtension<ServerHealth, Provider>();

@@ -16,8 +16,8 @@ public static class RaftHostingExtensions
             .WithFallback(Raft.DefaultConfig));
 
     /// <summary>
-    /// Runs a Raft server in the host; a system can have one. It starts before actors that are added later, and transfers leadership before
-    /// it stops. Get its actor with <c>IRequiredActor&lt;Raft&gt;</c>.
+    /// Runs a Raft server in the host, at most one per actor system. The server starts before actors that are added later, and transfers
+    /// leadership before it stops. Get its actor with <c>IRequiredActor&lt;Raft&gt;</c>.
     /// </summary>
     /// <typeparam name="TStateMachine">
     /// Created from the host's services each time the server starts. Those services must not influence the state, which has to be the same

@@ -31,7 +31,7 @@ public static class RaftServiceExtensions
 
     private static RaftClient Create(ActorSystem system)
     {
-        // Services get their client before the server starts. Wrong members are the server's error, so report that first.
+        // The client is created before the server starts. Validate the server's settings first, so that an error names the right option.
         SetupOf<HostedServer>(system)?.SettingsOf(system);
         var options = SetupOf<HostedClient>(system)?.Options ?? new RaftClientOptions();
         try

@@ -12,8 +12,8 @@ public sealed class RaftStartException : Exception
         : base(message, cause) => _isLogged = isLogged;
 
     /// <summary>
-    /// Refers to the log if the reason was logged. Akka.Hosting, the host and the runtime print a failed start four times in total, and
-    /// four stack traces would bury the reason.
+    /// Returns only a pointer to the log if the reason was logged there. Akka.Hosting, the host and the runtime print this exception four
+    /// times in total, and four stack traces would bury the reason.
     /// </summary>
     public override string ToString() => _isLogged ? $"{GetType()}: see \"Raft cannot start\" in the log." : base.ToString();
 }

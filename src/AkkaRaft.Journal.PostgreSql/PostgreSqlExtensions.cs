@@ -5,8 +5,8 @@ namespace AkkaRaft;
 /// <summary>Selects PostgreSQL as a server's journal.</summary>
 public static class PostgreSqlExtensions
 {
-    /// <summary>Keeps the journal in a database, and the snapshots in <c>snapshots</c> in a directory.</summary>
-    /// <remarks>You must ensure that <c>fsync</c> and <c>synchronous_commit</c> are on, and that one process uses the database.</remarks>
+    /// <summary>Keeps the journal in a database, and the snapshots in the <c>snapshots</c> subfolder of a local directory.</summary>
+    /// <remarks>Keep <c>fsync</c> and <c>synchronous_commit</c> on, and make sure that only one process uses the database.</remarks>
     /// <param name="options">The server's options.</param>
     /// <param name="connectionString">An Npgsql connection string. The database must exist, and servers should not share one.</param>
     /// <param name="directory">The server's own directory. It is created if it does not exist.</param>
@@ -15,7 +15,7 @@ public static class PostgreSqlExtensions
         ArgumentNullException.ThrowIfNull(options);
         ArgumentException.ThrowIfNullOrWhiteSpace(connectionString);
 
-        // These timeouts expire before the circuit breaker's, so errors name the cause. The application's values come later and win.
+        // Time out before the circuit breaker does, so that errors name the cause. The connection string can override these defaults.
         const string defaults = "Timeout=3;Command Timeout=5;Maximum Pool Size=8;";
         return options.Use(directory, _ => new PostgreSqlRaftJournal(defaults + connectionString));
     }

@@ -6,14 +6,14 @@ using Npgsql;
 
 namespace AkkaRaft.Journal.PostgreSql;
 
-/// <summary>The dialect of version 15 works with newer servers too.</summary>
+/// <summary>A journal in PostgreSQL. It uses the SQL dialect of version 15, which also works with newer versions.</summary>
 internal sealed class PostgreSqlRaftJournal(string connectionString) : RaftJournal(
     SqlPlugin, SqlSettings("PostgreSQL.15", connectionString, createsTables: true),
     SqlDefaults.WithFallback(SqlPersistence.DefaultConfiguration))
 {
     public override void Prepare(ActorSystem system, ServerId server) => CheckConnection(connectionString);
 
-    /// <summary>The plugin would retry forever, and log several stack traces each second.</summary>
+    /// <summary>Fails fast if the database is unreachable. The plugin would retry forever and flood the log with stack traces.</summary>
     public static void CheckConnection(string connectionString)
     {
         try

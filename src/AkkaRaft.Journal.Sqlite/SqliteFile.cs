@@ -4,7 +4,7 @@ using Microsoft.Data.Sqlite;
 
 namespace AkkaRaft.Journal.Sqlite;
 
-/// <summary>Makes a SQLite file durable. Pooled connections keep earlier settings, so each is configured when it opens.</summary>
+/// <summary>Sets up and checks a SQLite journal. Each connection is configured on opening, because pooled ones keep old settings.</summary>
 internal static class SqliteFile
 {
     public const string Provider = "SQLite.MS";
@@ -138,7 +138,7 @@ internal static class SqliteFile
         }
         catch (Exception failure) when (failure is DataDamagedException or SqliteException)
         {
-            // Reporting damage would make this node repair another node's file.
+            // The file belongs to another server. Do not report it as damaged, or this server would try to repair it.
             return "";
         }
     }

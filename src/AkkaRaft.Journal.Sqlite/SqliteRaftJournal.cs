@@ -7,7 +7,7 @@ using Microsoft.Data.Sqlite;
 
 namespace AkkaRaft.Journal.Sqlite;
 
-/// <summary>Creates the tables itself, because the plugin would take the write lock at each start.</summary>
+/// <summary>A journal in SQLite. It creates the tables itself, because the plugin would take the write lock at each start.</summary>
 internal sealed class SqliteRaftJournal(string connectionString) : RaftJournal(
     SqlPlugin, SqlSettings(SqliteFile.Provider, connectionString),
     SqlDefaults.WithFallback(SqliteWriter.DefaultsFor(SqlPlugin)).WithFallback(SqlPersistence.DefaultConfiguration))
@@ -23,7 +23,7 @@ internal sealed class SqliteRaftJournal(string connectionString) : RaftJournal(
 
     public override Setup SetupFor(IEnumerable<Setup> existing)
     {
-        // A system has one setup of each type, and the application may have one for its own journals.
+        // An actor system holds only one setup of each type, so extend the application's if it has one.
         var connections = existing.OfType<MultiDataOptionsSetup>().FirstOrDefault() ?? new MultiDataOptionsSetup();
         connections.AddDataOptions(Plugin, SqliteFile.OptionsOf(SqliteFile.Provider, connectionString));
         return connections;
@@ -35,7 +35,7 @@ internal sealed class SqliteRaftJournal(string connectionString) : RaftJournal(
         if (!connections.HasValue || !connections.Value.TryGetDataOptionsFor(Plugin, out _))
         {
             throw new RaftJournalException(
-                $"Another {nameof(MultiDataOptionsSetup)} has replaced the journal's connection options. Add it before WithRaft.");
+                $"Another {nameof(MultiDataOptionsSetup)} has replaced the journal's connection options. Add that setup before WithRaft.");
         }
 
         SqliteFile.Prepare(connectionString, server.Value);

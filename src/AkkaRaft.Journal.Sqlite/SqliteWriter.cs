@@ -17,7 +17,7 @@ internal sealed class SqliteWriter(Config config) : WriteJournalBase
     private readonly string _plugin = config.GetString("plugin");
     private JournalTable? _table;
 
-    /// <summary>Fails all writes until the next replay, because they would leave a gap.</summary>
+    /// <summary>Set when a write fails. Later writes fail too until the next replay, because they would leave a gap.</summary>
     private Exception? _failure;
 
     private JournalTable Table => _table ??= new JournalTable(Context.System.Settings.Config.GetString($"{_plugin}.connection-string"));
@@ -130,7 +130,7 @@ internal sealed class JournalTable(string connectionString) : IDisposable
             _connection.Open();
             SqliteFile.Scalar(_connection, $"PRAGMA synchronous=FULL; PRAGMA busy_timeout={_connection.DefaultTimeout * 1000}");
 
-            // A checkpoint blocks writes. Keep it short, and vary its interval so that a majority of the servers rarely has one at once.
+            // A checkpoint blocks writes. Keep it short, and randomize the interval so that servers rarely checkpoint at the same time.
             SqliteFile.Scalar(_connection, $"PRAGMA wal_autocheckpoint={Random.Shared.Next(400, 700)}");
         }
 

@@ -55,10 +55,10 @@ internal static class LogFolder
         return paths;
     }
 
-    /// <summary>Checks the last segment, and returns it at the position where the log ends.</summary>
+    /// <summary>Checks the last segment, and returns a scan positioned at the end of the log.</summary>
     public static SegmentScan ScanTail(string folder, string persistenceId) => Scan(folder, persistenceId, long.MaxValue).Last();
 
-    /// <summary>Starts at the segment that contains the record, so earlier frames may be included.</summary>
+    /// <summary>Starts at the segment that contains record <c>from</c>, so earlier frames may be included.</summary>
     public static IEnumerable<Frame> Frames(string folder, string persistenceId, long from) =>
         Scan(folder, persistenceId, from).SelectMany(scan => scan.Frames());
 

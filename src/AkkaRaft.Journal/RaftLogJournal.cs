@@ -10,8 +10,8 @@ namespace AkkaRaft.Journal;
 
 /// <summary>The journal plugin <c>akka.persistence.journal.raft-log</c>. Each batch takes one append and one sync.</summary>
 /// <remarks>
-/// Each persistence id has its own folder of segments. Requests run in order on a dedicated thread. There are no queries, tags or circuit
-/// breaker, so callers must detect a hung disk. Duplicate sequence numbers are rejected, which exposes a second writer.
+/// Each persistence id has its own folder of segments. Requests run in order on a dedicated thread. Queries and tags are not supported.
+/// There is no circuit breaker, so callers must detect a hung disk. Duplicate sequence numbers are rejected, which exposes a second writer.
 /// </remarks>
 /// <param name="config">The plugin's section. A missing or invalid setting causes a <see cref="ConfigurationException"/>.</param>
 public sealed class RaftLogJournal(Config config) : WriteJournalBase
@@ -115,7 +115,7 @@ public sealed class RaftLogJournal(Config config) : WriteJournalBase
             }
             catch (SerializationException cause)
             {
-                // Resetting keeps the bytes, so this discards only the rejected write.
+                // Rewind to the start of the rejected write. ResetWrittenCount does not clear the earlier bytes.
                 _records.ResetWrittenCount();
                 _records.Advance(begin);
                 rejections.Add(write, cause);

@@ -55,7 +55,7 @@ internal sealed class SegmentPool(string folder, int segmentSize) : IDisposable
         });
     }
 
-    /// <summary>Syncs the renames: a reused file that got its old name back after a crash would look damaged.</summary>
+    /// <summary>Keeps old segments as spares, and syncs the renames. If a crash undid one, the reused file would look damaged.</summary>
     public void Recycle(IReadOnlyList<string> paths)
     {
         foreach (var path in paths)
@@ -93,7 +93,7 @@ internal sealed class SegmentPool(string folder, int segmentSize) : IDisposable
 
     private string NextPath() => Path.Combine(folder, $"{++_made}{Ending}");
 
-    /// <summary>Ignores failures: the next use of the file runs into the same one.</summary>
+    /// <summary>Waits for preallocation to end. Errors are ignored here, because they recur when the file is used.</summary>
     private void EndFilling() => ((IAsyncResult)_filling).AsyncWaitHandle.WaitOne();
 
     /// <summary>Syncs in small steps, so that concurrent appends do not wait long.</summary>

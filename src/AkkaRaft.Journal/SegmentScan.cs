@@ -58,7 +58,7 @@ internal sealed class SegmentScan(string path, byte[] bytes, SegmentHeader heade
         _ = Frames().Count();
         for (var at = End + Frame.Alignment; at < bytes.Length - 24; at += Frame.Alignment)
         {
-            // Check the number first: old frames in a recycled file have lower ones and need no checksum.
+            // Compare record numbers first, to avoid computing checksums for the stale frames in a recycled file.
             var previous = BinaryPrimitives.ReadInt64LittleEndian(bytes.AsSpan(at + 8));
             if (previous >= LastRecord && previous <= LastRecord + bytes.Length && Frame.LengthAt(bytes.AsSpan(at), Header.Salt) > 0)
             {

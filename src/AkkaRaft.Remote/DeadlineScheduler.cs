@@ -25,7 +25,7 @@ internal sealed class DeadlineScheduler : SchedulerBase, IDateTimeOffsetNowTimeP
     private long _lastNumber;
     private int _sweepAtCount = MinSweepCount;
 
-    /// <summary>In the past while the thread is awake.</summary>
+    /// <summary>When the sleeping thread will wake up. While the thread is awake, this time is in the past.</summary>
     private TimeSpan _wakesAt;
 
     private bool _isStopped;
@@ -110,7 +110,7 @@ internal sealed class DeadlineScheduler : SchedulerBase, IDateTimeOffsetNowTimeP
 
     private void Enqueue(ScheduledWork work, TimeSpan deadline)
     {
-        // Drop cancelled timers whenever the queue has doubled. That bounds its size at a constant cost per timer.
+        // Drop cancelled timers whenever the queue has doubled. This bounds the queue's size, at constant amortized cost.
         if (_queue.Count >= _sweepAtCount)
         {
             var live = _queue.UnorderedItems.Where(item => !item.Element.IsCancelled).ToList();

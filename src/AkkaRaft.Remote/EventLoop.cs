@@ -115,7 +115,7 @@ internal sealed class EventLoop : ExecutorService
         var waits = false;
         if (_work.IsEmpty)
         {
-            // Later producers see the flag and wake the loop. The second check catches earlier ones.
+            // A thread that enqueues work after the flag is set wakes the loop. Check again for work enqueued just before.
             Interlocked.Exchange(ref _isAsleep, 1);
             waits = _work.IsEmpty && !_isShutDown;
         }
@@ -180,7 +180,7 @@ internal sealed class Epoll
         _epoll = Checked(Create(CloseOnExec), "epoll_create1");
         _wake = Checked(CreateCounter(0, CloseOnExec | NonBlocking), "eventfd");
 
-        // Each write is then an event, so the counter never has to be read.
+        // In edge-triggered mode, every write to the eventfd raises an event, so its counter never has to be read.
         Control(AddOperation, _wake, WakeNumber, EpollEvents.Readable | EpollEvents.EdgeTriggered);
     }
 

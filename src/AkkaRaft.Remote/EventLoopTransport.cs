@@ -19,7 +19,7 @@ internal sealed class EventLoopTransport : Transport
     private readonly (bool NoDelay, bool KeepAlive, long? SendBuffer, long? ReceiveBuffer) _options;
     private readonly ILoggingAdapter _log;
     private readonly TaskCompletionSource<IAssociationEventListener> _listener = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    // Akka considers two connections between the same addresses equal.
+    // Compare by reference, because Akka treats two connections between the same addresses as equal.
     private readonly HashSet<TcpConnection> _connections = new(ReferenceEqualityComparer.Instance);
     private Socket? _server;
     private Address? _address;
@@ -109,7 +109,7 @@ internal sealed class EventLoopTransport : Transport
         return Task.FromResult(true);
     }
 
-    /// <summary>Connects synchronously. An async call would add the socket to .NET's epoll, which every message would wake.</summary>
+    /// <summary>Uses a blocking connect. After an async call, every incoming message would also wake .NET's own epoll thread.</summary>
     private Task ConnectAsync(Socket socket, IPEndPoint endpoint) => Task.Factory
         .StartNew(() => socket.Connect(endpoint), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default)
         .WaitAsync(_connectTimeout);

@@ -23,7 +23,7 @@ internal sealed class TcpConnection : AssociationHandle
     /// <summary>Each frame starts with its length, in little-endian order.</summary>
     private const int LengthBytes = sizeof(int);
 
-    /// <summary>In bytes. A larger frame is accepted only if the buffer is empty.</summary>
+    /// <summary>The send buffer's limit in bytes. A larger frame is accepted only if the buffer is empty.</summary>
     private const int MaxUnsent = 16 * 1024 * 1024;
 
     /// <summary>The first two bytes of a TLS handshake, read as the low bytes of a frame length.</summary>
@@ -121,7 +121,7 @@ internal sealed class TcpConnection : AssociationHandle
                 return;
             }
 
-            // A full or broken socket sends nothing. Read() detects the latter.
+            // Send returns 0 if the socket's buffer is full or the connection is broken. Read() detects a broken connection.
             while (_unsent.Count > 0 && _socket.Send(_unsent.Bytes, SocketFlags.None, out _) is > 0 and var sent)
             {
                 _unsent.Discard(sent);
@@ -183,7 +183,7 @@ internal sealed class TcpConnection : AssociationHandle
         }
         catch (Win32Exception cause)
         {
-            _log.Error(cause, "The connection with {0} cannot be watched and is closed: {1}", RemoteAddress, cause.Message);
+            _log.Error(cause, "Closing the connection with {0}, because it cannot be added to epoll: {1}", RemoteAddress, cause.Message);
             End(DisassociateInfo.Unknown);
             return;
         }

@@ -14,7 +14,7 @@ internal sealed class ClusterInvariants
 
     public string? Divergence { get; private set; }
 
-    /// <summary>A crash loses volatile state, so indexes may decrease once.</summary>
+    /// <summary>Call when a server stops or crashes: its commit index and last applied index may be lower after the restart.</summary>
     public void Forget(ServerId server) => _last.Remove(server);
 
     public void Check(RaftStatus status, JournalStore journal, IReadOnlyList<AppliedCommand> applied)
@@ -87,7 +87,7 @@ internal sealed class ClusterInvariants
 
         if (status.LastApplied > status.CommitIndex || status.CommitIndex > status.LastLogIndex)
         {
-            throw Broken("applied, committed, last", $"{status}");
+            throw Broken("lastApplied <= commitIndex <= last log index", $"{status}");
         }
     }
 
@@ -104,15 +104,16 @@ internal sealed class ClusterInvariants
 
     private void CheckStateMachineSafety(ServerId server, IReadOnlyList<AppliedCommand> applied)
     {
-        // A record with a list never equals its copy. For such commands, the entries and the states are compared.
+        // Compare only primitive commands: a C# record that holds a list never equals its copy. The checks of log entries and state digests
+        // cover all other commands.
         foreach (var (index, command) in applied.Where(each => each.Command is IConvertible))
         {
             if (!_applied.TryAdd(index, (command, server)) && _applied[index] is var other && !Equals(other.Command, command))
             {
-                throw Broken("state machine safety", $"at {index} {other.Server} applied {other.Command} and {server} {command}");
+                throw Broken("state machine safety", $"at {index} {other.Server} applied {other.Command} but {server} applied {command}");
             }
         }
     }
 
-    private static RaftTestException Broken(string invariant, string facts) => new($"Broken: {invariant}. {facts}.");
+    private static RaftTestException Broken(string invariant, string facts) => new($"Invariant violated: {invariant}. {facts}.");
 }

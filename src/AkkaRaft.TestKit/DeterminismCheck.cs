@@ -8,9 +8,9 @@ using AkkaRaft.Wire.Json;
 namespace AkkaRaft.TestKit;
 
 /// <summary>
-/// Replays what a server applied, and applies each command twice: to the replayed state, and to a copy that was restored from a snapshot
-/// and has its dictionaries in reverse order. Servers in one process share hash codes, so comparing them would not reveal such a
-/// dependency.
+/// Checks that a state machine is deterministic by replaying a server's commands on two instances. Before each command, the second instance
+/// is restored from a snapshot of the first, if snapshots are supported, and its dictionaries are reversed. Comparing servers would not
+/// reveal a dependency on enumeration order, because servers in one process share hash codes.
 /// </summary>
 internal sealed class DeterminismCheck(Func<IStateMachine> code, PayloadCodec codec)
 {
@@ -20,7 +20,7 @@ internal sealed class DeterminismCheck(Func<IStateMachine> code, PayloadCodec co
 
     public int Steps => _steps.Count;
 
-    /// <summary>Adds a step that is not a command. <paramref name="rules"/> is the version that it activates, if any.</summary>
+    /// <summary>Adds a step that is not a command. <paramref name="rules"/> is the rules version that the step activates, if any.</summary>
     public void Add(Action<IStateMachine> step, int? rules) => Add(null, machine =>
     {
         step(machine);

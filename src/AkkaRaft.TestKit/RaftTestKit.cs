@@ -63,8 +63,8 @@ public abstract class RaftTestKit : VirtualTimeTestKit
     protected IReadOnlyList<string> ContactPoints => [.. _servers.Values.Select(server => server.Address)];
 
     /// <summary>
-    /// Whether a test fails at its end if states differed, or if the state machine is not deterministic. The check creates more state
-    /// machines and applies the commands again, so turn it off for one with side effects.
+    /// Whether to check, at the end of a test, that all servers had the same state and that the state machine is deterministic. The check
+    /// applies the commands again to new instances, so turn it off if your state machine has side effects.
     /// </summary>
     protected virtual bool ComparesStates => true;
 
@@ -73,7 +73,7 @@ public abstract class RaftTestKit : VirtualTimeTestKit
 
     /// <summary>The folder of a server's snapshots.</summary>
     protected string SnapshotFolder(ServerId server) =>
-        Path.Combine(_snapshotRoot ?? throw new RaftTestException("The spec's servers take no snapshots."), server.Value);
+        Path.Combine(_snapshotRoot ?? throw new RaftTestException("Snapshots are off. Create the kit with snapshots: true."), server.Value);
 
     /// <summary>A server's status when the cluster was last idle.</summary>
     protected RaftStatus Status(ServerId server) =>
@@ -86,8 +86,8 @@ public abstract class RaftTestKit : VirtualTimeTestKit
     protected IActorRef RaftOf(ServerId server) => _servers[server].Raft ?? throw new RaftTestException($"{server} is not running.");
 
     /// <summary>
-    /// Gives a server a log with one entry per given term before it starts. Call it for all initial members: a server without data has to
-    /// be admitted by the others.
+    /// Fills a server's log before the server starts, with one entry for each of the given terms. Call this method for every initial
+    /// member, because a server without data cannot vote until the others admit it.
     /// </summary>
     protected void PrepareLog(ServerId server, Term currentTerm, params long[] entryTerms)
     {
@@ -109,10 +109,10 @@ public abstract class RaftTestKit : VirtualTimeTestKit
         _servers[server].Journal.Prepare(events);
     }
 
-    /// <summary>Creates a real client, for all servers by default. Virtual time advances only while it is idle.</summary>
+    /// <summary>Creates a real client, which contacts all servers by default. Virtual time advances only while it is idle.</summary>
     protected RaftClient CreateClient(params string[] contactPoints) => CreateClient(settings => settings, contactPoints);
 
-    /// <summary>Creates a client with modified settings, for all servers by default.</summary>
+    /// <summary>Creates a client with modified settings. It contacts all servers by default.</summary>
     protected RaftClient CreateClient(Func<RaftClientSettings, RaftClientSettings> change, params string[] contactPoints)
     {
         var settings = change(RaftClientSettings.From(Sys.Settings.Config));
@@ -121,7 +121,7 @@ public abstract class RaftTestKit : VirtualTimeTestKit
         return client;
     }
 
-    /// <summary>Makes virtual time wait for this actor's mailbox too.</summary>
+    /// <summary>Keeps virtual time from advancing until this actor has processed the messages in its mailbox.</summary>
     protected void WaitFor(IActorRef actor) => _others.Add(actor);
 
     /// <summary>Sends a command to one server, which may forward it.</summary>

@@ -56,7 +56,7 @@ internal sealed class SpecClient
         {
             if (!_requests.TryRemove(answer.Id, out var request))
             {
-                throw new RaftTestException($"Request {answer.Id} is answered twice, the second time by {answers.Server}.");
+                throw new RaftTestException($"Request {answer.Id} was answered twice, the second time by {answers.Server}.");
             }
 
             switch (answer)

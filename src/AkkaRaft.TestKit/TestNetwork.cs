@@ -7,8 +7,8 @@ using AkkaRaft.TestKit.Time;
 namespace AkkaRaft.TestKit;
 
 /// <summary>
-/// The network between the servers of a <see cref="RaftTestKit"/>. Messages arrive immediately and in order, unless a rule or a cut
-/// applies. Clients bypass it.
+/// The network between the servers of a <see cref="RaftTestKit"/>. Messages arrive immediately and in order, unless a rule matches them or
+/// their link is cut. Client traffic bypasses this network.
 /// </summary>
 public sealed class TestNetwork : IInterceptor
 {
@@ -30,7 +30,7 @@ public sealed class TestNetwork : IInterceptor
 
     internal long Activity => Interlocked.Read(ref _passed);
 
-    /// <summary>Drops messages of a type.</summary>
+    /// <summary>Drops messages of the given type.</summary>
     /// <typeparam name="T">The type; <see cref="RaftMessage"/> for all.</typeparam>
     /// <param name="from">Filters by sender.</param>
     /// <param name="to">Filters by recipient.</param>
@@ -92,11 +92,11 @@ public sealed class TestNetwork : IInterceptor
         }
     }
 
-    /// <summary>The sent messages of a type, in order, including dropped ones.</summary>
+    /// <summary>The sent messages of the given type, in order, including dropped ones.</summary>
     public IReadOnlyList<T> Captured<T>()
         where T : RaftMessage => _lock.Run(() => _captured.OfType<T>().ToList());
 
-    /// <summary>Cuts affect all messages, including forwarded requests. Rules affect only those of the protocol.</summary>
+    /// <summary>A cut link drops all messages, including forwarded requests. Rules affect only Raft protocol messages.</summary>
     void IInterceptor.Intercept(Transmission transmission)
     {
         lock (_lock)

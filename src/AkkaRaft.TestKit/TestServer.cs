@@ -38,7 +38,7 @@ internal sealed class TestServer
 
     public int Starts { get; private set; }
 
-    /// <summary>Whether all writes are durable, unless the spec holds them. The status itself waits for the state machine.</summary>
+    /// <summary>Whether the server has finished its disk work, or the test is holding back its writes.</summary>
     public bool IsAtRest =>
         Status is not { Down: null } status || (status.PendingWrites == 0 && status.SnapshotWork == 0) || Journal.HeldWrites > 0;
 
@@ -75,7 +75,7 @@ internal sealed class TestServer
 
     public void Stop() => _stopped = AkkaRaft.Raft.StopAsync(Raft ?? throw new RaftTestException($"{Id} is not running."));
 
-    /// <summary>The server replies after all messages already in its mailbox.</summary>
+    /// <summary>Fetches the status. The server replies only after it has processed the messages already in its mailbox.</summary>
     public async Task RefreshStatus(SpecClient client)
     {
         var deadline = DateTime.UtcNow + Patience;

@@ -111,7 +111,7 @@ public sealed class ContactUnreachableException : RaftRequestException
 
 /// <summary>
 /// The server cannot start because its journal or snapshots are damaged. It does not vote, and leaves its files unchanged. Once a majority
-/// of the other members is running with data, start it with an empty data directory to copy the data from them.
+/// of the other members is running with the cluster's data, start this server with an empty data directory. It then copies their data.
 /// </summary>
 public class DataDamagedException : Exception
 {
@@ -126,14 +126,14 @@ public class DataDamagedException : Exception
     }
 }
 
-/// <summary>A server cannot run because the cluster uses a version of the rules that its code does not support.</summary>
+/// <summary>The server cannot run because its code does not support the active version of the state machine's rules.</summary>
 public sealed class RulesUnsupportedException : Exception
 {
     internal RulesUnsupportedException(int active, int latest)
         : base($"The cluster uses version {active} of the state machine's rules, but this program supports only up to version {latest}."
             + $" Deploy a program that supports version {active}.") => RequiredRules = active;
 
-    /// <summary>The version that <see cref="IVersionedStateMachine.LatestRules"/> must reach.</summary>
+    /// <summary>The lowest <see cref="IVersionedStateMachine.LatestRules"/> that the server needs in order to run.</summary>
     public int RequiredRules { get; }
 }
 

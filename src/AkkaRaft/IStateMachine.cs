@@ -15,29 +15,29 @@ public interface IStateMachine
     Type QueryType => typeof(object);
 
     /// <summary>
-    /// Applies a committed command. Return a result for an expected failure: an exception halts the state machine
+    /// Applies a committed command. Report expected failures in the result, because an exception halts the state machine
     /// (<see cref="StateMachineFailure"/>).
     /// </summary>
     /// <param name="index">The command's log index. It increases from call to call, with gaps.</param>
-    /// <param name="command">The command, as read back from its bytes.</param>
+    /// <param name="command">The deserialized command.</param>
     /// <returns>The result for the client.</returns>
     object? Apply(LogIndex index, object command);
 
     /// <summary>Checks a command before it enters the log. It runs on another thread, so it must not read the state.</summary>
-    /// <param name="command">The command, as read back from its bytes.</param>
+    /// <param name="command">The deserialized command.</param>
     Acceptance Accepts(object command) => Acceptance.Yes;
 
     /// <summary>Answers a query without changing the state. An exception fails only the query.</summary>
-    /// <param name="query">The query, as read back from its bytes.</param>
+    /// <param name="query">The deserialized query.</param>
     /// <returns>The result for the client.</returns>
     object? Query(object query);
 }
 
 /// <summary>A state machine with typed commands and queries. Requests of other types never reach it.</summary>
 /// <typeparam name="TCommand">
-/// The base type of the commands: it lists them with <c>[JsonDerivedType]</c>, or has an Akka serializer.
+/// The base type of the commands. It must list its subtypes with <c>[JsonDerivedType]</c>, or have an Akka serializer.
 /// </typeparam>
-/// <typeparam name="TQuery">The base type of the queries, likewise.</typeparam>
+/// <typeparam name="TQuery">The base type of the queries. The same requirement applies.</typeparam>
 public interface IStateMachine<TCommand, TQuery> : IStateMachine
 {
     Type IStateMachine.CommandType => typeof(TCommand);
@@ -75,8 +75,8 @@ public readonly record struct Acceptance
 }
 
 /// <summary>
-/// A state machine whose rules change. A new version of the rules begins at one entry of the log, on every server, after every member runs
-/// code that supports it. A replay applies each entry by the version that was active when the entry was committed.
+/// A state machine with versioned rules, which are the logic that applies commands. Once every member's code supports a new version, all
+/// servers switch to it at the same log entry. A replay applies each entry with the version that was active when the entry was committed.
 /// </summary>
 public interface IVersionedStateMachine : IStateMachine
 {
@@ -86,7 +86,7 @@ public interface IVersionedStateMachine : IStateMachine
     /// </summary>
     int LatestRules { get; }
 
-    /// <summary>Applies the following commands by another version of the rules. Also called after a snapshot was restored.</summary>
+    /// <summary>Switches to the given version of the rules for all later commands. Also called after a snapshot is restored.</summary>
     /// <param name="version">The version; never greater than <see cref="LatestRules"/>.</param>
     void UseRules(int version);
 
@@ -98,12 +98,12 @@ public interface IVersionedStateMachine : IStateMachine
 }
 
 /// <summary>
-/// Replaces the digest that AkkaRaft computes from a snapshot. Implement it on the state machine if the digest is cheap, or on its
-/// <see cref="IStateCapture"/> to have it computed in the background.
+/// Provides the hash that servers use to compare their states; by default, AkkaRaft hashes a snapshot. Implement this interface on the
+/// state machine if hashing is cheap, or on its <see cref="IStateCapture"/> to hash in the background.
 /// </summary>
 public interface IStateDigest
 {
-    /// <summary>A hash of the whole state: equal for equal states, on each server.</summary>
+    /// <summary>A hash of the whole state. Equal states must have the same hash on every server.</summary>
     string Digest { get; }
 }
 
@@ -135,8 +135,8 @@ public interface IStateCapture : IDisposable
 }
 
 /// <summary>
-/// A state machine that uses replicated time, which is equal on all servers at the same log index. It never runs faster than real time,
-/// and stops while there is no leader, so nothing expires early.
+/// A state machine that uses replicated time: a clock that the leader advances by appending time entries to the log. All servers see the
+/// same time at the same index. The clock never runs faster than real time, and stops while there is no leader, so nothing expires early.
 /// </summary>
 public interface ITimedStateMachine : IStateMachine
 {
@@ -150,8 +150,8 @@ public interface ITimedStateMachine : IStateMachine
 }
 
 /// <summary>
-/// A state machine that issues unique numbers, such as revisions or fencing tokens. After a restore or a recovery, a new history begins:
-/// log indexes are used again, and numbers that were issued after the backup are unknown.
+/// A state machine that issues unique numbers, such as revisions or fencing tokens. A restored or recovered cluster begins a new history:
+/// it reuses log indexes, and has no record of the numbers that were issued after the backup.
 /// </summary>
 public interface IHistoryStateMachine : IStateMachine
 {
@@ -172,7 +172,7 @@ public class BlockingQuery
     /// <summary>Reruns the query after each batch of commands.</summary>
     public static readonly BlockingQuery Instance = new();
 
-    /// <summary>Creates a wait that <see cref="Wake"/> ends.</summary>
+    /// <summary>Creates a blocking query that waits until <see cref="Wake"/> is called.</summary>
     protected BlockingQuery()
     {
     }
@@ -188,7 +188,7 @@ public class BlockingQuery
         woken?.Invoke(query);
     }
 
-    /// <summary>Called when the wait ends and the query will not run again. Release any references to it.</summary>
-    /// <returns>The answer; null if the query fails because it has timed out.</returns>
+    /// <summary>Called when the wait ends and the query will not run again. Release any references to this object.</summary>
+    /// <returns>The query's result, or null to fail the query with a timeout.</returns>
     protected internal virtual object? End() => null;
 }

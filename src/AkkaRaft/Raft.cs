@@ -79,8 +79,9 @@ public sealed class Raft
     }
 
     /// <summary>
-    /// Stops a server gracefully. A leader first transfers leadership, which takes at most two election timeouts. The server then waits up
-    /// to 3 seconds (or a longer election timeout) for its pending writes. Stopping the actor or its system directly discards them.
+    /// Stops a server gracefully. A leader first transfers leadership, which takes at most two election timeouts. The server then waits for
+    /// its pending writes for up to 3 seconds or one election timeout, whichever is longer. Stopping the actor or its system directly
+    /// discards those writes.
     /// </summary>
     /// <param name="raft">What <see cref="Start(ActorSystem, Func{IStateMachine})"/> returned.</param>
     /// <param name="cancellationToken">Cancels the wait. The server still stops.</param>
@@ -94,7 +95,7 @@ public sealed class Raft
 
     /// <summary>
     /// Streams each <see cref="LeadershipEvent"/> of a local server until the server stops. If it is already the leader, the stream starts
-    /// with that event. A slow reader misses the oldest events, never the latest.
+    /// with <c>LeadershipGained</c>. A slow reader misses the oldest events, never the latest.
     /// </summary>
     public static async IAsyncEnumerable<LeadershipEvent> LeadershipAsync(
         IActorRef raft, [EnumeratorCancellation] CancellationToken cancellationToken = default)
@@ -151,17 +152,17 @@ public sealed class Raft
         }
     }
 
-    /// <summary>Akka's default gate equals the client timeout, so the first request after a restart would fail.</summary>
+    /// <summary>Akka's default reconnect delay equals the client timeout, so the first request after a server restart would fail.</summary>
     private static void WarnOfLongGate(ActorSystem system)
     {
-        // Read the gate from the provider: the configuration has AkkaRaft's default by now, but remoting started without it.
+        // Read the delay from the provider: the configuration has AkkaRaft's default by now, but remoting started without that default.
         var timeout = system.Settings.Config.GetTimeSpan("akka-raft.client.timeout");
         if (((ExtendedActorSystem)system).Provider is IRemoteActorRefProvider { RemoteSettings.RetryGateClosedFor: var gate }
             && gate > timeout / 4)
         {
             system.Log.Warning(
                 "{0} is {1}: Akka.Remote waits that long to reconnect, and requests time out after {2} (akka-raft.client.timeout). "
-                + "Add Raft.DefaultConfig as a fallback to the system's configuration, or set the gate to 500 ms.",
+                + "Add Raft.DefaultConfig as a fallback to the system's configuration, or lower the reconnect delay to 500 ms.",
                 "akka.remote.retry-gate-closed-for",
                 SettingsReader.ToText(gate),
                 SettingsReader.ToText(timeout));

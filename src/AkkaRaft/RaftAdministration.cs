@@ -58,17 +58,19 @@ public static class RaftAdministration
         this RaftClient client, ServerId id, CancellationToken cancellationToken = default) =>
         client.ChangeMembersAsync([new PromoteMember(id)], cancellationToken);
 
-    /// <summary>Changes a member's address. Start it there with its data first. Throws like <see cref="ChangeMembersAsync"/>.</summary>
+    /// <summary>
+    /// Changes a member's address. First start the member at the new address, with its data. Throws like <see cref="ChangeMembersAsync"/>.
+    /// </summary>
     public static Task<LogIndex> MoveMemberAsync(
         this RaftClient client, ServerId id, string address, CancellationToken cancellationToken = default) =>
         client.ChangeMembersAsync([new MoveMember(id, address)], cancellationToken);
 
     /// <summary>
-    /// Commits the decision to leave out an entry that the state machine cannot apply (<see cref="RaftStatus.StateMachineFailure"/>). The
-    /// decision also holds in replays and for members that join later. Throws like <see cref="ChangeMembersAsync"/>.
+    /// Makes all servers skip an entry that the state machine cannot apply (<see cref="RaftStatus.StateMachineFailure"/>). Replays and
+    /// members that join later also skip the entry. Throws like <see cref="ChangeMembersAsync"/>.
     /// </summary>
     /// <param name="client">A client of the cluster.</param>
-    /// <param name="index">The entry. Every member must have failed at it.</param>
+    /// <param name="index">The entry's index. Every member must have failed to apply this entry.</param>
     /// <param name="cancellationToken">Cancels the wait; the entry may still be skipped.</param>
     public static Task SkipEntryAsync(this RaftClient client, LogIndex index, CancellationToken cancellationToken = default)
     {

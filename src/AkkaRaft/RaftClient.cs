@@ -6,8 +6,8 @@ namespace AkkaRaft;
 
 /// <summary>
 /// Sends commands and queries to a cluster from any actor system. It finds the leader and retries until the timeout. A session ensures that
-/// each command applies exactly once despite lost replies and failovers; without one, a command that may be in the log is never resent. The
-/// client is thread-safe and supports concurrent requests.
+/// each command is applied exactly once despite lost replies and failovers. With sessions off, a command that may be in the log is never
+/// resent. The client is thread-safe and supports concurrent requests.
 /// </summary>
 public sealed class RaftClient : IDisposable
 {
@@ -33,8 +33,8 @@ public sealed class RaftClient : IDisposable
     }
 
     /// <summary>
-    /// The id that the cluster got when it formed, or 0 until a server answers. It changes when the cluster is restored, recovered or formed again, which
-    /// invalidates all earlier indexes.
+    /// The id that the cluster was assigned when it formed, or 0 until a server answers. The id changes when the cluster is restored,
+    /// recovered or formed again. Log indexes from before such a change are no longer valid.
     /// </summary>
     public long History => _leader.History;
 
@@ -55,7 +55,7 @@ public sealed class RaftClient : IDisposable
     /// Server addresses, as <c>akka.tcp://system@host:port</c> with an optional path. If empty, the client uses <c>akka-raft.members</c>,
     /// or Akka.Cluster with <c>akka-raft.discovery = cluster</c>.
     /// </param>
-    /// <exception cref="ArgumentException">The contact points are missing or invalid, or two are aliases of one node.</exception>
+    /// <exception cref="ArgumentException">The contact points are missing or invalid, or use two addresses for one node.</exception>
     public static RaftClient Create(ActorSystem system, RaftClientSettings settings, IEnumerable<string> contactPoints)
     {
         string[] paths = [.. contactPoints.Select(PathOf).Distinct()];
@@ -80,7 +80,8 @@ public sealed class RaftClient : IDisposable
             if (addresses.FirstOrDefault(other => NodeAddress.IsAlias(other, ActorPath.Parse(path).Address)) is { } alias)
             {
                 throw new ArgumentException(
-                    $"'{path}' is an alias of the node {alias}. Use one address per node, or messages get lost.", nameof(contactPoints));
+                    $"'{path}' refers to the same node as {alias}. Use only one address per node; otherwise messages are lost.",
+                    nameof(contactPoints));
             }
         }
 
@@ -109,9 +110,9 @@ public sealed class RaftClient : IDisposable
         IReturns<T> query, Consistency consistency, string? contactPoint = null, CancellationToken cancellationToken = default) =>
         QueryAsync<T>((object)query, consistency, contactPoint, cancellationToken);
 
-    /// <summary>Proposes a command and waits until it is committed and applied. With sessions, it applies exactly once.</summary>
+    /// <summary>Proposes a command and waits until it is committed and applied. With sessions, it is applied exactly once.</summary>
     /// <typeparam name="T">The result type; nullable if the state machine can return null.</typeparam>
-    /// <param name="command">The command; its type is listed with <c>[JsonDerivedType]</c>, or has an Akka serializer.</param>
+    /// <param name="command">The command. Its type must be listed with <c>[JsonDerivedType]</c> or have an Akka serializer.</param>
     /// <param name="cancellationToken">Cancels the wait. The command may still be committed.</param>
     /// <exception cref="ProposalRejectedException">The command did not enter the log.</exception>
     /// <exception cref="ProposalIndeterminateException">
@@ -156,7 +157,7 @@ public sealed class RaftClient : IDisposable
 
     /// <summary>Runs a query with the given consistency.</summary>
     /// <typeparam name="T">The result type; nullable if the state machine can return null.</typeparam>
-    /// <param name="query">The query; its type is listed with <c>[JsonDerivedType]</c>, or has an Akka serializer.</param>
+    /// <param name="query">The query. Its type must be listed with <c>[JsonDerivedType]</c> or have an Akka serializer.</param>
     /// <param name="consistency">How fresh the result must be.</param>
     /// <param name="contactPoint">The server to query; null for any. Ignored for <see cref="Consistency.Linearizable"/>.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
@@ -223,15 +224,15 @@ public sealed class RaftClient : IDisposable
     }
 
     /// <summary>
-    /// Forms a new cluster without waiting for the absent members; they must join later. Normally, all members must first confirm that
-    /// they have no data. If an absent member does have data, the new cluster will not contain it.
+    /// Forms a new cluster without waiting for the absent members; they must join later. Normally, all members must first confirm that they
+    /// have no data. If an absent member does have data, the new cluster will not contain that data.
     /// </summary>
     /// <param name="contactPoint">The address of a member that is waiting to form the cluster.</param>
     /// <param name="absent">The members to leave out.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
     /// <returns>The server's status; it has a <see cref="RaftStatus.History"/> once the cluster is formed.</returns>
     /// <exception cref="ContactUnreachableException">The server did not answer in time.</exception>
-    /// <exception cref="InvalidOperationException">The cluster has formed, or an absent server runs or is not a member.</exception>
+    /// <exception cref="InvalidOperationException">A cluster exists, or a server listed as absent is running or not a member.</exception>
     public Task<RaftStatus> FormClusterWithoutAsync(
         string contactPoint, IEnumerable<ServerId> absent, CancellationToken cancellationToken = default) =>
         StatusAsync(new GetStatus { FormWithout = [.. absent] }, contactPoint, cancellationToken);
@@ -277,8 +278,8 @@ public sealed class RaftClient : IDisposable
 
     private string? WhyTooLarge(Command payload) => payload.Data.Length <= _settings.MaxCommandBytes
         ? null
-        : $"it has {payload.Data.Length} bytes and akka-raft.max-command-size is {_settings.MaxCommandBytes}. Split it, or raise "
-            + "that setting (if it is auto, akka.remote.dot-netty.tcp.maximum-frame-size) on all servers and clients";
+        : $"it has {payload.Data.Length} bytes, but akka-raft.max-command-size is {_settings.MaxCommandBytes}. Split it, or raise the "
+            + "limit on all servers and clients. If the limit is set to auto, raise akka.remote.dot-netty.tcp.maximum-frame-size";
 
     private static string PathOf(string contactPoint)
     {
@@ -296,7 +297,7 @@ public sealed class RaftClient : IDisposable
         {
             T typed => typed,
             null when default(T) is null => default!,
-            _ => throw new SerializationException($"it is {value?.GetType().ToString() ?? "null"} and not {typeof(T)}"),
+            _ => throw new SerializationException($"expected {typeof(T)}, but got {value?.GetType().ToString() ?? "null"}"),
         };
     }
 }

@@ -9,8 +9,8 @@ public static class RaftClientReadiness
     private static readonly TimeSpan LogInterval = TimeSpan.FromSeconds(4);
 
     /// <summary>
-    /// Waits until the cluster has a leader that a majority follows and that has applied everything committed. There is no timeout: after
-    /// each <c>akka-raft.client.timeout</c>, the client logs what it is waiting for and tries again.
+    /// Waits until the cluster has a leader that can serve a linearizable read. There is no timeout: after each
+    /// <c>akka-raft.client.timeout</c>, the client logs what it is waiting for and tries again.
     /// </summary>
     /// <exception cref="ObjectDisposedException">The client has stopped.</exception>
     /// <exception cref="QueryFailedException">The cluster has a failure that waiting cannot resolve.</exception>

@@ -17,16 +17,16 @@ public sealed record RaftClientSettings
     /// <summary>How long a server may be unresponsive before the client reconnects.</summary>
     public TimeSpan ReconnectAfter { get; init; } = TimeSpan.FromSeconds(1);
 
-    /// <summary>Whether the quarantine of a server's node is lifted in an actor system with Akka.Cluster.</summary>
+    /// <summary>Whether to lift Akka.Remote's quarantine of a server's node even if the actor system uses Akka.Cluster.</summary>
     public bool LiftQuarantine { get; init; }
 
     /// <summary>How long a query, or a command in a session, may go without an answer before it is sent again.</summary>
     public required TimeSpan QueryResendAfter { get; init; }
 
-    /// <summary>Whether commands are proposed in a session, and so apply exactly once.</summary>
+    /// <summary>Whether commands use a session, which ensures that each is applied exactly once.</summary>
     public bool Session { get; init; } = true;
 
-    /// <summary>How long an idle session lives, in replicated time.</summary>
+    /// <summary>How long an idle session lives. Time without a leader does not count.</summary>
     public TimeSpan SessionTimeout { get; init; } = TimeSpan.FromMinutes(10);
 
     /// <summary>Probes only one contact point at first. For a one-shot client, connections cost more than a short wait.</summary>
@@ -50,7 +50,7 @@ public sealed record RaftClientSettings
     /// <summary>Whether commands, queries and results may use Akka's JSON serializer.</summary>
     public required bool AllowJsonPayloads { get; init; }
 
-    /// <summary>An active client refreshes the member list, so that it can outlive its contact points.</summary>
+    /// <summary>How often an active client refreshes the member list, so that it keeps working if its contact points are removed.</summary>
     internal TimeSpan MembersInterval { get; init; } = TimeSpan.FromSeconds(5);
 
     /// <summary>Reads and checks the settings.</summary>

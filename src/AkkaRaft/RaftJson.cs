@@ -6,14 +6,14 @@ using System.Text.Json.Serialization.Metadata;
 namespace AkkaRaft;
 
 /// <summary>
-/// How System.Text.Json writes commands, queries, results and states. It needs no setup unless you use source generation.
+/// Configures System.Text.Json for commands, queries, results and states. You need this class only if you use source generation.
 /// </summary>
 public static class RaftJson
 {
     private static ImmutableArray<IJsonTypeInfoResolver> _resolvers =
         JsonSerializer.IsReflectionEnabledByDefault ? [new DefaultJsonTypeInfoResolver()] : [];
 
-    /// <summary>Strict, because a server that ignored an unknown member would apply a different command than the others.</summary>
+    /// <summary>Strict, because a server that ignored an unknown property would apply a different command than the others.</summary>
     internal static JsonSerializerOptions Commands { get; } = new(JsonSerializerOptions.Strict)
     {
         IncludeFields = true,
@@ -25,7 +25,7 @@ public static class RaftJson
     /// <summary>An unexpected null in the state must not prevent snapshots.</summary>
     internal static JsonSerializerOptions States { get; } = new(Commands) { RespectNullableAnnotations = false };
 
-    /// <summary>An older client can read a result with new members.</summary>
+    /// <summary>Ignores unknown properties, so that an older client can read a newer server's result.</summary>
     internal static JsonSerializerOptions Results { get; } = new(States) { UnmappedMemberHandling = JsonUnmappedMemberHandling.Skip };
 
     /// <summary>Uses generated metadata instead of reflection. Call it before the process starts a server or a client.</summary>
@@ -50,7 +50,7 @@ public static class RaftJson
             {
                 if (property.AssociatedParameter is { IsMemberInitializer: true })
                 {
-                    // For a missing member, generated code sets 0 or null where reflection keeps the initializer's value.
+                    // If the JSON lacks this property, generated code sets it to 0 or null, whereas reflection keeps its initial value.
                     property.IsRequired = property.Get is not null && property.ShouldSerialize is null;
                 }
                 else if (property.AssociatedParameter is { HasDefaultValue: true } parameter)
@@ -71,7 +71,9 @@ public static class RaftJson
             return info;
         }
 
-        /// <summary>Older code can then read the value for as long as a new member is not used.</summary>
+        /// <summary>
+        /// Omits a property that has its default value, so that older code can read the JSON until a new property is used.
+        /// </summary>
         private static void OmitDefault(JsonPropertyInfo property, JsonParameterInfo parameter)
         {
             var omitted = parameter.DefaultValue ?? Array.CreateInstance(parameter.ParameterType, 1).GetValue(0);
@@ -84,7 +86,7 @@ public static class RaftJson
         {
             if (actual != declared)
             {
-                throw new JsonException($"{actual.Name} would be read back as {declared.Name}. List it there with [JsonDerivedType]");
+                throw new JsonException($"{actual.Name} would be read back as {declared.Name}. Add a [JsonDerivedType] to the base type");
             }
         }
     }

@@ -55,8 +55,8 @@ public sealed record RaftServerOptions
     public int? Priority { get; set; }
 
     /// <summary>
-    /// How long the host's start waits for the server to read its journal; 10 seconds by default. After that the start continues, so that
-    /// health checks are served during a long replay.
+    /// How long host startup waits for the server to read its journal; 10 seconds by default. Startup then continues, so that health checks
+    /// are served during a long replay.
     /// </summary>
     public TimeSpan StartTimeout { get; set; } = TimeSpan.FromSeconds(10);
 
@@ -72,7 +72,7 @@ public sealed record RaftServerOptions
 
     /// <summary>Adds to <see cref="Members"/>.</summary>
     /// <param name="members">
-    /// Each is <c>id=host:port</c>, or only an id with <see cref="MemberDiscovery.Cluster"/>. Commas separate several in one string.
+    /// Members as <c>id=host:port</c>, or only ids with <see cref="MemberDiscovery.Cluster"/>. A string may be a comma-separated list.
     /// </param>
     /// <exception cref="ArgumentException">An id appears twice.</exception>
     public RaftServerOptions AddMembers(params IEnumerable<string> members)

@@ -27,13 +27,13 @@ public sealed record RaftSettings
     /// <summary>Whether the leader adds discovered servers that are waiting to join.</summary>
     public required bool AutoJoin { get; init; }
 
-    /// <summary>Whether the quarantine of a member's node is lifted in an actor system with Akka.Cluster.</summary>
+    /// <summary>Whether to lift Akka.Remote's quarantine of a member's node even if the actor system uses Akka.Cluster.</summary>
     public bool LiftQuarantine { get; init; }
 
-    /// <summary>Whether the leader activates a new version of the rules as soon as every member supports it.</summary>
+    /// <summary>Whether the leader activates a new version of the state machine's rules as soon as every member supports it.</summary>
     public bool ActivateRules { get; init; }
 
-    /// <summary>Whether a server whose state differs from the majority's replaces it with theirs.</summary>
+    /// <summary>Whether a server whose state has diverged replaces it with a copy of the majority's state.</summary>
     public bool ReinstallDivergedState { get; init; }
 
     /// <summary>A directory on the disk whose free space is monitored; empty for none.</summary>
@@ -63,10 +63,10 @@ public sealed record RaftSettings
     /// <summary>The maximum size of an answer in bytes, limited by the frame size.</summary>
     public required int MaxAnswerBytes { get; init; }
 
-    /// <summary>How long a peer may be silent. Akka.Remote can otherwise keep a dead association for minutes.</summary>
+    /// <summary>How long a peer may be silent before the server reconnects. Akka.Remote can keep a dead association for minutes.</summary>
     internal TimeSpan ReconnectAfter { get; init; } = TimeSpan.FromSeconds(1);
 
-    /// <summary>Allows two attempts to connect to a new member.</summary>
+    /// <summary>Long enough for two attempts to connect to a new member.</summary>
     internal TimeSpan MemberProbeTimeout { get; init; } = TimeSpan.FromSeconds(3);
 
     internal TimeSpan RestartBackoffMin { get; init; } = TimeSpan.FromMilliseconds(200);
@@ -156,10 +156,13 @@ public sealed record RaftSettings
         Priority = reader.Number("akka-raft.priority", min: int.MinValue),
     };
 
-    /// <summary>A limit smaller than one entry would reject that command as overloaded forever.</summary>
+    /// <summary>Leaves room for the largest command, which would otherwise always be rejected as overloaded.</summary>
     private static long BacklogBytes(SettingsReader reader) => Math.Max(16L << 20, 2L * SettingsChecks.CommandBytes(reader));
 
-    /// <summary>Falls with <c>snapshot-entries</c>, so that a lower value also makes snapshots of a large state more frequent.</summary>
+    /// <summary>
+    /// The log growth required between snapshots, as a fraction of the last snapshot's size. It scales down with <c>snapshot-entries</c>,
+    /// so that lowering the setting also makes snapshots of a large state more frequent.
+    /// </summary>
     private static double SnapshotGrowthOf(int entries) => entries is > 0 and < 100_000 ? 0.25 * entries / 100_000 : 0.25;
 }
 

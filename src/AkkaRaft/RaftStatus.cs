@@ -28,8 +28,8 @@ public sealed record RaftStatus
     public int PendingWrites { get; init; }
 
     /// <summary>
-    /// The number of committed entries that are not yet applied. A leader rejects proposals when these and the uncommitted entries reach
-    /// 65,536 entries or 64 MiB.
+    /// The number of committed entries that are not yet applied. A leader rejects proposals when unapplied and uncommitted entries together
+    /// reach 65,536 entries or 64 MiB.
     /// </summary>
     public long UnappliedEntries { get; init; }
 
@@ -57,13 +57,15 @@ public sealed record RaftStatus
     /// <summary>The server's own membership state.</summary>
     public MembershipStatus Membership { get; init; }
 
-    /// <summary>What the server is waiting for before it can form or join a cluster; null once it has a history.</summary>
+    /// <summary>What the server is waiting for before it can form or join a cluster; null once it has done so.</summary>
     public FormationStatus? Formation { get; init; }
 
     /// <summary>Members that lost their data. They do not count toward a quorum until they are readmitted and have caught up.</summary>
     public IReadOnlyList<ServerId> MembersWithoutData { get; init; } = [];
 
-    /// <summary>Servers with this cluster's id that belong to other histories. They and this server refuse each other's messages.</summary>
+    /// <summary>
+    /// Servers with the same cluster id but a different <c>History</c>. This server refuses their messages, and vice versa.
+    /// </summary>
     public IReadOnlyList<HistoryFound> OtherHistories { get; init; } = [];
 
     /// <summary>The random id of the server's data directory; 0 until it is durable.</summary>
@@ -76,8 +78,9 @@ public sealed record RaftStatus
     public bool IsChangingMembers { get; init; }
 
     /// <summary>
-    /// The id of the cluster's history, or 0 if the server has none. It increases when the cluster is restored, recovered or formed again
-    /// from empty directories. Terms and indexes are comparable only within one history.
+    /// The id that the cluster was assigned when it formed, or 0 if the server has none yet. Restoring or recovering the cluster, or
+    /// forming it again from empty directories, begins a new history with a higher id. Terms and indexes are comparable only within one
+    /// history.
     /// </summary>
     public long History { get; init; }
 
@@ -160,8 +163,8 @@ public sealed record StateMachineFailure(LogIndex Index, string Error, IReadOnly
 /// <summary>Servers have different states after applying the same entries.</summary>
 /// <param name="LastEqual">The last index at which the states were known to be equal, or 0.</param>
 /// <param name="FirstDifferent">The first index at which they were found to differ.</param>
-/// <param name="Servers">The servers that differ from the majority. Without a majority, all servers that were compared.</param>
-/// <param name="Majority">A majority of the voters that have equal states; empty if there is none.</param>
+/// <param name="Servers">The servers that differ from the majority, or all compared servers if no majority agrees.</param>
+/// <param name="Majority">The voters whose states agree, if they form a majority; otherwise empty.</param>
 public sealed record StateDivergence(
     LogIndex LastEqual, LogIndex FirstDifferent, IReadOnlyList<ServerId> Servers, IReadOnlyList<ServerId> Majority)
 {

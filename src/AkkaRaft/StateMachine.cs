@@ -2,32 +2,32 @@ using System.Text.Json;
 
 namespace AkkaRaft;
 
-/// <summary>Declares the result of a command or query, so that <see cref="RaftClient"/> returns it with its type.</summary>
-/// <typeparam name="TResult">Any type that System.Text.Json, or an Akka serializer that is bound to it, can write and read.</typeparam>
+/// <summary>Declares the result type of a command or query, so that <see cref="RaftClient"/> can return a typed result.</summary>
+/// <typeparam name="TResult">Any type that System.Text.Json can serialize, or that is bound to an Akka serializer.</typeparam>
 public interface IReturns<TResult>;
 
 /// <summary>
-/// A state machine as a function from a state and a command to the next state and a result. It needs no code for serialization, snapshots
-/// or digests. Keep all data in the state: fields of your class are not replicated.
+/// A state machine written as a function: it takes a state and a command, and returns the next state and a result. AkkaRaft handles
+/// serialization, snapshots and digests. Keep all data in the state: fields of your class are not replicated.
 /// </summary>
 /// <typeparam name="TState">
 /// The state. If it is immutable, snapshots are written in the background. Otherwise commands wait while it is copied.
 /// </typeparam>
-/// <typeparam name="TCommand">The base type of the commands. It lists them with <c>[JsonDerivedType]</c>.</typeparam>
-/// <typeparam name="TQuery">The base type of the queries. It lists them with <c>[JsonDerivedType]</c>.</typeparam>
+/// <typeparam name="TCommand">The base type of the commands. It must list its subtypes with <c>[JsonDerivedType]</c>.</typeparam>
+/// <typeparam name="TQuery">The base type of the queries. It must list its subtypes with <c>[JsonDerivedType]</c>.</typeparam>
 public abstract class StateMachine<TState, TCommand, TQuery>
     : IStateMachine<TCommand, TQuery>, ISnapshotStateMachine, IVersionedStateMachine
 {
     private TState _state;
 
-    /// <summary>Creates the state machine as it is before the first command.</summary>
-    /// <param name="initial">The first state. It is copied.</param>
-    /// <exception cref="System.Runtime.Serialization.SerializationException">A snapshot would change the state.</exception>
+    /// <summary>Creates the state machine in its initial state.</summary>
+    /// <param name="initial">The initial state. It is copied.</param>
+    /// <exception cref="System.Runtime.Serialization.SerializationException">The state would not survive a JSON round trip.</exception>
     protected StateMachine(TState initial)
     {
         JsonShape.Check(typeof(TState));
 
-        // Finds comparers that the copy would lose.
+        // Throws if a collection has a comparer that the JSON copy would lose.
         ValueDigest.Of(initial, typeof(TState));
         _state = Read(JsonSerializer.SerializeToUtf8Bytes(initial, RaftJson.States));
     }
@@ -41,9 +41,9 @@ public abstract class StateMachine<TState, TCommand, TQuery>
     /// <summary>The log index of the command that is being applied. It is unique and increases, so it can serve as an id.</summary>
     protected LogIndex Index { get; private set; }
 
-    /// <summary>Applies a committed command. Return a result for an expected failure: an exception halts the state machine.</summary>
+    /// <summary>Applies a committed command. Report expected failures in the result: an exception halts the state machine.</summary>
     /// <param name="state">The current state.</param>
-    /// <param name="command">The command, as read back from its bytes.</param>
+    /// <param name="command">The deserialized command.</param>
     /// <returns>The next state, and the result that the command declares with <see cref="IReturns{TResult}"/>.</returns>
     public abstract (TState State, object? Result) Apply(TState state, TCommand command);
 

@@ -33,7 +33,7 @@ public sealed class RaftLogNodeTests
 
         var whileItRuns = await CommandLineRun.RunAsync("inspect", cluster.DataFolder(0));
         Assert.True(whileItRuns.ExitCode == 0, whileItRuns.Output + whileItRuns.Error);
-        Assert.Contains("segments of ", whileItRuns.Output);
+        Assert.Contains("segments (", whileItRuns.Output);
 
         await cluster.StopAsync(0);
         cluster.StartNode(0);

@@ -1,9 +1,10 @@
 namespace AkkaRaft.Core.Identity;
 
 /// <summary>
-/// Forms a cluster exactly once. A server without a history asks all configured members. If none has a history and their member lists
-/// match, the founder starts one. The founder is the server with restored data, or else the first by name. If any member has a history, the
-/// server waits for that history's leader to admit it.
+/// Forms a cluster exactly once. Forming a cluster starts its history, whose id distinguishes this log from any other. A server without a
+/// history polls all configured members. If none has a history and their member lists match, the founder starts one. The founder is the
+/// server with restored data, or else the first by name. If any member has a history, the server waits for that history's leader to admit
+/// it.
 /// </summary>
 /// <remarks>Only one history can start: each member confirms one founder, and a member with a history confirms none.</remarks>
 internal sealed class ClusterFormation(ServerState state, ServerIdentity identity, IReadOnlyList<ServerId> members)

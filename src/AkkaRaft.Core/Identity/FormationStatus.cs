@@ -4,7 +4,7 @@ namespace AkkaRaft.Core.Identity;
 /// <param name="Unresponsive">Members that have not reported whether they have a history.</param>
 /// <param name="Disagreeing">Members without a history that have a different member list.</param>
 /// <param name="Restored">Members with restored or recovered data. At most one is allowed.</param>
-/// <param name="Found">Members that have a history. Its leader has to admit this server.</param>
+/// <param name="Found">Members that have a history. Their leader has to admit this server.</param>
 public sealed record FormationStatus(
     IReadOnlyList<ServerId> Unresponsive,
     IReadOnlyList<ServerId> Disagreeing,

@@ -1,6 +1,9 @@
 namespace AkkaRaft.Core.Identity;
 
-/// <summary>This server's history, and the histories and incarnations that other servers have reported.</summary>
+/// <summary>
+/// Tracks which history (lineage of the log) this server belongs to. Also records the histories and incarnations (data directory ids) that
+/// other servers report.
+/// </summary>
 internal sealed class HistoryState(ServerState state, ServerIdentity identity, PersistentState persisted)
 {
     /// <summary>Limits memory use, because any process can claim to be a member.</summary>
@@ -32,7 +35,7 @@ internal sealed class HistoryState(ServerState state, ServerIdentity identity, P
         }
     }
 
-    /// <summary>Joining is final only once the log begins, because an unresponsive leader's history may be lost entirely.</summary>
+    /// <summary>A server that has no data yet leaves its history when the leader goes silent, because that history may be gone.</summary>
     public void LeaveIfNew()
     {
         if (IsNew && Id != 0)

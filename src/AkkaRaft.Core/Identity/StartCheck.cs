@@ -7,13 +7,13 @@ namespace AkkaRaft.Core.Identity;
 public readonly record struct Reception(bool IsInput, RaftMessage? Reply = null, string? Proof = null);
 
 /// <summary>
-/// Detects at startup whether the disk was rolled back, for example to an old copy of the data directory. Each server keeps its peers'
-/// promises in memory. A starting server asks every peer, and ignores that peer's messages until it replies. The check sits between the
-/// network and <see cref="RaftServer"/>, and has no clock or I/O.
+/// Detects at startup whether the disk was rolled back, for example to an old copy of the data directory. Each server remembers its peers'
+/// promises: the latest term and index that they reported as durable. A starting server asks each peer what it remembers, and ignores
+/// that peer's messages until it replies. The check sits between the network and <see cref="RaftServer"/>, and has no clock or I/O.
 /// </summary>
 /// <remarks>
-/// Only replies to this start count, so a late message cannot raise a false alarm. A rollback goes undetected unless a peer that received
-/// the promise replies and has not restarted since.
+/// Replies must echo the current start id, so a late message cannot raise a false alarm. A rollback goes undetected unless a peer that
+/// received the promise replies and has not restarted since.
 /// </remarks>
 /// <param name="id">The server.</param>
 /// <param name="start">An increasing start id, such as the time. It is raised if a peer has seen a larger one.</param>
@@ -24,7 +24,7 @@ public sealed class StartCheck(ServerId id, long start, Promise onDisk, bool isN
     /// <summary>Limits memory use, because any process can claim to be a member.</summary>
     private const int MaxRemembered = 256;
 
-    /// <summary>No clock reaches this start id. Raising our own past it would overflow, or exceed what messages can carry.</summary>
+    /// <summary>Start ids this large are invalid. Raising our own id past one could exceed the range that messages allow.</summary>
     private const long StartLimit = long.MaxValue / 2;
 
     private readonly HashSet<ServerId> _answered = [];
@@ -87,7 +87,7 @@ public sealed class StartCheck(ServerId id, long start, Promise onDisk, bool isN
 
         if (_answered.Count == MaxRemembered)
         {
-            // The others are asked again.
+            // Keep the set bounded. The peers that are dropped here will be asked again.
             _answered.Clear();
         }
 
@@ -142,14 +142,14 @@ public sealed class StartCheck(ServerId id, long start, Promise onDisk, bool isN
 
         public Promise Promised { get; set; }
 
-        /// <summary>The largest promise of all starts before the latest.</summary>
+        /// <summary>The largest promise that the peer made before its latest restart.</summary>
         public Promise Before { get; set; }
     }
 }
 
 /// <summary>
-/// A term that a server has reported as durable, and the last index that it acknowledged in that term, or 0. An intact disk never has less,
-/// because a leader never overwrites entries that were acknowledged to it.
+/// A term that a server has reported as durable, and the last index that it acknowledged in that term, or 0. An intact disk holds at least
+/// this much, because a leader never overwrites entries that were acknowledged to it.
 /// </summary>
 public readonly record struct Promise(Term Term, LogIndex Index) : IComparable<Promise>
 {

@@ -2,7 +2,7 @@ namespace AkkaRaft.Core.Leader;
 
 /// <summary>
 /// Linearizable reads with ReadIndex (dissertation, section 6.4). A quorum must acknowledge a heartbeat sent after the read arrived, which
-/// proves that no newer leader had committed anything. A lease (section 6.4.1) avoids this round trip.
+/// proves that no newer leader had committed anything. A lease (dissertation, section 6.4.1) avoids this round trip.
 /// </summary>
 internal sealed class LeaderReads(ServerState state, ProgressTracker progress, Replicator replicator, ProposalTracker proposals)
 {
@@ -51,7 +51,7 @@ internal sealed class LeaderReads(ServerState state, ProgressTracker progress, R
         ServeConfirmed();
     }
 
-    /// <summary>A read cannot share an outstanding heartbeat, because that was sent before the read arrived.</summary>
+    /// <summary>Starts a new round once the previous one is confirmed. A heartbeat sent before a read arrived cannot confirm it.</summary>
     public void SendHeartbeatsIfReadsWait()
     {
         if (_waiting.Count > 0 && _outstanding.Count == 0 && proposals.HasCommittedInItsTerm)
@@ -107,7 +107,7 @@ internal sealed class LeaderReads(ServerState state, ProgressTracker progress, R
     }
 
     /// <summary>
-    /// After a heartbeat, voters refuse other candidates for one election timeout. Their clocks may run faster than ours.
+    /// After a heartbeat, voters refuse other candidates for one election timeout. The lease is shorter, to allow for clock drift.
     /// </summary>
     private void ExtendLease(long answeredSequence)
     {

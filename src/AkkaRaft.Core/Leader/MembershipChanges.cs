@@ -47,10 +47,10 @@ internal sealed class MembershipChanges(
         return entry;
     }
 
-    /// <summary>Appended even on a full disk: the entry is small, and needing two majorities reduces availability.</summary>
+    /// <summary>The C-new entry. It is appended even on a full disk, because staying in joint consensus reduces availability.</summary>
     public LogEntry EntryAfterJoint() => EntryOf(MembershipArithmetic.Leave(state.Configuration), _request);
 
-    /// <summary>A learner catches up in rounds, and is promoted when one takes less than an election timeout (section 4.2.1).</summary>
+    /// <summary>Promotes a learner once a catch-up round takes less than an election timeout (dissertation, section 4.2.1).</summary>
     public ClusterConfiguration? PromoteIfCaughtUp(Progress peer)
     {
         if (peer.MatchIndex < peer.CatchUp.UpTo)
@@ -68,7 +68,7 @@ internal sealed class MembershipChanges(
         return null;
     }
 
-    /// <summary>Readmits a member that lost its data as a learner, but only once its previous incarnation has stopped responding.</summary>
+    /// <summary>A member that lost its data rejoins as a learner, but only once its previous incarnation has stopped responding.</summary>
     public ClusterConfiguration? Readmission()
     {
         if (!MayChange)

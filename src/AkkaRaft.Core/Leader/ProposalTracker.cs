@@ -8,7 +8,7 @@ internal sealed class ProposalTracker(ServerState state) : IProposers
 
     public LogIndex FirstOwnIndex { get; } = state.Log.LastIndex.Next;
 
-    /// <summary>Until then, the leader's commit index may be out of date (dissertation, section 6.4).</summary>
+    /// <summary>Until this is true, the leader's commit index may be out of date (dissertation, section 6.4).</summary>
     public bool HasCommittedInItsTerm => state.Commits.CommitIndex >= FirstOwnIndex;
 
     public List<LogEntry> EntriesOf(Propose propose)

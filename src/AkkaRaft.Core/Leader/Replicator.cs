@@ -49,7 +49,7 @@ internal sealed class Replicator(ServerState state, ProgressTracker progress, Sn
         }
     }
 
-    /// <summary>Uses the conflict hint to back up by whole terms instead of single entries (section 5.3).</summary>
+    /// <summary>Uses the conflict hint to back up by whole terms instead of single entries (Raft paper, section 5.3).</summary>
     public void OnAppendRejected(Progress peer, AppendEntriesReply reply)
     {
         var upTo = LogIndex.Min(reply.ConflictIndex, reply.RejectedIndex.Previous);
@@ -66,7 +66,7 @@ internal sealed class Replicator(ServerState state, ProgressTracker progress, Sn
         }
     }
 
-    /// <summary>The notice is delayed because, under load, the next AppendEntries carries the commit index anyway.</summary>
+    /// <summary>Sends the commit index to an idle follower after a delay. Under load, the next AppendEntries carries it anyway.</summary>
     public void SendCommitIfIdle(Progress peer)
     {
         if (state.Options.CommitNoticeDelay == TimeSpan.Zero)
@@ -135,7 +135,7 @@ internal sealed class Replicator(ServerState state, ProgressTracker progress, Sn
 
     private bool LacksCommit(Progress peer) => peer.IsIdle && peer.SentCommit < LogIndex.Min(CommitFor(peer.MatchIndex), peer.MatchIndex);
 
-    /// <summary>A follower must not commit a skipped entry before it has the decision to skip it.</summary>
+    /// <summary>A follower must not commit a skipped entry before it has received the SkipEntry that skips it.</summary>
     private LogIndex CommitFor(LogIndex held) => state.Rules.LastToApply(state.Skips, state.Commits.CommitIndex, held);
 
     private void Send(Progress peer, IReadOnlyList<LogEntry> entries)
@@ -215,7 +215,7 @@ internal sealed class Progress(ServerId id, long incarnation, LogIndex nextIndex
         }
     }
 
-    /// <summary>Returns whether the match index advanced. A success ends a probe even if it did not, because the logs match.</summary>
+    /// <summary>Returns whether the match index advanced. A successful probe starts pipelining even if the index is unchanged.</summary>
     public bool Accepted(long sequence, LogIndex matchIndex)
     {
         var risen = matchIndex > MatchIndex;
@@ -325,8 +325,8 @@ internal sealed class ProgressTracker
     {
         foreach (var peer in Peers)
         {
-            _state.Require(peer.MatchIndex < peer.NextIndex, $"match {peer.MatchIndex} and next {peer.NextIndex} of {peer.Id}");
-            _state.Require(peer.NextIndex <= _state.Log.LastIndex.Next, $"next {peer.NextIndex} of {peer.Id}");
+            _state.Require(peer.MatchIndex < peer.NextIndex, $"{peer.Id} has matchIndex {peer.MatchIndex} >= nextIndex {peer.NextIndex}");
+            _state.Require(peer.NextIndex <= _state.Log.LastIndex.Next, $"{peer.Id} has nextIndex {peer.NextIndex}, beyond the log");
         }
     }
 

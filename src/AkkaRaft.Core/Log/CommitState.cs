@@ -22,7 +22,7 @@ internal sealed class CommitState(ServerState state, LogIndex commitIndex)
 
     public LogIndex CommitIndex { get; private set; } = commitIndex;
 
-    /// <summary>The last entry passed to the state machine. Later committed entries are waiting for a decision to skip.</summary>
+    /// <summary>The last entry passed to the state machine. It trails the commit index while a SkipEntry is uncommitted.</summary>
     public LogIndex LastIssued { get; private set; } = commitIndex;
 
     public LogIndex LastApplied { get; private set; }
@@ -43,7 +43,7 @@ internal sealed class CommitState(ServerState state, LogIndex commitIndex)
             return;
         }
 
-        state.Require(index <= state.Log.LastIndex, $"{index} cannot be committed");
+        state.Require(index <= state.Log.LastIndex, $"entry {index} cannot be committed: it is beyond the end of the log");
         _skippedLate ??= state.Skips.FirstSkipped(CommitIndex, index, _applyBase, LastIssued);
         CommitIndex = index;
         if (_skippedLate is null)
@@ -107,7 +107,7 @@ internal sealed class CommitState(ServerState state, LogIndex commitIndex)
 
     public void NoteApplied(LogIndex upTo)
     {
-        state.Require(upTo <= _highestIssued, $"{upTo} was applied and only {_highestIssued} handed out");
+        state.Require(upTo <= _highestIssued, $"entry {upTo} was reported as applied, but the last entry issued is {_highestIssued}");
         LastApplied = LogIndex.Max(LastApplied, upTo);
         state.Log.PackUpTo(LastApplied);
         _restoring.RemoveAll(snapshot => snapshot.LastIncludedIndex <= LastApplied);

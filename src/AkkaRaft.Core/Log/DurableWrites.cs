@@ -104,7 +104,7 @@ internal sealed class DurableWrites(ServerState state, LogIndex durableIndex)
         }
         else if (_held.Count < state.Options.MaxHeldMessages || message is RequestVote)
         {
-            // Vote requests are exempt from the limit. Vote requests ignore the limit, or the last voters would never be asked.
+            // Vote requests are exempt from the limit. Otherwise the same voters would be left out of every election.
             _held.Add((needed, message));
         }
     }
@@ -124,10 +124,12 @@ internal sealed class DurableWrites(ServerState state, LogIndex durableIndex)
             }
             else if (held.Message is JoinRequest && state.History.Id != 0)
             {
+                // Drop the request: it says that this server has no history, which is no longer true.
                 CoverageMark.Hit("FormationTests.A_server_that_has_joined_a_history_no_longer_confirms_that_it_has_none");
             }
             else if (IsObsolete(held.Message))
             {
+                // Drop the vote request: the campaign ended while the request was waiting for the disk.
                 CoverageMark.Hit("DurabilityTests.Requests_for_votes_that_waited_for_the_disk_are_not_sent_once_a_leader_is_followed");
             }
             else

@@ -90,8 +90,8 @@ public sealed record SessionCommand(SessionId SessionId, long Sequence, long Ack
 }
 
 /// <summary>
-/// Advances replicated time, which expires sessions and leases. A leader counts only its own time in office, so replicated time never runs
-/// faster than real time.
+/// Advances replicated time, which expires sessions and leases. A leader counts only the time since its election, so replicated time never
+/// runs faster than real time.
 /// </summary>
 /// <param name="Elapsed">The time since the leader's previous time entry, or since its election.</param>
 public sealed record TimeEntry(TimeSpan Elapsed) : EntryPayload

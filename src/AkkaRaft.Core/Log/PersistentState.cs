@@ -69,7 +69,7 @@ public sealed class PersistentState
     /// <exception cref="InvariantViolationException">Entries are missing and no snapshot covers them.</exception>
     public void Complete()
     {
-        // An installed snapshot replaced the log, so the log no longer connects to the previous snapshot.
+        // An older snapshot is useless if an installed one has replaced the entries that followed it.
         while (_snapshots.Count > 1 && _snapshots[0].LastIncludedIndex < LastIncludedIndex)
         {
             _snapshots.RemoveAt(0);
@@ -88,7 +88,9 @@ public sealed class PersistentState
         }
     }
 
-    /// <summary>Falls back from an unreadable snapshot to the previous one. Returns false if none connects to the log.</summary>
+    /// <summary>
+    /// Falls back from an unreadable snapshot to the previous one. Returns false if the server cannot restart from an older one.
+    /// </summary>
     public bool FallBack()
     {
         if (_snapshots.Count < 2 || LastIncludedIndex > _snapshots[0].LastIncludedIndex)
@@ -142,7 +144,7 @@ public sealed class PersistentState
 
     internal static void AddSnapshot(List<SnapshotMetadata> snapshots, SnapshotMetadata snapshot)
     {
-        // A snapshot that is not newer than the previous ones was taken because they were unreadable.
+        // Existing snapshots at the same or a later index must have been unreadable, so this one replaces them.
         snapshots.RemoveAll(other => other.LastIncludedIndex >= snapshot.LastIncludedIndex);
         snapshots.Add(snapshot);
         if (snapshots.Count > 2)

@@ -8,7 +8,7 @@ internal sealed class RaftLog
 {
     private const int MaxPackedBytes = 4096;
 
-    /// <summary>A null entry is in <c>_packed</c>. The prefix sums of the sizes make the size of a range one subtraction.</summary>
+    /// <summary>Entry is null once it has moved to <c>_packed</c>. BytesUpTo is a running total, for sizing ranges cheaply.</summary>
     private readonly List<(LogEntry? Entry, Term Term, long BytesUpTo)> _entries = [];
     private long _bytesDiscarded;
     private RecordQueue _packed = new(1);
@@ -22,7 +22,7 @@ internal sealed class RaftLog
         }
     }
 
-    /// <summary>Index of the last discarded entry, or 0 if none was discarded. A snapshot covers it (section 7).</summary>
+    /// <summary>Index of the last discarded entry, or 0 if none was discarded. A snapshot covers it (Raft paper, section 7).</summary>
     public LogIndex LastIncludedIndex { get; private set; }
 
     public Term LastIncludedTerm { get; private set; }
@@ -146,7 +146,7 @@ internal sealed class RaftLog
     }
 }
 
-/// <summary>The <see cref="SkipEntry"/> entries in the log. Their targets wait until the decision is committed or truncated.</summary>
+/// <summary>The <see cref="SkipEntry"/> entries in the log. While one is uncommitted, the entry that it skips is not applied.</summary>
 internal sealed class SkipDecisions
 {
     private readonly List<(LogIndex At, LogIndex Skipped)> _decisions = [];
@@ -214,8 +214,8 @@ internal sealed class SkipDecisions
 }
 
 /// <summary>
-/// A queue of numbered byte records in reused chunks. Objects that live for a few seconds are the most expensive kind for the garbage
-/// collector, which copies them twice and then needs a full collection to free them.
+/// A queue of numbered byte records in reused chunks. It avoids allocating objects that live for a few seconds: the garbage collector would
+/// copy each one twice, and then need a full collection to free it.
 /// </summary>
 internal sealed class RecordQueue(long first)
 {
@@ -224,7 +224,7 @@ internal sealed class RecordQueue(long first)
 
     private readonly Stack<byte[]> _spare = [];
 
-    /// <summary>A chunk starts with the offsets of its records, which are stored from its end backwards.</summary>
+    /// <summary>Each chunk starts with a table of offsets. The records fill the chunk backward from its end.</summary>
     private List<(long First, byte[] Bytes)> _chunks = [];
     private int _lastOffset;
 

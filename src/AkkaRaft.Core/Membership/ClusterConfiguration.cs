@@ -5,7 +5,7 @@ namespace AkkaRaft.Core.Membership;
 /// <summary>The voters and learners of a cluster (dissertation, chapter 4).</summary>
 /// <remarks>
 /// In a joint configuration, elections and commits need separate majorities of <see cref="Voters"/> and <see cref="OutgoingVoters"/>
-/// (section 4.3).
+/// (dissertation, section 4.3).
 /// </remarks>
 public sealed record ClusterConfiguration
 {
@@ -57,7 +57,7 @@ public sealed record ClusterConfiguration
     /// <summary>The members' addresses, in a format that the shell defines. A member may have none.</summary>
     public ImmutableSortedDictionary<ServerId, string> Addresses { get; }
 
-    /// <summary>The learners that become voters automatically once they have caught up, sorted (section 4.2.1).</summary>
+    /// <summary>The learners that become voters automatically once they have caught up, sorted (dissertation, section 4.2.1).</summary>
     public ImmutableArray<ServerId> Promotable { get; }
 
     /// <summary>

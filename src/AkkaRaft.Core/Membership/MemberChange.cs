@@ -3,7 +3,7 @@ namespace AkkaRaft.Core.Membership;
 /// <summary>A membership change for one server (dissertation, chapter 4).</summary>
 public abstract record MemberChange(ServerId Id);
 
-/// <summary>Adds a server as a learner. By default it becomes a voter once it has caught up (section 4.2.1).</summary>
+/// <summary>Adds a server as a learner. By default it becomes a voter once it has caught up (dissertation, section 4.2.1).</summary>
 /// <param name="Id">The new member.</param>
 /// <param name="Address">Its address, in a format that the shell defines.</param>
 /// <param name="Incarnation">The id of its data directory, or 0 if unknown.</param>

@@ -33,7 +33,7 @@ internal static class MembershipArithmetic
         return target.Voters.IsEmpty ? null : target;
     }
 
-    /// <summary>Joint consensus: any change of voters goes through C-old,new (section 4.3).</summary>
+    /// <summary>Joint consensus: any change of voters goes through C-old,new (dissertation, section 4.3).</summary>
     public static ClusterConfiguration StepTowards(ClusterConfiguration current, ClusterConfiguration target) =>
         current.Voters.SequenceEqual(target.Voters)
             ? target

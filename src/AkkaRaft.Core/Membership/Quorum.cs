@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 
 namespace AkkaRaft.Core.Membership;
 
-/// <summary>Ordered from worst to best, so that the result of an election is the value that a quorum has reached.</summary>
+/// <summary>Ordered from worst to best, so that Quorum.Reached can tally votes the same way as match indexes.</summary>
 internal enum VoteResult
 {
     Lost,
@@ -15,7 +15,7 @@ internal static class Quorum
 {
     public static int Majority(int voters) => (voters / 2) + 1;
 
-    /// <summary>The largest value that a quorum has reached, or 0 without voters.</summary>
+    /// <summary>The largest value that a quorum has reached, or 0 if there are no voters.</summary>
     public static long Reached<TState>(ClusterConfiguration configuration, TState state, Func<TState, ServerId, long> valueOf)
     {
         if (configuration.Voters.IsEmpty)

@@ -6,7 +6,7 @@ namespace AkkaRaft.Core.Messages;
 /// </summary>
 public sealed record PreVote(ServerId From, ServerId To, Term Term, LogIndex LastLogIndex, Term LastLogTerm) : RaftMessage(From, To, Term)
 {
-    /// <summary>The receiver's incarnation according to the sender's log, or 0 if unknown.</summary>
+    /// <summary>The receiver's incarnation (data directory id) according to the sender's log, or 0 if unknown.</summary>
     public long ToIncarnation { get; init; }
 }
 
@@ -17,8 +17,8 @@ public sealed record PreVoteReply(ServerId From, ServerId To, Term Term, Term Re
 /// <param name="From">The candidate.</param>
 /// <param name="To">The voter.</param>
 /// <param name="Term">The candidate's term.</param>
-/// <param name="LastLogIndex">Index of the candidate's last entry (section 5.4.1).</param>
-/// <param name="LastLogTerm">Term of the candidate's last entry (section 5.4.1).</param>
+/// <param name="LastLogIndex">Index of the candidate's last entry (Raft paper, section 5.4.1).</param>
+/// <param name="LastLogTerm">Term of the candidate's last entry (Raft paper, section 5.4.1).</param>
 /// <param name="LeadershipTransfer">
 /// The leader requested this election, so voters respond even if they have a live leader (dissertation, section 3.10).
 /// </param>

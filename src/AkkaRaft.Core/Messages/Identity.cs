@@ -1,6 +1,6 @@
 namespace AkkaRaft.Core.Messages;
 
-/// <summary>Announces a start and asks for the sender's earlier promises. Handled by <see cref="StartCheck"/>.</summary>
+/// <summary>Asks a peer what the sender had reported as durable before it restarted. Handled by <see cref="StartCheck"/>.</summary>
 /// <param name="From">The server that has started.</param>
 /// <param name="To">The peer.</param>
 /// <param name="Term">The term that was on the sender's disk.</param>
@@ -11,9 +11,9 @@ public sealed record StartAnnounced(ServerId From, ServerId To, Term Term, long 
 /// <param name="From">The peer.</param>
 /// <param name="To">The server that has started.</param>
 /// <param name="Term">The term on the sender's disk when it started.</param>
-/// <param name="Start">The start that was announced.</param>
+/// <param name="Start">The start id of the message being answered.</param>
 /// <param name="LatestStart">The receiver's latest start id that the sender has seen.</param>
-/// <param name="Promised">The receiver's largest promise to the sender before that start.</param>
+/// <param name="Promised">The latest term and index that the receiver had reported as durable before that start.</param>
 public sealed record StartAcknowledged(ServerId From, ServerId To, Term Term, long Start, long LatestStart, Promise Promised)
     : RaftMessage(From, To, Term);
 
@@ -40,6 +40,6 @@ public sealed record JoinRequest(
 /// <param name="To">The server that asked.</param>
 /// <param name="Term">The sender's term.</param>
 /// <param name="Configuration">The earliest configuration that the sender still has.</param>
-/// <param name="Index">The index at which it applied; 0 for the initial configuration.</param>
+/// <param name="Index">The index at which that configuration was in effect; 0 for the initial configuration.</param>
 public sealed record JoinReply(ServerId From, ServerId To, Term Term, ClusterConfiguration Configuration, LogIndex Index)
     : RaftMessage(From, To, Term);

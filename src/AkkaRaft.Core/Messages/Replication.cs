@@ -39,7 +39,7 @@ public sealed record AppendEntries(
 /// <param name="RejectedIndex">On rejection: the request's PrevLogIndex, which identifies stale rejections.</param>
 /// <param name="ConflictIndex">
 /// On rejection: the follower's last index up to PrevLogIndex whose term is at most PrevLogTerm. The logs cannot match after it, so the
-/// leader can skip whole terms (section 5.3).
+/// leader can skip whole terms (Raft paper, section 5.3).
 /// </param>
 /// <param name="ConflictTerm">On rejection: the follower's term at <paramref name="ConflictIndex"/>.</param>
 public sealed record AppendEntriesReply(

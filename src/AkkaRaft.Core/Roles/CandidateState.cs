@@ -40,7 +40,7 @@ internal sealed class CandidateState(ServerState state, RaftServer server, bool 
                 Server.BecomeFollower(State.CurrentTerm, received.Message.From).Handle(input);
                 break;
             case Persisted when !isPreVote && State.Writes.TermAndVoteAreDurable && !_votes.ContainsKey(State.Id):
-                // This write released the vote requests, so the timeout starts now.
+                // The vote requests were held until this write was durable, so the election timeout starts now.
                 State.Timer.AwaitOutcome();
                 Count(State.Id, granted: true);
                 break;
@@ -57,8 +57,8 @@ internal sealed class CandidateState(ServerState state, RaftServer server, bool 
     }
 
     /// <summary>
-    /// After a disconnect, pre-candidates could grant each other's pre-votes and then split the vote, so the one with the later name
-    /// yields. The rival's request arrives before its reply, so this happens in time.
+    /// When the leader disconnects, two pre-candidates could grant each other's pre-votes and then split the vote. The one whose name sorts
+    /// later backs off. It receives the rival's request before the rival's grant, so it backs off before that grant can count.
     /// </summary>
     protected override void OnPreVoteGranted(ServerId asking)
     {

@@ -1,6 +1,9 @@
 namespace AkkaRaft.Core.Roles;
 
-/// <summary>A moving deadline. The shell's timer is set again only if it fires early or would fire late, not on each heartbeat.</summary>
+/// <summary>
+/// The election timeout. A heartbeat only moves the deadline. The underlying timer is set again only when it has fired early or would fire
+/// late.
+/// </summary>
 internal sealed class ElectionTimer(ServerState state, SeededRandom random)
 {
     private TimeSpan? _due;
@@ -8,7 +11,7 @@ internal sealed class ElectionTimer(ServerState state, SeededRandom random)
 
     public TimeSpan Deadline { get; private set; }
 
-    /// <summary>Timeouts are shortened for one election timeout after the leader disconnects.</summary>
+    /// <summary>True for one election timeout after the leader disconnects. Elections use shorter timeouts during that time.</summary>
     public bool IsHurried => state.Now < _hurriedUntil;
 
     public void Reset()
@@ -27,7 +30,7 @@ internal sealed class ElectionTimer(ServerState state, SeededRandom random)
         }
     }
 
-    /// <summary>When hurried, retries soon: the vote may have split, or voters may not have noticed the disconnect yet.</summary>
+    /// <summary>Sets a campaign's timeout. It is short after a disconnect, which other voters may not have noticed yet.</summary>
     public void AwaitOutcome()
     {
         if (IsHurried)

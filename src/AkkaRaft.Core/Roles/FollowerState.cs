@@ -103,7 +103,9 @@ internal sealed class FollowerState(
         Acknowledge(request, lastCovered);
     }
 
-    /// <summary>A full disk still accepts the few entries that a new leader must commit before it can serve reads.</summary>
+    /// <summary>
+    /// Even with a full disk, a follower accepts the few entries that a new leader must commit before it can serve reads.
+    /// </summary>
     private bool LetsANewLeaderServe(AppendEntries request) => request.Entries.All(
         entry => entry.Index > request.LeaderCommit && (entry.Term < request.Term || entry.Payload is NoOp));
 
@@ -115,7 +117,7 @@ internal sealed class FollowerState(
         EndTransfer();
     }
 
-    /// <summary>Truncates only on a real conflict, because a delayed request must not remove newer entries (section 5.3).</summary>
+    /// <summary>Truncates only on a conflict, because a delayed request must not remove newer entries (Raft paper, section 5.3).</summary>
     private void AppendNewEntries(IReadOnlyList<LogEntry> entries)
     {
         // Entries covered by a snapshot are committed, so they always match.
@@ -138,7 +140,10 @@ internal sealed class FollowerState(
         State.Append(held == 0 ? entries : [.. entries.Skip(held)]);
     }
 
-    /// <summary>Entries are acknowledged once durable. Heartbeats do not wait, so that a slow disk does not look like a failure.</summary>
+    /// <summary>
+    /// Entries are acknowledged once durable. Heartbeat replies do not wait for pending entries, so that a slow disk does not look like a
+    /// failed server.
+    /// </summary>
     private void Acknowledge(AppendEntries request, LogIndex lastCovered)
     {
         var isHeartbeat = request.Entries.Count == 0;

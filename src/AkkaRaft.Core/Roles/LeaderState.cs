@@ -2,8 +2,9 @@ namespace AkkaRaft.Core.Roles;
 
 /// <summary>Accepts, replicates and commits commands (Raft paper, sections 5.3 and 5.4).</summary>
 /// <remarks>
-/// Calls go one way: from an input to the collaborators, which emit effects or return entries. Only this class appends and commits. It
-/// does not end its own role: <see cref="RaftServer"/> checks <see cref="HasExpired"/> before an input and <see cref="IsRemoved"/> after.
+/// This class passes each input to its components, which emit effects or return entries but never call back. Only this class appends and
+/// commits. It never steps down by itself: <see cref="RaftServer"/> checks <see cref="HasExpired"/> before each input, and
+/// <see cref="IsRemoved"/> after it.
 /// </remarks>
 internal sealed class LeaderState : RoleState
 {
@@ -34,7 +35,7 @@ internal sealed class LeaderState : RoleState
     /// <summary>A leader that is not in C-new leads until C-new commits (dissertation, section 4.2.2).</summary>
     public bool IsRemoved => _proposals.HasCommittedInItsTerm && !State.IsChangingMembers && !State.Configuration.IsVoter(State.Id);
 
-    /// <summary>Appends a no-op to learn which entries are committed (sections 5.4.2 and 8).</summary>
+    /// <summary>Appends a no-op to learn which entries are committed (Raft paper, sections 5.4.2 and 8).</summary>
     public void Begin()
     {
         State.Timer.SetDeadline(State.Now + State.Options.ElectionTimeoutMax);
@@ -133,7 +134,9 @@ internal sealed class LeaderState : RoleState
         }
     }
 
-    /// <summary>TimeoutNow can arrive late and overrides leases, so leases stay off for the rest of the term.</summary>
+    /// <summary>
+    /// Leases stay off for the rest of the term after a TimeoutNow, which could arrive late and start an election during a lease.
+    /// </summary>
     public void OnRead(PendingRead read) => _reads.OnRead(
         read, mayUseLease: _proposals.HasCommittedInItsTerm && !(_transfers.HasSentTimeoutNow && State.Rules.LeaseEndsWithTransfer));
 
@@ -168,7 +171,7 @@ internal sealed class LeaderState : RoleState
         if (reply.Success)
         {
             peer.Contact.Priority = reply.Priority;
-            State.Require(reply.MatchIndex <= State.Log.LastIndex, $"{peer.Id} acknowledges {reply.MatchIndex}");
+            State.Require(reply.MatchIndex <= State.Log.LastIndex, $"{peer.Id} acknowledged entry {reply.MatchIndex}, beyond the log");
             var match = LogIndex.Min(reply.MatchIndex, State.Log.LastIndex);
             OnMatch(peer, reply.HeartbeatSequence, match);
             State.Rules.AfterMatch(peer, match);
@@ -250,8 +253,8 @@ internal sealed class LeaderState : RoleState
     }
 
     /// <summary>
-    /// The commit rule (sections 5.3 and 5.4.2, figure 8): commits up to the last entry that a quorum has on disk, if it is from the
-    /// current term.
+    /// The commit rule (Raft paper, sections 5.3 and 5.4.2, figure 8): commits up to the last entry that a quorum has on disk, if it is
+    /// from the current term.
     /// </summary>
     private bool AdvanceCommit()
     {

@@ -1,12 +1,12 @@
 namespace AkkaRaft.Core.Roles;
 
 /// <summary>
-/// Reads that any member serves from its own state (dissertation, section 6.4). The first read context is random, so that replies from
-/// before a restart do not match.
+/// Reads that any member serves from its own state (dissertation, section 6.4). A read context is a number that matches a ReadIndex reply
+/// to its request. It starts at a random value, so that replies from before a restart do not match.
 /// </summary>
 internal sealed class LocalReads(ServerState state, long firstReadContext)
 {
-    /// <summary>Reads that arrived after the outstanding request was sent. They share the next one.</summary>
+    /// <summary>Reads that arrived after the outstanding request was sent. They share the next ReadIndex request.</summary>
     private readonly List<WaitingRead> _unasked = [];
 
     private readonly List<WaitingRead> _asked = [];

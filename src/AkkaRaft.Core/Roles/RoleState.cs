@@ -50,7 +50,7 @@ internal abstract class RoleState(ServerState state, RaftServer server)
             case MessageReceived { Message: TimeoutNow or ReadIndexRequest or ReadIndexReply }:
             case TimerElapsed { Timer: RaftTimer.Heartbeat or RaftTimer.CommitNotice }:
             case Persisted or PeerDisconnected or TransferLeadership or DiskSpaceChanged or SnapshotUnreadable or SnapshotFailed:
-                // These concern another role, or come from a former member.
+                // Ignore inputs that are meant for another role or come from a former member.
                 break;
             default:
                 throw State.Broken($"unexpected input {input}");
@@ -94,10 +94,14 @@ internal abstract class RoleState(ServerState state, RaftServer server)
         }
     }
 
-    /// <summary>The vote check: at most one vote per term, for an up-to-date log (sections 5.2 and 5.4.1).</summary>
+    /// <summary>The vote check: at most one vote per term, for an up-to-date log (Raft paper, sections 5.2 and 5.4.1).</summary>
+    /// <remarks>The request is for the current term: <c>TermRule.Passes</c> has rejected a lower term or adopted a higher one.</remarks>
     private void AnswerRequestVote(RequestVote request)
     {
+        // If this term already has a leader, no other candidate can win it, so the server casts no new vote.
         var isFree = State.Term.VotedFor is null && State.Term.Leader is null;
+
+        // MayVoteAs is not in the paper. A server that lost its disk must not vote, because it has forgotten its log and its last vote.
         var granted = (isFree || State.Term.VotedFor == request.From)
             && State.Rules.IsUpToDate(State.Log, request.LastLogIndex, request.LastLogTerm)
             && State.MayVoteAs(request.ToIncarnation);
@@ -106,6 +110,7 @@ internal abstract class RoleState(ServerState state, RaftServer server)
             GrantVote(request.From);
         }
 
+        // Post holds the reply until the term and vote are durable.
         State.Post(new RequestVoteReply(State.Id, request.From, State.CurrentTerm, granted));
     }
 

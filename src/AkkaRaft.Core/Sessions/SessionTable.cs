@@ -115,7 +115,7 @@ public sealed class SessionTable<TAnswer>
 
         public TimeSpan Timeout => timeout;
 
-        /// <summary>Null when it has been active since the last time entry.</summary>
+        /// <summary>Null if the session has been active since the last time entry.</summary>
         public TimeSpan? IdleSince { get; set; }
 
         public long Acknowledged { get; private set; } = acknowledged;

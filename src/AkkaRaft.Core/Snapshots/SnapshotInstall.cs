@@ -33,7 +33,7 @@ internal sealed class SnapshotInstall(SnapshotMetadata snapshot, TimeSpan now)
 
     public void SentChunk(int bytes) => SentBytes += bytes;
 
-    /// <summary>If everything is stored, resends the last chunk as a probe: the follower may have lost the snapshot since.</summary>
+    /// <summary>If all chunks were acknowledged, resends the last one to check that the follower still has the snapshot.</summary>
     public void Resend(int chunkBytes, TimeSpan time)
     {
         SendAgainFrom(StoredBytes < snapshot.SizeBytes ? StoredBytes : Math.Max(0, snapshot.SizeBytes - chunkBytes), time);

@@ -2,7 +2,7 @@ namespace AkkaRaft.Core.Snapshots;
 
 /// <summary>
 /// Decides when to take a snapshot and what to compact (Raft paper, section 7; dissertation, chapter 5). It replaces a damaged snapshot
-/// from the state in memory. Meanwhile, followers get the previous snapshot if the log connects to it.
+/// from the state in memory. Meanwhile, followers get the previous snapshot if the log still has the entries after it.
 /// </summary>
 internal sealed class SnapshotKeeper(ServerState state, IEnumerable<SnapshotMetadata> snapshots)
 {
@@ -15,12 +15,12 @@ internal sealed class SnapshotKeeper(ServerState state, IEnumerable<SnapshotMeta
     private bool _dropsPending;
     private LogIndex _lastAttempt = state.Commits.CommitIndex;
 
-    /// <summary>The pending write that records the last snapshot, or 0.</summary>
+    /// <summary>The sequence number of the pending write that records the last snapshot, or 0.</summary>
     private long _recordSequence;
 
     private TimeSpan _replacementNotBefore;
 
-    /// <summary>Null unless this server is the leader. Compaction keeps what their installs need.</summary>
+    /// <summary>Null unless this server is the leader. Compaction keeps the snapshots and entries that followers are installing.</summary>
     public ProgressTracker? Followers { get; set; }
 
     public SnapshotMetadata? Last => _snapshots.Count == 0 ? null : _snapshots[^1];
@@ -46,7 +46,9 @@ internal sealed class SnapshotKeeper(ServerState state, IEnumerable<SnapshotMeta
 
     private IEnumerable<SnapshotMetadata> Installing => (Followers?.Peers ?? []).Select(peer => peer.Installing).OfType<SnapshotMetadata>();
 
-    /// <summary>Keeps the entries that a follower needs after its install, unless it stops responding or the log grows too long.</summary>
+    /// <summary>
+    /// Retains the entries after a snapshot that is being sent, unless the follower goes silent or the log grows too long.
+    /// </summary>
     private LogIndex FirstIndexNeeded => (Followers?.Peers ?? [])
         .Where(peer => peer.Installing is not null && Followers!.IsResponsive(peer))
         .Select(peer => peer.Installing!.LastIncludedIndex)
@@ -91,7 +93,7 @@ internal sealed class SnapshotKeeper(ServerState state, IEnumerable<SnapshotMeta
         var index = snapshot.LastIncludedIndex;
         state.Require(
             index <= state.Commits.LastApplied || index <= state.Commits.CommitIndex,
-            $"a snapshot of {index} was taken and only {state.Commits.CommitIndex} is committed");
+            $"a snapshot was taken at entry {index}, but the commit index is only {state.Commits.CommitIndex}");
         if (_dropsPending || (!IsReplacement(snapshot) && (index <= LastIndex || !state.Log.HasEntry(index))))
         {
             // A snapshot from the leader or a decision to skip has made this one obsolete.
@@ -100,8 +102,8 @@ internal sealed class SnapshotKeeper(ServerState state, IEnumerable<SnapshotMeta
             return;
         }
 
-        state.Require(state.Log.TermAt(index) == snapshot.LastIncludedTerm, $"{snapshot} of an entry of term {state.Log.TermAt(index)}");
-        state.Require(state.Configurations.At(index).Equals(snapshot.Configuration), $"{snapshot} has {snapshot.Configuration}");
+        state.Require(state.Log.TermAt(index) == snapshot.LastIncludedTerm, $"{snapshot} should have term {state.Log.TermAt(index)}");
+        state.Require(state.Configurations.At(index).Equals(snapshot.Configuration), $"{snapshot} wrongly lists {snapshot.Configuration}");
         if (_unreadable.Remove(snapshot))
         {
             // The file was rewritten with the same bytes, and the journal already refers to it.
@@ -113,14 +115,14 @@ internal sealed class SnapshotKeeper(ServerState state, IEnumerable<SnapshotMeta
         Record(snapshot, installed: false);
     }
 
-    /// <summary>The snapshot in progress may contain the effect of an entry that is skipped now.</summary>
+    /// <summary>Discards the snapshot in progress, which may include an entry that has since been skipped.</summary>
     public void DropPending() => _dropsPending = _isUnderWay;
 
     public void OnFailed() => _isUnderWay = false;
 
     public void MarkUnreadable(SnapshotMetadata snapshot)
     {
-        // Any other snapshot is no longer needed and may simply have been deleted.
+        // Ignore a snapshot that is no longer in use: compaction may simply have deleted its file.
         if (_snapshots.Contains(snapshot) || Installing.Contains(snapshot))
         {
             _unreadable.Add(snapshot);

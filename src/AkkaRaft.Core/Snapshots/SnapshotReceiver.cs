@@ -10,7 +10,8 @@ internal sealed class SnapshotReceiver(ServerState state, SnapshotKeeper keeper)
         var index = request.Snapshot.LastIncludedIndex;
         if (state.Log.Holds(index, request.Snapshot.LastIncludedTerm) || index <= state.Commits.CommitIndex)
         {
-            // The next AppendEntries commits the entries: only the leader knows whether a later entry skips one of them.
+            // This server already has the entries that the snapshot covers. Leave it to the next AppendEntries to commit them, because only
+            // the leader knows whether a later SkipEntry skips one of them.
             _incoming = _incoming?.Snapshot.LastIncludedIndex <= LogIndex.Max(index, state.Commits.CommitIndex) ? null : _incoming;
             ReplyInstalled(request.From, index, request.HeartbeatSequence);
             return;

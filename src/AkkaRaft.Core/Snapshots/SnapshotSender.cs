@@ -29,7 +29,7 @@ internal sealed class SnapshotSender(ServerState state, SnapshotKeeper keeper, P
     {
         peer.Install!.Stored(nextOffset, state.Now);
 
-        // The previous snapshot may be damaged on this server's disk.
+        // If the follower has to start over, switch to the newest snapshot: our copy of the older one may be damaged.
         BeginWithNewest(peer);
         SendChunks(peer);
     }

@@ -85,7 +85,7 @@ internal sealed class ClientCall(ParseResult parsed)
         return ContactPoint.IsTls(path) == UsesTls ? path : throw new NodeException(mismatch, ExitCodes.WrongUse);
     }
 
-    /// <summary>Akka.Remote reports neither a wrong actor system name nor a TLS mismatch to the sender.</summary>
+    /// <summary>Guesses why a node is silent. Akka.Remote does not tell the sender about a wrong system name or a TLS mismatch.</summary>
     public string LikelyCauses(string contact)
     {
         var node = ContactPoint.ShortName(contact);
@@ -105,12 +105,12 @@ internal sealed class ClientCall(ParseResult parsed)
     [
         new Option<string[]>(ContactOption)
         {
-            Description = "One or more nodes to start from: host:port, system@host:port for an application's own actor system, or"
+            Description = "One or more nodes to connect to: host:port, system@host:port for an application's own actor system, or"
                 + $" akka.tcp://system@host:port/user/raft (akka.ssl.tcp with TLS). Default: {string.Join(' ', ContactPoint.Defaults)}.",
             HelpName = "NODE ...",
             AllowMultipleArgumentsPerToken = true,
         }.NotEmpty(),
-        new Option<string?>(ClusterOption) { Description = "Use only nodes of this cluster (default: that of the first node to respond)." },
+        new Option<string?>(ClusterOption) { Description = "Use only nodes of this cluster (default: the first cluster to respond)." },
         Parameters.Flag(JsonOption, "Print one JSON object instead of text."),
         Parameters.NumberOption(TimeoutOption, "Timeout in seconds (default: 10).", 0.001, 3600),
         Parameters.TextOption(TlsCa, "Use TLS, and trust node certificates signed by the CA in this PEM file."),
@@ -133,7 +133,7 @@ internal sealed class ClientCall(ParseResult parsed)
         catch (AdministrationRejectedException failure)
             when (failure is { Reason: RejectionReason.InvalidChange or RejectionReason.MemberUnresponsive, Detail.Length: > 0 })
         {
-            // The change itself is wrong, so facts about the cluster do not help.
+            // The reason is specific to the requested change, so leave out the general cluster diagnostics.
             throw new NodeException($"Nothing was changed: {failure.Detail}.", ExitCodes.Failure, failure);
         }
         catch (Exception failure) when (failure is RaftRequestException or KeyValueException)

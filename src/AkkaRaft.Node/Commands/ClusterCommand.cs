@@ -95,7 +95,7 @@ internal static class ClusterCommand
         }
     }
 
-    /// <summary>Leaves out the figures that change with every write.</summary>
+    /// <summary>The parts of a report that trigger a reprint. Log indexes are left out, because they change with every write.</summary>
     private static string StateOf(NodeReport report) => $"{StatusReport.RoleOf(report)} {report.ProcessId} {report.Status?.IsDiskFull}"
         + (report.Status is { Formation: { } formation } status ? FormationText.Of(status.Server, formation) : "");
 

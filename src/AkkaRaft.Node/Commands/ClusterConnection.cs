@@ -14,7 +14,7 @@ internal sealed class ClusterConnection(ActorSystem system, TlsIdentity? identit
 
     public int MaxRequestBytes => RaftClientSettings.From(system.Settings.Config).MaxCommandBytes;
 
-    /// <summary>Takes ownership of the identity. With <paramref name="isForOneCommand"/>, no Raft session is opened.</summary>
+    /// <summary>Takes ownership of the TLS identity. Opens no client session if <paramref name="isForOneCommand"/> is set.</summary>
     public static ClusterConnection Start(
         IReadOnlyList<string> contacts, TimeSpan timeout, TlsIdentity? identity = null, string clusterId = "", bool isForOneCommand = false)
     {

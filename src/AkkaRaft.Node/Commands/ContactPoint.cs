@@ -46,7 +46,7 @@ internal static class ContactPoint
             return $"{AddressAt(host, port, tls, system)}/user/raft";
         }
 
-        var hint = (text.Contains(',') ? " Separate several by spaces, not by commas." : "")
+        var hint = (text.Contains(',') ? " Separate contact points with spaces, not commas." : "")
             + (text.Contains("://") ? " Remove the scheme before the host." : "");
         throw new NodeException(
             $"'{text}' is not a contact point. Use host:port, like 127.0.0.1:4051, or akka.tcp://system@host:port/user/raft.{hint}",

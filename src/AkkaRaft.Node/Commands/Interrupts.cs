@@ -14,7 +14,7 @@ internal sealed class Interrupts : IDisposable
 
     public CancellationToken Token => _stop.Token;
 
-    /// <summary>Runs work for which a signal is a normal end.</summary>
+    /// <summary>Runs work that continues until it is interrupted. Ctrl-C and SIGTERM do not count as errors.</summary>
     public static async Task RunAsync(Func<CancellationToken, Task> work)
     {
         using var interrupts = new Interrupts();

@@ -28,7 +28,7 @@ internal sealed class NodeOptions
     private readonly (Option Option, string Key)[] _shortcuts =
     [
         (Parameters.TextOption("--id", $"The server's id; short for --set {IdKey}=ID."), IdKey),
-        (Parameters.NumberOption("--port", $"Where the node listens; short for --set {PortKey}=PORT.", 1, 65535), PortKey),
+        (Parameters.NumberOption("--port", $"The port to listen on; short for --set {PortKey}=PORT.", 1, 65535), PortKey),
     ];
 
     public NodeOptions AddTo(Command command)
@@ -56,7 +56,7 @@ internal sealed class NodeOptions
     private static IEnumerable<string> ValuesOf(Option option, CommandResult result) =>
         result.GetResult(option)?.Tokens.Select(token => token.Value) ?? [];
 
-    /// <summary>Yields an empty key for a malformed setting.</summary>
+    /// <summary>Returns the keys passed with <c>--set</c>. A malformed setting yields an empty key.</summary>
     private IEnumerable<string> KeysIn(CommandResult result) =>
         ValuesOf(_set, result).Select(setting => setting.Split('=', 2) is [var key, _] ? key.Trim() : "");
 }

@@ -5,7 +5,7 @@ using System.Numerics;
 
 namespace AkkaRaft.Node.Commands;
 
-/// <summary>Options and arguments whose errors say what would be valid.</summary>
+/// <summary>Creates options and arguments whose error messages describe the valid input.</summary>
 internal static class Parameters
 {
     public static Option<bool> Flag(string name, string description) => new(name) { Description = description };
@@ -75,7 +75,7 @@ internal static class Parameters
         return value;
     }
 
-    /// <summary>Refuses less than a millisecond, which is the resolution of timers and of durations in messages.</summary>
+    /// <summary>Returns null if the text is invalid or under a millisecond, the resolution of timers and of the wire format.</summary>
     public static TimeSpan? ToDuration(string text)
     {
         var unit = text.TrimStart("0123456789.".ToCharArray());

@@ -28,6 +28,6 @@ internal static class RawArguments
 
     private static bool IsUtf8(byte[]? bytes) => bytes is not null && Utf8.IsValid(bytes);
 
-    // Encoding replaces half of a surrogate pair.
+    // An unpaired surrogate does not survive a round trip through UTF-8.
     private static bool HasHalfAPair(string text) => Encoding.UTF8.GetString(Encoding.UTF8.GetBytes(text)) != text;
 }

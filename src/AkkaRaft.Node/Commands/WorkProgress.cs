@@ -39,7 +39,7 @@ internal sealed class WorkProgress(ProgressContext? lines)
             .StartAsync(context => work(new WorkProgress(context)));
     }
 
-    /// <summary>Each part gets its own line. A total of 0 means unknown.</summary>
+    /// <summary>Updates the progress bar for one part of the work. A total of 0 means that the total is unknown.</summary>
     public void Report(string part, ProgressUnit unit, long done, long total)
     {
         if (lines is null)

@@ -33,7 +33,7 @@ internal sealed partial class HoconShape
 
     private void ReadFields(string path, int depth)
     {
-        Expect(depth < MaxDepth, $"objects and lists that are at most {MaxDepth} deep");
+        Expect(depth < MaxDepth, $"nesting at most {MaxDepth} deep");
         for (SkipSeparators(); Kind is "word" or "quoted"; SkipSeparators())
         {
             var (place, start) = (Here, _tokens[_at].Index);
@@ -78,7 +78,7 @@ internal sealed partial class HoconShape
         {
             _at++;
             ReadFields(key, depth + 1);
-            Expect(Kind is "}", $"a key, or '}}' for the object {key} of {place}");
+            Expect(Kind is "}", $"a key, or '}}' for the object {key} opened at {place}");
             _at++;
         }
         else if (opening is "[")
@@ -87,10 +87,10 @@ internal sealed partial class HoconShape
             for (SkipSeparators(); Kind is not ("]" or "end"); SkipSeparators())
             {
                 ReadValue(key, depth + 1);
-                Expect(Kind is "," or "newline" or "]", $"',' or ']' in the list {key} of {place}");
+                Expect(Kind is "," or "newline" or "]", $"',' or ']' in the list {key} opened at {place}");
             }
 
-            Expect(Kind is "]", $"']' for the list {key} of {place}");
+            Expect(Kind is "]", $"']' for the list {key} opened at {place}");
             _at++;
         }
         else

@@ -5,10 +5,10 @@ using Microsoft.AspNetCore.Http;
 
 namespace AkkaRaft.Node.Dashboard;
 
-/// <summary>Applies the pages' actions to a local cluster, and sends its state to them as server-sent events.</summary>
+/// <summary>Applies dashboard actions to a local cluster, and streams its state to each open page as server-sent events.</summary>
 internal sealed class ClusterControls : IAsyncDisposable
 {
-    /// <summary>A page that lags by more events is disconnected. It reconnects and starts from the current state.</summary>
+    /// <summary>A page with a larger backlog of events is disconnected. It then reconnects and starts from the current state.</summary>
     private const int MaxWaitingEvents = 2000;
 
     private readonly Lock _lock = new();

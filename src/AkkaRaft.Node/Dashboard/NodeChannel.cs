@@ -102,7 +102,8 @@ internal sealed class NodeChannel : IAsyncDisposable
 }
 
 /// <summary>
-/// The full desired state of a node, plus an optional one-time action. <c>Speed</c> is that of protocol time: 1 is real time, 0 is paused.
+/// An order from the dashboard to a node: the full desired state, plus an optional one-time action. <c>Speed</c> scales protocol time, the
+/// clock that drives Raft's timers: 1 is real time, 0 is paused.
 /// </summary>
 internal sealed record NodeOrder(bool Watched, List<string> CutOff, double Speed, bool Steps = false, ProposedValue? Propose = null)
 {

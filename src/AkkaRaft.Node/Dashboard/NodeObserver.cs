@@ -6,7 +6,10 @@ using AkkaRaft.KeyValue;
 
 namespace AkkaRaft.Node.Dashboard;
 
-/// <summary>The node's end of the dashboard pipe: reports state and applies orders. Undoes all faults when the pipe closes.</summary>
+/// <summary>
+/// The node's end of the dashboard pipe. It reports the server's state and applies the dashboard's orders. When the pipe closes, it
+/// restores all cut links and normal speed.
+/// </summary>
 internal sealed class NodeObserver(ActorSystem system, RaftSettings settings) : IAsyncDisposable
 {
     public const string Key = "dashboard";
@@ -48,7 +51,7 @@ internal sealed class NodeObserver(ActorSystem system, RaftSettings settings) : 
         }
     }
 
-    /// <summary>Applies the first order before the server starts.</summary>
+    /// <summary>Waits for the dashboard's first order, so that cut links and the speed apply before the server starts.</summary>
     public static async Task<NodeObserver> StartAsync(NamedPipeClientStream pipe, ActorSystem system, RaftSettings settings)
     {
         var observer = new NodeObserver(system, settings);
@@ -121,6 +124,6 @@ internal sealed class NodeObserver(ActorSystem system, RaftSettings settings) : 
     }
 }
 
-/// <summary>A node's report to the dashboard. <c>Server</c> is null if it did not respond; <c>Log</c> is null if unchanged.</summary>
+/// <summary>A report to the dashboard. <c>Server</c> is null if the server did not respond; <c>Log</c> is null if unchanged.</summary>
 internal sealed record NodeView(
     ServerView? Server, IReadOnlyList<EntryView>? Log, IReadOnlyCollection<SentView> Sent, IReadOnlyList<string> Outcomes);

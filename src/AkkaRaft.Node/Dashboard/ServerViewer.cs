@@ -12,7 +12,7 @@ namespace AkkaRaft.Node.Dashboard;
 /// <summary>Describes the local server and the end of its log.</summary>
 internal sealed class ServerViewer(ActorSystem system, RaftSettings settings)
 {
-    /// <summary>More than the widest page shows.</summary>
+    /// <summary>Enough entries to fill the dashboard on the widest screen.</summary>
     private const int ShownEntries = 80;
 
     private const int MaxCharacters = 60;

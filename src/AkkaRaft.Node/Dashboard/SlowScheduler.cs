@@ -4,8 +4,8 @@ using Akka.Dispatch;
 namespace AkkaRaft.Node.Dashboard;
 
 /// <summary>
-/// Slows or pauses protocol time. The clock and one-shot timers scale together, so the protocol behaves the same. Repeating timers run in
-/// real time.
+/// Slows or pauses protocol time, the clock that drives Raft's timers. One-shot timers slow down with the clock, so the protocol behaves
+/// the same at any speed. Repeating timers run in real time.
 /// </summary>
 internal sealed class SlowScheduler : SchedulerBase, IDisposable
 {
@@ -87,7 +87,7 @@ internal sealed class SlowScheduler : SchedulerBase, IDisposable
         TimeSpan initialDelay, TimeSpan interval, IRunnable action, ICancelable? cancelable) =>
         _real.Advanced.ScheduleRepeatedly(initialDelay, interval, action, cancelable);
 
-    /// <summary>Sending under the lock is safe, because Tell does not block.</summary>
+    /// <summary>Fires the timers that are due. Doing so under the lock is safe, because Tell does not block.</summary>
     private void Fire()
     {
         lock (_lock)

@@ -14,7 +14,7 @@ internal static class ClusterFiles
     private const string Loopback = "127.0.0.1";
     private const string OwnFolder = "hocon";
 
-    /// <summary>Checks for a known file, because a local <c>hocon</c> folder may belong to another program.</summary>
+    /// <summary>The local <c>hocon</c> folder if it contains AkkaRaft's configuration, otherwise the bundled folder.</summary>
     public static string HoconFolder =>
         File.Exists(Path.Combine(OwnFolder, JournalKind.Sqlite.ConfigFile())) ? Path.GetFullPath(OwnFolder) : ShippedFolder;
 

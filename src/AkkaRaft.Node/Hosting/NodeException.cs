@@ -9,7 +9,7 @@ internal sealed class NodeException(string message, int exitCode, Exception? inn
 
     public IReadOnlyList<string> Unresponsive { get; init; } = [];
 
-    /// <summary>Null if the failure did not come from a socket.</summary>
+    /// <summary>Explains a failure to listen on a port. Returns null if the cause is not a socket error.</summary>
     public static NodeException? CannotListen(Exception failure, string endpoint, (string Port, string Both) settings) => failure switch
     {
         SocketException { SocketErrorCode: SocketError.AddressAlreadyInUse } => new NodeException(

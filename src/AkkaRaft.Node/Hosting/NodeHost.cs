@@ -63,7 +63,7 @@ internal static class NodeHost
     private static async Task<int> RunAsync(
         Config config, RaftSettings settings, TlsIdentity? identity, DataDirectory storage, DataRepair repair, CancellationToken stop)
     {
-        // With a large state a blocking collection of the whole heap takes longer than an election timeout.
+        // If the state is large, a blocking full garbage collection takes longer than an election timeout.
         GCSettings.LatencyMode = GCLatencyMode.SustainedLowLatency;
         await using var services = await NodeServices.StartAsync(config, settings);
         await using var dashboard = await NodeObserver.ConnectAsync(config);
@@ -144,7 +144,7 @@ internal static class NodeHost
         }
     }
 
-    /// <summary>Rejects only near misses of known keys. Other keys may be used in substitutions or by Akka's plugins.</summary>
+    /// <summary>Rejects likely typos of known keys. Other unknown keys are allowed: substitutions or plugins may use them.</summary>
     private static void RefuseMisspelt(Config config, string section, IReadOnlyList<string> known)
     {
         foreach (var key in KeysOf(config, section).Except(known))

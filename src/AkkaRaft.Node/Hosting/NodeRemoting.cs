@@ -9,7 +9,7 @@ internal static class NodeRemoting
 
     private const string StateMachineOnLoop = "akka-raft.state-machine-dispatcher = \"akka.remote.default-remote-dispatcher\"";
 
-    /// <summary>Adds the event loop as a fallback. The key-value state machine never blocks, so it runs on the loop too.</summary>
+    /// <summary>Adds the event loop's default settings. The key-value state machine never blocks, so it runs on the loop too.</summary>
     public static Config AddTo(Config file)
     {
         var changed = SwitchReader.Of(file, $"akkaraft.{Key}", byDefault: true) ? file.WithEventLoop() : file;

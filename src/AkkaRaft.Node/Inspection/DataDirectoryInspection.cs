@@ -49,7 +49,7 @@ internal sealed record DataDirectoryInspection(
             var name = SnapshotFolder.NameOf(recorded);
             var found = Snapshots.Find(file => file.Name == name);
 
-            // The server deletes a snapshot once it has two others, so the journal may still refer to a deleted one.
+            // The server keeps only two snapshots, so the journal may still refer to an older one that was deleted.
             if (found is null && (recorded == Journal.State.Snapshot || UsableSnapshot is null))
             {
                 yield return $"{name} is missing, but the journal refers to it. If it is in another folder, pass --snapshots";

@@ -11,7 +11,7 @@ namespace AkkaRaft.Node.Inspection;
 /// <summary>The result of replaying a journal through its plugin, up to the first fault.</summary>
 internal sealed class JournalInspection(DirectoryIdentity identity)
 {
-    // A foreign record must not make the JSON serializer load a type.
+    // Disable the JSON serializer, so that a record written by another program cannot load arbitrary types.
     private static readonly Config Defaults = ConfigurationFactory
         .ParseString("""akka.actor.serializers.json = "AkkaRaft.Wire.RefusedJsonSerializer, AkkaRaft" """)
         .WithFallback(Raft.DefaultConfig).WithFallback(RaftLogJournal.DefaultConfig)
@@ -69,7 +69,7 @@ internal sealed class JournalInspection(DirectoryIdentity identity)
     /// <summary>Returns the fault that ended the replay, or null.</summary>
     private async Task<string?> ReplayAsync(JournalSource source)
     {
-        // The replay filter would discard readable records when it fails.
+        // Turn off Akka's replay filter: on a failure, it would discard the readable records in its buffer.
         var plugin = ConfigurationFactory.ParseString(
             $"akka-raft.journal-plugin-id = {source.Plugin}, {source.Plugin}.replay-filter.mode = off");
         await using var journal = new OfflineJournal(plugin.WithFallback(source.Settings).WithFallback(Defaults), identity.Server);
@@ -84,7 +84,7 @@ internal sealed class JournalInspection(DirectoryIdentity identity)
         }
         catch (RaftJournalException failure) when (source.Facts is null && Records == 0)
         {
-            // An unreachable database is not damaged.
+            // Nothing was read from the database server, so report a connection problem rather than damage.
             throw new NodeException($"The journal's database cannot be read: {failure.Message}.", ExitCodes.Failure, failure);
         }
         catch (Exception fault) when (fault is RaftJournalException or DataDamagedException or InvariantViolationException)

@@ -4,13 +4,13 @@ using AkkaRaft.Journal.Sqlite;
 
 namespace AkkaRaft.Node.Inspection;
 
-/// <summary>A journal that is ready for a replay. Plugins write to the files that they open, so they get a copy.</summary>
+/// <summary>A journal prepared for replay. Journal files are copied first, because plugins write to the files that they open.</summary>
 internal sealed record JournalSource(string Name, string Plugin, Config Settings)
 {
     /// <summary>A <see cref="SqliteFacts"/> or <see cref="RaftLogFacts"/>. Null for a database server.</summary>
     public object? Facts { get; set; }
 
-    /// <summary>The folder that the files were copied from, if faults name them.</summary>
+    /// <summary>The original folder of the copied files. Error messages show it instead of the temporary folder.</summary>
     public string? Folder { get; init; }
 
     public List<string> Faults { get; } = [];
@@ -26,7 +26,7 @@ internal sealed record JournalSource(string Name, string Plugin, Config Settings
                 $"{dataDirectory} has two journals, {file} and {folder}. Pass --journal with the one in the node's configuration.",
                 ExitCodes.WrongUse),
             _ => throw new NodeException(
-                $"There is no journal {file}, and none in {folder}. If it is elsewhere, pass --journal with its raft-log folder or"
+                $"There is no journal at {file} or in {folder}. If it is elsewhere, pass --journal with its raft-log folder or"
                     + " PostgreSQL connection string.",
                 ExitCodes.Failure),
         };

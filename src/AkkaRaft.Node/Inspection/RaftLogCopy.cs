@@ -51,5 +51,5 @@ internal static class RaftLogCopy
 internal sealed record RaftLogFacts(int Segments, long SizeBytes, int Spares, long SpareSizeBytes, int Format)
 {
     public override string ToString() =>
-        $"Log: {Segments} segments of {SizeBytes} bytes in all, in format {Format}, and {Spares} spare files of {SpareSizeBytes} bytes.";
+        $"Log: {Segments} segments ({SizeBytes} bytes, format {Format}) and {Spares} spare files ({SpareSizeBytes} bytes).";
 }

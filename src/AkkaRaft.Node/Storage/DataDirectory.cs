@@ -12,7 +12,9 @@ internal sealed class DataDirectory(string path, FileStream lockFile) : IDisposa
 
     public string Path => path;
 
-    /// <summary>Locks the directory and checks its owner. <c>prepareJournal</c> receives the full path, and whether it is new.</summary>
+    /// <summary>
+    /// Locks the directory and checks its owner. <c>prepareJournal</c> receives the directory's full path and whether the directory is new.
+    /// </summary>
     public static DataDirectory Open(string path, string clusterId, string serverId, Action<string, bool>? prepareJournal = null)
     {
         path = GetFullPath(path);
@@ -30,12 +32,12 @@ internal sealed class DataDirectory(string path, FileStream lockFile) : IDisposa
             {
                 throw new NodeException(
                     $"The data directory {path} was created by server '{owner.Server}' of cluster '{owner.Cluster}', not by server"
-                    + $" '{serverId}' of cluster '{clusterId}'. Set akka-raft.server-id and akka-raft.cluster-id to those,"
+                    + $" '{serverId}' of cluster '{clusterId}'. Set akka-raft.server-id and akka-raft.cluster-id to match the directory,"
                     + " or choose another data directory.",
                     ExitCodes.WrongUse);
             }
 
-            // The journal comes first, because an identity without a journal indicates data loss.
+            // Create the journal first, because an identity file without a journal is treated as data loss.
             prepareJournal?.Invoke(path, owner is null);
             new DirectoryIdentity(DirectoryIdentity.LatestFormat, clusterId, serverId).WriteIfMissing(path);
             return new DataDirectory(path, file);

@@ -11,7 +11,7 @@ using AkkaRaft.Snapshots;
 
 namespace AkkaRaft.Node.Storage;
 
-/// <summary>Creates the first node of a new history from a backup or a survivor. The other members join it without data.</summary>
+/// <summary>Writes the first node of a rebuilt cluster from a backup or a surviving node. The other members then join empty.</summary>
 internal sealed class DataRecovery(Config config, RaftSettings settings, WorkProgress progress)
 {
     private const int EntriesPerRecord = 256;
@@ -26,7 +26,7 @@ internal sealed class DataRecovery(Config config, RaftSettings settings, WorkPro
 
     public Task<string> RecoverAsync(DataDirectoryInspection survivor) => WriteAsync(RecordsOf(survivor));
 
-    /// <summary>A damaged snapshot is acceptable if the log continues from an earlier one.</summary>
+    /// <summary>Throws if the survivor's data is unusable. A damaged snapshot is fine if the log still has its entries.</summary>
     public static void CheckSurvivor(DataDirectoryInspection survivor)
     {
         var first = survivor.UsableSnapshot?.Header?.LastIncludedIndex ?? LogIndex.Zero;
@@ -64,7 +64,7 @@ internal sealed class DataRecovery(Config config, RaftSettings settings, WorkPro
         }
     }
 
-    /// <summary>Drops client sessions, because the backup lacks the results of later commands.</summary>
+    /// <summary>Drops client sessions, because the backup lacks the results of commands that ran after it was taken.</summary>
     private IEnumerable<object> RecordsOf(InspectedSnapshot backup)
     {
         var snapshot = Rewrite(backup.Path, keepSessions: false);

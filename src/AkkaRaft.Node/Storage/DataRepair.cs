@@ -5,7 +5,10 @@ using Microsoft.Data.Sqlite;
 
 namespace AkkaRaft.Node.Storage;
 
-/// <summary>Renames a damaged journal and snapshots so that the node can resync, once a majority of voters has the data.</summary>
+/// <summary>
+/// Moves a damaged node's journal and snapshots aside, so that the node can catch up from the others. It first waits until a majority of
+/// the voters is running with intact data.
+/// </summary>
 internal sealed class DataRepair(Config config, RaftSettings settings, Func<TlsIdentity?> identity)
 {
     public const string Key = "repair";
@@ -19,7 +22,7 @@ internal sealed class DataRepair(Config config, RaftSettings settings, Func<TlsI
     private IReadOnlyList<string> Others =>
         [.. settings.Members.Where(member => member.Id != settings.ServerId).Select(member => member.ContactPath)];
 
-    /// <summary>The other members must be able to form a majority. A journal on a database server is left to its operator.</summary>
+    /// <summary>Repair needs a majority without this node, and a journal in local files rather than on a database server.</summary>
     public bool IsPossible => SwitchReader.Of(config, $"akkaraft.{Key}", byDefault: true)
         && 2 * Others.Count > settings.Members.Count
         && (SqliteJournal.IsUsedBy(config) || NodeStorage.PluginOf(config) == RaftLogJournalSettings.Plugin);
@@ -34,7 +37,7 @@ internal sealed class DataRepair(Config config, RaftSettings settings, Func<TlsI
         }
 
         Console.Error.WriteLine(
-            $"{settings.ServerId}: {damage.Message} It will repair itself once a majority of the members is running with intact data.");
+            $"{settings.ServerId}: {damage.Message} The node will repair itself once a majority of members is running with intact data.");
         await using var session = ClusterConnection.Start(Others, Patience, identity());
         while (!HaveData(settings.ServerId, await StatusesAsync(session.Client, cancellation)))
         {

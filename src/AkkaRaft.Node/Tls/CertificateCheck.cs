@@ -8,7 +8,10 @@ internal static class CertificateCheck
     private const string ServerAuthentication = "1.3.6.1.5.5.7.3.1";
     private const string ClientAuthentication = "1.3.6.1.5.5.7.3.2";
 
-    /// <summary>Null if valid, otherwise a phrase that follows "it". <paramref name="host"/> is null for incoming connections.</summary>
+    /// <summary>
+    /// Returns why a peer is refused, such as "presents no certificate", or null if its certificate is valid. <paramref name="host"/> is
+    /// null for incoming connections.
+    /// </summary>
     public static string? WhyRefused(X509Certificate2? certificate, X509Chain? sent, TlsIdentity identity, string? host)
     {
         if (certificate is null)

@@ -20,7 +20,7 @@ internal static class NodeTls
 
         if (!config.GetBoolean(EnableKey))
         {
-            throw new RaftConfigurationException(EnableKey, "off", $"with {Section} in the file it must be on");
+            throw new RaftConfigurationException(EnableKey, "off", $"it must be on when {Section} is set");
         }
 
         return new TlsFiles(FileAt("ca"), FileAt("certificate"), FileAt("key"), SwitchReader.Of(config, HostNameKey, byDefault: false));

@@ -3,10 +3,10 @@ using System.Security.Cryptography.X509Certificates;
 
 namespace AkkaRaft.Node.Tls;
 
-/// <summary>A certificate, and the CAs of peers. The machine's own store is not used.</summary>
+/// <summary>This process's certificate and the CAs that it trusts. The machine's certificate store is not used.</summary>
 internal sealed record TlsIdentity(X509Certificate2Collection Authorities, X509Certificate2 Certificate, TlsFiles Files) : IDisposable
 {
-    /// <summary>A client without a certificate still needs one to listen, although no peer connects to it.</summary>
+    /// <summary>Whether the certificate is a self-signed stand-in. Akka.Remote needs one to listen, even in a client.</summary>
     public bool IsPlaceholder => Files.Certificate is null;
 
     /// <summary>Why a node's certificate was last refused, as a sentence.</summary>
@@ -93,7 +93,7 @@ internal sealed record TlsIdentity(X509Certificate2Collection Authorities, X509C
     }
 }
 
-/// <summary>PEM files. The CA file holds several certificates during a rotation.</summary>
+/// <summary>The PEM files for TLS. The CA file holds several certificates while the CA is being rotated.</summary>
 internal sealed record TlsFiles(TlsFile Ca, TlsFile? Certificate, TlsFile? Key, bool ValidateHostName);
 
 /// <summary>A path and the setting or option that it came from.</summary>

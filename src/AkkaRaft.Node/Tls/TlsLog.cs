@@ -13,7 +13,7 @@ internal sealed partial class TlsLog
     private static readonly TimeSpan Quiet = TimeSpan.FromSeconds(10);
     private const string Unfinished = "did not finish the handshake";
 
-    /// <summary>Akka.Remote reports a refused connection a second time, as closed.</summary>
+    /// <summary>Akka.Remote also reports a refused connection as closed. That duplicate is ignored within this interval.</summary>
     private static readonly TimeSpan EchoOfRefusal = TimeSpan.FromSeconds(1);
 
     private readonly ConcurrentDictionary<string, long> _writtenAt = new();
@@ -32,7 +32,7 @@ internal sealed partial class TlsLog
             Volatile.Write(ref _refusedOutgoingAt, now);
         }
 
-        // Without the port, which changes with every incoming connection.
+        // Ignore the port when detecting repeats, because it changes with every incoming connection.
         var what = $"{peer[..Math.Max(0, peer.LastIndexOf(':'))]} {why}";
         if (_writtenAt.TryGetValue(what, out var before) && Stopwatch.GetElapsedTime(before, now) < Quiet)
         {
@@ -69,7 +69,7 @@ internal sealed partial class TlsLog
         { Message: "Channel is closed" } => Unfinished,
         _ when cause.GetType().Name == "NotSslRecordException" => "does not speak TLS",
         _ when cause.Message.Contains("RemoteCertificateValidationCallback", StringComparison.Ordinal) => null,
-        _ => $"failed in the handshake ({CertificateCheck.OneLine(cause.Message)})",
+        _ => $"failed the handshake ({CertificateCheck.OneLine(cause.Message)})",
     };
 
     private sealed class Listener(TlsLog refusals) : UntypedActor

@@ -2,7 +2,7 @@ using Akka.TestKit;
 
 namespace AkkaRaft.TestKit.Time;
 
-/// <summary>The waits of a spec and its probes. They fire one timer at a time, and let all actors become idle in between.</summary>
+/// <summary>Implements waiting for a test and its probes. Fires one timer at a time, and lets all actors become idle in between.</summary>
 internal sealed class VirtualTime(VirtualScheduler scheduler, TestKitSettings settings, Func<Task> settle, Func<string> describe)
 {
     private static readonly TimeSpan DefaultWait = TimeSpan.FromSeconds(30);
@@ -24,7 +24,7 @@ internal sealed class VirtualTime(VirtualScheduler scheduler, TestKitSettings se
 
     public async Task<bool> Until(Func<bool> condition, TimeSpan limit, CancellationToken cancellation)
     {
-        // Leaves the test's synchronization context, whose thread a synchronous wait blocks.
+        // Leave the test's synchronization context: a synchronous wait blocks its thread, so resuming there could deadlock.
         await Task.Run(settle, cancellation).ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
         var until = Now + limit;
         while (!condition())
@@ -56,7 +56,7 @@ internal sealed class VirtualTime(VirtualScheduler scheduler, TestKitSettings se
         }
     }
 
-    /// <returns>The timeout for Akka's own <c>ExpectMsg</c>, which checks the message: zero, because it has arrived.</returns>
+    /// <returns>The timeout to pass to Akka's <c>ExpectMsg</c>. It is always zero, because the message has already arrived.</returns>
     public async Task<TimeSpan?> Arrival<T>(TestKitBase receiver, TimeSpan? timeout, string? hint, CancellationToken cancellation)
     {
         var from = Now;
@@ -119,7 +119,7 @@ internal sealed class VirtualTime(VirtualScheduler scheduler, TestKitSettings se
         async Task Attempt() => await assertion();
     }
 
-    /// <summary>Waits until a block ends. One that awaits a timer without advancing time would hang, so it fails instead.</summary>
+    /// <summary>Waits for a block of test code. Throws instead of hanging if the block neither ends nor advances virtual time.</summary>
     private async Task Watch(Task block, CancellationToken cancellation)
     {
         while (!block.IsCompleted)

@@ -15,20 +15,20 @@ public sealed class VirtualTimeProbe : TestProbe
     internal VirtualTimeProbe(ActorSystem system, VirtualTime time, string? name)
         : base(system, new XunitAssertions(), name) => _time = time;
 
-    /// <summary>Waits in virtual time for a message of a type.</summary>
+    /// <summary>Waits in virtual time for a message of the given type.</summary>
     public new T ExpectMsg<T>(TimeSpan? duration = null, string? hint = null, CancellationToken cancellationToken = default) =>
         base.ExpectMsg<T>(_time.Arrival<T>(this, duration, hint, cancellationToken).Block(), hint, cancellationToken);
 
-    /// <summary>Waits in virtual time for a message of a type.</summary>
+    /// <summary>Waits in virtual time for a message of the given type.</summary>
     public new async ValueTask<T> ExpectMsgAsync<T>(
         TimeSpan? duration = null, string? hint = null, CancellationToken cancellationToken = default) =>
         base.ExpectMsg<T>(await _time.Arrival<T>(this, duration, hint, cancellationToken), hint, cancellationToken);
 
-    /// <summary>Waits in virtual time for a message that equals another.</summary>
+    /// <summary>Waits in virtual time for a message that equals the expected one.</summary>
     public new T ExpectMsg<T>(T message, TimeSpan? timeout = null, string? hint = null, CancellationToken cancellationToken = default) =>
         base.ExpectMsg(message, _time.Arrival<T>(this, timeout, hint, cancellationToken).Block(), hint, cancellationToken);
 
-    /// <summary>Waits in virtual time for a message that equals another.</summary>
+    /// <summary>Waits in virtual time for a message that equals the expected one.</summary>
     public new async ValueTask<T> ExpectMsgAsync<T>(
         T message, TimeSpan? timeout = null, string? hint = null, CancellationToken cancellationToken = default) =>
         base.ExpectMsg(message, await _time.Arrival<T>(this, timeout, hint, cancellationToken), hint, cancellationToken);
@@ -77,13 +77,13 @@ public sealed class VirtualTimeProbe : TestProbe
         CancellationToken cancellationToken = default) =>
         base.ExpectMsg(assertMessageAndSender, await _time.Arrival<T>(this, timeout, hint, cancellationToken), hint, cancellationToken);
 
-    /// <summary>Waits in virtual time for a message that a comparer finds equal to another.</summary>
+    /// <summary>Waits in virtual time for a message that equals the expected one, using the given comparer.</summary>
     public new T ExpectMsg<T>(
         T expected, Func<T, T, bool> comparer, TimeSpan? timeout = null, string? hint = null,
         CancellationToken cancellationToken = default) =>
         base.ExpectMsg(expected, comparer, _time.Arrival<T>(this, timeout, hint, cancellationToken).Block(), hint, cancellationToken);
 
-    /// <summary>Waits in virtual time for a message that a comparer finds equal to another.</summary>
+    /// <summary>Waits in virtual time for a message that equals the expected one, using the given comparer.</summary>
     public new async ValueTask<T> ExpectMsgAsync<T>(
         T expected, Func<T, T, bool> comparer, TimeSpan? timeout = null, string? hint = null,
         CancellationToken cancellationToken = default) =>
@@ -105,11 +105,11 @@ public sealed class VirtualTimeProbe : TestProbe
     public new ValueTask ExpectNoMsgAsync(TimeSpan duration, CancellationToken cancellationToken = default) =>
         new(_time.Silence(this, duration, cancellationToken));
 
-    /// <summary>Advances virtual time for some milliseconds, and fails if a message arrives.</summary>
+    /// <summary>Advances virtual time by the given number of milliseconds, and fails if a message arrives.</summary>
     public new void ExpectNoMsg(int milliseconds, CancellationToken cancellationToken = default) =>
         _time.Silence(this, TimeSpan.FromMilliseconds(milliseconds), cancellationToken).Block();
 
-    /// <summary>Advances virtual time for some milliseconds, and fails if a message arrives.</summary>
+    /// <summary>Advances virtual time by the given number of milliseconds, and fails if a message arrives.</summary>
     public new ValueTask ExpectNoMsgAsync(int milliseconds, CancellationToken cancellationToken = default) =>
         new(_time.Silence(this, TimeSpan.FromMilliseconds(milliseconds), cancellationToken));
 }

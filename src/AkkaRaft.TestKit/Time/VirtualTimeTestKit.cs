@@ -5,8 +5,8 @@ using Xunit.Abstractions;
 namespace AkkaRaft.TestKit.Time;
 
 /// <summary>
-/// Akka's TestKit in virtual time: <c>ExpectMsg</c>, <c>ExpectNoMsg</c>, <c>Within</c> and <c>AwaitAssert</c> advance it. Akka's other
-/// waits, such as <c>FishForMessage</c> and <c>AwaitCondition</c>, use real time, in which no timer fires.
+/// Akka's TestKit with a virtual clock. <c>ExpectMsg</c>, <c>ExpectNoMsg</c>, <c>Within</c> and <c>AwaitAssert</c> advance the clock. Other
+/// methods, such as <c>FishForMessage</c> and <c>AwaitCondition</c>, wait in real time, and no timers fire while they wait.
 /// </summary>
 public abstract class VirtualTimeTestKit : Akka.TestKit.Xunit2.TestKit
 {
@@ -27,20 +27,20 @@ public abstract class VirtualTimeTestKit : Akka.TestKit.Xunit2.TestKit
     /// <summary>Creates a probe that waits in virtual time.</summary>
     public override VirtualTimeProbe CreateTestProbe(string? name = null) => new(Sys, _time, name);
 
-    /// <summary>Waits in virtual time for a message of a type.</summary>
+    /// <summary>Waits in virtual time for a message of the given type.</summary>
     public new T ExpectMsg<T>(TimeSpan? duration = null, string? hint = null, CancellationToken cancellationToken = default) =>
         base.ExpectMsg<T>(_time.Arrival<T>(this, duration, hint, cancellationToken).Block(), hint, cancellationToken);
 
-    /// <summary>Waits in virtual time for a message of a type.</summary>
+    /// <summary>Waits in virtual time for a message of the given type.</summary>
     public new async ValueTask<T> ExpectMsgAsync<T>(
         TimeSpan? duration = null, string? hint = null, CancellationToken cancellationToken = default) =>
         base.ExpectMsg<T>(await _time.Arrival<T>(this, duration, hint, cancellationToken), hint, cancellationToken);
 
-    /// <summary>Waits in virtual time for a message that equals another.</summary>
+    /// <summary>Waits in virtual time for a message that equals the expected one.</summary>
     public new T ExpectMsg<T>(T message, TimeSpan? timeout = null, string? hint = null, CancellationToken cancellationToken = default) =>
         base.ExpectMsg(message, _time.Arrival<T>(this, timeout, hint, cancellationToken).Block(), hint, cancellationToken);
 
-    /// <summary>Waits in virtual time for a message that equals another.</summary>
+    /// <summary>Waits in virtual time for a message that equals the expected one.</summary>
     public new async ValueTask<T> ExpectMsgAsync<T>(
         T message, TimeSpan? timeout = null, string? hint = null, CancellationToken cancellationToken = default) =>
         base.ExpectMsg(message, await _time.Arrival<T>(this, timeout, hint, cancellationToken), hint, cancellationToken);
@@ -89,13 +89,13 @@ public abstract class VirtualTimeTestKit : Akka.TestKit.Xunit2.TestKit
         CancellationToken cancellationToken = default) =>
         base.ExpectMsg(assertMessageAndSender, await _time.Arrival<T>(this, timeout, hint, cancellationToken), hint, cancellationToken);
 
-    /// <summary>Waits in virtual time for a message that a comparer finds equal to another.</summary>
+    /// <summary>Waits in virtual time for a message that equals the expected one, using the given comparer.</summary>
     public new T ExpectMsg<T>(
         T expected, Func<T, T, bool> comparer, TimeSpan? timeout = null, string? hint = null,
         CancellationToken cancellationToken = default) =>
         base.ExpectMsg(expected, comparer, _time.Arrival<T>(this, timeout, hint, cancellationToken).Block(), hint, cancellationToken);
 
-    /// <summary>Waits in virtual time for a message that a comparer finds equal to another.</summary>
+    /// <summary>Waits in virtual time for a message that equals the expected one, using the given comparer.</summary>
     public new async ValueTask<T> ExpectMsgAsync<T>(
         T expected, Func<T, T, bool> comparer, TimeSpan? timeout = null, string? hint = null,
         CancellationToken cancellationToken = default) =>
@@ -117,15 +117,15 @@ public abstract class VirtualTimeTestKit : Akka.TestKit.Xunit2.TestKit
     public new ValueTask ExpectNoMsgAsync(TimeSpan duration, CancellationToken cancellationToken = default) =>
         new(_time.Silence(this, duration, cancellationToken));
 
-    /// <summary>Advances virtual time for some milliseconds, and fails if a message arrives.</summary>
+    /// <summary>Advances virtual time by the given number of milliseconds, and fails if a message arrives.</summary>
     public new void ExpectNoMsg(int milliseconds, CancellationToken cancellationToken = default) =>
         _time.Silence(this, TimeSpan.FromMilliseconds(milliseconds), cancellationToken).Block();
 
-    /// <summary>Advances virtual time for some milliseconds, and fails if a message arrives.</summary>
+    /// <summary>Advances virtual time by the given number of milliseconds, and fails if a message arrives.</summary>
     public new ValueTask ExpectNoMsgAsync(int milliseconds, CancellationToken cancellationToken = default) =>
         new(_time.Silence(this, TimeSpan.FromMilliseconds(milliseconds), cancellationToken));
 
-    /// <summary>Fails if a block takes too much virtual time. Waits in it use the remaining time by default.</summary>
+    /// <summary>Fails if a block takes too much virtual time. Timeouts inside the block default to the remaining time.</summary>
     public new void Within(TimeSpan max, Action action, TimeSpan? epsilonValue = null, CancellationToken cancellationToken = default) =>
         Within(TimeSpan.Zero, max, action, null, epsilonValue, cancellationToken);
 
@@ -135,7 +135,7 @@ public abstract class VirtualTimeTestKit : Akka.TestKit.Xunit2.TestKit
         CancellationToken cancellationToken = default) =>
         _time.Within(min, max, () => VirtualTime.Run(action), hint, epsilonValue, cancellationToken).Block();
 
-    /// <summary>Fails if a block takes too much virtual time. Waits in it use the remaining time by default.</summary>
+    /// <summary>Fails if a block takes too much virtual time. Timeouts inside the block default to the remaining time.</summary>
     public new T Within<T>(TimeSpan max, Func<T> function, TimeSpan? epsilonValue = null, CancellationToken cancellationToken = default) =>
         Within(TimeSpan.Zero, max, function, null, epsilonValue, cancellationToken);
 
@@ -145,7 +145,7 @@ public abstract class VirtualTimeTestKit : Akka.TestKit.Xunit2.TestKit
         CancellationToken cancellationToken = default) =>
         WithinAsync(min, max, () => Task.FromResult(function()), hint, epsilonValue, cancellationToken).Block();
 
-    /// <summary>Fails if a block takes too much virtual time. Waits in it use the remaining time by default.</summary>
+    /// <summary>Fails if a block takes too much virtual time. Timeouts inside the block default to the remaining time.</summary>
     public new Task WithinAsync(
         TimeSpan max, Func<Task> actionAsync, TimeSpan? epsilonValue = null, CancellationToken cancellationToken = default) =>
         WithinAsync(TimeSpan.Zero, max, actionAsync, null, epsilonValue, cancellationToken);
@@ -156,7 +156,7 @@ public abstract class VirtualTimeTestKit : Akka.TestKit.Xunit2.TestKit
         CancellationToken cancellationToken = default) =>
         _time.Within(min, max, actionAsync, hint, epsilonValue, cancellationToken);
 
-    /// <summary>Fails if a block takes too much virtual time. Waits in it use the remaining time by default.</summary>
+    /// <summary>Fails if a block takes too much virtual time. Timeouts inside the block default to the remaining time.</summary>
     public new Task<T> WithinAsync<T>(
         TimeSpan max, Func<Task<T>> function, TimeSpan? epsilonValue = null, CancellationToken cancellationToken = default) =>
         WithinAsync(TimeSpan.Zero, max, function, null, epsilonValue, cancellationToken);
@@ -185,7 +185,7 @@ public abstract class VirtualTimeTestKit : Akka.TestKit.Xunit2.TestKit
     /// <summary>Advances virtual time.</summary>
     protected Task Advance(TimeSpan time) => _time.Until(() => false, time, CancellationToken.None);
 
-    /// <summary>Advances virtual time without firing timers, as if the process were paused. They fire late, with the next wait.</summary>
+    /// <summary>Advances virtual time without firing timers, as if the process were paused. Overdue timers fire in the next wait.</summary>
     protected Task StandStill(TimeSpan time) => _time.StandStill(time);
 
     /// <summary>Advances virtual time until a condition holds.</summary>

@@ -40,7 +40,9 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
 
     private KnownLeader Leader => _contacts.Leader;
 
-    /// <summary>Without a session, require the leader's own confirmation: a command sent to a dead leader is indeterminate.</summary>
+    /// <summary>
+    /// Without a session, the leader must confirm its leadership first: a command sent to a dead leader cannot be safely resent.
+    /// </summary>
     private bool KnowsLeader => Leader.Path is not null && (_settings.Session || Leader.IsConfirmed);
 
     /// <summary>Probes are more frequent for a while after the leader has disconnected.</summary>
@@ -54,7 +56,7 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
         FailAll();
     }
 
-    /// <summary>Skips PostStop, so that the queue stays open for the next incarnation.</summary>
+    /// <summary>Skips PostStop, so that the queue stays open for the restarted actor.</summary>
     protected override void PreRestart(Exception reason, object message)
     {
         FailAll();
@@ -114,7 +116,7 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
             Timers.StartSingleTimer(nameof(BackoffEnded), new BackoffEnded(), next - now);
         }
 
-        // Refresh the members before they are all replaced, and keep a connection open to the next leader.
+        // Refresh the member list before every known member is replaced. This also keeps a connection open to any future leader.
         if (mayAskLeader && batches.Count > 0 && !(now - _askedForMembers < _settings.MembersInterval))
         {
             _askedForMembers = now;
@@ -148,7 +150,10 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
         return true;
     }
 
-    /// <summary>Bypasses the supervisor of a leader that has just answered. Otherwise its server may be down, and it must say so.</summary>
+    /// <summary>
+    /// Sends directly to the leader's server actor if it has just answered. Otherwise sends to its supervisor, which replies even if the
+    /// server is down.
+    /// </summary>
     private ICanTell LeaderFor(Call call, TimeSpan now) =>
         call.IsRepeatable && _lastFromLeader is { } last && last.Id == Leader.Id && last.Term == Leader.Term
         && now - last.At < _settings.ProbeInterval
@@ -163,7 +168,7 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
             Entry = new SessionCommand(session.Id, sequence, session.Acknowledged, command),
         },
 
-        // A tenth of the remaining time is left for the answer.
+        // Reserve a tenth of the remaining time for the answer to arrive.
         ChangeMembersRequest change when call.Deadline > now => change with { Id = call.Id, ProbeTime = (call.Deadline - now) * 0.9 },
         var request => request with { Id = call.Id, MaxAnswerBytes = _settings.MaxAnswerBytes },
     };
@@ -218,7 +223,7 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
             return;
         }
 
-        // A former leader would have answered by now. A transfer causes the change of term, so its answer may still arrive.
+        // Stop waiting for former leaders. Leadership transfers are exempt: they change the term themselves and may still be answered.
         _calls.Abandon(call => call is { Attempt: { SentTo: null } attempt, Request: not TransferRequest }
             && (attempt.Term < Leader.Term || (attempt.History != 0 && attempt.History != Leader.History))
             && (now - attempt.SentAt >= _settings.ProbeInterval || IsCutOff(call)));
@@ -313,7 +318,7 @@ internal sealed class CallQueue : INoSerializationVerificationNeeded
     private readonly Channel<Call> _calls = Channel.CreateUnbounded<Call>();
     private bool _isAnnounced;
 
-    /// <summary>One message announces all calls that arrive before the actor receives it, so they share a batch.</summary>
+    /// <summary>Wakes the actor with one message for all calls that are queued before it runs, so they share a batch.</summary>
     public bool TryAdd(Call call, IActorRef actor)
     {
         var isOpen = _calls.Writer.TryWrite(call);
@@ -325,7 +330,7 @@ internal sealed class CallQueue : INoSerializationVerificationNeeded
         return isOpen;
     }
 
-    /// <summary>Suppresses announcements until the next <see cref="MoveTo"/>. Returns false if one is already due.</summary>
+    /// <summary>Suppresses wake-up messages until the next <see cref="MoveTo"/>. Returns false if one is already pending.</summary>
     public bool TryGather() => !Interlocked.Exchange(ref _isAnnounced, true);
 
     public void MoveTo(PendingCalls pending)

@@ -61,7 +61,7 @@ internal sealed record ProposeRequest(EntryPayload Entry) : ClientRequest
     public Activity? Span { get; set; }
 }
 
-/// <summary>Without a query, it only waits for the consistency and returns the applied index.</summary>
+/// <summary>If <c>Query</c> is null, the server waits until the consistency level is met and returns only its applied index.</summary>
 internal sealed record QueryRequest(Command? Query, Consistency Consistency = default) : ClientRequest;
 
 internal sealed record TransferRequest(ServerId? Target) : ClientRequest;
@@ -75,7 +75,7 @@ internal sealed record GetStatus(bool WithDigest = false) : ClientRequest, IRaft
     /// <summary>Whether the sender has asked several times and received nothing.</summary>
     public bool IsUnheard { get; init; }
 
-    /// <summary>Starts a snapshot unless one covers this index; 0 for none. The answer does not wait for it.</summary>
+    /// <summary>Asks the server to start a snapshot unless it has one that covers this index. 0 requests no snapshot.</summary>
     public LogIndex WantedSnapshot { get; init; }
 
     public IReadOnlyList<ServerId> FormWithout { get; init; } = [];
@@ -83,7 +83,7 @@ internal sealed record GetStatus(bool WithDigest = false) : ClientRequest, IRaft
 
 internal sealed record StatusAnswer(long Id, RaftStatus Status, string? Refusal = null) : IRaftWireMessage, IDeadLetterSuppression;
 
-/// <summary>Terms and indexes are comparable only within one history. It is 0 if unknown.</summary>
+/// <summary>A batch of answers. <c>History</c> is the server's <c>RaftStatus.History</c>, or 0 if unknown.</summary>
 internal sealed record Answers(ServerId Server, Term Term, IReadOnlyList<Answer> Items, string ClusterId = "", long History = 0)
     : IRaftWireMessage;
 

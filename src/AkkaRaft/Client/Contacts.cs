@@ -70,8 +70,8 @@ internal sealed class Contacts
     }
 
     /// <summary>
-    /// A non-member contact point may be an alias of a member's node, and using it would break that association. It is asked only while no
-    /// member answers.
+    /// Skips contact points that are not in the member list while members are answering. Such a contact point may be a second address for a
+    /// member's node, and sending to it would break the Akka.Remote association with that node.
     /// </summary>
     public void AskForStatus(TimeSpan now, string? only)
     {
@@ -182,7 +182,7 @@ internal sealed class Contacts
             [
                 .. from pair in _byPath
                    where pair.Value.OtherCluster is not null
-                   select $"{pair.Key} belongs to the cluster '{pair.Value.OtherCluster}' and not to '{ClusterId}'",
+                   select $"{pair.Key} belongs to the cluster '{pair.Value.OtherCluster}', not '{ClusterId}'",
             ],
         };
     }
@@ -219,7 +219,7 @@ internal sealed class Contacts
 
         public bool IsGiven { get; set; }
 
-        /// <summary>When the oldest unanswered probe was sent.</summary>
+        /// <summary>When the latest probe was sent; null once the contact has answered.</summary>
         public TimeSpan? AskedAt { get; set; }
 
         public string? OtherCluster { get; set; }
@@ -231,7 +231,7 @@ internal sealed class KnownLeader
     private (ServerId Leader, Term Term)? _disconnected;
     private long _history;
 
-    /// <summary>The latest history id, or 0. Any thread may read it.</summary>
+    /// <summary>The newest <c>RaftStatus.History</c> that any server has reported, or 0. Any thread may read it.</summary>
     public long History => Volatile.Read(ref _history);
 
     public Term Term { get; private set; }

@@ -242,7 +242,7 @@ internal sealed class PendingCalls(RaftClientSettings settings, Contacts contact
         var (facts, rejection) = (FactsOf(call), call.Refusal?.Reason ?? RejectionReason.NoLeaderKnown);
         call.Fail((call, unknown) switch
         {
-            // Nobody awaits the opening. The commands that wait for the session have their own deadlines.
+            // No caller awaits the request that opens a session. The commands that need the session have their own deadlines.
             ({ IsOpening: true }, _) => null,
             ({ Request: GetStatus }, _) => new ContactUnreachableException(why, facts),
             ({ Request: QueryRequest }, _) => new QueryFailedException(why, facts, call.Refusal?.Reason),
@@ -280,7 +280,7 @@ internal sealed class Call(ClientRequest request, string? contactPath = null)
 
     public TimeSpan Deadline { get; set; }
 
-    /// <summary>The latest attempt. SentTo is null for the leader.</summary>
+    /// <summary>The latest attempt. <c>SentTo</c> is null if it was sent to the leader.</summary>
     public (int Count, TimeSpan SentAt, string? SentTo, Term Term, long History) Attempt { get; set; }
 
     public (TimeSpan Delay, TimeSpan Until) Backoff { get; set; }
@@ -310,7 +310,7 @@ internal sealed class Call(ClientRequest request, string? contactPath = null)
         LeaveSession();
     }
 
-    /// <summary>Without a cause, the call is canceled.</summary>
+    /// <summary>Fails the call, or cancels it if the cause is null.</summary>
     public void Fail(Exception? cause)
     {
         _ = cause is null ? _completion.TrySetCanceled() : _completion.TrySetException(cause);

@@ -21,8 +21,8 @@ internal sealed record Refusal(RejectionReason Reason, string Text, string? Deta
             RejectionReason.Overloaded =>
                 $"{server} is overloaded. Reduce the load, and check that its followers and its state machine keep up",
             RejectionReason.TooLarge =>
-                $"the request is too large for {server}. Split it, or raise akka-raft.max-command-size "
-                + "(if it is auto, akka.remote.dot-netty.tcp.maximum-frame-size) on all servers and clients",
+                $"the request is too large for {server}. Split it, or raise akka-raft.max-command-size on all servers and clients. "
+                + "If the limit is set to auto, raise akka.remote.dot-netty.tcp.maximum-frame-size",
             RejectionReason.Unreadable =>
                 $"the request is unreadable on {server}. Servers and clients need the same type and the same serializer",
             RejectionReason.NotAMember => $"{server} does not belong to the cluster. Ask a member",

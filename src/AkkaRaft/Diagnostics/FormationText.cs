@@ -1,21 +1,21 @@
 namespace AkkaRaft.Diagnostics;
 
-/// <summary>Describes what a server without a history is waiting for. Callers prepend the server's name.</summary>
+/// <summary>Describes what a server needs before it can form or join a cluster. Callers prepend the server's name.</summary>
 internal static class FormationText
 {
     public const string OtherHistoryAdvice =
-        "Check that each server runs on the right data directory. If so, choose one history, and move the data directories of the other"
-        + " aside: the cluster will lack all writes of that history.";
+        "Check that each server runs on the right data directory. If so, choose one history to keep, and move the data directories"
+        + " of the other history aside. The cluster loses all writes of the discarded history.";
 
     public static string Of(ServerId server, FormationStatus formation) => formation switch
     {
         { Restored.Count: > 1 } =>
             $"is waiting because {Names(formation.Restored)} all have restored data: keep one, and move the data"
-            + " directories of the others aside; the cluster will lack the writes that only they have",
+            + " directories of the others aside; the cluster loses the writes that only they have",
         { Found: { Count: > 0 } found } when formation.Restored.Contains(server) =>
             $"has restored data and will not join, because {Names(found.Select(each => each.Member))} {(found.Count == 1 ? "has" : "have")}"
-            + " data of the cluster. To keep the cluster's data, move this server's data directory aside. To go back to the restored data,"
-            + " move those of all others aside: the cluster loses every write since the backup",
+            + " the cluster's data. To keep that data, move this server's data directory aside. To go back to the restored data,"
+            + " move the data directories of all other servers aside: the cluster loses every write since the backup",
         { Found: [var first, ..] } when first.Configuration.Members.Any() && !first.Configuration.IsMember(server) =>
             $"has no data; {first.Member} belongs to a cluster without this server: add it with akkaraft member add",
         { Found.Count: > 0 } =>

@@ -27,7 +27,7 @@ internal sealed class RaftServerLogger(ILoggingAdapter log, string clusterId, Se
 
     public void SnapshotFailed(Term term, string why) => Warning(term, "no snapshot was taken: {Why}", why);
 
-    public void CannotSnapshot(Term term) => Info(term, "keeping the whole log: the state machine has no snapshots");
+    public void CannotSnapshot(Term term) => Info(term, "keeping the whole log: the state machine does not support snapshots");
 
     public void SnapshotReceived(Term term, SnapshotMetadata snapshot, ServerId? leader) =>
         At(snapshot.LastIncludedIndex).Info(

@@ -224,7 +224,7 @@ internal static class RaftTracing
 /// <summary>Traces journal writes. A batch has one span, which belongs to its first traced proposal and links to the others.</summary>
 internal sealed class WriteTraces(ServerDiagnostics server)
 {
-    /// <summary>Traces of further uncommitted batches are not passed to followers.</summary>
+    /// <summary>Beyond this many uncommitted batches, the trace context is not kept for later AppendEntries.</summary>
     private const int MaxBatches = 64;
 
     private readonly List<(LogIndex First, LogIndex Last, ActivityContext Context)> _uncommitted = [];
@@ -275,7 +275,7 @@ internal sealed class WriteTraces(ServerDiagnostics server)
         return _current.Count > 0 && entries[^1].Index >= _first ? Write(_current[0]) : null;
     }
 
-    /// <summary>A lagging follower writes committed entries without a span.</summary>
+    /// <summary>Drops the traces of committed batches, so a lagging follower writes those entries without a span.</summary>
     public void Committed(LogIndex upTo)
     {
         while (_uncommitted.Count > 0 && _uncommitted[0].Last <= upTo)

@@ -29,7 +29,7 @@ internal sealed class ServerHealth : IExtension
             return [new(ServerCheck, server.Failure ?? Starting), NotAsked("member"), NotAsked("leader"), NotAsked("applied")];
         }
 
-        // A rolling restart must not stop the next member before this one counts.
+        // A rolling restart must not stop the next member until this one is a full member.
         var member = new HealthCheck("member", status switch
         {
             { Formation: { } formation } => $"{status.Server} {FormationText.Of(status.Server, formation)}",

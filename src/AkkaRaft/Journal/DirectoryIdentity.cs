@@ -16,7 +16,7 @@ internal sealed record DirectoryIdentity(int Format, string Cluster, string Serv
             return;
         }
 
-        // This file implies that a journal exists, so the journal's name must be durable first.
+        // This file implies that a journal exists, so the journal's directory entry must be durable first.
         DirectorySync.Flush(directory);
         DirectorySync.Flush(Path.GetDirectoryName(directory) ?? directory);
         CrashPoint.Reached(CrashPoint.BeforeWrite);

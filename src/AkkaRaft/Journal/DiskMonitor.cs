@@ -32,7 +32,7 @@ internal sealed class DiskMonitor(RaftSettings settings, ServerCore server)
         server.StartTimer(nameof(MeasureDisk), new MeasureDisk(), Interval);
     }
 
-    /// <summary>A full disk needs 25% more than the minimum to recover, so that the result does not flap.</summary>
+    /// <summary>A disk counts as full until its free space is 25% above the minimum, so that the result does not flap.</summary>
     private static DiskMeasured Measure(string directory, long minFree, bool wasFull)
     {
         try

@@ -18,7 +18,7 @@ internal class RaftJournal(string plugin, Config settings, Config defaults)
 
     public Config Defaults => defaults;
 
-    /// <summary>A setup that the actor system needs in addition to those that it has.</summary>
+    /// <summary>Returns an additional actor system setup that the journal needs, or null.</summary>
     public virtual Setup? SetupFor(IEnumerable<Setup> existing) => null;
 
     /// <summary>Checks the journal before the server starts.</summary>

@@ -76,7 +76,7 @@ internal sealed class DedicatedThreadDispatcher(Config config, IDispatcherPrereq
                     run.Run();
                 }
 
-                // Later producers see the flag and signal; the check below sees the work of earlier ones.
+                // A producer that enqueues after this point sees the flag and wakes us. The check below finds work enqueued earlier.
                 Interlocked.Exchange(ref _isAsleep, 1);
                 if (_work.IsEmpty && !_isShutDown)
                 {

@@ -4,8 +4,8 @@ using Akka.Persistence;
 namespace AkkaRaft.Node;
 
 /// <summary>
-/// The shell around <see cref="RaftServer"/>: requests → core → effects → journal, peers and state machine. It never blocks, so it
-/// keeps processing messages during disk writes. Each part uses only the parts that are listed before it.
+/// Passes requests to the protocol core, <see cref="RaftServer"/>, and routes the resulting effects to the journal, peers and state
+/// machine. It never blocks, so it keeps processing messages during disk writes. Each component below uses only those declared before it.
 /// </summary>
 internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
 {
@@ -164,7 +164,7 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
         CommandAny(_ => Stash.Stash());
     }
 
-    /// <summary>Asks the peers what this server promised them, to detect an outdated data directory.</summary>
+    /// <summary>Asks the peers which term and index this server last acknowledged, to detect an outdated data directory.</summary>
     private void Asking()
     {
         Command<PeerMessage>(message => _start.OnPeerMessage(message, Sender));
@@ -196,14 +196,14 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
 
     private void Leader()
     {
-        // AppendEntries and InstallSnapshot in this term prove a second leader, which must stop the server.
+        // An AppendEntries or InstallSnapshot in this term means that there are two leaders. Deliver it, so that the core stops the server.
         OnMessages(message => message is AppendEntriesReply or InstallSnapshotReply or ReadIndexRequest or RequestVote or PreVote
             or AppendEntries or InstallSnapshot);
         OnTimers(RaftTimer.Heartbeat, RaftTimer.CommitNotice, RaftTimer.Election, RaftTimer.Reads);
         InEveryRole();
     }
 
-    /// <summary>Completes pending work before a stop. Journal confirmations bypass the behavior.</summary>
+    /// <summary>Completes pending work before stopping. Akka.Persistence delivers write confirmations without a handler here.</summary>
     private void Finishing()
     {
         Command<EntriesApplied>(OnApplied);
@@ -306,7 +306,7 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
             return;
         }
 
-        // A message, so that the stop continues after the remaining effects of the step, which may include writes.
+        // Continue through a message to self, so that the step's remaining effects, which may include writes, run first.
         var transfer = _requests.Pending.Add(new OwnRequest(_ => Self.Tell(new TransferEnded())));
         Timers.StartSingleTimer(nameof(PrepareToStop), new TransferEnded(), 2 * _options.ElectionTimeoutMax);
         _core.Step(new TransferLeadership(_core.Now, transfer, Target: null, Forwarded: true));

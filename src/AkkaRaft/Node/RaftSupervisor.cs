@@ -4,8 +4,8 @@ using Akka.Event;
 namespace AkkaRaft.Node;
 
 /// <summary>
-/// The entry point for clients. After a failure it waits, then recreates the server from its journal instead of using an Akka restart.
-/// Meanwhile it rejects requests, which is safe because none of them has entered a log.
+/// The entry point for clients. If the server fails, this actor backs off and then recreates it from its journal, without an Akka restart.
+/// While the server is down, this actor rejects requests. That is safe because none of them has entered a log.
 /// </summary>
 internal sealed class RaftSupervisor : ReceiveActor, IWithTimers
 {
@@ -113,7 +113,7 @@ internal sealed class RaftSupervisor : ReceiveActor, IWithTimers
         {
             server.Tell(new PrepareToStop());
 
-            // A replaying server cannot respond, but has written nothing. A started server has its own, shorter timeouts.
+            // A server in replay cannot respond, but has no writes to finish. A running server has its own, shorter timeouts.
             var protocol = _settings.Protocol;
             var patience = (2 * protocol.ElectionTimeoutMax) + (_lastStart.IsComplete ? 2 * protocol.MaxWriteStall : TimeSpan.Zero);
             Timers.StartSingleTimer(nameof(ReadyToStop), new ReadyToStop(), patience);
@@ -188,7 +188,7 @@ internal sealed class RaftSupervisor : ReceiveActor, IWithTimers
 
     private void OnGetStatus(GetStatus getStatus)
     {
-        // A server that is replaying its journal does not answer, however good the link is.
+        // A server does not answer while it replays its journal, so missing replies do not indicate a broken connection then.
         if (getStatus.IsUnheard && (_lastStart.IsComplete || _server is null) && !Sender.IsNobody())
         {
             Associations.Of(Context.System).RenewUnanswered(Sender.Path.Address, _settings.ReconnectAfter);

@@ -3,7 +3,9 @@ using Akka.Actor;
 
 namespace AkkaRaft.Node;
 
-/// <summary>Runs after the replay: opens the snapshots, creates the core and performs the start check.</summary>
+/// <summary>
+/// Runs after the replay: opens the snapshots, creates the core, and checks with peers that the disk was not rolled back.
+/// </summary>
 internal sealed class ServerStart(
     IActorContext context,
     RaftSettings settings,
@@ -60,7 +62,7 @@ internal sealed class ServerStart(
         Begin(opened.Rules);
     }
 
-    /// <summary>The protocol has not started, so only the start check sees the message.</summary>
+    /// <summary>The protocol has not started yet, so the message goes only to <c>StartCheck</c>.</summary>
     public void OnPeerMessage(PeerMessage peerMessage, IActorRef sender)
     {
         peers.AcceptsFrom(peerMessage, sender);
@@ -151,7 +153,7 @@ internal sealed class ServerStart(
             return;
         }
 
-        // Peers identify the server by its incarnation, so it must be durable before the first message is sent.
+        // Peers identify the server by its incarnation (the id of its data directory), so persist that id before sending any message.
         enter(StartPhase.Opening);
         journal.WriteOwner(trimmedUpTo: 0, AskForPromises);
     }
@@ -179,7 +181,7 @@ internal sealed class ServerStart(
         core.StartTimer(nameof(AskedLongEnough), new AskedLongEnough(), patience);
     }
 
-    /// <summary>Milliseconds followed by random bits, so that clients can tell which of two histories is newer.</summary>
+    /// <summary>A history id is a timestamp followed by random bits, so that clients can tell which of two histories is newer.</summary>
     private long NewHistory() => (UnixMilliseconds() << RandomBits) | (settings.NewId() & ((1 << RandomBits) - 1));
 
     private long UnixMilliseconds() => context.System.Scheduler.Now.ToUnixTimeMilliseconds();

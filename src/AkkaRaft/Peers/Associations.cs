@@ -7,12 +7,12 @@ namespace AkkaRaft.Peers;
 
 /// <summary>
 /// Tracks Akka.Remote associations and replaces broken ones.
-/// <para>Akka.Remote 1.5.75 has no command to close one association. A quarantine without a uid has that effect and bans nobody: it stops
+/// <para>Akka.Remote 1.5.75 has no command to close one association. A quarantine without a uid closes it without a ban: it stops
 /// the endpoints and gates the address for <c>retry-gate-closed-for</c>. An endpoint stopped during its handshake leaks a connection that
 /// the peer may keep writing to, so such endpoints are left to <c>handshake-timeout</c>.</para>
 /// <para>A quarantine with a uid bans that system. Akka.Remote also bans a healthy system if a connection from its dead predecessor is
 /// accepted after its own, or after <c>quarantine-after-silence</c>. An address has one banned uid at a time, so banning
-/// <see cref="NoUid"/> lifts the ban. Akka.Cluster relies on bans of downed nodes, so there a ban is lifted only if
+/// <see cref="NoUid"/> lifts the ban. Akka.Cluster relies on bans of downed nodes, so with Akka.Cluster a ban is lifted only if
 /// <c>akka-raft.lift-quarantine</c> is on.</para>
 /// </summary>
 internal sealed class Associations : IExtension
@@ -153,7 +153,7 @@ internal sealed class Associations : IExtension
                 _established[made.RemoteAddress] = true;
                 break;
             case ActorIdentity { Subject.Path.Address: { } node }:
-                // Messages that do not reach a node are answered too, but without a subject.
+                // An Identify that does not reach the node is also answered, but that answer has no subject.
                 Remember(_echoes, node, _echoes.GetValueOrDefault(node) + 1);
                 break;
             case QuarantinedEvent banned when banned.Uid != NoUid:
@@ -194,7 +194,7 @@ internal sealed class Associations : IExtension
     }
 }
 
-/// <summary>Published on the event stream when a connection ends that this system did not close. The peer may have died.</summary>
+/// <summary>Published on the event stream when a connection ends, unless this system closed it. The peer may have died.</summary>
 internal sealed record ConnectionEnded(Address Node);
 
 internal enum ContactGap
@@ -212,8 +212,8 @@ internal enum ContactGap
 }
 
 /// <summary>
-/// Decides when to check or replace an association. Akka.Remote can keep one that the peer no longer reads, without an error on either
-/// side, so only incoming messages count.
+/// Decides when to check or replace an association. Akka.Remote can keep an association that the peer no longer reads from, without an
+/// error on either side. Only incoming messages prove that the association works.
 /// </summary>
 internal sealed class ContactGapWatch(TimeSpan patience)
 {
@@ -227,12 +227,16 @@ internal sealed class ContactGapWatch(TimeSpan patience)
     private TimeSpan? _unresponsiveSince;
     private TimeSpan? _reportedSince;
 
-    /// <summary>True if reconnecting did not help. The peer may be replying on a dead connection, so requests must report this.</summary>
+    /// <summary>
+    /// True if reconnecting did not help. Requests carry this flag, because the peer may be replying on a dead connection.
+    /// </summary>
     public bool IsUnheard => _factor > 1 && _lastAsked - _since >= patience / 2;
 
     public TimeSpan UnresponsiveFor => _unresponsiveSince is { } since ? _lastAsked - since : TimeSpan.Zero;
 
-    /// <summary>A report of missing replies counts only if it continues. The first ones may date from before the start.</summary>
+    /// <summary>
+    /// Whether the peer keeps reporting missing replies. Its first reports may refer to the time before this server started.
+    /// </summary>
     public bool KeepsReporting(bool reportsNoReplies, TimeSpan now)
     {
         _reportedSince = reportsNoReplies ? _reportedSince ?? now : null;
@@ -262,7 +266,7 @@ internal sealed class ContactGapWatch(TimeSpan patience)
         _unresponsiveSince ??= now;
         _since ??= now;
 
-        // Requests may be far apart, so the check may have been sent late or not yet. It must have had time to return.
+        // Link checks are sent only along with requests, which may be far apart. Give the check time to return before reconnecting.
         if (now - _since >= patience * _factor && now - _checkedAt >= patience / 4)
         {
             var gap = _factor == MaxFactor ? ContactGap.VeryLong : ContactGap.Long;

@@ -6,7 +6,7 @@ namespace AkkaRaft.Peers;
 /// <summary>Finds the members' addresses through Akka.Cluster. Only the log decides membership.</summary>
 internal sealed class ClusterDiscovery
 {
-    /// <summary>The finder replaces it whenever an address changes; any thread reads it.</summary>
+    /// <summary>Replaced by <c>ServerFinder</c> whenever an address changes. Any thread may read it.</summary>
     public volatile FoundServers Found;
 
     public ClusterDiscovery(RaftSettings settings, IServerNodes nodes, string path)
@@ -20,7 +20,9 @@ internal sealed class ClusterDiscovery
     public Props Finder { get; }
 }
 
-/// <summary>Asks each node which server it runs. Gossiping the id as a role would duplicate a setting that could then disagree.</summary>
+/// <summary>
+/// Asks each node which server it runs. Gossiping the id as a role would need a second setting that must match the first.
+/// </summary>
 internal sealed class ServerFinder(RaftSettings settings, IServerNodes nodes, string path, ServerTable table, ClusterDiscovery discovery)
     : UntypedActor, IWithTimers
 {
@@ -120,5 +122,5 @@ internal sealed class ServerFinder(RaftSettings settings, IServerNodes nodes, st
     private sealed record PollNodes;
 }
 
-/// <summary>Asks the local server, if it is the leader, to log the discovered changes.</summary>
+/// <summary>Asks the local server, if it is the leader, to propose the discovered membership changes.</summary>
 internal sealed record ReviewMembers(FoundServers Found, bool MayJoin, int Turn);

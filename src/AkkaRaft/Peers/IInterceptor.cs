@@ -5,7 +5,7 @@ namespace AkkaRaft.Peers;
 /// <summary>Lets tests and tools observe, drop, delay or duplicate the messages that a server sends to its peers.</summary>
 internal interface IInterceptor
 {
-    /// <summary>The server takes its clock and its timers from here, so that they agree with the delays.</summary>
+    /// <summary>Supplies the server's clock and timers, so that they use the same time source as the injected delays.</summary>
     IScheduler Scheduler { get; }
 
     /// <summary>Called instead of sending. It runs in the server's actor, so it must not block.</summary>

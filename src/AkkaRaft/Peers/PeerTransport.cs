@@ -38,7 +38,7 @@ internal sealed class PeerTransport(RaftSettings settings, ServerCore server, Pe
         CrashPoint.Reached(CrashPoint.AfterSend);
     }
 
-    /// <summary>The core applies the term rule (Raft paper, section 5.1) and the identity checks before any role.</summary>
+    /// <summary>Whether the core must see the message in any role, to check its term (Raft paper, section 5.1) or its sender.</summary>
     public bool ConcernsEveryRole(PeerMessage received) =>
         received.Message is JoinRequest or JoinReply
         || received.Message.Term != server.CurrentTerm
@@ -96,8 +96,8 @@ internal sealed class PeerTransport(RaftSettings settings, ServerCore server, Pe
     }
 
     /// <summary>
-    /// The entry that adds a server may not have arrived yet, and an election may depend on that server (dissertation, section 4.2.3).
-    /// StartAcknowledged must pass too, because no other message from that server is accepted before it.
+    /// Whether to accept the message from a non-member. The entry that adds the sender may not have arrived yet, and an election may depend
+    /// on the sender (dissertation, section 4.2.3). StartAcknowledged is included because a peer is ignored until it has sent one.
     /// </summary>
     private static bool MayComeFromStranger(RaftMessage message) =>
         message is AppendEntries or InstallSnapshot or PreVote or RequestVote or TimeoutNow
@@ -129,13 +129,16 @@ internal sealed class PeerTransport(RaftSettings settings, ServerCore server, Pe
         return reception.IsInput;
     }
 
-    /// <summary>A member whose name or address was unknown at our start has not been asked yet, and votes are sent only once.</summary>
+    /// <summary>
+    /// Holds a RequestVote or its reply until the sender has answered <c>StartCheck</c>, because neither message is resent. This happens if
+    /// the sender's name or address was unknown when this server started.
+    /// </summary>
     private void HoldOrReleaseVote(PeerMessage peerMessage, Reception reception, IActorRef sender)
     {
         var from = peerMessage.Message.From;
         if (peerMessage.Message is RequestVote or RequestVoteReply && reception.Reply is StartAnnounced)
         {
-            // Keep one per member and one from a stranger, because any sender can claim a name.
+            // Hold one message per member, and only one for all non-members, because a sender can claim any name.
             _heldVotes.RemoveAll(held => held.Message.From == from || !server.Configuration.IsMember(held.Message.From));
             _heldVotes.Add(peerMessage);
         }
@@ -210,7 +213,7 @@ internal sealed class PeerDirectory(IActorContext context, RaftSettings settings
     /// <summary>Long enough to rule out a restart.</summary>
     private static readonly TimeSpan LostAfter = TimeSpan.FromMinutes(1);
 
-    /// <summary>Limits tracked non-members, because any sender can claim to be one.</summary>
+    /// <summary>Limits the number of tracked non-members, because a sender can claim any name.</summary>
     private const int MaxStrangers = 64;
 
     private readonly Dictionary<ServerId, Peer> _peers = [];

@@ -114,14 +114,14 @@ internal sealed class ServerTable(RaftMember self, string clusterId, TimeSpan re
 internal sealed record FoundServers(ImmutableSortedDictionary<ServerId, FoundServer> Servers)
 {
     /// <summary>
-    /// A discovered address overrides the log: if all nodes have moved, no leader can update the log until they find each other.
+    /// Prefers the discovered address to the one in the log. If all nodes have moved, they must find each other before the log can change.
     /// </summary>
     public string? AddressOf(ServerId id, string? logged) =>
         Servers.TryGetValue(id, out var found) && (found.IsPresent || logged is null) ? found.Address : logged;
 
     /// <summary>
-    /// The next change that brings the log in line with discovery, or null. It never removes a member. The turn rotates through the
-    /// changes, so that a rejected one does not block the others.
+    /// Returns the next change that brings the membership in line with discovery, or null. It never removes a member. <c>turn</c> selects
+    /// among the possible changes in rotation, so that a rejected change does not block the others.
     /// </summary>
     public MemberChange? ChangeTo(ClusterConfiguration configuration, bool mayJoin, int turn)
     {

@@ -2,7 +2,9 @@ using System.Runtime.Serialization;
 
 namespace AkkaRaft.Requests;
 
-/// <summary>A serialized <see cref="Raft.Request"/>. It has a refusal if its sender could not serialize the command or query.</summary>
+/// <summary>
+/// A serialized <see cref="Raft.Request"/>. <c>Refusal</c> is set if the command or query is too large or not serializable.
+/// </summary>
 internal sealed record AskMessage(string ClusterId, ClientRequest Request, RequestFailure? Refusal) : IRaftWireMessage;
 
 /// <summary>
@@ -43,7 +45,7 @@ internal sealed class AskCodec(PayloadCodec payloads, int maxCommandBytes, int m
         _ => payloads.AnswerOf(index, result, request: null, maxAnswerBytes),
     };
 
-    /// <summary>A result for a remote asker is not decoded until it arrives.</summary>
+    /// <summary>Pass <c>decode: false</c> for a remote caller, whose own actor system decodes the result.</summary>
     public Raft.Reply ReplyOf(Answer answer, bool isQuery, RequestFacts facts, bool decode = true)
     {
         if (answer is NoResultAnswer(_, var at, var why, var timedOut))
@@ -74,6 +76,6 @@ internal sealed class AskCodec(PayloadCodec payloads, int maxCommandBytes, int m
     }
 
     private Rejection? WhyTooLarge(Command? command) => command?.Data.Length > maxCommandBytes
-        ? Refuse(RejectionReason.TooLarge, $"it has {command.Data.Length} bytes, and akka-raft.max-command-size is {maxCommandBytes}")
+        ? Refuse(RejectionReason.TooLarge, $"it has {command.Data.Length} bytes, but akka-raft.max-command-size is {maxCommandBytes}")
         : null;
 }

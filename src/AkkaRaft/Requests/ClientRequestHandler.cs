@@ -180,7 +180,7 @@ internal sealed class ClientRequestHandler(
 
     private (RejectionReason Reason, string? Detail)? WhyRulesForbid(object command)
     {
-        // The first commands of a new cluster wait for the latest rules, and a new leader must first find out which rules are active.
+        // Clients must retry while a new cluster activates the latest rules, or while a new leader finds out which rules are active.
         var (required, active) = (stateMachines.RulesFor(command), reports.Applied.Rules);
         var isNew = reports.Applied.LastCommand == LogIndex.Zero && server.Now - server.RoleSince < StateMachineDriver.Interval;
         if ((isNew && settings.ActivateRules && stateMachines.LatestRules > active) || (required > active && !reports.IsCurrent))

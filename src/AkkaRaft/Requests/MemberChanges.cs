@@ -23,7 +23,7 @@ internal sealed class MemberChanges(
         }
         else if (_probed is not null)
         {
-            Refuse(request, RejectionReason.ChangeInProgress, "the candidates of another change are being checked");
+            Refuse(request, RejectionReason.ChangeInProgress, "the leader is still checking the servers in that change");
         }
         else if (candidates.Select(one => MemberChecks.WhyNoAddress(one, KnownMembers)).OfType<string>().FirstOrDefault() is { } why)
         {
@@ -67,7 +67,7 @@ internal sealed class MemberChanges(
         server.StartTimer(nameof(ProbeAgain), new ProbeAgain(), left < interval ? left : interval);
     }
 
-    /// <summary>Ignores a running server whose incarnation is not durable yet.</summary>
+    /// <summary>Ignores the answer of a running server that has not yet persisted its incarnation (the id of its data directory).</summary>
     public void OnStatus(StatusAnswer answer)
     {
         if (answer.Status is not { Incarnation: 0, Down: null } && _unanswered.Remove(answer.Id, out var candidate))

@@ -2,7 +2,7 @@ using Akka.Actor;
 
 namespace AkkaRaft.Requests;
 
-/// <summary>Ensures that a wrong address, another cluster's server or a used data directory does not cost the cluster a vote.</summary>
+/// <summary>Rejects changes that would add an unusable voter: a wrong address, another cluster's server or a used data directory.</summary>
 internal static class MemberChecks
 {
     public static RaftMember? Candidate(MemberChange change) => change switch
@@ -37,7 +37,7 @@ internal static class MemberChecks
     public static string? WhyRefused(MemberChange change, RaftStatus? status, RaftSettings settings, ServerCore leader)
     {
         const string remedy = "check the address. If it is right, stop the server, move its data directory aside, and start it with"
-            + " akka-raft.join = on. This cluster does not get the writes in that directory";
+            + " akka-raft.join = on. The data in that directory is not copied to this cluster";
         var (id, address) = (change.Id, Candidate(change)?.Address);
         var recorded = leader.Configuration.Incarnations.GetValueOrDefault(id);
         return status switch

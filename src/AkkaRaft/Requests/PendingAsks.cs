@@ -20,7 +20,7 @@ internal sealed class PendingAsks(RaftSettings settings, PayloadCodec payloads, 
 
     public void OnRequest(AskMessage message)
     {
-        // The result passes through this system, so it must fit both frame sizes.
+        // The result passes through this system, so it must fit into both this system's frame and the caller's.
         var frame = Math.Min(message.Request.MaxAnswerBytes, settings.MaxAnswerBytes);
         var ask = new PendingAsk(message.Request with { Id = ++_lastId, MaxAnswerBytes = frame }, context.Sender, Now)
         {
@@ -97,7 +97,7 @@ internal sealed class PendingAsks(RaftSettings settings, PayloadCodec payloads, 
         }
     }
 
-    /// <summary>A request that has failed asks for the server's status instead, to include it in the error.</summary>
+    /// <summary>Sends the request. If it has already failed, fetches the server's status instead, for the error message.</summary>
     private void Send(PendingAsk ask)
     {
         var request = ask.Failure is null ? ask.Request : new GetStatus { Id = ask.Request.Id };

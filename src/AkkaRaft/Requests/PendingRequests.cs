@@ -2,7 +2,7 @@ using Akka.Actor;
 
 namespace AkkaRaft.Requests;
 
-/// <summary>Holds each request until an effect of the core ends it. The state machine's actor sends the results.</summary>
+/// <summary>Holds each request until the core decides its outcome. The state machine's actor sends the results.</summary>
 internal sealed class PendingRequests(RaftSettings settings, ServerCore server, PeerDirectory directory)
 {
     private readonly Dictionary<RequestId, ClientRequest> _requests = [];
@@ -21,7 +21,7 @@ internal sealed class PendingRequests(RaftSettings settings, ServerCore server, 
         return new RequestId(_lastId);
     }
 
-    /// <summary>Queries with the same consistency are one read for the core.</summary>
+    /// <summary>Registers queries with the same consistency level under one id, so that the core handles them as one read.</summary>
     public RequestId Add(List<QueryRequest> queries)
     {
         Queries += queries.Count;
@@ -137,7 +137,7 @@ internal sealed class PendingRequests(RaftSettings settings, ServerCore server, 
     }
 }
 
-/// <summary>A request of the server itself, which is never forwarded. <c>Ended</c> receives null on success.</summary>
+/// <summary>A request that the server makes itself. It is never forwarded. <c>Ended</c> receives null on success.</summary>
 internal sealed record OwnRequest(Action<RequestFailure?> Ended) : ClientRequest;
 
 /// <summary>Sends each client its answers in as few messages as its frame size allows.</summary>

@@ -26,7 +26,7 @@ internal sealed class HoconLines(string optionsClass = "")
 
     public Config ToConfig() => _text.Length == 0 ? Config.Empty : ConfigurationFactory.ParseString(_text.ToString());
 
-    /// <summary>Replaces the keys in an error with their properties, except for keys that the user has set in HOCON.</summary>
+    /// <summary>Replaces the HOCON keys in an error message with property names, except for keys that the user has set in HOCON.</summary>
     public string NameProperties(string error, Config config) => Regex.Replace(error, @"(akka-raft(?:\.[a-z-]+)+)( = \w+)?", match =>
     {
         var key = match.Groups[1].Value;

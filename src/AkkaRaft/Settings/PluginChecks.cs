@@ -11,7 +11,9 @@ internal static class PluginChecks
     private const string AllowVolatile = "or set akka-raft.allow-volatile-journal = on in a test";
     private static readonly string[] SqliteSources = ["Data Source", "DataSource", "Filename", "FullUri"];
 
-    /// <summary>By linq2db provider prefix. One of the packages is required; each has an assembly of the same name.</summary>
+    /// <summary>
+    /// Maps a linq2db provider prefix to its driver packages, one of which is required. Package and assembly names match.
+    /// </summary>
     private static readonly (string Provider, string[] Packages)[] Providers =
     [
         ("SQLite.MS", ["Microsoft.Data.Sqlite"]),
@@ -27,7 +29,7 @@ internal static class PluginChecks
         var config = reader.Config.WithFallback(Akka.Persistence.Persistence.DefaultConfig()).WithFallback(ConfigurationFactory.Default());
         return reader.Text(key) is { Length: > 0 } section && config.HasPath($"{section}.type")
             ? section
-            : throw reader.Wrong(key, "the path of a dispatcher's section is expected, and no such section with a `type` exists");
+            : throw reader.Wrong(key, "the path of a dispatcher's section is expected. The section must exist and have a `type`");
     }
 
     public static void CheckJournal(Config config, RaftSettings settings)
@@ -45,7 +47,7 @@ internal static class PluginChecks
         if (mustBeDurable && className.Split('.')[^1] is "MemoryJournal" or "SharedMemoryJournal")
         {
             const string advice = "a server that uses it forgets its vote and its log when it stops."
-                + $" Name a durable journal here or in akka.persistence.journal.plugin, {AllowVolatile}";
+                + $" Specify a durable journal here or in akka.persistence.journal.plugin, {AllowVolatile}";
             throw new RaftConfigurationException(JournalKey, $"'{plugin}', a journal in memory", advice);
         }
 
@@ -100,7 +102,7 @@ internal static class PluginChecks
         }
         catch (Exception failure) when (failure is FormatException or OverflowException)
         {
-            // The journal refuses a value that is not a size.
+            // The journal plugin reports an invalid size itself.
         }
     }
 

@@ -45,7 +45,7 @@ internal static class SettingsChecks
         return bytes;
     }
 
-    /// <summary>A wait that must not be shorter than the election timeout.</summary>
+    /// <summary>Returns <c>usual</c> or the maximum election timeout, whichever is longer.</summary>
     public static TimeSpan AtLeastElectionTimeout(SettingsReader reader, TimeSpan usual) =>
         reader.Time("akka-raft.election-timeout-max") is var election && election > usual ? election : usual;
 
@@ -153,7 +153,7 @@ internal static class SettingsChecks
             {
                 var why = NodeAddress.WhyNotNormal(address.Host);
                 Require(address.Port is >= 1 and <= 65535, $"the address of {member.Id} must name a port from 1 to 65535");
-                Require(why is null, $"in the address of {member.Id} {why}");
+                Require(why is null, $"in the address of {member.Id}, {why}");
                 Require(address.Protocol == protocol, $"{TlsKey} requires the address of {member.Id} to begin with {protocol}://");
             }
 

@@ -4,7 +4,7 @@ using Akka.Configuration.Hocon;
 
 namespace AkkaRaft.Settings;
 
-/// <summary>Reads values within their bounds. If <c>config</c> is a section, <c>pathOf</c> names its keys in errors.</summary>
+/// <summary>Reads and range-checks settings. If <c>config</c> is a subsection, <c>pathOf</c> gives a key's full path for errors.</summary>
 internal sealed class SettingsReader(Config config, Func<string, string>? pathOf = null)
 {
     public const long TiB = 1L << 40;
@@ -90,7 +90,7 @@ internal sealed class SettingsReader(Config config, Func<string, string>? pathOf
     public static string ToText(TimeSpan time) =>
         time.TotalSeconds >= 1 ? $"{time.TotalSeconds:0.###}s" : $"{time.TotalMilliseconds:0.###}ms";
 
-    /// <summary>Detects sizes that would overflow in Akka's parser and come out small.</summary>
+    /// <summary>Detects sizes that would overflow in Akka's parser and wrap around to a small value.</summary>
     private static bool WouldOverflow(string? text)
     {
         var number = new string([.. (text ?? "").Trim().TakeWhile(character => char.IsAsciiDigit(character) || character == '.')]);
@@ -116,7 +116,7 @@ internal sealed class SettingsReader(Config config, Func<string, string>? pathOf
         return value.CompareTo(min) >= 0 && value.CompareTo(max) <= 0 ? value : throw Wrong(key, text);
     }
 
-    // In Akka's HOCON, a list set after an object does not replace it. The value holds both, so use the last.
+    // In Akka's HOCON, assigning a list to a key that holds an object keeps both values, so use the last one.
     private RaftMember[] ReadMembers(string key) =>
         Config.GetValue(key)?.Values.LastOrDefault(part => part is HoconObject or HoconArray) switch
         {

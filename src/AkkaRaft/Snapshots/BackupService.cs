@@ -8,7 +8,7 @@ internal sealed class BackupService(RaftSettings settings, ReplicatedState state
     /// <summary>Each backup is a full copy of the state on disk.</summary>
     public const int MaxBackups = 4;
 
-    /// <summary>After this long without a request, the client has probably gone, and the next backup deletes its file.</summary>
+    /// <summary>A backup that has been idle this long counts as abandoned. Its file is deleted when the next backup starts.</summary>
     private static readonly TimeSpan AbandonedAfter = TimeSpan.FromMinutes(1);
 
     private readonly Dictionary<long, BackupFile> _backups = [];

@@ -55,7 +55,7 @@ internal sealed class DurableFile : ForwardStream
         DirectorySync.Flush(folder);
         if (Path.GetDirectoryName(folder) is { } parent)
         {
-            // The folder's own name is durable only after its parent is synced.
+            // The folder's own directory entry is durable only after its parent is synced.
             DirectorySync.Flush(parent);
         }
 

@@ -31,7 +31,7 @@ internal static class SnapshotLayout
     public static ReadOnlySpan<byte> Magic => "AKRFSNAP"u8;
 }
 
-/// <summary>As a stream, it cuts the current section into checksummed blocks.</summary>
+/// <summary>Writes a snapshot file. Data written to this stream is split into checksummed blocks of the current section.</summary>
 internal sealed class SnapshotFileWriter(Stream file) : ForwardStream
 {
     private readonly byte[] _block = new byte[BlockHeadBytes + MaxContentBytes + ChecksumBytes];
@@ -113,7 +113,9 @@ internal sealed class SnapshotFileWriter(Stream file) : ForwardStream
     }
 }
 
-/// <summary>As a stream, it returns the verified content of the current section. Disposing of it has no effect.</summary>
+/// <summary>
+/// Reads a snapshot file. This stream returns the verified content of the current section. Disposing of it has no effect.
+/// </summary>
 internal sealed class SnapshotFileReader : ForwardStream
 {
     private readonly byte[] _block = new byte[BlockHeadBytes + MaxContentBytes + ChecksumBytes];
@@ -137,7 +139,7 @@ internal sealed class SnapshotFileReader : ForwardStream
         {
             throw new InvalidDataException(
                 $"The snapshot is in format {version}, but this version of AkkaRaft reads up to {FormatVersion}: "
-                + "it was written by a newer one.");
+                + "it was written by a newer version.");
         }
 
         ReadBlock();

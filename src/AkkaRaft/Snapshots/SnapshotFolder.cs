@@ -40,7 +40,7 @@ internal sealed class SnapshotFolder(string directory, FileStream lockFile) : ID
     public static FileStream OpenToRead(string path) =>
         new(path, FileMode.Open, FileAccess.Read, FileShare.Read | FileShare.Delete, bufferSize: 0);
 
-    /// <summary>Why unrecorded snapshots must not be deleted as leftovers of a crash, or null if they can be.</summary>
+    /// <summary>Snapshots that the journal does not list are normally crash leftovers. Returns a reason to keep them, or null.</summary>
     public string? WhyForeign(string clusterId, IReadOnlyList<SnapshotMetadata> known, bool journalIsEmpty)
     {
         foreach (var file in FilesExcept(known, Ending))

@@ -3,14 +3,14 @@ using Akka.Actor;
 
 namespace AkkaRaft.Snapshots;
 
-/// <summary>Handles snapshot files on its own thread. Writing a new snapshot is slow, so that runs on a separate thread.</summary>
+/// <summary>Handles snapshot files on a dedicated thread. Writing a new snapshot is slow, so it runs on a second thread.</summary>
 internal sealed class SnapshotStoreActor : ReceiveActor
 {
     private readonly Action<DurableFile?> _onWriting;
     private readonly StopSignal _stopped = new();
     private readonly Dictionary<SnapshotMetadata, FileStream> _sent = [];
 
-    /// <summary>If a follower requests one of these again, the file may be damaged, so it is verified again.</summary>
+    /// <summary>Snapshots that were sent in full. A repeated request suggests that the file is damaged, so it is verified again.</summary>
     private readonly HashSet<SnapshotMetadata> _sentToEnd = [];
 
     private SnapshotFolder? _folder;
@@ -189,10 +189,10 @@ internal sealed class SnapshotStoreActor : ReceiveActor
 /// <summary>Each snapshot request from the server's actor gets exactly one outcome.</summary>
 internal interface ISnapshotOutcome;
 
-/// <summary>Known lists the snapshots in the journal, oldest first.</summary>
+/// <summary><c>Known</c> lists the snapshots recorded in the journal, oldest first.</summary>
 internal sealed record OpenSnapshots(IReadOnlyList<SnapshotMetadata> Known, bool JournalIsEmpty);
 
-/// <summary>Faults lists the unusable snapshots, newest first, up to the first good one.</summary>
+/// <summary><c>Faults</c> describes each unusable snapshot, newest first, up to the first good one.</summary>
 internal sealed record SnapshotsOpened(string? Refusal, IReadOnlyList<string> Faults, int Rules = 1);
 
 /// <summary>The receiver disposes the capture.</summary>

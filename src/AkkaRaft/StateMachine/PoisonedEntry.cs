@@ -1,7 +1,7 @@
 namespace AkkaRaft.StateMachine;
 
 /// <summary>
-/// Handles an entry that the state machine failed to apply. If a majority has applied it, the fault is this server's, and it stops.
+/// Handles an entry that the state machine failed to apply. If a majority has applied the entry, the fault is local and this server stops.
 /// Otherwise the server keeps voting and replicating until fixed code is deployed or the entry is skipped.
 /// </summary>
 internal sealed class PoisonedEntry(ServerCore server, StateReports reports, StateMachineQueue queue, ClientRequestHandler requests)
@@ -35,7 +35,7 @@ internal sealed class PoisonedEntry(ServerCore server, StateReports reports, Sta
         var members = server.Configuration.Members.Union([reports.Self]).Order().ToList();
         var voters = server.Configuration.Voters;
 
-        // Members that skipped the entry are past it too. If this server is lagging, the decision may not have arrived yet.
+        // Members that skipped the entry also report it as applied. If this server is lagging, it may not have the SkipEntry yet.
         var applied = voters.Where(voter => reports.Of(voter, round)?.LastApplied >= cause.Index).ToList();
         var isLagging = applied.Exists(voter => reports.Of(voter)!.LastApplied > server.CommitIndex) && reports.Failure is not null;
         if (applied.Count > voters.Length / 2 && !isLagging && !queue.IsRestoring)

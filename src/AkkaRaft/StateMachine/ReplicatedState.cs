@@ -16,7 +16,7 @@ internal sealed class ReplicatedState(RaftSettings settings, StateMachineFactory
 
     public IStateMachine Machine { get; private set; } = stateMachines.Create();
 
-    /// <summary>Another member's state, which replaces this one once the log is applied up to its index.</summary>
+    /// <summary>A copy of another member's state. It replaces the local state once the log is applied up to the copy's index.</summary>
     public StateRestored? Replacement { get; set; }
 
     public LogIndex ReplacedAt { get; private set; }
@@ -119,7 +119,7 @@ internal sealed class ReplicatedState(RaftSettings settings, StateMachineFactory
             case SessionVerdict.Answered:
                 return answer!;
             case SessionVerdict.Forgotten:
-                return new NoResultAnswer(0, index, "the client has acknowledged its answer");
+                return new NoResultAnswer(0, index, "the result was discarded after the client acknowledged it");
             case SessionVerdict.TooFarAhead:
                 return FailureAnswer.Refusal(term, RejectionReason.Overloaded);
             default:

@@ -54,7 +54,7 @@ internal sealed class SnapshotRestorer(RaftSettings settings, StateMachineFactor
         var reader = new SnapshotFileReader(stoppable);
         stateMachines.RequireRules(reader.Header.Rules);
         var machine = stateMachines.Create() as ISnapshotStateMachine
-            ?? throw new NotSupportedException("the state machine has no snapshots");
+            ?? throw new NotSupportedException("the state machine does not support snapshots");
         reader.ReadState(machine.Restore);
         return new StateRestored(reader.Header, machine, reader.Sessions);
     }

@@ -112,7 +112,7 @@ internal sealed class StateMachineActor : ReceiveActor, IWithTimers, IWithUnboun
                 _replies.Add(proposal, answer!);
             }
 
-            // A replay can hold many such entries, and only the last one matters.
+            // A replayed batch can hold many CompareStates entries, and only the last one matters.
             if (entry.Payload is CompareStates && apply.Entries.Last(each => each.Payload is CompareStates).Index == entry.Index)
             {
                 _digests.Compute(_state.Machine, entry.Index);
@@ -198,7 +198,7 @@ internal sealed class StateMachineActor : ReceiveActor, IWithTimers, IWithUnboun
         CrashPoint.Reached(CrashPoint.AfterRestore);
     });
 
-    /// <summary>Nothing is applied during the download, so the other member's state is not older than this one.</summary>
+    /// <summary>Stops applying entries during the download, so that the downloaded state cannot be older than the local state.</summary>
     private void OnReinstall(ReinstallState request)
     {
         if (_state.ReplacedAt >= request.DifferedAt || _state.Replacement is not null || _unanswered is not null)
@@ -245,7 +245,7 @@ internal sealed class StateMachineActor : ReceiveActor, IWithTimers, IWithUnboun
     private void Replace(StateRestored restored, bool isReinstalled)
     {
         _state.Replace(restored);
-        _unanswered?.Explain("the state machine failed, and has been restored since");
+        _unanswered?.Explain("the state machine failed and has since been restored");
         _unanswered = null;
         Context.Parent.Tell(new StateReplaced(_state.LastApplied, isReinstalled));
         _replies.History = _state.History;

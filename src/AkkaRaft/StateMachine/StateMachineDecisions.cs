@@ -1,14 +1,14 @@
 namespace AkkaRaft.StateMachine;
 
 /// <summary>
-/// Proposes the entries that skip an entry, activate rules or compare states. Before a skip or an activation the leader asks every member:
-/// each must have failed at the entry, or support the version.
+/// Proposes SkipEntry, ActivateRules and CompareStates entries. Before a skip, the leader checks that every member failed to apply the
+/// entry. Before an activation, it checks that every member supports the version.
 /// </summary>
 internal sealed class StateMachineDecisions(RaftSettings settings, ServerCore server, StateReports reports, PendingRequests requests)
 {
     private (ProposeRequest Request, TimeSpan AskedAt, long Round)? _pending;
 
-    /// <summary>The round that asked for supported rules. Older reports may come from code that has since been rolled back.</summary>
+    /// <summary>The round in which members were asked which rules they support. Older reports may predate a code rollback.</summary>
     private long? _askedForRules;
 
     public void Submit(ProposeRequest request)
@@ -96,7 +96,7 @@ internal sealed class StateMachineDecisions(RaftSettings settings, ServerCore se
         (SkipEntry skip, var member) when report.FailedAt != LogIndex.Zero =>
             report.FailedAt == skip.Skipped ? null : $"{member} failed at entry {report.FailedAt}, not {skip.Skipped}",
         (SkipEntry skip, var member) => report.LastApplied >= skip.Skipped
-            ? $"{member} has applied entry {skip.Skipped}, so it cannot be skipped; if others fail there, deploy the code of {member}"
+            ? $"{member} has applied entry {skip.Skipped}, so it cannot be skipped; deploy its code to the servers that failed"
             : $"{member} has not reached entry {skip.Skipped}: it has applied up to {report.LastApplied}",
         (ActivateRules rules, _) when rules.Version < reports.Applied.Rules =>
             $"version {reports.Applied.Rules} of the rules is already active, and an activation cannot be undone",

@@ -4,7 +4,7 @@ namespace AkkaRaft.StateMachine;
 
 internal interface IMonitorMessage;
 
-/// <summary>Feeds the state machine's actor, and watches all members for poisoned entries, new rules and divergence.</summary>
+/// <summary>Feeds the state machine's actor, and monitors all members for failed entries, new rule versions and diverged states.</summary>
 internal sealed class StateMachineDriver
 {
     public static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
@@ -73,7 +73,7 @@ internal sealed class StateMachineDriver
                 Queue.OnFailed();
                 _poisoned.OnFailed(failed.Cause);
 
-                // By then the followers have received the commit index, and have applied the entry if they can.
+                // Check again shortly, once the followers have received the commit index and tried to apply the entry.
                 _server.StartTimer(nameof(StateMachineDriver), new Tick(), Interval / 4);
                 break;
             case StateReplaced replaced:
@@ -123,8 +123,8 @@ internal sealed record EntriesApplied(
     LogIndex UpTo, bool NeedsTime, int Sessions, int Rules, LogIndex LastCommand, LogIndex LastCompared, bool HasDigest);
 
 /// <summary>
-/// Keeps the mailbox of a slow state machine bounded. Messages that wait here only refer to entries that the log holds anyway. One message
-/// may exceed the limit.
+/// Bounds the mailbox of a slow state machine by holding messages back. They use little memory, because they only refer to entries in the
+/// log. The mailbox may exceed the limit by one message.
 /// </summary>
 internal sealed class StateMachineQueue(IActorRef stateMachine, long maxEntries)
 {
@@ -250,8 +250,8 @@ internal sealed class StateReports(RaftSettings settings, ServerCore server, Pee
 }
 
 /// <summary>
-/// Proposes time entries, one at a time, while sessions or the state machine need them. Only time that passes during this server's
-/// leadership counts.
+/// Advances the replicated clock by proposing time entries, one at a time, while sessions or the state machine need it. The clock counts
+/// only the time during which this server is the leader.
 /// </summary>
 internal sealed class ReplicatedTime(RaftSettings settings, ServerCore server, PendingRequests pending)
 {

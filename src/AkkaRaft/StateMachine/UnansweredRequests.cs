@@ -1,8 +1,8 @@
 namespace AkkaRaft.StateMachine;
 
 /// <summary>
-/// Requests that reached a failed state machine. They are answered once the other members have reported. If the fault is this server's,
-/// it stops, and its clients retry with the next leader.
+/// Requests that reached a failed state machine. They are answered once the other members have reported whether they failed too. If the
+/// fault is local, this server stops and its clients retry with the next leader.
 /// </summary>
 internal sealed class UnansweredRequests(ReplyBatcher replies)
 {
@@ -31,7 +31,7 @@ internal sealed class UnansweredRequests(ReplyBatcher replies)
 
         foreach (var (request, entry) in _requests)
         {
-            // A command is applied later unless it is skipped. Membership changes take effect without the state machine.
+            // A command's outcome is unknown: it may yet be applied or skipped. Membership changes succeed without the state machine.
             RequestFailure failure = entry is null
                 ? new Rejection(replies.Term, null, RejectionReason.StateMachineFailed)
                 : new UnknownOutcome(replies.Term, null, IndeterminateReason.StateMachineFailed);

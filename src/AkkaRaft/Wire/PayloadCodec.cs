@@ -19,14 +19,14 @@ internal sealed class PayloadCodec(ActorSystem system, bool allowJson)
     /// <summary>System.Text.Json. The manifest is a discriminator of a <see cref="TypeSet"/>, or the name of a result's type.</summary>
     public const int TypedJsonId = 21066;
 
-    /// <summary>For replies to an Ask, which do not refer to their request. A name from the network never loads a type.</summary>
+    /// <summary>Known result types by name, for decoding replies to an Ask. A name received from the network never loads a type.</summary>
     private static readonly ConcurrentDictionary<string, Type> ResultTypes = new(
         new[] { typeof(bool), typeof(decimal), typeof(double), typeof(Guid) }.ToDictionary(type => type.ToString()));
 
     private readonly ConcurrentDictionary<Type, RequestFormat> _requests = new();
     private readonly ConcurrentDictionary<Type, Serializer?> _serializers = new();
 
-    /// <summary>Checks that a command or query of a type, and its result, can be serialized.</summary>
+    /// <summary>Checks that a command or query type and its result type can be serialized.</summary>
     public void Check(Type request) => FormatOf(request);
 
     public Command Encode(object request)
@@ -66,7 +66,7 @@ internal sealed class PayloadCodec(ActorSystem system, bool allowJson)
         var payload = Write(result, serializer, type, (declared ?? type).ToString(), RaftJson.Results);
         try
         {
-            // Another type is acceptable if its JSON converts, as 0 does to 0m.
+            // Accept a result of another type if its JSON can be read as the declared type, such as an int for a decimal.
             _ = declared is null || type == declared ? null : Read(payload.Data, declared, RaftJson.Commands);
             return payload;
         }
@@ -99,7 +99,7 @@ internal sealed class PayloadCodec(ActorSystem system, bool allowJson)
             var value = system.Serialization.Deserialize(isWhole ? segment.Array : data.ToArray(), serializerId, manifest)
                 ?? throw new SerializationException($"A payload of serializer {serializerId} is null.");
 
-            // Akka passes a byte[] through, and a state machine that changed it would change the log.
+            // Akka returns a byte[] payload without copying it. Copy it, so that the state machine cannot modify the log.
             return ReferenceEquals(value, segment.Array) ? data.ToArray() : value;
         }
         catch (Exception cause) when (cause is not SerializationException)

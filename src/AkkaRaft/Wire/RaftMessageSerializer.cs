@@ -129,7 +129,7 @@ public sealed class RaftMessageSerializer : SerializerWithStringManifest
     private sealed record Format(string Manifest, Type Type, Func<object, byte[]> Write, Func<byte[], object> Read);
 }
 
-/// <summary>Marks what <see cref="RaftMessageSerializer"/> writes, so that one binding covers it.</summary>
+/// <summary>Marks the messages that <see cref="RaftMessageSerializer"/> handles, so that one binding covers them all.</summary>
 internal interface IRaftWireMessage;
 
 /// <summary>

@@ -49,10 +49,10 @@ public sealed class ArgumentsTests
     /// <summary>The first four ended in a stack trace and exit code 134.</summary>
     [Theory]
     [InlineData("Remove the scheme before the host", "get", "k", "--contact", "http://127.0.0.1:4051")]
-    [InlineData("Separate several by spaces", "get", "k", "--contact", "a:1,b:2")]
+    [InlineData("Separate contact points with spaces", "get", "k", "--contact", "a:1,b:2")]
     [InlineData("'abc' for --timeout is not a number from 0.001 to 3600", "get", "k", "--timeout", "abc")]
     [InlineData("stale:200ms", "get", "k", "--consistency", "stale:0.00001ms")]
-    [InlineData("is an alias of the node", "get", "k", "--contact", "one@127.0.0.1:1", "akka.tcp://other@127.0.0.1:1")]
+    [InlineData("refers to the same node as", "get", "k", "--contact", "one@127.0.0.1:1", "akka.tcp://other@127.0.0.1:1")]
     [InlineData("FILE must not be empty", "backup", "")]
     [InlineData("NODE must not be empty", "transfer", "")]
     [InlineData("'abc' for --nodes is not a whole number from 1 to 9", "cluster", "--nodes", "abc")]

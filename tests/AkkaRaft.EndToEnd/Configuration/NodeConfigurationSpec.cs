@@ -103,7 +103,7 @@ public sealed class NodeConfigurationSpec : IDisposable
     }
 
     [Theory]
-    [InlineData("a {\n  b = 1", "line 2, column 8", "'}' for the object a of")]
+    [InlineData("a {\n  b = 1", "line 2, column 8", "'}' for the object a opened at")]
     [InlineData("a { b = 1 }\n}\nc = 2", "line 2, column 1", "a key is expected, not }")]
     [InlineData("{ a = 1 }", "line 1, column 1", "a key is expected, not {")]
     [InlineData("a = 1\nb = \"open\nc = 2", "line 2, column 5", "a value for b")]

@@ -45,7 +45,7 @@ public sealed class IdentitySpec() : RaftTestKit(servers: 1)
         var failure = await Fails<ProposalRejectedException>(client.ProposeAsync<string?>("x"));
 
         Assert.Equal(RejectionReason.WrongCluster, failure.Reason);
-        Assert.Contains("belongs to the cluster 'wrong' and not to 'right'", failure.Message);
+        Assert.Contains("belongs to the cluster 'wrong', not 'right'", failure.Message);
         Assert.True(Elapsed < TimeSpan.FromSeconds(1), $"It took {Elapsed}.");
     }
 

@@ -53,7 +53,7 @@ public sealed class OwnProcessClientSpec : IAsyncLifetime
         var two = Assert.Throws<ArgumentException>(() =>
             _cluster.Client(0, _cluster.Address(1), $"akka.tcp://other@127.0.0.1:{_cluster.Ports[1]}"));
 
-        Assert.Contains($"is an alias of the node {_cluster.Address(0)}", own.Message);
+        Assert.Contains($"refers to the same node as {_cluster.Address(0)}", own.Message);
         Assert.Contains($"akka.tcp://other@127.0.0.1:{_cluster.Ports[1]}", two.Message);
     }
 }

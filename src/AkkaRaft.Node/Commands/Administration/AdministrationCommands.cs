@@ -8,7 +8,7 @@ internal static class AdministrationCommands
     public static Command CreateTransfer()
     {
         var node = Parameters.OptionalText("NODE", "The name of the next leader (default: the most suitable node).").NotEmpty();
-        return ClientCall.Define("transfer", "Transfers leadership to another node; writes wait and none is lost.", [node], async call =>
+        return ClientCall.Define("transfer", "Transfers leadership to another node without losing any writes.", [node], async call =>
         {
             var name = call.Get(node);
             await call.Client.TransferLeadershipAsync(name is null ? null : new ServerId(name));
@@ -29,7 +29,7 @@ internal static class AdministrationCommands
 
     public static Command CreateActivate()
     {
-        var version = Parameters.PositiveNumber<int>("VERSION", "The version; every member's program must support it.");
+        var version = Parameters.PositiveNumber<int>("VERSION", "The version; the software on every member must support it.");
         return ClientCall.Define("activate", "Activates a version of the state machine's rules on all servers.", [version], async call =>
         {
             await call.Client.ActivateRulesAsync(call.Get(version));
@@ -40,7 +40,7 @@ internal static class AdministrationCommands
     public static Command CreateForm()
     {
         const string help = "Forms a new cluster without some members. A cluster forms by itself once all members confirm that they have"
-            + " no data; use this only if some will not start, and none of them has the cluster's data.";
+            + " no data. Use this command only if some members will not start, and none of the missing members has the cluster's data.";
         var without = new Option<string[]>("--without")
         {
             Description = "The members to leave out. They join when they start, with an empty data directory.",

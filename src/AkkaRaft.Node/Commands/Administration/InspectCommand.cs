@@ -9,13 +9,13 @@ internal static class InspectCommand
     {
         var path = new Argument<string>("PATH")
         {
-            Description = "A node's data directory, or the file of a snapshot or a backup.",
+            Description = "A node's data directory, a snapshot file or a backup file.",
         }.NotEmpty();
         var json = new Option<bool>("--json") { Description = "Print one JSON object instead of text." };
         var journal = JournalOption();
         var snapshots = SnapshotsOption();
         var command = new Command(
-            "inspect", "Shows what a data directory, a snapshot or a backup holds and checks every checksum; exit code 1 if one is wrong.")
+            "inspect", "Describes a data directory, snapshot or backup and verifies its checksums; exit code 1 if it is damaged.")
         {
             path, json, journal, snapshots,
         };

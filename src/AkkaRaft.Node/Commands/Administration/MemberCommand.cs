@@ -12,11 +12,11 @@ internal static class MemberCommand
 {
     public static Command Create()
     {
-        const string addHelp = "Adds a server that runs with akka-raft.join = on, and waits until it votes.";
-        var name = Parameters.Text("NAME", "The member's name: akka-raft.server-id in its file.");
-        var address = Parameters.Text("ADDRESS", "The member's address: host:port, or akka.tcp://system@host:port, akka.ssl.tcp with TLS.");
-        var learner = Parameters.Flag("--learner", "Keep it as a learner, which receives the log but does not vote.");
-        var noWait = Parameters.Flag("--no-wait", "Return while it is still a learner; it becomes a voter when it has caught up.");
+        const string addHelp = "Adds a server that runs with akka-raft.join = on, and waits until it becomes a voter.";
+        var name = Parameters.Text("NAME", "The member's name: akka-raft.server-id in its configuration.");
+        var address = Parameters.Text("ADDRESS", "The member's address: host:port or akka.tcp://system@host:port (akka.ssl.tcp with TLS).");
+        var learner = Parameters.Flag("--learner", "Keep the member as a learner, which receives the log but does not vote.");
+        var noWait = Parameters.Flag("--no-wait", "Do not wait for the member to catch up. It still becomes a voter afterwards.");
         return new Command("member", "Shows and changes the members of a running cluster.")
         {
             ClientCall.Define("list", "Shows the members according to the leader.", [], async call =>

@@ -12,7 +12,7 @@ internal static class RecoveryCommands
         var command = new Command(
             "restore",
             "Restores a backup into one node's empty data directory. Run it for one member, and start the others with empty"
-                + " data directories: they get the data from it.")
+                + " data directories. They receive the data from the restored member.")
         {
             file,
         };
@@ -29,7 +29,7 @@ internal static class RecoveryCommands
             });
             Console.WriteLine(
                 $"{path}: {settings.ServerId} of cluster '{settings.ClusterId}', restored to entry {header.LastIncludedIndex} of"
-                + $" '{header.ClusterId}'. Clients' sessions have ended; leases continue. {NextSteps(settings)}");
+                + $" '{header.ClusterId}'. Client sessions were closed; leases were kept. {NextSteps(settings)}");
             return ExitCodes.Success;
         });
         return command;
@@ -88,6 +88,6 @@ internal static class RecoveryCommands
         return others.Count == 0
             ? "Start it."
             : $"Start it, and start {string.Join(", ", others)} with empty data directories. Keep their old directories, which may"
-                + " have later writes. To proceed without one of them for now, use akkaraft form.";
+                + " have later writes. To proceed without one of these members for now, use akkaraft form.";
     }
 }

@@ -3,7 +3,7 @@ using AkkaRaft.KeyValue;
 
 namespace AkkaRaft.Node.Commands.Keys;
 
-/// <summary>Prints binary values in base64, with a marker that text cannot imitate: a different JSON field or separator.</summary>
+/// <summary>Formats keys and values. Binary values are printed in base64, and marked by a different JSON field or separator.</summary>
 internal static class KeyOutput
 {
     public static JsonObject ToJson(KeyEntry entry) => new()

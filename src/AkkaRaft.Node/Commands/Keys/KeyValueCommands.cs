@@ -65,7 +65,7 @@ internal static class KeyValueCommands
         const string help = "Sets or removes a key if a condition holds; exit code 1 if it does not.";
         var (key, value, lease) = (Key(), new ValueInput("The new value; omit it with --delete."), Lease());
         var expected = new Option<string?>("--if-value", "--value", "-v") { Description = "The value that the key must have." };
-        var revision = Parameters.NumberOption("--if-revision", "The key's required revision.", 1, long.MaxValue, "--revision", "-r");
+        var revision = Parameters.NumberOption("--if-revision", "The expected revision.", 1, long.MaxValue, "--revision", "-r");
         var absent = new Option<bool>("--if-absent", "--absent") { Description = "The key must not exist." };
         var delete = Parameters.Flag("--delete", "Remove the key.");
         Option[] conditions = [expected, revision, absent];
@@ -136,7 +136,7 @@ internal static class KeyValueCommands
         }));
     }
 
-    private static Argument<string> Key() => Parameters.Text("KEY", "The key; not empty.");
+    private static Argument<string> Key() => Parameters.Text("KEY", "The key. Must not be empty.");
 
     private static Argument<string?> Prefix() => Parameters.OptionalText("PREFIX", "The key prefix (default: all keys).");
 

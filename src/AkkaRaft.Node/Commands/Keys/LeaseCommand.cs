@@ -13,7 +13,7 @@ internal static class LeaseCommand
         var ttl = Parameters.Duration("TTL", "The time to live, like 10s; from a second to a year.");
         var id = Parameters.PositiveNumber<long>("ID", "The lease's id.");
         var once = Parameters.Flag("--once", "Renew it once and exit.");
-        return new Command("lease", "Grants, renews, shows and revokes leases, which keys are attached to.")
+        return new Command("lease", "Grants, renews, shows and revokes leases. Keys attached to a lease expire with it.")
         {
             ClientCall.Define("grant", "Grants a lease and prints its id.", [ttl], async call =>
             {

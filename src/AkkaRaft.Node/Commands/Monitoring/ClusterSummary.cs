@@ -43,8 +43,8 @@ internal sealed record ClusterSummary(string? ClusterId, ServerId? Leader, Term 
             { HasQuorum: false } => $"no quorum. {answer}, and {Majority} are needed: writes wait.",
             { Leader: { } leader } => $"{leader} leads in term {Term}, {answer}.{rate}",
             { CutOff: var (candidate, member) } =>
-                $"no leader in term {Term}. {answer}, but {candidate} cannot reach {member}: compare the address of"
-                + $" {member} in akka-raft.members of {candidate} with its own, and check the network between them.",
+                $"no leader in term {Term}. {answer}, but {candidate} cannot reach {member}: check the address of"
+                + $" {member} in akka-raft.members on {candidate}, and the network between them.",
             _ => $"no leader in term {Term}. {answer}: an election will follow.",
         };
         return ClusterId is null ? "No node answers." : $"Cluster {ClusterId}: {state}";

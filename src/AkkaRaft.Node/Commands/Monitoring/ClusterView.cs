@@ -17,7 +17,7 @@ internal sealed class ClusterView(RaftClient client, IReadOnlyList<string> conta
         await PollAsync(() => _reports.LatestLeader()?.Status, Stopwatch.StartNew(), cancellation)
             ?? throw _reports.Failure($"No leader found; asked {string.Join(", ", _reports.Select(report => report.Name))}.");
 
-    /// <summary>One of the contacts. Prefers a follower, to keep the load off the leader.</summary>
+    /// <summary>Picks the contact to take a backup from. Prefers a follower, to keep the load off the leader.</summary>
     public async Task<NodeReport> BackupSourceAsync()
     {
         var tried = string.Join(", ", contacts.Select(ContactPoint.ShortName));
@@ -120,7 +120,7 @@ internal sealed class ClusterView(RaftClient client, IReadOnlyList<string> conta
         return $"{member} is " + (status.Learners.Contains(member) ? $"a learner and has {done} of {all} entries" : "becoming a voter");
     }
 
-    /// <summary>Returns the first result of <paramref name="find"/>, or null if it has none in time.</summary>
+    /// <summary>Polls until <paramref name="find"/> returns a result. Returns null on timeout.</summary>
     private async Task<T?> PollAsync<T>(Func<T?> find, Stopwatch waited, CancellationToken cancellation)
         where T : class
     {

@@ -7,7 +7,7 @@ internal static class EndpointCommand
 {
     public static Command Create() => new("endpoint", "Checks individual nodes.")
     {
-        ClientCall.Define("health", "Times a linearizable read from each contact's own state; exit code 1 if one fails.", [], HealthAsync),
+        ClientCall.Define("health", "Times a linearizable read on each contact; exit code 1 if any read fails.", [], HealthAsync),
     };
 
     private static async Task HealthAsync(ClientCall call)

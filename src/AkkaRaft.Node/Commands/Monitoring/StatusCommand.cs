@@ -32,7 +32,7 @@ internal static class StatusCommand
         }
     });
 
-    /// <summary>Omits the digest if the state machine lags too much to compute it in time.</summary>
+    /// <summary>Gets each node's status. Omits the state digest if the node does not compute it in time.</summary>
     private static Task<NodeReport[]> AskAsync(RaftClient client, IEnumerable<string> paths) => Task.WhenAll(paths.Select(async contact =>
     {
         var plain = StatusReport.AskAsync(client, contact);

@@ -6,8 +6,8 @@ using System.Text.Json;
 namespace AkkaRaft.Wire.Json;
 
 /// <summary>
-/// Hashes a snapshot in a format that only the state machine knows. Any part of it may be a dictionary in arbitrary order, so order never
-/// counts. JSON is hashed by its structure, gzip by its content, and any other format by how often each byte value occurs.
+/// Hashes a snapshot whose format only the state machine knows. The hash ignores order, because any part may be an unordered dictionary.
+/// JSON is hashed by its structure, gzip by its decompressed content, and any other format by how often each byte value occurs.
 /// </summary>
 internal sealed class BytesDigest : ForwardStream
 {
@@ -40,7 +40,7 @@ internal sealed class BytesDigest : ForwardStream
         }
         catch (Exception cause) when (cause is JsonException or InvalidDataException)
         {
-            // Another format that happens to start with the same byte.
+            // The data only started like JSON or gzip. Fall back to the byte counts.
         }
 
         return XxHash128.HashToUInt128(MemoryMarshal.AsBytes(digest._counts.AsSpan()));

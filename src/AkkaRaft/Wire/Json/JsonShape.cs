@@ -7,7 +7,7 @@ using System.Text.Json.Serialization.Metadata;
 
 namespace AkkaRaft.Wire.Json;
 
-/// <summary>Checks that values of a type come back from JSON unchanged. System.Text.Json loses many of them without an error.</summary>
+/// <summary>Checks that a type survives a JSON round trip. For many types, System.Text.Json silently loses data.</summary>
 internal sealed class JsonShape
 {
     private const BindingFlags Declared = BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.DeclaredOnly;
@@ -49,7 +49,7 @@ internal sealed class JsonShape
             IsMutable |= CanChange(info);
             if ((OrdinalOrderConverter.Handles(type) ? type.GenericTypeArguments[^1] : info.ElementType) is { } element)
             {
-                // Throws for collections that can only be written, such as FrozenSet.
+                // Throws for collections that can be serialized but not deserialized, such as FrozenSet.
                 var isMap = info.Kind == JsonTypeInfoKind.Dictionary || type.GenericTypeArguments.Length == 2;
                 JsonSerializer.Deserialize(isMap && info.Kind != JsonTypeInfoKind.Enumerable ? "{}" : "[]", info);
                 Visit(element, $"{path}[]");

@@ -32,7 +32,7 @@ internal sealed class TypeSet
 
     public static TypeSet Of(Type baseType) => Sets.GetOrAdd(baseType, type => new TypeSet(type));
 
-    /// <summary>The sets of a type's base types and interfaces.</summary>
+    /// <summary>Returns the sets declared by a type, its base types and its interfaces.</summary>
     public static List<TypeSet> Above(Type type)
     {
         List<Type> bases = [.. type.GetInterfaces()];

@@ -10,8 +10,8 @@ using System.Text.Json.Serialization.Metadata;
 namespace AkkaRaft.Wire.Json;
 
 /// <summary>
-/// Hashes what JSON keeps of a value, in a canonical form. The order of dictionaries, sets and members does not count. Neither do members
-/// that are null, zero or empty, so old and new code agree until a new member is used.
+/// Hashes the parts of a value that are serialized to JSON. The hash ignores the order of dictionaries, sets and properties. It also
+/// ignores properties that are null, zero or empty, so old and new code agree until a new property is used.
 /// </summary>
 internal static class ValueDigest
 {
@@ -122,5 +122,5 @@ internal static class ValueDigest
     }
 }
 
-/// <summary>A comparer that differs from the default only in its hash codes, as the default does in another process.</summary>
+/// <summary>Marks a comparer that differs from the default only in its hash codes, which vary between processes anyway.</summary>
 internal interface IEquivalentComparer;
