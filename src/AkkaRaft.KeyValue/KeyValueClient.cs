@@ -1,27 +1,31 @@
 using System.Runtime.CompilerServices;
-using System.Runtime.Serialization;
 using Akka.Actor;
 
 namespace AkkaRaft.KeyValue;
 
 /// <summary>A thread-safe client of the key-value store. Requests fail like those of <see cref="RaftClient"/>.</summary>
 /// <remarks>
-/// Keys are non-empty text; an unpaired surrogate causes a <see cref="SerializationException"/>. Values are bytes. Cancellation only ends
+/// Keys and values are bytes, and strings convert to UTF-8. A key must not be empty. Any request can throw
+/// <see cref="KeyValueRefusedException"/>, for example if the user lacks a permission. Cancellation only ends
 /// the wait, so a cancelled write may still take effect. The actor system needs remoting, and
 /// <see cref="KeyValueConfiguration.DefaultConfig"/> as a fallback.
 /// </remarks>
 public sealed class KeyValueClient : IDisposable
 {
     private const int PageItems = 1_000;
+    private const long MaxLeaseTicks = 365 * TimeSpan.TicksPerDay;
     private static readonly TimeSpan WatchRetryAfter = TimeSpan.FromMilliseconds(100);
 
     /// <summary>Wraps a Raft client. The caller remains responsible for disposing of it.</summary>
-    public KeyValueClient(RaftClient raftClient) => RaftClient = raftClient ?? throw new ArgumentNullException(nameof(raftClient));
+    public KeyValueClient(RaftClient raftClient) =>
+        (RaftClient, Connection) = (raftClient ?? throw new ArgumentNullException(nameof(raftClient)), new StoreConnection(raftClient));
 
     /// <summary>The underlying Raft client.</summary>
     public RaftClient RaftClient { get; }
 
     internal TimeProvider Clock { get; init; } = LeaseClock.Instance;
+
+    internal StoreConnection Connection { get; private init; }
 
     private bool OwnsRaftClient { get; init; }
 
@@ -39,13 +43,32 @@ public sealed class KeyValueClient : IDisposable
     public static KeyValueClient Create(ActorSystem system, RaftClientSettings settings, IEnumerable<string> contactPoints) =>
         new(RaftClient.Create(system, settings, contactPoints)) { OwnsRaftClient = true };
 
+    /// <summary>
+    /// Returns a client that acts as a user, and shares this client's <see cref="RaftClient"/>. It logs in whenever the store requires it,
+    /// so it also works while authentication is off.
+    /// </summary>
+    public KeyValueClient WithUser(string name, string password) =>
+        new(RaftClient) { Connection = new StoreConnection(RaftClient, (name, password)), OwnsRaftClient = OwnsRaftClient, Clock = Clock };
+
+    /// <summary>
+    /// Logs in now. For at least five minutes, <see cref="RaftClient"/> then takes backups, changes members and transfers leadership as
+    /// this user. With authentication, those operations need the role <c>root</c>.
+    /// </summary>
+    /// <exception cref="KeyValueRefusedException">The user or the password is missing or wrong.</exception>
+    public async Task LoginAsync(CancellationToken cancellationToken = default)
+    {
+        (await Connection.QueryAsync(new CheckToken(), cancellationToken).ConfigureAwait(false)).OrThrow();
+        Connection.ShareToken();
+    }
+
     /// <summary>Sets a key and attaches it to <paramref name="lease"/>, or detaches it if that is 0.</summary>
     /// <exception cref="LeaseLostException">The lease does not exist. Nothing was written.</exception>
-    public async Task<KeyWritten> SetAsync(string key, ValueBytes value, long lease = 0, CancellationToken cancellationToken = default)
+    public async Task<KeyWritten> SetAsync(ValueBytes key, ValueBytes value, long lease = 0, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(value);
-        var written = await ProposeAsync<KeyWritten>(new SetKey(key, value, lease), cancellationToken).ConfigureAwait(false);
-        return written.LeaseMissing ? throw new LeaseLostException(lease) : written;
+        var put = new PutRequest { Key = key.ToByteString(), Value = value.ToByteString(), Lease = lease };
+        var response = await Connection.ProposeAsync(put, cancellationToken).ConfigureAwait(false);
+        return new KeyWritten(response.Revision, WithLease<PutResult>(response, lease).Existed);
     }
 
     /// <summary>
@@ -53,17 +76,25 @@ public sealed class KeyValueClient : IDisposable
     /// <paramref name="contactPoint"/> selects the server; null means any.
     /// </summary>
     public async Task<KeyEntry?> GetAsync(
-        string key, Consistency consistency = default, string? contactPoint = null, CancellationToken cancellationToken = default)
+        ValueBytes key, Consistency consistency = default, string? contactPoint = null, CancellationToken cancellationToken = default)
     {
-        var read = await RaftClient.QueryAsync<KeyRead>(new GetKey(key), consistency, contactPoint, cancellationToken)
-            .ConfigureAwait(false);
-        return read.Found ? new KeyEntry(key, read.Value, read.Revision, read.CreateRevision, read.Version, read.Lease) : null;
+        var get = new RangeRequest { Key = key.ToByteString() };
+        var response = await Connection.QueryAsync(get, cancellationToken, consistency, contactPoint).ConfigureAwait(false);
+        return response.As<RangeResponse>().Kvs is [var found] ? KeyEntry.Of(found) : null;
     }
 
+    /// <summary>Reads a key as it was at a revision, or returns null if it did not exist.</summary>
+    /// <exception cref="KeyValueRefusedException">The revision is compacted, or does not exist yet.</exception>
+    public async Task<KeyEntry?> GetAtAsync(ValueBytes key, long revision, CancellationToken cancellationToken = default) =>
+        (await PageAsync(KeyRange.Of(key.ToByteString()), 1, revision, cancellationToken).ConfigureAwait(false)).Items.SingleOrDefault();
+
     /// <summary>Deletes a key.</summary>
-    /// <returns>The command's revision, and whether the key existed.</returns>
-    public Task<KeyWritten> DeleteAsync(string key, CancellationToken cancellationToken = default) =>
-        ProposeAsync<KeyWritten>(new DeleteKey(key), cancellationToken);
+    /// <returns>The store's revision, and whether the key existed.</returns>
+    public async Task<KeyWritten> DeleteAsync(ValueBytes key, CancellationToken cancellationToken = default)
+    {
+        var result = await TransactAsync([], [KeyOperation.Delete(key)], null, cancellationToken).ConfigureAwait(false);
+        return new KeyWritten(result.Revision, result.Results[0].Deleted > 0);
+    }
 
     /// <summary>Sets or deletes a key if it has the expected value.</summary>
     /// <param name="key">The key; not empty.</param>
@@ -73,8 +104,8 @@ public sealed class KeyValueClient : IDisposable
     /// <param name="cancellationToken">Ends the wait; the write may still take effect.</param>
     /// <exception cref="LeaseLostException">The lease does not exist, and nothing was written.</exception>
     public Task<KeyCompared> CompareAndSetAsync(
-        string key, ValueBytes? expected, ValueBytes? value, long lease = 0, CancellationToken cancellationToken = default) =>
-        CompareAsync(new CompareAndSetKey(key, expected, value, null, lease), cancellationToken);
+        ValueBytes key, ValueBytes? expected, ValueBytes? value, long lease = 0, CancellationToken cancellationToken = default) =>
+        CompareAsync(expected is null ? KeyCondition.Version(key, 0) : KeyCondition.Value(key, expected), key, value, lease, cancellationToken);
 
     /// <summary>Sets or deletes a key if it has not changed since it was read.</summary>
     /// <param name="key">The key; not empty.</param>
@@ -84,17 +115,28 @@ public sealed class KeyValueClient : IDisposable
     /// <param name="cancellationToken">Ends the wait; the write may still take effect.</param>
     /// <exception cref="LeaseLostException">The lease does not exist, and nothing was written.</exception>
     public Task<KeyCompared> CompareRevisionAndSetAsync(
-        string key, long expectedRevision, ValueBytes? value, long lease = 0, CancellationToken cancellationToken = default) =>
-        CompareAsync(new CompareAndSetKey(key, null, value, expectedRevision, lease), cancellationToken);
+        ValueBytes key, long expectedRevision, ValueBytes? value, long lease = 0, CancellationToken cancellationToken = default) =>
+        CompareAsync(KeyCondition.Revision(key, expectedRevision), key, value, lease, cancellationToken);
+
+    /// <summary>Runs <paramref name="then"/> if all conditions are true, and <paramref name="otherwise"/> if not, in one revision.</summary>
+    /// <exception cref="KeyValueRefusedException">An operation is invalid, or its lease does not exist. Nothing was written.</exception>
+    public async Task<TransactionResult> TransactAsync(
+        IEnumerable<KeyCondition> conditions, IEnumerable<KeyOperation> then, IEnumerable<KeyOperation>? otherwise = null,
+        CancellationToken cancellationToken = default)
+    {
+        var txn = KeyOperation.If(conditions, then, otherwise).Message.RequestTxn;
+        var response = await ProposeAsync(txn, cancellationToken).ConfigureAwait(false);
+        return TransactionResult.Of(response.As<TxnResponse>(), response.Revision);
+    }
 
     /// <summary>Lists the keys with a prefix, in order. Pages may be read at different revisions.</summary>
     public async IAsyncEnumerable<KeyEntry> ListAsync(
-        string prefix = "", [EnumeratorCancellation] CancellationToken cancellationToken = default)
+        ValueBytes? prefix = null, [EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
         KeysListed? page = null;
         while (page is not { More: false })
         {
-            page = await ListPageAsync(prefix, page?.Items[^1].Key ?? "", PageItems, cancellationToken).ConfigureAwait(false);
+            page = await ListPageAsync(prefix ?? "", page?.Items[^1].KeyBytes ?? "", PageItems, cancellationToken).ConfigureAwait(false);
             foreach (var entry in page.Items)
             {
                 yield return entry;
@@ -107,8 +149,33 @@ public sealed class KeyValueClient : IDisposable
     /// <param name="after">Only keys after this one; empty for the first page.</param>
     /// <param name="limit">The maximum number of keys. A shorter page is not necessarily the last.</param>
     /// <param name="cancellationToken">Ends the wait.</param>
-    public Task<KeysListed> ListPageAsync(string prefix, string after, int limit, CancellationToken cancellationToken = default) =>
-        RaftClient.QueryAsync<KeysListed>(new ListKeys(after, limit, prefix), cancellationToken);
+    public Task<KeysListed> ListPageAsync(ValueBytes prefix, ValueBytes after, int limit, CancellationToken cancellationToken = default)
+    {
+        var range = KeyRange.OfPrefix(prefix.ToByteString());
+        var first = after.Span.SequenceCompareTo(range.Key.Span) >= 0 ? KeyRange.After(after.ToByteString()) : range.Key;
+        return PageAsync(range with { Key = first }, limit, revision: 0, cancellationToken);
+    }
+
+    /// <summary>Reads a range of keys in order. It fetches them page by page, all at the same revision.</summary>
+    /// <param name="start">The first key; empty to start at the beginning.</param>
+    /// <param name="end">The first key after the range; null for no end.</param>
+    /// <param name="revision">The revision to read at; 0 for the newest.</param>
+    /// <param name="cancellationToken">Ends the wait.</param>
+    /// <exception cref="KeyValueRefusedException">The revision is compacted, possibly between two pages, or does not exist yet.</exception>
+    public async IAsyncEnumerable<KeyEntry> RangeAsync(
+        ValueBytes start, ValueBytes? end, long revision = 0, [EnumeratorCancellation] CancellationToken cancellationToken = default)
+    {
+        KeyRange? rest = new(start.Length > 0 ? start.ToByteString() : KeyRange.Zero, end?.ToByteString() ?? KeyRange.Zero);
+        while (rest is { } range)
+        {
+            (var entries, var more, revision) = await PageAsync(range, PageItems, revision, cancellationToken).ConfigureAwait(false);
+            rest = more ? range with { Key = KeyRange.After(entries[^1].KeyBytes.ToByteString()) } : null;
+            foreach (var entry in entries)
+            {
+                yield return entry;
+            }
+        }
+    }
 
     /// <summary>Reports every change once and in order, across server and network failures, until it is cancelled or throws.</summary>
     /// <param name="prefix">The prefix of the keys; empty for all keys.</param>
@@ -116,9 +183,10 @@ public sealed class KeyValueClient : IDisposable
     /// <param name="cancellationToken">Ends the watch.</param>
     /// <exception cref="WatchCompactedException">Events from that revision on are compacted.</exception>
     public async IAsyncEnumerable<KeyEvent> WatchAsync(
-        string prefix, long fromRevision = 0, [EnumeratorCancellation] CancellationToken cancellationToken = default)
+        ValueBytes prefix, long fromRevision = 0, [EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
-        var query = new WatchKeys(prefix, fromRevision, 0, PageItems);
+        var (key, end) = KeyRange.OfPrefix(prefix.ToByteString());
+        var query = new WatchKeys { Key = key, RangeEnd = end, FromRevision = fromRevision };
         var history = 0L;
         while (true)
         {
@@ -126,15 +194,16 @@ public sealed class KeyValueClient : IDisposable
             history = history == 0 ? RaftClient.History : history;
             if (watched.CompactedRevision != 0)
             {
-                throw new WatchCompactedException(prefix, query.FromRevision, watched.CompactedRevision);
+                throw new WatchCompactedException(prefix.ToString(), query.FromRevision, watched.CompactedRevision - 1);
             }
 
             foreach (var happened in watched.Events)
             {
-                yield return happened;
+                var kind = happened.Kv.Version > 0 ? KeyEventKind.Set : happened.Expired ? KeyEventKind.Expired : KeyEventKind.Deleted;
+                yield return new KeyEvent(kind, KeyEntry.Of(happened.Kv));
             }
 
-            query = query with { FromRevision = watched.NextRevision, Skip = watched.NextSkip };
+            (query.FromRevision, query.Skip) = (watched.NextRevision, watched.NextSkip);
         }
     }
 
@@ -160,9 +229,11 @@ public sealed class KeyValueClient : IDisposable
     /// <summary>Grants a lease of one second to one year. It expires unless <see cref="KeepLeaseAliveAsync"/> renews it.</summary>
     public async Task<LeaseGranted> GrantLeaseAsync(TimeSpan timeToLive, CancellationToken cancellationToken = default)
     {
-        var grant = new GrantLease(timeToLive, Random.Shared.NextInt64(1, long.MaxValue));
-        var granted = await ProposeAsync<LeaseGranted>(grant, cancellationToken).ConfigureAwait(false);
-        return granted.Id != 0 ? granted : await GrantLeaseAsync(timeToLive, cancellationToken).ConfigureAwait(false);
+        var grant = new GrantLease { TimeToLive = Math.Min(timeToLive.Ticks, MaxLeaseTicks), Id = Random.Shared.NextInt64(1, long.MaxValue) };
+        var response = await Connection.ProposeAsync(grant, cancellationToken).ConfigureAwait(false);
+        return response.Is(StoreErrors.LeaseExists)
+            ? await GrantLeaseAsync(timeToLive, cancellationToken).ConfigureAwait(false)
+            : new LeaseGranted(grant.Id, new TimeSpan(response.As<LeaseState>().TimeToLive));
     }
 
     /// <summary>Renews a lease for its time to live.</summary>
@@ -170,21 +241,25 @@ public sealed class KeyValueClient : IDisposable
     /// <exception cref="LeaseLostException">The lease does not exist.</exception>
     public async Task<TimeSpan> KeepLeaseAliveAsync(long lease, CancellationToken cancellationToken = default)
     {
-        var renewed = await ProposeAsync<LeaseRenewed>(new KeepLeaseAlive(lease), cancellationToken).ConfigureAwait(false);
-        return renewed.Found ? renewed.TimeToLive : throw new LeaseLostException(lease);
+        var response = await Connection.ProposeAsync(new KeepLeaseAlive { Id = lease }, cancellationToken).ConfigureAwait(false);
+        return new TimeSpan(WithLease<LeaseState>(response, lease).TimeToLive);
     }
 
     /// <summary>Ends a lease and removes its keys.</summary>
     /// <returns>Whether the lease existed, and how many keys were removed with it.</returns>
-    public Task<LeaseRevoked> RevokeLeaseAsync(long lease, CancellationToken cancellationToken = default) =>
-        ProposeAsync<LeaseRevoked>(new RevokeLease(lease), cancellationToken);
+    public async Task<LeaseRevoked> RevokeLeaseAsync(long lease, CancellationToken cancellationToken = default)
+    {
+        var response = await Connection.ProposeAsync(new RevokeLease { Id = lease }, cancellationToken).ConfigureAwait(false);
+        return response.Is(StoreErrors.LeaseNotFound) ? new(false, 0) : new(true, response.As<LeaseState>().KeyCount);
+    }
 
     /// <summary>Reads a lease.</summary>
     /// <exception cref="LeaseLostException">The lease does not exist.</exception>
     public async Task<LeaseRead> GetLeaseAsync(long lease, CancellationToken cancellationToken = default)
     {
-        var read = await RaftClient.QueryAsync<LeaseRead>(new GetLease(lease), cancellationToken).ConfigureAwait(false);
-        return read.Found ? read : throw new LeaseLostException(lease);
+        var response = await Connection.QueryAsync(new GetLease { Id = lease }, cancellationToken).ConfigureAwait(false);
+        var state = WithLease<LeaseState>(response, lease);
+        return new LeaseRead(true, new TimeSpan(state.TimeToLive), new TimeSpan(state.Remaining), state.KeyCount);
     }
 
     /// <summary>Disposes of the underlying client if it came from <c>Create</c>.</summary>
@@ -196,14 +271,29 @@ public sealed class KeyValueClient : IDisposable
         }
     }
 
-    private async Task<KeyCompared> CompareAsync(CompareAndSetKey set, CancellationToken cancellationToken)
+    internal async Task<StoreResponse> ProposeAsync(IMessage command, CancellationToken cancellationToken) =>
+        (await Connection.ProposeAsync(command, cancellationToken).ConfigureAwait(false)).OrThrow();
+
+    private static T WithLease<T>(StoreResponse response, long lease) =>
+        response.Body is StoreError && response.Is(StoreErrors.LeaseNotFound) ? throw new LeaseLostException(lease) : response.As<T>();
+
+    private async Task<KeyCompared> CompareAsync(
+        KeyCondition condition, ValueBytes key, ValueBytes? value, long lease, CancellationToken cancellationToken)
     {
-        var compared = await ProposeAsync<KeyCompared>(set, cancellationToken).ConfigureAwait(false);
-        return compared.LeaseMissing ? throw new LeaseLostException(set.Lease) : compared;
+        var write = value is null ? KeyOperation.Delete(key) : KeyOperation.Set(key, value, lease);
+        var txn = KeyOperation.If([condition], [write], [KeyOperation.Get(key)]).Message.RequestTxn;
+        var response = await Connection.ProposeAsync(txn, cancellationToken).ConfigureAwait(false);
+        var result = TransactionResult.Of(WithLease<TxnResponse>(response, lease), response.Revision);
+        return new KeyCompared(result.Revision, result.Succeeded, result.Results[0].Entries.SingleOrDefault());
     }
 
-    private async Task<T> ProposeAsync<T>(IKeyValueMessage command, CancellationToken cancellationToken) =>
-        (await RaftClient.ProposeAsync<T>(command, cancellationToken).ConfigureAwait(false)).Result;
+    private async Task<KeysListed> PageAsync(KeyRange range, int limit, long revision, CancellationToken cancellationToken)
+    {
+        var query = new RangeRequest { Key = range.Key, RangeEnd = range.End, Limit = Math.Max(1, limit), Revision = revision };
+        var response = await Connection.QueryAsync(query, cancellationToken).ConfigureAwait(false);
+        var page = response.As<RangeResponse>();
+        return new KeysListed([.. page.Kvs.Select(KeyEntry.Of)], page.More, revision > 0 ? revision : response.Revision);
+    }
 
     /// <summary>Retries, so that neither a failover nor an idle period ends the watch.</summary>
     private async Task<KeysWatched> WatchOnceAsync(WatchKeys query, long history, CancellationToken cancellationToken)
@@ -212,7 +302,7 @@ public sealed class KeyValueClient : IDisposable
         {
             try
             {
-                return await RaftClient.QueryAsync<KeysWatched>(query, cancellationToken).ConfigureAwait(false);
+                return (await Connection.QueryAsync(query, cancellationToken).ConfigureAwait(false)).As<KeysWatched>();
             }
             catch (QueryFailedException failure) when (!failure.IsFinal)
             {
@@ -221,81 +311,6 @@ public sealed class KeyValueClient : IDisposable
         }
 
         // The revision of this watch belongs to a history that the cluster no longer has.
-        throw new WatchCompactedException(query.Prefix, query.FromRevision, query.FromRevision);
+        return new KeysWatched { CompactedRevision = query.FromRevision + 1 };
     }
 }
-
-/// <summary>A key with its value and metadata.</summary>
-/// <param name="Key">The key.</param>
-/// <param name="Value">The value.</param>
-/// <param name="Revision">The revision, which is the log index, of the command that set the value.</param>
-/// <param name="CreateRevision">The revision of the command that created the key.</param>
-/// <param name="Version">How many times the key was set since it was created.</param>
-/// <param name="Lease">The lease that the key is attached to, or 0.</param>
-public sealed record KeyEntry(string Key, ValueBytes Value, long Revision, long CreateRevision, long Version, long Lease);
-
-/// <summary>The result of setting or deleting a key.</summary>
-/// <param name="Revision">The revision of the command.</param>
-/// <param name="Existed">Whether the key had a value before.</param>
-/// <param name="LeaseMissing">Whether nothing was written because the lease does not exist.</param>
-public sealed record KeyWritten(long Revision, bool Existed, bool LeaseMissing = false) : IKeyValueMessage;
-
-/// <summary>The result of a compare-and-set.</summary>
-/// <param name="Revision">The revision of the command.</param>
-/// <param name="Succeeded">Whether the key was as expected, and so was written or removed.</param>
-/// <param name="Current">The current entry if the key was not as expected; null if the key does not exist.</param>
-/// <param name="LeaseMissing">Whether nothing was written because the lease does not exist.</param>
-public sealed record KeyCompared(long Revision, bool Succeeded, KeyEntry? Current = null, bool LeaseMissing = false) : IKeyValueMessage;
-
-/// <summary>A page of keys.</summary>
-/// <param name="Items">Entries in ordinal order of their keys.</param>
-/// <param name="More">Whether there are keys after the last of these.</param>
-/// <param name="Revision">The revision of the read. Watch from the next revision to get all later changes.</param>
-public sealed record KeysListed(IReadOnlyList<KeyEntry> Items, bool More, long Revision = 0) : IKeyValueMessage;
-
-/// <summary>How a key changed.</summary>
-public enum KeyEventKind
-{
-    /// <summary>The key was set.</summary>
-    Set = 1,
-
-    /// <summary>The key was deleted.</summary>
-    Deleted = 2,
-
-    /// <summary>The key was removed with its lease, which expired or was revoked.</summary>
-    Expired = 3,
-}
-
-/// <summary>A change of a key.</summary>
-/// <param name="Kind">The kind of change.</param>
-/// <param name="Entry">
-/// The key's new entry. If the key was removed, the revision is that of the removal, the value is empty and the version is 0.
-/// </param>
-public sealed record KeyEvent(KeyEventKind Kind, KeyEntry Entry)
-{
-    /// <summary>The key.</summary>
-    public string Key => Entry.Key;
-
-    /// <summary>The new value; empty if the key was removed.</summary>
-    public ValueBytes Value => Entry.Value;
-
-    /// <summary>The revision of the change; several events may share one.</summary>
-    public long Revision => Entry.Revision;
-}
-
-/// <summary>The result of granting a lease.</summary>
-/// <param name="Id">The lease's id, or 0 if the requested id was in use and nothing was granted.</param>
-/// <param name="TimeToLive">The time to live that is granted.</param>
-public sealed record LeaseGranted(long Id, TimeSpan TimeToLive) : IKeyValueMessage;
-
-/// <summary>The result of revoking a lease.</summary>
-/// <param name="Found">Whether the lease existed.</param>
-/// <param name="RemovedKeys">How many keys were removed with it.</param>
-public sealed record LeaseRevoked(bool Found, int RemovedKeys) : IKeyValueMessage;
-
-/// <summary>The state of a lease.</summary>
-/// <param name="Found">Whether the lease exists.</param>
-/// <param name="TimeToLive">The time to live that was granted.</param>
-/// <param name="Remaining">How much of the time to live is left.</param>
-/// <param name="Keys">How many keys are attached to the lease.</param>
-public sealed record LeaseRead(bool Found, TimeSpan TimeToLive, TimeSpan Remaining, int Keys) : IKeyValueMessage;

@@ -8,8 +8,8 @@ public static class KeyValueConfiguration
     private static readonly Lazy<Config> Default = new(() => ConfigurationFactory.ParseString(
         """
         akka.actor {
-          serializers.akkaraft-key-value = "AkkaRaft.KeyValue.KeyValueSerializer, AkkaRaft.KeyValue"
-          serialization-bindings { "AkkaRaft.KeyValue.IKeyValueMessage, AkkaRaft.KeyValue" = akkaraft-key-value }
+          serializers.akkaraft-key-value = "AkkaRaft.KeyValue.Store.KeyValueSerializer, AkkaRaft.KeyValue"
+          serialization-bindings { "AkkaRaft.KeyValue.Store.IKeyValueMessage, AkkaRaft.KeyValue" = akkaraft-key-value }
         }
         akka.remote.dot-netty.tcp.maximum-frame-size = 2097152b
         """).WithFallback(Raft.DefaultConfig));

@@ -40,3 +40,47 @@ public sealed class WatchCompactedException : KeyValueException
     /// <summary>Events up to this revision are compacted.</summary>
     public long CompactedRevision { get; }
 }
+
+/// <summary>The store refused a request.</summary>
+public sealed class KeyValueRefusedException : KeyValueException
+{
+    internal KeyValueRefusedException(StoreError error)
+        : base($"The store refused the request: {error.Text}.{AdviceFor(error)}") => (Error, Reason) = ((KeyValueError)error.Code, error.Text);
+
+    /// <summary>The kind of error.</summary>
+    public KeyValueError Error { get; }
+
+    /// <summary>The error in etcd's words, such as "permission denied".</summary>
+    public string Reason { get; }
+
+    private static string AdviceFor(StoreError error) =>
+        error.Equals(StoreErrors.NoUser) ? " Authentication is on, so specify a user and a password."
+        : error.Equals(StoreErrors.Denied) ? " Grant the permission to one of the user's roles."
+        : error.Equals(StoreErrors.NoSpace) ? " Delete keys and compact, or raise the quota. Then clear the alarm."
+        : "";
+}
+
+/// <summary>Why the store refused a request. The numbers are gRPC status codes.</summary>
+public enum KeyValueError
+{
+    /// <summary>The request is malformed, or the user or the password is missing or wrong.</summary>
+    InvalidArgument = 3,
+
+    /// <summary>A lease does not exist.</summary>
+    NotFound = 5,
+
+    /// <summary>The user lacks a permission.</summary>
+    PermissionDenied = 7,
+
+    /// <summary>The store has exceeded its quota, or the response would be too large.</summary>
+    ResourceExhausted = 8,
+
+    /// <summary>The request conflicts with the existing leases, users or roles.</summary>
+    FailedPrecondition = 9,
+
+    /// <summary>A revision is compacted, or does not exist yet.</summary>
+    OutOfRange = 11,
+
+    /// <summary>The token is invalid or has expired.</summary>
+    Unauthenticated = 16,
+}

@@ -52,7 +52,8 @@ public sealed class KeyValueLease : IAsyncDisposable
                 await _client.RevokeLeaseAsync(Id, timeout.Token).ConfigureAwait(false);
             }
         }
-        catch (Exception failure) when (failure is RaftRequestException or OperationCanceledException or ObjectDisposedException)
+        catch (Exception failure)
+            when (failure is RaftRequestException or KeyValueRefusedException or OperationCanceledException or ObjectDisposedException)
         {
             // The lease will expire instead.
         }

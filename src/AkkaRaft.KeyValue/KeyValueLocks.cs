@@ -58,7 +58,10 @@ public static class KeyValueLocks
         return queue.Count > 0 ? queue[0] : null;
     }
 
-    private static string KeyOf(string name, long lease) => $"{name}/{lease}";
+    /// <summary>A lease as etcd's clients write it in the key of a lock.</summary>
+    internal static string HexOf(long lease) => lease < 0 ? $"-{unchecked(-lease):x}" : $"{lease:x}";
+
+    private static string KeyOf(string name, long lease) => $"{name}/{HexOf(lease)}";
 
     /// <summary>The lock's keys in creation order. Ignores other keys with the same prefix, such as those of nested locks.</summary>
     private static async Task<(List<KeyEntry> Queue, long Revision)> QueueAsync(
@@ -67,11 +70,13 @@ public static class KeyValueLocks
         List<KeysListed> pages = [];
         while (pages is [] or [.., { More: true }])
         {
-            var after = pages.LastOrDefault()?.Items[^1].Key ?? "";
+            var after = pages.LastOrDefault()?.Items[^1].KeyBytes ?? "";
             pages.Add(await client.ListPageAsync($"{name}/", after, 1_000, cancellationToken).ConfigureAwait(false));
         }
 
-        var queue = pages.SelectMany(page => page.Items).Where(entry => entry.Lease != 0 && entry.Key == KeyOf(name, entry.Lease));
+        // Earlier versions wrote the lease in decimal, and such a holder may outlast an upgrade.
+        var queue = pages.SelectMany(page => page.Items)
+            .Where(entry => entry.Lease != 0 && (entry.Key == KeyOf(name, entry.Lease) || entry.Key == $"{name}/{entry.Lease}"));
         return ([.. queue.OrderBy(entry => entry.CreateRevision)], pages.Min(page => page.Revision));
     }
 

@@ -1,202 +1,291 @@
-using System.Buffers.Binary;
-using System.Runtime.InteropServices;
+using System.IO.Hashing;
 using AkkaRaft.Core;
+using AkkaRaft.StateMachine;
 
 namespace AkkaRaft.KeyValue;
 
 /// <summary>
-/// The state machine of the key-value store. It maps keys, which are text, to values, which are bytes, and keeps the latest events for
-/// watches and the leases that keys are attached to. Each write has a revision: the log index of its command or time entry. After a restore
-/// or a recovery, revisions continue far above all earlier ones, so that none is used twice.
+/// The state machine of the key-value store. Keys and values are bytes, and old versions are kept until they are compacted. Revisions
+/// count changes as in etcd: an empty store is at 1, and each command that changes keys adds 1. After a restore or a recovery, revisions
+/// continue far above all earlier ones, so that none is used twice.
 /// </summary>
-public sealed class KeyValueStore : ISnapshotStateMachine, ITimedStateMachine, IHistoryStateMachine, IStateDigest
+public sealed class KeyValueStore : ISnapshotStateMachine, ITimedStateMachine, IHistoryStateMachine, IStateDigest, IAttachedStateMachine
 {
     /// <summary>More than a cluster writes between a backup and its restore. etcd recommends the same bump.</summary>
     private const long RevisionsBetweenHistories = 1_000_000_000;
+    private const int TrimBytesPerCommand = 4096;
+    private const int TrimBytesPerTimeEntry = 1 << 20;
+    private const int CheckpointsPerHistoryAge = 10;
 
-    private readonly KeyValueLimits _limits;
-
-    /// <summary>The sum of all items' hashes, modulo 2^128. It ignores order, and a write updates it in constant time.</summary>
-    private UInt128 _itemsHash;
-
-    /// <summary>Revision minus log index; 0 in a cluster's first history.</summary>
-    private long _revisionOffset;
-
-    /// <summary>While there are none, values are overwritten in place. Other threads release captures.</summary>
-    private int _openCaptures;
+    private long _nextRevision;
+    private bool _isFormatOne;
 
     /// <summary>Creates an empty store.</summary>
-    public KeyValueStore()
-        : this(new KeyValueLimits())
+    public KeyValueStore() => Reset(new StoreMetadata { Limits = new KeyValueLimits().ToMessage(), Auth = new() }, new VersionedKeys());
+
+    /// <inheritdoc />
+    public string Digest => (XxHash128.HashToUInt128(Metadata.ToByteArray()) + Keys.Hash + Leases.Hash
+        + StoreSnapshot.HashOf(Keys.Revision, Keys.CompactedRevision, Keys.Changes.First, Keys.Changes.Next)).ToString("x32");
+
+    /// <inheritdoc />
+    public bool NeedsTime => Leases.Count > 0 || Metadata.Auth.Tokens.Count > 0 || Keys.HasCompactedChanges
+        || (Metadata.Limits.HistoryAge > 0 && Keys.CompactedRevision < Keys.Revision);
+
+    string IAttachedStateMachine.ServerToken => Auth.ServerToken;
+
+    /// <summary>Held during each change, because other threads read the store through <see cref="LocalStore"/>.</summary>
+    internal Lock Gate { get; } = new();
+
+    internal StoreMetadata Metadata { get; private set; } = null!;
+
+    internal VersionedKeys Keys { get; private set; } = null!;
+
+    internal LeaseTable Leases { get; private set; } = null!;
+
+    internal AuthTable Auth { get; private set; } = null!;
+
+    internal WatcherIndex Watchers { get; } = new();
+
+    /// <summary>Removing a million keys in one step would delay heartbeats and cause an election.</summary>
+    internal int KeysExpiredAtOnce { get; init; } = 20_000;
+
+    /// <summary>The log index of the last command that this instance applied. It is not part of the state.</summary>
+    internal long AppliedIndex { get; private set; }
+
+    internal long SizeBytes => Keys.SizeBytes + ((long)Leases.Count * LeaseTable.LeaseBytes);
+
+    /// <inheritdoc />
+    public Acceptance Accepts(object command) => command switch
     {
-    }
-
-    internal KeyValueStore(KeyValueLimits limits) => (_limits, History) = (limits, new WatchHistory(limits));
-
-    /// <inheritdoc />
-    public string Digest => Hash.ToString("x32");
-
-    /// <inheritdoc />
-    public bool NeedsTime => Leases.ById.Count > 0;
-
-    internal TimeSpan Now { get; private set; }
-
-    internal long Revision { get; private set; }
-
-    internal CopyOnWriteTree<string, byte[], OrdinalOrder> Items { get; private set; } = new();
-
-    internal LeaseTable Leases { get; private set; } = new();
-
-    internal WatchHistory History { get; private set; }
-
-    private bool IsCaptured => Volatile.Read(ref _openCaptures) > 0;
-
-    internal UInt128 Hash =>
-        new StateHash().Add(Revision).Add(Now.Ticks).AddHash(_itemsHash).AddHash(History.Hash).AddHash(Leases.Hash).Result;
+        StoreRequest
+        {
+            Body: PutRequest or TxnRequest or CompactionRequest or GrantLease or KeepLeaseAlive or RevokeLease or StoreLimits or SetAlarm
+                or PublishMember or CheckToken or Login or EnableAuth or AuthDisableRequest or AddUser or ChangePassword
+                or AuthUserDeleteRequest or AuthUserGrantRoleRequest or AuthUserRevokeRoleRequest or AuthRoleAddRequest
+                or AuthRoleDeleteRequest or AuthRoleGrantPermissionRequest or AuthRoleRevokePermissionRequest,
+        } => Acceptance.Yes,
+        FormatOne.Command => Acceptance.No("the client uses an older version of the key-value store. Upgrade the client"),
+        _ => Acceptance.No($"the key-value store has no command {((command as StoreRequest)?.Body ?? command).GetType().Name}"),
+    };
 
     /// <inheritdoc />
     public object? Apply(LogIndex index, object command)
     {
-        Revision = index.Value + _revisionOffset;
-        return command switch
+        using var scope = Gate.EnterScope();
+        AppliedIndex = index.Value;
+        BeginRevision(index, isFormatOne: command is FormatOne.Command);
+        if (command is FormatOne.Command old)
         {
-            SetKey set when IsLeaseMissing(set.Lease) => new KeyWritten(Revision, Items[set.Key] is not null, LeaseMissing: true),
-            SetKey set => new KeyWritten(Revision, Put(set.Key, set.Value, set.Lease)),
-            DeleteKey delete => new KeyWritten(Revision, Remove(delete.Key, KeyEventKind.Deleted)),
-            CompareAndSetKey set => CompareAndSet(set),
-            GrantLease grant when Leases.ById[grant.Id] is null => new LeaseGranted(grant.Id, Leases.Start(grant.Id, grant.TimeToLive)),
-            GrantLease => new LeaseGranted(0, TimeSpan.Zero),
-            KeepLeaseAlive keep when LiveLease(keep.Id) is { } lease => new LeaseRenewed(true, Leases.Start(keep.Id, lease.TimeToLive)),
-            KeepLeaseAlive => new LeaseRenewed(false, TimeSpan.Zero),
-            RevokeLease revoke => LiveLease(revoke.Id) is { } lease ? Revoke(revoke.Id, lease) : new LeaseRevoked(false, 0),
-            _ => throw new ArgumentException(Accepts(command).Reason, nameof(command)),
-        };
+            FormatOne.Apply(this, old.Body);
+            return null;
+        }
+
+        var request = command as StoreRequest ?? throw new ArgumentException(Accepts(command).Reason, nameof(command));
+        Metadata.HasFormatOneRevisions = false;
+        if (Auth.IsEnabled || request.Token.Length > 0)
+        {
+            Auth.Renew(request.Token);
+            if (Auth.Check(request) is { } refusal)
+            {
+                return new StoreResponse(refusal, Keys.Revision);
+            }
+        }
+
+        var historyBytes = Keys.HistoryBytes;
+        var result = Execute(request.Body);
+        Keys.Trim(Metadata.Limits.HistoryBytes, TrimBytesPerCommand + Keys.HistoryBytes - historyBytes);
+        return new StoreResponse(result, Keys.Revision);
     }
 
     /// <inheritdoc />
-    public Acceptance Accepts(object command) =>
-        command is SetKey or DeleteKey or CompareAndSetKey or GrantLease or KeepLeaseAlive or RevokeLease
-            ? Acceptance.Yes
-            : Acceptance.No($"the key-value store has no command {command.GetType().Name}");
+    public object? Query(object query)
+    {
+        using var scope = Gate.EnterScope();
+        var request = query as StoreRequest ?? throw NoQuery(query);
+        var (refusal, tokenIsOld) = (Auth.Check(request), Auth.IsOld(request.Token));
+        if (refusal is null && request.Body is WatchKeys watch)
+        {
+            var waiting = new WaitingWatch(this, watch, request.Token) { TokenIsOld = tokenIsOld };
+            return waiting.Poll() is { } page ? new StoreResponse(page, Keys.Revision, tokenIsOld) : waiting;
+        }
 
-    /// <inheritdoc />
-    public object? Query(object query) => StoreQueries.Answer(this, _limits, query);
+        return new StoreResponse(refusal ?? Read(request.Body), Keys.Revision, tokenIsOld);
+    }
 
     /// <inheritdoc />
     public void AdvanceTime(LogIndex index, TimeSpan now)
     {
-        (Revision, Now) = (index.Value + _revisionOffset, now);
-        var keys = _limits.KeysExpiredAtOnce;
-        while (keys > 0 && Leases.NextExpired(now) is { } expired)
+        using var scope = Gate.EnterScope();
+        Metadata.Now = now.Ticks;
+        for (var keys = KeysExpiredAtOnce; keys > 0 && Leases.NextExpired(now.Ticks) is { } expired;)
         {
             // Leases without keys count toward the limit too.
+            BeginRevision(index, Metadata.HasFormatOneRevisions);
             keys -= Math.Max(1, RemoveKeys(expired, keys));
         }
 
-        Leases.SetDeadlines(now);
+        Leases.SetDeadlines(now.Ticks);
+        Auth.ExpireTokens();
+        CompactByAge();
+        Keys.Trim(Metadata.Limits.HistoryBytes, TrimBytesPerTimeEntry);
     }
 
     /// <summary>Jumps past the revisions that clients may have seen in the old history. Watches from those fail as compacted.</summary>
     public void BeginHistory(LogIndex index)
     {
-        _revisionOffset += RevisionsBetweenHistories;
-        Revision = index.Value + _revisionOffset;
-        History.Reset(History.Next, Revision);
+        using var scope = Gate.EnterScope();
+        Metadata.RevisionOffset += RevisionsBetweenHistories;
+        Watchers.WakeAll(Keys.Revision + 1);
+        Keys.Revision = Keys.CompactedRevision =
+            Metadata.HasFormatOneRevisions ? index.Value + Metadata.RevisionOffset + 1 : Keys.Revision + RevisionsBetweenHistories;
     }
 
     /// <inheritdoc />
     public IStateCapture Capture()
     {
-        Interlocked.Increment(ref _openCaptures);
-        var release = new Lazy<int>(() => Interlocked.Decrement(ref _openCaptures));
-        return new StoreSnapshot(Revision, _revisionOffset, Now, Items.Capture(), Leases.ById.Capture(), History.Capture(), Hash, release);
+        using var scope = Gate.EnterScope();
+        return new StoreSnapshot(Metadata.ToByteArray(), Keys.Capture(), Leases.ById, Digest);
     }
 
     /// <inheritdoc />
     /// <remarks>Discard the store if this throws: it may hold a part of the snapshot.</remarks>
     public void Restore(Stream source) => StoreSnapshot.Read(source, this);
 
-    internal void Reset(long revision, long revisionOffset, TimeSpan now)
+    void IAttachedStateMachine.Attach(LocalServer server) => LocalStore.Of(server.System).Attach(this, server);
+
+    bool IAttachedStateMachine.MayAdminister(string token)
     {
-        (Revision, _revisionOffset, Now, _itemsHash) = (revision, revisionOffset, now, UInt128.Zero);
-        (Items, Leases, History) = (new(), new(), new(_limits));
+        using var scope = Gate.EnterScope();
+        return !Auth.IsEnabled || Auth.Check(new StoreRequest(new CheckToken { NeedsRoot = true }, token)) is null;
     }
 
-    internal KeyItem? Find(string key) => Items[key] is { } record ? new KeyItem(record) : null;
-
-    /// <summary>Adds an item to the hash and to its lease. Returns the item's hash.</summary>
-    internal UInt128 Track(string key, KeyItem item, long formerLease)
+    internal static StoreError? Validate(PutRequest put) => put switch
     {
-        var hash = item.HashWith(key);
-        _itemsHash += hash;
-        Leases.Move(key, formerLease, item.Head.Lease);
-        return hash;
+        { Key.IsEmpty: true } => StoreErrors.EmptyKey,
+        { IgnoreValue: true, Value.IsEmpty: false } => StoreErrors.ValueProvided,
+        { IgnoreLease: true, Lease: not 0 } => StoreErrors.LeaseProvided,
+        _ => null,
+    };
+
+    internal void Reset(StoreMetadata metadata, VersionedKeys keys)
+    {
+        (Metadata, Keys, Leases) = (metadata, keys, new LeaseTable());
+        Auth = new AuthTable(metadata, Leases);
     }
 
-    /// <summary>Ignores expired leases, whose keys may take several time entries to remove.</summary>
-    internal StoredLease? LiveLease(long id) => Leases.ById[id] is { } lease && !(lease.ExpiresAt <= Now) ? lease : null;
-
-    private bool IsLeaseMissing(long id) => id != 0 && LiveLease(id) is null;
-
-    /// <summary>Returns whether the key existed.</summary>
-    private bool Put(string key, ValueBytes value, long lease)
+    internal IMessage Execute(IMessage command)
     {
-        ref var record = ref Items.Slot(key);
-        var before = record is null ? new KeyHead(Revision, 0, 0, 0) : new KeyItem(record).Head;
-        _itemsHash -= record is null ? 0 : new KeyItem(record).HashWith(key);
-        if (record?.Length != KeyHead.Size + value.Length || IsCaptured)
+        switch (command)
         {
-            record = new byte[KeyHead.Size + value.Length];
+            case PutRequest put:
+                return Validate(put) ?? Check(put) ?? CheckSpace(put.Key.Length + put.Value.Length) ?? (IMessage)Put(put);
+            case TxnRequest txn:
+                return new Transaction(Keys, this).Run(txn);
+            case GrantLease { TimeToLive: > LeaseTable.MaxSeconds * TimeSpan.TicksPerSecond }:
+                return StoreErrors.LeaseTooLong;
+            case GrantLease grant:
+                return grant.Id == 0 || Leases.ById.ContainsKey(grant.Id)
+                    ? StoreErrors.LeaseExists
+                    : CheckSpace(LeaseTable.LeaseBytes) ?? (IMessage)Leases.Start(grant.Id, grant.TimeToLive);
+            case KeepLeaseAlive keep:
+                return Leases.Find(keep.Id, Metadata.Now) is { } lease ? Leases.Start(keep.Id, lease.TimeToLive) : StoreErrors.LeaseNotFound;
+            case RevokeLease revoke:
+                return Revoke(revoke.Id);
+            case CompactionRequest { Revision: var revision } when revision <= Keys.CompactedRevision || revision > Keys.Revision:
+                return revision > Keys.Revision ? StoreErrors.FutureRevision : StoreErrors.Compacted;
+            case CompactionRequest compaction:
+                Keys.CompactedRevision = compaction.Revision;
+                break;
+            case StoreLimits and not { HistoryBytes: >= 0, HistoryAge: >= 0, QuotaBytes: > 0 }:
+                return StoreErrors.InvalidLimits;
+            case StoreLimits limits:
+                Metadata.Limits = limits;
+                Metadata.Checkpoints.Clear();
+                break;
+            case SetAlarm alarm:
+                Metadata.IsOutOfSpace = alarm.IsRaised;
+                break;
+            case PublishMember member:
+                Metadata.Members[member.Name] = member;
+                break;
+            case not CheckToken:
+                return Auth.Apply(command);
         }
 
-        MemoryMarshal.Write(record, new KeyHead(before.CreateRevision, Revision, before.Version + 1, lease));
-        value.Span.CopyTo(record.AsSpan(KeyHead.Size));
-        var item = new KeyItem(record);
-        History.Add(new StoredEvent(KeyEventKind.Set, Revision, key, item), IsCaptured, Track(key, item, before.Lease));
+        return new Done();
+    }
+
+    internal IMessage Read(IMessage query) => query switch
+    {
+        RangeRequest range =>
+            RangeReader.Validate(range) ?? RangeReader.CheckRevision(Keys, range.Revision) ?? (IMessage)RangeReader.ReadPage(Keys, range),
+        GetLease get => Leases.Describe(get.Id, Metadata.Now, get.WithKeys),
+        GetLimits => Metadata.Limits,
+        CheckToken => new Done(),
+        _ => Auth.Read(query) ?? throw NoQuery(query),
+    };
+
+    internal StoreError? Check(PutRequest put) =>
+        (put.IgnoreValue || put.IgnoreLease) && Keys.Find(put.Key.Span) is null ? StoreErrors.KeyNotFound
+        : put.Lease != 0 && Leases.Find(put.Lease, Metadata.Now) is null ? StoreErrors.LeaseNotFound : null;
+
+    /// <summary>As in etcd, the alarm stays raised until an operator clears it.</summary>
+    internal StoreError? CheckSpace(int addedBytes)
+    {
+        Metadata.IsOutOfSpace |= SizeBytes + addedBytes > Metadata.Limits.QuotaBytes;
+        return Metadata.IsOutOfSpace ? StoreErrors.NoSpace : null;
+    }
+
+    internal PutResult Put(PutRequest put)
+    {
+        var previous = put.PrevKv || put.IgnoreValue || put.IgnoreLease ? Keys.Find(put.Key.Span)?.ToMessage() : null;
+        var value = put.IgnoreValue ? previous!.Value : put.Value;
+        var existed = Write(put.Key.Span, value.Span, put.IgnoreLease ? previous!.Lease : put.Lease, KeyEventKind.Set);
+        return new PutResult { Existed = existed, Previous = put.PrevKv ? previous : null };
+    }
+
+    /// <summary>Returns whether the key existed.</summary>
+    internal bool Write(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long lease, KeyEventKind kind)
+    {
+        Keys.Revision = _nextRevision;
+        var before = _isFormatOne
+            ? FormatOne.Write(this, _nextRevision, key, value, kind == KeyEventKind.Set ? lease : null)
+            : Keys.Write(key, value, lease, kind);
+        if (before.Lease != lease)
+        {
+            Leases.Move(key, before.Lease, lease);
+        }
+
+        if (!Watchers.IsEmpty)
+        {
+            Watchers.Wake(key, _nextRevision);
+        }
+
         return before.Version > 0;
     }
 
-    private bool Remove(string key, KeyEventKind why)
-    {
-        if (Items.Remove(key) is not { } removed)
-        {
-            return false;
-        }
+    private static ArgumentException NoQuery(object query) => new($"The key-value store has no query {query.GetType()}.", nameof(query));
 
-        var item = new KeyItem(removed);
-        _itemsHash -= item.HashWith(key);
-        Leases.Move(key, item.Head.Lease, 0);
-        History.Add(new StoredEvent(why, Revision, key, null), IsCaptured);
-        return true;
-    }
-
-    private KeyCompared CompareAndSet(CompareAndSetKey set)
-    {
-        var current = Find(set.Key)?.EntryOf(set.Key);
-        var leaseMissing = IsLeaseMissing(set.Lease);
-        var asExpected = set.ExpectedRevision is { } revision ? revision == (current?.Revision ?? 0) : set.Expected == current?.Value;
-        if (!asExpected || leaseMissing)
-        {
-            return new KeyCompared(Revision, false, current, leaseMissing);
-        }
-
-        _ = set.Value is null ? Remove(set.Key, KeyEventKind.Deleted) : Put(set.Key, set.Value, set.Lease);
-        return new KeyCompared(Revision, true);
-    }
+    private void BeginRevision(LogIndex index, bool isFormatOne) =>
+        (_isFormatOne, _nextRevision) = (isFormatOne, isFormatOne ? index.Value + Metadata.RevisionOffset : Keys.Revision + 1);
 
     /// <summary>If there are too many keys to remove at once, later time entries remove the rest.</summary>
-    private LeaseRevoked Revoke(long id, StoredLease lease)
+    private IMessage Revoke(long id)
     {
-        var count = Leases.KeysOf(id).Count;
-        Leases.Put(id, lease with { ExpiresAt = Now });
-        RemoveKeys(id, _limits.KeysExpiredAtOnce);
-        return new LeaseRevoked(true, count);
+        var result = Leases.Describe(id, Metadata.Now);
+        if (result is LeaseState lease)
+        {
+            Leases.Put(id, new StoredLease(lease.TimeToLive, Metadata.Now));
+            RemoveKeys(id, KeysExpiredAtOnce);
+        }
+
+        return result;
     }
 
     private int RemoveKeys(long lease, int limit)
     {
         var keys = Leases.KeysOf(lease).Take(limit).ToList();
-        keys.ForEach(key => Remove(key, KeyEventKind.Expired));
+        keys.ForEach(key => Write(key.Span, [], 0, KeyEventKind.Expired));
         if (Leases.KeysOf(lease).Count == 0)
         {
             Leases.Remove(lease);
@@ -204,179 +293,18 @@ public sealed class KeyValueStore : ISnapshotStateMachine, ITimedStateMachine, I
 
         return keys.Count;
     }
-}
 
-/// <summary>These are not settings, because the replicated state depends on them.</summary>
-internal sealed record KeyValueLimits
-{
-    public int HistoryEvents { get; init; } = 65_536;
-
-    public long HistoryBytes { get; init; } = 16 << 20;
-
-    /// <summary>Per watch query. The reply reports how far the search got, so that the watch keeps up with compaction.</summary>
-    public int EventsSearched { get; init; } = 512;
-
-    /// <summary>Removing a million keys in one step would delay heartbeats and cause an election.</summary>
-    public int KeysExpiredAtOnce { get; init; } = 20_000;
-}
-
-internal readonly record struct KeyHead(long CreateRevision, long ModRevision, long Version, long Lease)
-{
-    public const int Size = 4 * sizeof(long);
-}
-
-/// <summary>A view of a <see cref="KeyHead"/> followed by a value. The next write may change the bytes.</summary>
-internal readonly record struct KeyItem(ReadOnlyMemory<byte> Record)
-{
-    public KeyHead Head => MemoryMarshal.Read<KeyHead>(Record.Span);
-
-    public ReadOnlySpan<byte> Value => Record.Span[KeyHead.Size..];
-
-    public UInt128 HashWith(string key)
+    private void CompactByAge()
     {
-        var (created, modified, version, lease) = Head;
-        return new StateHash().Add(key).Add(Value).Add(created).Add(modified).Add(version).Add(lease).Result;
-    }
-
-    public KeyEntry EntryOf(string key) => new(key, Value.ToArray(), Head.ModRevision, Head.CreateRevision, Head.Version, Head.Lease);
-}
-
-/// <summary><c>ExpiresAt</c> is in replicated time, and null until the next time entry.</summary>
-internal sealed record StoredLease(TimeSpan TimeToLive, TimeSpan? ExpiresAt)
-{
-    public UInt128 HashWith(long id) => new StateHash().Add(id).Add(TimeToLive.Ticks).Add(ExpiresAt?.Ticks ?? -1).Result;
-}
-
-/// <summary>
-/// The leases and the keys that are attached to them. The time of a lease starts at the first time entry after its grant or renewal. That
-/// entry may account for time before the grant, so a lease never expires early and may expire one time entry late.
-/// </summary>
-internal sealed class LeaseTable
-{
-    /// <summary>Replicated time advances in steps of half a second.</summary>
-    private const long MinTicksToLive = TimeSpan.TicksPerSecond;
-    private const long MaxTicksToLive = 365 * TimeSpan.TicksPerDay;
-
-    /// <summary>Sorts leases without a deadline last.</summary>
-    private static readonly TimeSpan NoDeadline = TimeSpan.MaxValue;
-
-    private readonly SortedSet<(TimeSpan At, long Id)> _deadlines = [];
-    private readonly Dictionary<long, SortedSet<string>> _keys = [];
-
-    public CopyOnWriteTree<long, StoredLease, NumericOrder> ById { get; } = new();
-
-    public UInt128 Hash { get; private set; }
-
-    public IReadOnlyCollection<string> KeysOf(long id) => _keys.TryGetValue(id, out var keys) ? keys : [];
-
-    /// <summary>Grants or renews a lease, and returns its actual time to live.</summary>
-    public TimeSpan Start(long id, TimeSpan requested)
-    {
-        var timeToLive = TimeSpan.FromTicks(Math.Clamp(requested.Ticks, MinTicksToLive, MaxTicksToLive));
-        Put(id, new StoredLease(timeToLive, null));
-        return timeToLive;
-    }
-
-    public void Put(long id, StoredLease lease)
-    {
-        ref var slot = ref ById.Slot(id);
-        Unlist(id, slot);
-        slot = lease;
-        Hash += lease.HashWith(id);
-        _deadlines.Add((lease.ExpiresAt ?? NoDeadline, id));
-    }
-
-    public void Remove(long id) => Unlist(id, ById.Remove(id));
-
-    public void Move(string key, long from, long to)
-    {
-        if (from != to && _keys.TryGetValue(from, out var former) && former.Remove(key) && former.Count == 0)
+        var (age, now, checkpoints) = (Metadata.Limits.HistoryAge, Metadata.Now, Metadata.Checkpoints);
+        if (age > 0 && (checkpoints.Count == 0 || now - checkpoints[^1].Time > age / CheckpointsPerHistoryAge))
         {
-            _keys.Remove(from);
+            checkpoints.Add(new Checkpoint { Time = now, Revision = Keys.Revision });
         }
 
-        if (from != to && to != 0)
+        for (; checkpoints.Count > 0 && now - checkpoints[0].Time >= age; checkpoints.RemoveAt(0))
         {
-            (CollectionsMarshal.GetValueRefOrAddDefault(_keys, to, out _) ??= new SortedSet<string>(StringComparer.Ordinal)).Add(key);
+            Keys.CompactedRevision = Math.Max(Keys.CompactedRevision, checkpoints[0].Revision);
         }
     }
-
-    public long? NextExpired(TimeSpan now) => _deadlines.Count > 0 && _deadlines.Min is var next && next.At <= now ? next.Id : null;
-
-    public void SetDeadlines(TimeSpan now)
-    {
-        while (_deadlines.Count > 0 && _deadlines.Max.Id is var id && ById[id] is { ExpiresAt: null } lease)
-        {
-            Put(id, lease with { ExpiresAt = now + lease.TimeToLive });
-        }
-    }
-
-    private void Unlist(long id, StoredLease? lease)
-    {
-        if (lease is not null)
-        {
-            Hash -= lease.HashWith(id);
-            _deadlines.Remove((lease.ExpiresAt ?? NoDeadline, id));
-        }
-    }
-}
-
-/// <summary>
-/// Hashes a part of the state into 128 bits, the same on each machine. Each write computes it, so it is fast. It detects accidental
-/// differences; it is not collision-resistant against an attacker.
-/// </summary>
-internal struct StateHash()
-{
-    // Odd numbers without a pattern: the fractional parts of the square roots of 2, 3, 5 and 7.
-    private const ulong First = 0x6a09e667f3bcc909;
-    private const ulong Second = 0xbb67ae8584caa73b;
-    private const ulong Third = 0x3c6ef372fe94f82b;
-    private const ulong Fourth = 0xa54ff53a5f1d36f1;
-
-    private const int BytesMixedAtOnce = 16;
-
-    private ulong _low = Second;
-    private ulong _high = Fourth;
-
-    public readonly UInt128 Result => new(Fold(_high ^ First, _low ^ Fourth), Fold(_low ^ Third, _high ^ Second));
-
-    public StateHash Add(long number)
-    {
-        Mix((ulong)number, (ulong)number ^ Fourth);
-        return this;
-    }
-
-    public StateHash AddHash(UInt128 hash) => Add((long)hash).Add((long)(hash >> 64));
-
-    public StateHash Add(string text) => Add(text.Length, MemoryMarshal.AsBytes(text.AsSpan()));
-
-    public StateHash Add(ReadOnlySpan<byte> value) => Add(value.Length, value);
-
-    private StateHash Add(int length, ReadOnlySpan<byte> bytes)
-    {
-        Add(length);
-        for (; bytes.Length >= BytesMixedAtOnce; bytes = bytes[BytesMixedAtOnce..])
-        {
-            Mix(BinaryPrimitives.ReadUInt64LittleEndian(bytes), BinaryPrimitives.ReadUInt64LittleEndian(bytes[8..]));
-        }
-
-        if (bytes.Length > 0)
-        {
-            Span<byte> rest = stackalloc byte[BytesMixedAtOnce];
-            rest.Clear();
-            bytes.CopyTo(rest);
-            Mix(BinaryPrimitives.ReadUInt64LittleEndian(rest), BinaryPrimitives.ReadUInt64LittleEndian(rest[8..]));
-        }
-
-        return this;
-    }
-
-    private void Mix(ulong left, ulong right)
-    {
-        var low = Fold(_low ^ left ^ First, right ^ _high);
-        _high = Fold(_high ^ right ^ Third, left ^ Second) + _low;
-        _low = low;
-    }
-
-    private static ulong Fold(ulong left, ulong right) => Math.BigMul(left, right, out var low) ^ low;
 }

@@ -1,12 +1,11 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Text;
 using System.Text.Unicode;
-using Google.Protobuf;
 
 namespace AkkaRaft.KeyValue;
 
 /// <summary>
-/// A value of the key-value store: any bytes, compared byte by byte. Text is stored as UTF-8. Reading other bytes as text throws
+/// A key or a value of the store: any bytes, compared byte by byte. Text is stored as UTF-8. Reading other bytes as text throws
 /// <see cref="ValueNotTextException"/>; no character is ever replaced.
 /// </summary>
 public sealed class ValueBytes : IEquatable<ValueBytes>
@@ -22,7 +21,7 @@ public sealed class ValueBytes : IEquatable<ValueBytes>
 
     /// <summary>Creates a value from text.</summary>
     /// <exception cref="ArgumentException">The text has half a surrogate pair, which has no UTF-8.</exception>
-    public ValueBytes(string text) => Memory = EncodeStrictly(text, nameof(text), static valid => Strict.GetBytes(valid));
+    public ValueBytes(string text) => Memory = EncodeStrictly(text);
 
     /// <summary>The bytes.</summary>
     public ReadOnlyMemory<byte> Memory { get; }
@@ -89,24 +88,18 @@ public sealed class ValueBytes : IEquatable<ValueBytes>
 
     internal ByteString ToByteString() => UnsafeByteOperations.UnsafeWrap(Memory);
 
-    internal static string CheckKey(string key)
+    /// <summary>Rejects unpaired surrogates, which .NET would silently replace with U+FFFD.</summary>
+    private static byte[] EncodeStrictly(string text)
     {
-        EncodeStrictly(key, nameof(key), static valid => Strict.GetByteCount(valid));
-        return key;
-    }
-
-    /// <summary>Rejects unpaired surrogates, which .NET and protobuf would silently replace with U+FFFD.</summary>
-    private static T EncodeStrictly<T>(string text, string name, Func<string, T> encode)
-    {
-        ArgumentNullException.ThrowIfNull(text, name);
+        ArgumentNullException.ThrowIfNull(text);
         try
         {
-            return encode(text);
+            return Strict.GetBytes(text);
         }
         catch (EncoderFallbackException cause)
         {
-            var fault = $"The {name} is not text: character {cause.Index + 1} is half a surrogate pair.";
-            throw new ArgumentException($"{fault} Keys are text; other bytes can only be values.", name, cause);
+            throw new ArgumentException(
+                $"The string is not text: character {cause.Index + 1} is half a surrogate pair. Pass bytes instead.", nameof(text), cause);
         }
     }
 }

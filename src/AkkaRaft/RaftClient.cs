@@ -42,6 +42,8 @@ public sealed class RaftClient : IDisposable
 
     internal IActorRef Actor => _actor;
 
+    internal string Token { get; set; } = "";
+
     /// <summary>Creates a client with the settings under <c>akka-raft.client</c>.</summary>
     /// <inheritdoc cref="Create(ActorSystem, RaftClientSettings, IEnumerable{string})" />
     /// <exception cref="RaftConfigurationException">A setting is invalid.</exception>
@@ -255,7 +257,12 @@ public sealed class RaftClient : IDisposable
 
     internal Task<CallResult> CallAsync(ClientRequest request, CancellationToken cancellationToken, string? contactPoint = null)
     {
-        var call = new Call(request, contactPoint is null ? null : PathOf(contactPoint));
+        request = Token.Length == 0 || request is ProposeRequest or GetStatus ? request : request with { Token = Token };
+        return CallAsync(new Call(request, contactPoint is null ? null : PathOf(contactPoint)), cancellationToken);
+    }
+
+    internal Task<CallResult> CallAsync(Call call, CancellationToken cancellationToken)
+    {
         if (!_calls.TryAdd(call, _actor))
         {
             return Task.FromException<CallResult>(new ObjectDisposedException(typeof(RaftClient).FullName));

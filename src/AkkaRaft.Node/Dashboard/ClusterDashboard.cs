@@ -13,7 +13,7 @@ internal sealed class ClusterDashboard : IAsyncDisposable
 
     private readonly ClusterControls _controls;
     private readonly CancellationTokenSource _stop = new();
-    private LoopbackHttp? _http;
+    private HttpHost? _http;
     private Timer? _poll;
 
     private ClusterDashboard(IReadOnlyList<LocalNode> nodes) => _controls = new ClusterControls(nodes);
@@ -66,8 +66,8 @@ internal sealed class ClusterDashboard : IAsyncDisposable
         _stop.Dispose();
     }
 
-    private Task<LoopbackHttp> ListenAsync(int port) =>
-        LoopbackHttp.StartAsync(IPAddress.Loopback, port, ("--dashboard-port", "--dashboard-port"), Map);
+    private Task<HttpHost> ListenAsync(int port) =>
+        HttpHost.StartAsync(IPAddress.Loopback, port, ("--dashboard-port", "--dashboard-port"), Map);
 
     private void Map(WebApplication application)
     {

@@ -92,8 +92,23 @@ internal static class NodeHost
             throw damage;
         }
 
+        await (EtcdSettings.In(config) is { } etcd ? ServeEtcdAsync(etcd, system, raft, settings, stop) : Task.CompletedTask);
         await system.WhenTerminated;
         return ExitCodes.Success;
+    }
+
+    private static async Task ServeEtcdAsync(EtcdSettings etcd, ActorSystem system, IActorRef raft, RaftSettings settings, CancellationToken stop)
+    {
+        using var ended = CancellationTokenSource.CreateLinkedTokenSource(stop);
+        var serving = EtcdHost.RunAsync(etcd, system, settings.ServerId.Value, ended.Token);
+        await Task.WhenAny(serving, system.WhenTerminated);
+        await ended.CancelAsync();
+        await serving.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (serving.IsFaulted)
+        {
+            await StopAsync(system, raft);
+            await serving;
+        }
     }
 
     private static async Task StopAsync(ActorSystem system, IActorRef raft)
@@ -111,10 +126,12 @@ internal static class NodeHost
                 .WithFallback(SqlPersistence.DefaultConfiguration)
                 .WithFallback(RaftLogJournal.DefaultConfig);
             RefuseMisspelt(
-                config, "akkaraft", [DataKey, NodeRemoting.Key, HttpSettings.Key, OtlpSettings.Key, NodeObserver.Key, DataRepair.Key]);
+                config, "akkaraft",
+                [DataKey, NodeRemoting.Key, HttpSettings.Key, OtlpSettings.Key, NodeObserver.Key, DataRepair.Key, EtcdSettings.Key]);
             RefuseMisspelt(config, RaftLogJournalSettings.Plugin, KeysOf(RaftLogJournal.DefaultConfig, RaftLogJournalSettings.Plugin));
             _ = NodeTls.FilesIn(config);
             _ = HttpSettings.In(config);
+            _ = EtcdSettings.In(config);
             _ = OtlpSettings.In(config);
             NodeSection.Check(config, $"akkaraft.{NodeObserver.Key}", "pipe");
             if (config.GetString("akka-raft.discovery") is var discovery and not "static")

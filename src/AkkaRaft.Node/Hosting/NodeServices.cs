@@ -11,7 +11,7 @@ internal sealed class NodeServices : IAsyncDisposable
 {
     private readonly ServerHealth _health = new();
     private NodeTelemetry? _telemetry;
-    private LoopbackHttp? _http;
+    private HttpHost? _http;
 
     /// <summary>Call before starting the server, so that a port conflict fails early.</summary>
     public static async Task<NodeServices> StartAsync(Config config, RaftSettings settings)
@@ -34,7 +34,7 @@ internal sealed class NodeServices : IAsyncDisposable
         _telemetry = new NodeTelemetry(http, otlp, settings.ServerId.Value);
         if (http is not null)
         {
-            _http = await LoopbackHttp.StartAsync(http.Address, http.Port, ("akkaraft.http.port", "akkaraft.http.hostname and port"), Map);
+            _http = await HttpHost.StartAsync(http.Address, http.Port, ("akkaraft.http.port", "akkaraft.http.hostname and port"), Map);
         }
     }
 

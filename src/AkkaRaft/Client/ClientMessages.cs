@@ -41,10 +41,13 @@ internal abstract record ClientRequest
 
     public bool IsForwarded { get; init; }
 
+    /// <summary>Authorizes an administrative request if the state machine has users.</summary>
+    public string Token { get; init; } = "";
+
     public int SizeBytes() => this switch
     {
         ProposeRequest proposal => 56 + proposal.Entry.SizeBytes + (proposal.TraceParent?.Length ?? 0),
-        QueryRequest query => 80 + (query.Query?.SizeBytes ?? 0),
+        QueryRequest query => 80 + Token.Length + (query.Query?.SizeBytes ?? 0),
         _ => 4096,
     };
 }

@@ -43,7 +43,8 @@ internal sealed class ClientRequestHandler(
         Pending.Flush();
     }
 
-    public void TransferTo(ServerId target) => Add(new TransferRequest(target), settings.ClusterId);
+    public void TransferTo(ServerId target) =>
+        Add(new TransferRequest(target) { Token = stateMachines.Attached?.ServerToken ?? "" }, settings.ClusterId);
 
     /// <summary>Submits the current batch, and rejects all later requests.</summary>
     public void Close()
@@ -78,6 +79,9 @@ internal sealed class ClientRequestHandler(
             case QueryRequest query:
                 _queries.Add(query);
                 break;
+            case TransferRequest or ChangeMembersRequest when WhyDenied(request) is var (reason, detail):
+                Pending.Refuse(request, reason, detail);
+                break;
             case TransferRequest transfer:
                 server.Step(new TransferLeadership(server.Now, Pending.Add(transfer), transfer.Target, transfer.IsForwarded));
                 break;
@@ -89,6 +93,12 @@ internal sealed class ClientRequestHandler(
                 break;
         }
     }
+
+    /// <summary>Only the leader checks permissions, and only after it has applied the entries of earlier terms.</summary>
+    private (RejectionReason Reason, string? Detail)? WhyDenied(ClientRequest request) =>
+        server.Role != RaftRole.Leader || stateMachines.Attached is not { } machine ? null
+        : !reports.IsCurrent && reports.Failure is null ? (RejectionReason.LeaderNotReady, null)
+        : machine.MayAdminister(request.Token) ? null : (RejectionReason.InvalidChange, IAttachedStateMachine.Denied);
 
     private void Submit()
     {

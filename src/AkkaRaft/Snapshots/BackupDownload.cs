@@ -8,13 +8,40 @@ internal sealed class BackupDownload(RaftClient client, string contactPoint)
     private const int BackupPartsInFlight = 8;
 
     /// <summary>Reports progress to <paramref name="written"/> as bytes written and total bytes.</summary>
-    public async Task<BackupSummary> WriteToAsync(Stream target, Action<long, long>? written, CancellationToken cancellationToken)
+    public Task<BackupSummary> WriteToAsync(Stream target, Action<long, long>? written, CancellationToken cancellationToken)
+    {
+        var done = 0L;
+        return ReadAsync(WriteAsync, cancellationToken);
+
+        async Task WriteAsync(ReadOnlyMemory<byte> part, long totalBytes)
+        {
+            await target.WriteAsync(part, cancellationToken).ConfigureAwait(false);
+            written?.Invoke(done += part.Length, totalBytes);
+        }
+    }
+
+    /// <summary>Passes each part to <paramref name="write"/>, with the size of the whole backup.</summary>
+    public async Task<BackupSummary> ReadAsync(Func<ReadOnlyMemory<byte>, long, Task> write, CancellationToken cancellationToken)
     {
         var token = Random.Shared.NextInt64();
+        try
+        {
+            return await ReadAsync(token, write, cancellationToken).ConfigureAwait(false);
+        }
+        catch (Exception failure) when (failure is not QueryFailedException)
+        {
+            // If this request fails too, the server drops the abandoned backup later.
+            _ = AskServerAsync<object?>(new DropBackup(token), CancellationToken.None);
+            throw;
+        }
+    }
+
+    private async Task<BackupSummary> ReadAsync(long token, Func<ReadOnlyMemory<byte>, long, Task> write, CancellationToken cancellationToken)
+    {
         var taken = await TakeBackupAsync(token, cancellationToken).ConfigureAwait(false);
         using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
         var parts = new Queue<Task<BackupPart>>();
-        var (asked, done) = (0L, 0L);
+        var asked = 0L;
         while (asked < taken.SizeBytes || parts.Count > 0)
         {
             while (asked < taken.SizeBytes && parts.Count < BackupPartsInFlight)
@@ -26,9 +53,7 @@ internal sealed class BackupDownload(RaftClient client, string contactPoint)
 
             var part = await parts.Dequeue().ConfigureAwait(false);
             hash.AppendData(part.Data.Span);
-            await target.WriteAsync(part.Data, cancellationToken).ConfigureAwait(false);
-            done += part.Data.Length;
-            written?.Invoke(done, taken.SizeBytes);
+            await write(part.Data, taken.SizeBytes).ConfigureAwait(false);
         }
 
         await AskServerAsync<object?>(new DropBackup(token), cancellationToken).ConfigureAwait(false);

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.Security.Cryptography;
 using Google.Protobuf;
 using static AkkaRaft.Snapshots.SnapshotLayout;
 
@@ -29,6 +30,9 @@ internal static class SnapshotLayout
     public const int FileHeadBytes = 8 + sizeof(int);
 
     public static ReadOnlySpan<byte> Magic => "AKRFSNAP"u8;
+
+    /// <summary>A backup that etcdctl has saved ends with zeros up to a multiple of 512 bytes, and a SHA-256.</summary>
+    public static int PaddingAfter(long sizeBytes) => (int)(-sizeBytes & 511);
 }
 
 /// <summary>Writes a snapshot file. Data written to this stream is split into checksummed blocks of the current section.</summary>
@@ -123,6 +127,7 @@ internal sealed class SnapshotFileReader : ForwardStream
     private SnapshotBlock _section = SnapshotBlock.Sessions;
     private ReadOnlyMemory<byte> _unread;
     private long _blocks;
+    private long _readBytes;
 
     public SnapshotFileReader(Stream source)
     {
@@ -177,7 +182,7 @@ internal sealed class SnapshotFileReader : ForwardStream
         // The callback may have left bytes unread. Verify those too.
         CopyTo(Stream.Null);
         if (Kind != SnapshotBlock.End || _unread.Length != sizeof(long)
-            || BinaryPrimitives.ReadInt64LittleEndian(_unread.Span) != _blocks - 1 || _file.ReadByte() >= 0)
+            || BinaryPrimitives.ReadInt64LittleEndian(_unread.Span) != _blocks - 1 || !IsAtEnd())
         {
             throw new InvalidDataException($"The snapshot does not end correctly after {_blocks} blocks.");
         }
@@ -189,6 +194,13 @@ internal sealed class SnapshotFileReader : ForwardStream
         _unread.Span[..length].CopyTo(buffer);
         _unread = _unread[length..];
         return length;
+    }
+
+    private bool IsAtEnd()
+    {
+        var padding = PaddingAfter(_readBytes);
+        var rest = _file.ReadAtLeast(_block, _block.Length, throwOnEndOfStream: false);
+        return rest == 0 || (rest == padding + SHA256.HashSizeInBytes && !_block.AsSpan(0, padding).ContainsAnyExcept((byte)0));
     }
 
     private bool SectionContinues()
@@ -223,6 +235,7 @@ internal sealed class SnapshotFileReader : ForwardStream
 
     private void Fill(Span<byte> target)
     {
+        _readBytes += target.Length;
         if (_file.ReadAtLeast(target, target.Length, throwOnEndOfStream: false) < target.Length)
         {
             throw new InvalidDataException($"The snapshot is truncated after block {_blocks}.");

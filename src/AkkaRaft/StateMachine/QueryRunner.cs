@@ -22,7 +22,13 @@ internal sealed class QueryRunner(
         {
             // An empty query, such as ServerHealth's, only requests the applied index.
             var decoded = query.Query is null ? null : stateMachines.Decode(query.Query, isCommand: false);
-            var result = decoded is null ? new ResultAnswer(0, state.LastApplied, null) : Run(decoded);
+            var result = decoded switch
+            {
+                null => new ResultAnswer(0, state.LastApplied, null),
+                TakeBackup when stateMachines.Attached?.MayAdminister(query.Token) == false =>
+                    new NoResultAnswer(0, state.LastApplied, IAttachedStateMachine.Denied),
+                _ => Run(decoded),
+            };
             replies.Add(query, result as Answer ?? Hold(query, decoded!, (BlockingQuery)result));
         }
         catch (SerializationException cause)

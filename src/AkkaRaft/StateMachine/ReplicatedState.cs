@@ -49,6 +49,8 @@ internal sealed class ReplicatedState(RaftSettings settings, StateMachineFactory
         }
     }
 
+    public void Attach(LocalServer server) => (stateMachines.Attached = Machine as IAttachedStateMachine)?.Attach(server);
+
     public Answer Encode(LogIndex index, object? result, object? request) =>
         stateMachines.Codec.AnswerOf(index, result, request, settings.MaxAnswerBytes);
 
@@ -189,6 +191,8 @@ internal sealed class StateMachineFactory
     public PayloadCodec Codec { get; }
 
     public int LatestRules { get; }
+
+    public IAttachedStateMachine? Attached { get; set; }
 
     public IStateMachine Create() => _latest = Interlocked.Exchange(ref _first, null) ?? _create();
 

@@ -9,7 +9,7 @@ namespace AkkaRaft.StateMachine;
 internal sealed class StateMachineActor : ReceiveActor, IWithTimers, IWithUnboundedStash
 {
     private readonly ServerDiagnostics _diagnostics;
-    private readonly ITimeProvider _time;
+    private readonly LocalServer _server;
     private readonly StateDigests _digests = new(Context.Parent);
     private readonly ReplicatedState _state;
     private readonly ReplyBatcher _replies;
@@ -25,12 +25,13 @@ internal sealed class StateMachineActor : ReceiveActor, IWithTimers, IWithUnboun
     {
         var self = Self;
         _diagnostics = diagnostics;
-        _time = settings.SchedulerOf(Context.System);
         _state = new ReplicatedState(settings, stateMachines);
         _replies = new ReplyBatcher(settings, Context.Parent);
         var backups = new BackupService(settings, _state, () => self.Tell(new RunDueQueries(), self));
         _queries = new QueryRunner(settings, stateMachines, _state, backups, _replies, _dueQueries, Context.System.Scheduler, this);
         _restorer = new SnapshotRestorer(settings, stateMachines);
+        _server = new LocalServer(Context.System, settings, Context.Parent.Path.Parent, () => (_replies.Term, _replies.History));
+        _state.Attach(_server);
         Receive<ApplyEntries>(OnApply);
         Receive<ServeQueries>(OnServe);
         Receive<WaitIsOver>(_ => _queries.OnWaitOver());
@@ -123,7 +124,7 @@ internal sealed class StateMachineActor : ReceiveActor, IWithTimers, IWithUnboun
 
         if (RaftMetrics.ApplyDuration.Enabled)
         {
-            _diagnostics.Applied(_time.HighResMonotonicClock - apply.CommittedAt);
+            _diagnostics.Applied(_server.Settings.SchedulerOf(Context.System).HighResMonotonicClock - apply.CommittedAt);
         }
 
         CrashPoint.Reached(CrashPoint.AfterApply);
@@ -245,6 +246,7 @@ internal sealed class StateMachineActor : ReceiveActor, IWithTimers, IWithUnboun
     private void Replace(StateRestored restored, bool isReinstalled)
     {
         _state.Replace(restored);
+        _state.Attach(_server);
         _unanswered?.Explain("the state machine failed and has since been restored");
         _unanswered = null;
         Context.Parent.Tell(new StateReplaced(_state.LastApplied, isReinstalled));

@@ -92,7 +92,7 @@ internal static partial class ProtoReader
             { Status: { } status } => Read(status),
             _ => throw Unknown("A request"),
         };
-        return result with { Id = request.Id, MaxAnswerBytes = request.MaxAnswerBytes };
+        return result with { Id = request.Id, MaxAnswerBytes = request.MaxAnswerBytes, Token = request.Token };
     }
 
     public static Answer Read(Proto.Answer answer) => answer switch

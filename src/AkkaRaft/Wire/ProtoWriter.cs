@@ -72,7 +72,7 @@ internal static partial class ProtoWriter
             GetStatus status => new() { Status = ContentOf(status) },
             _ => throw NoSchema(request),
         };
-        (result.Id, result.MaxAnswerBytes) = (request.Id, request.MaxAnswerBytes);
+        (result.Id, result.MaxAnswerBytes, result.Token) = (request.Id, request.MaxAnswerBytes, request.Token);
         return result;
     }
 

@@ -6,19 +6,21 @@ using Microsoft.Extensions.DependencyInjection;
 namespace AkkaRaft.Node.Hosting;
 
 /// <summary>An HTTP listener. Uses an empty builder, so that no file or environment variable can change its address.</summary>
-internal sealed class LoopbackHttp(WebApplication application) : IAsyncDisposable
+internal sealed class HttpHost(WebApplication application) : IAsyncDisposable
 {
-    public int Port => new Uri(application.Urls.First()).Port;
+    public string Url => application.Urls.First();
 
-    public static async Task<LoopbackHttp> StartAsync(
-        IPAddress address, int port, (string Port, string Both) settings, Action<WebApplication> map)
+    public int Port => new Uri(Url).Port;
+
+    public static Task<HttpHost> StartAsync(IPAddress address, int port, (string Port, string Both) settings, Action<WebApplication> map) =>
+        StartAsync(new(address, port), settings, map, builder => builder.WebHost.ConfigureKestrel(kestrel => kestrel.Listen(address, port)));
+
+    public static async Task<HttpHost> StartAsync(
+        IPEndPoint endpoint, (string Port, string Both) settings, Action<WebApplication> map, Action<WebApplicationBuilder> listen)
     {
         var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
-        builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel =>
-        {
-            kestrel.AddServerHeader = false;
-            kestrel.Listen(address, port);
-        });
+        builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel => kestrel.AddServerHeader = false);
+        listen(builder);
         builder.Services.AddRoutingCore();
         var application = builder.Build();
         application.UseRouting();
@@ -26,9 +28,9 @@ internal sealed class LoopbackHttp(WebApplication application) : IAsyncDisposabl
         try
         {
             await application.StartAsync();
-            return new LoopbackHttp(application);
+            return new HttpHost(application);
         }
-        catch (Exception failure) when (NodeException.CannotListen(failure, $"{address}:{port}", settings) is { } error)
+        catch (Exception failure) when (NodeException.CannotListen(failure, $"{endpoint.Address}:{endpoint.Port}", settings) is { } error)
         {
             await application.DisposeAsync();
             throw error;

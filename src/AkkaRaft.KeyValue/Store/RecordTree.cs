@@ -1,12 +1,10 @@
-namespace AkkaRaft.KeyValue;
+namespace AkkaRaft.KeyValue.Store;
 
 /// <summary>
-/// A B+ tree with constant-time captures. Nodes change in place, and are copied on their first change after a capture. <c>TOrder</c> is a
-/// struct to avoid virtual calls.
+/// A B+ tree of records (<see cref="KeyRecord"/>) with constant-time captures. Nodes change in place, and are copied on their first change
+/// after a capture.
 /// </summary>
-internal sealed class CopyOnWriteTree<TKey, TValue, TOrder>
-    where TValue : class
-    where TOrder : struct, IComparer<TKey>
+internal sealed class RecordTree
 {
     private const int Capacity = 32;
 
@@ -18,13 +16,13 @@ internal sealed class CopyOnWriteTree<TKey, TValue, TOrder>
     private object _owner = new();
     private Node _root;
 
-    public CopyOnWriteTree() => _root = new Node(_owner, isLeaf: true);
+    public RecordTree() => _root = new Node(_owner, isLeaf: true);
 
-    private CopyOnWriteTree(Node root) => _root = root;
+    private RecordTree(Node root) => _root = root;
 
     public int Count { get; private set; }
 
-    public TValue? this[TKey key]
+    public byte[]? this[ReadOnlySpan<byte> key]
     {
         get
         {
@@ -35,18 +33,18 @@ internal sealed class CopyOnWriteTree<TKey, TValue, TOrder>
             }
 
             var at = node.Find(key);
-            return at < 0 ? null : node.Values![at];
+            return at < 0 ? null : node.Records[at];
         }
     }
 
-    /// <summary>A reference to a key's value. It is null if the key is new; the caller assigns a value at once.</summary>
-    public ref TValue? Slot(TKey key)
+    /// <summary>A reference to a key's record. It is null if the key is new, and the caller must then assign a record.</summary>
+    public ref byte[]? Slot(scoped ReadOnlySpan<byte> key)
     {
         _root = Own(_root);
         if (_root.Count == Capacity)
         {
             var above = new Node(_owner, isLeaf: false);
-            above.Insert(0, _root.Keys[0], _root);
+            above.Insert(0, null, _root);
             _root = above;
         }
 
@@ -68,14 +66,14 @@ internal sealed class CopyOnWriteTree<TKey, TValue, TOrder>
         if (position < 0)
         {
             position = ~position;
-            node.Insert(position, key, child: null);
+            node.Insert(position, null, child: null);
             Count++;
         }
 
-        return ref node.Values![position];
+        return ref node.Records[position];
     }
 
-    public TValue? Remove(TKey key)
+    public byte[]? Remove(ReadOnlySpan<byte> key)
     {
         if (this[key] is not { } removed)
         {
@@ -94,20 +92,20 @@ internal sealed class CopyOnWriteTree<TKey, TValue, TOrder>
     }
 
     /// <summary>The tree must not change during the enumeration.</summary>
-    public IEnumerable<KeyValuePair<TKey, TValue>> From(TKey first)
+    public IEnumerable<byte[]> From(ReadOnlyMemory<byte> first)
     {
         foreach (var leaf in _root.LeavesFrom(first))
         {
-            var found = leaf.Find(first);
+            var found = leaf.Find(first.Span);
             for (var at = found < 0 ? ~found : found; at < leaf.Count; at++)
             {
-                yield return KeyValuePair.Create(leaf.Keys[at], leaf.Values![at]!);
+                yield return leaf.Records[at]!;
             }
         }
     }
 
     /// <summary>A copy that another thread may read while this tree changes.</summary>
-    public CopyOnWriteTree<TKey, TValue, TOrder> Capture()
+    public RecordTree Capture()
     {
         _owner = new object();
         return new(_root) { Count = Count };
@@ -116,16 +114,16 @@ internal sealed class CopyOnWriteTree<TKey, TValue, TOrder>
     private Node Own(Node node) => node.Owner == _owner ? node : node.CopyFrom(0, _owner);
 
     /// <summary>Splits a full child in half. For ascending keys, the left node stays almost full instead.</summary>
-    private void Split(Node parent, int at, TKey key)
+    private void Split(Node parent, int at, ReadOnlySpan<byte> key)
     {
         var left = parent.Children![at];
-        var inOrder = at == parent.Count - 1 && default(TOrder).Compare(key, left.Keys[left.Count - 1]) > 0;
+        var inOrder = at == parent.Count - 1 && key.SequenceCompareTo(KeyRecord.KeyOf(left.Records[left.Count - 1])) > 0;
         var right = left.CopyFrom(inOrder ? Capacity - 2 : Capacity / 2, _owner);
         left.Truncate(Capacity - right.Count);
-        parent.Insert(at + 1, right.Keys[0], right);
+        parent.Insert(at + 1, new KeyRecord(right.Records[0]).KeyOnly.ToArray(), right);
     }
 
-    private void RemoveFrom(Node node, TKey key)
+    private void RemoveFrom(Node node, ReadOnlySpan<byte> key)
     {
         if (node.Children is not { } children)
         {
@@ -140,56 +138,48 @@ internal sealed class CopyOnWriteTree<TKey, TValue, TOrder>
         if (children[at].Count < JoinBelow && node.Count > 1 && children[left].Count + children[left + 1].Count <= JoinUpTo)
         {
             children[left] = Own(children[left]);
-            children[left].Append(children[left + 1], node.Keys[left + 1]);
+            children[left].Append(children[left + 1], node.Records[left + 1]);
             node.RemoveAt(left + 1);
         }
     }
 
-    /// <summary>A leaf has values. An inner node has children and, for each but the first, the least key of its subtree.</summary>
+    /// <summary>A leaf has records. An inner node has children and, for each but the first, the smallest key of its subtree.</summary>
     private sealed class Node(object owner, bool isLeaf)
     {
         public object Owner { get; } = owner;
 
         public int Count { get; private set; }
 
-        public TKey[] Keys { get; } = new TKey[Capacity];
-
-        public TValue?[]? Values { get; } = isLeaf ? new TValue?[Capacity] : null;
+        public byte[]?[] Records { get; } = new byte[Capacity][];
 
         public Node[]? Children { get; } = isLeaf ? null : new Node[Capacity];
 
-        private Array Items => (Array?)Children ?? Values!;
-
         /// <summary>The position of a key, or the complement of its insertion position.</summary>
-        public int Find(TKey key, int low = 0)
+        public int Find(ReadOnlySpan<byte> key, int low = 0)
         {
             for (var high = Count - 1; low <= high;)
             {
                 var middle = (low + high) >>> 1;
-                switch (default(TOrder).Compare(Keys[middle], key))
+                var order = KeyRecord.KeyOf(Records[middle]).SequenceCompareTo(key);
+                if (order == 0)
                 {
-                    case < 0:
-                        low = middle + 1;
-                        break;
-                    case > 0:
-                        high = middle - 1;
-                        break;
-                    default:
-                        return middle;
+                    return middle;
                 }
+
+                (low, high) = order < 0 ? (middle + 1, high) : (low, middle - 1);
             }
 
             return ~low;
         }
 
-        public int ChildFor(TKey key)
+        public int ChildFor(ReadOnlySpan<byte> key)
         {
             var at = Find(key, low: 1);
             return at < 0 ? ~at - 1 : at;
         }
 
-        public IEnumerable<Node> LeavesFrom(TKey first) =>
-            Children is null ? [this] : Children.Take(ChildFor(first)..Count).SelectMany(child => child.LeavesFrom(first));
+        public IEnumerable<Node> LeavesFrom(ReadOnlyMemory<byte> first) =>
+            Children is null ? [this] : Children.Take(ChildFor(first.Span)..Count).SelectMany(child => child.LeavesFrom(first));
 
         public Node CopyFrom(int start, object newOwner)
         {
@@ -198,11 +188,10 @@ internal sealed class CopyOnWriteTree<TKey, TValue, TOrder>
             return copy;
         }
 
-        public void Insert(int at, TKey key, Node? child)
+        public void Insert(int at, byte[]? record, Node? child)
         {
             CopyTail(at, this, at + 1);
-            Keys[at] = key;
-            Values?[at] = null;
+            Records[at] = record;
             Children?[at] = child!;
             Count++;
         }
@@ -213,12 +202,12 @@ internal sealed class CopyOnWriteTree<TKey, TValue, TOrder>
             Truncate(Count - 1);
         }
 
-        public void Append(Node right, TKey leastKey)
+        public void Append(Node right, byte[]? smallestKey)
         {
             right.CopyTail(0, this, Count);
             if (Children is not null)
             {
-                Keys[Count] = leastKey;
+                Records[Count] = smallestKey;
             }
 
             Count += right.Count;
@@ -226,26 +215,15 @@ internal sealed class CopyOnWriteTree<TKey, TValue, TOrder>
 
         public void Truncate(int count)
         {
-            Array.Clear(Keys, count, Count - count);
-            Array.Clear(Items, count, Count - count);
+            Records.AsSpan(count..Count).Clear();
+            Children?.AsSpan(count..Count).Clear();
             Count = count;
         }
 
         private void CopyTail(int start, Node target, int at)
         {
-            Array.Copy(Keys, start, target.Keys, at, Count - start);
-            Array.Copy(Items, start, target.Items, at, Count - start);
+            Records.AsSpan(start..Count).CopyTo(target.Records.AsSpan(at));
+            Children?.AsSpan(start..Count).CopyTo(target.Children.AsSpan(at));
         }
     }
-}
-
-/// <summary>The ordinal order of strings, the same on each machine and in each culture.</summary>
-internal readonly struct OrdinalOrder : IComparer<string>
-{
-    public int Compare(string? x, string? y) => string.CompareOrdinal(x, y);
-}
-
-internal readonly struct NumericOrder : IComparer<long>
-{
-    public int Compare(long x, long y) => x.CompareTo(y);
 }

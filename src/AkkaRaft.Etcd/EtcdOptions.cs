@@ -1,0 +1,33 @@
+using System.ComponentModel.DataAnnotations;
+
+namespace AkkaRaft.Etcd;
+
+/// <summary>Settings of one member's etcd endpoint. Limits of the whole cluster are in <see cref="KeyValueLimits"/>.</summary>
+public sealed record EtcdOptions
+{
+    /// <summary>This member's URL in the member list, which some clients switch to. Null for the addresses that the host listens on.</summary>
+    [Url]
+    public string? AdvertiseUrl { get; init; }
+
+    /// <summary>The maximum size of a write in bytes. It must also fit into <c>akka-raft.max-command-size</c>.</summary>
+    [Range(1024, 64 << 20)]
+    public int MaxRequestBytes { get; init; } = 1536 * 1024;
+
+    /// <summary>The maximum length of each list in a transaction.</summary>
+    [Range(1, Transaction.MaxOperations)]
+    public int MaxTxnOperations { get; init; } = 128;
+
+    /// <summary>The maximum number of concurrent calls on an HTTP/2 connection. Clients queue further calls.</summary>
+    [Range(1, int.MaxValue)]
+    public int MaxStreamsPerConnection { get; init; } = 10_000;
+
+    /// <summary>The maximum number of watches on a connection.</summary>
+    [Range(1, int.MaxValue)]
+    public int MaxWatchesPerConnection { get; init; } = 100_000;
+
+    /// <summary>How often an idle watch with <c>progress_notify</c> receives the current revision.</summary>
+    [Range(typeof(TimeSpan), "00:00:00.001", "1.00:00:00")]
+    public TimeSpan ProgressInterval { get; init; } = TimeSpan.FromMinutes(10);
+
+    internal int MaxMessageBytes => MaxRequestBytes + (512 * 1024);
+}

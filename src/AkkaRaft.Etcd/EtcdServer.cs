@@ -1,0 +1,205 @@
+using System.Net;
+using Akka.Actor;
+using Google.Protobuf.Reflection;
+using Microsoft.AspNetCore.Connections.Features;
+using Microsoft.AspNetCore.Hosting.Server;
+using Microsoft.AspNetCore.Hosting.Server.Features;
+using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+using ServiceDescriptor = Google.Protobuf.Reflection.ServiceDescriptor;
+
+namespace AkkaRaft.Etcd;
+
+/// <summary>Sends a message on a stream. With <c>hasMore</c>, another follows at once, so flushing may wait.</summary>
+internal delegate Task Send(IMessage message, bool hasMore = false);
+
+/// <summary>One call of a client, over gRPC or JSON.</summary>
+internal sealed record EtcdCall(LocalMember Member, EtcdOptions Options, string Token, string Connection)
+{
+    /// <summary>Set only for calls that can wait without a timeout.</summary>
+    public CancellationToken Ended { get; init; }
+
+    public ValueTask<StoreResponse> WriteAsync(IMessage command)
+    {
+        // etcd's limit includes the header of its log entry.
+        const int headerBytes = 17;
+        return command.CalculateSize() + headerBytes > Options.MaxRequestBytes
+            ? throw EtcdErrors.Of(StoreErrors.TooLarge)
+            : Member.WriteAsync(command, Token);
+    }
+}
+
+/// <summary>Admits calls, passes them to their service, and adds the response headers. It also publishes this member's URLs.</summary>
+internal sealed class EtcdServer(IServiceProvider services, EtcdOptions options, IHostApplicationLifetime lifetime, ILogger<EtcdServer> log)
+    : BackgroundService
+{
+    public static readonly IReadOnlyList<ServiceDescriptor> Services =
+    [
+        .. EtcdReflection.Descriptor.Services, .. EtcdLockReflection.Descriptor.Services, .. EtcdElectionReflection.Descriptor.Services,
+        .. HealthReflection.Descriptor.Services,
+    ];
+
+    private const int ElectionTimeoutsWithoutLeader = 3;
+
+    private readonly TaskCompletionSource<LocalMember> _member = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly WatchQuota _watches = new(options.MaxWatchesPerConnection);
+
+    public EtcdOptions Options => options;
+
+    public bool IsPublished { get; private set; }
+
+    public Task<LocalMember> MemberAsync() => _member.Task.WaitAsync(LocalMember.Timeout);
+
+    public async Task<IMessage> UnaryAsync(MethodDescriptor method, IMessage request, HttpContext http)
+    {
+        try
+        {
+            var call = await AdmitAsync(http);
+            var (body, revision, _) = method.Service.Name switch
+            {
+                "KV" => await KeyService.HandleAsync(call, request),
+                "Lease" => await LeaseService.HandleAsync(call, request),
+                "Auth" => await AuthService.HandleAsync(call, request),
+                "Cluster" => await ClusterService.HandleAsync(call, request),
+                "Lock" or "Election" => await ContendAsync(call, request, http),
+                _ => await MaintenanceService.HandleAsync(call, request),
+            };
+            body = body is StoreError error ? throw EtcdErrors.Of(error) : body is Done ? method.OutputType.Parser.ParseFrom([]) : body;
+            if (body is not (AlarmResponse or DefragmentResponse or MoveLeaderResponse or HealthCheckResponse))
+            {
+                method.OutputType.Fields[1].Accessor.SetValue(body, call.Member.Header(revision));
+            }
+
+            return body;
+        }
+        catch (Exception failure) when (failure is not RpcException)
+        {
+            throw ErrorOf(failure, http);
+        }
+    }
+
+    public async Task StreamAsync(MethodDescriptor method, IAsyncEnumerable<IMessage> requests, Send send, HttpContext http)
+    {
+        using var end = CancellationTokenSource.CreateLinkedTokenSource(http.RequestAborted, lifetime.ApplicationStopping);
+        try
+        {
+            var call = await AdmitAsync(http) with { Ended = end.Token };
+            var serving = (method.IsClientStreaming ? null : await requests.FirstOrDefaultAsync(end.Token)) switch
+            {
+                HealthCheckRequest check => MaintenanceService.WatchHealthAsync(call, check, send),
+                var first when method.Name == "Observe" => LockService.ObserveAsync(call, first as LeaderRequest ?? new(), send),
+                _ when method.Name == "Snapshot" => MaintenanceService.SnapshotAsync(call, send),
+                _ when method.Name == "Watch" => new WatchStream(call, _watches, send).RunAsync(requests),
+                _ => LeaseService.KeepAliveAsync(call, requests, send),
+            };
+            var monitoring = MonitorAsync(call, NeedsLeader(http));
+            var finished = await Task.WhenAny(serving, monitoring);
+            await end.CancelAsync();
+            await Task.WhenAll(serving, monitoring).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await finished;
+        }
+        catch (Exception failure) when (failure is not RpcException)
+        {
+            throw ErrorOf(failure, http);
+        }
+    }
+
+    public override void Dispose()
+    {
+        (_member.Task.IsCompletedSuccessfully ? _member.Task.Result : null)?.Dispose();
+        base.Dispose();
+    }
+
+    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    {
+        // The actor system and the listening addresses exist only once the host has started.
+        await Task.Delay(Timeout.Infinite, lifetime.ApplicationStarted).WaitAsync(stoppingToken)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        stoppingToken.ThrowIfCancellationRequested();
+        var local = LocalStore.Of(services.GetRequiredService<ActorSystem>());
+        await local.WhenAttached.WaitAsync(stoppingToken);
+        var member = new LocalMember(local);
+        _member.SetResult(member);
+        var listening = services.GetRequiredService<IServer>().Features.Get<IServerAddressesFeature>()?.Addresses ?? [];
+        var own = new PublishMember { Name = local.Server.Settings.ServerId.Value };
+        own.ClientUrls.Add(options.AdvertiseUrl is { } url ? [url] : listening);
+        while (!(IsPublished = await TryPublishAsync(member, own).WaitAsync(stoppingToken)))
+        {
+            await Task.Delay(TimeSpan.FromSeconds(1), stoppingToken);
+        }
+    }
+
+    private static bool NeedsLeader(HttpContext http) =>
+        http.Request.Headers["hasleader"] == "true" || http.Request.Headers["Grpc-Metadata-Hasleader"] == "true";
+
+    /// <summary>Keeps a stream's token alive, and ends the stream if it requires a leader and this member has lost it.</summary>
+    private static async Task MonitorAsync(EtcdCall call, bool needsLeader)
+    {
+        var interval = needsLeader ? call.Member.Local.Server.Settings.Protocol.ElectionTimeoutMax : TimeSpan.FromMinutes(1);
+        for (var misses = 0; misses < ElectionTimeoutsWithoutLeader;)
+        {
+            await Task.Delay(interval, call.Ended);
+            misses = needsLeader && !await call.Member.HasLeaderAsync() ? misses + 1 : 0;
+            using var scope = call.Member.Local.Enter(out var store);
+            call.Member.KeepAlive(store, call.Token);
+        }
+
+        throw EtcdErrors.NoLeader;
+    }
+
+    private RpcException ErrorOf(Exception failure, HttpContext http)
+    {
+        var error = lifetime.ApplicationStopping.IsCancellationRequested && failure is OperationCanceledException ? EtcdErrors.Stopped
+            : http.RequestAborted.IsCancellationRequested || failure is IOException ? EtcdErrors.Of(StatusCode.Cancelled, "request canceled")
+            : EtcdErrors.Of(failure);
+        if (error is null)
+        {
+            log.LogError(failure, "The call {Path} failed unexpectedly.", http.Request.Path);
+        }
+
+        return error ?? EtcdErrors.Unknown("Exception was thrown by handler.");
+    }
+
+    private async ValueTask<EtcdCall> AdmitAsync(HttpContext http)
+    {
+        var member = await MemberAsync();
+        if (http.Connection.RemoteIpAddress is { } peer && !IPAddress.IsLoopback(peer) && http.Features.Get<ITlsHandshakeFeature>() is null
+            && !member.Peek(store => store.Auth.IsEnabled))
+        {
+            throw EtcdErrors.Of(StatusCode.Unavailable, "only local clients are served until TLS or authentication is enabled");
+        }
+
+        if (NeedsLeader(http) && !await member.HasLeaderAsync())
+        {
+            throw EtcdErrors.NoLeader;
+        }
+
+        // Only a user's token may reach the store. The members' own token has a different length.
+        var token = (string?)http.Request.Headers["token"] ?? (string?)http.Request.Headers.Authorization ?? "";
+        token = token.Length is 0 or Passwords.TokenLength && System.Text.Ascii.IsValid(token) ? token : "malformed";
+        return new EtcdCall(member, options, token, http.Connection.Id);
+    }
+
+    private async Task<StoreResponse> ContendAsync(EtcdCall call, IMessage request, HttpContext http)
+    {
+        using var end = CancellationTokenSource.CreateLinkedTokenSource(http.RequestAborted, lifetime.ApplicationStopping);
+        return await LockService.HandleAsync(call with { Ended = end.Token }, request);
+    }
+
+    private async Task<bool> TryPublishAsync(LocalMember member, PublishMember own)
+    {
+        try
+        {
+            await member.CatchUpAsync();
+            var (isKnown, token) = member.Peek(store => (store.Metadata.Members.Values.Contains(own), store.Auth.ServerToken));
+            return isKnown || (await member.WriteAsync(own, token)).Body is Done;
+        }
+        catch (Exception failure) when (failure is RaftRequestException or ObjectDisposedException)
+        {
+            log.LogDebug(failure, "Cannot publish this member's client URLs yet.");
+            return false;
+        }
+    }
+}

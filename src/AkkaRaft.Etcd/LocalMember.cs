@@ -1,0 +1,160 @@
+using System.IO.Hashing;
+using System.Text;
+using Akka.Actor;
+using AkkaRaft.Client;
+using AkkaRaft.Core;
+
+namespace AkkaRaft.Etcd;
+
+/// <summary>Sends writes to the leader in a session, so that they survive a failover. Reads come straight from this member's store.</summary>
+internal sealed class LocalMember : IDisposable
+{
+    public static readonly TimeSpan Timeout = TimeSpan.FromSeconds(7);
+
+    private const int StatusMaxAgeMilliseconds = 250;
+
+    private readonly Lock _gate = new();
+    private readonly StoreConnection _connection;
+    private TaskCompletionSource? _nextBarrier;
+    private bool _isBarrierRunning;
+    private (Task<RaftStatus>? Task, long At) _status;
+
+    /// <summary>A store that is still replaying its log lacks keys and permissions, so it serves nothing until it has caught up once.</summary>
+    private volatile KeyValueStore? _caughtUp;
+    private long _lastWrittenIndex;
+
+    public LocalMember(LocalStore local)
+    {
+        var (system, settings, supervisor, _) = local.Server;
+        (Local, Id) = (local, IdOf(settings.ServerId));
+        Contact = supervisor.ToStringWithAddress(((ExtendedActorSystem)system).Provider.DefaultAddress);
+
+        // An open session keeps the leader appending time entries, so it ends soon on an idle member.
+        var ofClient = RaftClientSettings.From(system.Settings.Config) with
+        {
+            ClusterId = settings.ClusterId, Timeout = Timeout, Session = true, SessionTimeout = 2 * Timeout,
+        };
+        Client = RaftClient.Create(system, ofClient, [Contact]);
+        _connection = new StoreConnection(Client);
+    }
+
+    public LocalStore Local { get; }
+
+    public RaftClient Client { get; }
+
+    public string Contact { get; }
+
+    public ulong Id { get; }
+
+    public static ulong IdOf(ServerId server) => XxHash64.HashToUInt64(Encoding.UTF8.GetBytes(server.Value)) | (1UL << 60);
+
+    public ResponseHeader Header(long revision)
+    {
+        var (term, history) = Local.Server.Position();
+        return new ResponseHeader { ClusterId = (ulong)history, MemberId = Id, Revision = revision, RaftTerm = (ulong)term.Value };
+    }
+
+    public T Peek<T>(Func<KeyValueStore, T> read)
+    {
+        using var scope = Local.Enter(out var store);
+        return read(store);
+    }
+
+    public async ValueTask<StoreResponse> WriteAsync(IMessage command, string token)
+    {
+        var (index, response) = await Client.ProposeAsync<StoreResponse>(new StoreRequest(command, token));
+        lock (_gate)
+        {
+            _lastWrittenIndex = Math.Max(_lastWrittenIndex, index.Value);
+        }
+
+        return response;
+    }
+
+    /// <summary>
+    /// Checks that the token permits <paramref name="request"/>, then runs <paramref name="read"/> while the store is locked. As in etcd,
+    /// even a serializable read sees the writes that this member has acknowledged.
+    /// </summary>
+    public async ValueTask<T> ReadAsync<T>(IMessage request, string token, bool isSerializable, Func<KeyValueStore, T> read)
+    {
+        for (; ; isSerializable = false)
+        {
+            await (isSerializable ? Task.CompletedTask : CatchUpAsync());
+            using var scope = Local.Enter(out var store);
+            var refusal = store.Auth.Check(new StoreRequest(request, token));
+
+            // Another member may have issued the token or the permission a moment ago.
+            if (store == _caughtUp && !(isSerializable && (refusal is not null || store.AppliedIndex < Volatile.Read(ref _lastWrittenIndex))))
+            {
+                KeepAlive(store, token);
+                return refusal is null ? read(store) : throw EtcdErrors.Of(refusal);
+            }
+        }
+    }
+
+    public ValueTask<StoreResponse> ReadAsync(IMessage query, string token) =>
+        ReadAsync(query, token, isSerializable: false, store => new StoreResponse(store.Read(query), store.Keys.Revision));
+
+    /// <summary>Checks that the caller is root, and lets <see cref="Client"/> act as root.</summary>
+    public async Task RequireRootAsync(string token) =>
+        Client.Token = await ReadAsync(new CheckToken { NeedsRoot = true }, token, isSerializable: false, store => store.Auth.ServerToken);
+
+    public void KeepAlive(KeyValueStore store, string token) => _ = store.Auth.IsOld(token) ? _connection.RenewAsync(token) : null;
+
+    /// <summary>Waits until the store has every write committed before this call. Concurrent callers share one ReadIndex request.</summary>
+    public Task CatchUpAsync()
+    {
+        lock (_gate)
+        {
+            var barrier = _nextBarrier ??= new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+            if (_isBarrierRunning)
+            {
+                return barrier.Task;
+            }
+
+            (_isBarrierRunning, _nextBarrier) = (true, null);
+            _ = RunBarriersAsync(barrier);
+            return barrier.Task;
+        }
+    }
+
+    public async Task<bool> TryCatchUpAsync(TimeSpan timeout)
+    {
+        var read = CatchUpAsync().WaitAsync(timeout);
+        await read.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return read.IsCompletedSuccessfully;
+    }
+
+    public Task<RaftStatus> StatusAsync() => Client.StatusAsync(Contact);
+
+    public async Task<bool> HasLeaderAsync()
+    {
+        Task<RaftStatus> recent;
+        lock (_gate)
+        {
+            var now = Environment.TickCount64;
+            _status = _status.Task is null || now - _status.At > StatusMaxAgeMilliseconds ? (StatusAsync(), now) : _status;
+            recent = _status.Task!;
+        }
+
+        return (await recent).Leader is not null;
+    }
+
+    public void Dispose() => Client.Dispose();
+
+    private async Task RunBarriersAsync(TaskCompletionSource? barrier)
+    {
+        while (barrier is not null)
+        {
+            var store = Local.Current;
+            Task read = Client.CallAsync(new Call(new QueryRequest(null, Consistency.LinearizableLocal), Contact), default);
+            await read.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            _caughtUp = read.IsCompletedSuccessfully ? store : _caughtUp;
+            barrier.SetFromTask(read);
+            lock (_gate)
+            {
+                (barrier, _nextBarrier, _isBarrierRunning) = (_nextBarrier, null, _nextBarrier is not null);
+            }
+        }
+    }
+}

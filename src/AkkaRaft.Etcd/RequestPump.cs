@@ -1,0 +1,37 @@
+namespace AkkaRaft.Etcd;
+
+/// <summary>Reads a stream's requests in the background. Disposal waits for the read to end, because Kestrel reuses its objects.</summary>
+internal sealed class RequestPump : IAsyncDisposable
+{
+    private readonly CancellationTokenSource _stop = new();
+    private readonly Task _reading;
+
+    public RequestPump(IAsyncEnumerable<IMessage> requests, Func<IMessage, CancellationToken, ValueTask> handle, Action<Exception?> ended)
+    {
+        _reading = ReadAsync();
+
+        async Task ReadAsync()
+        {
+            try
+            {
+                await foreach (var request in requests.WithCancellation(_stop.Token))
+                {
+                    await handle(request, _stop.Token);
+                }
+
+                ended(null);
+            }
+            catch (Exception failure)
+            {
+                ended(failure);
+            }
+        }
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await _stop.CancelAsync();
+        await _reading;
+        _stop.Dispose();
+    }
+}

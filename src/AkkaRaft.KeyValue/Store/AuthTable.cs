@@ -1,0 +1,197 @@
+using System.Security.Cryptography;
+using System.Text;
+using Access = AkkaRaft.KeyValue.Proto.Permission.Types.Type;
+
+namespace AkkaRaft.KeyValue.Store;
+
+/// <summary>Users, roles and tokens. Callers hash passwords themselves (<see cref="Passwords"/>), so nothing here is slow.</summary>
+internal sealed class AuthTable(StoreMetadata metadata, LeaseTable leases)
+{
+    public const string Root = "root";
+    public const string ServerTokenPrefix = "server.";
+    public const int MaxTokens = 65_536;
+    public const int MaxEntries = 10_000;
+
+    private const int MaxRequestBytes = 4096;
+
+    /// <summary>Reads renew a token only once a minute, so it lasts five to six minutes after its last use.</summary>
+    private const long TokenLife = 6 * TimeSpan.TicksPerMinute;
+    private const long RenewBelow = 5 * TimeSpan.TicksPerMinute;
+
+    private readonly AuthState _state = metadata.Auth;
+    private readonly Dictionary<string, Permission[]> _sortedPermissions = [];
+
+    public bool IsEnabled => _state.Secret.Length > 0;
+
+    /// <summary>Lets members act as root. Empty while authentication is off.</summary>
+    public string ServerToken => IsEnabled ? ServerTokenPrefix + _state.Secret : "";
+
+    /// <summary>Returns null for an invalid token.</summary>
+    public string? UserOf(string token) => _state.Tokens.TryGetValue(token, out var stored) ? stored.User
+        : IsEnabled && CryptographicOperations.FixedTimeEquals(Encoding.UTF8.GetBytes(token), Encoding.UTF8.GetBytes(ServerToken)) ? Root
+        : null;
+
+    public StoreError? Check(StoreRequest request) => request switch
+    {
+        { Body: Login or GetSalt } => IsEnabled ? null : StoreErrors.AuthIsOff,
+        { Token: "" } => IsEnabled ? StoreErrors.NoUser : null,
+        _ => UserOf(request.Token) is not { } user ? StoreErrors.InvalidToken : Allows(user, request.Body) ? null : StoreErrors.Denied,
+    };
+
+    public bool Allows(string name, IMessage? request) => _state.Users.TryGetValue(name, out var user) && request switch
+    {
+        _ when user.Roles.Contains(Root) => true,
+        RangeRequest range => Covers(name, Access.Read, new(range.Key, range.RangeEnd)),
+        Compare compare => Covers(name, Access.Read, new(compare.Key, compare.RangeEnd)),
+        WatchKeys watch => Covers(name, Access.Read, new(watch.Key, watch.RangeEnd)),
+        PutRequest put => MayWrite(name, KeyRange.Of(put.Key), put.PrevKv) && CoversLease(name, Access.Write, put.Lease),
+        DeleteRangeRequest delete => MayWrite(name, new(delete.Key, delete.RangeEnd), delete.PrevKv),
+        TxnRequest txn => Transaction.PartsOf(txn).All(part => part is null or TxnRequest || Allows(name, part)),
+        RevokeLease revoke => CoversLease(name, Access.Write, revoke.Id),
+        GetLease get => !get.WithKeys || CoversLease(name, Access.Read, get.Id),
+        AuthUserGetRequest get => get.Name == name,
+        AuthRoleGetRequest get => user.Roles.Contains(get.Role),
+        _ => request is GrantLease or KeepLeaseAlive or GetLimits or AuthStatusRequest or CheckToken { NeedsRoot: false },
+    };
+
+    public bool IsOld(string token) => _state.Tokens.TryGetValue(token, out var stored) && stored.ExpiresAt - metadata.Now < RenewBelow;
+
+    public void Renew(string token)
+    {
+        if (IsOld(token))
+        {
+            Issue(token, _state.Tokens[token].User);
+        }
+    }
+
+    public void ExpireTokens() => EndTokens(_state.Tokens.TakeWhile(token => token.Value.ExpiresAt <= metadata.Now));
+
+    public IMessage? Read(IMessage query) => query switch
+    {
+        AuthStatusRequest => new AuthStatusResponse { Enabled = IsEnabled, AuthRevision = _state.Revision },
+        AuthUserListRequest => new AuthUserListResponse { Users = { _state.Users.Keys.Order(StringComparer.Ordinal) } },
+        AuthRoleListRequest => new AuthRoleListResponse { Roles = { _state.Roles.Keys.Order(StringComparer.Ordinal) } },
+        AuthUserGetRequest get => WithUser(get.Name, user => new AuthUserGetResponse { Roles = { user.Roles.Order(StringComparer.Ordinal) } }),
+        AuthRoleGetRequest get => WithRole(get.Role, role => new AuthRoleGetResponse { Perm = { Sorted(role.Permissions) } }),
+
+        // An unknown name gets a stable salt too, so that the response does not reveal which users exist.
+        GetSalt get => new PasswordHash { Salt = PasswordOf(get.Name)?.Salt ?? Passwords.Sign(ByteString.CopyFromUtf8(_state.Secret), get.Name) },
+        _ => null,
+    };
+
+    public IMessage Apply(IMessage command)
+    {
+        var result = command.CalculateSize() > MaxRequestBytes ? StoreErrors.TooLarge : Change(command);
+        if (result is Done && command is not Login)
+        {
+            _state.Revision++;
+            _sortedPermissions.Clear();
+        }
+
+        return result;
+    }
+
+    private static Done Do(params ReadOnlySpan<Action> steps)
+    {
+        foreach (var step in steps)
+        {
+            step();
+        }
+
+        return new Done();
+    }
+
+    private static IEnumerable<Permission> Sorted(IEnumerable<Permission> permissions) =>
+        permissions.OrderBy(permission => permission.Key, KeyComparer.Instance);
+
+    private static bool Revoke(StoredRole role, ByteString key, ByteString end) =>
+        role.Permissions.FirstOrDefault(each => each.Key == key && each.RangeEnd == end) is { } found && role.Permissions.Remove(found);
+
+    private IMessage Change(IMessage command) => command switch
+    {
+        Login when !IsEnabled => StoreErrors.AuthIsOff,
+        Login login => IsProven(login) ? Do(() => Issue(login.Token, login.Name)) : StoreErrors.WrongPassword,
+        EnableAuth when !_state.Users.ContainsKey(Root) => StoreErrors.NoRootUser,
+        EnableAuth when !_state.Users[Root].Roles.Contains(Root) => StoreErrors.NoRootRole,
+        EnableAuth when PasswordOf(Root) is null => StoreErrors.NoRootPassword,
+        EnableAuth enable => Do(() => _state.Secret = IsEnabled ? _state.Secret : enable.Secret),
+        AuthDisableRequest => Do(() => _state.Secret = "", _state.Tokens.Clear),
+        AuthUserDeleteRequest { Name: Root } or AuthRoleDeleteRequest { Role: Root } or AuthUserRevokeRoleRequest { Name: Root, Role: Root }
+            when IsEnabled => StoreErrors.RootIsNeeded,
+        AddUser or AuthRoleAddRequest or AuthRoleGrantPermissionRequest
+            when _state.Users.Count + _state.Roles.Values.Sum(role => 1 + role.Permissions.Count) >= MaxEntries => StoreErrors.AuthIsFull,
+        AddUser { Name: "" } => StoreErrors.NoUser,
+        AddUser add => _state.Users.TryAdd(add.Name, new StoredUser { Password = add.Password }) ? new Done() : StoreErrors.UserExists,
+        ChangePassword change => WithUser(change.Name, user => Do(() => user.Password = change.Password, () => LogOut(change.Name))),
+        AuthUserDeleteRequest delete => _state.Users.Remove(delete.Name) ? Do(() => LogOut(delete.Name)) : StoreErrors.UserNotFound,
+        AuthUserGrantRoleRequest grant => WithUser(grant.User, user => grant.Role == Root || _state.Roles.ContainsKey(grant.Role)
+            ? Do(() => user.Roles.Remove(grant.Role), () => user.Roles.Add(grant.Role))
+            : StoreErrors.RoleNotFound),
+        AuthUserRevokeRoleRequest revoke =>
+            WithUser(revoke.Name, user => user.Roles.Remove(revoke.Role) ? new Done() : StoreErrors.RoleNotGranted),
+        AuthRoleAddRequest { Name: "" } => StoreErrors.NoRole,
+        AuthRoleAddRequest add => _state.Roles.TryAdd(add.Name, new StoredRole()) ? new Done() : StoreErrors.RoleExists,
+        AuthRoleDeleteRequest delete => _state.Roles.Remove(delete.Role)
+            ? Do(() => _state.Users.Values.ToList().ForEach(user => user.Roles.Remove(delete.Role)))
+            : StoreErrors.RoleNotFound,
+        AuthRoleGrantPermissionRequest { Perm: null } => StoreErrors.NoPermission,
+        AuthRoleGrantPermissionRequest { Perm: var added } grant =>
+            WithRole(grant.Name, role => Do(() => Revoke(role, added.Key, added.RangeEnd), () => role.Permissions.Add(added))),
+        AuthRoleRevokePermissionRequest revoke =>
+            WithRole(revoke.Role, role => Revoke(role, revoke.Key, revoke.RangeEnd) ? new Done() : StoreErrors.PermissionNotGranted),
+        _ => throw new ArgumentException($"The key-value store has no command {command.GetType().Name}.", nameof(command)),
+    };
+
+    private IMessage WithUser(string name, Func<StoredUser, IMessage> use) =>
+        _state.Users.TryGetValue(name, out var user) ? use(user) : StoreErrors.UserNotFound;
+
+    private IMessage WithRole(string name, Func<StoredRole, IMessage> use) =>
+        _state.Roles.TryGetValue(name, out var role) ? use(role) : StoreErrors.RoleNotFound;
+
+    private PasswordHash? PasswordOf(string name) => _state.Users.TryGetValue(name, out var user) ? user.Password : null;
+
+    private bool IsProven(Login login) => login.Token.Length == Passwords.TokenLength && PasswordOf(login.Name) is { Hash: var hash }
+        && CryptographicOperations.FixedTimeEquals(Passwords.Sign(hash, login.Token).Span, login.Proof.Span);
+
+    private void Issue(string token, string user)
+    {
+        _state.Tokens.Remove(token);
+        _state.Tokens.Add(token, new StoredToken { User = user, ExpiresAt = metadata.Now + TokenLife });
+        EndTokens(_state.Tokens.Take(_state.Tokens.Count - MaxTokens));
+    }
+
+    private void LogOut(string user) => EndTokens(_state.Tokens.Where(token => token.Value.User == user));
+
+    private void EndTokens(IEnumerable<KeyValuePair<string, StoredToken>> tokens) =>
+        tokens.ToList().ForEach(token => _state.Tokens.Remove(token.Key));
+
+    private bool MayWrite(string user, KeyRange range, bool alsoReads) =>
+        Covers(user, Access.Write, range) && (!alsoReads || Covers(user, Access.Read, range));
+
+    private bool CoversLease(string user, Access access, long lease) => leases.KeysOf(lease).All(key => Covers(user, access, KeyRange.Of(key)));
+
+    /// <summary>Permissions of all roles add up, including those of adjacent ranges.</summary>
+    private bool Covers(string user, Access access, KeyRange range)
+    {
+        if (!_sortedPermissions.TryGetValue(user, out var permissions))
+        {
+            _sortedPermissions[user] = permissions = [.. Sorted(_state.Users[user].Roles.SelectMany(role => _state.Roles[role].Permissions))];
+        }
+
+        var uncovered = range.Key;
+        foreach (var permission in permissions)
+        {
+            var granted = new KeyRange(permission.Key, permission.RangeEnd);
+            if ((permission.PermType == access || permission.PermType == Access.Readwrite) && granted.Contains(uncovered.Span))
+            {
+                uncovered = granted.Limit;
+                if (uncovered is null || !range.Contains(uncovered.Span))
+                {
+                    return true;
+                }
+            }
+        }
+
+        return false;
+    }
+}

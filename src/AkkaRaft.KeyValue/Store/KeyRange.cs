@@ -1,0 +1,53 @@
+namespace AkkaRaft.KeyValue.Store;
+
+/// <summary>Keys from <c>Key</c> up to, but not including, <c>End</c>. As in etcd, an empty end means one key, and \0 means no end.</summary>
+internal readonly record struct KeyRange(ByteString Key, ByteString End)
+{
+    public static readonly ByteString Zero = ByteString.CopyFrom(0);
+
+    public bool IsEndless => End.Span is [0];
+
+    public bool IsEmpty => !Contains(Key.Span);
+
+    /// <summary>The first key after the range, or null if the range has no end.</summary>
+    public ByteString? Limit => IsEndless ? null : End.IsEmpty ? After(Key) : End;
+
+    /// <summary>A prefix of every key in the range.</summary>
+    public ByteString SharedPrefix => End.IsEmpty || End == OfPrefix(Key).End
+        ? Key
+        : ByteString.CopyFrom(Key.Span[..(IsEndless ? 0 : Key.Span.CommonPrefixLength(End.Span))]);
+
+    public static KeyRange Of(ByteString key) => new(key, ByteString.Empty);
+
+    public static KeyRange OfPrefix(ByteString prefix) => new(
+        prefix.IsEmpty ? Zero : prefix,
+        prefix.Span.TrimEnd(byte.MaxValue) is [.. var start, var last] ? Join(start, [(byte)(last + 1)]) : Zero);
+
+    public static ByteString After(ByteString key) => Join(key.Span, [0]);
+
+    public static ByteString Join(ReadOnlySpan<byte> first, ReadOnlySpan<byte> second) =>
+        UnsafeByteOperations.UnsafeWrap((byte[])[.. first, .. second]);
+
+    public bool Contains(ReadOnlySpan<byte> key) => End.IsEmpty
+        ? key.SequenceEqual(Key.Span)
+        : key.SequenceCompareTo(Key.Span) >= 0 && (IsEndless || key.SequenceCompareTo(End.Span) < 0);
+}
+
+/// <summary>Compares keys as unsigned bytes.</summary>
+internal sealed class KeyComparer
+    : IComparer<ByteString>, IEqualityComparer<ByteString>, IAlternateEqualityComparer<ReadOnlySpan<byte>, ByteString>
+{
+    public static readonly KeyComparer Instance = new();
+
+    public int Compare(ByteString? x, ByteString? y) => x!.Span.SequenceCompareTo(y!.Span);
+
+    public bool Equals(ByteString? x, ByteString? y) => x == y;
+
+    public bool Equals(ReadOnlySpan<byte> alternate, ByteString other) => alternate.SequenceEqual(other.Span);
+
+    public int GetHashCode(ByteString obj) => GetHashCode(obj.Span);
+
+    public int GetHashCode(ReadOnlySpan<byte> alternate) => (int)System.IO.Hashing.XxHash3.HashToUInt64(alternate);
+
+    public ByteString Create(ReadOnlySpan<byte> alternate) => ByteString.CopyFrom(alternate);
+}

@@ -1,0 +1,176 @@
+using System.Buffers.Binary;
+using System.Runtime.Serialization;
+using System.Text;
+using Akka.Actor;
+using Akka.Event;
+using Akka.Serialization;
+
+namespace AkkaRaft.KeyValue.Store;
+
+internal interface IKeyValueMessage;
+
+/// <summary>A command or a query. The token is empty without authentication.</summary>
+internal sealed record StoreRequest(IMessage Body, string Token = "") : IKeyValueMessage;
+
+/// <summary><c>Revision</c> is the store's newest. A query cannot renew its token, so <c>TokenIsOld</c> tells the client to do it.</summary>
+internal sealed record StoreResponse(IMessage Body, long Revision, bool TokenIsOld = false) : IKeyValueMessage
+{
+    public bool Is(StoreError error) => error.Equals(Body);
+
+    public StoreResponse OrThrow() => Body is StoreError error ? throw new KeyValueRefusedException(error) : this;
+
+    public T As<T>() => (T)OrThrow().Body;
+}
+
+/// <summary>Sends requests as one user. It logs in when the store first requires a token, and again when the token has expired.</summary>
+internal sealed class StoreConnection(RaftClient client, (string Name, string Password)? user = null)
+{
+    private readonly Lock _gate = new();
+    private readonly HashSet<string> _renewing = [];
+    private Task _login = Task.CompletedTask;
+    private volatile string _token = "";
+
+    public async Task<StoreResponse> ProposeAsync(IMessage command, CancellationToken cancellationToken)
+    {
+        for (var isRetry = false; ; isRetry = true)
+        {
+            var request = new StoreRequest(command, _token);
+            var response = (await client.ProposeAsync<StoreResponse>(request, cancellationToken).ConfigureAwait(false)).Result;
+            if (isRetry || !NeedsLogin(response))
+            {
+                return response;
+            }
+
+            await LoginAsync(request.Token).WaitAsync(cancellationToken).ConfigureAwait(false);
+        }
+    }
+
+    public async Task<StoreResponse> QueryAsync(
+        IMessage query, CancellationToken cancellationToken, Consistency consistency = default, string? contactPoint = null)
+    {
+        for (var isRetry = false; ; isRetry = true)
+        {
+            var request = new StoreRequest(query, _token);
+            var response = await client.QueryAsync<StoreResponse>(request, consistency, contactPoint, cancellationToken).ConfigureAwait(false);
+            _ = response.TokenIsOld ? RenewAsync(request.Token) : null;
+            if (isRetry || !NeedsLogin(response))
+            {
+                return response;
+            }
+
+            // A follower must apply the login before it can accept the token.
+            await LoginAsync(request.Token).WaitAsync(cancellationToken).ConfigureAwait(false);
+            consistency = consistency.IsLocal ? Consistency.LinearizableLocal : consistency;
+        }
+    }
+
+    /// <summary>Makes the Raft client send this user's token with administrative requests.</summary>
+    public void ShareToken() => client.Token = _token;
+
+    public async Task RenewAsync(string token)
+    {
+        lock (_gate)
+        {
+            if (!_renewing.Add(token))
+            {
+                return;
+            }
+        }
+
+        try
+        {
+            await client.ProposeAsync(new StoreRequest(new CheckToken(), token)).ConfigureAwait(false);
+        }
+        catch (Exception failure) when (failure is RaftRequestException or ObjectDisposedException)
+        {
+            Logging.GetLogger(client.System, typeof(StoreConnection)).Debug(failure, "Cannot renew a token. The next read will try again.");
+        }
+
+        lock (_gate)
+        {
+            _renewing.Remove(token);
+        }
+    }
+
+    private bool NeedsLogin(StoreResponse response) =>
+        user is not null && response.Body is StoreError && (response.Is(StoreErrors.NoUser) || response.Is(StoreErrors.InvalidToken));
+
+    /// <summary>Concurrent requests share one login.</summary>
+    private Task LoginAsync(string refusedToken)
+    {
+        lock (_gate)
+        {
+            return _login.IsCompleted && _token == refusedToken ? _login = ReplaceTokenAsync(user!.Value) : _login;
+        }
+    }
+
+    private async Task ReplaceTokenAsync((string Name, string Password) login)
+    {
+        try
+        {
+            _token = (await Passwords.LoginAsync(client, login.Name, login.Password, default).ConfigureAwait(false)).Token;
+        }
+        catch (KeyValueRefusedException refused) when (refused.Reason == StoreErrors.AuthIsOff.Text)
+        {
+            _token = "";
+        }
+    }
+}
+
+/// <summary>
+/// Writes a request as its token and its Protobuf message, and a response as its revision, a flag and its message. The manifest is the
+/// message's name, with the prefix "=" for a response. Journals keep commands for years, so none of this may change.
+/// </summary>
+internal sealed class KeyValueSerializer(ExtendedActorSystem system) : SerializerWithStringManifest(system)
+{
+    private const int ResponseHeadBytes = sizeof(long) + 1;
+
+    private static readonly Dictionary<Type, (string Request, string Response)> Manifests = typeof(Done).Assembly.GetTypes()
+        .Where(typeof(IMessage).IsAssignableFrom).ToDictionary(type => type, type => (type.Name, "=" + type.Name));
+
+    private static readonly Dictionary<string, Type> Types = Manifests
+        .SelectMany(pair => new[] { (pair.Value.Request, pair.Key), (pair.Value.Response, pair.Key) }).ToDictionary();
+
+    public override int Identifier => 151;
+
+    public override string Manifest(object o) =>
+        o is StoreRequest request ? Manifests[request.Body.GetType()].Request : Manifests[((StoreResponse)o).Body.GetType()].Response;
+
+    public override byte[] ToBinary(object obj)
+    {
+        if (obj is StoreResponse response)
+        {
+            var result = WriteAfter(ResponseHeadBytes, response.Body);
+            BinaryPrimitives.WriteInt64LittleEndian(result, response.Revision);
+            result[sizeof(long)] = (byte)(response.TokenIsOld ? 1 : 0);
+            return result;
+        }
+
+        var (body, token) = (StoreRequest)obj;
+        var bytes = WriteAfter(1 + token.Length, body);
+        bytes[0] = checked((byte)Encoding.ASCII.GetBytes(token, bytes.AsSpan(1)));
+        return bytes;
+    }
+
+    public override object FromBinary(byte[] bytes, string manifest)
+    {
+        if (!Types.TryGetValue(manifest, out var type))
+        {
+            return FormatOne.ReadCommand(bytes, manifest) ?? throw new SerializationException(
+                $"The key-value store has no message with the manifest '{manifest}'. It may come from another version of the program.");
+        }
+
+        var (body, isResponse) = ((IMessage)Activator.CreateInstance(type)!, manifest[0] == '=');
+        body.MergeFrom(bytes.AsSpan(isResponse ? ResponseHeadBytes : 1 + bytes[0]));
+        return isResponse
+            ? new StoreResponse(body, BinaryPrimitives.ReadInt64LittleEndian(bytes), bytes[sizeof(long)] != 0)
+            : new StoreRequest(body, Encoding.ASCII.GetString(bytes, 1, bytes[0]));
+    }
+
+    private static byte[] WriteAfter(int headBytes, IMessage body)
+    {
+        var bytes = new byte[headBytes + body.CalculateSize()];
+        body.WriteTo(bytes.AsSpan(headBytes));
+        return bytes;
+    }
+}

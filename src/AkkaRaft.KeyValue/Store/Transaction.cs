@@ -1,0 +1,157 @@
+using static AkkaRaft.KeyValue.Proto.Compare.Types;
+
+namespace AkkaRaft.KeyValue.Store;
+
+/// <summary>
+/// Runs one transaction in two passes. The first evaluates all compares and finds any error, so the second never needs a rollback.
+/// A read-only transaction needs no <c>store</c>, and can run on a capture.
+/// </summary>
+internal sealed class Transaction(VersionedKeys keys, KeyValueStore? store)
+{
+    /// <summary>For all lists together, at any depth.</summary>
+    public const int MaxOperations = 4096;
+
+    /// <summary>The result of a command must fit into a frame of 2 MiB.</summary>
+    private const int MaxResponseBytes = 1_900_000;
+
+    private readonly Queue<bool> _outcomes = new();
+    private readonly List<PutRequest> _puts = [];
+    private long _responseBytes;
+
+    /// <summary>The compares and operations of all branches, at any depth. An operation without content is null.</summary>
+    public static IEnumerable<IMessage?> PartsOf(TxnRequest txn) => txn.Success.Concat(txn.Failure)
+        .SelectMany(op => op.RequestTxn is { } nested ? PartsOf(nested).Append(nested) : [ContentOf(op)]).Concat(txn.Compare);
+
+    public static bool IsReadOnly(TxnRequest txn) => !PartsOf(txn).Any(part => part is PutRequest or DeleteRangeRequest);
+
+    /// <summary>The checks that do not depend on the state. They include branches that are not taken.</summary>
+    public static StoreError? Validate(TxnRequest txn, int maxListLength = MaxOperations)
+    {
+        if (PartsOf(txn).Skip(MaxOperations).Any() || !Fits(txn, maxListLength))
+        {
+            return StoreErrors.TooManyOperations;
+        }
+
+        var errors = PartsOf(txn).Select(part => part switch
+        {
+            null => StoreErrors.KeyNotFound,
+            Compare { Key.IsEmpty: true } or DeleteRangeRequest { Key.IsEmpty: true } => StoreErrors.EmptyKey,
+            RangeRequest range => RangeReader.Validate(range),
+            PutRequest put => KeyValueStore.Validate(put),
+            _ => null,
+        });
+        return errors.FirstOrDefault(error => error is not null)
+            ?? (WritesOf(txn.Success) is null || WritesOf(txn.Failure) is null ? StoreErrors.DuplicateKey : null);
+    }
+
+    public IMessage Run(TxnRequest txn) =>
+        Validate(txn) ?? Plan(txn) ?? (_puts.Count > 0 ? store!.CheckSpace(txn.CalculateSize()) : null) ?? (IMessage)Execute(txn);
+
+    private static IMessage? ContentOf(RequestOp op) => op.RequestRange ?? op.RequestPut ?? op.RequestDeleteRange ?? (IMessage?)op.RequestTxn;
+
+    private static bool Fits(TxnRequest txn, int limit)
+    {
+        var left = limit - Math.Max(txn.Compare.Count, Math.Max(txn.Success.Count, txn.Failure.Count));
+        return left >= 0 && txn.Success.Concat(txn.Failure).All(op => op.RequestTxn is null || Fits(op.RequestTxn, left));
+    }
+
+    /// <summary>Returns null if writes conflict. As in etcd, a nested transaction may delete a key that an earlier one has put.</summary>
+    private static (HashSet<ByteString> Puts, List<KeyRange> Deletes)? WritesOf(IList<RequestOp> branch)
+    {
+        var puts = new HashSet<ByteString>(KeyComparer.Instance);
+        var deletes = branch.Select(ContentOf).OfType<DeleteRangeRequest>().Select(each => new KeyRange(each.Key, each.RangeEnd)).ToList();
+        foreach (var nested in branch.Select(ContentOf).OfType<TxnRequest>())
+        {
+            if (WritesOf(nested.Success) is not { } yes || WritesOf(nested.Failure) is not { } no || !yes.Puts.Union(no.Puts).All(TryPut))
+            {
+                return null;
+            }
+
+            deletes.AddRange(yes.Deletes.Concat(no.Deletes));
+        }
+
+        return branch.All(op => op.RequestPut is null || TryPut(op.RequestPut.Key)) ? (puts, deletes) : null;
+
+        bool TryPut(ByteString key) => puts.Add(key) && !deletes.Exists(range => range.Contains(key.Span));
+    }
+
+    private static bool Holds(Compare compare, KeyRecord? record)
+    {
+        var head = record?.Head ?? default;
+        int? order = compare.Target switch
+        {
+            CompareTarget.Version => head.Version.CompareTo(compare.Version),
+            CompareTarget.Create => head.CreateRevision.CompareTo(compare.CreateRevision),
+            CompareTarget.Mod => head.ModRevision.CompareTo(compare.ModRevision),
+            CompareTarget.Lease => head.Lease.CompareTo(compare.Lease),
+            CompareTarget.Value => record?.Value.SequenceCompareTo(compare.Value.Span),
+            _ => null,
+        };
+        return (compare.Result, order)
+            is (CompareResult.Equal, 0) or (CompareResult.Greater, > 0) or (CompareResult.Less, < 0) or (CompareResult.NotEqual, < 0 or > 0);
+    }
+
+    private StoreError? Plan(TxnRequest txn)
+    {
+        // An empty range counts as one missing key.
+        var succeeded = txn.Compare.All(compare =>
+            keys.In(new(compare.Key, compare.RangeEnd)).Select(record => (KeyRecord?)record).DefaultIfEmpty().All(key => Holds(compare, key)));
+        _outcomes.Enqueue(succeeded);
+        return (succeeded ? txn.Success : txn.Failure).Select(Plan).FirstOrDefault(error => error is not null);
+    }
+
+    private StoreError? Plan(RequestOp op)
+    {
+        switch (ContentOf(op))
+        {
+            case TxnRequest nested:
+                return Plan(nested);
+            case RangeRequest range:
+                return RangeReader.CheckRevision(keys, range.Revision)
+                    ?? (store is null ? null : Reserve(new(range.Key, range.RangeEnd), RangeReader.Select(keys, range).Records, range.KeysOnly));
+            case DeleteRangeRequest { PrevKv: true } delete:
+                return Reserve(new(delete.Key, delete.RangeEnd), keys.In(new(delete.Key, delete.RangeEnd)));
+            case PutRequest put:
+                var error = store!.Check(put) ?? (put.PrevKv ? Reserve(KeyRange.Of(put.Key), keys.In(KeyRange.Of(put.Key))) : null);
+                _puts.Add(put);
+                return error;
+            default:
+                return null;
+        }
+    }
+
+    /// <summary>Adds records, and this transaction's earlier puts in their range, to the estimated size of the response.</summary>
+    private StoreError? Reserve(KeyRange range, IEnumerable<KeyRecord> records, bool keysOnly = false)
+    {
+        var sizes = records.Select(record => record.Bytes.Length - (keysOnly ? record.Value.Length : 0))
+            .Concat(_puts.Where(put => range.Contains(put.Key.Span)).Select(put => KeyRecord.SizeOf(put.Key.Span, put.Value.Span)));
+        return sizes.Any(size => (_responseBytes += size + RangeReader.OverheadBytes) > MaxResponseBytes) ? StoreErrors.ResponseTooLarge : null;
+    }
+
+    private TxnResponse Execute(TxnRequest txn)
+    {
+        var response = new TxnResponse { Header = new(), Succeeded = _outcomes.Dequeue() };
+        foreach (var op in response.Succeeded ? txn.Success : txn.Failure)
+        {
+            response.Responses.Add(ContentOf(op) switch
+            {
+                RangeRequest range => new ResponseOp { ResponseRange = RangeReader.Read(keys, range) },
+                PutRequest put => new ResponseOp { ResponsePut = new() { PrevKv = store!.Put(put).Previous, Header = Header() } },
+                DeleteRangeRequest delete => new ResponseOp { ResponseDeleteRange = Delete(delete) },
+                _ => new ResponseOp { ResponseTxn = Execute(op.RequestTxn) },
+            });
+        }
+
+        return response;
+    }
+
+    private DeleteRangeResponse Delete(DeleteRangeRequest delete)
+    {
+        var records = keys.In(new(delete.Key, delete.RangeEnd)).ToList();
+        var previous = delete.PrevKv ? records.ConvertAll(record => record.ToMessage()) : [];
+        records.ForEach(record => store!.Write(record.Key, [], 0, KeyEventKind.Deleted));
+        return new DeleteRangeResponse { Header = Header(), Deleted = records.Count, PrevKvs = { previous } };
+    }
+
+    private ResponseHeader Header() => new() { Revision = keys.Revision };
+}

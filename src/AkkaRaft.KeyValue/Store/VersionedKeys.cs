@@ -1,0 +1,258 @@
+using System.IO.Hashing;
+using System.Runtime.InteropServices;
+using AkkaRaft.Core.Log;
+
+namespace AkkaRaft.KeyValue.Store;
+
+/// <summary>
+/// The keys at every revision since the last compaction. The tree has the newest version of each key. An undo log has one change per
+/// write, with the version that the write replaced. Each version is therefore stored once.
+/// </summary>
+internal sealed class VersionedKeys(long firstChange = 0) : IDisposable
+{
+    /// <summary>While there are none, records are overwritten in place. Other threads release captures.</summary>
+    private int _openCaptures;
+    private VersionedKeys? _capturedFrom;
+    private long _treeBytes;
+
+    public RecordTree Tree { get; private init; } = new();
+
+    public RecordQueue Changes { get; private init; } = new(firstChange);
+
+    public long Revision { get; set; } = 1;
+
+    /// <summary>The oldest revision that can be read and watched, or -1 before the first compaction.</summary>
+    public long CompactedRevision { get; set; } = -1;
+
+    public long HistoryBytes { get; private set; }
+
+    public long SizeBytes => _treeBytes + HistoryBytes;
+
+    /// <summary>The sum of the hashes of all versions. It ignores order, so a write updates it in constant time.</summary>
+    public UInt128 Hash { get; private set; }
+
+    public bool HasCompactedChanges => Changes.First < Changes.Next && ChangeAt(Changes.First).Revision < CompactedRevision;
+
+    private bool IsCaptured => Volatile.Read(ref _openCaptures) > 0;
+
+    public KeyRecord? Find(ReadOnlySpan<byte> key) => Tree[key] is { } newest ? VersionAt(new KeyRecord(newest), long.MaxValue) : null;
+
+    /// <summary>The keys of a range at a revision, in order. A revision of 0 or less means the newest.</summary>
+    public IEnumerable<KeyRecord> In(KeyRange range, long revision = 0)
+    {
+        foreach (var newest in NewestIn(range))
+        {
+            if (VersionAt(new KeyRecord(newest), revision > 0 ? revision : long.MaxValue) is { } record)
+            {
+                yield return record;
+            }
+        }
+    }
+
+    /// <summary>Includes the tombstones of deleted keys.</summary>
+    public IEnumerable<byte[]> NewestIn(KeyRange range) => range.End.IsEmpty
+        ? Tree[range.Key.Span] is { } only ? [only] : []
+        : Tree.From(range.Key.Memory).TakeWhile(record => range.Contains(KeyRecord.KeyOf(record)));
+
+    /// <summary>Writes a version or a tombstone at <see cref="Revision"/>, and returns the head of the previous version.</summary>
+    public KeyHead Write(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long lease, KeyEventKind kind)
+    {
+        ref var slot = ref Tree.Slot(key);
+        var (previous, length) = (slot, KeyRecord.SizeOf(key, value));
+        var before = previous is null ? default : new KeyRecord(previous).Head;
+        var head = kind == KeyEventKind.Set ? before.Next(Revision, lease, Changes.Next) : new KeyHead(0, Revision, 0, 0, Changes.Next);
+        if (previous is not null)
+        {
+            AddChange(Revision, kind, new KeyRecord(previous));
+        }
+
+        slot = KeyRecord.Fill(previous?.Length == length && !IsCaptured ? previous : new byte[length], key, head, value);
+        if (previous is null)
+        {
+            AddChange(Revision, kind, new KeyRecord(new KeyRecord(slot).KeyOnly));
+        }
+
+        _treeBytes += length - (previous?.Length ?? 0);
+        Hash += XxHash128.HashToUInt128(slot);
+        return before;
+    }
+
+    /// <summary>Adds a key without recording a change.</summary>
+    public void Load(byte[] record)
+    {
+        Tree.Slot(KeyRecord.KeyOf(record)) = record;
+        (_treeBytes, Hash) = (_treeBytes + record.Length, Hash + XxHash128.HashToUInt128(record));
+    }
+
+    /// <summary>Removes a key without recording a change.</summary>
+    public void Unload(ReadOnlySpan<byte> key)
+    {
+        if (Tree.Remove(key) is { } record)
+        {
+            (_treeBytes, Hash) = (_treeBytes - record.Length, Hash - XxHash128.HashToUInt128(record));
+        }
+    }
+
+    public void LoadChange(long revision, KeyEventKind kind, KeyRecord previous)
+    {
+        AddChange(revision, kind, previous);
+        Hash += previous.Hash;
+    }
+
+    /// <summary>Frees compacted changes, and compacts further while the history is too large. The budget limits the pause.</summary>
+    public void Trim(long maxHistoryBytes, long budgetBytes)
+    {
+        while (budgetBytes > 0 && Changes.First < Changes.Next && ChangeAt(Changes.First) is var oldest
+            && oldest.Revision < (HistoryBytes > maxHistoryBytes ? Revision : CompactedRevision))
+        {
+            if (oldest is { Kind: not KeyEventKind.Set, NextChange: 0 })
+            {
+                Unload(oldest.Previous.Key);
+            }
+
+            CompactedRevision = Math.Max(CompactedRevision, oldest.Revision + 1);
+            Hash -= oldest.Previous.Hash;
+            HistoryBytes -= oldest.Bytes.Length;
+            budgetBytes -= oldest.Bytes.Length;
+            Changes.RemoveBefore(Changes.First + 1, reuseChunks: !IsCaptured);
+        }
+    }
+
+    public KeyChange ChangeAt(long number) => new(Changes[number]);
+
+    /// <summary>The version that a change wrote. Do not call this on a capture, whose links may point to later changes.</summary>
+    public KeyRecord WrittenBy(KeyChange change) =>
+        change.NextChange == 0 ? new KeyRecord(Tree[change.Previous.Key]) : ChangeAt(change.NextChange).Previous;
+
+    /// <summary>The number of the first change at or after a revision.</summary>
+    public long FirstChangeFrom(long revision)
+    {
+        // Searches from the end in growing steps, because most watchers need only the latest changes.
+        var (low, high) = (Changes.First, Changes.Next);
+        for (var step = 1L; low < high; step *= 2)
+        {
+            var middle = Math.Max(high - Math.Min(step, high - low), (low + high) >>> 1);
+            (low, high) = ChangeAt(middle).Revision < revision ? (middle + 1, high) : (low, middle);
+            step = Math.Min(step, int.MaxValue);
+        }
+
+        return low;
+    }
+
+    /// <summary>A copy that another thread may read until it disposes of it.</summary>
+    public VersionedKeys Capture()
+    {
+        Interlocked.Increment(ref _openCaptures);
+        return new VersionedKeys
+        {
+            Tree = Tree.Capture(), Changes = Changes.Capture(), Revision = Revision, CompactedRevision = CompactedRevision,
+            _capturedFrom = this,
+        };
+    }
+
+    public void Dispose()
+    {
+        if (Interlocked.Exchange(ref _capturedFrom, null) is { } source)
+        {
+            Interlocked.Decrement(ref source._openCaptures);
+        }
+    }
+
+    private KeyRecord? VersionAt(KeyRecord record, long revision)
+    {
+        while (record.Head.ModRevision > revision)
+        {
+            record = ChangeAt(record.Head.Change).Previous;
+        }
+
+        return record.Head.Version > 0 ? record : null;
+    }
+
+    private void AddChange(long revision, KeyEventKind kind, KeyRecord previous)
+    {
+        if (previous.HasHead && previous.Head.Change >= Changes.First)
+        {
+            ChangeAt(previous.Head.Change).Link(Changes.Next);
+        }
+
+        var bytes = Changes.Append(KeyChange.HeadBytes + previous.Bytes.Length);
+        KeyChange.Fill(bytes, revision, kind, previous);
+        HistoryBytes += bytes.Length;
+    }
+}
+
+/// <summary>A tombstone has version 0. <c>Change</c> is the number of the change that wrote this version.</summary>
+internal readonly record struct KeyHead(long CreateRevision, long ModRevision, long Version, long Lease, long Change)
+{
+    public const int Size = 5 * sizeof(long);
+
+    public KeyHead Next(long revision, long lease, long change) =>
+        new(Version == 0 ? revision : CreateRevision, revision, Version + 1, lease, change);
+}
+
+/// <summary>A view of a key's length and the key, usually followed by a head and a value. The next write may change the bytes.</summary>
+internal readonly record struct KeyRecord(ReadOnlyMemory<byte> Bytes)
+{
+    public ReadOnlySpan<byte> Key => KeyOf(Bytes.Span);
+
+    public ReadOnlyMemory<byte> KeyOnly => Bytes[..HeadOffset];
+
+    public bool HasHead => Bytes.Length > HeadOffset;
+
+    public KeyHead Head => HasHead ? MemoryMarshal.Read<KeyHead>(Bytes.Span[HeadOffset..]) : default;
+
+    public ReadOnlySpan<byte> Value => Bytes.Span[(HeadOffset + KeyHead.Size)..];
+
+    public UInt128 Hash => HasHead ? XxHash128.HashToUInt128(Bytes.Span) : 0;
+
+    private int HeadOffset => sizeof(int) + MemoryMarshal.Read<int>(Bytes.Span);
+
+    public static ReadOnlySpan<byte> KeyOf(ReadOnlySpan<byte> record) => record.Slice(sizeof(int), MemoryMarshal.Read<int>(record));
+
+    public static int SizeOf(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value) => sizeof(int) + key.Length + KeyHead.Size + value.Length;
+
+    public static byte[] Fill(byte[] record, ReadOnlySpan<byte> key, KeyHead head, ReadOnlySpan<byte> value)
+    {
+        MemoryMarshal.Write(record, key.Length);
+        key.CopyTo(record.AsSpan(sizeof(int)));
+        MemoryMarshal.Write(record.AsSpan(sizeof(int) + key.Length), head);
+        value.CopyTo(record.AsSpan(record.Length - value.Length));
+        return record;
+    }
+
+    public Proto.KeyValue ToMessage(bool keyOnly = false)
+    {
+        var head = Head;
+        return new Proto.KeyValue
+        {
+            Key = ByteString.CopyFrom(Key), Value = keyOnly ? ByteString.Empty : ByteString.CopyFrom(Value),
+            CreateRevision = head.CreateRevision, ModRevision = head.ModRevision, Version = head.Version, Lease = head.Lease,
+        };
+    }
+}
+
+/// <summary>A view of an entry in the undo log.</summary>
+internal readonly record struct KeyChange(ReadOnlyMemory<byte> Bytes)
+{
+    public const int HeadBytes = (2 * sizeof(long)) + 1;
+
+    /// <summary>The number of the next change of the same key, or 0 if there is none yet.</summary>
+    public long NextChange => MemoryMarshal.Read<long>(Bytes.Span);
+
+    public long Revision => MemoryMarshal.Read<long>(Bytes.Span[sizeof(long)..]);
+
+    public KeyEventKind Kind => (KeyEventKind)Bytes.Span[HeadBytes - 1];
+
+    /// <summary>The replaced version, or only the key if there was none.</summary>
+    public KeyRecord Previous => new(Bytes[HeadBytes..]);
+
+    public static void Fill(Span<byte> bytes, long revision, KeyEventKind kind, KeyRecord previous)
+    {
+        MemoryMarshal.Write(bytes, 0L);
+        MemoryMarshal.Write(bytes[sizeof(long)..], revision);
+        bytes[HeadBytes - 1] = (byte)kind;
+        previous.Bytes.Span.CopyTo(bytes[HeadBytes..]);
+    }
+
+    public void Link(long nextChange) => MemoryMarshal.Write(MemoryMarshal.AsMemory(Bytes).Span, nextChange);
+}

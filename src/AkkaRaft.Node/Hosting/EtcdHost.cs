@@ -1,0 +1,85 @@
+using System.Net;
+using System.Net.Sockets;
+using System.Security.Cryptography.X509Certificates;
+using Akka.Actor;
+using AkkaRaft.Etcd;
+using AkkaRaft.KeyValue.Store;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Hosting;
+using Microsoft.AspNetCore.Server.Kestrel.Https;
+using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
+
+namespace AkkaRaft.Node.Hosting;
+
+/// <summary>Serves the etcd API of a node.</summary>
+internal static class EtcdHost
+{
+    public const string Serves = "serves etcd clients on ";
+
+    /// <summary>Runs until <paramref name="stop"/> is cancelled.</summary>
+    public static async Task RunAsync(EtcdSettings settings, ActorSystem system, string node, CancellationToken stop)
+    {
+        if (!IPAddress.IsLoopback(settings.Endpoint.Address) && settings.Chain.Count == 0 && !await HasPasswordsAsync(system, stop))
+        {
+            Console.WriteLine($"{node} does not listen on {settings.Endpoint}, because neither TLS nor a password protects it."
+                + $" Set {EtcdSettings.Section}.cert-file or run 'etcdctl auth enable', then restart the node.");
+            settings = settings with { Endpoint = new(IPAddress.Loopback, settings.Endpoint.Port), Options = settings.Options with { AdvertiseUrl = null } };
+        }
+
+        var keys = ($"{EtcdSettings.Section}.port", $"{EtcdSettings.Section}.hostname and port");
+        await using var http = await HttpHost.StartAsync(settings.Endpoint, keys, application => application.MapEtcd(), builder =>
+        {
+            builder.Services.AddSingleton(system).AddEtcd(settings.Options);
+
+            // Only report exceptions that no handler expected. gRPC logs each malformed message as an error.
+            builder.Logging.AddSimpleConsole().AddFilter((category, level) => level >= LogLevel.Error && category is "AkkaRaft.Etcd.EtcdServer");
+            builder.WebHost.UseKestrelHttpsConfiguration().ConfigureKestrel(kestrel => kestrel.ListenEtcd(settings.Endpoint, HttpsOf(settings)))
+                .UseSockets(sockets => sockets.CreateBoundListenSocket = _ => Bind(settings, node));
+        });
+        Console.WriteLine($"{node} {Serves}{http.Url}.");
+        await Task.Delay(Timeout.Infinite, stop);
+    }
+
+    /// <summary>Another port would not match an advertised URL, so a taken port is an error in that case.</summary>
+    private static Socket Bind(EtcdSettings settings, string node)
+    {
+        try
+        {
+            return SocketTransportOptions.CreateDefaultBoundListenSocket(settings.Endpoint);
+        }
+        catch (SocketException taken) when (taken.SocketErrorCode == SocketError.AddressAlreadyInUse && settings.Options.AdvertiseUrl is null)
+        {
+            Console.WriteLine($"{node} picks a free port for etcd clients, because port {settings.Endpoint.Port} is taken.");
+            return SocketTransportOptions.CreateDefaultBoundListenSocket(new IPEndPoint(settings.Endpoint.Address, 0));
+        }
+    }
+
+    private static async Task<bool> HasPasswordsAsync(ActorSystem system, CancellationToken stop)
+    {
+        await LocalStore.Of(system).WhenAttached.WaitAsync(stop);
+        using var member = new LocalMember(LocalStore.Of(system));
+        while (!await member.TryCatchUpAsync(LocalMember.Timeout).WaitAsync(stop))
+        {
+            await Task.Delay(TimeSpan.FromSeconds(1), stop);
+        }
+
+        return member.Peek(store => store.Auth.IsEnabled);
+    }
+
+    private static HttpsConnectionAdapterOptions? HttpsOf(EtcdSettings settings) => settings.Chain.Count == 0 ? null : new()
+    {
+        ServerCertificate = settings.Chain[0],
+        ServerCertificateChain = settings.Chain,
+        ClientCertificateMode = settings.ClientCas.Count > 0 ? ClientCertificateMode.RequireCertificate : ClientCertificateMode.NoCertificate,
+        OnAuthenticate = (_, tls) =>
+        {
+            tls.CertificateChainPolicy = new X509ChainPolicy
+            {
+                TrustMode = X509ChainTrustMode.CustomRootTrust, RevocationMode = X509RevocationMode.NoCheck, DisableCertificateDownloads = true,
+            };
+            tls.CertificateChainPolicy.CustomTrustStore.AddRange(settings.ClientCas);
+        },
+    };
+}
