@@ -43,7 +43,8 @@ internal static class ClusterService
         ServerId Find(ulong id) => NameOf(id, status) ?? throw EtcdErrors.Of(StatusCode.NotFound, "member not found");
     }
 
-    public static ServerId? NameOf(ulong id, RaftStatus status) => status.Members.FirstOrDefault(each => LocalMember.IdOf(each.Id) == id)?.Id;
+    public static ServerId? NameOf(ulong id, RaftStatus status) =>
+        status.Members.FirstOrDefault(each => LocalMember.IdOf(each.Id) == id)?.Id;
 
     private static async Task<List<Member>> ListAsync(LocalMember member, bool isLinearizable = true)
     {
@@ -52,7 +53,7 @@ internal static class ClusterService
         return member.Peek(store => status.Members.Select(each => new Member
         {
             ID = LocalMember.IdOf(each.Id), Name = each.Id.Value, IsLearner = status.Learners.Contains(each.Id),
-            PeerURLs = { Uri.TryCreate(each.Address, UriKind.Absolute, out var peer) ? [$"http://{peer.Authority}"] : Array.Empty<string>() },
+            PeerURLs = { Uri.TryCreate(each.Address, UriKind.Absolute, out var peer) ? [$"http://{peer.Authority}"] : [] },
             ClientURLs = { store.Metadata.Members.TryGetValue(each.Id.Value, out var published) ? published.ClientUrls : [] },
         }).OrderBy(each => each.ID).ToList());
     }
@@ -79,7 +80,8 @@ internal static class ClusterService
         try
         {
             var system = member.Client.System;
-            using var probe = RaftClient.Create(system, RaftClientSettings.From(system.Settings.Config) with { Timeout = LocalMember.Timeout / 2 }, [address]);
+            var settings = RaftClientSettings.From(system.Settings.Config) with { Timeout = LocalMember.Timeout / 2 };
+            using var probe = RaftClient.Create(system, settings, [address]);
             return (await probe.StatusAsync(address)).Server;
         }
         catch (ContactUnreachableException)

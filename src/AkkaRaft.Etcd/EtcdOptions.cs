@@ -5,7 +5,9 @@ namespace AkkaRaft.Etcd;
 /// <summary>Settings of one member's etcd endpoint. Limits of the whole cluster are in <see cref="KeyValueLimits"/>.</summary>
 public sealed record EtcdOptions
 {
-    /// <summary>This member's URL in the member list, which some clients switch to. Null for the addresses that the host listens on.</summary>
+    /// <summary>
+    /// This member's URL in the member list, which some clients switch to. Null for the addresses that the host listens on.
+    /// </summary>
     [Url]
     public string? AdvertiseUrl { get; init; }
 

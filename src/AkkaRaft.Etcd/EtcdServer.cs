@@ -152,7 +152,8 @@ internal sealed class EtcdServer(IServiceProvider services, EtcdOptions options,
     private RpcException ErrorOf(Exception failure, HttpContext http)
     {
         var error = lifetime.ApplicationStopping.IsCancellationRequested && failure is OperationCanceledException ? EtcdErrors.Stopped
-            : http.RequestAborted.IsCancellationRequested || failure is IOException ? EtcdErrors.Of(StatusCode.Cancelled, "request canceled")
+            : http.RequestAborted.IsCancellationRequested || failure is IOException
+                ? EtcdErrors.Of(StatusCode.Cancelled, "request canceled")
             : EtcdErrors.Of(failure);
         if (error is null)
         {

@@ -34,7 +34,8 @@ internal sealed class GrpcBinding(EtcdOptions options) : IServiceMethodProvider<
         {
             var parser = method.InputType.Parser.WithDiscardUnknownFields(true);
             var marshaller = new Marshaller<IMessage>(Write, source => Read(parser, source));
-            var type = method.IsClientStreaming ? MethodType.DuplexStreaming : method.IsServerStreaming ? MethodType.ServerStreaming : default;
+            var type = method.IsClientStreaming ? MethodType.DuplexStreaming
+                : method.IsServerStreaming ? MethodType.ServerStreaming : default;
             var bound = new Method<IMessage, IMessage>(type, method.Service.FullName, method.Name, marshaller, marshaller);
             if (method.IsClientStreaming)
             {

@@ -36,7 +36,8 @@ internal static class JsonGateway
         }
 
         var shared = endpoints.MapGroup("").WithOrder(1);
-        shared.MapGet("/version", http => WriteAsync(http, new() { ["etcdserver"] = MaintenanceService.Version, ["etcdcluster"] = "3.5.0" }));
+        shared.MapGet(
+            "/version", http => WriteAsync(http, new() { ["etcdserver"] = MaintenanceService.Version, ["etcdcluster"] = "3.5.0" }));
         shared.MapGet("/metrics", async http =>
         {
             http.Response.ContentType = "text/plain; version=0.0.4";
@@ -76,7 +77,8 @@ internal static class JsonGateway
             var requests = ReadAllAsync(http.Request.Body, method.InputType);
             if (method.IsServerStreaming)
             {
-                await server.StreamAsync(method, requests, (sent, _) => WriteAsync(http, new() { ["result"] = ToJson(sent) }, 200, true), http);
+                await server.StreamAsync(
+                    method, requests, (sent, _) => WriteAsync(http, new() { ["result"] = ToJson(sent) }, 200, true), http);
                 return;
             }
 
@@ -90,7 +92,9 @@ internal static class JsonGateway
             {
                 ["grpc_code"] = code, ["http_code"] = status, ["message"] = text, ["http_status"] = ReasonPhrases.GetReasonPhrase(status),
             };
-            JsonObject body = method.IsServerStreaming ? new() { ["error"] = ofStream } : new() { ["error"] = text, ["message"] = text, ["code"] = code };
+            JsonObject body = method.IsServerStreaming
+                ? new() { ["error"] = ofStream }
+                : new() { ["error"] = text, ["message"] = text, ["code"] = code };
             await WriteAsync(http, body, status, method.IsServerStreaming);
         }
     }
@@ -108,7 +112,8 @@ internal static class JsonGateway
         _ => 500,
     };
 
-    private static JsonObject ToJson(IMessage message) => JsonNode.Parse(Formatter.Format(message), null, new() { MaxDepth = 128 })!.AsObject();
+    private static JsonObject ToJson(IMessage message) =>
+        JsonNode.Parse(Formatter.Format(message), null, new() { MaxDepth = 128 })!.AsObject();
 
     /// <summary>Writes a document as one chunk, because some clients parse each chunk of a stream separately.</summary>
     private static async Task WriteAsync(HttpContext http, JsonObject document, int status = 200, bool isStream = false)
@@ -122,7 +127,8 @@ internal static class JsonGateway
         bytes.Write(isStream ? "\n"u8 : []);
         if (http.Response is { HasStarted: false } response)
         {
-            (response.StatusCode, response.ContentType, response.ContentLength) = (status, "application/json", isStream ? null : bytes.WrittenCount);
+            (response.StatusCode, response.ContentType, response.ContentLength) =
+                (status, "application/json", isStream ? null : bytes.WrittenCount);
         }
 
         await http.Response.Body.WriteAsync(bytes.WrittenMemory);
@@ -131,7 +137,8 @@ internal static class JsonGateway
     private static async IAsyncEnumerable<IMessage> ReadAllAsync(
         Stream body, MessageDescriptor type, [EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
-        await using var documents = JsonSerializer.DeserializeAsyncEnumerable<JsonElement>(body, topLevelValues: true, options: null, cancellationToken)
+        await using var documents = JsonSerializer
+            .DeserializeAsyncEnumerable<JsonElement>(body, topLevelValues: true, options: null, cancellationToken)
             .GetAsyncEnumerator(cancellationToken);
         while (await NextAsync() is { } message)
         {
@@ -161,10 +168,12 @@ internal static class JsonGateway
         var message = type.Parser.ParseFrom([]);
         foreach (var property in json.EnumerateObject().Where(property => property.Value.ValueKind != JsonValueKind.Null))
         {
-            var field = type.Fields.InFieldNumberOrder().FirstOrDefault(each => property.NameEquals(each.Name) || property.NameEquals(each.JsonName));
+            var field = type.Fields.InFieldNumberOrder()
+                .FirstOrDefault(each => property.NameEquals(each.Name) || property.NameEquals(each.JsonName));
             if (field is { IsRepeated: true })
             {
-                property.Value.EnumerateArray().ToList().ForEach(item => ((IList)field.Accessor.GetValue(message)).Add(ReadValue(item, field)));
+                property.Value.EnumerateArray().ToList()
+                    .ForEach(item => ((IList)field.Accessor.GetValue(message)).Add(ReadValue(item, field)));
             }
             else
             {

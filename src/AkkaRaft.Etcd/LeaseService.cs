@@ -24,12 +24,14 @@ internal static class LeaseService
 
                 // Some time has always passed, so etcd reports 9 seconds right after granting 10.
                 LeaseTimeToLiveResponse found = read.Body is LeaseState lease
-                    ? new() { ID = get.ID, TTL = Seconds(lease.Remaining - 1), GrantedTTL = Seconds(lease.TimeToLive), Keys = { lease.Keys } }
-                    : new() { ID = get.ID, TTL = -1 };
+                    ? new() { TTL = Seconds(lease.Remaining - 1), GrantedTTL = Seconds(lease.TimeToLive), Keys = { lease.Keys } }
+                    : new() { TTL = -1 };
+                found.ID = get.ID;
                 return read with { Body = found };
             default:
                 var (leases, now, revision) = await call.Member.ReadAsync(
-                    new CheckToken(), call.Token, isSerializable: false, store => (store.Leases.ById, store.Metadata.Now, store.Keys.Revision));
+                    new CheckToken(), call.Token, isSerializable: false,
+                    store => (store.Leases.ById, store.Metadata.Now, store.Keys.Revision));
                 var byExpiry = leases.Where(each => each.Value.ExpiresAt > now)
                     .OrderBy(each => Math.Min(each.Value.TimeToLive, each.Value.ExpiresAt - now));
                 return new(new LeaseLeasesResponse { Leases = { byExpiry.Select(each => new LeaseStatus { ID = each.Key }) } }, revision);

@@ -6,7 +6,9 @@ using AkkaRaft.Core;
 
 namespace AkkaRaft.Etcd;
 
-/// <summary>Sends writes to the leader in a session, so that they survive a failover. Reads come straight from this member's store.</summary>
+/// <summary>
+/// Sends writes to the leader in a session, so that they survive a failover. Reads come straight from this member's store.
+/// </summary>
 internal sealed class LocalMember : IDisposable
 {
     public static readonly TimeSpan Timeout = TimeSpan.FromSeconds(7);
@@ -19,7 +21,9 @@ internal sealed class LocalMember : IDisposable
     private bool _isBarrierRunning;
     private (Task<RaftStatus>? Task, long At) _status;
 
-    /// <summary>A store that is still replaying its log lacks keys and permissions, so it serves nothing until it has caught up once.</summary>
+    /// <summary>
+    /// A store that is still replaying its log lacks keys and permissions, so it serves nothing until it has caught up once.
+    /// </summary>
     private volatile KeyValueStore? _caughtUp;
     private long _lastWrittenIndex;
 
@@ -84,7 +88,8 @@ internal sealed class LocalMember : IDisposable
             var refusal = store.Auth.Check(new StoreRequest(request, token));
 
             // Another member may have issued the token or the permission a moment ago.
-            if (store == _caughtUp && !(isSerializable && (refusal is not null || store.AppliedIndex < Volatile.Read(ref _lastWrittenIndex))))
+            if (store == _caughtUp
+                && !(isSerializable && (refusal is not null || store.AppliedIndex < Volatile.Read(ref _lastWrittenIndex))))
             {
                 KeepAlive(store, token);
                 return refusal is null ? read(store) : throw EtcdErrors.Of(refusal);

@@ -77,7 +77,8 @@ internal static class LockService
 
         var key = KeyRange.Join(name.Span, ByteString.CopyFromUtf8($"/{KeyValueLocks.HexOf(lease)}").Span);
         var own = new LeaderKey { Name = name, Key = key, Lease = lease };
-        var joined = await IfCreatedAsync(call, own, Put(own, value ?? ByteString.Empty), new RequestOp { RequestRange = new() { Key = key } });
+        var joined =
+            await IfCreatedAsync(call, own, Put(own, value ?? ByteString.Empty), new RequestOp { RequestRange = new() { Key = key } });
         var existing = joined.As<TxnResponse>().Responses[0].ResponseRange?.Kvs[0];
         own.Rev = existing?.CreateRevision ?? joined.Revision;
         if (existing is not null && value is not null && existing.Value != value)
@@ -101,7 +102,8 @@ internal static class LockService
     {
         while (true)
         {
-            var read = await KeyService.HandleAsync(call, new RangeRequest(Queue(own.Name, SortOrder.Descend)) { MaxCreateRevision = own.Rev });
+            var read =
+                await KeyService.HandleAsync(call, new RangeRequest(Queue(own.Name, SortOrder.Descend)) { MaxCreateRevision = own.Rev });
             var newestFirst = read.As<RangeResponse>().Kvs;
             if (newestFirst.FirstOrDefault()?.Key != own.Key)
             {
@@ -153,7 +155,8 @@ internal static class LockService
         SortTarget = SortTarget.Create, SortOrder = order, Limit = 2,
     };
 
-    private static RequestOp Put(LeaderKey own, ByteString value) => new() { RequestPut = new() { Key = own.Key, Value = value, Lease = own.Lease } };
+    private static RequestOp Put(LeaderKey own, ByteString value) =>
+        new() { RequestPut = new() { Key = own.Key, Value = value, Lease = own.Lease } };
 
     private static Task<StoreResponse> ResignAsync(EtcdCall call, LeaderKey own) =>
         IfCreatedAsync(call, own, new RequestOp { RequestDeleteRange = new() { Key = own.Key } });

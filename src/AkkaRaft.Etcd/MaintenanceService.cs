@@ -23,7 +23,8 @@ internal static class MaintenanceService
             HealthCheckRequest => throw new RpcException(new(StatusCode.NotFound, "unknown service")),
             StatusRequest => StatusOf(member, await member.StatusAsync()),
             AlarmRequest alarm => new(await AlarmAsync(call, alarm), 0),
-            HashRequest => member.Peek(store => new StoreResponse(new HashResponse { Hash = (uint)store.Keys.Hash | 1 }, store.Keys.Revision)),
+            HashRequest =>
+                member.Peek(store => new StoreResponse(new HashResponse { Hash = (uint)store.Keys.Hash | 1 }, store.Keys.Revision)),
             HashKVRequest { Revision: var revision } => await KeyService.ReadAsync(
                 call, request, isSerializable: true, keys => RangeReader.CheckRevision(keys, revision) ?? (IMessage)HashOf(keys, revision)),
             MoveLeaderRequest move => new(await MoveLeaderAsync(member, move.TargetID), 0),
@@ -100,7 +101,8 @@ internal static class MaintenanceService
         {
             Version = Version, DbSize = Math.Max(1, sizeBytes), DbSizeInUse = Math.Max(1, sizeBytes), Errors = { errors.OfType<string>() },
             Leader = status.Leader is { } leader ? LocalMember.IdOf(leader) : 0, IsLearner = status.Learners.Contains(status.Server),
-            RaftIndex = (ulong)status.CommitIndex.Value, RaftTerm = (ulong)status.Term.Value, RaftAppliedIndex = (ulong)status.LastApplied.Value,
+            RaftIndex = (ulong)status.CommitIndex.Value, RaftTerm = (ulong)status.Term.Value,
+            RaftAppliedIndex = (ulong)status.LastApplied.Value,
         };
         return new StoreResponse(response, revision);
     }

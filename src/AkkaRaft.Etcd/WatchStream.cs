@@ -26,7 +26,8 @@ internal sealed class WatchStream(EtcdCall call, WatchQuota quota, Send send)
     public async Task RunAsync(IAsyncEnumerable<IMessage> requests)
     {
         // The stream stays open after the client has sent its last request.
-        await using var reading = new RequestPump(requests, EnqueueAsync, failure => _ = failure is null || _work.Writer.TryComplete(failure));
+        await using var reading =
+            new RequestPump(requests, EnqueueAsync, failure => _ = failure is null || _work.Writer.TryComplete(failure));
         await using var timer = new Timer(
             _ => _ = Interlocked.Exchange(ref _hasIntervalPassed, true) || _work.Writer.TryWrite(null),
             null, call.Options.ProgressInterval, call.Options.ProgressInterval);
@@ -36,7 +37,8 @@ internal sealed class WatchStream(EtcdCall call, WatchQuota quota, Send send)
             {
                 for (var left = _work.Reader.Count; left > 0 && _work.Reader.TryRead(out var woken); left--)
                 {
-                    await (woken is not null ? DeliverAsync(woken) : _requests.Reader.TryRead(out var request) ? HandleAsync(request) : default);
+                    await (woken is not null ? DeliverAsync(woken)
+                        : _requests.Reader.TryRead(out var request) ? HandleAsync(request) : default);
                 }
 
                 foreach (var progress in _isProgressRequested || Volatile.Read(ref _hasIntervalPassed) ? call.Member.Peek(Progress) : [])
@@ -104,7 +106,8 @@ internal sealed class WatchStream(EtcdCall call, WatchQuota quota, Send send)
             return Refusal(EtcdErrors.CancelReasonOf(refused));
         }
 
-        WatchResponse Refusal(string why) => new() { Header = CurrentHeader(), WatchId = NoWatch, Created = true, Canceled = true, CancelReason = why };
+        WatchResponse Refusal(string why) =>
+            new() { Header = CurrentHeader(), WatchId = NoWatch, Created = true, Canceled = true, CancelReason = why };
     }
 
     private void Wake(Watch watch)
@@ -161,7 +164,8 @@ internal sealed class WatchStream(EtcdCall call, WatchQuota quota, Send send)
             var keys = store.Keys;
             if (watcher.NextRevision < keys.CompactedRevision)
             {
-                return new() { Header = call.Member.Header(0), WatchId = watch.Id, Canceled = true, CompactRevision = keys.CompactedRevision };
+                var header = call.Member.Header(revision: 0);
+                return new() { Header = header, WatchId = watch.Id, Canceled = true, CompactRevision = keys.CompactedRevision };
             }
 
             var response = new WatchResponse { Header = call.Member.Header(keys.Revision), WatchId = watch.Id };

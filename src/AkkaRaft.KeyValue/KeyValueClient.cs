@@ -105,7 +105,8 @@ public sealed class KeyValueClient : IDisposable
     /// <exception cref="LeaseLostException">The lease does not exist, and nothing was written.</exception>
     public Task<KeyCompared> CompareAndSetAsync(
         ValueBytes key, ValueBytes? expected, ValueBytes? value, long lease = 0, CancellationToken cancellationToken = default) =>
-        CompareAsync(expected is null ? KeyCondition.Version(key, 0) : KeyCondition.Value(key, expected), key, value, lease, cancellationToken);
+        CompareAsync(
+            expected is null ? KeyCondition.Version(key, 0) : KeyCondition.Value(key, expected), key, value, lease, cancellationToken);
 
     /// <summary>Sets or deletes a key if it has not changed since it was read.</summary>
     /// <param name="key">The key; not empty.</param>
@@ -118,7 +119,9 @@ public sealed class KeyValueClient : IDisposable
         ValueBytes key, long expectedRevision, ValueBytes? value, long lease = 0, CancellationToken cancellationToken = default) =>
         CompareAsync(KeyCondition.Revision(key, expectedRevision), key, value, lease, cancellationToken);
 
-    /// <summary>Runs <paramref name="then"/> if all conditions are true, and <paramref name="otherwise"/> if not, in one revision.</summary>
+    /// <summary>
+    /// Runs <paramref name="then"/> if all conditions are true, and <paramref name="otherwise"/> if not, in one revision.
+    /// </summary>
     /// <exception cref="KeyValueRefusedException">An operation is invalid, or its lease does not exist. Nothing was written.</exception>
     public async Task<TransactionResult> TransactAsync(
         IEnumerable<KeyCondition> conditions, IEnumerable<KeyOperation> then, IEnumerable<KeyOperation>? otherwise = null,
@@ -229,7 +232,8 @@ public sealed class KeyValueClient : IDisposable
     /// <summary>Grants a lease of one second to one year. It expires unless <see cref="KeepLeaseAliveAsync"/> renews it.</summary>
     public async Task<LeaseGranted> GrantLeaseAsync(TimeSpan timeToLive, CancellationToken cancellationToken = default)
     {
-        var grant = new GrantLease { TimeToLive = Math.Min(timeToLive.Ticks, MaxLeaseTicks), Id = Random.Shared.NextInt64(1, long.MaxValue) };
+        var grant =
+            new GrantLease { TimeToLive = Math.Min(timeToLive.Ticks, MaxLeaseTicks), Id = Random.Shared.NextInt64(1, long.MaxValue) };
         var response = await Connection.ProposeAsync(grant, cancellationToken).ConfigureAwait(false);
         return response.Is(StoreErrors.LeaseExists)
             ? await GrantLeaseAsync(timeToLive, cancellationToken).ConfigureAwait(false)

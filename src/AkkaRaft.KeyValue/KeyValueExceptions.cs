@@ -45,7 +45,8 @@ public sealed class WatchCompactedException : KeyValueException
 public sealed class KeyValueRefusedException : KeyValueException
 {
     internal KeyValueRefusedException(StoreError error)
-        : base($"The store refused the request: {error.Text}.{AdviceFor(error)}") => (Error, Reason) = ((KeyValueError)error.Code, error.Text);
+        : base($"The store refused the request: {error.Text}.{AdviceFor(error)}") =>
+            (Error, Reason) = ((KeyValueError)error.Code, error.Text);
 
     /// <summary>The kind of error.</summary>
     public KeyValueError Error { get; }

@@ -188,7 +188,9 @@ public sealed class KeyValueStore : ISnapshotStateMachine, ITimedStateMachine, I
                     ? StoreErrors.LeaseExists
                     : CheckSpace(LeaseTable.LeaseBytes) ?? (IMessage)Leases.Start(grant.Id, grant.TimeToLive);
             case KeepLeaseAlive keep:
-                return Leases.Find(keep.Id, Metadata.Now) is { } lease ? Leases.Start(keep.Id, lease.TimeToLive) : StoreErrors.LeaseNotFound;
+                return Leases.Find(keep.Id, Metadata.Now) is { } lease
+                    ? Leases.Start(keep.Id, lease.TimeToLive)
+                    : StoreErrors.LeaseNotFound;
             case RevokeLease revoke:
                 return Revoke(revoke.Id);
             case CompactionRequest { Revision: var revision } when revision <= Keys.CompactedRevision || revision > Keys.Revision:

@@ -71,11 +71,13 @@ internal sealed class AuthTable(StoreMetadata metadata, LeaseTable leases)
         AuthStatusRequest => new AuthStatusResponse { Enabled = IsEnabled, AuthRevision = _state.Revision },
         AuthUserListRequest => new AuthUserListResponse { Users = { _state.Users.Keys.Order(StringComparer.Ordinal) } },
         AuthRoleListRequest => new AuthRoleListResponse { Roles = { _state.Roles.Keys.Order(StringComparer.Ordinal) } },
-        AuthUserGetRequest get => WithUser(get.Name, user => new AuthUserGetResponse { Roles = { user.Roles.Order(StringComparer.Ordinal) } }),
+        AuthUserGetRequest get =>
+            WithUser(get.Name, user => new AuthUserGetResponse { Roles = { user.Roles.Order(StringComparer.Ordinal) } }),
         AuthRoleGetRequest get => WithRole(get.Role, role => new AuthRoleGetResponse { Perm = { Sorted(role.Permissions) } }),
 
         // An unknown name gets a stable salt too, so that the response does not reveal which users exist.
-        GetSalt get => new PasswordHash { Salt = PasswordOf(get.Name)?.Salt ?? Passwords.Sign(ByteString.CopyFromUtf8(_state.Secret), get.Name) },
+        GetSalt get =>
+            new PasswordHash { Salt = PasswordOf(get.Name)?.Salt ?? Passwords.Sign(ByteString.CopyFromUtf8(_state.Secret), get.Name) },
         _ => null,
     };
 
@@ -168,14 +170,16 @@ internal sealed class AuthTable(StoreMetadata metadata, LeaseTable leases)
     private bool MayWrite(string user, KeyRange range, bool alsoReads) =>
         Covers(user, Access.Write, range) && (!alsoReads || Covers(user, Access.Read, range));
 
-    private bool CoversLease(string user, Access access, long lease) => leases.KeysOf(lease).All(key => Covers(user, access, KeyRange.Of(key)));
+    private bool CoversLease(string user, Access access, long lease) =>
+        leases.KeysOf(lease).All(key => Covers(user, access, KeyRange.Of(key)));
 
     /// <summary>Permissions of all roles add up, including those of adjacent ranges.</summary>
     private bool Covers(string user, Access access, KeyRange range)
     {
         if (!_sortedPermissions.TryGetValue(user, out var permissions))
         {
-            _sortedPermissions[user] = permissions = [.. Sorted(_state.Users[user].Roles.SelectMany(role => _state.Roles[role].Permissions))];
+            _sortedPermissions[user] =
+                permissions = [.. Sorted(_state.Users[user].Roles.SelectMany(role => _state.Roles[role].Permissions))];
         }
 
         var uncovered = range.Key;

@@ -47,6 +47,7 @@ internal static class Passwords
         var hash = await HashAsync(password, cancellationToken, stored.As<PasswordHash>().Salt).ConfigureAwait(false);
         var token = NewToken();
         var login = new StoreRequest(new Login { Name = user, Token = token, Proof = Sign(hash.Hash, token) });
-        return (token, (await client.ProposeAsync<StoreResponse>(login, cancellationToken).ConfigureAwait(false)).Result.OrThrow().Revision);
+        var committed = await client.ProposeAsync<StoreResponse>(login, cancellationToken).ConfigureAwait(false);
+        return (token, committed.Result.OrThrow().Revision);
     }
 }

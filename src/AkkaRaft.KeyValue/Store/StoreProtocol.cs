@@ -12,7 +12,9 @@ internal interface IKeyValueMessage;
 /// <summary>A command or a query. The token is empty without authentication.</summary>
 internal sealed record StoreRequest(IMessage Body, string Token = "") : IKeyValueMessage;
 
-/// <summary><c>Revision</c> is the store's newest. A query cannot renew its token, so <c>TokenIsOld</c> tells the client to do it.</summary>
+/// <summary>
+/// <c>Revision</c> is the store's newest. A query cannot renew its token, so <c>TokenIsOld</c> tells the client to do it.
+/// </summary>
 internal sealed record StoreResponse(IMessage Body, long Revision, bool TokenIsOld = false) : IKeyValueMessage
 {
     public bool Is(StoreError error) => error.Equals(Body);
@@ -51,7 +53,8 @@ internal sealed class StoreConnection(RaftClient client, (string Name, string Pa
         for (var isRetry = false; ; isRetry = true)
         {
             var request = new StoreRequest(query, _token);
-            var response = await client.QueryAsync<StoreResponse>(request, consistency, contactPoint, cancellationToken).ConfigureAwait(false);
+            var response =
+                await client.QueryAsync<StoreResponse>(request, consistency, contactPoint, cancellationToken).ConfigureAwait(false);
             _ = response.TokenIsOld ? RenewAsync(request.Token) : null;
             if (isRetry || !NeedsLogin(response))
             {

@@ -6,7 +6,8 @@ using System.Text;
 namespace AkkaRaft.KeyValue.Store;
 
 /// <summary>Streams a captured state: the format version, the data, and a digest that the reader verifies.</summary>
-internal sealed record StoreSnapshot(byte[] Metadata, VersionedKeys Keys, ImmutableSortedDictionary<long, StoredLease> Leases, string Digest)
+internal sealed record StoreSnapshot(
+    byte[] Metadata, VersionedKeys Keys, ImmutableSortedDictionary<long, StoredLease> Leases, string Digest)
     : IStateCapture
 {
     private const byte Format = 2;
@@ -69,7 +70,7 @@ internal sealed record StoreSnapshot(byte[] Metadata, VersionedKeys Keys, Immuta
                 1 => FormatOne.ReadSnapshot,
                 Format => Read,
                 var other => throw new InvalidDataException(
-                    $"The state has format {other}, and this program reads format {Format}. A newer version of the program may have written it."),
+                    $"The state has format {other}, and this program reads format {Format}. A newer version may have written it."),
             };
             read(reader, store);
         }

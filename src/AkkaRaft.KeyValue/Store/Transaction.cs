@@ -47,7 +47,8 @@ internal sealed class Transaction(VersionedKeys keys, KeyValueStore? store)
     public IMessage Run(TxnRequest txn) =>
         Validate(txn) ?? Plan(txn) ?? (_puts.Count > 0 ? store!.CheckSpace(txn.CalculateSize()) : null) ?? (IMessage)Execute(txn);
 
-    private static IMessage? ContentOf(RequestOp op) => op.RequestRange ?? op.RequestPut ?? op.RequestDeleteRange ?? (IMessage?)op.RequestTxn;
+    private static IMessage? ContentOf(RequestOp op) =>
+        op.RequestRange ?? op.RequestPut ?? op.RequestDeleteRange ?? (IMessage?)op.RequestTxn;
 
     private static bool Fits(TxnRequest txn, int limit)
     {
@@ -88,14 +89,16 @@ internal sealed class Transaction(VersionedKeys keys, KeyValueStore? store)
             _ => null,
         };
         return (compare.Result, order)
-            is (CompareResult.Equal, 0) or (CompareResult.Greater, > 0) or (CompareResult.Less, < 0) or (CompareResult.NotEqual, < 0 or > 0);
+            is (CompareResult.Equal, 0) or (CompareResult.Greater, > 0) or (CompareResult.Less, < 0)
+            or (CompareResult.NotEqual, < 0 or > 0);
     }
 
     private StoreError? Plan(TxnRequest txn)
     {
         // An empty range counts as one missing key.
         var succeeded = txn.Compare.All(compare =>
-            keys.In(new(compare.Key, compare.RangeEnd)).Select(record => (KeyRecord?)record).DefaultIfEmpty().All(key => Holds(compare, key)));
+            keys.In(new(compare.Key, compare.RangeEnd)).Select(record => (KeyRecord?)record).DefaultIfEmpty()
+                .All(key => Holds(compare, key)));
         _outcomes.Enqueue(succeeded);
         return (succeeded ? txn.Success : txn.Failure).Select(Plan).FirstOrDefault(error => error is not null);
     }
@@ -107,8 +110,9 @@ internal sealed class Transaction(VersionedKeys keys, KeyValueStore? store)
             case TxnRequest nested:
                 return Plan(nested);
             case RangeRequest range:
-                return RangeReader.CheckRevision(keys, range.Revision)
-                    ?? (store is null ? null : Reserve(new(range.Key, range.RangeEnd), RangeReader.Select(keys, range).Records, range.KeysOnly));
+                return RangeReader.CheckRevision(keys, range.Revision) ?? (store is null
+                    ? null
+                    : Reserve(new(range.Key, range.RangeEnd), RangeReader.Select(keys, range).Records, range.KeysOnly));
             case DeleteRangeRequest { PrevKv: true } delete:
                 return Reserve(new(delete.Key, delete.RangeEnd), keys.In(new(delete.Key, delete.RangeEnd)));
             case PutRequest put:
@@ -125,7 +129,9 @@ internal sealed class Transaction(VersionedKeys keys, KeyValueStore? store)
     {
         var sizes = records.Select(record => record.Bytes.Length - (keysOnly ? record.Value.Length : 0))
             .Concat(_puts.Where(put => range.Contains(put.Key.Span)).Select(put => KeyRecord.SizeOf(put.Key.Span, put.Value.Span)));
-        return sizes.Any(size => (_responseBytes += size + RangeReader.OverheadBytes) > MaxResponseBytes) ? StoreErrors.ResponseTooLarge : null;
+        return sizes.Any(size => (_responseBytes += size + RangeReader.OverheadBytes) > MaxResponseBytes)
+            ? StoreErrors.ResponseTooLarge
+            : null;
     }
 
     private TxnResponse Execute(TxnRequest txn)

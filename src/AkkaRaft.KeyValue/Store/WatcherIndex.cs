@@ -140,7 +140,9 @@ internal sealed class WaitingWatch : BlockingQuery
         var (keys, page) = (_store.Keys, new KeysWatched());
         if (_watcher.NextRevision <= 0 || _watcher.NextRevision < keys.CompactedRevision)
         {
-            return _watcher.NextRevision <= 0 ? new() { NextRevision = keys.Revision + 1 } : new() { CompactedRevision = keys.CompactedRevision };
+            return _watcher.NextRevision <= 0
+                ? new() { NextRevision = keys.Revision + 1 }
+                : new() { CompactedRevision = keys.CompactedRevision };
         }
 
         _watcher.Read(keys, page.Events);
@@ -162,7 +164,8 @@ internal sealed class WaitingWatch : BlockingQuery
         {
             _store.Watchers.Remove(_watcher);
             var revision = _store.Keys.Revision;
-            return new StoreResponse(new KeysWatched { NextRevision = Math.Max(_watcher.NextRevision, revision + 1) }, revision, TokenIsOld);
+            return new StoreResponse(
+                new KeysWatched { NextRevision = Math.Max(_watcher.NextRevision, revision + 1) }, revision, TokenIsOld);
         }
     }
 }

@@ -9,7 +9,8 @@ using AkkaRaft.Settings;
 namespace AkkaRaft.Node.Configuration;
 
 /// <summary><c>Chain</c> starts with the server's certificate, and is empty without TLS.</summary>
-internal sealed record EtcdSettings(IPEndPoint Endpoint, EtcdOptions Options, X509Certificate2Collection Chain, X509Certificate2Collection ClientCas)
+internal sealed record EtcdSettings(
+    IPEndPoint Endpoint, EtcdOptions Options, X509Certificate2Collection Chain, X509Certificate2Collection ClientCas)
 {
     public const string Key = "etcd";
     public const string Section = "akkaraft." + Key;
@@ -33,7 +34,8 @@ internal sealed record EtcdSettings(IPEndPoint Endpoint, EtcdOptions Options, X5
     private static EtcdSettings Read(SettingsReader reader, int port)
     {
         var (host, url) = (reader.Text($"{Section}.hostname"), reader.Text($"{Section}.advertise-url"));
-        reader.Require(IPAddress.TryParse(host == "localhost" ? "127.0.0.1" : host, out var address), $"{Section}.hostname", "an IP address is expected");
+        reader.Require(
+            IPAddress.TryParse(host == "localhost" ? "127.0.0.1" : host, out var address), $"{Section}.hostname", "an IP address is expected");
         reader.Require(
             url.Length == 0 ? address!.GetAddressBytes().Any(part => part != 0) : url.StartsWith("http://") || url.StartsWith("https://"),
             $"{Section}.advertise-url", "a URL that clients can reach is expected, such as \"https://10.0.0.1:2379\"");

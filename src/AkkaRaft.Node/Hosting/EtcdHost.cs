@@ -25,7 +25,8 @@ internal static class EtcdHost
         {
             Console.WriteLine($"{node} does not listen on {settings.Endpoint}, because neither TLS nor a password protects it."
                 + $" Set {EtcdSettings.Section}.cert-file or run 'etcdctl auth enable', then restart the node.");
-            settings = settings with { Endpoint = new(IPAddress.Loopback, settings.Endpoint.Port), Options = settings.Options with { AdvertiseUrl = null } };
+            var loopback = new IPEndPoint(IPAddress.Loopback, settings.Endpoint.Port);
+            settings = settings with { Endpoint = loopback, Options = settings.Options with { AdvertiseUrl = null } };
         }
 
         var keys = ($"{EtcdSettings.Section}.port", $"{EtcdSettings.Section}.hostname and port");
@@ -34,8 +35,10 @@ internal static class EtcdHost
             builder.Services.AddSingleton(system).AddEtcd(settings.Options);
 
             // Only report exceptions that no handler expected. gRPC logs each malformed message as an error.
-            builder.Logging.AddSimpleConsole().AddFilter((category, level) => level >= LogLevel.Error && category is "AkkaRaft.Etcd.EtcdServer");
-            builder.WebHost.UseKestrelHttpsConfiguration().ConfigureKestrel(kestrel => kestrel.ListenEtcd(settings.Endpoint, HttpsOf(settings)))
+            builder.Logging.AddSimpleConsole()
+                .AddFilter((category, level) => level >= LogLevel.Error && category is "AkkaRaft.Etcd.EtcdServer");
+            builder.WebHost.UseKestrelHttpsConfiguration()
+                .ConfigureKestrel(kestrel => kestrel.ListenEtcd(settings.Endpoint, HttpsOf(settings)))
                 .UseSockets(sockets => sockets.CreateBoundListenSocket = _ => Bind(settings, node));
         });
         Console.WriteLine($"{node} {Serves}{http.Url}.");
@@ -49,7 +52,8 @@ internal static class EtcdHost
         {
             return SocketTransportOptions.CreateDefaultBoundListenSocket(settings.Endpoint);
         }
-        catch (SocketException taken) when (taken.SocketErrorCode == SocketError.AddressAlreadyInUse && settings.Options.AdvertiseUrl is null)
+        catch (SocketException taken)
+            when (taken.SocketErrorCode == SocketError.AddressAlreadyInUse && settings.Options.AdvertiseUrl is null)
         {
             Console.WriteLine($"{node} picks a free port for etcd clients, because port {settings.Endpoint.Port} is taken.");
             return SocketTransportOptions.CreateDefaultBoundListenSocket(new IPEndPoint(settings.Endpoint.Address, 0));
@@ -72,12 +76,15 @@ internal static class EtcdHost
     {
         ServerCertificate = settings.Chain[0],
         ServerCertificateChain = settings.Chain,
-        ClientCertificateMode = settings.ClientCas.Count > 0 ? ClientCertificateMode.RequireCertificate : ClientCertificateMode.NoCertificate,
+        ClientCertificateMode = settings.ClientCas.Count > 0
+            ? ClientCertificateMode.RequireCertificate
+            : ClientCertificateMode.NoCertificate,
         OnAuthenticate = (_, tls) =>
         {
             tls.CertificateChainPolicy = new X509ChainPolicy
             {
-                TrustMode = X509ChainTrustMode.CustomRootTrust, RevocationMode = X509RevocationMode.NoCheck, DisableCertificateDownloads = true,
+                TrustMode = X509ChainTrustMode.CustomRootTrust, RevocationMode = X509RevocationMode.NoCheck,
+                DisableCertificateDownloads = true,
             };
             tls.CertificateChainPolicy.CustomTrustStore.AddRange(settings.ClientCas);
         },

@@ -13,7 +13,8 @@ internal sealed class HttpHost(WebApplication application) : IAsyncDisposable
     public int Port => new Uri(Url).Port;
 
     public static Task<HttpHost> StartAsync(IPAddress address, int port, (string Port, string Both) settings, Action<WebApplication> map) =>
-        StartAsync(new(address, port), settings, map, builder => builder.WebHost.ConfigureKestrel(kestrel => kestrel.Listen(address, port)));
+        StartAsync(
+            new(address, port), settings, map, builder => builder.WebHost.ConfigureKestrel(kestrel => kestrel.Listen(address, port)));
 
     public static async Task<HttpHost> StartAsync(
         IPEndPoint endpoint, (string Port, string Both) settings, Action<WebApplication> map, Action<WebApplicationBuilder> listen)

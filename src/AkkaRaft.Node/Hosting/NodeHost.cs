@@ -97,7 +97,8 @@ internal static class NodeHost
         return ExitCodes.Success;
     }
 
-    private static async Task ServeEtcdAsync(EtcdSettings etcd, ActorSystem system, IActorRef raft, RaftSettings settings, CancellationToken stop)
+    private static async Task ServeEtcdAsync(
+        EtcdSettings etcd, ActorSystem system, IActorRef raft, RaftSettings settings, CancellationToken stop)
     {
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(stop);
         var serving = EtcdHost.RunAsync(etcd, system, settings.ServerId.Value, ended.Token);

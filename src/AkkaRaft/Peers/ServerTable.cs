@@ -27,7 +27,9 @@ internal sealed class ServerTable(RaftMember self, string clusterId, TimeSpan re
         _nodes = [];
         foreach (var seen in nodes.Where(node => !node.IsSelf))
         {
-            _nodes[seen.Address] = previous.TryGetValue(seen.Address, out var known) && known.Seen.Uid == seen.Uid ? known : new ProbedNode(seen);
+            _nodes[seen.Address] = previous.TryGetValue(seen.Address, out var known) && known.Seen.Uid == seen.Uid
+                ? known
+                : new ProbedNode(seen);
             _nodes[seen.Address].Seen = seen;
         }
 

@@ -56,7 +56,8 @@ internal sealed class PendingAsks(RaftSettings settings, PayloadCodec payloads, 
         {
             var leader = status.Members.FirstOrDefault(member => member.Id == status.Leader && member.Address.Length > 0);
             Fail(
-                ask, failure with { Term = status.Term, Leader = status.Leader }, status.Server, leader?.Address, status.UnresponsiveMembers);
+                ask, failure with { Term = status.Term, Leader = status.Leader }, status.Server, leader?.Address,
+                status.UnresponsiveMembers);
         }
         else if (ask is not null)
         {

@@ -36,7 +36,8 @@ internal sealed class BackupDownload(RaftClient client, string contactPoint)
         }
     }
 
-    private async Task<BackupSummary> ReadAsync(long token, Func<ReadOnlyMemory<byte>, long, Task> write, CancellationToken cancellationToken)
+    private async Task<BackupSummary> ReadAsync(
+        long token, Func<ReadOnlyMemory<byte>, long, Task> write, CancellationToken cancellationToken)
     {
         var taken = await TakeBackupAsync(token, cancellationToken).ConfigureAwait(false);
         using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);

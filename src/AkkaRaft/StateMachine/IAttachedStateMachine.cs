@@ -18,4 +18,5 @@ internal interface IAttachedStateMachine
 }
 
 /// <summary>Any thread can call <c>Position</c>. It returns the term and the history of the server's latest reply.</summary>
-internal sealed record LocalServer(ActorSystem System, RaftSettings Settings, ActorPath Supervisor, Func<(Term Term, long History)> Position);
+internal sealed record LocalServer(
+    ActorSystem System, RaftSettings Settings, ActorPath Supervisor, Func<(Term Term, long History)> Position);
