@@ -34,8 +34,8 @@ internal sealed record EtcdSettings(
     private static EtcdSettings Read(SettingsReader reader, int port)
     {
         var (host, url) = (reader.Text($"{Section}.hostname"), reader.Text($"{Section}.advertise-url"));
-        reader.Require(
-            IPAddress.TryParse(host == "localhost" ? "127.0.0.1" : host, out var address), $"{Section}.hostname", "an IP address is expected");
+        var isAddress = IPAddress.TryParse(host == "localhost" ? "127.0.0.1" : host, out var address);
+        reader.Require(isAddress, $"{Section}.hostname", "an IP address is expected");
         reader.Require(
             url.Length == 0 ? address!.GetAddressBytes().Any(part => part != 0) : url.StartsWith("http://") || url.StartsWith("https://"),
             $"{Section}.advertise-url", "a URL that clients can reach is expected, such as \"https://10.0.0.1:2379\"");
