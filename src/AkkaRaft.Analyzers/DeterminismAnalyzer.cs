@@ -5,7 +5,7 @@ using Microsoft.CodeAnalysis.Diagnostics;
 
 namespace AkkaRaft.Analyzers;
 
-/// <summary>Warns about code that can give each server a different state, in a state machine and in the code that it calls.</summary>
+/// <summary>Warns about nondeterministic code in a state machine and in the methods that it calls.</summary>
 [DiagnosticAnalyzer(LanguageNames.CSharp)]
 public sealed class DeterminismAnalyzer : DiagnosticAnalyzer
 {
@@ -37,7 +37,7 @@ public sealed class DeterminismAnalyzer : DiagnosticAnalyzer
             var (operation, owner) = (context.Operation, context.ContainingSymbol);
             var isEntry = IsEntry(owner);
 
-            // An initializer runs when an object is created, not when its member is read.
+            // Attribute an instance initializer to its type, because it runs when the object is created, not when the member is read.
             var node = NodeOf(isEntry ? stateMachine : owner is IMethodSymbol || owner.IsStatic ? owner : owner.ContainingType ?? owner);
             var used = Rules.MemberOf(operation);
             if (used is not null && SymbolEqualityComparer.Default.Equals(used.ContainingAssembly, owner.ContainingAssembly))
@@ -51,7 +51,7 @@ public sealed class DeterminismAnalyzer : DiagnosticAnalyzer
 
             if (Rules.BrokenBy(operation) is { } rule)
             {
-                // Editors show only diagnostics that are reported immediately. Those that need the call graph appear in a build.
+                // Report at once where possible, so that editors show the warning. Warnings that need the call graph appear only in builds.
                 Action<Diagnostic> report = isEntry ? context.ReportDiagnostic : node.Warnings.Enqueue;
                 var location = used is null ? operation.Syntax.GetFirstToken().GetLocation() : operation.Syntax.GetLocation();
                 report(Diagnostic.Create(rule, location, NameOf(used) ?? operation.Syntax.GetFirstToken().Text));
@@ -73,14 +73,14 @@ public sealed class DeterminismAnalyzer : DiagnosticAnalyzer
         private static string? NameOf(ISymbol? member) =>
             member is null ? null : member.Name == ".ctor" ? member.ContainingType.Name : $"{member.ContainingType?.Name}.{member.Name}";
 
-        /// <summary>Entry points exclude Query, Accepts and Capture, which do not change the state.</summary>
+        /// <summary>Whether the analysis starts at this member. Query, Accepts and Capture are exempt: they change no state.</summary>
         private bool IsEntry(ISymbol member) =>
             member is { IsStatic: false, ContainingType: { } type }
                 and not IMethodSymbol { MethodKind: MethodKind.Ordinary, DeclaredAccessibility: Accessibility.Private }
             && type.AllInterfaces.Contains(stateMachine, SymbolEqualityComparer.Default)
             && member.Name.Split('.').Last() is not ("Query" or "Accepts" or "Capture");
 
-        /// <summary>An accessor shares its property's node, and an override shares its base method's node.</summary>
+        /// <summary>Finds a symbol's node. An accessor shares its property's node, and an override shares its base method's.</summary>
         private Node NodeOf(ISymbol symbol) => symbol switch
         {
             IMethodSymbol { AssociatedSymbol: { } property } => NodeOf(property),

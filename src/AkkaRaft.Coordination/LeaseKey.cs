@@ -8,7 +8,7 @@ using AkkaRaft.Settings;
 
 namespace AkkaRaft.Coordination;
 
-/// <summary><c>Revision</c> is the fencing token. <c>SentAt</c> is a timestamp taken before the lease was requested.</summary>
+/// <summary>An acquired lease. <c>Revision</c> is its fencing token, and <c>SentAt</c> is when it was requested.</summary>
 internal sealed record TakenLease(long Lease, long Revision, long SentAt);
 
 /// <summary>The key that represents a lease. Its value is the owner, and it expires unless the owner renews it.</summary>
@@ -19,12 +19,12 @@ internal sealed class LeaseKey(RaftLeaseSettings settings, ActorSystem system, T
 
     public RaftRequestException? LastFailure { get; private set; }
 
-    /// <summary>Leases in one actor system share a client if they have the same contact points and timeout.</summary>
+    /// <summary>The store client. Leases in one actor system share it if they have the same contact points and timeout.</summary>
     public KeyValueClient Client => Clients.GetOrCreateValue(system).GetOrAdd(
         $"{string.Join(' ', settings.ContactPoints)} {settings.Client.Timeout}",
         _ => new Lazy<KeyValueClient>(() => KeyValueClient.Create(system, settings.Client, settings.ContactPoints))).Value;
 
-    /// <summary>Retries until the outcome is known. Returns null if another owner has the key.</summary>
+    /// <summary>Acquires the key, retrying until the outcome is known. Returns null if another owner holds it.</summary>
     public async Task<TakenLease?> TakeAsync(CancellationToken over)
     {
         LastFailure = null;
@@ -81,7 +81,7 @@ internal sealed class LeaseKey(RaftLeaseSettings settings, ActorSystem system, T
         }
     }
 
-    /// <summary>Returns whether the owner still has the key, and throws if that is unknown.</summary>
+    /// <summary>Renews the lease. Returns whether the owner still holds the key, and throws if the request fails.</summary>
     public async Task<bool> RenewAsync(TakenLease taken, CancellationToken over)
     {
         try
@@ -95,7 +95,7 @@ internal sealed class LeaseKey(RaftLeaseSettings settings, ActorSystem system, T
         }
     }
 
-    /// <summary>Retries until the time to live has passed. By then the lease has expired anyway.</summary>
+    /// <summary>Revokes a lease, retrying on failure. Gives up after the time to live, because the lease then expires anyway.</summary>
     public async Task<bool> TryRevokeAsync(long lease)
     {
         using var over = new CancellationTokenSource(settings.TimeToLive.ForTimer(), clock);

@@ -13,10 +13,10 @@ namespace AkkaRaft.Coordination;
 /// section <see cref="ConfigPath"/>, which <see cref="RaftLeaseConfiguration.WithRaftLease"/> adds.
 /// </summary>
 /// <remarks>
-/// The cluster expires the lease after <c>heartbeat-timeout</c> of replicated time, which never runs faster than real time and stops while
-/// there is no leader. The holder uses an earlier deadline, so its callback runs before another owner can acquire the lease. A paused
-/// process cannot run the callback, but <see cref="CheckLease"/> returns false as soon as it resumes. Protect critical writes with
-/// <see cref="FencingToken"/>.
+/// The cluster expires the lease after <c>heartbeat-timeout</c> of replicated time, a clock that is kept in the Raft log. This clock never
+/// runs faster than real time, and stops while there is no leader. The holder uses an earlier deadline, so its lease-lost callback runs
+/// before another owner can acquire the lease. A paused process cannot run the callback, but <see cref="CheckLease"/> returns false as
+/// soon as the process resumes. Protect critical writes with <see cref="FencingToken"/>.
 /// </remarks>
 #pragma warning disable CA1001 // A SemaphoreSlim needs no disposal unless its wait handle is used.
 public sealed class RaftLease : Lease
@@ -38,7 +38,7 @@ public sealed class RaftLease : Lease
     /// <summary>The key-value lease that still has to be revoked, or 0.</summary>
     private long _unreleased;
 
-    /// <summary>Called by Akka.NET. Sends nothing until the first acquire.</summary>
+    /// <summary>Creates the lease without contacting the cluster. Akka.NET calls this constructor.</summary>
     /// <exception cref="RaftConfigurationException">A setting is invalid.</exception>
     public RaftLease(LeaseSettings settings, ExtendedActorSystem system)
         : this(settings, system, LeaseClock.Instance)
@@ -113,7 +113,7 @@ public sealed class RaftLease : Lease
         }
         catch (OperationCanceledException)
         {
-            throw TimedOut("release", $"it expires after {SettingsReader.ToText(_settings.TimeToLive)}");
+            throw TimedOut("release", $"The lease will expire after {SettingsReader.ToText(_settings.TimeToLive)}");
         }
     }
 
@@ -154,7 +154,7 @@ public sealed class RaftLease : Lease
         {
             var hint = failure is QueryFailedException ? "the servers have no key-value store. " : "";
             answer.SetException(failure is OperationCanceledException
-                ? TimedOut("acquire", "another owner may or may not hold it")
+                ? TimedOut("acquire", "It is unknown whether another owner holds it")
                 : new LeaseException($"{this} cannot be acquired: {hint}{failure.Message}", failure));
         }
     }
@@ -227,7 +227,8 @@ public sealed class RaftLease : Lease
 
     private void EndHeld()
     {
-        // Let a lost lease expire instead of revoking it: the singleton manager calls Release before the singleton has stopped.
+        // Let a lost lease expire instead of revoking it. The singleton manager calls Release before the singleton has stopped, so revoking
+        // could let a second singleton start too early.
         if (_held is { } held && held.Renewal.End())
         {
             Interlocked.Exchange(ref _unreleased, held.Taken.Lease);
@@ -235,10 +236,10 @@ public sealed class RaftLease : Lease
     }
 
     private LeaseTimeoutException TimedOut(string operation, string state) => new(
-        $"{this} could not {operation} the lease within {SettingsReader.ToText(_settings.OperationTimeout)}, and {state}."
+        $"{this} could not {operation} the lease within {SettingsReader.ToText(_settings.OperationTimeout)}. {state}."
             + (_key.LastFailure is { } failure ? $" {failure.Message}" : ""),
         _key.LastFailure);
 
-    /// <summary><c>Callback</c> is also a lock. It ensures that a loss is reported to the callback of the latest acquire.</summary>
+    /// <summary>The held lease. <c>Callback</c> doubles as a lock, so that a loss is always reported to the newest callback.</summary>
     private sealed record HeldLease(TakenLease Taken, LeaseRenewal Renewal, StrongBox<Action<Exception?>> Callback);
 }

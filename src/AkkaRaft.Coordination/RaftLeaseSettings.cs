@@ -15,7 +15,7 @@ internal sealed class RaftLeaseSettings
     {
         const string serializerKey = "akka.actor.serializers.akkaraft-key-value";
         var system = new SettingsReader(config.WithFallback(Raft.DefaultConfig));
-        system.Require(config.HasPath(serializerKey), serializerKey, "add the lease defaults with config.WithRaftLease()");
+        system.Require(config.HasPath(serializerKey), serializerKey, "leases need it. Add it with config.WithRaftLease()");
         var section = settings.LeaseConfig.WithFallback(RaftLeaseConfiguration.DefaultConfig.GetConfig(RaftLease.ConfigPath));
         var lease = new SettingsReader(section, PathOf);
 
@@ -33,7 +33,7 @@ internal sealed class RaftLeaseSettings
         lease.Require(
             RenewalInterval > TimeSpan.Zero && RenewalInterval <= LocalTimeToLive / 2,
             "heartbeat-interval",
-            $"a duration up to {SettingsReader.ToText(LocalTimeToLive / 2)} is expected: heartbeat-timeout * (1 - max-clock-drift) / 2");
+            $"a duration up to {SettingsReader.ToText(LocalTimeToLive / 2)} is expected (heartbeat-timeout * (1 - max-clock-drift) / 2)");
         OperationTimeout = settings.TimeoutSettings.OperationTimeout.ForTimer();
         lease.Require(OperationTimeout > TimeSpan.Zero, "lease-operation-timeout", "a duration above zero is expected, such as 5s");
 
@@ -52,16 +52,16 @@ internal sealed class RaftLeaseSettings
             // A system that runs a server uses that server's cluster id.
             ClusterId = client.ClusterId.Length > 0 || contacts.Length > 0 ? client.ClusterId : system.Text("akka-raft.cluster-id"),
 
-            // Requests time out before the operation does, so that their error can be reported.
+            // Requests time out before the operation does, so that the operation's error can say why the last request failed.
             Timeout = OperationTimeout / 2 < client.Timeout ? OperationTimeout / 2 : client.Timeout,
         };
 
         string[] MemberPaths() => system.Members("akka-raft.members") is { Count: > 0 } members
             ? members.Select(member => member.ContactPath).ToArray()
             : throw new RaftConfigurationException(
-                PathOf("contact-points"), "'[]'", $"the addresses of Raft servers are expected, {Example}; akka-raft.members has none");
+                PathOf("contact-points"), "'[]'", $"the lease needs server addresses, {Example}, and akka-raft.members has none");
 
-        // Akka.NET does not pass in the section's path, so errors name the default path only if its value matches.
+        // Names a setting in an error. Akka.NET does not pass the section's path, so assume the default section if it has the same value.
         string PathOf(string key) => SettingsReader.Quote(section, key) == SettingsReader.Quote(config, $"{RaftLease.ConfigPath}.{key}")
             ? $"{RaftLease.ConfigPath}.{key}"
             : $"{key} of the lease's section";
@@ -73,7 +73,7 @@ internal sealed class RaftLeaseSettings
 
     public TimeSpan TimeToLive { get; }
 
-    /// <summary>Shorter than the cluster's time to live, because the holder's clock may be slow.</summary>
+    /// <summary>How long the holder relies on a renewal. Shorter than <c>TimeToLive</c>, in case the holder's clock runs slow.</summary>
     public TimeSpan LocalTimeToLive { get; }
 
     public TimeSpan RenewalInterval { get; }

@@ -49,7 +49,7 @@ public readonly record struct LogIndex(long Value) : IComparable<LogIndex>
     /// <inheritdoc />
     public int CompareTo(LogIndex other) => Value.CompareTo(other.Value);
 
-    /// <summary>The position <paramref name="count"/> entries further.</summary>
+    /// <summary>The position <paramref name="count"/> entries later.</summary>
     public static LogIndex operator +(LogIndex index, long count) => new(index.Value + count);
 
     /// <summary>The number of entries between two positions.</summary>

@@ -1,6 +1,6 @@
 namespace AkkaRaft.Core;
 
-/// <summary>The protocol's rules, one per member. The simulator overrides them with broken versions to prove that it finds bugs.</summary>
+/// <summary>The protocol's rules as virtual members. The simulator substitutes broken versions to prove that it finds bugs.</summary>
 internal class ProtocolRules
 {
     public static readonly ProtocolRules Correct = new();
@@ -15,7 +15,7 @@ internal class ProtocolRules
     public virtual bool HasPrevious(RaftLog log, LogIndex prevLogIndex, Term prevLogTerm) =>
         prevLogIndex < log.LastIncludedIndex || log.Holds(prevLogIndex, prevLogTerm);
 
-    /// <summary>A duplicate entry must not truncate the log (Raft paper, section 5.3).</summary>
+    /// <summary>Whether the log already has this entry. A duplicate must not truncate the log (Raft paper, section 5.3).</summary>
     public virtual bool AlreadyHas(RaftLog log, LogEntry entry) =>
         entry.Index <= log.LastIncludedIndex || log.Holds(entry.Index, entry.Term);
 
@@ -24,10 +24,10 @@ internal class ProtocolRules
     /// </summary>
     public virtual bool MayCommit(Term entryTerm, Term currentTerm) => entryTerm == currentTerm;
 
-    /// <summary>A message is held until the writes that it depends on are durable (Raft paper, figure 2).</summary>
+    /// <summary>Whether a message must wait for a write that is not durable yet (Raft paper, figure 2).</summary>
     public virtual bool MustWait(long neededSequence, long durableSequence) => neededSequence > durableSequence;
 
-    /// <summary>A leader counts only its durable entries toward a quorum (dissertation, section 10.2.1).</summary>
+    /// <summary>The leader's own match index. Only its durable entries count toward a quorum (dissertation, section 10.2.1).</summary>
     public virtual LogIndex OwnMatch(LogIndex durableIndex, LogIndex lastIndex) => durableIndex;
 
     /// <summary>The latest configuration in the log applies, committed or not (dissertation, section 4.1).</summary>
@@ -54,13 +54,13 @@ internal class ProtocolRules
 
     public virtual bool LeaseEndsWithTransfer => true;
 
-    /// <summary>Each server's vote counts once (Raft paper, section 5.2).</summary>
+    /// <summary>The server to credit a vote to. This is the sender, so that each server counts once (Raft paper, section 5.2).</summary>
     public virtual ServerId Voter(
         ServerId from, bool granted, IReadOnlyDictionary<ServerId, bool> votes, ClusterConfiguration configuration) => from;
 
     public virtual LogIndex Acknowledged(LogIndex covered, LogIndex durableIndex) => covered;
 
-    /// <summary>Does nothing, because matchIndex increases monotonically (Raft paper, figure 2).</summary>
+    /// <summary>Called after a successful reply. A broken override lowers matchIndex, which the Raft paper forbids (figure 2).</summary>
     public virtual void AfterMatch(Progress peer, LogIndex matchIndex)
     {
     }

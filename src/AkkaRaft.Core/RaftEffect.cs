@@ -7,15 +7,15 @@ public abstract record RaftEffect;
 /// Write events to the journal, and report <see cref="Persisted"/> when they are durable. The shell need not wait, because the core holds
 /// back dependent messages.
 /// </summary>
-/// <param name="Sequence">Increases by one with each write since startup.</param>
-/// <param name="Events">At least one.</param>
+/// <param name="Sequence">The write's number. It is 1 for the first write after startup, and increases by one.</param>
+/// <param name="Events">The events to write; at least one.</param>
 public sealed record Persist(long Sequence, IReadOnlyList<RaftEvent> Events) : RaftEffect;
 
 /// <summary>Send a message to a peer. Delivery is not guaranteed.</summary>
 public sealed record Send(RaftMessage Message) : RaftEffect;
 
 /// <summary>Apply the next committed entries to the state machine in order, then report <see cref="Applied"/>.</summary>
-/// <param name="Entries">At least one. A skipped entry (<see cref="SkipEntry"/>) is replaced by a no-op.</param>
+/// <param name="Entries">One or more entries. A skipped entry (<see cref="SkipEntry"/>) is replaced by a no-op.</param>
 /// <param name="Requests">For each entry, the request that waits for its result on this server, or null.</param>
 public sealed record Apply(IReadOnlyList<LogEntry> Entries, IReadOnlyList<RequestId?> Requests) : RaftEffect;
 
@@ -74,7 +74,7 @@ public sealed record Joined(ClusterConfiguration Configuration, long History) : 
 /// <summary>Report that the status of cluster formation has changed.</summary>
 public sealed record FormationChanged(FormationStatus Status) : RaftEffect;
 
-/// <summary>Report a server with the same cluster id but another history. Both keep their data and reject each other's messages.</summary>
+/// <summary>Report a server with the same cluster id but another history. The two servers reject each other's messages.</summary>
 public sealed record OtherHistoryFound(HistoryFound Other) : RaftEffect;
 
 /// <summary>Set or replace a timer. The delay is relative to the time of the input.</summary>

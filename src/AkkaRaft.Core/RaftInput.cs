@@ -54,10 +54,10 @@ public enum ReadConsistency
     /// <summary>Linearizable, but the receiving server answers, using a read index from the leader (dissertation, section 6.4).</summary>
     LinearizableLocal,
 
-    /// <summary>Sees everything that was committed a given time ago. The receiving server answers.</summary>
+    /// <summary>May miss recent writes, but none older than a given age. The receiving server answers.</summary>
     Stale,
 
-    /// <summary>Sees a given entry, such as the client's last write. The receiving server answers.</summary>
+    /// <summary>Sees everything up to a given entry, such as the client's last write. The receiving server answers.</summary>
     AtIndex,
 
     /// <summary>Sees the receiving server's state, which may be arbitrarily old. Needs no leader or quorum.</summary>

@@ -57,7 +57,7 @@ public sealed record RaftOptions
     /// <summary>The maximum number of pending reads on a leader. Further reads are rejected as overloaded.</summary>
     public int MaxPendingReads { get; init; } = 64 * 1024;
 
-    /// <summary>How long journal writes may stall before a leader steps down, or another server stops campaigning.</summary>
+    /// <summary>How long a server's journal writes may stall before it gives up leadership and stops campaigning.</summary>
     public TimeSpan MaxWriteStall { get; init; } = TimeSpan.FromSeconds(3);
 
     /// <summary>The maximum number of messages waiting for a write to become durable. Further messages are dropped.</summary>
@@ -73,8 +73,8 @@ public sealed record RaftOptions
     public long SnapshotBytes { get; init; }
 
     /// <summary>
-    /// Delays a snapshot until the entries applied since the last one reach this multiple of its size. This limits how often a large state
-    /// is rewritten. 0 disables the delay.
+    /// Delays a snapshot until the log has grown by this multiple of the last snapshot's size. This limits how often a large state is
+    /// rewritten. 0 disables the delay.
     /// </summary>
     public double SnapshotGrowth { get; init; }
 
@@ -92,7 +92,7 @@ public sealed record RaftOptions
 
     /// <summary>
     /// Whether a leader serves reads from a lease that its heartbeats renew (dissertation, section 6.4.1). Must be the same on all servers.
-    /// Requires <see cref="CheckQuorum"/>, and is safe only within <see cref="MaxClockDrift"/>.
+    /// Requires <see cref="CheckQuorum"/>, and is safe only while clocks drift by at most <see cref="MaxClockDrift"/>.
     /// </summary>
     public bool LeaseReads { get; init; }
 

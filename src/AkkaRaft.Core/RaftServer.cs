@@ -141,7 +141,7 @@ public sealed class RaftServer
         _state.Now = input.Now > _state.Now ? input.Now : _state.Now;
         _state.Require(_started || input is Started, $"the first input must be Started, but was {input}");
 
-        // Check first, so that a paused leader does not count the replies that queued up during the pause.
+        // Check the quorum first, so that a paused leader does not count the replies that queued up during the pause.
         if (_role is LeaderState leader && (leader.HasExpired() || _state.Writes.HasStalled))
         {
             StepDown(leader, handsOver: _state.Writes.HasStalled);
@@ -158,7 +158,7 @@ public sealed class RaftServer
         return DrainEffects();
     }
 
-    /// <summary>The four Become methods are the only way to change roles (Raft paper, figure 4).</summary>
+    /// <summary>Switches to the follower role. Roles change only through the four Become methods (Raft paper, figure 4).</summary>
     internal RoleState BecomeFollower(Term term, ServerId? leader)
     {
         _state.Require(term >= CurrentTerm, $"cannot become a follower in the earlier term {term}");
@@ -346,7 +346,7 @@ public sealed class RaftServer
         Followers?.AssertInvariants();
     }
 
-    /// <summary>Puts the role change first and the journal write second, so that the write starts before any message is sent.</summary>
+    /// <summary>Returns this step's effects. The role change and the journal write come first, before any message is sent.</summary>
     private IReadOnlyList<RaftEffect> DrainEffects()
     {
         _state.Writes.Issue(CurrentTerm, VotedFor, History);

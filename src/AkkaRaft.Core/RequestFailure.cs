@@ -30,7 +30,7 @@ public enum RejectionReason
     /// <summary>The command is larger than the limit.</summary>
     TooLarge,
 
-    /// <summary>The command cannot be deserialized. Reported by the shell.</summary>
+    /// <summary>The command cannot be deserialized.</summary>
     Unreadable,
 
     /// <summary>The server does not belong to the cluster.</summary>
@@ -60,7 +60,7 @@ public enum RejectionReason
     /// <summary>The session has expired or was closed; the command was not applied by this request.</summary>
     SessionExpired,
 
-    /// <summary>The client and the server have different cluster ids. Reported by the shell; the detail names both.</summary>
+    /// <summary>The client and the server have different cluster ids. The detail names both.</summary>
     WrongCluster,
 
     /// <summary>The leader cannot reach the new member, which may still be starting. Nothing was changed.</summary>
@@ -85,6 +85,6 @@ public enum IndeterminateReason
     /// <summary>The session expired between two attempts. Reported by the client.</summary>
     SessionExpired,
 
-    /// <summary>The state machine failed at or before the command. The command applies later, unless an operator skips it.</summary>
+    /// <summary>The state machine failed at or before this command. It will be applied later, unless an operator skips it.</summary>
     StateMachineFailed,
 }

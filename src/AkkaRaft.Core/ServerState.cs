@@ -64,8 +64,8 @@ internal sealed class ServerState
     public IEnumerable<ServerId> OtherVoters => OtherMembers.Where(Configuration.IsVoter);
 
     /// <summary>
-    /// True for a voter, even while its removal is uncommitted, because it may be the only server that can win an election (dissertation,
-    /// section 4.2.2).
+    /// Whether this server is a voter, or a former voter whose removal is not committed yet. Such a former voter must still campaign,
+    /// because it may be the only server that can win an election (dissertation, section 4.2.2).
     /// </summary>
     public bool MayBeNeededAsLeader => Configurations.IsVoterSince(SettledIndex, Id);
 
@@ -210,7 +210,7 @@ internal sealed class ServerState
     }
 }
 
-/// <summary>Change the term and vote only through <see cref="ServerState.SetTermAndVote"/>, which persists them.</summary>
+/// <summary>The term, vote, role and leader. Set the term and vote with <see cref="ServerState.SetTermAndVote"/> to persist them.</summary>
 internal sealed class TermState
 {
     public Term CurrentTerm { get; set; }
@@ -221,13 +221,13 @@ internal sealed class TermState
 
     public ServerId? Leader { get; set; }
 
-    /// <summary>Null if there has been no contact, or the connection has closed since.</summary>
+    /// <summary>When the leader last contacted this server. Null if it never has, or if its connection has closed since.</summary>
     public TimeSpan? LastLeaderContact { get; set; }
 
     public TimeSpan StartedAt { get; set; }
 }
 
-/// <summary>Formats the message only if the invariant is violated.</summary>
+/// <summary>Builds an invariant's error message, but only if the invariant is violated.</summary>
 [InterpolatedStringHandler]
 internal readonly ref struct InvariantFacts
 {

@@ -46,7 +46,7 @@ internal sealed class HostFailures
         _setExitCode(1);
         if (stopsHost && _lifetime is { } lifetime)
         {
-            // This runs the application's callbacks, which must not block the server's thread.
+            // StopApplication runs the application's callbacks, which must not block the server's thread.
             _ = Task.Run(lifetime.StopApplication);
         }
     }

@@ -35,7 +35,7 @@ internal sealed class HostedServer(RaftServerOptions options, Func<IServiceProvi
         if (ReferenceEquals(first, stateMachine(services)))
         {
             throw new InvalidOperationException($"WithRaft was given the same {first.GetType().Name} twice:"
-                + " the server needs a new, empty instance each time it starts. Is it a singleton?");
+                + " the server needs a new, empty instance each time it starts. Do not register it as a singleton.");
         }
 
         try
@@ -106,7 +106,7 @@ internal sealed class HostedServer(RaftServerOptions options, Func<IServiceProvi
         if (!options.KeepWholeLog && settings.SnapshotDirectory.Length == 0)
         {
             throw new RaftConfigurationException(
-                "akka-raft.snapshot-directory", "empty", $"the journal would grow without limit: name a folder, or set {keep} = true");
+                "akka-raft.snapshot-directory", "empty", $"log compaction needs snapshots. Choose a folder, or set {keep} = true");
         }
 
         if (!options.KeepWholeLog && first is not ISnapshotStateMachine)
@@ -142,7 +142,10 @@ internal sealed class HostedServer(RaftServerOptions options, Func<IServiceProvi
         return Done.Instance;
     }
 
-    /// <summary>If the server fails to start, the host always stops, even if the failure comes after <c>StartTimeout</c>.</summary>
+    /// <summary>
+    /// Sets the exit code when the server fails. Also stops the host if <c>StopHostOnFailure</c> is set, or if the server failed while
+    /// starting, even after <c>StartTimeout</c>.
+    /// </summary>
     private async Task FailHostAsync(HostFailures host, Task started, Task failure)
     {
         await failure.ConfigureAwait(false);

@@ -14,7 +14,7 @@ public sealed class RaftClientOptions
     /// <summary><c>akka-raft.client.timeout</c>: how long a request is retried before it fails.</summary>
     public TimeSpan? Timeout { get; set; }
 
-    /// <summary><c>akka-raft.client.session</c>: whether commands apply exactly once.</summary>
+    /// <summary><c>akka-raft.client.session</c>: whether commands are applied exactly once.</summary>
     public bool? Session { get; set; }
 
     internal HoconLines ToHocon() => new HoconLines(nameof(RaftClientOptions))

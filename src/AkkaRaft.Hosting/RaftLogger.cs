@@ -13,7 +13,7 @@ internal sealed class RaftLogger : LoggerFactoryLogger
 
     private const int MaxRecentLines = 1000;
 
-    /// <summary>Akka.Remote logs these messages on every attempt to reach a node that is down, twice a second.</summary>
+    /// <summary>Messages to throttle. Akka.Remote logs them on every attempt to reach a node that is down, twice a second.</summary>
     private static readonly string[] Repeated = ["AssociationError", "Tried to associate with unreachable", "Removing receive buffers"];
 
     private readonly HashSet<string> _recent = [];
@@ -45,7 +45,7 @@ internal sealed class RaftLogger : LoggerFactoryLogger
         _raft.Log(LevelOf(log), default, state, log.Cause, (_, _) => log.Message.ToString()!);
     }
 
-    /// <summary>Whether the event only reports a closed connection or a reconnect, which Akka.Remote logs as a quarantine.</summary>
+    /// <summary>Whether the event only reports a closed connection or a reconnect. Akka.Remote logs a reconnect as a quarantine.</summary>
     private static bool IsRoutine(LogEvent log) => log.Cause?.GetType().Name == "EndpointDisassociatedException"
         || (log is Warning && $"{log.Message}".Contains("with unknown UID is reported as quarantined", StringComparison.Ordinal));
 

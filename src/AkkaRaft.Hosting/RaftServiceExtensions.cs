@@ -6,7 +6,7 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace AkkaRaft.Hosting;
 
-/// <summary>Registers Raft services. The <c>AddAkka</c> delegate runs too late to do that.</summary>
+/// <summary>Registers Raft services. Call these methods outside the <c>AddAkka</c> delegate, which runs too late to add services.</summary>
 public static class RaftServiceExtensions
 {
     /// <summary>

@@ -1,7 +1,7 @@
 namespace AkkaRaft.Hosting;
 
 /// <summary>
-/// A host cannot start because of a Raft setting or journal. <see cref="Exception.Message"/> says why, and
+/// Thrown at startup if a Raft setting is invalid or the journal is unusable. <see cref="Exception.Message"/> says why, and
 /// <see cref="Exception.InnerException"/> is the cause.
 /// </summary>
 public sealed class RaftStartException : Exception
@@ -12,7 +12,7 @@ public sealed class RaftStartException : Exception
         : base(message, cause) => _isLogged = isLogged;
 
     /// <summary>
-    /// Returns only a pointer to the log if the reason was logged there. Akka.Hosting, the host and the runtime print this exception four
+    /// Omits the stack trace if the reason has already been logged. Akka.Hosting, the host and the runtime print this exception four
     /// times in total, and four stack traces would bury the reason.
     /// </summary>
     public override string ToString() => _isLogged ? $"{GetType()}: see \"Raft cannot start\" in the log." : base.ToString();

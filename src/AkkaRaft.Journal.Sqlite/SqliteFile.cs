@@ -4,7 +4,7 @@ using Microsoft.Data.Sqlite;
 
 namespace AkkaRaft.Journal.Sqlite;
 
-/// <summary>Sets up and checks a SQLite journal. Each connection is configured on opening, because pooled ones keep old settings.</summary>
+/// <summary>Sets up and checks a SQLite journal. It configures every connection, because pooled connections keep old settings.</summary>
 internal static class SqliteFile
 {
     public const string Provider = "SQLite.MS";
@@ -13,7 +13,7 @@ internal static class SqliteFile
     /// <summary>SQLite's result codes for a file that is damaged, or is not a database.</summary>
     private static readonly int[] DamageCodes = [11, 26];
 
-    /// <summary>The plugin's tables without two unused indexes, each of which would cost a page write per transaction.</summary>
+    /// <summary>Creates the plugin's tables. It omits two unused indexes, which would each cost a page write per transaction.</summary>
     private const string Tables =
         """
         CREATE TABLE IF NOT EXISTS journal (
@@ -68,7 +68,7 @@ internal static class SqliteFile
         }
     }
 
-    /// <summary>Compares the last row with SQLite's row counter and the index. A replay would not notice a lost last row.</summary>
+    /// <summary>Checks for a lost or damaged last row, which a replay would not notice. Returns the problem, or null.</summary>
     public static string? FaultOfTail(SqliteConnection connection, string serverId)
     {
         var written = Scalar(connection, "SELECT seq FROM sqlite_sequence WHERE name = 'journal'");
@@ -80,7 +80,7 @@ internal static class SqliteFile
             null => written is > 0L ? $"{written} rows were written to it, but it has none" : null,
             _ when !Equals(owner, serverId) => $"its last row is record {number} of '{owner}', not of '{serverId}'",
             var row when written is long && !Equals(written, row) =>
-                $"{written} rows were written to it, but the last one is row {row} with record {number}",
+                $"{written} rows were written to it, but it ends at row {row} (record {number})",
             _ when number is null || !number.Equals(indexed) =>
                 $"its last row is record {number}, but its index ends with record {indexed ?? "none"}",
             _ => LastRow(connection, "deleted") is 0L ? null : $"its last record, {number}, is marked as deleted",
@@ -106,7 +106,7 @@ internal static class SqliteFile
     {
         if (SQLitePCL.raw.sqlite3_db_readonly(connection.Handle, "main") == 1)
         {
-            // SQLite opens such a file without an error, and fails at the first write.
+            // SQLite opens a read-only file without an error, and fails at the first write.
             throw new RaftJournalException(
                 $"The journal {file} is read-only for this user. Give the user write access to the file and its folder.");
         }
@@ -114,7 +114,7 @@ internal static class SqliteFile
         MakeSafe(connection);
         var mode = Scalar(connection, "PRAGMA journal_mode=WAL");
 
-        // Check first, because creating the tables takes the write lock.
+        // Check whether the tables exist, because creating them takes the write lock.
         if (Scalar(connection, "SELECT count(*) FROM sqlite_master WHERE name IN ('journal', 'journal_uq', 'tags')") is not 3L)
         {
             Scalar(connection, $"BEGIN IMMEDIATE; {Tables} COMMIT");

@@ -12,7 +12,7 @@ internal sealed class SqliteRaftJournal(string connectionString) : RaftJournal(
     SqlPlugin, SqlSettings(SqliteFile.Provider, connectionString),
     SqlDefaults.WithFallback(SqliteWriter.DefaultsFor(SqlPlugin)).WithFallback(SqlPersistence.DefaultConfiguration))
 {
-    /// <summary>Shorter than the circuit breaker's timeout, so that the log names the lock as the cause.</summary>
+    /// <summary>How long to wait for a locked database. Shorter than the circuit breaker's timeout, so the error names the lock.</summary>
     private const int LockTimeoutSeconds = 8;
 
     public static SqliteRaftJournal In(string directory) => new(new SqliteConnectionStringBuilder

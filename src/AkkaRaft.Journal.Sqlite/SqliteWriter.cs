@@ -59,7 +59,7 @@ internal sealed class SqliteWriter(Config config) : WriteJournalBase
 
     protected override void PostStop() => _table?.Dispose();
 
-    /// <summary>Closing the connection after a failure rolls back its transaction.</summary>
+    /// <summary>Runs a change and returns its exception, if any. On failure it closes the connection to roll the change back.</summary>
     private Exception? Try(Action change)
     {
         try
@@ -82,7 +82,7 @@ internal sealed class JournalTable(string connectionString) : IDisposable
     private const string Insert = "INSERT INTO journal (created, deleted, persistence_id, sequence_number, message, manifest, identifier,"
         + " writer_uuid) VALUES (?1, 0, ?2, ?3, ?4, ?5, ?6, ?7)";
 
-    /// <summary>The last row always stays, because the plugin reads the highest sequence number from it.</summary>
+    /// <summary>Deletes old rows. It always keeps the last row, because the plugin reads the highest sequence number from it.</summary>
     private const string DeleteUpTo = "DELETE FROM journal WHERE persistence_id = ?1"
         + " AND sequence_number <= min(?2, (SELECT max(sequence_number) - 1 FROM journal WHERE persistence_id = ?1))";
 

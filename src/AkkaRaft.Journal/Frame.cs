@@ -12,7 +12,7 @@ internal enum FrameKind : ushort
 }
 
 /// <summary>
-/// The atomic unit of a segment: one write and one sync. All numbers are little-endian.
+/// The unit in which a segment file is written. Each frame takes one write and one sync. All numbers are little-endian.
 /// <code>
 /// offset  bytes
 ///      0      4  length of the body
@@ -39,7 +39,7 @@ internal readonly record struct Frame(FrameKind Kind, long Previous, long Last, 
 
     private int BodyLength => FixedBodyLength + Encoding.UTF8.GetByteCount(Writer) + Records.Length;
 
-    /// <summary>Fills a span of exactly <see cref="Length"/> bytes.</summary>
+    /// <summary>Writes the frame into a span of exactly <see cref="Length"/> bytes.</summary>
     public void Write(Span<byte> frame, ulong salt)
     {
         var body = frame.Slice(HeaderLength, BodyLength);

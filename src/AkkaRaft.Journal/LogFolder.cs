@@ -8,7 +8,7 @@ internal static class LogFolder
     private const string Ending = ".segment";
     private const int MaxNameLength = 200;
 
-    /// <summary>Rejects unpaired surrogates, which would map different ids to one folder.</summary>
+    /// <summary>A strict encoding. It rejects unpaired surrogates, which would map different persistence ids to one folder.</summary>
     private static readonly UTF8Encoding Utf8 = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
 
     public static string Of(string directory, string persistenceId)
@@ -58,11 +58,11 @@ internal static class LogFolder
     /// <summary>Checks the last segment, and returns a scan positioned at the end of the log.</summary>
     public static SegmentScan ScanTail(string folder, string persistenceId) => Scan(folder, persistenceId, long.MaxValue).Last();
 
-    /// <summary>Starts at the segment that contains record <c>from</c>, so earlier frames may be included.</summary>
+    /// <summary>Reads frames from the start of the segment that contains record <c>from</c>, so earlier records may be included.</summary>
     public static IEnumerable<Frame> Frames(string folder, string persistenceId, long from) =>
         Scan(folder, persistenceId, from).SelectMany(scan => scan.Frames());
 
-    /// <summary>Checks that the segments form one log. The caller must read a segment's frames before it moves to the next.</summary>
+    /// <summary>Opens the segments in order and checks for gaps. The caller must read all frames of each one before moving on.</summary>
     private static IEnumerable<SegmentScan> Scan(string folder, string persistenceId, long from)
     {
         var paths = Segments(folder);
@@ -79,13 +79,13 @@ internal static class LogFolder
             if (previous is not null && header.PreviousRecord != previous.LastRecord)
             {
                 throw new JournalDamagedException(
-                    $"{previous.Path} is damaged at {previous.End}: its records end with {previous.LastRecord}, but the next segment,"
-                    + $" {path}, starts after {header.PreviousRecord}.");
+                    $"{previous.Path} is damaged at byte {previous.End}: its last record is {previous.LastRecord}, but the next segment,"
+                    + $" {path}, starts after record {header.PreviousRecord}.");
             }
 
             if (SegmentPath(folder, header.Segment) != path)
             {
-                throw new JournalDamagedException($"{path} is segment {header.Segment}: it was renamed.");
+                throw new JournalDamagedException($"{path} has the header of segment {header.Segment}, so it was renamed.");
             }
 
             yield return scan;
@@ -96,7 +96,7 @@ internal static class LogFolder
         if (previous is not null && starts[0] > previous.DeletedUpTo)
         {
             throw new JournalDamagedException(
-                $"The log in {folder} starts after record {starts[0]}, but was only deleted up to {previous.DeletedUpTo}:"
+                $"The log in {folder} starts after record {starts[0]}, but only records up to {previous.DeletedUpTo} were deleted:"
                 + " segments are missing.");
         }
     }

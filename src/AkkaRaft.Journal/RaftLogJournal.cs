@@ -11,7 +11,7 @@ namespace AkkaRaft.Journal;
 /// <summary>The journal plugin <c>akka.persistence.journal.raft-log</c>. Each batch takes one append and one sync.</summary>
 /// <remarks>
 /// Each persistence id has its own folder of segments. Requests run in order on a dedicated thread. Queries and tags are not supported.
-/// There is no circuit breaker, so callers must detect a hung disk. Duplicate sequence numbers are rejected, which exposes a second writer.
+/// There is no circuit breaker, so callers must detect a hung disk. Duplicate sequence numbers are rejected, to detect a second writer.
 /// </remarks>
 /// <param name="config">The plugin's section. A missing or invalid setting causes a <see cref="ConfigurationException"/>.</param>
 public sealed class RaftLogJournal(Config config) : WriteJournalBase
@@ -22,7 +22,7 @@ public sealed class RaftLogJournal(Config config) : WriteJournalBase
     private readonly Serialization _serialization = Context.System.Serialization;
     private readonly Dictionary<string, SegmentedLog> _logs = [];
 
-    /// <summary>Persistence ids whose last write failed. They must replay first, or queued writes could leave a gap.</summary>
+    /// <summary>Persistence ids whose last write failed. Later writes fail too until the next replay, as they would leave a gap.</summary>
     private readonly Dictionary<string, Exception> _failed = [];
     private readonly ArrayBufferWriter<byte> _records = new(64 * 1024);
 
@@ -180,7 +180,7 @@ public sealed class RaftLogJournal(Config config) : WriteJournalBase
     private SegmentedLog LogOf(string persistenceId) =>
         _logs.GetValueOrDefault(persistenceId) ?? (_logs[persistenceId] = SegmentedLog.Open(_settings, persistenceId));
 
-    /// <summary>The next use reopens the log and recovers its state from disk.</summary>
+    /// <summary>Closes a log. The next request reopens it and recovers its state from disk.</summary>
     private void Close(string persistenceId)
     {
         if (_logs.Remove(persistenceId, out var log))

@@ -16,7 +16,7 @@ internal sealed class Segment(string path, SegmentHeader header, long end) : IDi
 
     public bool HasRoom(int length) => end + length <= _sizeBytes;
 
-    /// <summary>After a failure the frame may or may not be on disk, and the segment must be reopened.</summary>
+    /// <summary>Appends and syncs a frame. After a failure the frame may or may not be on disk, and the segment must be reopened.</summary>
     public void Append(ReadOnlySpan<byte> frame)
     {
         WriteAndSync(_file, frame, end);
@@ -25,7 +25,7 @@ internal sealed class Segment(string path, SegmentHeader header, long end) : IDi
 
     public void Dispose() => _file.Dispose();
 
-    /// <summary>Uses fdatasync on Linux, which avoids a second disk write for the modification time.</summary>
+    /// <summary>Writes bytes and syncs them. On Linux it uses fdatasync, to avoid a second disk write for the modification time.</summary>
     public static void WriteAndSync(SafeFileHandle file, ReadOnlySpan<byte> bytes, long offset)
     {
         RandomAccess.Write(file, bytes, offset);

@@ -55,7 +55,7 @@ internal sealed class SegmentPool(string folder, int segmentSize) : IDisposable
         });
     }
 
-    /// <summary>Keeps old segments as spares, and syncs the renames. If a crash undid one, the reused file would look damaged.</summary>
+    /// <summary>Renames old segments for reuse. It syncs the renames, or a reused file could look damaged after a crash.</summary>
     public void Recycle(IReadOnlyList<string> paths)
     {
         foreach (var path in paths)
@@ -87,7 +87,8 @@ internal sealed class SegmentPool(string folder, int segmentSize) : IDisposable
     }
 
     /// <summary>
-    /// A segment takes at most half of the free space, so that a server can still start, and write terms and votes, on a nearly full disk.
+    /// The free space on the disk. A new segment takes at most half of it, so that a server with a nearly full disk can still start and
+    /// record its term and vote.
     /// </summary>
     private long FreeBytes => new DriveInfo(OperatingSystem.IsWindows() ? Path.GetPathRoot(folder)! : folder).AvailableFreeSpace;
 
@@ -96,7 +97,7 @@ internal sealed class SegmentPool(string folder, int segmentSize) : IDisposable
     /// <summary>Waits for preallocation to end. Errors are ignored here, because they recur when the file is used.</summary>
     private void EndFilling() => ((IAsyncResult)_filling).AsyncWaitHandle.WaitOne();
 
-    /// <summary>Syncs in small steps, so that concurrent appends do not wait long.</summary>
+    /// <summary>Extends a file with zeros. It syncs in small steps, so that concurrent appends do not wait long.</summary>
     private void Fill(SafeFileHandle file, long length)
     {
         var zeros = new byte[FillAtATime];

@@ -29,13 +29,13 @@ internal sealed class SegmentScan(string path, byte[] bytes, SegmentHeader heade
             if (!Enum.IsDefined(frame.Kind))
             {
                 throw new JournalDamagedException(
-                    $"{Path} cannot be read at {End}: a frame is of kind {frame.Kind}, so a newer version wrote it.");
+                    $"{Path} cannot be read at byte {End}: frame kind {frame.Kind} is unknown. A newer version of AkkaRaft wrote it.");
             }
 
             if (frame.Previous != LastRecord || (frame.Kind == FrameKind.Records && frame.Last <= LastRecord))
             {
                 throw new JournalDamagedException(
-                    $"{Path} is damaged at {End}: expected the record after {LastRecord}, but found the one after {frame.Previous}.");
+                    $"{Path} is damaged at byte {End}: expected the record after {LastRecord}, but found the one after {frame.Previous}.");
             }
 
             if (frame.Kind == FrameKind.Deletion)
@@ -52,7 +52,7 @@ internal sealed class SegmentScan(string path, byte[] bytes, SegmentHeader heade
         }
     }
 
-    /// <summary>A power loss can tear only the last frame, so a valid frame after an invalid one means damage.</summary>
+    /// <summary>Reads the remaining frames. Throws if a valid frame follows an invalid one, as a power loss tears only the last.</summary>
     public void ReadToEnd()
     {
         _ = Frames().Count();
@@ -63,7 +63,7 @@ internal sealed class SegmentScan(string path, byte[] bytes, SegmentHeader heade
             if (previous >= LastRecord && previous <= LastRecord + bytes.Length && Frame.LengthAt(bytes.AsSpan(at), Header.Salt) > 0)
             {
                 throw new JournalDamagedException(
-                    $"{Path} is damaged at {End}: the record after {LastRecord} cannot be read, but was durable: a later one is at {at}.");
+                    $"{Path} is damaged at byte {End}: the record after {LastRecord} cannot be read, but valid data follows at byte {at}.");
             }
         }
     }

@@ -7,7 +7,7 @@ namespace AkkaRaft.Journal;
 /// <summary>The log of one persistence id. Only one process can open it at a time.</summary>
 internal sealed class SegmentedLog(string folder, string persistenceId, SegmentPool pool, FileStream lockFile) : IDisposable
 {
-    /// <summary>A segment must fit in one byte array.</summary>
+    /// <summary>The maximum size of one write. Limited because a segment must fit in one byte array.</summary>
     public const int MaxRecordsLength = 1024 * 1024 * 1024;
 
     private readonly List<(string Path, long PreviousRecord)> _segments = [];
@@ -36,19 +36,19 @@ internal sealed class SegmentedLog(string folder, string persistenceId, SegmentP
         }
     }
 
-    /// <summary>Returns once the records are durable. After an I/O error the log must be reopened.</summary>
+    /// <summary>Appends records and returns once they are durable. After an I/O error the log must be reopened.</summary>
     public void Append(long first, long last, int count, string writer, ReadOnlyMemory<byte> records)
     {
         if (first <= LastRecord)
         {
             throw new RecordsRefusedException(
-                $"Cannot write record {first} of '{persistenceId}': the last is {LastRecord}. Do two actors share this persistence id?");
+                $"Cannot write record {first} of '{persistenceId}' after record {LastRecord}. Do two actors share this persistence id?");
         }
 
         if (records.Length > MaxRecordsLength)
         {
             throw new RecordsRefusedException(
-                $"{records.Length} bytes of '{persistenceId}' are too many for one write: the limit is {MaxRecordsLength}.");
+                $"A batch for '{persistenceId}' is too large for one write: {records.Length} bytes, but the limit is {MaxRecordsLength}.");
         }
 
         Write(new Frame(FrameKind.Records, LastRecord, last, count, writer, records));
@@ -90,7 +90,7 @@ internal sealed class SegmentedLog(string folder, string persistenceId, SegmentP
     // .NET has no exception type for a locked file. It reports ERROR_SHARING_VIOLATION or the platform's EWOULDBLOCK.
     public static bool IsLockConflict(IOException failure) => failure.HResult is 11 or 35 or unchecked((int)0x80070020);
 
-    // The operating system releases the lock even if the process crashes.
+    // Locks the folder against other processes. The operating system releases the lock even if the process crashes.
     public static FileStream Lock(string folder)
     {
         try
@@ -152,7 +152,7 @@ internal sealed class SegmentedLog(string folder, string persistenceId, SegmentP
         }
     }
 
-    /// <summary>Removes the oldest first, so that a crash leaves no gap.</summary>
+    /// <summary>Removes the segments that hold only deleted records. It starts with the oldest, so that a crash leaves no gap.</summary>
     private void RemoveSegments()
     {
         var removed = _segments.Skip(1).TakeWhile(next => next.PreviousRecord <= DeletedUpTo).Count();
@@ -161,5 +161,5 @@ internal sealed class SegmentedLog(string folder, string persistenceId, SegmentP
     }
 }
 
-/// <summary>Nothing was written, and the log remains usable.</summary>
+/// <summary>The log refused a write. Nothing was written, and the log remains usable.</summary>
 internal sealed class RecordsRefusedException(string message) : InvalidOperationException(message);

@@ -29,7 +29,7 @@ internal static class StoredRecord
     {
         if (message.Payload is Tagged)
         {
-            throw new SerializationException("Tags cannot be written: this journal has no queries by tag. Write the event without them.");
+            throw new SerializationException("This journal does not support tags. Write the event without them.");
         }
 
         var (serializerId, manifest, data) = Serialize(message.Payload, serialization);
@@ -98,7 +98,7 @@ internal static class StoredRecord
         }
         catch (Exception cause) when (cause is not SerializationException)
         {
-            throw new SerializationException($"A record of serializer {serializer}, '{manifest}', cannot be read: {cause.Message}", cause);
+            throw new SerializationException($"Serializer {serializer} cannot read a record of type '{manifest}': {cause.Message}", cause);
         }
     }
 }

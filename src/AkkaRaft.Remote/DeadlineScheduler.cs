@@ -43,7 +43,7 @@ internal sealed class DeadlineScheduler : SchedulerBase, IDateTimeOffsetNowTimeP
 
     protected override DateTimeOffset TimeNow => DateTimeOffset.UtcNow;
 
-    /// <summary>Runs the remaining timers early, as Akka's default scheduler does.</summary>
+    /// <summary>Stops the scheduler and fires the remaining timers at once, as Akka's default scheduler does.</summary>
     public void Dispose()
     {
         lock (_gate)

@@ -9,7 +9,7 @@ namespace AkkaRaft.Remote;
 /// <summary>One thread that alternates between queued work and socket I/O, so that handling a message needs no thread switch.</summary>
 internal sealed class EventLoop : ExecutorService
 {
-    /// <summary>Keeps queued work from starving the connections.</summary>
+    /// <summary>The maximum number of work items between two polls, so that queued work cannot starve the connections.</summary>
     private const int MaxRuns = 64;
 
     private readonly ConcurrentQueue<IRunnable> _work = new();
@@ -33,7 +33,7 @@ internal sealed class EventLoop : ExecutorService
 
     public bool IsCurrent => Thread.CurrentThread == _thread;
 
-    /// <summary>Shared by all connections. Use only on the loop's thread.</summary>
+    /// <summary>The receive buffer that all connections share. Use it only on the loop's thread.</summary>
     public byte[] ReadBuffer { get; } = GC.AllocateUninitializedArray<byte>(128 * 1024);
 
     public override void Execute(IRunnable run)
@@ -79,7 +79,7 @@ internal sealed class EventLoop : ExecutorService
 
     public void WaitForRoom(TcpConnection connection, bool waits) => _epoll.Change(connection.Descriptor, connection.Number, waits);
 
-    /// <summary>Call only on the loop's thread.</summary>
+    /// <summary>Flushes the connection after the current batch of work. Call it only on the loop's thread.</summary>
     public void FlushLater(TcpConnection connection) => _unflushed.Add(connection);
 
     private void Wake()
@@ -155,7 +155,7 @@ internal sealed class Epoll
     private const int Interrupted = 4;
     private const int MaxEvents = 64;
 
-    /// <summary>struct epoll_event is packed on x64, and aligned to eight bytes elsewhere; this is the larger size.</summary>
+    /// <summary>The largest size of struct epoll_event. It takes 12 bytes on x64, where it is packed, and 16 elsewhere.</summary>
     private const int MaxEventSize = 16;
 
     /// <summary>Identifies the eventfd. Connections are numbered from 1.</summary>
@@ -186,7 +186,7 @@ internal sealed class Epoll
 
     ~Epoll()
     {
-        // If the constructor failed, a field is still -1, which close(2) rejects.
+        // If the constructor failed, a descriptor may still be -1. Closing it is harmless.
         Close(_wake);
         Close(_epoll);
     }

@@ -53,7 +53,7 @@ internal sealed class EventLoopDispatcher : MessageDispatcherConfigurator
         public EventLoop Loop => loops.Current(Id);
     }
 
-    /// <summary>Akka shuts an executor down when its last actor stops, so later actors need a new loop.</summary>
+    /// <summary>Provides the event loop. Akka shuts a loop down when its last actor stops, so later actors get a new one.</summary>
     private sealed class Loops(Config config, IDispatcherPrerequisites prerequisites) : ExecutorServiceConfigurator(config, prerequisites)
     {
         private readonly Lock _making = new();

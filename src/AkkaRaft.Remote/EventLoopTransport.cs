@@ -109,7 +109,10 @@ internal sealed class EventLoopTransport : Transport
         return Task.FromResult(true);
     }
 
-    /// <summary>Uses a blocking connect. After an async call, every incoming message would also wake .NET's own epoll thread.</summary>
+    /// <summary>
+    /// Connects with a blocking call on a separate thread. An async call would register the socket with .NET's own epoll thread, which
+    /// would then wake up for every incoming message.
+    /// </summary>
     private Task ConnectAsync(Socket socket, IPEndPoint endpoint) => Task.Factory
         .StartNew(() => socket.Connect(endpoint), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default)
         .WaitAsync(_connectTimeout);

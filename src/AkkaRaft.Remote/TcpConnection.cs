@@ -20,7 +20,7 @@ internal sealed class TcpConnection : AssociationHandle
         AwaitsRoom,
     }
 
-    /// <summary>Each frame starts with its length, in little-endian order.</summary>
+    /// <summary>The size of the little-endian length prefix that starts each frame.</summary>
     private const int LengthBytes = sizeof(int);
 
     /// <summary>The send buffer's limit in bytes. A larger frame is accepted only if the buffer is empty.</summary>
@@ -54,7 +54,7 @@ internal sealed class TcpConnection : AssociationHandle
             TaskScheduler.Default);
     }
 
-    /// <summary>0 until the loop watches this connection.</summary>
+    /// <summary>The connection's id in the event loop, or 0 until the loop watches it.</summary>
     public int Number { get; set; }
 
     public nint Descriptor => _socket.Handle;
@@ -163,7 +163,7 @@ internal sealed class TcpConnection : AssociationHandle
     {
         if (!_loop.TryExecute(new ActionRunnable(action)) && Number == 0)
         {
-            // The loop is stopping, and closes only the connections that it watches.
+            // The loop is stopping. It closes only the connections that it watches, so close this one here.
             Close();
         }
     }
@@ -226,7 +226,7 @@ internal sealed class TcpConnection : AssociationHandle
         }
     }
 
-    /// <summary>Returns the bytes after the last complete frame.</summary>
+    /// <summary>Delivers all complete frames to the listener, and returns the remaining bytes.</summary>
     private ReadOnlySpan<byte> DeliverFrames(ReadOnlySpan<byte> bytes)
     {
         uint length;
@@ -275,7 +275,7 @@ internal sealed class ByteQueue
 
     public int Count => _end - _start;
 
-    /// <summary>Valid until the next change.</summary>
+    /// <summary>The queued bytes, valid until the queue changes.</summary>
     public Span<byte> Bytes => _array.AsSpan(_start, Count);
 
     public Span<byte> Append(int count)

@@ -3,7 +3,7 @@ using AkkaRaft.Core.Log;
 
 namespace AkkaRaft.TestKit;
 
-/// <summary>The safety properties of the Raft paper, figure 3.</summary>
+/// <summary>Checks the safety properties of the Raft paper, figure 3.</summary>
 internal sealed class ClusterInvariants
 {
     private readonly Dictionary<Term, ServerId> _leaders = [];
@@ -14,7 +14,7 @@ internal sealed class ClusterInvariants
 
     public string? Divergence { get; private set; }
 
-    /// <summary>Call when a server stops or crashes: its commit index and last applied index may be lower after the restart.</summary>
+    /// <summary>Forgets a stopped server's status, because its commit index and last applied index may be lower after a restart.</summary>
     public void Forget(ServerId server) => _last.Remove(server);
 
     public void Check(RaftStatus status, JournalStore journal, IReadOnlyList<AppliedCommand> applied)
@@ -65,7 +65,7 @@ internal sealed class ClusterInvariants
         if (status.Digest is not null && !_digests.TryAdd(key, status) && _digests[key].Digest != status.Digest)
         {
             Divergence ??= $"The state of {status.Server} at entry {status.DigestIndex} differs from the state that {_digests[key].Server}"
-                + $" had there. {StateDivergence.LikelyCauses}.";
+                + $" had at that entry. {StateDivergence.LikelyCauses}.";
         }
     }
 
@@ -73,7 +73,7 @@ internal sealed class ClusterInvariants
     {
         if (status.Role == RaftRole.Leader && !_leaders.TryAdd(status.Term, status.Server) && _leaders[status.Term] != status.Server)
         {
-            throw Broken("election safety", $"{_leaders[status.Term]} and {status.Server} both lead in term {status.Term}");
+            throw Broken("election safety", $"{_leaders[status.Term]} and {status.Server} are both leaders in term {status.Term}");
         }
     }
 
@@ -82,7 +82,7 @@ internal sealed class ClusterInvariants
         if (_last.TryGetValue(status.Server, out var last)
             && (status.Term < last.Term || status.CommitIndex < last.CommitIndex || status.LastApplied < last.LastApplied))
         {
-            throw Broken("term, commit and applied only move forward", $"{last} came before {status}");
+            throw Broken("currentTerm, commitIndex and lastApplied only move forward", $"{last} came before {status}");
         }
 
         if (status.LastApplied > status.CommitIndex || status.CommitIndex > status.LastLogIndex)
@@ -97,7 +97,7 @@ internal sealed class ClusterInvariants
         {
             if (!_committed.TryAdd(entry.Index, (entry, status.Server)) && _committed[entry.Index] is var other && other.Entry != entry)
             {
-                throw Broken("leader completeness", $"{other.Server} had committed {other.Entry} where {status.Server} commits {entry}");
+                throw Broken("leader completeness", $"{other.Server} committed {other.Entry}, but {status.Server} committed {entry}");
             }
         }
     }

@@ -8,9 +8,9 @@ using AkkaRaft.Wire.Json;
 namespace AkkaRaft.TestKit;
 
 /// <summary>
-/// Checks that a state machine is deterministic by replaying a server's commands on two instances. Before each command, the second instance
-/// is restored from a snapshot of the first, if snapshots are supported, and its dictionaries are reversed. Comparing servers would not
-/// reveal a dependency on enumeration order, because servers in one process share hash codes.
+/// Checks that a state machine is deterministic by replaying a server's commands on two instances. Before each command, the check restores
+/// the second instance from a snapshot of the first (if snapshots are supported) and reverses the order of its dictionaries. This reveals a
+/// dependency on enumeration order. Comparing servers would not, because servers in one process share hash codes.
 /// </summary>
 internal sealed class DeterminismCheck(Func<IStateMachine> code, PayloadCodec codec)
 {

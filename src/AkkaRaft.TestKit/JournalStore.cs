@@ -37,7 +37,7 @@ public sealed class JournalStore
     /// <summary>The durable term.</summary>
     public Term CurrentTerm => _lock.Run(() => _state.CurrentTerm);
 
-    /// <summary>Counts only writes that the test has stalled or delayed.</summary>
+    /// <summary>The number of pending writes that the test has stalled or delayed.</summary>
     internal int HeldWrites => _lock.Run(() => _stalled ? _held.Count : _delayed);
 
     internal long Activity => Interlocked.Read(ref _writes);
@@ -138,13 +138,13 @@ public sealed class JournalStore
         if (_broken.Failures > 0)
         {
             _broken.Failures--;
-            var cause = new IOException("The spec's disk is broken.");
+            var cause = new IOException("The simulated disk is broken.");
             Reply(request, new WriteMessagesFailed(cause, writes.Count), record => new WriteMessageFailure(record, cause, writer));
         }
         else if (_broken.Rejections > 0)
         {
             _broken.Rejections--;
-            var cause = new IOException("The spec's disk rejects the write.");
+            var cause = new IOException("The simulated disk rejected the write.");
             Reply(request, WriteMessagesSuccessful.Instance, record => new WriteMessageRejected(record, cause, writer));
         }
         else

@@ -1,4 +1,4 @@
 namespace AkkaRaft.TestKit;
 
-/// <summary>A wait timed out, or a Raft invariant was violated.</summary>
+/// <summary>Thrown when a wait times out or a Raft invariant is violated.</summary>
 public sealed class RaftTestException(string message) : Exception(message);

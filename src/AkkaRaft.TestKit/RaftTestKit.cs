@@ -25,7 +25,7 @@ public abstract class RaftTestKit : VirtualTimeTestKit
     private readonly int _founders;
     private readonly string? _snapshotRoot;
 
-    /// <summary>Creates a cluster. Its servers start at the first wait.</summary>
+    /// <summary>Creates a cluster. Its servers start the first time the test waits for something.</summary>
     /// <param name="servers">The number of servers, named node1, node2 and so on.</param>
     /// <param name="stateMachine">Creates a state machine. The default echoes each command.</param>
     /// <param name="config">HOCON overrides, such as <c>akka-raft.forward-to-leader = off</c>.</param>
@@ -75,7 +75,7 @@ public abstract class RaftTestKit : VirtualTimeTestKit
     protected string SnapshotFolder(ServerId server) =>
         Path.Combine(_snapshotRoot ?? throw new RaftTestException("Snapshots are off. Create the kit with snapshots: true."), server.Value);
 
-    /// <summary>A server's status when the cluster was last idle.</summary>
+    /// <summary>Returns a server's status as of the last time the cluster was idle.</summary>
     protected RaftStatus Status(ServerId server) =>
         _servers[server].Status ?? throw new RaftTestException($"{server} has not started, or has crashed.");
 
@@ -109,7 +109,9 @@ public abstract class RaftTestKit : VirtualTimeTestKit
         _servers[server].Journal.Prepare(events);
     }
 
-    /// <summary>Creates a real client, which contacts all servers by default. Virtual time advances only while it is idle.</summary>
+    /// <summary>
+    /// Creates a real client, which contacts all servers by default. Virtual time advances only while the client is idle.
+    /// </summary>
     protected RaftClient CreateClient(params string[] contactPoints) => CreateClient(settings => settings, contactPoints);
 
     /// <summary>Creates a client with modified settings. It contacts all servers by default.</summary>
@@ -204,12 +206,12 @@ public abstract class RaftTestKit : VirtualTimeTestKit
     {
         var preVotes = Network.Drop<PreVote>(when: message => message.From != server);
         var votes = Network.Drop<RequestVote>(when: message => message.From != server);
-        await Await(() => LeaderOfMajority([]) == server, $"{server} to lead").ConfigureAwait(false);
+        await Await(() => LeaderOfMajority([]) == server, $"{server} to become leader").ConfigureAwait(false);
         Network.Heal(preVotes);
         Network.Heal(votes);
     }
 
-    /// <summary>Waits for an answer.</summary>
+    /// <summary>Waits until a request is answered.</summary>
     protected Task AwaitAnswer(TestRequest request) => Await(() => request.IsAnswered, "an answer to a request");
 
     /// <summary>Waits until all running servers have the same log on disk, all of it committed and applied.</summary>
@@ -299,7 +301,7 @@ public abstract class RaftTestKit : VirtualTimeTestKit
             var before = Activity();
             await Task.WhenAll(_servers.Values.Select(server => server.RefreshStatus(_client))).ConfigureAwait(false);
 
-            // Twice, because a client receives a reply in one message and acts on it in the next.
+            // Drain twice, because a client receives a reply in one message and acts on it in the next.
             await DrainMailboxes(_clients.Select(client => client.Actor)).ConfigureAwait(false);
             await DrainMailboxes(_clients.Select(client => client.Actor)).ConfigureAwait(false);
             await DrainMailboxes(_others).ConfigureAwait(false);

@@ -23,7 +23,7 @@ internal static class SpecConfiguration
             akka.scheduler.implementation = "AkkaRaft.TestKit.Time.VirtualScheduler, AkkaRaft.TestKit"
             akka.persistence.journal-plugin-fallback.replay-filter.mode = fail
 
-            # Nothing pauses a server in virtual time, so specs use the short timeouts from the Raft paper.
+            # Virtual time has no GC or scheduling pauses, so tests can use the short timeouts from the Raft paper.
             akka-raft { election-timeout-min = 150ms, election-timeout-max = 300ms, heartbeat-interval = 50ms }
             {{string.Join('\n', journals)}}
             akka-raft { cluster-id = {{ClusterId}}, members = [{{string.Join(", ", Names(servers).Select(MemberOf))}}] }

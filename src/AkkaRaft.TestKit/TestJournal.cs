@@ -14,7 +14,7 @@ public sealed class TestJournal : ReceiveActor
 {
     private static readonly ConditionalWeakTable<ActorSystem, ConcurrentDictionary<string, JournalStore>> Stores = new();
 
-    /// <summary>Called by Akka, with the plugin's section.</summary>
+    /// <summary>Creates the journal. Akka calls this constructor with the plugin's configuration section.</summary>
     public TestJournal(Config config)
     {
         var store = StoreOf(Context.System, config.GetString("store") ?? "");

@@ -31,7 +31,7 @@ public sealed class TestNetwork : IInterceptor
     internal long Activity => Interlocked.Read(ref _passed);
 
     /// <summary>Drops messages of the given type.</summary>
-    /// <typeparam name="T">The type; <see cref="RaftMessage"/> for all.</typeparam>
+    /// <typeparam name="T">The message type. Use <see cref="RaftMessage"/> to match all messages.</typeparam>
     /// <param name="from">Filters by sender.</param>
     /// <param name="to">Filters by recipient.</param>
     /// <param name="when">Filters by content.</param>
@@ -96,7 +96,7 @@ public sealed class TestNetwork : IInterceptor
     public IReadOnlyList<T> Captured<T>()
         where T : RaftMessage => _lock.Run(() => _captured.OfType<T>().ToList());
 
-    /// <summary>A cut link drops all messages, including forwarded requests. Rules affect only Raft protocol messages.</summary>
+    /// <summary>Routes a message. A cut link drops everything, even forwarded requests; rules affect only Raft protocol messages.</summary>
     void IInterceptor.Intercept(Transmission transmission)
     {
         lock (_lock)

@@ -2,7 +2,7 @@ using AkkaRaft.Core;
 
 namespace AkkaRaft.TestKit;
 
-/// <summary>A command or a query that a spec sent to one server, without any retry.</summary>
+/// <summary>A command or a query that a test sent to one server, without any retry.</summary>
 public sealed class TestRequest
 {
     private volatile Outcome? _outcome;
@@ -19,7 +19,7 @@ public sealed class TestRequest
     /// <summary>The state machine's result.</summary>
     public object? Result => _outcome?.Result;
 
-    /// <summary>Why there is no result, or null.</summary>
+    /// <summary>Why the request failed, or null if it has not failed.</summary>
     public RequestFailure? Failure => _outcome?.Failure;
 
     internal void Succeed(LogIndex index, object? result) => _outcome = new Outcome(index, result, null);

@@ -9,7 +9,7 @@ internal sealed class TestServer
 {
     public static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
 
-    /// <summary>A stopping server drops status requests, so they are retried.</summary>
+    /// <summary>How long to wait before retrying a status request. A server that is stopping drops these requests.</summary>
     private static readonly TimeSpan AskAgainAfter = TimeSpan.FromMilliseconds(250);
 
     private readonly int _seed;
@@ -42,7 +42,7 @@ internal sealed class TestServer
     public bool IsAtRest =>
         Status is not { Down: null } status || (status.PendingWrites == 0 && status.SnapshotWork == 0) || Journal.HeldWrites > 0;
 
-    /// <summary>Unique per start, because a stopped actor's name may not be free yet.</summary>
+    /// <summary>The server's actor name. It changes with each start, because a stopped actor's name may not be free yet.</summary>
     private string NameOfStart => $"raft-{Id.Value}-{Starts}";
 
     public void Start(ActorSystem system, RaftSettings settings, Func<IStateMachine> stateMachine, bool comparesStates)

@@ -137,7 +137,7 @@ public sealed class RulesUnsupportedException : Exception
     public int RequiredRules { get; }
 }
 
-/// <summary>A database cannot hold the journal: it is missing, in use or damaged, or it could lose writes.</summary>
+/// <summary>The journal's database is unusable: it is missing, in use or damaged, or it could lose writes.</summary>
 public sealed class RaftJournalException(string message, Exception? cause = null) : Exception(message, cause);
 
 /// <summary>The configuration is invalid.</summary>

@@ -152,7 +152,7 @@ public sealed class Raft
         }
     }
 
-    /// <summary>Akka's default reconnect delay equals the client timeout, so the first request after a server restart would fail.</summary>
+    /// <summary>Warns if Akka.Remote's reconnect delay is so long that the first request after a server restart could time out.</summary>
     private static void WarnOfLongGate(ActorSystem system)
     {
         // Read the delay from the provider: the configuration has AkkaRaft's default by now, but remoting started without that default.

@@ -29,7 +29,7 @@ public sealed record RaftClientSettings
     /// <summary>How long an idle session lives. Time without a leader does not count.</summary>
     public TimeSpan SessionTimeout { get; init; } = TimeSpan.FromMinutes(10);
 
-    /// <summary>Probes only one contact point at first. For a one-shot client, connections cost more than a short wait.</summary>
+    /// <summary>Whether to probe only one contact point at first. This saves a short-lived client from opening many connections.</summary>
     internal bool AsksOneFirst { get; init; }
 
     /// <summary>The maximum number of pending requests.</summary>

@@ -13,7 +13,7 @@ public static class RaftJson
     private static ImmutableArray<IJsonTypeInfoResolver> _resolvers =
         JsonSerializer.IsReflectionEnabledByDefault ? [new DefaultJsonTypeInfoResolver()] : [];
 
-    /// <summary>Strict, because a server that ignored an unknown property would apply a different command than the others.</summary>
+    /// <summary>The options for commands. They reject unknown properties, because a server that ignored one would diverge.</summary>
     internal static JsonSerializerOptions Commands { get; } = new(JsonSerializerOptions.Strict)
     {
         IncludeFields = true,
@@ -22,10 +22,10 @@ public static class RaftJson
         TypeInfoResolver = new Resolver(),
     };
 
-    /// <summary>An unexpected null in the state must not prevent snapshots.</summary>
+    /// <summary>The options for states. They allow nulls anywhere, so that an unexpected null cannot prevent snapshots.</summary>
     internal static JsonSerializerOptions States { get; } = new(Commands) { RespectNullableAnnotations = false };
 
-    /// <summary>Ignores unknown properties, so that an older client can read a newer server's result.</summary>
+    /// <summary>The options for results. They ignore unknown properties, so that older clients can read newer results.</summary>
     internal static JsonSerializerOptions Results { get; } = new(States) { UnmappedMemberHandling = JsonUnmappedMemberHandling.Skip };
 
     /// <summary>Uses generated metadata instead of reflection. Call it before the process starts a server or a client.</summary>

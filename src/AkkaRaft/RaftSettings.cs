@@ -66,7 +66,7 @@ public sealed record RaftSettings
     /// <summary>How long a peer may be silent before the server reconnects. Akka.Remote can keep a dead association for minutes.</summary>
     internal TimeSpan ReconnectAfter { get; init; } = TimeSpan.FromSeconds(1);
 
-    /// <summary>Long enough for two attempts to connect to a new member.</summary>
+    /// <summary>How long the leader waits for a new member to answer. This allows for two connection attempts.</summary>
     internal TimeSpan MemberProbeTimeout { get; init; } = TimeSpan.FromSeconds(3);
 
     internal TimeSpan RestartBackoffMin { get; init; } = TimeSpan.FromMilliseconds(200);
@@ -79,7 +79,7 @@ public sealed record RaftSettings
 
     internal int MaxWaitingQueries { get; init; } = 4096;
 
-    /// <summary>This and <see cref="MaxPendingRequests"/> limit the requests that actors send directly to the server.</summary>
+    /// <summary>The timeout for requests that actors send directly to the server.</summary>
     internal TimeSpan RequestTimeout { get; init; } = TimeSpan.FromSeconds(5);
 
     internal int MaxPendingRequests { get; init; } = 100_000;
@@ -156,7 +156,7 @@ public sealed record RaftSettings
         Priority = reader.Number("akka-raft.priority", min: int.MinValue),
     };
 
-    /// <summary>Leaves room for the largest command, which would otherwise always be rejected as overloaded.</summary>
+    /// <summary>The limit on uncommitted bytes. It must exceed the largest command, or that command would always be rejected.</summary>
     private static long BacklogBytes(SettingsReader reader) => Math.Max(16L << 20, 2L * SettingsChecks.CommandBytes(reader));
 
     /// <summary>

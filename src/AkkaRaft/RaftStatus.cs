@@ -157,7 +157,7 @@ public sealed record StateMachineFailure(LogIndex Index, string Error, IReadOnly
     /// <inheritdoc />
     public override string ToString() =>
         $"the state machine failed on {Servers.Count} of {Members} servers at entry {Index}: {Error}. Deploy code that can apply the"
-        + $" entry, or leave it out: akkaraft skip {Index}";
+        + $" entry, or skip it with: akkaraft skip {Index}";
 }
 
 /// <summary>Servers have different states after applying the same entries.</summary>

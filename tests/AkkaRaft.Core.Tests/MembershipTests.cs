@@ -119,7 +119,7 @@ public class MembershipTests
 
         effects.ShouldBe("reject #7: InvalidChange, leader s1");
         var failure = Assert.IsType<Rejection>(Assert.Single(effects.OfType<Reply>()).Failure);
-        Assert.StartsWith("of the resulting voters, s3 cannot be reached", failure.Detail);
+        Assert.StartsWith("the new configuration would have no quorum, because s3 cannot be reached", failure.Detail);
         Assert.NotEmpty(scene.Change(8, new RemoveMember(S3)).Written<EntriesAppended>());
     }
 

@@ -11,11 +11,11 @@ public sealed class DamagedJournalTests
     public async Task A_flipped_bit_in_the_middle_of_the_journal_stops_the_server_and_the_log_says_where() =>
         await AServerRefusesToStartAsync(
             "UPDATE journal SET message = CAST(substr(message, 1, 4) || x'5a' || substr(message, 6) AS BLOB) WHERE sequence_number = 10",
-            "after its record 9", "damaged");
+            "after record 9", "damaged");
 
     [Fact]
     public async Task A_record_that_is_missing_in_the_middle_of_the_journal_stops_the_server_and_the_log_says_where() =>
-        await AServerRefusesToStartAsync("DELETE FROM journal WHERE sequence_number = 10", "after its record 9", "record 10 is missing");
+        await AServerRefusesToStartAsync("DELETE FROM journal WHERE sequence_number = 10", "after record 9", "record 10 is missing");
 
     private static async Task AServerRefusesToStartAsync(string damage, params string[] words)
     {

@@ -28,16 +28,16 @@ public sealed class TlsFilesTests : IDisposable
     }
 
     [Theory]
-    [InlineData("absent", "node1.pem", "node1.key", "ca", "absent', which does not exist", "one or more CA")]
-    [InlineData("empty", "node1.pem", "node1.key", "ca", "empty', which has no certificate", "one or more CA")]
-    [InlineData("broken", "node1.pem", "node1.key", "ca", "broken', which cannot be read", "one or more CA")]
-    [InlineData("ca.pem", "absent", "node1.key", "cert", "absent', which does not exist", "with a certificate is expected")]
-    [InlineData("ca.pem", "node1.key", "node1.key", "cert", "node1.key', which has no certificate", "with a certificate is expected")]
-    [InlineData("ca.pem", "expired.pem", "expired.key", "cert", "expired.pem', a certificate that expired on 2", "valid today")]
-    [InlineData("ca.pem", "node1.pem", "absent", "key", "absent', which does not exist", "certificate's unencrypted key")]
-    [InlineData("ca.pem", "node1.pem", "node2.key", "key", "which is not the key of the certificate in", "certificate's unencrypted key")]
-    [InlineData("ca.pem", "node1.pem", "empty", "key", "which holds no key that matches", "certificate's unencrypted key")]
-    [InlineData("ca.pem", "node1.pem", "locked", "key", "which is encrypted", "certificate's unencrypted key")]
+    [InlineData("absent", "node1.pem", "node1.key", "ca", "absent', but the file does not exist", "one or more CA")]
+    [InlineData("empty", "node1.pem", "node1.key", "ca", "empty', but the file contains no certificate", "one or more CA")]
+    [InlineData("broken", "node1.pem", "node1.key", "ca", "broken', but the file contains a malformed certificate", "one or more CA")]
+    [InlineData("ca.pem", "absent", "node1.key", "cert", "absent', but the file does not exist", "with a certificate.")]
+    [InlineData("ca.pem", "node1.key", "node1.key", "cert", "node1.key', but the file contains no certificate", "with a certificate.")]
+    [InlineData("ca.pem", "expired.pem", "expired.key", "cert", "expired.pem', but the certificate expired on 2", "valid today")]
+    [InlineData("ca.pem", "node1.pem", "absent", "key", "absent', but the file does not exist", "certificate's unencrypted key")]
+    [InlineData("ca.pem", "node1.pem", "node2.key", "key", "but it is not the key of the certificate in", "certificate's unencrypted key")]
+    [InlineData("ca.pem", "node1.pem", "empty", "key", "but the file contains no key that matches", "certificate's unencrypted key")]
+    [InlineData("ca.pem", "node1.pem", "locked", "key", "but the key is encrypted", "certificate's unencrypted key")]
     public void A_file_that_cannot_be_used_is_named(string ca, string certificate, string key, string wrong, params string[] words)
     {
         var files = new TlsFiles(Named("ca", ca), Named("cert", certificate), Named("key", key), ValidateHostName: false);
@@ -86,7 +86,7 @@ public sealed class TlsFilesTests : IDisposable
     [Theory]
     [InlineData("--tls-ca is missing", "--tls-cert", "a", "--tls-key", "a")]
     [InlineData("--tls-key is missing", "--tls-ca", "a", "--tls-cert", "a")]
-    [InlineData("--tls-ca is 'no-such.pem', which does not exist", "--tls-ca", "no-such.pem")]
+    [InlineData("--tls-ca is 'no-such.pem', but the file does not exist", "--tls-ca", "no-such.pem")]
     [InlineData("is an address with TLS. Pass --tls-ca", "--contact", "akka.ssl.tcp://akkaraft@127.0.0.1:4051")]
     [InlineData("is an address without TLS, but --tls-ca is set", "--contact", "akka.tcp://akkaraft@127.0.0.1:4051", "--tls-ca", "a")]
     public async Task Options_that_do_not_go_together_are_refused(string refusal, params string[] options) =>

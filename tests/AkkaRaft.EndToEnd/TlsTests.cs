@@ -103,7 +103,8 @@ public sealed class TlsTests(TlsCluster fixture) : IClassFixture<TlsCluster>
     [Theory]
     [InlineData("stranger", "presents a certificate from another CA (CN=stranger, signed by CN=another CA)")]
     [InlineData("expired", "presents a certificate that expired on ")]
-    [InlineData("elsewhere", "presents a certificate for another host name (CN=elsewhere, for elsewhere.example, not for 127.0.0.1)")]
+    [InlineData(
+        "elsewhere", "presents a certificate for another host name (CN=elsewhere is valid for elsewhere.example, not for 127.0.0.1)")]
     public async Task Who_shows_a_wrong_certificate_is_neither_a_node_to_a_client_nor_a_peer_to_a_node(string name, string why)
     {
         using var impostor = new TlsListener(Tls.Certificate(name));

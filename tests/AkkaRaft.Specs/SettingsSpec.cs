@@ -85,7 +85,7 @@ public sealed class SettingsSpec
         Assert.Equal(new ServerId("node4"), Assert.Single(Read(joining).Members).Id);
 
         var lost = Assert.Throws<RaftConfigurationException>(() => Read("akka-raft { join = on, server-id = node4 }"));
-        Assert.Contains("akka-raft.members must hold at least this server's own address, and has node1, node2, node3", lost.Message);
+        Assert.Contains("akka-raft.members must include this server's own address (found: node1, node2, node3)", lost.Message);
         var local = Assert.Throws<RaftConfigurationException>(() => Read($"{joining}\nakka.actor.provider = local"));
         Assert.Equal("akka.actor.provider", local.Key);
     }
@@ -123,7 +123,7 @@ public sealed class SettingsSpec
     [InlineData("akka-raft.members.node3 = \"not an address\"", "akka-raft.members", "'not an address'")]
     [InlineData("akka-raft.members = [{id=a,address=\"akka://x\"},{id=a,address=\"akka://y\"}]", "akka-raft.members", "once")]
     [InlineData("akka-raft.election-timeout-min = 2s", "akka-raft.election-timeout-max", "1s")]
-    [InlineData("akka-raft.election-timeout-min = 90ms", "akka-raft.election-timeout-min", "two heartbeats")]
+    [InlineData("akka-raft.election-timeout-min = 90ms", "akka-raft.election-timeout-min", "at least twice akka-raft.heartbeat-interval")]
     [InlineData("akka-raft.heartbeat-interval = soon", "akka-raft.heartbeat-interval", "'soon'")]
     [InlineData("akka-raft.heartbeat-interval = 0ms", "akka-raft.heartbeat-interval", "from 1ms to 1d")]
     [InlineData("akka-raft.lease-reads = maybe", "akka-raft.lease-reads", "on or off")]

@@ -1,10 +1,10 @@
 namespace AkkaRaft.Core.Identity;
 
 /// <summary>
-/// Forms a cluster exactly once. Forming a cluster starts its history, whose id distinguishes this log from any other. A server without a
-/// history polls all configured members. If none has a history and their member lists match, the founder starts one. The founder is the
-/// server with restored data, or else the first by name. If any member has a history, the server waits for that history's leader to admit
-/// it.
+/// Forms a cluster exactly once. Each new cluster starts a history, which is a log with a unique id. A server that has no history yet polls
+/// all configured members. If none of them has a history and their member lists match, one server, the founder, starts it. The founder is
+/// the server with restored data, or else the first by name. If some member already has a history, the server waits for that cluster's
+/// leader to admit it.
 /// </summary>
 /// <remarks>Only one history can start: each member confirms one founder, and a member with a history confirms none.</remarks>
 internal sealed class ClusterFormation(ServerState state, ServerIdentity identity, IReadOnlyList<ServerId> members)
@@ -21,7 +21,7 @@ internal sealed class ClusterFormation(ServerState state, ServerIdentity identit
 
     private bool IsWaiting => state.History.Id == 0 && members.Count > 0;
 
-    /// <summary>The members that must confirm. An operator can exclude a member, but only while it does not respond.</summary>
+    /// <summary>The members that must confirm the founder. An operator can exclude a member while it is unresponsive.</summary>
     private IEnumerable<ServerId> Participants
     {
         get
@@ -35,7 +35,7 @@ internal sealed class ClusterFormation(ServerState state, ServerIdentity identit
     private IEnumerable<ServerId> Restored => Participants.Where(member =>
         member == state.Id ? !state.History.IsNew : _confirmations.GetValueOrDefault(member).Request?.LastLogIndex > LogIndex.Zero);
 
-    /// <summary>Null if several members have restored data.</summary>
+    /// <summary>The member that should start the history, or null if several members have restored data.</summary>
     private ServerId? Founder => Restored.Count() > 1 ? null : Restored.Concat(Participants).First();
 
     private long FounderIncarnation => Founder switch
@@ -101,7 +101,7 @@ internal sealed class ClusterFormation(ServerState state, ServerIdentity identit
         return absent.Where(IsConfirmed).Select(member => $"{member} is responding, so the cluster can be formed with it").FirstOrDefault();
     }
 
-    /// <summary>Consumes formation messages and messages from another history, which must never change this log.</summary>
+    /// <summary>Handles formation messages and drops messages from other histories. Returns true if it consumed the message.</summary>
     public bool Handles(MessageReceived received)
     {
         var message = received.Message;
@@ -226,7 +226,7 @@ internal sealed class ClusterFormation(ServerState state, ServerIdentity identit
         state.Timer.SetDeadline(state.Now + state.Options.HeartbeatInterval);
     }
 
-    /// <summary>Absent members are learners, and are promoted once they have caught up.</summary>
+    /// <summary>Builds the first configuration. Absent members start as learners, and are promoted once they have caught up.</summary>
     private ClusterConfiguration InitialConfiguration(List<ServerId> participants)
     {
         var absent = members.Except(participants).ToList();

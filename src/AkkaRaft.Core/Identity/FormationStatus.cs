@@ -1,6 +1,6 @@
 namespace AkkaRaft.Core.Identity;
 
-/// <summary>Why a server without a history is still waiting.</summary>
+/// <summary>Why a server is still waiting to form or join a cluster. A member "has a history" once it has done either.</summary>
 /// <param name="Unresponsive">Members that have not reported whether they have a history.</param>
 /// <param name="Disagreeing">Members without a history that have a different member list.</param>
 /// <param name="Restored">Members with restored or recovered data. At most one is allowed.</param>

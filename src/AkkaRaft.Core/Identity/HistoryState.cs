@@ -1,12 +1,12 @@
 namespace AkkaRaft.Core.Identity;
 
 /// <summary>
-/// Tracks which history (lineage of the log) this server belongs to. Also records the histories and incarnations (data directory ids) that
-/// other servers report.
+/// Tracks which history this server belongs to. A new history starts whenever a cluster is formed, restored or recovered. This class also
+/// records the histories and incarnations (data directory ids) that other servers report.
 /// </summary>
 internal sealed class HistoryState(ServerState state, ServerIdentity identity, PersistentState persisted)
 {
-    /// <summary>Limits memory use, because any process can claim to be a member.</summary>
+    /// <summary>How many servers from other histories are remembered. Limited because any process can claim to be a member.</summary>
     private const int MaxOthers = 64;
 
     private readonly Dictionary<ServerId, long> _incarnations = [];
@@ -14,7 +14,7 @@ internal sealed class HistoryState(ServerState state, ServerIdentity identity, P
 
     public ServerIdentity Identity { get; } = identity;
 
-    /// <summary>0 until the server joins a history.</summary>
+    /// <summary>The history id, or 0 until the server joins a history.</summary>
     public long Id { get; private set; } = persisted.History;
 
     public bool IsNew { get; set; } = persisted.IsEmpty;
@@ -35,7 +35,7 @@ internal sealed class HistoryState(ServerState state, ServerIdentity identity, P
         }
     }
 
-    /// <summary>A server that has no data yet leaves its history when the leader goes silent, because that history may be gone.</summary>
+    /// <summary>Leaves the history if this server has no data yet. Called when the leader is silent, as the cluster may be gone.</summary>
     public void LeaveIfNew()
     {
         if (IsNew && Id != 0)

@@ -1,7 +1,7 @@
 namespace AkkaRaft.Core.Identity;
 
 /// <summary>What to do with a received message.</summary>
-/// <param name="IsInput">Whether it goes to the <see cref="RaftServer"/>.</param>
+/// <param name="IsInput">Whether to pass the message to the <see cref="RaftServer"/>.</param>
 /// <param name="Reply">A message to send, or null.</param>
 /// <param name="Proof">If not null, evidence that this server's disk was rolled back. The server must stop.</param>
 public readonly record struct Reception(bool IsInput, RaftMessage? Reply = null, string? Proof = null);
@@ -12,8 +12,8 @@ public readonly record struct Reception(bool IsInput, RaftMessage? Reply = null,
 /// that peer's messages until it replies. The check sits between the network and <see cref="RaftServer"/>, and has no clock or I/O.
 /// </summary>
 /// <remarks>
-/// Replies must echo the current start id, so a late message cannot raise a false alarm. A rollback goes undetected unless a peer that
-/// received the promise replies and has not restarted since.
+/// Each start of a server has an id that replies must echo, so a late reply cannot raise a false alarm. A rollback is detected only if some
+/// peer still remembers the lost promise and replies. Peers forget promises when they restart.
 /// </remarks>
 /// <param name="id">The server.</param>
 /// <param name="start">An increasing start id, such as the time. It is raised if a peer has seen a larger one.</param>
@@ -21,10 +21,10 @@ public readonly record struct Reception(bool IsInput, RaftMessage? Reply = null,
 /// <param name="isNew">Whether the disk is empty. If so, the server asks its peers but does not wait for their replies.</param>
 public sealed class StartCheck(ServerId id, long start, Promise onDisk, bool isNew)
 {
-    /// <summary>Limits memory use, because any process can claim to be a member.</summary>
+    /// <summary>How many peers are remembered. Limited because any process can claim to be a member.</summary>
     private const int MaxRemembered = 256;
 
-    /// <summary>Start ids this large are invalid. Raising our own id past one could exceed the range that messages allow.</summary>
+    /// <summary>The exclusive upper limit of start ids. It keeps our own id valid when we have to raise it past one from a peer.</summary>
     private const long StartLimit = long.MaxValue / 2;
 
     private readonly HashSet<ServerId> _answered = [];
@@ -37,11 +37,11 @@ public sealed class StartCheck(ServerId id, long start, Promise onDisk, bool isN
     /// <summary>Whether all the given servers have replied.</summary>
     public bool IsAnsweredBy(IEnumerable<ServerId> servers) => servers.All(IsAnsweredBy);
 
-    /// <summary>Announcements for the given servers that have not replied yet.</summary>
+    /// <summary>Creates an announcement for each of the given servers that has not replied yet.</summary>
     public IEnumerable<StartAnnounced> AnnouncementsTo(IEnumerable<ServerId> servers) =>
         servers.Where(server => !IsAnsweredBy(server)).Select(AnnouncementTo);
 
-    /// <summary>Records the promise in a peer's message, given the peer's incarnation and start id, and routes the message.</summary>
+    /// <summary>Records the promise that a peer's message implies, and decides what to do with the message.</summary>
     public Reception Receive(RaftMessage message, long incarnation, long start)
     {
         if (start >= StartLimit || message is StartAcknowledged { LatestStart: >= StartLimit - 1 })
@@ -74,7 +74,7 @@ public sealed class StartCheck(ServerId id, long start, Promise onDisk, bool isN
 
         if (answer.LatestStart > Start)
         {
-            // The clock went backward. Peers would ignore a smaller start id.
+            // The clock has gone backward since the last start. Raise our start id, or peers would ignore our messages as stale.
             Start = answer.LatestStart + 1;
             _answered.Clear();
             return new Reception(false, AnnouncementTo(answer.From));
@@ -135,7 +135,7 @@ public sealed class StartCheck(ServerId id, long start, Promise onDisk, bool isN
     {
         public long Incarnation => incarnation;
 
-        /// <summary>A message counter, not a time.</summary>
+        /// <summary>The value of the message counter when this peer's latest message arrived.</summary>
         public long ReceivedAt { get; set; }
 
         public long Start { get; set; } = start;

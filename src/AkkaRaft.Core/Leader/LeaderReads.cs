@@ -30,7 +30,7 @@ internal sealed class LeaderReads(ServerState state, ProgressTracker progress, R
         }
     }
 
-    /// <summary>One round of heartbeats confirms all waiting reads. The current commit index is their read index.</summary>
+    /// <summary>Sends one round of heartbeats to confirm all waiting reads. The current commit index becomes their read index.</summary>
     public void SendHeartbeats()
     {
         if (_waiting.Count > 0 && proposals.HasCommittedInItsTerm)
@@ -51,7 +51,7 @@ internal sealed class LeaderReads(ServerState state, ProgressTracker progress, R
         ServeConfirmed();
     }
 
-    /// <summary>Starts a new round once the previous one is confirmed. A heartbeat sent before a read arrived cannot confirm it.</summary>
+    /// <summary>Starts a heartbeat round for the waiting reads, unless an earlier round is still unconfirmed.</summary>
     public void SendHeartbeatsIfReadsWait()
     {
         if (_waiting.Count > 0 && _outstanding.Count == 0 && proposals.HasCommittedInItsTerm)
@@ -107,7 +107,8 @@ internal sealed class LeaderReads(ServerState state, ProgressTracker progress, R
     }
 
     /// <summary>
-    /// After a heartbeat, voters refuse other candidates for one election timeout. The lease is shorter, to allow for clock drift.
+    /// Extends the lease from the latest heartbeat that a quorum has acknowledged. Those voters refuse other candidates for one election
+    /// timeout. The lease is slightly shorter, to allow for clock drift.
     /// </summary>
     private void ExtendLease(long answeredSequence)
     {

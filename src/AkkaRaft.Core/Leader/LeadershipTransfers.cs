@@ -9,7 +9,7 @@ internal sealed class LeadershipTransfers(ServerState state, ProgressTracker pro
 
     public bool HasSentTimeoutNow { get; private set; }
 
-    /// <summary>Automatic transfers are rate-limited, because each attempt delays proposals.</summary>
+    /// <summary>Whether an automatic transfer may start now. Attempts are rate-limited, because each one delays proposals.</summary>
     private bool MayBeginUnasked => Current is null && proposals.HasCommittedInItsTerm && !state.IsChangingMembers
         && state.Now - _since >= 10 * state.Options.ElectionTimeoutMax;
 
@@ -52,7 +52,7 @@ internal sealed class LeadershipTransfers(ServerState state, ProgressTracker pro
         }
     }
 
-    /// <summary>Returns the held-back proposals if the transfer has timed out.</summary>
+    /// <summary>Aborts the transfer if it has timed out, and returns the proposals that were held back during it.</summary>
     public Propose? GiveUpIfLate()
     {
         if (Current is not { } transfer || state.Now < transfer.Deadline)

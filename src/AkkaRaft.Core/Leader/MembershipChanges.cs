@@ -47,7 +47,7 @@ internal sealed class MembershipChanges(
         return entry;
     }
 
-    /// <summary>The C-new entry. It is appended even on a full disk, because staying in joint consensus reduces availability.</summary>
+    /// <summary>Creates the C-new entry, even on a full disk, because staying in joint consensus reduces availability.</summary>
     public LogEntry EntryAfterJoint() => EntryOf(MembershipArithmetic.Leave(state.Configuration), _request);
 
     /// <summary>Promotes a learner once a catch-up round takes less than an election timeout (dissertation, section 4.2.1).</summary>
@@ -68,7 +68,10 @@ internal sealed class MembershipChanges(
         return null;
     }
 
-    /// <summary>A member that lost its data rejoins as a learner, but only once its previous incarnation has stopped responding.</summary>
+    /// <summary>
+    /// Returns a configuration that readmits, as a learner, a member that lost its data. Returns null if there is no such member, or if a
+    /// process with the member's old data directory is still responding.
+    /// </summary>
     public ClusterConfiguration? Readmission()
     {
         if (!MayChange)
@@ -90,7 +93,7 @@ internal sealed class MembershipChanges(
         return null;
     }
 
-    /// <summary>Replaces the old history id in restored data. The members do not change, so this need not wait for a commit.</summary>
+    /// <summary>Returns the configuration with the new history id after a restore, or null if it needs no update or is joint.</summary>
     public ClusterConfiguration? WithCurrentHistory() => state.Configuration.History == state.History.Id || state.Configuration.IsJoint
         ? null
         : state.Configuration with { History = state.History.Id };
@@ -108,7 +111,7 @@ internal sealed class MembershipChanges(
         var unresponsive = target.Voters
             .Where(id => id != state.Id && !(progress.Of(id) is { } peer && progress.IsResponsive(peer)))
             .ToList();
-        why = $"of the resulting voters, {string.Join(", ", unresponsive)} cannot be reached, so nothing could be committed";
+        why = $"the new configuration would have no quorum, because {string.Join(", ", unresponsive)} cannot be reached";
         return target.Voters.Length - unresponsive.Count >= Quorum.Majority(target.Voters.Length);
     }
 }

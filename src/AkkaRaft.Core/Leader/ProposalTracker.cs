@@ -8,7 +8,7 @@ internal sealed class ProposalTracker(ServerState state) : IProposers
 
     public LogIndex FirstOwnIndex { get; } = state.Log.LastIndex.Next;
 
-    /// <summary>Until this is true, the leader's commit index may be out of date (dissertation, section 6.4).</summary>
+    /// <summary>Whether an entry of this term is committed. If not, the commit index may be stale (dissertation, section 6.4).</summary>
     public bool HasCommittedInItsTerm => state.Commits.CommitIndex >= FirstOwnIndex;
 
     public List<LogEntry> EntriesOf(Propose propose)
@@ -71,12 +71,12 @@ internal sealed class ProposalTracker(ServerState state) : IProposers
         }
     }
 
-    /// <summary>Counts only this term's entries, because a new leader cannot tell how many older ones are uncommitted.</summary>
+    /// <summary>Checks the limits on uncommitted entries. Earlier terms do not count, as their entries may already be committed.</summary>
     private bool HasRoomFor(LogEntry entry) =>
         entry.Index - LogIndex.Max(state.Commits.CommitIndex, FirstOwnIndex.Previous) <= state.Options.MaxUncommittedEntries
         && _uncommittedBytes + entry.SizeBytes <= state.Options.MaxUncommittedBytes;
 
-    /// <summary>Backpressure must apply before the append, because a committed entry cannot be rejected.</summary>
+    /// <summary>Checks the limits on unapplied entries. This happens before the append, while the entry can still be rejected.</summary>
     private bool StateMachineKeepsUp(LogEntry entry, long unappliedBytes) =>
         entry.Index - state.Commits.AppliedOrRestored <= state.Options.MaxUnappliedEntries
         && unappliedBytes + entry.SizeBytes <= state.Options.MaxUnappliedBytes;

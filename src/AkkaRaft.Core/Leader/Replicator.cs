@@ -135,7 +135,7 @@ internal sealed class Replicator(ServerState state, ProgressTracker progress, Sn
 
     private bool LacksCommit(Progress peer) => peer.IsIdle && peer.SentCommit < LogIndex.Min(CommitFor(peer.MatchIndex), peer.MatchIndex);
 
-    /// <summary>A follower must not commit a skipped entry before it has received the SkipEntry that skips it.</summary>
+    /// <summary>The commit index to send to a follower. It stops before a skipped entry until the follower has the SkipEntry.</summary>
     private LogIndex CommitFor(LogIndex held) => state.Rules.LastToApply(state.Skips, state.Commits.CommitIndex, held);
 
     private void Send(Progress peer, IReadOnlyList<LogEntry> entries)
@@ -180,7 +180,7 @@ internal sealed class Progress(ServerId id, long incarnation, LogIndex nextIndex
 
     public ProgressState State { get; private set; } = ProgressState.Probe;
 
-    /// <summary>Counts only durable entries. Never decreases, and is always less than <see cref="NextIndex"/>.</summary>
+    /// <summary>The last matching entry on the follower's disk. It never decreases, and stays below <see cref="NextIndex"/>.</summary>
     public LogIndex MatchIndex { get; private set; }
 
     public LogIndex NextIndex { get; private set; } = nextIndex;
@@ -215,7 +215,7 @@ internal sealed class Progress(ServerId id, long incarnation, LogIndex nextIndex
         }
     }
 
-    /// <summary>Returns whether the match index advanced. A successful probe starts pipelining even if the index is unchanged.</summary>
+    /// <summary>Records a successful reply, which may start pipelining. Returns whether the match index advanced.</summary>
     public bool Accepted(long sequence, LogIndex matchIndex)
     {
         var risen = matchIndex > MatchIndex;
@@ -249,7 +249,7 @@ internal sealed class Progress(ServerId id, long incarnation, LogIndex nextIndex
 
     public void BeginInstall(SnapshotMetadata snapshot, TimeSpan time) => Enter(ProgressState.Snapshot, new(snapshot, time));
 
-    /// <summary>Only for fault injection through <see cref="ProtocolRules.AfterMatch"/>.</summary>
+    /// <summary>Overwrites the match index. Used only to inject a bug through <see cref="ProtocolRules.AfterMatch"/>.</summary>
     public void LetMatchFall(LogIndex matchIndex) => MatchIndex = matchIndex;
 
     private void Enter(ProgressState next, SnapshotInstall? install = null)
@@ -278,7 +278,7 @@ internal sealed class FollowerContact(TimeSpan now)
     }
 }
 
-/// <summary>The progress of all followers, and the values that a quorum has reached.</summary>
+/// <summary>Tracks the progress of all followers, and computes how far a quorum of them has advanced.</summary>
 internal sealed class ProgressTracker
 {
     private readonly ServerState _state;
@@ -292,7 +292,7 @@ internal sealed class ProgressTracker
         _configuration = state.Configuration;
     }
 
-    /// <summary>Sorted by name. Removed members stay until the change is committed.</summary>
+    /// <summary>The followers, sorted by name. A removed member stays here until its removal is committed.</summary>
     public Progress[] Peers { get; private set; }
 
     /// <summary>Numbers the leader's requests. It is not reset between terms, so replies from an earlier term never count.</summary>
@@ -334,7 +334,7 @@ internal sealed class ProgressTracker
 
     public bool IsSilent(Progress peer) => _state.Now - peer.Contact.Last >= 2 * _state.Options.ElectionTimeoutMax;
 
-    /// <summary>A member with a new incarnation starts over, because its earlier acknowledgements no longer count.</summary>
+    /// <summary>Starts tracking new members. A member with a new data directory starts over: it has lost what it acknowledged.</summary>
     public void Update()
     {
         if (ReferenceEquals(_configuration, _state.Configuration))

@@ -14,7 +14,7 @@ internal sealed class CommitState(ServerState state, LogIndex commitIndex)
     private readonly List<(LogIndex Index, WaitingRead Read)> _waiting = [];
     private LogIndex _applyBase = commitIndex;
 
-    /// <summary>Unlike LastIssued, this does not move back when the state machine restarts from a snapshot.</summary>
+    /// <summary>The highest value that LastIssued has had. LastIssued moves back when the state machine restarts from a snapshot.</summary>
     private LogIndex _highestIssued = commitIndex;
 
     private LogIndex? _skippedLate;
@@ -130,7 +130,7 @@ internal sealed class CommitState(ServerState state, LogIndex commitIndex)
         foreach (var (_, read) in _waiting.Where(waiting => waiting.Read.Since < oldest))
         {
             state.Reject(
-                read.Request, RejectionReason.NotCaughtUp, $"{CommitIndex} is the last entry that {state.Id} knows to be committed");
+                read.Request, RejectionReason.NotCaughtUp, $"the commit index of {state.Id} is only {CommitIndex}");
         }
 
         _waiting.RemoveAll(waiting => waiting.Read.Since < oldest);

@@ -6,7 +6,7 @@ internal sealed class DurableWrites(ServerState state, LogIndex durableIndex)
     private readonly List<RaftEvent> _events = [];
     private readonly List<(long Sequence, RaftMessage Message)> _held = [];
 
-    /// <summary>Sorted by sequence. LastIndex never decreases along the list.</summary>
+    /// <summary>The log writes that are not durable yet, oldest first. LastIndex never decreases along the list.</summary>
     private readonly List<(long Sequence, LogIndex LastIndex)> _pending = [];
 
     private long _issuedSequence;
@@ -94,7 +94,7 @@ internal sealed class DurableWrites(ServerState state, LogIndex durableIndex)
         _termIsDirty = false;
     }
 
-    /// <summary>Raft paper, figure 2: "updated on stable storage before responding to RPCs".</summary>
+    /// <summary>Sends a message once the state that it depends on is on stable storage (Raft paper, figure 2).</summary>
     public void SendWhenDurable(RaftMessage message, LogIndex acknowledged)
     {
         var needed = Math.Max(acknowledged <= DurableIndex ? 0 : SequenceThatWrites(acknowledged), _termSequence);
@@ -109,7 +109,7 @@ internal sealed class DurableWrites(ServerState state, LogIndex durableIndex)
         }
     }
 
-    /// <summary>A new leader may truncate the log, so held acknowledgements must not be sent.</summary>
+    /// <summary>Drops the held messages in a new term, because the new leader may overwrite entries that they acknowledge.</summary>
     public void DropHeldMessages() => _held.Clear();
 
     private void ReleaseMessages()

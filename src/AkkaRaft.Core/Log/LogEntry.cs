@@ -67,7 +67,7 @@ public sealed record OpenSession(TimeSpan Timeout, SessionId? Id = null) : Entry
     /// <inheritdoc />
     public override int SizeBytes => 16;
 
-    /// <summary>The id of the session that this entry opens at an index.</summary>
+    /// <summary>Returns the id of the session that this entry opens, given the entry's index.</summary>
     public SessionId IdAt(LogIndex index) => Id ?? new SessionId(index.Value);
 }
 
@@ -90,8 +90,8 @@ public sealed record SessionCommand(SessionId SessionId, long Sequence, long Ack
 }
 
 /// <summary>
-/// Advances replicated time, which expires sessions and leases. A leader counts only the time since its election, so replicated time never
-/// runs faster than real time.
+/// Advances replicated time, the clock that all servers derive from the log and use to expire sessions and leases. A leader counts only the
+/// time since its election, so this clock never runs faster than real time.
 /// </summary>
 /// <param name="Elapsed">The time since the leader's previous time entry, or since its election.</param>
 public sealed record TimeEntry(TimeSpan Elapsed) : EntryPayload
@@ -116,7 +116,7 @@ public sealed record ActivateRules(int Version) : EntryPayload
     public override int SizeBytes => 4;
 }
 
-/// <summary>Makes every server compute the digest of its state at this entry, so that the servers can compare them.</summary>
+/// <summary>Makes every server compute the digest of its state at this entry, so that the digests can be compared.</summary>
 public sealed record CompareStates : EntryPayload
 {
     /// <summary>The shared instance.</summary>

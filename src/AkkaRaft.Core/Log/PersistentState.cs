@@ -32,7 +32,7 @@ public sealed class PersistentState
     /// <summary>Index of the last discarded entry, or 0 if none was discarded.</summary>
     public LogIndex LastIncludedIndex { get; private set; }
 
-    /// <summary>Index of the last entry, or of the snapshot if none follows it.</summary>
+    /// <summary>Index of the last entry, or of the snapshot if no entry follows it.</summary>
     public LogIndex LastIndex => LastIncludedIndex + _entries.Count;
 
     /// <summary>The consecutive entries after <see cref="LastIncludedIndex"/>.</summary>
@@ -60,8 +60,8 @@ public sealed class PersistentState
                 break;
             default:
                 throw new InvariantViolationException(
-                    $"The journal cannot be replayed: {raftEvent}{At(raftEvent)} after term {CurrentTerm} "
-                    + $"and entries from {LastIncludedIndex} to {LastIndex}.");
+                    $"The journal cannot be replayed: {raftEvent}{At(raftEvent)} is not valid in term {CurrentTerm}, "
+                    + $"with a log that starts after entry {LastIncludedIndex} and ends at entry {LastIndex}.");
         }
     }
 
@@ -119,7 +119,7 @@ public sealed class PersistentState
     {
         if ((_entries.Count == 0 && IsEmpty) || at <= LastIncludedIndex)
         {
-            // A later write may overwrite a trimmed journal's first entries, starting at an earlier index.
+            // Start the log here. In a trimmed journal, a later write may start before the first entry replayed so far.
             _entries.Clear();
             LastIncludedIndex = at.Previous;
         }
@@ -134,7 +134,7 @@ public sealed class PersistentState
         var snapshot = recorded.Snapshot;
         if (recorded.Installed || _entries.Count == 0 || snapshot.LastIncludedIndex > LastIndex)
         {
-            // At the start of a trimmed journal, the covered entries are gone even if the snapshot was taken locally.
+            // Start the log after the snapshot. Either it came from the leader, or the entries that it covers were trimmed.
             _entries.Clear();
             LastIncludedIndex = snapshot.LastIncludedIndex;
         }

@@ -8,7 +8,7 @@ internal sealed class RaftLog
 {
     private const int MaxPackedBytes = 4096;
 
-    /// <summary>Entry is null once it has moved to <c>_packed</c>. BytesUpTo is a running total, for sizing ranges cheaply.</summary>
+    /// <summary>The entries. Entry is null once it has moved to <c>_packed</c>. BytesUpTo is the running total of their sizes.</summary>
     private readonly List<(LogEntry? Entry, Term Term, long BytesUpTo)> _entries = [];
     private long _bytesDiscarded;
     private RecordQueue _packed = new(1);
@@ -65,7 +65,7 @@ internal sealed class RaftLog
         (LastIncludedIndex, LastIncludedTerm, _packed) = (lastIncludedIndex, lastIncludedTerm, new(lastIncludedIndex.Next.Value));
     }
 
-    /// <summary>Keeps applied commands as bytes instead of objects. Only a lagging follower needs them again.</summary>
+    /// <summary>Packs applied commands into byte arrays to reduce garbage collection. Usually only lagging followers need them.</summary>
     public void PackUpTo(LogIndex applied)
     {
         while (_packed.Next <= LogIndex.Min(applied, LastIndex).Value)
@@ -86,10 +86,10 @@ internal sealed class RaftLog
         }
     }
 
-    /// <summary>Excludes the first index and includes the second.</summary>
+    /// <summary>The total size of the entries after the first index, up to and including the second.</summary>
     public long BytesBetween(LogIndex after, LogIndex upTo) => upTo <= after ? 0 : BytesUpTo(upTo) - BytesUpTo(after);
 
-    /// <summary>Returns at least one entry, even if it exceeds the byte limit.</summary>
+    /// <summary>Returns consecutive entries within the limits. The first entry is included even if it exceeds the byte limit.</summary>
     public IReadOnlyList<LogEntry> Batch(LogIndex from, int maxEntries, long maxBytes)
     {
         var available = (int)Math.Min(LastIndex - from + 1, maxEntries);
@@ -224,7 +224,7 @@ internal sealed class RecordQueue(long first)
 
     private readonly Stack<byte[]> _spare = [];
 
-    /// <summary>Each chunk starts with a table of offsets. The records fill the chunk backward from its end.</summary>
+    /// <summary>The chunks, oldest first. Each starts with a table of offsets, and its records fill it backward from the end.</summary>
     private List<(long First, byte[] Bytes)> _chunks = [];
     private int _lastOffset;
 
@@ -232,7 +232,7 @@ internal sealed class RecordQueue(long first)
 
     public long Next { get; private set; } = first;
 
-    /// <summary>Valid until the record is removed.</summary>
+    /// <summary>The bytes of a record, valid until the record is removed.</summary>
     public ReadOnlyMemory<byte> this[long number]
     {
         get
@@ -264,7 +264,7 @@ internal sealed class RecordQueue(long first)
         return bytes.AsSpan(_lastOffset, length);
     }
 
-    /// <summary>Chunks must not be reused while a <see cref="Capture"/> is being read.</summary>
+    /// <summary>Removes the records before a number. Do not reuse chunks while a <see cref="Capture"/> is being read.</summary>
     public void RemoveBefore(long number, bool reuseChunks)
     {
         (First, Next) = (number, Math.Max(Next, number));

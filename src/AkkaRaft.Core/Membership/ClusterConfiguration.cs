@@ -54,7 +54,7 @@ public sealed record ClusterConfiguration
     /// <summary>The members that receive the log but do not vote, sorted.</summary>
     public ImmutableArray<ServerId> Learners { get; }
 
-    /// <summary>The members' addresses, in a format that the shell defines. A member may have none.</summary>
+    /// <summary>The members' addresses, in a format that the hosting code defines. A member may have none.</summary>
     public ImmutableSortedDictionary<ServerId, string> Addresses { get; }
 
     /// <summary>The learners that become voters automatically once they have caught up, sorted (dissertation, section 4.2.1).</summary>
@@ -72,7 +72,7 @@ public sealed record ClusterConfiguration
     /// </summary>
     public long History { get; init; }
 
-    /// <summary>Whether two majorities are needed.</summary>
+    /// <summary>Whether this is a joint configuration, which needs a majority of both the old and the new voters.</summary>
     public bool IsJoint => OutgoingVoters.Length > 0;
 
     /// <summary>All voters and learners, sorted and without duplicates.</summary>

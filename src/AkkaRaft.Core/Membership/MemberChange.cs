@@ -5,7 +5,7 @@ public abstract record MemberChange(ServerId Id);
 
 /// <summary>Adds a server as a learner. By default it becomes a voter once it has caught up (dissertation, section 4.2.1).</summary>
 /// <param name="Id">The new member.</param>
-/// <param name="Address">Its address, in a format that the shell defines.</param>
+/// <param name="Address">Its address, in a format that the hosting code defines.</param>
 /// <param name="Incarnation">The id of its data directory, or 0 if unknown.</param>
 /// <param name="AsLearner">Whether it stays a learner.</param>
 public sealed record AddMember(ServerId Id, string Address, long Incarnation, bool AsLearner) : MemberChange(Id);

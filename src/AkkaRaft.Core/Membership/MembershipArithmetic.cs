@@ -33,7 +33,7 @@ internal static class MembershipArithmetic
         return target.Voters.IsEmpty ? null : target;
     }
 
-    /// <summary>Joint consensus: any change of voters goes through C-old,new (dissertation, section 4.3).</summary>
+    /// <summary>Returns the next configuration: C-old,new if the voters change, otherwise the target (dissertation, section 4.3).</summary>
     public static ClusterConfiguration StepTowards(ClusterConfiguration current, ClusterConfiguration target) =>
         current.Voters.SequenceEqual(target.Voters)
             ? target
@@ -90,7 +90,7 @@ internal static class MembershipArithmetic
         _ => current,
     };
 
-    /// <summary>The copy is joint only if <paramref name="outgoingVoters"/> is given.</summary>
+    /// <summary>Copies a configuration with changes. The copy is joint only if <paramref name="outgoingVoters"/> is given.</summary>
     private static ClusterConfiguration With(
         this ClusterConfiguration source,
         IEnumerable<ServerId>? voters = null,

@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 
 namespace AkkaRaft.Core.Membership;
 
-/// <summary>Ordered from worst to best, so that Quorum.Reached can tally votes the same way as match indexes.</summary>
+/// <summary>The result of a vote. Ordered from worst to best, so that Quorum.Reached can tally votes like match indexes.</summary>
 internal enum VoteResult
 {
     Lost,

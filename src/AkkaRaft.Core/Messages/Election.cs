@@ -20,7 +20,7 @@ public sealed record PreVoteReply(ServerId From, ServerId To, Term Term, Term Re
 /// <param name="LastLogIndex">Index of the candidate's last entry (Raft paper, section 5.4.1).</param>
 /// <param name="LastLogTerm">Term of the candidate's last entry (Raft paper, section 5.4.1).</param>
 /// <param name="LeadershipTransfer">
-/// The leader requested this election, so voters respond even if they have a live leader (dissertation, section 3.10).
+/// Whether the leader requested this election. If so, voters respond even if they have a live leader (dissertation, section 3.10).
 /// </param>
 public sealed record RequestVote(ServerId From, ServerId To, Term Term, LogIndex LastLogIndex, Term LastLogTerm, bool LeadershipTransfer)
     : RaftMessage(From, To, Term)

@@ -12,18 +12,18 @@ public sealed record StartAnnounced(ServerId From, ServerId To, Term Term, long 
 /// <param name="To">The server that has started.</param>
 /// <param name="Term">The term on the sender's disk when it started.</param>
 /// <param name="Start">The start id of the message being answered.</param>
-/// <param name="LatestStart">The receiver's latest start id that the sender has seen.</param>
+/// <param name="LatestStart">The highest start id that the sender has seen from the receiver.</param>
 /// <param name="Promised">The latest term and index that the receiver had reported as durable before that start.</param>
 public sealed record StartAcknowledged(ServerId From, ServerId To, Term Term, long Start, long LatestStart, Promise Promised)
     : RaftMessage(From, To, Term);
 
-/// <summary>Confirms that the sender has no history, and asks for the receiver's. Handled by <see cref="ClusterFormation"/>.</summary>
+/// <summary>Says that the sender is not in a cluster yet, and asks whether the receiver is. See <see cref="ClusterFormation"/>.</summary>
 /// <param name="From">The server without a history.</param>
 /// <param name="To">A configured member.</param>
 /// <param name="Term">The sender's term; ignored.</param>
 /// <param name="Members">The sender's configured members, sorted.</param>
 /// <param name="Absent">The members that an operator has excluded from formation.</param>
-/// <param name="FounderIncarnation">The founder's incarnation, or 0 if unknown. The founder counts only matching requests.</param>
+/// <param name="FounderIncarnation">The data directory id of the server that the sender accepts as founder, or 0 if unknown.</param>
 /// <param name="LastLogIndex">The last index of the sender's restored or recovered data, or 0 if it has none.</param>
 public sealed record JoinRequest(
     ServerId From,

@@ -9,8 +9,8 @@ namespace AkkaRaft.Core.Messages;
 /// <param name="Entries">Consecutive entries, starting at <paramref name="PrevLogIndex"/> + 1.</param>
 /// <param name="LeaderCommit">The leader's commit index.</param>
 /// <param name="HeartbeatSequence">
-/// Never decreases within a term, and is echoed in the reply. A quorum of replies confirms leadership for reads (dissertation, section
-/// 6.4).
+/// A counter that the reply echoes. It never decreases within a term. Replies from a quorum confirm leadership for reads
+/// (dissertation, section 6.4).
 /// </param>
 public sealed record AppendEntries(
     ServerId From,
@@ -35,8 +35,8 @@ public sealed record AppendEntries(
 /// <param name="Term">The follower's current term.</param>
 /// <param name="HeartbeatSequence">The request's sequence, or 0 if the request was from an earlier term.</param>
 /// <param name="Success">Whether the follower's log held the entry at the request's PrevLogIndex and PrevLogTerm.</param>
-/// <param name="MatchIndex">On success: the last durable index that matches the leader's log. Never beyond the request.</param>
-/// <param name="RejectedIndex">On rejection: the request's PrevLogIndex, which identifies stale rejections.</param>
+/// <param name="MatchIndex">On success: the last durable index that matches the leader's log, up to the request's last entry.</param>
+/// <param name="RejectedIndex">On rejection: the request's PrevLogIndex, so that the leader can ignore stale rejections.</param>
 /// <param name="ConflictIndex">
 /// On rejection: the follower's last index up to PrevLogIndex whose term is at most PrevLogTerm. The logs cannot match after it, so the
 /// leader can skip whole terms (Raft paper, section 5.3).

@@ -1,6 +1,6 @@
 namespace AkkaRaft.Core.Messages;
 
-/// <summary>Carries the snapshot chunk at a byte offset to a lagging follower (Raft paper, figure 13).</summary>
+/// <summary>Carries one chunk of a snapshot to a lagging follower (Raft paper, figure 13).</summary>
 public sealed record InstallSnapshot(
     ServerId From, ServerId To, Term Term, SnapshotMetadata Snapshot, long Offset, ReadOnlyMemory<byte> Data, long HeartbeatSequence)
     : RaftMessage(From, To, Term);

@@ -57,8 +57,8 @@ internal sealed class CandidateState(ServerState state, RaftServer server, bool 
     }
 
     /// <summary>
-    /// When the leader disconnects, two pre-candidates could grant each other's pre-votes and then split the vote. The one whose name sorts
-    /// later backs off. It receives the rival's request before the rival's grant, so it backs off before that grant can count.
+    /// Backs off if the rival's name sorts first. Otherwise, after the leader disconnects, two pre-candidates could grant each other's
+    /// pre-votes and then split the vote. The rival's request arrives before its grant, so this server backs off in time.
     /// </summary>
     protected override void OnPreVoteGranted(ServerId asking)
     {
@@ -69,7 +69,7 @@ internal sealed class CandidateState(ServerState state, RaftServer server, bool 
         }
     }
 
-    /// <summary>A late rejection of an earlier request does not undo a grant.</summary>
+    /// <summary>Counts a vote, and changes role once the result is known. A late rejection does not undo a granted vote.</summary>
     private void Count(ServerId from, bool granted)
     {
         var voter = State.Rules.Voter(from, granted, _votes, State.Configuration);

@@ -30,7 +30,7 @@ internal sealed class ElectionTimer(ServerState state, SeededRandom random)
         }
     }
 
-    /// <summary>Sets a campaign's timeout. It is short after a disconnect, which other voters may not have noticed yet.</summary>
+    /// <summary>Sets a campaign's timeout. It is short just after the leader disconnects, to retry once other voters notice too.</summary>
     public void AwaitOutcome()
     {
         if (IsHurried)

@@ -49,8 +49,8 @@ internal sealed class FollowerState(
     }
 
     /// <summary>
-    /// The leader may have crashed, so start a pre-vote early. If it is alive, the other voters refuse (dissertation, section 9.6). Delays
-    /// are staggered by name to avoid split votes.
+    /// Schedules an early pre-vote when the leader's connection closes. If the leader is still alive, the other voters refuse
+    /// (dissertation, section 9.6). Delays are staggered by server name to avoid split votes.
     /// </summary>
     private void OnPeerDisconnected(ServerId peer)
     {
@@ -104,7 +104,8 @@ internal sealed class FollowerState(
     }
 
     /// <summary>
-    /// Even with a full disk, a follower accepts the few entries that a new leader must commit before it can serve reads.
+    /// Whether the request holds only entries that a new leader must commit before it can serve reads. A follower accepts these few entries
+    /// even when its disk is full.
     /// </summary>
     private bool LetsANewLeaderServe(AppendEntries request) => request.Entries.All(
         entry => entry.Index > request.LeaderCommit && (entry.Term < request.Term || entry.Payload is NoOp));
@@ -117,7 +118,10 @@ internal sealed class FollowerState(
         EndTransfer();
     }
 
-    /// <summary>Truncates only on a conflict, because a delayed request must not remove newer entries (Raft paper, section 5.3).</summary>
+    /// <summary>
+    /// Appends the entries that the log lacks. It truncates the log only on a conflict, because a delayed request must not remove newer
+    /// entries (Raft paper, section 5.3).
+    /// </summary>
     private void AppendNewEntries(IReadOnlyList<LogEntry> entries)
     {
         // Entries covered by a snapshot are committed, so they always match.
@@ -141,8 +145,8 @@ internal sealed class FollowerState(
     }
 
     /// <summary>
-    /// Entries are acknowledged once durable. Heartbeat replies do not wait for pending entries, so that a slow disk does not look like a
-    /// failed server.
+    /// Acknowledges entries once they are durable. Heartbeat replies do not wait for pending entries, so that a slow disk does not look
+    /// like a failed server.
     /// </summary>
     private void Acknowledge(AppendEntries request, LogIndex lastCovered)
     {

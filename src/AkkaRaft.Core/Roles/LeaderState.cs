@@ -32,7 +32,7 @@ internal sealed class LeaderState : RoleState
 
     public override bool HasLiveLeader => State.Now - Followers.LastQuorumContact < State.Options.ElectionTimeoutMin;
 
-    /// <summary>A leader that is not in C-new leads until C-new commits (dissertation, section 4.2.2).</summary>
+    /// <summary>Whether this leader's removal is committed. It keeps leading until then (dissertation, section 4.2.2).</summary>
     public bool IsRemoved => _proposals.HasCommittedInItsTerm && !State.IsChangingMembers && !State.Configuration.IsVoter(State.Id);
 
     /// <summary>Appends a no-op to learn which entries are committed (Raft paper, sections 5.4.2 and 8).</summary>
@@ -44,7 +44,7 @@ internal sealed class LeaderState : RoleState
         AppendConfiguration(_membership.WithCurrentHistory(), null);
     }
 
-    /// <summary>Returns an unfinished leadership transfer for the follower role to complete.</summary>
+    /// <summary>Fails the pending requests on stepping down. Returns any unfinished transfer for the follower role to complete.</summary>
     public LeadershipTransfer? Leave()
     {
         var transfer = _transfers.Current;
@@ -135,7 +135,8 @@ internal sealed class LeaderState : RoleState
     }
 
     /// <summary>
-    /// Leases stay off for the rest of the term after a TimeoutNow, which could arrive late and start an election during a lease.
+    /// Handles a read. Once this leader has sent TimeoutNow, it stops using its lease for the rest of the term, because that message could
+    /// arrive late and start an election while the lease is valid.
     /// </summary>
     public void OnRead(PendingRead read) => _reads.OnRead(
         read, mayUseLease: _proposals.HasCommittedInItsTerm && !(_transfers.HasSentTimeoutNow && State.Rules.LeaseEndsWithTransfer));

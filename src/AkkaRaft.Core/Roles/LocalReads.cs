@@ -114,7 +114,7 @@ internal sealed class LocalReads(ServerState state, long firstReadContext)
         state.Post(new ReadIndexRequest(state.Id, leader, state.CurrentTerm, _readContext));
     }
 
-    /// <summary>Reuses the read context, so that a slow reply still counts. Any such reply was sent after the reads arrived.</summary>
+    /// <summary>Resends the ReadIndex request with the same read context, so that a slow reply to the first one still counts.</summary>
     private void RequestAgain()
     {
         if (state.Term.Leader is { } leader && leader != state.Id)

@@ -7,7 +7,7 @@ internal abstract class RoleState(ServerState state, RaftServer server)
 
     protected RaftServer Server { get; } = server;
 
-    /// <summary>A server with a live leader refuses to vote for another (dissertation, sections 4.2.3 and 6.2).</summary>
+    /// <summary>Whether the leader was recently active. If so, the server refuses to vote (dissertation, sections 4.2.3 and 6.2).</summary>
     public virtual bool HasLiveLeader =>
         State.Term.Leader is not null && State.Now - State.Term.LastLeaderContact < State.Options.ElectionTimeoutMin;
 
@@ -79,7 +79,7 @@ internal abstract class RoleState(ServerState state, RaftServer server)
         }
     }
 
-    /// <summary>Leaves the term and vote unchanged (dissertation, section 9.6).</summary>
+    /// <summary>Answers a pre-vote without changing the term or the vote (dissertation, section 9.6).</summary>
     private void AnswerPreVote(PreVote request)
     {
         var couldVote = request.Term >= State.CurrentTerm

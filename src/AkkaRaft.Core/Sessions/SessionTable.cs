@@ -115,7 +115,7 @@ public sealed class SessionTable<TAnswer>
 
         public TimeSpan Timeout => timeout;
 
-        /// <summary>Null if the session has been active since the last time entry.</summary>
+        /// <summary>The replicated time when the session became idle. Null if it has been active since the last time entry.</summary>
         public TimeSpan? IdleSince { get; set; }
 
         public long Acknowledged { get; private set; } = acknowledged;
@@ -174,7 +174,7 @@ public static class SessionLimits
     /// <summary>The maximum distance between a command's sequence number and the last acknowledged one.</summary>
     public const int MaxUnacknowledged = 8192;
 
-    /// <summary>The exclusive upper limit of session ids, which keeps them in the valid range for numbers in messages.</summary>
+    /// <summary>The exclusive upper limit of session ids, because messages cannot carry larger numbers.</summary>
     public const long HighestId = long.MaxValue / 2;
 
     /// <summary>The maximum number of open sessions.</summary>

@@ -2,7 +2,7 @@ namespace AkkaRaft.Core.Snapshots;
 
 internal sealed class SnapshotInstall(SnapshotMetadata snapshot, TimeSpan now)
 {
-    /// <summary>After a resend, accept the next reply even if it reports less progress.</summary>
+    /// <summary>Whether a chunk was just resent. If so, the next reply is accepted even if it reports less progress.</summary>
     private bool _isResent;
 
     public SnapshotMetadata Snapshot => snapshot;
@@ -33,7 +33,7 @@ internal sealed class SnapshotInstall(SnapshotMetadata snapshot, TimeSpan now)
 
     public void SentChunk(int bytes) => SentBytes += bytes;
 
-    /// <summary>If all chunks were acknowledged, resends the last one to check that the follower still has the snapshot.</summary>
+    /// <summary>Rewinds to the first unacknowledged chunk, or else to the last chunk, to check that the follower still has it.</summary>
     public void Resend(int chunkBytes, TimeSpan time)
     {
         SendAgainFrom(StoredBytes < snapshot.SizeBytes ? StoredBytes : Math.Max(0, snapshot.SizeBytes - chunkBytes), time);

@@ -1,12 +1,12 @@
 namespace AkkaRaft.Core.Snapshots;
 
 /// <summary>
-/// Decides when to take a snapshot and what to compact (Raft paper, section 7; dissertation, chapter 5). It replaces a damaged snapshot
-/// from the state in memory. Meanwhile, followers get the previous snapshot if the log still has the entries after it.
+/// Decides when to take a snapshot and what to compact (Raft paper, section 7; dissertation, chapter 5). If a snapshot is damaged, it
+/// takes a new one. Meanwhile, followers get the previous snapshot if the log still has the entries after it.
 /// </summary>
 internal sealed class SnapshotKeeper(ServerState state, IEnumerable<SnapshotMetadata> snapshots)
 {
-    /// <summary>Oldest first; at most two.</summary>
+    /// <summary>The snapshots on disk, oldest first; at most two.</summary>
     private readonly List<SnapshotMetadata> _snapshots = [.. snapshots];
 
     private readonly HashSet<SnapshotMetadata> _unreadable = [];
@@ -20,7 +20,7 @@ internal sealed class SnapshotKeeper(ServerState state, IEnumerable<SnapshotMeta
 
     private TimeSpan _replacementNotBefore;
 
-    /// <summary>Null unless this server is the leader. Compaction keeps the snapshots and entries that followers are installing.</summary>
+    /// <summary>The followers' progress, or null if this server is not the leader. Compaction keeps what they are installing.</summary>
     public ProgressTracker? Followers { get; set; }
 
     public SnapshotMetadata? Last => _snapshots.Count == 0 ? null : _snapshots[^1];
@@ -34,20 +34,21 @@ internal sealed class SnapshotKeeper(ServerState state, IEnumerable<SnapshotMeta
 
     private LogIndex LastIndex => Last?.LastIncludedIndex ?? LogIndex.Zero;
 
-    /// <summary>The server can restart from this index if the last snapshot is lost.</summary>
+    /// <summary>The index of the second-newest snapshot, or 0. The server restarts from here if the newest one is lost.</summary>
     private LogIndex StartBase => _snapshots.Count < 2 ? LogIndex.Zero : _snapshots[0].LastIncludedIndex;
 
     public LogIndex MemoryBase =>
         LogIndex.Max(StartBase, new LogIndex(Math.Max(0, LastIndex.Value - state.Options.SnapshotCatchUpEntries)));
 
-    /// <summary>A snapshot needs a configuration, which a newly added server may not have applied yet.</summary>
+    /// <summary>Whether a snapshot can start now. A newly added server must first apply a configuration to store in the snapshot.</summary>
     private bool MayTake => !_isUnderWay && _recordSequence == 0
         && !state.Configurations.At(LogIndex.Max(state.Commits.LastApplied, state.Log.LastIncludedIndex)).Voters.IsEmpty;
 
     private IEnumerable<SnapshotMetadata> Installing => (Followers?.Peers ?? []).Select(peer => peer.Installing).OfType<SnapshotMetadata>();
 
     /// <summary>
-    /// Retains the entries after a snapshot that is being sent, unless the follower goes silent or the log grows too long.
+    /// The index at which compaction must stop, because a follower that is installing a snapshot needs the entries after it. Followers that
+    /// are unresponsive or too far behind are ignored.
     /// </summary>
     private LogIndex FirstIndexNeeded => (Followers?.Peers ?? [])
         .Where(peer => peer.Installing is not null && Followers!.IsResponsive(peer))
@@ -96,7 +97,7 @@ internal sealed class SnapshotKeeper(ServerState state, IEnumerable<SnapshotMeta
             $"a snapshot was taken at entry {index}, but the commit index is only {state.Commits.CommitIndex}");
         if (_dropsPending || (!IsReplacement(snapshot) && (index <= LastIndex || !state.Log.HasEntry(index))))
         {
-            // A snapshot from the leader or a decision to skip has made this one obsolete.
+            // A snapshot from the leader or a committed SkipEntry has made this one obsolete.
             CoverageMark.Hit("SnapshotTests.A_snapshot_that_one_from_the_leader_has_overtaken_is_let_go");
             Compact();
             return;

@@ -33,7 +33,7 @@ internal sealed partial class HoconShape
 
     private void ReadFields(string path, int depth)
     {
-        Expect(depth < MaxDepth, $"nesting at most {MaxDepth} deep");
+        Expect(depth < MaxDepth, $"a nesting depth of at most {MaxDepth}");
         for (SkipSeparators(); Kind is "word" or "quoted"; SkipSeparators())
         {
             var (place, start) = (Here, _tokens[_at].Index);
@@ -106,7 +106,7 @@ internal sealed partial class HoconShape
         {
             if (_tokens[_at].Groups["path"] is { Success: true, Value: var path })
             {
-                Expect(path[0] != '?', $"a required substitution, ${{{path[1..]}}} (override it with --set {key}=VALUE),");
+                Expect(path[0] != '?', $"optional substitutions are not supported (use --set {key}=VALUE), so ${{{path[1..]}}}");
                 Substitutions.Add((path, Here));
             }
         }

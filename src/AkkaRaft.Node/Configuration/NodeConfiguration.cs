@@ -33,7 +33,7 @@ internal sealed class NodeConfiguration
     public string PlaceOf(string key) =>
         _places.GetValueOrDefault(key) ?? (key.Contains('.') ? PlaceOf(key[..key.LastIndexOf('.')]) : _file);
 
-    /// <summary>Falls back to the bundled files, so that the program runs outside the repository.</summary>
+    /// <summary>Returns the path, or the bundled file of that name if the path does not exist.</summary>
     private static string OrShipped(string path, string name)
     {
         var shipped = Path.Combine(ShippedFolder, name);
@@ -97,7 +97,7 @@ internal sealed class NodeConfiguration
         try
         {
             return Directory.Exists(path)
-                ? throw new NodeConfigurationException($"{prefix}{path} is a folder, expected a HOCON file")
+                ? throw new NodeConfigurationException($"{prefix}{path} is a folder, not a HOCON file")
                 : File.ReadAllText(path).ReplaceLineEndings("\n");
         }
         catch (Exception e) when (e is FileNotFoundException or DirectoryNotFoundException)

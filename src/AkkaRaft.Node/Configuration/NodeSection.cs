@@ -14,12 +14,12 @@ internal static class NodeSection
 
         if (value?.GetObject()?.Items.Keys.Except(known).FirstOrDefault() is { } unknown)
         {
-            throw new RaftConfigurationException($"{section}.{unknown}", "not a setting", $"the settings of {section} are {keys}");
+            throw new RaftConfigurationException($"{section}.{unknown}", "not a setting", $"{section} accepts these keys: {keys}");
         }
     }
 }
 
-/// <summary>Reads a boolean strictly. Akka treats any unknown text as off.</summary>
+/// <summary>Reads a boolean setting and rejects invalid values, which Akka would treat as off.</summary>
 internal static class SwitchReader
 {
     public static bool Of(Config config, string key, bool byDefault) => config.GetString(key) switch

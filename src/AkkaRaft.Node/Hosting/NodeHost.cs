@@ -63,7 +63,7 @@ internal static class NodeHost
     private static async Task<int> RunAsync(
         Config config, RaftSettings settings, TlsIdentity? identity, DataDirectory storage, DataRepair repair, CancellationToken stop)
     {
-        // If the state is large, a blocking full garbage collection takes longer than an election timeout.
+        // Avoid blocking full garbage collections. With a large state, they take longer than an election timeout.
         GCSettings.LatencyMode = GCLatencyMode.SustainedLowLatency;
         await using var services = await NodeServices.StartAsync(config, settings);
         await using var dashboard = await NodeObserver.ConnectAsync(config);
@@ -167,7 +167,7 @@ internal static class NodeHost
     {
         foreach (var key in KeysOf(config, section).Except(known))
         {
-            // Two edits can turn a short key into an unrelated word.
+            // Allow an edit distance of only 1 for short keys, because two edits can turn them into unrelated words.
             if (known.FirstOrDefault(each => SettingsChecks.Distance(each, key) <= (each.Length > 4 ? 2 : 1)) is { } nearest)
             {
                 throw new RaftConfigurationException($"{section}.{key}", "not a setting", $"the closest match is {section}.{nearest}");

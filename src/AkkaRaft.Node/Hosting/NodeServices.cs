@@ -13,7 +13,7 @@ internal sealed class NodeServices : IAsyncDisposable
     private NodeTelemetry? _telemetry;
     private HttpHost? _http;
 
-    /// <summary>Call before starting the server, so that a port conflict fails early.</summary>
+    /// <summary>Starts the configured services. Call it before starting the server, so that a port conflict is detected early.</summary>
     public static async Task<NodeServices> StartAsync(Config config, RaftSettings settings)
     {
         var (services, http, otlp) = (new NodeServices(), HttpSettings.In(config), OtlpSettings.In(config));
@@ -55,7 +55,7 @@ internal sealed class NodeServices : IAsyncDisposable
         _telemetry?.MapMetrics(application);
     }
 
-    /// <summary>Uses etcd's format: "ok", or all checks if one failed or the request has <c>?verbose</c>.</summary>
+    /// <summary>Replies in etcd's format: just "ok", or a list of all checks if one failed or the request has <c>?verbose</c>.</summary>
     private static async Task AnswerAsync(HttpContext context, Task<IReadOnlyList<HealthCheck>> checking)
     {
         var checks = await checking;

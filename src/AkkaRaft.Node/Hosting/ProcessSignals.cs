@@ -3,7 +3,7 @@ using System.Runtime.InteropServices;
 
 namespace AkkaRaft.Node.Hosting;
 
-/// <summary>SIGSTOP and SIGCONT, which Windows lacks.</summary>
+/// <summary>Pauses and resumes processes with SIGSTOP and SIGCONT. Not available on Windows.</summary>
 internal static class ProcessSignals
 {
     private const int NoSuchProcess = 3;
@@ -18,7 +18,7 @@ internal static class ProcessSignals
     {
         if (Kill(process, signal) != 0 && Marshal.GetLastPInvokeError() != NoSuchProcess)
         {
-            throw new Win32Exception(Marshal.GetLastPInvokeError(), $"Signal {signal} to process {process}");
+            throw new Win32Exception(Marshal.GetLastPInvokeError(), $"Cannot send signal {signal} to process {process}.");
         }
     }
 

@@ -56,7 +56,7 @@ internal sealed class JournalInspection(DirectoryIdentity identity)
         }
         catch (Exception failure) when (failure is DbException or IOException or UnauthorizedAccessException)
         {
-            // A connection string may contain a password.
+            // Keep a connection string out of the message, because it may contain a password.
             var name = Path.Exists(location) ? location : "in the database";
             throw new NodeException($"The journal {name} cannot be opened: {failure.Message}", ExitCodes.Failure, failure);
         }

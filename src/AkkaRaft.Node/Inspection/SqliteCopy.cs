@@ -25,7 +25,7 @@ internal static class SqliteCopy
         {
             foreach (var ending in Endings.Where(ending => File.Exists(path + ending)))
             {
-                // File.Copy would preserve a read-only file mode.
+                // Copy through streams, because File.Copy would make the copy read-only if the original is.
                 using var original = new FileStream(path + ending, FileMode.Open, FileAccess.Read, FileShare.ReadWrite);
                 using var target = File.Create(PathIn(copyFolder) + ending);
                 original.CopyTo(target);
@@ -64,6 +64,6 @@ internal static class SqliteCopy
 internal sealed record SqliteFacts(long SizeBytes, long LogSizeBytes, long PageSizeBytes, string JournalMode, string[] Schema)
 {
     public override string ToString() =>
-        $"File raft.db: {SizeBytes} bytes and {LogSizeBytes} in its write-ahead log, pages of {PageSizeBytes} bytes,"
+        $"File raft.db: {SizeBytes} bytes, plus {LogSizeBytes} bytes in its write-ahead log, pages of {PageSizeBytes} bytes,"
         + $" journal_mode={JournalMode}, with {string.Join(", ", Schema)}.";
 }

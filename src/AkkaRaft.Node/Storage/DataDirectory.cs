@@ -94,7 +94,7 @@ internal sealed class DataDirectory(string path, FileStream lockFile) : IDisposa
             return JsonSerializer.Deserialize<DirectoryIdentity>(File.ReadAllBytes(file)) switch
             {
                 { Format: > DirectoryIdentity.LatestFormat and var format } => throw new NodeException(
-                    $"The data directory of {file} has format {format}; this program supports formats up to"
+                    $"{file} says that the data directory has format {format}; this program supports formats up to"
                     + $" {DirectoryIdentity.LatestFormat}. Use a newer version.",
                     ExitCodes.Failure),
                 { Format: > 0, Cluster.Length: > 0, Server.Length: > 0 } identity => identity,

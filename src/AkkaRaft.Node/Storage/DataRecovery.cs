@@ -11,7 +11,10 @@ using AkkaRaft.Snapshots;
 
 namespace AkkaRaft.Node.Storage;
 
-/// <summary>Writes the first node of a rebuilt cluster from a backup or a surviving node. The other members then join empty.</summary>
+/// <summary>
+/// Creates the data directory for the first node of a rebuilt cluster, from a backup or from a surviving node's data. The other members
+/// then join with empty data directories.
+/// </summary>
 internal sealed class DataRecovery(Config config, RaftSettings settings, WorkProgress progress)
 {
     private const int EntriesPerRecord = 256;
@@ -64,7 +67,9 @@ internal sealed class DataRecovery(Config config, RaftSettings settings, WorkPro
         }
     }
 
-    /// <summary>Drops client sessions, because the backup lacks the results of commands that ran after it was taken.</summary>
+    /// <summary>
+    /// Builds journal records from a backup. Drops client sessions, because the backup lacks the results of later commands.
+    /// </summary>
     private IEnumerable<object> RecordsOf(InspectedSnapshot backup)
     {
         var snapshot = Rewrite(backup.Path, keepSessions: false);
@@ -74,7 +79,9 @@ internal sealed class DataRecovery(Config config, RaftSettings settings, WorkPro
         yield return NewMembers(snapshot.LastIncludedIndex, term, snapshot.Configuration.History);
     }
 
-    /// <summary>Keeps every entry in the survivor's log, committed or not. Does not change the survivor's files.</summary>
+    /// <summary>
+    /// Builds journal records from all of the survivor's entries, committed or not. Does not change the survivor's files.
+    /// </summary>
     private IEnumerable<object> RecordsOf(DataDirectoryInspection survivor)
     {
         var state = survivor.Journal.State;

@@ -22,7 +22,7 @@ internal sealed class DataRepair(Config config, RaftSettings settings, Func<TlsI
     private IReadOnlyList<string> Others =>
         [.. settings.Members.Where(member => member.Id != settings.ServerId).Select(member => member.ContactPath)];
 
-    /// <summary>Repair needs a majority without this node, and a journal in local files rather than on a database server.</summary>
+    /// <summary>Whether repair is enabled, the other members form a majority, and the journal is stored in local files.</summary>
     public bool IsPossible => SwitchReader.Of(config, $"akkaraft.{Key}", byDefault: true)
         && 2 * Others.Count > settings.Members.Count
         && (SqliteJournal.IsUsedBy(config) || NodeStorage.PluginOf(config) == RaftLogJournalSettings.Plugin);

@@ -51,15 +51,15 @@ internal static class NodeStorage
             }
         }
 
-        // With a second journal, the server would forget its votes and entries.
+        // Throws if the server already has a journal of another kind.
         void RefuseSecond(string? found, string kind, string itsPlugin)
         {
             if (found is not null)
             {
                 throw new NodeException(
-                    $"{found} is this server's journal, in {kind}, but the configuration selects {plugin}. A server must not start a"
-                        + $" second journal. Set akka.persistence.journal.plugin to {itsPlugin}. To switch, add a node with an empty data"
-                        + " directory and remove this one.",
+                    $"This server's journal {found} is stored in {kind}, but the configuration selects {plugin}. With a second"
+                        + $" journal, the server would forget its votes and entries. Set akka.persistence.journal.plugin to {itsPlugin}."
+                        + " To switch journals, add a node with an empty data directory and remove this one.",
                     ExitCodes.WrongUse);
             }
         }

@@ -38,7 +38,7 @@ internal static class SqliteJournal
             return (config, []);
         }
 
-        // The tables already exist. Initializing would take the write lock and recreate the plugin's indexes.
+        // Skip initialization, because the tables already exist. It would take the write lock and recreate the plugin's indexes.
         var prepared = ConfigurationFactory.ParseString($"{Plugin}.auto-initialize = off").WithFallback(config)
             .WithFallback(SqliteWriter.DefaultsFor(Plugin));
         var connections = new MultiDataOptionsSetup();
@@ -46,7 +46,7 @@ internal static class SqliteJournal
         return (prepared, [connections]);
     }
 
-    /// <summary>Null if the connection string is not for SQLite.</summary>
+    /// <summary>Returns the path of the database file, or null if the connection string is not for SQLite.</summary>
     public static string? FileOf(Config config)
     {
         try

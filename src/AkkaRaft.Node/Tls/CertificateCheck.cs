@@ -34,13 +34,13 @@ internal static class CertificateCheck
             _ when (faults & (X509ChainStatusFlags.UntrustedRoot | X509ChainStatusFlags.PartialChain)) != 0 =>
                 $"presents a certificate from another CA ({name}, signed by {issuer})",
             _ when faults.HasFlag(X509ChainStatusFlags.NotValidForUsage) =>
-                $"presents a certificate that is not for TLS {(host is null ? "clients" : "servers")} ({name})",
+                $"presents a certificate that is not valid for TLS {(host is null ? "clients" : "servers")} ({name})",
             _ when WhyNotToday(certificate) is { } why => $"presents a certificate that {why} ({name})",
             X509ChainStatusFlags.NotTimeValid => $"presents a certificate from a CA that has expired ({name}, signed by {issuer})",
             _ when !isValid => $"presents a certificate that cannot be trusted ({name}: {faults})",
             _ when host is null || !identity.Files.ValidateHostName => null,
             _ when certificate.MatchesHostname(host!.Trim('[', ']'), allowCommonName: false) => null,
-            _ => $"presents a certificate for another host name ({name}, for {HostsOf(certificate)}, not for {host})",
+            _ => $"presents a certificate for another host name ({name} is valid for {HostsOf(certificate)}, not for {host})",
         };
     }
 

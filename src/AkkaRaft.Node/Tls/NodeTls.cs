@@ -9,7 +9,7 @@ internal static class NodeTls
     public const string EnableKey = "akka.remote.dot-netty.tcp.enable-ssl";
     private const string MutualKey = "akka.remote.dot-netty.tcp.ssl.require-mutual-authentication";
 
-    /// <summary>Null if the node uses plaintext or Akka.Remote's own certificate settings.</summary>
+    /// <summary>Returns the configured PEM files, or null if the node uses plaintext or Akka.Remote's own certificate settings.</summary>
     public static TlsFiles? FilesIn(Config config)
     {
         NodeSection.Check(config, Section, "ca", "certificate", "key", "validate-host-name");
@@ -32,7 +32,7 @@ internal static class NodeTls
 
     public static bool IsMutual(Config config) => SwitchReader.Of(config, MutualKey, byDefault: true);
 
-    /// <summary>Fails early if peers with the same CA would refuse this node's certificate.</summary>
+    /// <summary>Loads this node's certificate, and throws if peers that trust the same CA would refuse it.</summary>
     public static TlsIdentity Load(TlsFiles files, string? host)
     {
         var identity = TlsIdentity.Load(files);
@@ -44,6 +44,7 @@ internal static class NodeTls
         }
 
         identity.Dispose();
-        throw new TlsFileException(files.Certificate!, $"which {why}", $"it must be valid for this node under the CA in '{files.Ca.Path}'");
+        throw new TlsFileException(
+            files.Certificate!, $"peers refuse a node that {why}", $"a certificate issued for this node by the CA in '{files.Ca.Path}'");
     }
 }

@@ -6,14 +6,16 @@ namespace AkkaRaft.Node.Tls;
 /// <summary>This process's certificate and the CAs that it trusts. The machine's certificate store is not used.</summary>
 internal sealed record TlsIdentity(X509Certificate2Collection Authorities, X509Certificate2 Certificate, TlsFiles Files) : IDisposable
 {
-    /// <summary>Whether the certificate is a self-signed stand-in. Akka.Remote needs one to listen, even in a client.</summary>
+    /// <summary>Whether the certificate is a self-signed stand-in. Akka.Remote needs a certificate to listen, even in a client.</summary>
     public bool IsPlaceholder => Files.Certificate is null;
 
-    /// <summary>Why a node's certificate was last refused, as a sentence.</summary>
+    /// <summary>
+    /// An error message that explains why this process last refused a peer's certificate, or null if it has refused none.
+    /// </summary>
     public string? LastRefusal { get; set; }
 
     public static TlsIdentity Load(TlsFiles files) => new(
-        ReadCertificates(files.Ca, "a PEM file with one or more CA certificates is expected"),
+        ReadCertificates(files.Ca, "a PEM file with one or more CA certificates"),
         files is { Certificate: { } certificate, Key: { } key } ? ReadWithKey(certificate, key) : Placeholder(),
         files);
 
@@ -32,41 +34,41 @@ internal sealed record TlsIdentity(X509Certificate2Collection Authorities, X509C
         {
             var certificates = new X509Certificate2Collection();
             certificates.ImportFromPem(TextOf(file, expected));
-            return certificates.Count > 0 ? certificates : throw new TlsFileException(file, "which has no certificate", expected);
+            return certificates.Count > 0 ? certificates : throw new TlsFileException(file, "the file contains no certificate", expected);
         }
         catch (CryptographicException failure)
         {
-            throw new TlsFileException(file, "which cannot be read as certificates", expected, failure);
+            throw new TlsFileException(file, "the file contains a malformed certificate", expected, failure);
         }
     }
 
     private static X509Certificate2 ReadWithKey(TlsFile file, TlsFile keyFile)
     {
-        const string expectedKey = "a PEM file with the certificate's unencrypted key is expected";
-        using var bare = ReadCertificates(file, "a PEM file with a certificate is expected")[0];
+        const string expectedKey = "a PEM file with the certificate's unencrypted key";
+        using var bare = ReadCertificates(file, "a PEM file with a certificate")[0];
         if (CertificateCheck.WhyNotToday(bare) is { } why)
         {
-            throw new TlsFileException(file, $"a certificate that {why}", "a certificate that is valid today is expected");
+            throw new TlsFileException(file, $"the certificate {why}", "a certificate that is valid today");
         }
 
         var key = TextOf(keyFile, expectedKey);
         if (key.Contains("ENCRYPTED", StringComparison.Ordinal))
         {
-            throw new TlsFileException(keyFile, "which is encrypted", expectedKey);
+            throw new TlsFileException(keyFile, "the key is encrypted", expectedKey);
         }
 
         try
         {
             using var whole = X509Certificate2.CreateFromPem(bare.ExportCertificatePem(), key);
 
-            // Windows cannot use an in-memory key for TLS.
+            // Reload the certificate through PKCS #12, because Windows cannot use an in-memory key for TLS.
             return X509CertificateLoader.LoadPkcs12(whole.Export(X509ContentType.Pkcs12), password: null);
         }
         catch (Exception failure) when (failure is CryptographicException or ArgumentException)
         {
             var problem = failure is ArgumentException || failure.InnerException is ArgumentException
-                ? $"which is not the key of the certificate in '{file.Path}'"
-                : $"which holds no key that matches the certificate in '{file.Path}'";
+                ? $"it is not the key of the certificate in '{file.Path}'"
+                : $"the file contains no key that matches the certificate in '{file.Path}'";
             throw new TlsFileException(keyFile, problem, expectedKey, failure);
         }
     }
@@ -80,7 +82,8 @@ internal sealed record TlsIdentity(X509Certificate2Collection Authorities, X509C
         catch (Exception cause) when (cause is IOException or UnauthorizedAccessException or NotSupportedException or ArgumentException)
         {
             var isMissing = cause is FileNotFoundException or DirectoryNotFoundException;
-            throw new TlsFileException(file, isMissing ? "which does not exist" : $"which cannot be read ({cause.Message})", expected);
+            throw new TlsFileException(
+                file, isMissing ? "the file does not exist" : $"the file cannot be read ({cause.Message})", expected);
         }
     }
 
@@ -100,7 +103,7 @@ internal sealed record TlsFiles(TlsFile Ca, TlsFile? Certificate, TlsFile? Key, 
 internal sealed record TlsFile(string Name, string Path);
 
 internal sealed class TlsFileException(TlsFile file, string problem, string expected, Exception? cause = null)
-    : Exception($"{file.Name} is '{file.Path}', {problem}, but {expected}.", cause)
+    : Exception($"{file.Name} is '{file.Path}', but {problem}. Use {expected}.", cause)
 {
     public TlsFile File { get; } = file;
 }

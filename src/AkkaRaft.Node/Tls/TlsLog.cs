@@ -13,7 +13,9 @@ internal sealed partial class TlsLog
     private static readonly TimeSpan Quiet = TimeSpan.FromSeconds(10);
     private const string Unfinished = "did not finish the handshake";
 
-    /// <summary>Akka.Remote also reports a refused connection as closed. That duplicate is ignored within this interval.</summary>
+    /// <summary>
+    /// How long to ignore "closed" events after a refusal, because Akka.Remote reports a refused connection as closed too.
+    /// </summary>
     private static readonly TimeSpan EchoOfRefusal = TimeSpan.FromSeconds(1);
 
     private readonly ConcurrentDictionary<string, long> _writtenAt = new();
@@ -61,7 +63,9 @@ internal sealed partial class TlsLog
     [GeneratedRegex(@"^(?<anonymous>Mutual TLS required but) .* from (?<remote>\S+)|->(?<remote>\S+)\]\(Id=")]
     private static partial Regex Peer();
 
-    /// <summary>Null if certificate validation has already logged the failure.</summary>
+    /// <summary>
+    /// Describes why a handshake failed. Returns null if there is no cause, or if the certificate check already logged it.
+    /// </summary>
     private static string? WhyFailed(Exception? cause) => cause switch
     {
         null => null,

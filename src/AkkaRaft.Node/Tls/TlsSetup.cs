@@ -10,7 +10,7 @@ namespace AkkaRaft.Node.Tls;
 
 internal static class TlsSetup
 {
-    /// <summary>Akka.Remote 1.5.74 runs coordinated shutdown after some failed TLS handshakes. This keeps the system alive.</summary>
+    /// <summary>Keeps the system alive when Akka.Remote 1.5.74 runs coordinated shutdown after a failed TLS handshake.</summary>
     private const string OutliveRefusals =
         "akka.coordinated-shutdown.terminate-actor-system = off\nakka.coordinated-shutdown.run-by-actor-system-terminate = off";
 

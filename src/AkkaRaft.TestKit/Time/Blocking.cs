@@ -2,7 +2,7 @@ namespace AkkaRaft.TestKit.Time;
 
 internal static class Blocking
 {
-    /// <summary>Unlike <c>Wait</c> and <c>Result</c>, this throws the original exception.</summary>
+    /// <summary>Blocks until the task completes. Unlike <c>Wait</c> and <c>Result</c>, it throws the original exception.</summary>
     public static void Block(this Task task) => task.GetAwaiter().GetResult();
 
     public static T Block<T>(this Task<T> task) => task.GetAwaiter().GetResult();

@@ -28,7 +28,7 @@ public sealed class VirtualScheduler(Config config, ILoggingAdapter log) : Sched
     /// <inheritdoc />
     protected override DateTimeOffset TimeNow => Origin + MonotonicClock;
 
-    /// <summary>Fires the next event. If none is due by the given time, moves the clock there and returns false.</summary>
+    /// <summary>Fires the next event. If none is due by the given time, advances the clock to that time and returns false.</summary>
     internal bool FireNext(TimeSpan until)
     {
         var due = _lock.Run(() => Dequeue(until));

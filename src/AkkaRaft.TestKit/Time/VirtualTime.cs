@@ -62,7 +62,7 @@ internal sealed class VirtualTime(VirtualScheduler scheduler, TestKitSettings se
         var from = Now;
         await Until(() => receiver.HasMessages, timeout ?? Remaining ?? settings.SingleExpectDefault, cancellation).ConfigureAwait(false);
 
-        // Virtual time does not wait for the spec's own actors and tasks, so they get some real time too.
+        // Virtual time does not wait for the test's own actors and tasks, so give them some real time too.
         return SpinWait.SpinUntil(() => receiver.HasMessages, RealTimeout)
             ? TimeSpan.Zero
             : throw TimedOut(from, $"a message of type {typeof(T)} {hint}".TrimEnd());
@@ -98,7 +98,9 @@ internal sealed class VirtualTime(VirtualScheduler scheduler, TestKitSettings se
         }
     }
 
-    /// <summary>The assertion runs in the test's context, so that the test actor remains the implicit sender.</summary>
+    /// <summary>
+    /// Retries an assertion until it passes. It runs in the test's context, so the test actor remains the implicit sender.
+    /// </summary>
     public async Task Retry(Func<Task> assertion, TimeSpan? duration, TimeSpan? interval, bool blocks, CancellationToken cancellation)
     {
         var until = Now + (duration ?? Remaining ?? settings.SingleExpectDefault);
@@ -129,7 +131,7 @@ internal sealed class VirtualTime(VirtualScheduler scheduler, TestKitSettings se
             cancellation.ThrowIfCancellationRequested();
             if (!block.IsCompleted && Now == before)
             {
-                throw Failure("The block awaits a task while virtual time stands still. Wait for that task with Await");
+                throw Failure("The test is awaiting a task, but virtual time is not advancing. Wait for that task with Await");
             }
         }
     }

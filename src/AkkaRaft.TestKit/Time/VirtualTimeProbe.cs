@@ -89,11 +89,11 @@ public sealed class VirtualTimeProbe : TestProbe
         CancellationToken cancellationToken = default) =>
         base.ExpectMsg(expected, comparer, await _time.Arrival<T>(this, timeout, hint, cancellationToken), hint, cancellationToken);
 
-    /// <summary>Advances virtual time for the rest of <c>Within</c> or the default time, and fails if a message arrives.</summary>
+    /// <summary>Advances virtual time to the end of <c>Within</c> (or by the default timeout), and fails if a message arrives.</summary>
     public new void ExpectNoMsg(CancellationToken cancellationToken = default) =>
         _time.Silence(this, null, cancellationToken).Block();
 
-    /// <summary>Advances virtual time for the rest of <c>Within</c> or the default time, and fails if a message arrives.</summary>
+    /// <summary>Advances virtual time to the end of <c>Within</c> (or by the default timeout), and fails if a message arrives.</summary>
     public new ValueTask ExpectNoMsgAsync(CancellationToken cancellationToken = default) =>
         new(_time.Silence(this, null, cancellationToken));
 

@@ -21,7 +21,7 @@ public abstract class VirtualTimeTestKit : Akka.TestKit.Xunit2.TestKit
     /// <summary>The virtual time that is left in the enclosing <c>Within</c>, or the default timeout outside of one.</summary>
     public new TimeSpan RemainingOrDefault => _time.Remaining ?? base.RemainingOrDefault;
 
-    /// <summary>The virtual time since the spec began.</summary>
+    /// <summary>The virtual time since the test began.</summary>
     protected TimeSpan Elapsed => _time.Now;
 
     /// <summary>Creates a probe that waits in virtual time.</summary>
@@ -101,11 +101,11 @@ public abstract class VirtualTimeTestKit : Akka.TestKit.Xunit2.TestKit
         CancellationToken cancellationToken = default) =>
         base.ExpectMsg(expected, comparer, await _time.Arrival<T>(this, timeout, hint, cancellationToken), hint, cancellationToken);
 
-    /// <summary>Advances virtual time for the rest of <c>Within</c> or the default time, and fails if a message arrives.</summary>
+    /// <summary>Advances virtual time to the end of <c>Within</c> (or by the default timeout), and fails if a message arrives.</summary>
     public new void ExpectNoMsg(CancellationToken cancellationToken = default) =>
         _time.Silence(this, null, cancellationToken).Block();
 
-    /// <summary>Advances virtual time for the rest of <c>Within</c> or the default time, and fails if a message arrives.</summary>
+    /// <summary>Advances virtual time to the end of <c>Within</c> (or by the default timeout), and fails if a message arrives.</summary>
     public new ValueTask ExpectNoMsgAsync(CancellationToken cancellationToken = default) =>
         new(_time.Silence(this, null, cancellationToken));
 
@@ -190,7 +190,7 @@ public abstract class VirtualTimeTestKit : Akka.TestKit.Xunit2.TestKit
 
     /// <summary>Advances virtual time until a condition holds.</summary>
     /// <param name="condition">Checked whenever all actors are idle.</param>
-    /// <param name="what">What the spec waits for, for the error message.</param>
+    /// <param name="what">A description of the condition, used in the error message.</param>
     /// <param name="within">The timeout in virtual time. The default is the rest of the enclosing <c>Within</c>, or 30 seconds.</param>
     /// <exception cref="RaftTestException">Time ran out, or an invariant was violated.</exception>
     protected Task Await(Func<bool> condition, string what, TimeSpan? within = null) => _time.Await(condition, what, within);

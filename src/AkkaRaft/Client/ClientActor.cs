@@ -41,11 +41,12 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
     private KnownLeader Leader => _contacts.Leader;
 
     /// <summary>
-    /// Without a session, the leader must confirm its leadership first: a command sent to a dead leader cannot be safely resent.
+    /// Whether there is a leader to send to. With sessions off, the leader must first confirm its leadership, because a command sent to a
+    /// dead leader cannot be safely resent.
     /// </summary>
     private bool KnowsLeader => Leader.Path is not null && (_settings.Session || Leader.IsConfirmed);
 
-    /// <summary>Probes are more frequent for a while after the leader has disconnected.</summary>
+    /// <summary>The time between probes for the leader. It is shorter for a while after the leader disconnects.</summary>
     private TimeSpan ProbeInterval =>
         _settings.ProbeInterval / (!KnowsLeader && Now - _disconnectedAt < 10 * _settings.ProbeInterval ? 4 : 1);
 
@@ -151,8 +152,8 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
     }
 
     /// <summary>
-    /// Sends directly to the leader's server actor if it has just answered. Otherwise sends to its supervisor, which replies even if the
-    /// server is down.
+    /// Chooses the recipient of a call. A repeatable call goes directly to the leader's server actor if that actor has just answered. Other
+    /// calls go to the leader's supervisor, which replies even if the server is down.
     /// </summary>
     private ICanTell LeaderFor(Call call, TimeSpan now) =>
         call.IsRepeatable && _lastFromLeader is { } last && last.Id == Leader.Id && last.Term == Leader.Term
@@ -295,7 +296,7 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
 
     private void ScheduleCheck() => Timers.StartSingleTimer(nameof(CheckDeadlines), new CheckDeadlines(), ProbeInterval);
 
-    /// <summary>Backs off, because resending adds load to a slow server.</summary>
+    /// <summary>How long to wait before resending. The delay grows with each attempt, to avoid overloading a slow server.</summary>
     private TimeSpan ResendAfter(Call call) => call.Request is GetStatus
         ? _settings.ProbeInterval * (1 << Math.Min(call.Attempt.Count, 3))
         : _settings.QueryResendAfter * (1 << Math.Min(call.Attempt.Count - 1, 3));
@@ -318,7 +319,7 @@ internal sealed class CallQueue : INoSerializationVerificationNeeded
     private readonly Channel<Call> _calls = Channel.CreateUnbounded<Call>();
     private bool _isAnnounced;
 
-    /// <summary>Wakes the actor with one message for all calls that are queued before it runs, so they share a batch.</summary>
+    /// <summary>Queues a call and wakes the actor. Calls that arrive before the actor runs share one wake-up and one batch.</summary>
     public bool TryAdd(Call call, IActorRef actor)
     {
         var isOpen = _calls.Writer.TryWrite(call);

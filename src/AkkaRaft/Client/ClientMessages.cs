@@ -4,15 +4,15 @@ using Akka.Event;
 
 namespace AkkaRaft.Client;
 
-/// <summary>A batch of requests. A server that is not the leader forwards it at most once.</summary>
+/// <summary>A batch of requests. A follower may forward a request to the leader, but no request is forwarded twice.</summary>
 internal sealed record ClientMessage(params IReadOnlyList<ClientRequest> Requests) : IRaftWireMessage, IDeadLetterSuppression
 {
-    /// <summary>Empty if unknown. Servers of other clusters must reject the requests.</summary>
+    /// <summary>The target cluster, or empty if it is not known yet. Servers of other clusters must reject the requests.</summary>
     public string ClusterId { get; init; } = "";
 
     public Forwarding? Forwarding { get; init; }
 
-    /// <summary>A request larger than the limit gets its own message.</summary>
+    /// <summary>Packs requests into messages of up to <c>maxBytes</c>. A larger request gets its own message.</summary>
     public static IEnumerable<ClientMessage> Split(List<ClientRequest> requests, int maxBytes, string clusterId)
     {
         for (int first = 0, next = 1, sizeBytes = 0; next <= requests.Count; next++)
@@ -36,12 +36,12 @@ internal abstract record ClientRequest
     /// <summary>The largest answer that fits into the client's frame; 0 for Akka's default frame.</summary>
     public int MaxAnswerBytes { get; init; }
 
-    /// <summary>Set by the receiving server, as is <see cref="IsForwarded"/>.</summary>
+    /// <summary>The actor to reply to. The receiving server sets this property and <see cref="IsForwarded"/>.</summary>
     public IActorRef Client { get; init; } = ActorRefs.Nobody;
 
     public bool IsForwarded { get; init; }
 
-    /// <summary>Authorizes an administrative request if the state machine has users.</summary>
+    /// <summary>The token that authorizes an administrative request if authentication is on.</summary>
     public string Token { get; init; } = "";
 
     public int SizeBytes() => this switch
@@ -56,7 +56,7 @@ internal sealed record ProposeRequest(EntryPayload Entry) : ClientRequest
 {
     public string? TraceParent { get; init; }
 
-    /// <summary>Set by the leader on its own copy, so that it decodes the command only once.</summary>
+    /// <summary>The deserialized command. The leader caches it here to avoid decoding it twice.</summary>
     public object? Decoded { get; set; }
 
     public TimeSpan? SubmittedAt { get; set; }
@@ -64,15 +64,15 @@ internal sealed record ProposeRequest(EntryPayload Entry) : ClientRequest
     public Activity? Span { get; set; }
 }
 
-/// <summary>If <c>Query</c> is null, the server waits until the consistency level is met and returns only its applied index.</summary>
+/// <summary>A read. If <c>Query</c> is null, the server returns only its applied index, once the consistency level is met.</summary>
 internal sealed record QueryRequest(Command? Query, Consistency Consistency = default) : ClientRequest;
 
 internal sealed record TransferRequest(ServerId? Target) : ClientRequest;
 
-/// <summary><c>ProbeTime</c> limits the probe of a new member, so that the answer arrives before the client times out.</summary>
+/// <summary>A membership change. <c>ProbeTime</c> limits how long the leader tries to reach a new member.</summary>
 internal sealed record ChangeMembersRequest(IReadOnlyList<MemberChange> Changes, TimeSpan ProbeTime = default) : ClientRequest;
 
-/// <summary>Sent without a batch, because a server answers it even while it is starting.</summary>
+/// <summary>Requests a server's status. It is sent outside any batch, so that a server can answer it during startup.</summary>
 internal sealed record GetStatus(bool WithDigest = false) : ClientRequest, IRaftWireMessage, IDeadLetterSuppression
 {
     /// <summary>Whether the sender has asked several times and received nothing.</summary>
@@ -106,7 +106,7 @@ internal sealed record ResultAnswer(long Id, LogIndex Index, Payload? Result, Se
 /// <summary>The request ran, but its result cannot be delivered.</summary>
 internal sealed record NoResultAnswer(long Id, LogIndex Index, string Why, bool TimedOut = false) : Answer(Id);
 
-/// <summary>The query is blocking at the server; another answer follows.</summary>
+/// <summary>Tells the client that its blocking query is waiting at the server. The final answer follows later.</summary>
 internal sealed record WaitingAnswer(long Id, TimeSpan AtMost) : Answer(Id);
 
 internal sealed record FailureAnswer(

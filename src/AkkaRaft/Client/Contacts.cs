@@ -70,8 +70,8 @@ internal sealed class Contacts
     }
 
     /// <summary>
-    /// Skips contact points that are not in the member list while members are answering. Such a contact point may be a second address for a
-    /// member's node, and sending to it would break the Akka.Remote association with that node.
+    /// Asks the contacts for their status. While members are answering, contact points outside the member list are skipped: one may be a
+    /// second address for a member's node, and sending to it would break the Akka.Remote association with that node.
     /// </summary>
     public void AskForStatus(TimeSpan now, string? only)
     {
@@ -90,7 +90,7 @@ internal sealed class Contacts
         }
     }
 
-    /// <summary>Unless the cluster id is configured, the first server that answers determines it.</summary>
+    /// <summary>Whether a server belongs to the client's cluster. If no cluster id is configured, the first answer sets it.</summary>
     public bool IsOfCluster(string clusterId, IActorRef server)
     {
         ClusterId = ClusterId.Length == 0 ? clusterId : ClusterId;
@@ -129,7 +129,7 @@ internal sealed class Contacts
         }
     }
 
-    /// <summary>Prefers responsive servers, and moves to the next one only on a retry.</summary>
+    /// <summary>Picks the server for a local read, preferring responsive ones. Each retry moves to the next server.</summary>
     public string PathToRead(int tries)
     {
         _nextToRead += tries > 0 ? 1 : 0;
@@ -212,7 +212,7 @@ internal sealed class Contacts
         return contact;
     }
 
-    /// <summary>The target is a selection, because a resolved reference would keep pointing to a stopped actor.</summary>
+    /// <summary>A known server. <c>Target</c> is a selection, because a reference would keep pointing to a stopped actor.</summary>
     private sealed record Contact(ActorSelection Target, Address Address, ContactGapWatch Watch)
     {
         public bool IsMember { get; set; }
@@ -251,14 +251,14 @@ internal sealed class KnownLeader
 
     public void Forget() => Path = null;
 
-    /// <summary>For the rest of this term, only the leader itself can confirm that it is still the leader.</summary>
+    /// <summary>Stops using the leader until the term changes or the leader itself confirms its leadership.</summary>
     public void Disconnect()
     {
         _disconnected = Id is { } leader ? (leader, Term) : null;
         Path = null;
     }
 
-    /// <summary>A newer history invalidates the known term and members. Returns false for an older history.</summary>
+    /// <summary>Records a server's history id. A newer id resets the known term and leader. Returns false for an older id.</summary>
     public bool AcceptHistory(long history)
     {
         if (history > History && Interlocked.Exchange(ref _history, history) != 0)

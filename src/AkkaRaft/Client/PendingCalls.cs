@@ -38,7 +38,7 @@ internal sealed class PendingCalls(RaftClientSettings settings, Contacts contact
         }
     }
 
-    /// <summary>Gives a command its sequence number. Returns false if it must wait for a session, or for room in it.</summary>
+    /// <summary>Assigns a command its sequence number. Returns false if no session is open yet, or the session is full.</summary>
     public bool TryJoinSession(Call call)
     {
         if (NeedsSession(call) && _session is { HasRoom: true })
@@ -90,7 +90,7 @@ internal sealed class PendingCalls(RaftClientSettings settings, Contacts contact
         }
     }
 
-    /// <summary>Retrying is safe: only reads are sent before the cluster id is known.</summary>
+    /// <summary>Retries calls that reached another cluster. This is safe: only reads are sent before the cluster id is known.</summary>
     public void OnOtherCluster(ServerId server, IEnumerable<Answer> answers)
     {
         foreach (var answer in answers)
@@ -108,7 +108,7 @@ internal sealed class PendingCalls(RaftClientSettings settings, Contacts contact
         }
     }
 
-    /// <summary>Stops waiting for an answer. The call is sent again if that is safe.</summary>
+    /// <summary>Stops waiting for answers to the matching calls. Resends each call if that is safe, and fails it otherwise.</summary>
     public void Abandon(Func<Call, bool> isLost)
     {
         foreach (var call in Sent.Values.Where(isLost))
@@ -209,7 +209,7 @@ internal sealed class PendingCalls(RaftClientSettings settings, Contacts contact
         }
     }
 
-    /// <summary>A command can move to a new session only if no earlier attempt may have been applied.</summary>
+    /// <summary>Retries the command in a new session, or fails it if an earlier attempt may have been applied.</summary>
     private void OnSessionExpired(Call call, Refusal refusal)
     {
         _session = call.InSession?.Session == _session ? null : _session;
@@ -291,7 +291,7 @@ internal sealed class Call(ClientRequest request, string? contactPath = null)
 
     public bool WaitsAtServer { get; set; }
 
-    /// <summary>An earlier attempt may be in the log, so a retry is safe only in the same session.</summary>
+    /// <summary>Whether an earlier attempt may be in the log. If so, a retry is safe only in the same session.</summary>
     public bool MayBeInLog { get; set; }
 
     public bool IsDone => Task.IsCompleted;

@@ -69,7 +69,7 @@ internal static class RaftMetrics
     public static readonly Counter<long> SnapshotSent = Meter.CreateCounter<long>(
         "raft.snapshot.sent", "By", "Bytes of snapshots that were sent to followers.");
 
-    /// <summary>Listeners subscribe to a whole meter, so this gauge shows whether any gauge is enabled.</summary>
+    /// <summary>The term gauge. Listeners subscribe to a whole meter, so callers check this gauge to see if metrics are on.</summary>
     public static readonly ObservableGauge<long> Term =
         Gauge("raft.server.term", "{term}", "The server's term.", each => each.Status.Term.Value);
 

@@ -12,7 +12,7 @@ internal sealed class RaftServerLogger(ILoggingAdapter log, string clusterId, Se
 
     public void Starting(Term term, LogIndex last, ServerId? votedFor, SnapshotMetadata? snapshot) => Info(
         term,
-        "recovered from its journal: last index {Index}, vote for {VotedFor}, {Snapshot}",
+        "recovered from its journal: last index {Index}, voted for {VotedFor}, {Snapshot}",
         last.Value,
         NameOf(votedFor),
         snapshot?.ToString() ?? "no snapshot");
@@ -55,11 +55,11 @@ internal sealed class RaftServerLogger(ILoggingAdapter log, string clusterId, Se
     public void Waits(Term term, string what) => Info(term, "{What}", what);
 
     public void Joined(Term term, ClusterConfiguration configuration, long history) =>
-        Info(term, "joined the cluster's history {History}, which began with {Members}", history.ToString("x"), configuration);
+        Info(term, "joined the cluster: history {History}, initial members {Members}", history.ToString("x"), configuration);
 
     public void OtherHistory(Term term, HistoryFound other, long history) =>
         _log.Error(
-            "{Server} term {Term}: {Other} belongs to another history of this cluster, {OtherHistory}, and this server to {History}."
+            "{Server} term {Term}: {Other} belongs to history {OtherHistory} of this cluster, but this server belongs to {History}."
                 + " They refuse each other's messages and keep their data. " + FormationText.OtherHistoryAdvice,
             _server,
             term.Value,
@@ -122,7 +122,7 @@ internal sealed class RaftServerLogger(ILoggingAdapter log, string clusterId, Se
     public void Converged(Term term, LogIndex index) => Info(term, "states are equal again at entry {Index}", index.Value);
 
     public void Reinstalled(Term term, LogIndex index) =>
-        Warning(term, "replaced its state with the majority's at entry {Index}", index.Value);
+        Warning(term, "replaced its state with the majority's state at entry {Index}", index.Value);
 
     public void ComparisonFailed(Term term, string what, Exception cause) =>
         _log.Error(cause, "{Server} term {Term}: {What}: {Why}", _server, term.Value, what, FailureText.Of(cause));

@@ -4,7 +4,7 @@ using System.Text.Json;
 
 namespace AkkaRaft.Diagnostics;
 
-/// <summary>One server's metrics and traces. Other threads may only record to instruments.</summary>
+/// <summary>One server's metrics and traces. Outside the server's actor, call only methods that change no fields.</summary>
 internal sealed class ServerDiagnostics : IDisposable
 {
     private static readonly TimeSpan PublishInterval = TimeSpan.FromMilliseconds(100);
@@ -167,7 +167,7 @@ internal sealed class ServerDiagnostics : IDisposable
         RaftMetrics.SnapshotSize.Record(snapshot.SizeBytes, attributes);
     }
 
-    /// <summary>Returns the attributes of each series, indexed by the enum's values, which must count up from 0.</summary>
+    /// <summary>Starts one series per enum value and returns their attributes, indexed by value. The values must be 0, 1, 2...</summary>
     private KeyValuePair<string, object?>[][] StartSeries<T>(Counter<long> counter, string key)
         where T : struct, Enum
     {
@@ -200,7 +200,7 @@ internal static class RaftTracing
             ? context
             : null;
 
-    /// <summary>Leaves Activity.Current unchanged, because the actor's thread continues with other work.</summary>
+    /// <summary>Starts a span without changing Activity.Current, because the actor's thread moves on to other work.</summary>
     public static Activity? Start(
         string name, ActivityKind kind, ActivityContext parent, ServerDiagnostics server, IEnumerable<ActivityLink>? links = null)
     {
@@ -224,7 +224,7 @@ internal static class RaftTracing
 /// <summary>Traces journal writes. A batch has one span, which belongs to its first traced proposal and links to the others.</summary>
 internal sealed class WriteTraces(ServerDiagnostics server)
 {
-    /// <summary>Beyond this many uncommitted batches, the trace context is not kept for later AppendEntries.</summary>
+    /// <summary>The maximum number of uncommitted batches whose trace context is kept for later AppendEntries messages.</summary>
     private const int MaxBatches = 64;
 
     private readonly List<(LogIndex First, LogIndex Last, ActivityContext Context)> _uncommitted = [];

@@ -3,8 +3,8 @@ using Akka.Actor;
 namespace AkkaRaft.Diagnostics;
 
 /// <summary>
-/// A server is live unless a fault has stopped it. It is ready when it is a full member, has a leader, and has served a linearizable read
-/// since it started.
+/// Runs the health checks. A server is live unless a fault has stopped it. It is ready when it is a full member, has a leader, and has
+/// served a linearizable read since it started.
 /// </summary>
 internal sealed class ServerHealth : IExtension
 {

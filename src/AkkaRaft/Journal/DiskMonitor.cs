@@ -11,7 +11,7 @@ internal sealed class DiskMonitor(RaftSettings settings, ServerCore server)
 
     public long? FreeBytes { get; private set; }
 
-    /// <summary>Runs in the background, because the call blocks on a stalled disk. Returns null if the disk is not monitored.</summary>
+    /// <summary>Measures free space in the background, since a stalled disk would block. Returns null if monitoring is off.</summary>
     public static Task<DiskMeasured>? MeasureAsync(RaftSettings settings, bool wasFull) =>
         settings is { MinFreeDiskBytes: > 0, DiskDirectory.Length: > 0 }
             ? Task.Run(() => Measure(Path.GetFullPath(settings.DiskDirectory), settings.MinFreeDiskBytes, wasFull))
@@ -32,7 +32,7 @@ internal sealed class DiskMonitor(RaftSettings settings, ServerCore server)
         server.StartTimer(nameof(MeasureDisk), new MeasureDisk(), Interval);
     }
 
-    /// <summary>A disk counts as full until its free space is 25% above the minimum, so that the result does not flap.</summary>
+    /// <summary>Measures free space. To avoid flapping, a disk counts as full until its free space is 25% above the minimum.</summary>
     private static DiskMeasured Measure(string directory, long minFree, bool wasFull)
     {
         try

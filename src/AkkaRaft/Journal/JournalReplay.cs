@@ -79,7 +79,7 @@ internal sealed class JournalReplay(RaftSettings settings, Eventsourced actor, S
         }
     }
 
-    // Without this check, a missing record goes unnoticed if the remaining entries happen to be contiguous.
+    // Checks that record numbers are consecutive. Log indexes alone would not reveal every missing record.
     private void Note(object record)
     {
         var number = actor.LastSequenceNr;
@@ -89,7 +89,7 @@ internal sealed class JournalReplay(RaftSettings settings, Eventsourced actor, S
         }
         else if (number != LastRecord + 1)
         {
-            throw new InvariantViolationException($"record {LastRecord + 1} is missing, {number} comes next");
+            throw new InvariantViolationException($"record {LastRecord + 1} is missing; the next record is {number}");
         }
 
         LastRecord = number;
@@ -99,5 +99,5 @@ internal sealed class JournalReplay(RaftSettings settings, Eventsourced actor, S
     private void RefuseForeign() => server.Refuse(
         "akka-raft.journal-plugin-id",
         $"'{settings.JournalPluginId}'",
-        "the journal does not begin with a server's name: it was not written by AkkaRaft");
+        "that journal was not written by AkkaRaft: its first record does not name a server");
 }

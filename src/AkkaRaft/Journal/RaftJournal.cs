@@ -13,7 +13,7 @@ internal class RaftJournal(string plugin, Config settings, Config defaults)
 
     public string Plugin => plugin;
 
-    /// <summary>These take precedence over the application's HOCON; <see cref="Defaults"/> do not.</summary>
+    /// <summary>Settings that override the application's HOCON, unlike <see cref="Defaults"/>.</summary>
     public Config Settings => settings;
 
     public Config Defaults => defaults;
@@ -26,7 +26,7 @@ internal class RaftJournal(string plugin, Config settings, Config defaults)
     {
     }
 
-    /// <summary>With <c>direct-writes</c>, the server uses the journal in the plugin's subsection <c>direct</c>.</summary>
+    /// <summary>Returns the id of the plugin to write to. If <c>direct-writes</c> is on, that is the subsection <c>direct</c>.</summary>
     public static string WriterOf(ActorSystem system, RaftSettings server)
     {
         var config = system.Settings.Config;

@@ -12,7 +12,7 @@ internal sealed record JournalOwner(string ClusterId, ServerId ServerId) : IRaft
     public long TrimmedUpTo { get; init; }
 }
 
-/// <summary>Writes records, and deletes those that a snapshot covers. Deletions are small, because they block writes.</summary>
+/// <summary>Writes records, and deletes those that a snapshot covers. It deletes in small batches: deletions block writes.</summary>
 internal sealed class ServerJournal(Eventsourced journal, RaftSettings settings, ServerCore server, Action confirmed)
 {
     private const int RecordsPerDeletion = 256;
@@ -23,7 +23,7 @@ internal sealed class ServerJournal(Eventsourced journal, RaftSettings settings,
     private bool _isDeleting;
     private int _pendingTrims;
 
-    /// <summary>A random id of the data directory. Every message carries it, so it is persisted before the first is sent.</summary>
+    /// <summary>The data directory's random id. Every peer message carries this id, so it is persisted before any is sent.</summary>
     public long Incarnation { get; set; } = Random.Shared.NextInt64(1, long.MaxValue / 2);
 
     public JournalExtent Extent { get; } = new();
@@ -77,7 +77,7 @@ internal sealed class ServerJournal(Eventsourced journal, RaftSettings settings,
         });
     }
 
-    /// <summary>Persists the trim point first; otherwise a replay would report the deleted records as lost.</summary>
+    /// <summary>Deletes old records. The trim point is persisted first, so that a replay does not report them as lost.</summary>
     public void Trim(Compact compact)
     {
         var upTo = Extent.TrimmableUpTo(compact.UpTo, compact.OldestBase);
@@ -107,7 +107,7 @@ internal sealed class ServerJournal(Eventsourced journal, RaftSettings settings,
         }
     }
 
-    /// <summary>No retry is needed: the next trim deletes these records too.</summary>
+    /// <summary>Logs a failed deletion. No retry is needed, because the next trim deletes these records too.</summary>
     public void OnNotDeleted(DeleteMessagesFailure failure)
     {
         _isDeleting = false;
@@ -163,7 +163,7 @@ internal sealed class JournalExtent
         return Math.Max(TrimmedUpTo, needed - 1);
     }
 
-    /// <summary>Removes the next batch to delete. Returns its last sequence number, or null if nothing is left.</summary>
+    /// <summary>Dequeues the next batch of records to delete. Returns its last sequence number, or null if nothing is left.</summary>
     public long? TakeStep(long upTo, int maxRecords, long maxBytes)
     {
         if (upTo <= _deletedUpTo)

@@ -3,7 +3,7 @@ using Akka.Persistence;
 
 namespace AkkaRaft.Journal;
 
-/// <summary>The replies that Akka.Persistence expects for a write. For journals that do not derive from AsyncWriteJournal.</summary>
+/// <summary>Sends the write replies that Akka.Persistence expects. Used by journals that do not extend AsyncWriteJournal.</summary>
 internal static class WriteReplies
 {
     public static void Send(

@@ -97,7 +97,7 @@ internal sealed class DedicatedThreadDispatcher(Config config, IDispatcherPrereq
 internal sealed class ThreadSignal
 #pragma warning restore CA1001
 {
-    /// <summary>Larger than sem_t in any libc.</summary>
+    /// <summary>The space allocated for the semaphore. It exceeds the size of sem_t in every libc.</summary>
     private const int SemaphoreBytes = 64;
 
     private readonly nint _semaphore;
@@ -133,7 +133,7 @@ internal sealed class ThreadSignal
         }
     }
 
-    /// <summary>May return without a signal, so the caller must check its condition again.</summary>
+    /// <summary>Waits for a signal. It may return without one, so the caller must check its condition again.</summary>
     public void Wait()
     {
         if (_elsewhere is not null)

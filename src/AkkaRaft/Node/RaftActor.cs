@@ -108,7 +108,7 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
                 ChangeRole(changed);
                 break;
             default:
-                throw new InvariantViolationException($"The shell does not know the effect {effect.GetType().Name}.");
+                throw new InvariantViolationException($"RaftActor has no handler for the effect {effect.GetType().Name}.");
         }
     }
 
@@ -203,7 +203,7 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
         InEveryRole();
     }
 
-    /// <summary>Completes pending work before stopping. Akka.Persistence delivers write confirmations without a handler here.</summary>
+    /// <summary>Completes pending work before stopping. Write confirmations need no handler: Akka.Persistence processes them.</summary>
     private void Finishing()
     {
         Command<EntriesApplied>(OnApplied);
@@ -312,7 +312,7 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
         _core.Step(new TransferLeadership(_core.Now, transfer, Target: null, Forwarded: true));
     }
 
-    /// <summary>A persistent actor that is simply stopped loses every write queued after the one in flight.</summary>
+    /// <summary>Waits for pending writes before stopping. Stopping a persistent actor at once would discard its queued writes.</summary>
     private void FinishWrites()
     {
         _isFinishing = true;

@@ -76,7 +76,7 @@ internal sealed class RaftSupervisor : ReceiveActor, IWithTimers
         base.PostStop();
     }
 
-    /// <summary>After a failed write, waits for free disk space; otherwise the journal would fail again.</summary>
+    /// <summary>Restarts the server. After a failed write, it first waits for free disk space, or the journal would fail again.</summary>
     private void StartAgain()
     {
         if (_failure is { OfJournal: true } && DiskMonitor.MeasureAsync(_settings, wasFull: true) is { } measuring)

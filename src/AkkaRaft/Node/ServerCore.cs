@@ -83,7 +83,7 @@ internal sealed class ServerCore(IActorContext context, RaftSettings settings, R
         }
     }
 
-    /// <summary>Once the term's first entry is applied, a majority has accepted the leader, and its state is up to date.</summary>
+    /// <summary>Publishes LeadershipGained once the term's first entry is applied, which means that the state is up to date.</summary>
     public void AnnounceLeadershipIfReady()
     {
         if (_leadership is (var term, { } index) && LastApplied >= index)
@@ -133,7 +133,7 @@ internal sealed class ServerCore(IActorContext context, RaftSettings settings, R
     }
 }
 
-/// <summary>The protocol's timers. Warns when pauses of the process delay heartbeats, which otherwise looks like a network fault.</summary>
+/// <summary>Runs the protocol's timers. Warns when a process pause delays heartbeats, since that looks like a network fault.</summary>
 internal sealed class ServerTimers(IScheduler scheduler, IActorRef self, RaftOptions options)
 {
     private static readonly TimeSpan WarningInterval = TimeSpan.FromSeconds(10);

@@ -62,7 +62,7 @@ internal sealed class ServerStart(
         Begin(opened.Rules);
     }
 
-    /// <summary>The protocol has not started yet, so the message goes only to <c>StartCheck</c>.</summary>
+    /// <summary>Passes a peer's message to the rollback check. Starts the protocol once all other voters have answered.</summary>
     public void OnPeerMessage(PeerMessage peerMessage, IActorRef sender)
     {
         peers.AcceptsFrom(peerMessage, sender);
@@ -79,7 +79,7 @@ internal sealed class ServerStart(
         AskAgain();
     }
 
-    /// <summary>A peer that has not answered may have the only proof that the data directory is outdated.</summary>
+    /// <summary>Keeps asking, because a silent peer may be the only one that can tell that this server's disk was rolled back.</summary>
     public void AskAgain()
     {
         if (!peers.StartCheck.IsAnsweredBy(OtherVoters))
@@ -111,7 +111,7 @@ internal sealed class ServerStart(
 
     public void OnReplayFailed(Exception cause)
     {
-        var why = $"the journal cannot be replayed after its record {replay.LastRecord}: {FailureText.Of(cause)}";
+        var why = $"journal replay failed after record {replay.LastRecord}: {FailureText.Of(cause)}";
         core.ReportFailure(why, cause switch
         {
             InvariantViolationException or DataDamagedException => new DataDamagedException($"{why}.", cause),
@@ -181,7 +181,7 @@ internal sealed class ServerStart(
         core.StartTimer(nameof(AskedLongEnough), new AskedLongEnough(), patience);
     }
 
-    /// <summary>A history id is a timestamp followed by random bits, so that clients can tell which of two histories is newer.</summary>
+    /// <summary>Creates a history id from a timestamp and random bits, so that clients can tell which history is newer.</summary>
     private long NewHistory() => (UnixMilliseconds() << RandomBits) | (settings.NewId() & ((1 << RandomBits) - 1));
 
     private long UnixMilliseconds() => context.System.Scheduler.Now.ToUnixTimeMilliseconds();

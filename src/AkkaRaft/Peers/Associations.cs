@@ -19,10 +19,10 @@ internal sealed class Associations : IExtension
 {
     private const int MaxRemembered = 256;
 
-    /// <summary>Every actor system that uses AkkaRaft has this actor, even while its server is down.</summary>
+    /// <summary>The actor that answers connection checks. Every AkkaRaft node runs it, even while its server is down.</summary>
     private const string ListenerName = "akka-raft-associations";
 
-    /// <summary>Real uids are never negative.</summary>
+    /// <summary>A uid that matches no actor system, because real uids are never negative.</summary>
     private const int NoUid = -1;
 
     private readonly IRemoteActorRefProvider? _provider;
@@ -65,7 +65,7 @@ internal sealed class Associations : IExtension
 
     public bool HasAliasOf(Address node) => _established.Keys.Any(other => NodeAddress.IsAlias(node, other));
 
-    /// <summary>Replaces the association only if nothing at all arrives from the node, because other actors share it.</summary>
+    /// <summary>Records a request to a node. Reconnects only if the whole node is silent, as other actors share the connection.</summary>
     public void NoteRequest(ContactGapWatch watch, Address node, TimeSpan now)
     {
         switch (watch.Asked(now, _echoes.GetValueOrDefault(node)))
@@ -235,7 +235,8 @@ internal sealed class ContactGapWatch(TimeSpan patience)
     public TimeSpan UnresponsiveFor => _unresponsiveSince is { } since ? _lastAsked - since : TimeSpan.Zero;
 
     /// <summary>
-    /// Whether the peer keeps reporting missing replies. Its first reports may refer to the time before this server started.
+    /// Whether the peer keeps reporting that it gets no replies. The first reports do not count, because they may refer to the time before
+    /// this server started.
     /// </summary>
     public bool KeepsReporting(bool reportsNoReplies, TimeSpan now)
     {
@@ -249,7 +250,10 @@ internal sealed class ContactGapWatch(TimeSpan patience)
         NoteArrival();
     }
 
-    /// <summary><paramref name="echoes"/> counts replies to link checks, which arrive even while the peer's server is down.</summary>
+    /// <summary>
+    /// Records a request and returns what to do about the connection. <paramref name="echoes"/> counts the replies to connection checks,
+    /// which arrive even while the peer's server is down.
+    /// </summary>
     public ContactGap Asked(TimeSpan now, int echoes)
     {
         if (now - _lastAsked > patience)
@@ -266,7 +270,7 @@ internal sealed class ContactGapWatch(TimeSpan patience)
         _unresponsiveSince ??= now;
         _since ??= now;
 
-        // Link checks are sent only along with requests, which may be far apart. Give the check time to return before reconnecting.
+        // Checks are sent only along with requests, which may be far apart. Allow time for the check's reply before reconnecting.
         if (now - _since >= patience * _factor && now - _checkedAt >= patience / 4)
         {
             var gap = _factor == MaxFactor ? ContactGap.VeryLong : ContactGap.Long;

@@ -6,7 +6,7 @@ namespace AkkaRaft.Peers;
 /// <summary>Finds the members' addresses through Akka.Cluster. Only the log decides membership.</summary>
 internal sealed class ClusterDiscovery
 {
-    /// <summary>Replaced by <c>ServerFinder</c> whenever an address changes. Any thread may read it.</summary>
+    /// <summary>The discovered servers. <c>ServerFinder</c> replaces the value when an address changes; any thread may read it.</summary>
     public volatile FoundServers Found;
 
     public ClusterDiscovery(RaftSettings settings, IServerNodes nodes, string path)
@@ -21,12 +21,12 @@ internal sealed class ClusterDiscovery
 }
 
 /// <summary>
-/// Asks each node which server it runs. Gossiping the id as a role would need a second setting that must match the first.
+/// Asks each node which server it runs. Publishing the id as an Akka.Cluster role instead would force users to configure it twice.
 /// </summary>
 internal sealed class ServerFinder(RaftSettings settings, IServerNodes nodes, string path, ServerTable table, ClusterDiscovery discovery)
     : UntypedActor, IWithTimers
 {
-    /// <summary>Akka.Cluster gossips once a second by default.</summary>
+    /// <summary>How often to poll the list of nodes. For comparison, Akka.Cluster gossips once a second by default.</summary>
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(250);
 
     private static readonly TimeSpan LongestWait = TimeSpan.FromMinutes(1);

@@ -21,7 +21,7 @@ internal sealed record KnownServers(string ClusterId, IReadOnlyList<string> Cont
         return new KnownServers(clusterId, [.. reader.Members("akka-raft.members").Select(member => member.Address)], null);
     }
 
-    /// <summary>Not inlined, so that Akka.Cluster's assembly loads only when this is called.</summary>
+    /// <summary>Finds nodes through Akka.Cluster. It is never inlined, so that the Akka.Cluster assembly loads only if needed.</summary>
     [MethodImpl(MethodImplOptions.NoInlining)]
     public static IServerNodes NodesOf(ActorSystem system, string role) => new ClusterNodes(system, role);
 }
@@ -30,14 +30,14 @@ internal interface IServerNodes
 {
     string WhyNone { get; }
 
-    /// <summary>Thread-safe. Includes this node if it has the role.</summary>
+    /// <summary>Returns the nodes that have the discovery role, which may include this node. Thread-safe.</summary>
     IReadOnlyList<ServerNode> Current();
 }
 
-/// <summary>A node is settled if it is reachable and not about to leave.</summary>
+/// <summary>An Akka.Cluster node that may run a server. <c>IsSettled</c> means that it is reachable and not about to leave.</summary>
 internal sealed record ServerNode(Address Address, int Uid, bool IsSelf = false, bool IsSettled = false, bool IsOlder = false);
 
-/// <summary>The only class that uses Akka.Cluster's types, so static discovery never loads that assembly.</summary>
+/// <summary>Lists Akka.Cluster's nodes. No other class uses Akka.Cluster, so static discovery never loads that assembly.</summary>
 internal sealed class ClusterNodes(ActorSystem system, string role) : IServerNodes
 {
     private readonly Cluster _cluster = Cluster.Get(system);

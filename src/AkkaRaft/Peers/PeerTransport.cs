@@ -210,7 +210,7 @@ internal sealed class PeerDirectory(IActorContext context, RaftSettings settings
 {
     private static readonly TimeSpan ReportInterval = TimeSpan.FromMinutes(1);
 
-    /// <summary>Long enough to rule out a restart.</summary>
+    /// <summary>How long a member must be silent before it is reported as lost. This is long enough to rule out a restart.</summary>
     private static readonly TimeSpan LostAfter = TimeSpan.FromMinutes(1);
 
     /// <summary>Limits the number of tracked non-members, because a sender can claim any name.</summary>
@@ -264,7 +264,7 @@ internal sealed class PeerDirectory(IActorContext context, RaftSettings settings
 
     public bool IsOn(ServerId id, Address node) => PeerOf(id)?.Address == node;
 
-    /// <summary>Replies to a non-member go to the sender: the entry that adds it may not have arrived yet.</summary>
+    /// <summary>Records a message from a peer. Non-members are tracked too, as the entry that adds them may still be in flight.</summary>
     public void RecordContact(ServerId id, IActorRef sender, bool reportsNoReplies)
     {
         var peer = PeerOf(id) ?? AddStranger(id);
@@ -281,7 +281,7 @@ internal sealed class PeerDirectory(IActorContext context, RaftSettings settings
         }
     }
 
-    /// <summary>Always empty on a follower, which sends no requests to other members.</summary>
+    /// <summary>Returns the members that do not respond. A follower returns none, because it does not contact all members.</summary>
     public IReadOnlyList<ServerId> Unresponsive() =>
         server.Role == RaftRole.Follower ? [] : UnresponsiveSince(server.Now - (2 * settings.Protocol.ElectionTimeoutMax));
 

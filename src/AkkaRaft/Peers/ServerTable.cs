@@ -116,7 +116,8 @@ internal sealed class ServerTable(RaftMember self, string clusterId, TimeSpan re
 internal sealed record FoundServers(ImmutableSortedDictionary<ServerId, FoundServer> Servers)
 {
     /// <summary>
-    /// Prefers the discovered address to the one in the log. If all nodes have moved, they must find each other before the log can change.
+    /// Returns a server's address, preferring the discovered one to the one in the log. If all nodes have moved, they must find each other
+    /// before they can commit their new addresses.
     /// </summary>
     public string? AddressOf(ServerId id, string? logged) =>
         Servers.TryGetValue(id, out var found) && (found.IsPresent || logged is null) ? found.Address : logged;

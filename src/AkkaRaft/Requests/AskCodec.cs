@@ -8,8 +8,8 @@ namespace AkkaRaft.Requests;
 internal sealed record AskMessage(string ClusterId, ClientRequest Request, RequestFailure? Refusal) : IRaftWireMessage;
 
 /// <summary>
-/// Converts between the messages of <see cref="Raft"/> and those of the client protocol. A failure becomes part of the message: Akka.Remote
-/// would only log an exception, and the sender would get no reply.
+/// Converts between the messages of <see cref="Raft"/> and those of the client protocol. Serialization failures are reported in the message
+/// instead of thrown, because Akka.Remote would only log an exception and the sender would get no reply.
 /// </summary>
 internal sealed class AskCodec(PayloadCodec payloads, int maxCommandBytes, int maxAnswerBytes)
 {
@@ -45,7 +45,7 @@ internal sealed class AskCodec(PayloadCodec payloads, int maxCommandBytes, int m
         _ => payloads.AnswerOf(index, result, request: null, maxAnswerBytes),
     };
 
-    /// <summary>Pass <c>decode: false</c> for a remote caller, whose own actor system decodes the result.</summary>
+    /// <summary>Converts an answer to a reply. Pass <c>decode: false</c> for a remote caller, which decodes the result itself.</summary>
     public Raft.Reply ReplyOf(Answer answer, bool isQuery, RequestFacts facts, bool decode = true)
     {
         if (answer is NoResultAnswer(_, var at, var why, var timedOut))

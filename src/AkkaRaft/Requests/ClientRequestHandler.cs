@@ -21,7 +21,7 @@ internal sealed class ClientRequestHandler(
 
     public bool IsClosed { get; private set; }
 
-    /// <summary>The requests of all messages in the mailbox share one write and one round of replication.</summary>
+    /// <summary>Batches the requests that are in the mailbox, so that they share one write and one round of replication.</summary>
     public void OnMessage(ClientMessage message, IActorRef client)
     {
         // The sender is the client, so its address does not identify the forwarding server.
@@ -94,7 +94,10 @@ internal sealed class ClientRequestHandler(
         }
     }
 
-    /// <summary>Only the leader checks permissions, and only after it has applied the entries of earlier terms.</summary>
+    /// <summary>
+    /// Returns why a request is denied, or null. Only the leader checks permissions, and only after it has applied the entries of earlier
+    /// terms.
+    /// </summary>
     private (RejectionReason Reason, string? Detail)? WhyDenied(ClientRequest request) =>
         server.Role != RaftRole.Leader || stateMachines.Attached is not { } machine ? null
         : !reports.IsCurrent && reports.Failure is null ? (RejectionReason.LeaderNotReady, null)
@@ -118,7 +121,10 @@ internal sealed class ClientRequestHandler(
         _queries.Clear();
     }
 
-    /// <summary>Validates here, not on arrival: a server that became leader in between must not append unchecked commands.</summary>
+    /// <summary>
+    /// Validates the batched proposals and submits them to the core. Only a leader validates, so checking on arrival would miss proposals
+    /// that arrived just before this server became leader.
+    /// </summary>
     private void SubmitProposals()
     {
         var (now, isLeader) = (server.Now, server.Role == RaftRole.Leader);

@@ -48,7 +48,7 @@ internal sealed class MemberChanges(
         }
     }
 
-    /// <summary>Probes are repeated, because a node that is still starting drops them.</summary>
+    /// <summary>Asks the new members for their status, and keeps asking, because a node that is still starting drops messages.</summary>
     public void Probe()
     {
         var left = _deadline - server.Now;
@@ -67,7 +67,7 @@ internal sealed class MemberChanges(
         server.StartTimer(nameof(ProbeAgain), new ProbeAgain(), left < interval ? left : interval);
     }
 
-    /// <summary>Ignores the answer of a running server that has not yet persisted its incarnation (the id of its data directory).</summary>
+    /// <summary>Records a new member's status, unless that member is running but has not yet persisted its data directory's id.</summary>
     public void OnStatus(StatusAnswer answer)
     {
         if (answer.Status is not { Incarnation: 0, Down: null } && _unanswered.Remove(answer.Id, out var candidate))

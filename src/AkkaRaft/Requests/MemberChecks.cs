@@ -52,7 +52,7 @@ internal static class MemberChecks
                 $"the server that now runs as {id} does not have the member's data directory: it has lost its data, or is another server",
             _ when change is MoveMember || recorded == status.Incarnation => null,
             { LastLogIndex.Value: > 0 } => $"{id} has a used data directory, whose log ends at entry {status.LastLogIndex}: {remedy}",
-            { IsWaiting: false } => $"{id} was started as a member of a cluster of its own: {remedy}",
+            { IsWaiting: false } => $"{id} was started as a member of a separate cluster: {remedy}",
             _ => null,
         };
     }

@@ -29,7 +29,7 @@ internal sealed class PendingRequests(RaftSettings settings, ServerCore server, 
         return new RequestId(_lastId);
     }
 
-    /// <summary>Returns the request that waits for each entry, if any.</summary>
+    /// <summary>Removes and returns the pending request for each committed entry, or null for an entry that has none.</summary>
     public ClientRequest?[] Commit(Apply apply)
     {
         TimeSpan? now = RaftMetrics.CommitDuration.Enabled ? server.Now : null;

@@ -42,13 +42,13 @@ internal static class PluginChecks
 
         var className = Text("class").Split(',')[0].Trim();
         const string addDefaults = "Add its package's default configuration as a fallback";
-        reader.Require(className.Length > 0, $"{plugin}.class", $"the journal's class is expected. {addDefaults}");
+        reader.Require(className.Length > 0, $"{plugin}.class", $"it must name the journal's class. {addDefaults}");
         var mustBeDurable = !reader.Switch("akka-raft.allow-volatile-journal");
         if (mustBeDurable && className.Split('.')[^1] is "MemoryJournal" or "SharedMemoryJournal")
         {
             const string advice = "a server that uses it forgets its vote and its log when it stops."
                 + $" Specify a durable journal here or in akka.persistence.journal.plugin, {AllowVolatile}";
-            throw new RaftConfigurationException(JournalKey, $"'{plugin}', a journal in memory", advice);
+            throw new RaftConfigurationException(JournalKey, $"'{plugin}', an in-memory journal", advice);
         }
 
         var isSqlite = $"{className} {Text("provider-name")}".Contains("sqlite", StringComparison.OrdinalIgnoreCase);
@@ -89,7 +89,7 @@ internal static class PluginChecks
         return (reader, plugin.Length > 0 ? plugin : "akka.persistence.journal.inmem");
     }
 
-    /// <summary>The raft-log journal rewrites its last segment at each start, even if the disk counts as full.</summary>
+    /// <summary>Checks that a segment fits in min-free-disk, because the raft-log journal rewrites one at each start.</summary>
     private static void CheckSegmentSize(Config config, string key, RaftSettings settings)
     {
         try
@@ -106,7 +106,7 @@ internal static class PluginChecks
         }
     }
 
-    /// <summary>Null if the SQLite database is durable. An unnamed database is deleted with its connection.</summary>
+    /// <summary>Returns why the SQLite database would not survive a restart, or null if it is durable.</summary>
     private static string? WhyVolatile(string connection)
     {
         var parts = new DbConnectionStringBuilder();
@@ -130,7 +130,7 @@ internal static class PluginChecks
         return source.Contains(":memory:", StringComparison.OrdinalIgnoreCase)
             || source.Contains("mode=memory", StringComparison.OrdinalIgnoreCase)
             || string.Equals(mode, "Memory", StringComparison.OrdinalIgnoreCase)
-            ? "a server with a database in memory forgets its vote and its log when it stops"
+            ? "a server with an in-memory database forgets its vote and its log when it stops"
             : null;
     }
 

@@ -10,7 +10,7 @@ internal static class SettingsChecks
     /// <summary>Frame space reserved for the envelopes of Akka.Remote and AkkaRaft.</summary>
     public const int EnvelopeBytes = 4096;
 
-    /// <summary>Akka's default.</summary>
+    /// <summary>Akka's default maximum frame size.</summary>
     public const int DefaultFrameBytes = 128_000;
 
     public const string FrameKey = "akka.remote.dot-netty.tcp.maximum-frame-size";
@@ -24,7 +24,7 @@ internal static class SettingsChecks
     private const string ByCluster = "akka-raft.discovery = cluster";
     private const string NameText = "a name of 1 to 64 letters, digits, '-', '_' or '.' with at least one letter or digit";
 
-    /// <summary>A value of 1.5 MiB (etcd's request limit) plus its key.</summary>
+    /// <summary>The upper bound for <c>max-command-size = auto</c>: a value of 1.5 MiB (etcd's request limit) plus its key.</summary>
     private const int LargestCommandBytes = 1540 * 1024;
 
     public static int FrameBytes(SettingsReader reader) =>
@@ -64,7 +64,7 @@ internal static class SettingsChecks
         reader.Require(
             protocol.ElectionTimeoutMin >= 2 * protocol.HeartbeatInterval,
             "akka-raft.election-timeout-min",
-            $"it must be at least two heartbeats, and akka-raft.heartbeat-interval is {SettingsReader.ToText(protocol.HeartbeatInterval)}");
+            $"it must be at least twice akka-raft.heartbeat-interval, which is {SettingsReader.ToText(protocol.HeartbeatInterval)}");
         PluginChecks.CheckJournal(reader.Config, settings);
         CheckNetwork(reader, settings);
     }
@@ -72,7 +72,7 @@ internal static class SettingsChecks
     public static void RequireClusterProvider(SettingsReader reader) => reader.Require(
         HasProvider(reader, "cluster"), ProviderKey, $"it must be 'cluster' for {ByCluster}, which finds servers through Akka.Cluster");
 
-    /// <summary>A misspelled key would silently leave the default in effect.</summary>
+    /// <summary>Rejects unknown keys, because a misspelled key would silently leave the default in effect.</summary>
     public static void RefuseUnknownKeys(Config config, string path = "akka-raft")
     {
         var known = FieldsOf(Raft.DefaultConfig, path);
@@ -118,7 +118,7 @@ internal static class SettingsChecks
         reader.Require(
             ids.Contains(settings.ServerId) || settings is { Join: true, Discovery: MemberDiscovery.Cluster },
             "akka-raft.server-id",
-            settings.Join ? $"{MembersKey} must hold at least this server's own address, and has {list}" : $"{MembersKey} has only {list}");
+            settings.Join ? $"{MembersKey} must include this server's own address (found: {list})" : $"{MembersKey} has only {list}");
     }
 
     private static void CheckDiscovery(SettingsReader reader, RaftSettings settings)
@@ -129,7 +129,7 @@ internal static class SettingsChecks
         var roles = reader.Config.HasPath(RolesKey) ? reader.Config.GetStringList(RolesKey) : [];
         if (!roles.Contains(role))
         {
-            var expected = $"it must have '{role}' (akka-raft.discovery-role): the other servers find this one by that role";
+            var expected = $"it must include '{role}' (akka-raft.discovery-role): the other servers find this one by that role";
             throw new RaftConfigurationException(RolesKey, $"[{string.Join(", ", roles)}]", expected);
         }
 
@@ -144,7 +144,7 @@ internal static class SettingsChecks
         var protocol = ProtocolOf(reader.Config);
         foreach (var (index, member) in members.Index())
         {
-            Require(member.Address.Length > 0, $"{member.Id} has no address, which may be left out only with {ByCluster}");
+            Require(member.Address.Length > 0, $"{member.Id} has no address. Addresses are optional only with {ByCluster}");
             Require(
                 ActorPath.TryParse(member.ServerPath, out _),
                 $"the address '{member.Address}' of {member.Id} is invalid. Use the form akka.tcp://raft@127.0.0.1:5001");
@@ -188,7 +188,7 @@ internal static class SettingsChecks
 
     private static void CheckHosts(SettingsReader reader, ServerId self, string? publicHost)
     {
-        const string expected = "the address to listen on is expected, such as 127.0.0.1: Akka.Remote would listen on all interfaces";
+        const string expected = "it must be an address such as 127.0.0.1. Without one, Akka.Remote listens on all interfaces";
         var bound = ReadHost(reader, HostKey) ?? throw new RaftConfigurationException(HostKey, "missing or empty", expected);
         publicHost ??= bound;
         var isProtected = reader.Config.GetBoolean(TlsKey) || reader.Switch("akka-raft.allow-plaintext");

@@ -32,7 +32,7 @@ internal sealed class SettingsReader(Config config, Func<string, string>? pathOf
         return choices.Contains(word) ? word : throw Wrong(key, $"{string.Join(", ", choices[..^1])} or {choices[^1]} is expected");
     }
 
-    /// <summary>Less than a millisecond is probably a mistake in the unit. A day is longer than any useful wait.</summary>
+    /// <summary>Reads a duration from 1 ms to <c>maxDays</c> days. A value outside that range probably has the wrong unit.</summary>
     public TimeSpan Time(string key, int maxDays = 1) => Bounded(
         key,
         () => Config.GetTimeSpan(key),

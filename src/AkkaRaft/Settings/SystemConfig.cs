@@ -3,7 +3,7 @@ using Akka.Configuration;
 
 namespace AkkaRaft.Settings;
 
-/// <summary>Completes an actor system's configuration with what only the running system knows.</summary>
+/// <summary>Fills in the settings that depend on the running actor system: provider, cluster id and full member addresses.</summary>
 internal static class SystemConfig
 {
     private const string ClusterKey = "akka-raft.cluster-id";

@@ -1,6 +1,6 @@
 namespace AkkaRaft.Settings;
 
-/// <summary>.NET timers throw for a delay of more than about 49 days.</summary>
+/// <summary>Limits timer delays, because .NET timers throw for a delay of more than about 49 days.</summary>
 internal static class TimerLimit
 {
     private static readonly TimeSpan Longest = TimeSpan.FromDays(49);

@@ -7,7 +7,7 @@ internal sealed class BackupDownload(RaftClient client, string contactPoint)
     private const int BackupPartBytes = 48 * 1024;
     private const int BackupPartsInFlight = 8;
 
-    /// <summary>Reports progress to <paramref name="written"/> as bytes written and total bytes.</summary>
+    /// <summary>Downloads a backup to a stream. Calls <paramref name="written"/> with the bytes written and the total size.</summary>
     public Task<BackupSummary> WriteToAsync(Stream target, Action<long, long>? written, CancellationToken cancellationToken)
     {
         var done = 0L;
@@ -20,7 +20,7 @@ internal sealed class BackupDownload(RaftClient client, string contactPoint)
         }
     }
 
-    /// <summary>Passes each part to <paramref name="write"/>, with the size of the whole backup.</summary>
+    /// <summary>Downloads a backup. Calls <paramref name="write"/> with each part and the total size.</summary>
     public async Task<BackupSummary> ReadAsync(Func<ReadOnlyMemory<byte>, long, Task> write, CancellationToken cancellationToken)
     {
         var token = Random.Shared.NextInt64();

@@ -2,10 +2,10 @@ using System.Diagnostics;
 
 namespace AkkaRaft.Snapshots;
 
-/// <summary>Serves backups. Backup requests are queries, so they have the same consistency guarantees.</summary>
+/// <summary>Serves backups. Backup requests are sent as queries, so a backup is as consistent as any other read.</summary>
 internal sealed class BackupService(RaftSettings settings, ReplicatedState state, Action written)
 {
-    /// <summary>Each backup is a full copy of the state on disk.</summary>
+    /// <summary>Limits concurrent backups, because each one writes a full copy of the state to disk.</summary>
     public const int MaxBackups = 4;
 
     /// <summary>A backup that has been idle this long counts as abandoned. Its file is deleted when the next backup starts.</summary>
@@ -70,7 +70,10 @@ internal sealed class BackupService(RaftSettings settings, ReplicatedState state
     }
 }
 
-/// <summary>A temporary file in the snapshot folder. It is deleted after the download, once it is abandoned, or at startup.</summary>
+/// <summary>
+/// A backup's temporary file in the snapshot folder. The file is deleted when the download completes. If the download is abandoned, a later
+/// backup or the next startup deletes the file.
+/// </summary>
 internal sealed class BackupFile : IDisposable
 {
     private readonly string _path;
@@ -116,7 +119,7 @@ internal sealed class BackupFile : IDisposable
     }
 }
 
-/// <summary>A query that the server answers instead of the state machine. Retries use the same token.</summary>
+/// <summary>A backup request. It is sent as a query, but never reaches the state machine. The token identifies the backup.</summary>
 internal abstract record BackupQuery(long Token) : IRaftWireMessage;
 
 internal sealed record TakeBackup(long Token) : BackupQuery(Token);

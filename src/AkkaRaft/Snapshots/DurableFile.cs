@@ -5,10 +5,10 @@ using Microsoft.Win32.SafeHandles;
 
 namespace AkkaRaft.Snapshots;
 
-/// <summary>Writes and hashes a temporary file. Keep syncs and renames it; otherwise Dispose deletes it.</summary>
+/// <summary>Writes and hashes a temporary file. Call <c>Keep</c> to sync and rename it; otherwise <c>Dispose</c> deletes it.</summary>
 internal sealed class DurableFile : ForwardStream
 {
-    /// <summary>Frequent syncs keep a large backlog from delaying the fsync of other files.</summary>
+    /// <summary>The number of bytes between syncs. A large amount of unsynced data would delay the fsync of other files.</summary>
     private const int SyncEachBytes = 1024 * 1024;
 
     private readonly string _temporaryPath;
@@ -39,7 +39,7 @@ internal sealed class DurableFile : ForwardStream
         }
     }
 
-    /// <summary>Resets the hash, so call it once, after the last write.</summary>
+    /// <summary>Returns the file's SHA-256 and resets the hash. Call it only once, after the last write.</summary>
     public string Checksum() => Convert.ToHexStringLower(_hash.GetHashAndReset());
 
     public void Keep(string path)

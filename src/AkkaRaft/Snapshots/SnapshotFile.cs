@@ -11,7 +11,7 @@ internal sealed record SnapshotHeader(
     public int Rules { get; init; } = 1;
 }
 
-/// <summary>These values are stored on disk.</summary>
+/// <summary>The kinds of block in a snapshot file. Do not change the values: they are stored on disk.</summary>
 internal enum SnapshotBlock : byte
 {
     Header = 1,
@@ -31,7 +31,7 @@ internal static class SnapshotLayout
 
     public static ReadOnlySpan<byte> Magic => "AKRFSNAP"u8;
 
-    /// <summary>A backup that etcdctl has saved ends with zeros up to a multiple of 512 bytes, and a SHA-256.</summary>
+    /// <summary>The number of zeros that pad a backup saved by etcdctl to a multiple of 512 bytes. A SHA-256 follows them.</summary>
     public static int PaddingAfter(long sizeBytes) => (int)(-sizeBytes & 511);
 }
 

@@ -23,7 +23,7 @@ internal sealed class SnapshotFolder(string directory, FileStream lockFile) : ID
         }
         catch (IOException cause)
         {
-            throw new IOException($"The folder {fullPath} is in use by another server: each needs its own.", cause);
+            throw new IOException($"The folder {fullPath} is in use by another server. Give each server its own folder.", cause);
         }
     }
 
@@ -40,7 +40,7 @@ internal sealed class SnapshotFolder(string directory, FileStream lockFile) : ID
     public static FileStream OpenToRead(string path) =>
         new(path, FileMode.Open, FileAccess.Read, FileShare.Read | FileShare.Delete, bufferSize: 0);
 
-    /// <summary>Snapshots that the journal does not list are normally crash leftovers. Returns a reason to keep them, or null.</summary>
+    /// <summary>Returns an error if the folder has snapshots from another cluster or from a missing journal; otherwise null.</summary>
     public string? WhyForeign(string clusterId, IReadOnlyList<SnapshotMetadata> known, bool journalIsEmpty)
     {
         foreach (var file in FilesExcept(known, Ending))
@@ -48,8 +48,8 @@ internal sealed class SnapshotFolder(string directory, FileStream lockFile) : ID
             if (journalIsEmpty)
             {
                 return $"the journal is empty, but the folder contains the snapshot {file}. Check that the journal's"
-                    + " settings point to this server's journal. If that is lost, move the snapshots aside: the server gets its data from"
-                    + " the other members. Keep the snapshots until then, as they may be the last copy";
+                    + " settings point to this server's journal. If the journal is lost, move the snapshots aside: the server gets"
+                    + " its data from the other members. Keep the snapshots until then, as they may be the last copy";
             }
 
             if (ClusterOf(file) is { } found && found != clusterId)
@@ -64,7 +64,7 @@ internal sealed class SnapshotFolder(string directory, FileStream lockFile) : ID
     public void DeleteOrphans(IReadOnlyList<SnapshotMetadata> known) =>
         FilesExcept(known, Ending, UnfinishedEnding, ReceivedEnding).ForEach(Delete);
 
-    /// <summary>Also keeps snapshots at or after the newest needed index, because the server may not have recorded them yet.</summary>
+    /// <summary>Deletes unneeded snapshots that precede the newest needed one. Later ones may not be in the journal yet.</summary>
     public void DeleteAllBut(IReadOnlyList<SnapshotMetadata> needed)
     {
         var newest = needed.Select(snapshot => snapshot.LastIncludedIndex.Value).DefaultIfEmpty().Max().ToString("d19");

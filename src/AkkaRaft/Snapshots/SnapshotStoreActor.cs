@@ -10,7 +10,7 @@ internal sealed class SnapshotStoreActor : ReceiveActor
     private readonly StopSignal _stopped = new();
     private readonly Dictionary<SnapshotMetadata, FileStream> _sent = [];
 
-    /// <summary>Snapshots that were sent in full. A repeated request suggests that the file is damaged, so it is verified again.</summary>
+    /// <summary>Snapshots that were sent in full. If one is requested again, its file may be damaged and is verified again.</summary>
     private readonly HashSet<SnapshotMetadata> _sentToEnd = [];
 
     private SnapshotFolder? _folder;
@@ -82,7 +82,7 @@ internal sealed class SnapshotStoreActor : ReceiveActor
         () => server.Tell(Write(request), ActorRefs.NoSender),
         CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
 
-    /// <summary>Runs outside the actor, so it must not change the actor's fields.</summary>
+    /// <summary>Writes a snapshot file. This runs on another thread, so it must not change the actor's fields.</summary>
     private ISnapshotOutcome Write(WriteSnapshot request)
     {
         var watch = Stopwatch.StartNew();
@@ -186,16 +186,16 @@ internal sealed class SnapshotStoreActor : ReceiveActor
     }
 }
 
-/// <summary>Each snapshot request from the server's actor gets exactly one outcome.</summary>
+/// <summary>The reply to a snapshot request from the server's actor. Each request gets exactly one.</summary>
 internal interface ISnapshotOutcome;
 
-/// <summary><c>Known</c> lists the snapshots recorded in the journal, oldest first.</summary>
+/// <summary>Opens the snapshot folder. <c>Known</c> lists the snapshots recorded in the journal, oldest first.</summary>
 internal sealed record OpenSnapshots(IReadOnlyList<SnapshotMetadata> Known, bool JournalIsEmpty);
 
-/// <summary><c>Faults</c> describes each unusable snapshot, newest first, up to the first good one.</summary>
+/// <summary>The reply to OpenSnapshots. <c>Faults</c> describes each snapshot newer than the latest usable one, newest first.</summary>
 internal sealed record SnapshotsOpened(string? Refusal, IReadOnlyList<string> Faults, int Rules = 1);
 
-/// <summary>The receiver disposes the capture.</summary>
+/// <summary>Asks for a captured state to be written to a file. The receiver disposes of the capture.</summary>
 internal sealed record WriteSnapshot(SnapshotHeader Header, SessionsCapture<Answer> Sessions, IStateCapture Capture);
 
 internal sealed record SnapshotWritten(SnapshotMetadata Snapshot, TimeSpan Took) : ISnapshotOutcome;

@@ -17,6 +17,6 @@ internal interface IAttachedStateMachine
     bool MayAdminister(string token);
 }
 
-/// <summary>Any thread can call <c>Position</c>. It returns the term and the history of the server's latest reply.</summary>
+/// <summary>A state machine's host server. <c>Position</c> is thread-safe and returns the term and history of the last reply.</summary>
 internal sealed record LocalServer(
     ActorSystem System, RaftSettings Settings, ActorPath Supervisor, Func<(Term Term, long History)> Position);

@@ -40,7 +40,7 @@ internal sealed class PoisonedEntry(ServerCore server, StateReports reports, Sta
         var isLagging = applied.Exists(voter => reports.Of(voter)!.LastApplied > server.CommitIndex) && reports.Failure is not null;
         if (applied.Count > voters.Length / 2 && !isLagging && !queue.IsRestoring)
         {
-            server.ReportFailure($"{cause.Message}; {string.Join(", ", applied)} applied it, so the fault is this server's", cause);
+            server.ReportFailure($"{cause.Message}; {string.Join(", ", applied)} applied it, so the fault is local to this server", cause);
             throw cause;
         }
 

@@ -4,14 +4,14 @@ using Akka.Actor;
 namespace AkkaRaft.StateMachine;
 
 /// <summary>
-/// Answers queries. A blocking query waits, and is added to <c>due</c> if it must run again after the next entries. A rerun reads a later
-/// state, so its answer is as consistent as an immediate one.
+/// Answers queries, and holds blocking queries until they have an answer. <c>due</c> lists those that must run again once the next entries
+/// are applied. A rerun reads a later state, so it still meets the query's consistency level.
 /// </summary>
 internal sealed class QueryRunner(
     RaftSettings settings, StateMachineFactory stateMachines, ReplicatedState state, BackupService backups, ReplyBatcher replies,
     List<WaitingQuery> due, ITimeProvider clock, IWithTimers actor)
 {
-    /// <summary>Ordered by deadline.</summary>
+    /// <summary>The blocking queries that have no answer yet, ordered by deadline.</summary>
     private readonly List<WaitingQuery> _waiting = [];
 
     private TimeSpan Now => clock.HighResMonotonicClock;
@@ -53,7 +53,7 @@ internal sealed class QueryRunner(
         due.Clear();
     }
 
-    /// <summary>Runs woken queries first, because timing them out would lose the event that woke them.</summary>
+    /// <summary>Times out expired queries. Woken queries run first, because a timeout would lose the event that woke them.</summary>
     public void OnWaitOver()
     {
         RunDue();
@@ -159,6 +159,6 @@ internal sealed record WaitingQuery(QueryRequest Query, TimeSpan Until)
 {
     public required object Decoded { get; set; }
 
-    /// <summary>Null once the query is answered.</summary>
+    /// <summary>What the query is waiting on; null once the query is answered.</summary>
     public BlockingQuery? Blocking { get; set; }
 }

@@ -7,7 +7,7 @@ internal sealed class StateComparison(
 {
     private const int KeptDigests = 8;
 
-    /// <summary>Half a minute, so that states are compared once a minute even if a request is lost.</summary>
+    /// <summary>The time between comparisons. Even if a request is lost, states are still compared once a minute.</summary>
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(5);
 
@@ -60,14 +60,14 @@ internal sealed class StateComparison(
             requests.Decisions.Submit(new ProposeRequest(CompareStates.Instance));
         }
 
-        // Reports can be lost.
+        // Ask again for missing digests, because reports can be lost.
         if (reports.Digests is [.., var last] && server.Now - _comparedAt < Interval
             && reports.OtherMembers.Any(member => DigestOf(member, last.Index) is null))
         {
             reports.Exchange();
         }
 
-        // Until the next snapshot, a restart would bring the diverged state back.
+        // Take a snapshot of the repaired state. Without one, a restart would bring the diverged state back.
         if (_reinstalledAt > LogIndex.Zero && snapshot <= _reinstalledAt)
         {
             server.Step(new SnapshotWanted(server.Now));
@@ -82,7 +82,7 @@ internal sealed class StateComparison(
         }
     }
 
-    /// <summary>Compares at the latest index for which enough digests have arrived.</summary>
+    /// <summary>Compares the members' states at the latest index for which enough digests have arrived.</summary>
     public void Review(bool isOverdue)
     {
         var (members, voters) = (server.Configuration.Members.ToList(), server.Configuration.Voters);
@@ -115,7 +115,7 @@ internal sealed class StateComparison(
         }
     }
 
-    /// <summary>A leader cannot pause its state machine for the download, so it transfers leadership first.</summary>
+    /// <summary>Copies another member's state. The download pauses the state machine, so a leader transfers leadership first.</summary>
     private void Reinstall(ServerId source, LogIndex differedAt)
     {
         if (server.Role == RaftRole.Leader)

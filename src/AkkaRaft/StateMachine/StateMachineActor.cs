@@ -18,7 +18,7 @@ internal sealed class StateMachineActor : ReceiveActor, IWithTimers, IWithUnboun
     private readonly SnapshotRestorer _restorer;
     private bool _isRerunQueued;
 
-    /// <summary>Null unless the state machine has failed.</summary>
+    /// <summary>The requests held back since the state machine failed; null if it has not failed.</summary>
     private UnansweredRequests? _unanswered;
 
     public StateMachineActor(RaftSettings settings, StateMachineFactory stateMachines, ServerDiagnostics diagnostics)
@@ -199,7 +199,7 @@ internal sealed class StateMachineActor : ReceiveActor, IWithTimers, IWithUnboun
         CrashPoint.Reached(CrashPoint.AfterRestore);
     });
 
-    /// <summary>Stops applying entries during the download, so that the downloaded state cannot be older than the local state.</summary>
+    /// <summary>Downloads another member's state. No entries are applied meanwhile, so the local state cannot overtake the copy.</summary>
     private void OnReinstall(ReinstallState request)
     {
         if (_state.ReplacedAt >= request.DifferedAt || _state.Replacement is not null || _unanswered is not null)

@@ -96,7 +96,7 @@ internal sealed class StateMachineDecisions(RaftSettings settings, ServerCore se
         (SkipEntry skip, var member) when report.FailedAt != LogIndex.Zero =>
             report.FailedAt == skip.Skipped ? null : $"{member} failed at entry {report.FailedAt}, not {skip.Skipped}",
         (SkipEntry skip, var member) => report.LastApplied >= skip.Skipped
-            ? $"{member} has applied entry {skip.Skipped}, so it cannot be skipped; deploy its code to the servers that failed"
+            ? $"{member} has applied entry {skip.Skipped}, so it cannot be skipped; deploy that server's code to those that failed"
             : $"{member} has not reached entry {skip.Skipped}: it has applied up to {report.LastApplied}",
         (ActivateRules rules, _) when rules.Version < reports.Applied.Rules =>
             $"version {reports.Applied.Rules} of the rules is already active, and an activation cannot be undone",

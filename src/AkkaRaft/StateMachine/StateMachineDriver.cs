@@ -118,13 +118,13 @@ internal sealed record ComparisonFailed(string What, Exception Cause) : IMonitor
 
 internal sealed record TimeEntryDue : IMonitorMessage;
 
-/// <summary>LastCommand is the index of the last command or restored snapshot; 0 while the state is still the initial one.</summary>
+/// <summary>The state machine's progress. <c>LastCommand</c> is the index of the last command or restored snapshot, or 0.</summary>
 internal sealed record EntriesApplied(
     LogIndex UpTo, bool NeedsTime, int Sessions, int Rules, LogIndex LastCommand, LogIndex LastCompared, bool HasDigest);
 
 /// <summary>
-/// Bounds the mailbox of a slow state machine by holding messages back. They use little memory, because they only refer to entries in the
-/// log. The mailbox may exceed the limit by one message.
+/// Bounds the mailbox of a slow state machine by holding messages back. Held messages use little memory, because they only refer to entries
+/// in the log. The mailbox may exceed the limit by one message.
 /// </summary>
 internal sealed class StateMachineQueue(IActorRef stateMachine, long maxEntries)
 {

@@ -13,10 +13,10 @@ namespace AkkaRaft.Wire;
 /// </summary>
 internal sealed class PayloadCodec(ActorSystem system, bool allowJson)
 {
-    /// <summary>Akka's fallback for types without a binding. Its bytes name the type to create, so it is refused by default.</summary>
+    /// <summary>The id of Akka's fallback serializer. It is refused by default, because the sender chooses the type to create.</summary>
     public const int JsonSerializerId = 1;
 
-    /// <summary>System.Text.Json. The manifest is a discriminator of a <see cref="TypeSet"/>, or the name of a result's type.</summary>
+    /// <summary>The id for System.Text.Json. The manifest is a <see cref="TypeSet"/> discriminator, or a result's type name.</summary>
     public const int TypedJsonId = 21066;
 
     /// <summary>Known result types by name, for decoding replies to an Ask. A name received from the network never loads a type.</summary>
@@ -36,7 +36,7 @@ internal sealed class PayloadCodec(ActorSystem system, bool allowJson)
         return new Command(id, manifest, data);
     }
 
-    /// <summary>Does not throw: the answer says why a result cannot be delivered.</summary>
+    /// <summary>Serializes a result into an answer. If that fails, it returns an answer that says why instead of throwing.</summary>
     public Answer AnswerOf(LogIndex index, object? result, object? request, int maxBytes)
     {
         try
@@ -183,7 +183,7 @@ internal sealed class PayloadCodec(ActorSystem system, bool allowJson)
         return new RequestFormat(null, name, result);
     }
 
-    // Akka creates all serializers again when an extension adds configuration, so instances cannot be compared.
+    // Compare identifiers, not instances: Akka recreates all serializers when an extension adds configuration.
     private Serializer? BoundTo(Type type) =>
         Find(type) is { } found && found.Identifier != Find(typeof(object))?.Identifier ? found : null;
 

@@ -8,7 +8,7 @@ namespace AkkaRaft.Wire;
 [Mapper(RequiredMappingStrategy = RequiredMappingStrategy.Target, ThrowOnPropertyMappingNullMismatch = true)]
 internal static partial class ProtoReader
 {
-    /// <summary>Leaves room for additions without overflow.</summary>
+    /// <summary>The largest number accepted in a message. It is low enough that adding two such numbers cannot overflow.</summary>
     public const long MaxNumber = long.MaxValue / 2;
 
     public static partial StatusAnswer Read(Proto.StatusAnswer answer);
@@ -62,7 +62,7 @@ internal static partial class ProtoReader
         {
             { AppendEntries: { } message } => Read(message, from, to, term, Read(message.Entries, message.PrevLogIndex + 1)),
             { InstallSnapshot: { } chunk } when Number(chunk.Offset) + chunk.Data.Length > chunk.Snapshot?.SizeBytes =>
-                throw new SerializationException($"A chunk ends after the {chunk.Snapshot.SizeBytes} bytes of its snapshot."),
+                throw new SerializationException($"A chunk extends past the {chunk.Snapshot.SizeBytes} bytes of its snapshot."),
             { AppendEntriesReply: { } message } => Read(message, from, to, term),
             { PreVote: { } message } => Read(message, from, to, term),
             { PreVoteReply: { } message } => Read(message, from, to, term),
@@ -137,7 +137,7 @@ internal static partial class ProtoReader
     [MapProperty(nameof(received.TraceParent), nameof(PeerMessage.TraceParent), Use = nameof(ReadTrace))]
     private static partial PeerMessage Read(Proto.PeerMessage received, RaftMessage message);
 
-    /// <summary>Ignores a malformed traceparent, because no request depends on it.</summary>
+    /// <summary>Reads a traceparent. A malformed one is ignored, because tracing must not fail a request.</summary>
     [UserMapping(Default = false)]
     private static string? ReadTrace(string traceParent) => traceParent.Length == RaftTracing.TraceParentLength ? traceParent : null;
 

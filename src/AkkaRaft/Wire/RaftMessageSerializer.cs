@@ -61,7 +61,7 @@ public sealed class RaftMessageSerializer : SerializerWithStringManifest
     /// <inheritdoc />
     public override int Identifier => Id;
 
-    /// <summary>Lazy, because the system's other serializers do not exist yet when this one is created.</summary>
+    /// <summary>The codec for Raft.Request and its replies. It is created on first use, once the other serializers exist.</summary>
     private AskCodec Asks => field ??= CreateAskCodec();
 
     /// <inheritdoc />
@@ -133,8 +133,8 @@ public sealed class RaftMessageSerializer : SerializerWithStringManifest
 internal interface IRaftWireMessage;
 
 /// <summary>
-/// A message followed by its CRC-32C (four bytes, little-endian). Few databases detect a flipped bit, and a server must not vote or lead
-/// with a corrupt log.
+/// A journal record: a message followed by its CRC-32C (four bytes, little-endian). The checksum is needed because few databases detect a
+/// flipped bit, and a server must not vote or lead with a corrupt log.
 /// </summary>
 internal static class JournalRecord
 {

@@ -32,7 +32,7 @@ public sealed class RefusedJsonSerializer : SerializerWithStringManifest
     /// <inheritdoc />
     /// <exception cref="SerializationException">Always.</exception>
     public override byte[] ToBinary(object obj) => throw new SerializationException(
-        $"{obj.GetType()} has no serializer of its own, and JSON is refused: bind the type to one under "
+        $"{obj.GetType()} has no serializer of its own, and the JSON fallback is disabled. Bind the type to a serializer under "
         + "akka.actor.serialization-bindings.");
 
     /// <inheritdoc />

@@ -161,7 +161,7 @@ public sealed class NodeConfigurationSpec : IDisposable
         var path = Path.Combine(_folder, "gone.conf");
 
         Assert.Equal($"there is no file {path}", Refused(path));
-        Assert.Equal($"{_folder} is a folder, expected a HOCON file", Refused(_folder));
+        Assert.Equal($"{_folder} is a folder, not a HOCON file", Refused(_folder));
     }
 
     [Fact]

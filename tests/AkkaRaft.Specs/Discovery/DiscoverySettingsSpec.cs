@@ -27,7 +27,7 @@ public sealed class DiscoverySettingsSpec
 
     [Theory]
     [InlineData("akka.actor.provider = remote", "akka.actor.provider is 'remote'", "it must be 'cluster'")]
-    [InlineData("akka.cluster.roles = [web]", "akka.cluster.roles is [web]", "it must have 'raft'")]
+    [InlineData("akka.cluster.roles = [web]", "akka.cluster.roles is [web]", "it must include 'raft'")]
     [InlineData("akka-raft.members = [{ id = node1, address = \"akka.tcp://app@127.0.0.1:1\" }]", "akka-raft.members is", "only ids")]
     [InlineData("akka-raft.members = [node1, node1]", "akka-raft.members is", "node1 appears more than once")]
     [InlineData("akka-raft.server-id = node9", "akka-raft.server-id is 'node9'", "akka-raft.members has only node1, node2, node3")]

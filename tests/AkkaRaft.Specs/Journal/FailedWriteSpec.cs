@@ -56,7 +56,7 @@ public sealed class FailedWriteSpec : JournalProbe
             var refused = Assert.Throws<RecordsRefusedException>(
                 () => log.Append(1, 1, 1, "", new byte[SegmentedLog.MaxRecordsLength + 1]));
 
-            Assert.Contains("too many for one write", refused.Message);
+            Assert.Contains("too large for one write", refused.Message);
             log.Append(1, 1, 1, "", new byte[8]);
             Assert.Equal(1, log.LastRecord);
         }

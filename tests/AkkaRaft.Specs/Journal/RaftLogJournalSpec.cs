@@ -126,7 +126,7 @@ public sealed class RaftLogJournalSpec : JournalProbe
         Writer.ExpectMsg<WriteMessagesSuccessful>();
         Assert.Equal(1, Writer.ExpectMsg<WriteMessageSuccess>().Persistent.SequenceNr);
         Assert.Equal(2, Writer.ExpectMsg<WriteMessageRejected>().Persistent.SequenceNr);
-        Assert.Contains("no queries by tag", Writer.ExpectMsg<WriteMessageRejected>().Cause.Message);
+        Assert.Contains("does not support tags", Writer.ExpectMsg<WriteMessageRejected>().Cause.Message);
         Assert.Equal(4, Writer.ExpectMsg<WriteMessageSuccess>().Persistent.SequenceNr);
         WriteTexts(Id, 5, 5);
         Reopen();

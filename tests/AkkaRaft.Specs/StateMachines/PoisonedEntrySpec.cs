@@ -116,7 +116,7 @@ public sealed class PoisonedEntrySpec : LedgerKit
         var proposal = Client.ProposeAsync(Poison);
         await Await(() => Status(faulty).Down is not null, "the server to stop");
 
-        Assert.EndsWith("applied it, so the fault is this server's", Status(faulty).Down);
+        Assert.EndsWith("applied it, so the fault is local to this server", Status(faulty).Down);
         await Await(proposal);
         Assert.Equal(6, await Deposit(1));
     }

@@ -125,6 +125,6 @@ public sealed class VirtualTimeoutSpec() : RaftTestKit(config: "akka.test.single
 
         var failure = await Assert.ThrowsAsync<RaftTestException>(() => WithinAsync(TimeSpan.FromSeconds(1), () => never));
 
-        Assert.Contains("virtual time stands still", failure.Message);
+        Assert.Contains("virtual time is not advancing", failure.Message);
     }
 }

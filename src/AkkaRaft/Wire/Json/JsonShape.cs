@@ -115,7 +115,7 @@ internal sealed class JsonShape
                 && MemberOf(member).Equals(name, StringComparison.OrdinalIgnoreCase));
     }
 
-    /// <summary>"Total" for the fields <c>&lt;Total&gt;k__BackingField</c>, <c>m_Total</c> and <c>_Total</c>.</summary>
+    /// <summary>Returns the member that a field backs, such as Total for <c>&lt;Total&gt;k__BackingField</c> or <c>m_Total</c>.</summary>
     private static string MemberOf(MemberInfo field) => field.Name switch
     {
         ['<', .. var rest] => rest.Split('>')[0],
