@@ -2,7 +2,9 @@ using System.Collections.Immutable;
 using System.IO.Pipes;
 using Akka.Actor;
 using Akka.Configuration;
-using AkkaRaft.KeyValue;
+using AkkaRaft.KeyValue.Proto;
+using AkkaRaft.KeyValue.Store;
+using Google.Protobuf;
 
 namespace AkkaRaft.Node.Dashboard;
 
@@ -92,10 +94,12 @@ internal sealed class NodeObserver(ActorSystem system, RaftSettings settings) : 
     private async Task ProposeAsync(ProposedValue proposed)
     {
         await _started.Task;
-        var command = new SetKey(proposed.Key, new ValueBytes(proposed.Value));
+        var put = new PutRequest { Key = ByteString.CopyFromUtf8(proposed.Key), Value = ByteString.CopyFromUtf8(proposed.Value) };
+        var command = new StoreRequest(put);
         var reply = await _raft.Ask<Raft.Reply>(new Raft.Propose(command), Timeout.InfiniteTimeSpan);
         var outcome = reply switch
         {
+            Raft.Committed { Result: StoreResponse { Body: StoreError error } } => $"The store refused the write: {error.Text}.",
             Raft.Committed committed => $"{proposed.Key} = {proposed.Value} is committed at index {committed.Index}.",
             Raft.Rejected rejected => rejected.Message,
             Raft.Indeterminate doubt => doubt.Message,

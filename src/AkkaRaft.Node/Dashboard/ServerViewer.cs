@@ -4,6 +4,8 @@ using Akka.Actor;
 using AkkaRaft.Core;
 using AkkaRaft.Core.Log;
 using AkkaRaft.KeyValue;
+using AkkaRaft.KeyValue.Proto;
+using AkkaRaft.KeyValue.Store;
 using AkkaRaft.Peers;
 using AkkaRaft.Wire;
 
@@ -75,15 +77,7 @@ internal sealed class ServerViewer(ActorSystem system, RaftSettings settings)
     {
         try
         {
-            return _codec.Decode(command.SerializerId, command.Manifest, command.Data) switch
-            {
-                SetKey set => $"{set.Key} = {set.Value}",
-                CompareAndSetKey { Value: { } value } compared => $"{compared.Key} = {value}?",
-                CompareAndSetKey compared => $"delete {compared.Key}?",
-                DeleteKey delete => $"delete {delete.Key}",
-                GrantLease or KeepLeaseAlive or RevokeLease => "lease",
-                var other => other.GetType().Name,
-            };
+            return Describe(_codec.Decode(command.SerializerId, command.Manifest, command.Data));
         }
         catch (SerializationException)
         {
@@ -91,6 +85,20 @@ internal sealed class ServerViewer(ActorSystem system, RaftSettings settings)
             return "unknown";
         }
     }
+
+    private static string Describe(object command) => command switch
+    {
+        StoreRequest request => Describe(request.Body),
+        FormatOne.Command old => Describe(old.Body),
+        PutRequest put => $"{ValueBytes.Of(put.Key)} = {ValueBytes.Of(put.Value)}",
+        DeleteRangeRequest delete => $"delete {ValueBytes.Of(delete.Key)}{(delete.RangeEnd.IsEmpty ? "" : "…")}",
+        TxnRequest { Success: [var only] } txn when ((object?)only.RequestPut ?? only.RequestDeleteRange) is { } write =>
+            Describe(write) + (txn.Compare.Count > 0 ? "?" : ""),
+        TxnRequest or FormatOneCompare => "transaction",
+        GrantLease or KeepLeaseAlive or RevokeLease => "lease",
+        PublishMember => "address",
+        _ => command.GetType().Name,
+    };
 }
 
 /// <summary>Durations are in milliseconds of protocol time. On a leader, UntilElection is the time left to reach a quorum.</summary>

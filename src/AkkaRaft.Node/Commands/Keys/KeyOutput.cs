@@ -3,12 +3,12 @@ using AkkaRaft.KeyValue;
 
 namespace AkkaRaft.Node.Commands.Keys;
 
-/// <summary>Formats keys and values. Binary values are printed in base64, and marked by a different JSON field or separator.</summary>
+/// <summary>Formats keys and values. Those that are not text are printed in base64, and marked as such.</summary>
 internal static class KeyOutput
 {
     public static JsonObject ToJson(KeyEntry entry) => new()
     {
-        ["key"] = entry.Key,
+        [KeyFieldOf(entry)] = TextOf(entry.KeyBytes),
         [NameOf(entry.Value)] = TextOf(entry.Value),
         ["revision"] = entry.Revision,
         ["createRevision"] = entry.CreateRevision,
@@ -18,7 +18,8 @@ internal static class KeyOutput
 
     public static JsonObject ToJson(KeyEvent change)
     {
-        var json = new JsonObject { ["revision"] = change.Revision, ["kind"] = NameOf(change.Kind), ["key"] = change.Key };
+        var (field, key) = (KeyFieldOf(change.Entry), TextOf(change.Entry.KeyBytes));
+        var json = new JsonObject { ["revision"] = change.Revision, ["kind"] = NameOf(change.Kind), [field] = key };
         if (change.Kind == KeyEventKind.Set)
         {
             json[NameOf(change.Value)] = TextOf(change.Value);
@@ -56,6 +57,8 @@ internal static class KeyOutput
     public static string TextOf(ValueBytes value) => value.TryGetText(out var text) ? text : Convert.ToBase64String(value.Span);
 
     public static string ToLine(string key, ValueBytes value) => $"{key} {(value.IsText ? "=" : "=base64")} {TextOf(value)}";
+
+    private static string KeyFieldOf(KeyEntry entry) => entry.KeyBytes.IsText ? "key" : "keyBase64";
 
     private static string NameOf(ValueBytes value) => value.IsText ? "value" : "valueBase64";
 
