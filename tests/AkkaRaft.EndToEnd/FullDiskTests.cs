@@ -44,19 +44,19 @@ public sealed class FullDiskTests
         {
             await Eventually.IsTrueAsync("a write to be refused for that reason", async () =>
             {
-                var write = hasty.Client.ProposeAsync<KeyWritten>(new SetKey("colour", "red"));
+                var write = hasty.KeyValue.SetAsync("colour", "red");
                 return (await Assert.ThrowsAsync<ProposalRejectedException>(() => write)).Reason == RejectionReason.DiskFull;
             });
         }
 
-        Assert.Equal("blue", (await cluster.Client.QueryAsync<KeyRead>(new GetKey("colour"))).Value);
+        Assert.Equal("blue", (await cluster.Session.KeyValue.GetAsync("colour"))?.Value);
 
         disk.Empty();
         await Eventually.IsTrueAsync("a write to be accepted again", async () =>
         {
             try
             {
-                await cluster.Client.ProposeAsync<KeyWritten>(new SetKey("colour", "green"));
+                await cluster.Session.KeyValue.SetAsync("colour", "green");
                 return true;
             }
             catch (RaftRequestException)
@@ -103,7 +103,7 @@ public sealed class FullDiskTests
 
         cluster.StartNode(0);
 
-        Assert.Equal("blue", (await cluster.Client.QueryAsync<KeyRead>(new GetKey("colour"))).Value);
+        Assert.Equal("blue", (await cluster.Session.KeyValue.GetAsync("colour"))?.Value);
         await cluster.SetAsync("colour", "red");
     }
 

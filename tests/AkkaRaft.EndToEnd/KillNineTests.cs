@@ -89,8 +89,8 @@ public sealed class KillNineTests(ITestOutputHelper output)
         foreach (var node in cluster.Nodes)
         {
             await using var session = ClusterConnection.Start([node.Contact], TimeSpan.FromSeconds(60));
-            var read = await session.Client.QueryAsync<KeyRead>(new GetKey("colour"));
-            Assert.Equal("blue", read.Value);
+            var read = await session.KeyValue.GetAsync("colour");
+            Assert.Equal("blue", read?.Value);
         }
     }
 }

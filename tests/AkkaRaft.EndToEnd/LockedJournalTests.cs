@@ -35,7 +35,7 @@ public sealed class LockedJournalTests
             Assert.True(cluster.IsRunning(0), cluster.LastLines(0));
         }
 
-        Assert.Equal("blue", (await cluster.Client.QueryAsync<KeyRead>(new GetKey("colour"))).Value);
+        Assert.Equal("blue", (await cluster.Session.KeyValue.GetAsync("colour"))?.Value);
         await cluster.SetAsync("colour", "green");
 
         Task LinesAsync(int count, params string[] words) => Eventually.IsTrueAsync(

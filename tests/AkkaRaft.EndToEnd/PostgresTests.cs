@@ -31,7 +31,7 @@ public sealed class PostgresTests
         foreach (var node in cluster.Nodes)
         {
             await using var session = ClusterConnection.Start([node.Contact], TimeSpan.FromSeconds(60));
-            Assert.Equal("blue", (await session.Client.QueryAsync<KeyRead>(new GetKey("colour"))).Value);
+            Assert.Equal("blue", (await session.KeyValue.GetAsync("colour"))?.Value);
             Assert.False(File.Exists(Path.Combine(cluster.Folder, node.Name, "raft.db")), "The journal is in SQLite.");
         }
 

@@ -2,7 +2,9 @@ using AkkaRaft.Client;
 using AkkaRaft.Core;
 using AkkaRaft.Core.Log;
 using AkkaRaft.EndToEnd.Harness;
+using AkkaRaft.EndToEnd.KeyValue;
 using AkkaRaft.KeyValue;
+using AkkaRaft.KeyValue.Store;
 using AkkaRaft.Node.Hosting;
 
 namespace AkkaRaft.EndToEnd;
@@ -18,26 +20,26 @@ public sealed class SessionTests
         await using var raw = new RawClient();
         await ClusterChecks.LeaderAsync(cluster);
         var session = (await raw.AskAsync(cluster.Contacts, new OpenSession(TimeSpan.FromMinutes(10)))).OpenedSession!.Value;
-        SessionCommand Once(SetKey command) => new(session, 1, 0, raw.Encode(command));
-        var first = await raw.AskAsync(cluster.Contacts, Once(new SetKey("once", "first")));
+        SessionCommand Once(string value) => new(session, 1, 0, raw.Encode(new StoreRequest(TestStore.Put("once", value))));
+        var first = await raw.AskAsync(cluster.Contacts, Once("first"));
         await Task.WhenAll(Enumerable.Range(0, 300).Select(i => cluster.SetAsync($"key{i}", "value")));
         await Eventually.IsTrueAsync("all nodes to have snapshots", () => Task.FromResult(
             Enumerable.Range(0, 3).All(node => Directory.GetFiles(cluster.DataFolder(node), "*", SearchOption.AllDirectories)
                 .Any(file => file.Contains("snapshots", StringComparison.Ordinal) && !file.EndsWith(".part", StringComparison.Ordinal)))));
 
         await cluster.KillAsync(await ClusterChecks.LeaderAsync(cluster));
-        var atTheNext = await raw.AskAsync(cluster.Contacts, Once(new SetKey("once", "again")));
+        var atTheNext = await raw.AskAsync(cluster.Contacts, Once("again"));
         await cluster.KillAllAsync();
         for (var node = 0; node < 3; node++)
         {
             cluster.StartNode(node);
         }
 
-        var afterRestart = await raw.AskAsync(cluster.Contacts, Once(new SetKey("once", "once more")));
+        var afterRestart = await raw.AskAsync(cluster.Contacts, Once("once more"));
 
         Assert.Equal((first.Index, first.Result), (atTheNext.Index, atTheNext.Result));
         Assert.Equal((first.Index, first.Result), (afterRestart.Index, afterRestart.Result));
-        Assert.Equal("first", (await cluster.Client.QueryAsync<KeyRead>(new GetKey("once"))).Value);
+        Assert.Equal("first", (await cluster.Session.KeyValue.GetAsync("once"))?.Value);
     }
 
     [Fact]

@@ -7,6 +7,7 @@ using Akka.Actor;
 using Akka.Configuration;
 using AkkaRaft.EndToEnd.Harness;
 using AkkaRaft.KeyValue;
+using AkkaRaft.KeyValue.Store;
 using AkkaRaft.Node.Configuration;
 using AkkaRaft.Node.Hosting;
 using AkkaRaft.Node.Storage;
@@ -70,7 +71,7 @@ public sealed class StrangerTests
             "strangers", ConfigurationFactory.ParseString("akka.actor.provider = local").WithFallback(config));
 
         Assert.Throws<SerializationException>(() => system.Serialization.FindSerializerForType(typeof(Tripwire)));
-        Assert.Equal(typeof(KeyValueSerializer), system.Serialization.FindSerializerForType(typeof(SetKey)).GetType());
+        Assert.Equal(typeof(KeyValueSerializer), system.Serialization.FindSerializerForType(typeof(StoreRequest)).GetType());
         Assert.Equal(0, Tripwire.Built);
     }
 
@@ -112,8 +113,8 @@ public sealed class StrangerTests
 
     private static async Task AssertLivesAsync(TestCluster cluster)
     {
-        var written = await cluster.Client.ProposeAsync<KeyWritten>(new SetKey("key", "still here"));
-        Assert.False(written.Result.Existed);
+        var written = await cluster.Session.KeyValue.SetAsync("key", "still here");
+        Assert.False(written.Existed);
         Assert.True(cluster.IsRunning(0), cluster.LastLines(0));
     }
 

@@ -43,7 +43,7 @@ public sealed class SyncTests
             {
                 var value = $"{client}-value-{i}";
                 var asked = DateTime.UtcNow;
-                await cluster.Client.ProposeAsync<KeyWritten>(new SetKey(client, value));
+                await cluster.Session.KeyValue.SetAsync(client, value);
                 acknowledged[value] = (asked, DateTime.UtcNow);
             }
         }
@@ -64,7 +64,7 @@ public sealed class SyncTests
         await using (await SyscallTrace.StartAsync(cluster.ProcessId(0), "error=EIO"))
         {
             await using var hasty = ClusterConnection.Start(cluster.Contacts, TimeSpan.FromSeconds(2));
-            await Assert.ThrowsAnyAsync<RaftRequestException>(() => hasty.Client.ProposeAsync<KeyWritten>(new SetKey("colour", "red")));
+            await Assert.ThrowsAnyAsync<RaftRequestException>(() => hasty.KeyValue.SetAsync("colour", "red"));
             await Eventually.IsTrueAsync("the node to say that it cannot write its journal", () => Task.FromResult(
                 log.Any(line => line.Contains("a write to the journal failed", StringComparison.Ordinal))));
             await Eventually.IsTrueAsync("the server to be down", async () =>

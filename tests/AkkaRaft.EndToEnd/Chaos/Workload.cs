@@ -163,20 +163,20 @@ internal sealed class Workload : IAsyncDisposable
 
     private static async Task<RegisterOutput> ExecuteAsync(RaftClient client, RegisterInput input)
     {
+        var store = new KeyValueClient(client);
         switch (input)
         {
             case ReadRegister read:
-                var found = await client.QueryAsync<KeyRead>(new GetKey(read.Key));
-                return RegisterOutput.Of(found.Found ? found.Value.Text : null);
+                return RegisterOutput.Of((await store.GetAsync(read.Key))?.Value.Text);
             case WriteRegister { Value: { } value } write:
-                await client.ProposeAsync<KeyWritten>(new SetKey(write.Key, value));
+                await store.SetAsync(write.Key, value);
                 return RegisterOutput.Done;
             case WriteRegister remove:
-                await client.ProposeAsync<KeyWritten>(new DeleteKey(remove.Key));
+                await store.DeleteAsync(remove.Key);
                 return RegisterOutput.Done;
             case CompareAndSetRegister set:
-                var compared = await client.ProposeAsync<KeyCompared>(new CompareAndSetKey(set.Key, set.Expected, set.Value!));
-                return compared.Result.Succeeded ? RegisterOutput.Done : RegisterOutput.Refused;
+                var compared = await store.CompareAndSetAsync(set.Key, set.Expected, set.Value!);
+                return compared.Succeeded ? RegisterOutput.Done : RegisterOutput.Refused;
             default:
                 throw new ArgumentException($"The key-value store has nothing for {input}.", nameof(input));
         }

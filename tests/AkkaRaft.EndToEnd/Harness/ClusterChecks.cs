@@ -38,7 +38,7 @@ internal static class ClusterChecks
         var after = "";
         while (true)
         {
-            var page = await cluster.Client.QueryAsync<KeysListed>(new ListKeys(after, 1000));
+            var page = await cluster.Session.KeyValue.ListPageAsync("", after, 1000);
             foreach (var entry in page.Items)
             {
                 found.Add(entry.Key, entry.Value.Text);

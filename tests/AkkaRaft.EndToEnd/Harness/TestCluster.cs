@@ -109,7 +109,7 @@ internal sealed class TestCluster : IAsyncDisposable
         {
             try
             {
-                await Client.ProposeAsync<KeyWritten>(new SetKey(key, value));
+                await Session.KeyValue.SetAsync(key, value);
                 return true;
             }
             catch (ProposalIndeterminateException)

@@ -138,8 +138,8 @@ internal sealed class Writers : IAsyncDisposable
             _sent[key] = value;
             try
             {
-                var written = await client.ProposeAsync<KeyWritten>(new SetKey(key, value));
-                Assert.False(written.Result.Existed, $"{key} was written once and applied before.");
+                var written = await new KeyValueClient(client).SetAsync(key, value);
+                Assert.False(written.Existed, $"{key} was written once and applied before.");
                 _acknowledged[key] = value;
                 NoteAcknowledgement();
             }

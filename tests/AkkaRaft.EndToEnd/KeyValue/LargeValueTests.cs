@@ -28,8 +28,8 @@ public sealed class LargeValueTests
         var follower = ContactPoint.ShortName(cluster.Nodes[(leader + 1) % 3].Contact);
         var set = await CommandLineRun.SetAsync("large", "--file", file, "--json", "--contact", follower, "--timeout", "60");
         Assert.True(set.ExitCode == ExitCodes.Success, set.Error);
-        var revision = JsonDocument.Parse(set.Output).RootElement.GetProperty("revision").GetInt64();
-        await AssertReadFromEachAsync(cluster, revision, value);
+        var index = JsonDocument.Parse(set.Output).RootElement.GetProperty("index").GetInt64();
+        await AssertReadFromEachAsync(cluster, index, value);
 
         await cluster.KillAllAsync();
         for (var node = 0; node < 3; node++)
@@ -38,7 +38,7 @@ public sealed class LargeValueTests
         }
 
         await ClusterChecks.LeaderAsync(cluster);
-        await AssertReadFromEachAsync(cluster, revision, value);
+        await AssertReadFromEachAsync(cluster, index, value);
         var page = await cluster.Session.KeyValue.ListPageAsync("", "", 10);
         Assert.Equal(value, Assert.Single(page.Items).Value.ToArray());
         await foreach (var happened in cluster.Session.KeyValue.WatchAsync("large", 1))
@@ -126,12 +126,12 @@ public sealed class LargeValueTests
         }, TimeSpan.FromMinutes(3));
     }
 
-    private static async Task AssertReadFromEachAsync(TestCluster cluster, long revision, byte[] value)
+    private static async Task AssertReadFromEachAsync(TestCluster cluster, long index, byte[] value)
     {
         foreach (var node in cluster.Nodes)
         {
             var contact = ContactPoint.ShortName(node.Contact);
-            var read = await RunAsync("get", "large", "--raw", "--consistency", $"index:{revision}", "--contact", contact);
+            var read = await RunAsync("get", "large", "--raw", "--consistency", $"index:{index}", "--contact", contact);
             Assert.True(read.ExitCode == ExitCodes.Success, read.Error);
             Assert.Equal(value, read.OutputBytes);
         }

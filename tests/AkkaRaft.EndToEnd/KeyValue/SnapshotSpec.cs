@@ -1,12 +1,13 @@
-using AkkaRaft.Core;
 using AkkaRaft.KeyValue;
+using AkkaRaft.KeyValue.Proto;
+using static AkkaRaft.EndToEnd.KeyValue.TestStore;
 
 namespace AkkaRaft.EndToEnd.KeyValue;
 
 /// <summary>The store's state as bytes: what is read is what was captured, and anything else is refused.</summary>
 public sealed class SnapshotSpec
 {
-    private static readonly KeyValueLimits SmallLimits = new() { HistoryEvents = 300 };
+    private static readonly KeyValueLimits SmallLimits = new() { HistoryBytes = 20_000 };
 
     [Theory]
     [InlineData(1)]
@@ -15,45 +16,49 @@ public sealed class SnapshotSpec
     public void A_restored_store_behaves_like_the_captured_one(int seed)
     {
         var script = new StoreScript(seed);
-        var original = new KeyValueStore(SmallLimits);
+        var original = new TestStore().With(SmallLimits);
         script.Run(original, 2_000);
 
-        var restored = RoundTrip(original);
-        Assert.Equal(original.Digest, restored.Digest);
+        var restored = Restored(original.Snapshot());
+        Assert.Equal(original.Machine.Digest, restored.Machine.Digest);
 
-        var further = script.Next(2_000);
-        var answers = further.Select(step => step.RunOn(original)).ToList();
-        Assert.Equal(answers, further.Select(step => step.RunOn(restored)));
-        Assert.Equal(original.Digest, restored.Digest);
+        for (var i = 0; i < 2_000; i++)
+        {
+            var step = script.Next(original.Revision);
+            Assert.Equal(step.RunOn(original), step.RunOn(restored));
+        }
+
+        Assert.Equal(original.Snapshot(), restored.Snapshot());
+        Assert.Equal(original.Machine.Digest, restored.Machine.Digest);
     }
 
     [Fact]
     public void A_capture_is_unaffected_by_later_commands()
     {
         var script = new StoreScript(4);
-        var store = new KeyValueStore(SmallLimits);
+        var store = new TestStore().With(SmallLimits);
         script.Run(store, 1_000);
-        var digest = store.Digest;
-        using var capture = store.Capture();
+        var digest = store.Machine.Digest;
+        using var capture = store.Machine.Capture();
         script.Run(store, 1_000);
-        Assert.NotEqual(digest, store.Digest);
-        Assert.Equal(digest, Restored(BytesOf(capture)).Digest);
+        Assert.NotEqual(digest, store.Machine.Digest);
+        Assert.Equal(digest, Restored(BytesOf(capture)).Machine.Digest);
     }
 
     [Fact]
     public void An_open_capture_stops_the_reuse_of_values_and_history_chunks()
     {
-        var store = new KeyValueStore(SmallLimits);
+        var store = new TestStore().With(SmallLimits);
         void Overwrite(int from)
         {
             for (var i = from; i < from + 2_000; i++)
             {
-                store.Apply(new LogIndex(i), new SetKey($"k{i % 7}", $"{i}".PadLeft(256)));
+                store.Set($"k{i % 7}", $"{i}".PadLeft(256));
             }
         }
 
         Overwrite(from: 1);
-        using var capture = store.Capture();
+        using var capture = store.Machine.Capture();
         var before = BytesOf(capture);
         Overwrite(from: 2_001);
         Assert.Equal(before, BytesOf(capture));
@@ -62,42 +67,43 @@ public sealed class SnapshotSpec
     [Fact]
     public void A_watcher_resumes_at_its_position_on_a_restored_store()
     {
-        var store = new KeyValueStore(SmallLimits);
+        var store = new TestStore().With(SmallLimits);
         for (var i = 1; i <= 1_000; i++)
         {
-            store.Apply(new LogIndex(i), new SetKey("k", $"{i}"));
+            store.Set("k", $"{i}");
         }
 
-        var restored = RoundTrip(store);
-        Assert.Equal(700, Watch(restored, 700).CompactedRevision);
-        Assert.Equal("701", Watch(restored, 701).Events[0].Value);
-        Assert.IsAssignableFrom<BlockingQuery>(restored.Query(new WatchKeys("", 1_001, 0, 10)));
+        store.Apply(new CompactionRequest { Revision = 902 }).OrThrow();
+        var restored = Restored(store.Snapshot());
+        Assert.Equal(902, restored.Watch("", 901).CompactedRevision);
+        Assert.Equal("901", restored.Watch("", 902).Events[0].Kv.Value.ToStringUtf8());
+        restored.Wait(WatchOf("", 1_002));
     }
 
     [Fact]
     public void A_state_is_written_in_the_layout_that_its_format_number_stands_for()
     {
-        var store = new KeyValueStore();
-        store.Apply(new LogIndex(5), new SetKey("k", "v"));
-        using var capture = store.Capture();
-        const string item = "016B" + "0176" + "05050100";
-        const string digest = "200B683F59E22DF75CCDE38532BC5393";
-        Assert.Equal("01" + "050000" + "00" + "01" + item + "000001" + "01" + item + digest, Convert.ToHexString(BytesOf(capture)));
+        var store = new TestStore();
+        store.Set("k", "v");
+        const string metadata = "0F" + "120B" + "0880808010" + "188080808008" + "2A00";
+        const string key = "01000000" + "6B";
+        const string head = "0200000000000000" + "0200000000000000" + "0100000000000000" + "0000000000000000" + "0000000000000000";
+        const string data = "00" + "02" + "FFFFFFFFFFFFFFFFFF01" + "00" + "01" + "2E" + key + head + "76" + "01" + "0201" + "05" + key;
+        Assert.Equal("02" + metadata + data + "20" + Convert.ToHexString(Bytes(store.Machine.Digest).Span), Convert.ToHexString(store.Snapshot()));
     }
 
     [Fact]
     public void A_damaged_or_newer_state_is_refused()
     {
-        var store = new KeyValueStore(SmallLimits);
+        var store = new TestStore().With(SmallLimits);
         new StoreScript(5).Run(store, 100);
-        using var capture = store.Capture();
-        var bytes = BytesOf(capture);
+        var bytes = store.Snapshot();
 
         for (var at = 0; at < bytes.Length; at += 7)
         {
             var damaged = bytes.ToArray();
             damaged[at] ^= 4;
-            Assert.True(IsRefused(damaged) || Restored(damaged).Digest == store.Digest, $"A changed byte at {at} is not found.");
+            Assert.True(IsRefused(damaged) || Restored(damaged).Snapshot().SequenceEqual(bytes), $"A changed byte at {at} is not found.");
         }
 
         Assert.Throws<InvalidDataException>(() => Restored(bytes[..^1]));
@@ -115,28 +121,5 @@ public sealed class SnapshotSpec
         {
             return true;
         }
-    }
-
-    private static KeysWatched Watch(KeyValueStore store, long from) =>
-        Assert.IsType<KeysWatched>(store.Query(new WatchKeys("", from, 0, 10)));
-
-    private static KeyValueStore RoundTrip(KeyValueStore store)
-    {
-        using var capture = store.Capture();
-        return Restored(BytesOf(capture));
-    }
-
-    private static byte[] BytesOf(IStateCapture capture)
-    {
-        using var stream = new MemoryStream();
-        capture.WriteTo(stream);
-        return stream.ToArray();
-    }
-
-    private static KeyValueStore Restored(byte[] bytes)
-    {
-        var store = new KeyValueStore(SmallLimits);
-        store.Restore(new MemoryStream(bytes));
-        return store;
     }
 }

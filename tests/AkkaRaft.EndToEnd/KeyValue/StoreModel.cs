@@ -1,110 +1,165 @@
-using AkkaRaft.KeyValue;
+using System.Collections.Immutable;
+using AkkaRaft.KeyValue.Proto;
+using AkkaRaft.KeyValue.Store;
+using Google.Protobuf;
+using Entry = AkkaRaft.KeyValue.Proto.KeyValue;
 
 namespace AkkaRaft.EndToEnd.KeyValue;
 
-/// <summary>What the store should do, said as plainly as possible: maps that are searched from end to end, and every event ever.</summary>
+/// <summary>What the store should do, as plainly as possible: a map for each revision, every event, and a rollback on errors.</summary>
 internal sealed class StoreModel
 {
-    private readonly Dictionary<string, KeyEntry> _entries = [];
-    private readonly Dictionary<long, (TimeSpan TimeToLive, TimeSpan? ExpiresAt)> _leases = [];
+    /// <summary>Indexed by revision. The keys are in hexadecimal, which sorts like their bytes.</summary>
+    private readonly List<ImmutableSortedDictionary<string, Entry>> _states =
+        [.. Enumerable.Repeat(ImmutableSortedDictionary.Create<string, Entry>(StringComparer.Ordinal), 2)];
 
-    public List<KeyEvent> Events { get; } = [];
+    private readonly Dictionary<long, (long TimeToLive, long? ExpiresAt)> _leases = [];
+    private long _revisionBefore;
+    private long _now;
+    private StoreError? _error;
 
-    public IEnumerable<KeyEntry> Entries => _entries.Values.OrderBy(entry => entry.Key, StringComparer.Ordinal);
+    public List<Event> Events { get; } = [];
 
-    public object Apply(long index, object command)
+    public long Revision => _states.Count - 1;
+
+    public long CompactedRevision { get; set; } = -1;
+
+    public IEnumerable<Entry> At(long revision) => _states[(int)revision].Values;
+
+    public StoreResponse Apply(IMessage command)
     {
-        switch (command)
+        (_revisionBefore, _error) = (Revision, null);
+        IMessage result = command switch
         {
-            case SetKey set:
-                var existed = _entries.ContainsKey(set.Key);
-                var missing = IsMissing(set.Lease);
-                if (!missing)
-                {
-                    Put(index, set.Key, set.Value, set.Lease);
-                }
+            PutRequest put => Put(put),
+            TxnRequest txn => Run(txn),
+            GrantLease grant => Start(grant.Id, grant.TimeToLive),
+            KeepLeaseAlive keep when _leases.TryGetValue(keep.Id, out var lease) => Start(keep.Id, lease.TimeToLive),
+            RevokeLease revoke when _leases.ContainsKey(revoke.Id) => End(revoke.Id),
+            CompactionRequest compaction => Compact(compaction.Revision),
+            _ => StoreErrors.LeaseNotFound,
+        };
+        if (_error is not null && Revision > _revisionBefore)
+        {
+            _states.RemoveAt(_states.Count - 1);
+            Events.RemoveAll(happened => happened.Kv.ModRevision > Revision);
+        }
 
-                return new KeyWritten(index, existed, missing);
-            case DeleteKey delete:
-                return new KeyWritten(index, Remove(index, delete.Key, KeyEventKind.Deleted));
-            case CompareAndSetKey set:
-                return CompareAndSet(index, set);
-            case GrantLease grant:
-                _leases.Add(grant.Id, (grant.TimeToLive, null));
-                return new LeaseGranted(grant.Id, grant.TimeToLive);
-            case KeepLeaseAlive keep:
-                if (!_leases.TryGetValue(keep.Id, out var lease))
-                {
-                    return new LeaseRenewed(false, TimeSpan.Zero);
-                }
+        return new StoreResponse(_error ?? result, Revision);
+    }
 
-                _leases[keep.Id] = (lease.TimeToLive, null);
-                return new LeaseRenewed(true, lease.TimeToLive);
-            case RevokeLease revoke:
-                return _leases.ContainsKey(revoke.Id) ? new LeaseRevoked(true, End(index, revoke.Id)) : new LeaseRevoked(false, 0);
-            default:
-                throw new ArgumentException($"{command}", nameof(command));
+    public void AdvanceTime(long now)
+    {
+        _now = now;
+        foreach (var (id, lease) in _leases.OrderBy(each => (each.Value.ExpiresAt, each.Key)).ToList())
+        {
+            _leases[id] = (lease.TimeToLive, lease.ExpiresAt ?? now + lease.TimeToLive);
+            if (lease.ExpiresAt <= now)
+            {
+                _revisionBefore = Revision;
+                End(id);
+            }
         }
     }
 
-    public void AdvanceTime(long index, TimeSpan now)
+    private static string Hex(ByteString bytes) => Convert.ToHexString(bytes.Span);
+
+    private static int Order(ByteString left, ByteString right) => left.Span.SequenceCompareTo(right.Span);
+
+    private List<Entry> In(ByteString key, ByteString end, long revision) => [.. At(revision)
+        .Where(entry => end.IsEmpty ? entry.Key == key : Order(entry.Key, key) >= 0 && (end.Span is [0] || Order(entry.Key, end) < 0))];
+
+    private Done Compact(long revision)
     {
-        var over = _leases.Where(lease => lease.Value.ExpiresAt <= now).OrderBy(lease => (lease.Value.ExpiresAt, lease.Key)).ToList();
-        over.ForEach(lease => End(index, lease.Key));
-        foreach (var (id, lease) in _leases.Where(lease => lease.Value.ExpiresAt is null).ToList())
-        {
-            _leases[id] = (lease.TimeToLive, now + lease.TimeToLive);
-        }
+        _error = revision > Revision ? StoreErrors.FutureRevision : revision <= CompactedRevision ? StoreErrors.Compacted : null;
+        CompactedRevision = _error is null ? revision : CompactedRevision;
+        return new Done();
     }
 
-    private KeyCompared CompareAndSet(long index, CompareAndSetKey set)
+    private bool IsTrue(Compare compare) => In(compare.Key, compare.RangeEnd, _revisionBefore).DefaultIfEmpty(new Entry()).All(entry =>
     {
-        var current = _entries.GetValueOrDefault(set.Key);
-        var missing = IsMissing(set.Lease);
-        var asExpected = set.ExpectedRevision is { } revision ? (current?.Revision ?? 0) == revision : current?.Value == set.Expected;
-        if (!asExpected || missing)
-        {
-            return new KeyCompared(index, false, current, missing);
-        }
+        long[] differences =
+        [
+            entry.Version - compare.Version, entry.CreateRevision - compare.CreateRevision, entry.ModRevision - compare.ModRevision,
+            Order(entry.Value, compare.Value), entry.Lease - compare.Lease,
+        ];
+        var difference = differences[(int)compare.Target];
+        bool[] results = [difference == 0, difference > 0, difference < 0, difference != 0];
+        return results[(int)compare.Result] && (entry.Version > 0 || compare.Target != Compare.Types.CompareTarget.Value);
+    });
 
-        if (set.Value is null)
+    private TxnResponse Run(TxnRequest txn)
+    {
+        var succeeded = txn.Compare.All(IsTrue);
+        var responses = (succeeded ? txn.Success : txn.Failure).Select(op => op switch
         {
-            Remove(index, set.Key, KeyEventKind.Deleted);
-        }
-        else
-        {
-            Put(index, set.Key, set.Value, set.Lease);
-        }
-
-        return new KeyCompared(index, true);
+            { RequestPut: { } put } => new ResponseOp { ResponsePut = new() { PrevKv = Put(put).Previous, Header = Header() } },
+            { RequestRange: { } range } => new ResponseOp { ResponseRange = Read(range) },
+            { RequestDeleteRange: { } delete } => new ResponseOp { ResponseDeleteRange = Delete(delete) },
+            _ => new ResponseOp { ResponseTxn = Run(op.RequestTxn) },
+        });
+        return new TxnResponse { Header = new(), Succeeded = succeeded, Responses = { responses } };
     }
 
-    private void Put(long index, string key, ValueBytes value, long lease)
+    private ResponseHeader Header() => new() { Revision = Revision };
+
+    private RangeResponse Read(RangeRequest range)
     {
-        var before = _entries.GetValueOrDefault(key);
-        var entry = new KeyEntry(key, value, index, before?.CreateRevision ?? index, (before?.Version ?? 0) + 1, lease);
-        _entries[key] = entry;
-        Events.Add(new KeyEvent(KeyEventKind.Set, entry));
+        var revision = range.Revision > 0 ? Math.Min(range.Revision, Revision) : Revision;
+        _error ??= range.Revision > _revisionBefore ? StoreErrors.FutureRevision
+            : revision < CompactedRevision ? StoreErrors.Compacted : null;
+        var all = In(range.Key, range.RangeEnd, revision);
+        var matching = all.FindAll(entry => entry.ModRevision >= range.MinModRevision);
+        var limit = range.Limit > 0 ? (int)range.Limit : all.Count;
+        return new RangeResponse { Header = Header(), Count = all.Count, More = matching.Count > limit, Kvs = { matching.Take(limit) } };
     }
 
-    private bool Remove(long index, string key, KeyEventKind why)
+    private PutResult Put(PutRequest put)
     {
-        if (!_entries.Remove(key))
+        var existed = _states[^1].TryGetValue(Hex(put.Key), out var previous);
+        _error ??= !existed && (put.IgnoreValue || put.IgnoreLease) ? StoreErrors.KeyNotFound
+            : put.Lease != 0 && !_leases.ContainsKey(put.Lease) ? StoreErrors.LeaseNotFound : null;
+        var entry = previous?.Clone() ?? new Entry { Key = put.Key, CreateRevision = _revisionBefore + 1 };
+        (entry.Value, entry.Lease) = (put.IgnoreValue ? entry.Value : put.Value, put.IgnoreLease ? entry.Lease : put.Lease);
+        entry.Version++;
+        Add(new Event { Kv = entry });
+        return new PutResult { Existed = existed, Previous = put.PrevKv ? previous : null };
+    }
+
+    private DeleteRangeResponse Delete(DeleteRangeRequest delete)
+    {
+        var entries = In(delete.Key, delete.RangeEnd, Revision);
+        entries.ForEach(entry => Remove(entry.Key, expired: false));
+        return new DeleteRangeResponse { Header = Header(), Deleted = entries.Count, PrevKvs = { entries.Where(_ => delete.PrevKv) } };
+    }
+
+    private LeaseState Start(long id, long timeToLive)
+    {
+        _leases[id] = (timeToLive, null);
+        return new LeaseState { TimeToLive = timeToLive };
+    }
+
+    private LeaseState End(long id)
+    {
+        _leases.Remove(id, out var lease);
+        var entries = At(Revision).Where(entry => entry.Lease == id).ToList();
+        entries.ForEach(entry => Remove(entry.Key, expired: true));
+        return new() { TimeToLive = lease.TimeToLive, Remaining = (lease.ExpiresAt - _now) ?? lease.TimeToLive, KeyCount = entries.Count };
+    }
+
+    private void Remove(ByteString key, bool expired) =>
+        Add(new Event { Type = Event.Types.EventType.Delete, Kv = new() { Key = key }, Expired = expired });
+
+    private void Add(Event happened)
+    {
+        if (Revision == _revisionBefore)
         {
-            return false;
+            _states.Add(_states[^1]);
         }
 
-        Events.Add(new KeyEvent(why, new KeyEntry(key, "", index, 0, 0, 0)));
-        return true;
+        var key = Hex(happened.Kv.Key);
+        happened.Kv.ModRevision = Revision;
+        _states[^1] = happened.Kv.Version > 0 ? _states[^1].SetItem(key, happened.Kv) : _states[^1].Remove(key);
+        Events.Add(happened);
     }
-
-    private int End(long index, long lease)
-    {
-        _leases.Remove(lease);
-        var keys = Entries.Where(entry => entry.Lease == lease).Select(entry => entry.Key).ToList();
-        keys.ForEach(key => Remove(index, key, KeyEventKind.Expired));
-        return keys.Count;
-    }
-
-    private bool IsMissing(long lease) => lease != 0 && !_leases.ContainsKey(lease);
 }

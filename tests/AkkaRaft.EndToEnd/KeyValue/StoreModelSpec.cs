@@ -1,4 +1,6 @@
 using AkkaRaft.KeyValue;
+using AkkaRaft.KeyValue.Proto;
+using static AkkaRaft.EndToEnd.KeyValue.TestStore;
 
 namespace AkkaRaft.EndToEnd.KeyValue;
 
@@ -6,65 +8,46 @@ namespace AkkaRaft.EndToEnd.KeyValue;
 public sealed class StoreModelSpec
 {
     [Fact]
-    public void The_store_answers_holds_and_tells_what_its_model_does()
+    public void The_store_responds_reads_and_reports_events_like_its_model()
     {
         for (var seed = 1; seed <= 20; seed++)
         {
-            var (store, model) = (new KeyValueStore(), new StoreModel());
-            foreach (var step in new StoreScript(seed).Next(1_000))
+            var (store, model, script) = (new TestStore(), new StoreModel(), new StoreScript(seed));
+            for (var i = 0; i < 1_000; i++)
             {
+                var step = script.Next(model.Revision);
                 Assert.Equal(step.RunOn(model), step.RunOn(store));
             }
 
-            Assert.Equal(model.Entries, List(store));
-            Assert.Equal(model.Events, Watch(store, "", limit: 7));
-            Assert.Equal(
-                model.Events.Where(happened => happened.Key.StartsWith("key1", StringComparison.Ordinal)),
-                Watch(store, "key1", limit: 1_000));
+            AssertSameHistory(model, store);
         }
     }
 
     [Fact]
-    public void Stores_with_one_history_have_one_digest_and_any_command_changes_it()
+    public void Stores_with_one_history_have_one_digest_and_any_change_of_the_state_changes_it()
     {
-        var (one, other) = (new KeyValueStore(), new KeyValueStore());
-        var digests = new HashSet<string>();
-        foreach (var step in new StoreScript(99).Next(2_000))
+        var (one, other, script) = (new TestStore(), new TestStore(), new StoreScript(99));
+        var states = new Dictionary<string, byte[]>();
+        for (var i = 0; i < 2_000; i++)
         {
+            var step = script.Next(one.Revision);
             step.RunOn(one);
             step.RunOn(other);
-            Assert.Equal(one.Digest, other.Digest);
-            Assert.True(digests.Add(one.Digest), $"The digest of {step} was seen before.");
+            var (digest, state) = (one.Machine.Digest, one.Snapshot());
+            Assert.Equal(digest, other.Machine.Digest);
+            Assert.True(states.TryAdd(digest, state) || states[digest].SequenceEqual(state), $"The digest of step {i} was seen before.");
         }
     }
 
-    private static List<KeyEntry> List(KeyValueStore store)
+    private static void AssertSameHistory(StoreModel model, TestStore store)
     {
-        var found = new List<KeyEntry>();
-        for (var after = ""; ;)
+        var oldest = Math.Max(1, model.CompactedRevision);
+        foreach (var revision in new[] { oldest, (oldest + model.Revision) / 2, model.Revision })
         {
-            var page = Assert.IsType<KeysListed>(store.Query(new ListKeys(after, 13)));
-            found.AddRange(page.Items);
-            if (!page.More)
-            {
-                return found;
-            }
-
-            after = page.Items[^1].Key;
+            Assert.Equal(model.At(revision), store.Query(Prefix("", revision)).As<RangeResponse>().Kvs);
+            var events = model.Events.Where(happened => happened.Kv.ModRevision >= revision);
+            Assert.Equal(events, store.Events("", revision));
+            Assert.Equal(events.Where(happened => happened.Kv.Key[0] == 'c'), store.Events("c", revision));
         }
-    }
-
-    private static List<KeyEvent> Watch(KeyValueStore store, string prefix, int limit)
-    {
-        var found = new List<KeyEvent>();
-        var question = new WatchKeys(prefix, 1, 0, limit);
-        while (store.Query(question) is KeysWatched watched)
-        {
-            Assert.Equal(0, watched.CompactedRevision);
-            found.AddRange(watched.Events);
-            question = question with { FromRevision = watched.NextRevision, Skip = watched.NextSkip };
-        }
-
-        return found;
     }
 }

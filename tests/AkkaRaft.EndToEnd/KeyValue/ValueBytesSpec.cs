@@ -1,5 +1,5 @@
-using AkkaRaft.Core;
 using AkkaRaft.KeyValue;
+using AkkaRaft.KeyValue.Proto;
 using AkkaRaft.Node.Commands;
 
 namespace AkkaRaft.EndToEnd.KeyValue;
@@ -12,10 +12,10 @@ public sealed class ValueBytesSpec
     [Fact]
     public void Binary_values_are_kept_and_never_read_as_text()
     {
-        var store = new KeyValueStore();
-        store.Apply(new LogIndex(1), new SetKey("k", NoText));
+        var store = new TestStore();
+        store.Set("k", NoText);
 
-        var read = Assert.IsType<KeyRead>(store.Query(new GetKey("k")));
+        var read = store.Get("k")!;
         Assert.Equal(NoText, read.Value.ToArray());
         Assert.Contains("2 bytes are not valid UTF-8", Assert.Throws<ValueNotTextException>(() => read.Value.Text).Message);
         Assert.False(read.Value.TryGetText(out _));
@@ -25,15 +25,20 @@ public sealed class ValueBytesSpec
     [Fact]
     public void Values_are_compared_by_their_bytes()
     {
-        var store = new KeyValueStore();
-        store.Apply(new LogIndex(1), new SetKey("k", NoText));
+        var store = new TestStore();
+        store.Set("k", NoText);
 
         // As text, both decode to U+FFFD twice.
         ValueBytes similar = new byte[] { 0xfe, 0xff };
-        Assert.False(Assert.IsType<KeyCompared>(store.Apply(new LogIndex(2), new CompareAndSetKey("k", similar, "v"))).Succeeded);
-        Assert.False(Assert.IsType<KeyCompared>(store.Apply(new LogIndex(3), new CompareAndSetKey("k", "\ufffd\ufffd", "v"))).Succeeded);
-        Assert.True(Assert.IsType<KeyCompared>(store.Apply(new LogIndex(4), new CompareAndSetKey("k", NoText, "v"))).Succeeded);
-        Assert.NotEqual(new StateHash().Add(similar.Span).Result, new StateHash().Add(NoText.AsSpan()).Result);
+        Assert.False(HasValue(similar));
+        Assert.False(HasValue("\ufffd\ufffd"));
+        Assert.True(HasValue(NoText));
+        var other = new TestStore();
+        other.Set("k", similar);
+        Assert.NotEqual(store.Machine.Digest, other.Machine.Digest);
+
+        bool HasValue(ValueBytes value) =>
+            store.Apply(new TxnRequest { Compare = { KeyCondition.Value("k", value).Message } }).As<TxnResponse>().Succeeded;
     }
 
     [Fact]

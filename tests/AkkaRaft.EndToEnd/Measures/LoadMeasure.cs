@@ -29,11 +29,11 @@ internal sealed class LoadMeasure(string folder, int seconds, int size, string o
         Console.WriteLine($"New nodes have {string.Join(", ", cluster.Nodes.Select((_, node) => $"{Mebibytes(cluster, node)} MiB"))}.");
         await using var session = ClusterConnection.Start(cluster.Contacts, TimeSpan.FromMinutes(1));
         var loads = Clients.Where(clients => (long)clients * size <= MostBytes).ToList();
-        await LoadAsync("warm-up", Math.Min(64, loads[^1]), key => session.Client.ProposeAsync<KeyWritten>(new SetKey(key, _value)));
+        await LoadAsync("warm-up", Math.Min(64, loads[^1]), key => session.KeyValue.SetAsync(key, _value));
         foreach (var clients in loads)
         {
-            await LoadAsync("set", clients, key => session.Client.ProposeAsync<KeyWritten>(new SetKey(key, _value)));
-            await LoadAsync("get", clients, key => session.Client.QueryAsync<KeyRead>(new GetKey(key)));
+            await LoadAsync("set", clients, key => session.KeyValue.SetAsync(key, _value));
+            await LoadAsync("get", clients, key => session.KeyValue.GetAsync(key));
         }
 
         var idleFor = TimeSpan.FromSeconds(seconds);

@@ -51,7 +51,7 @@ internal sealed class WriteLoad(TestCluster cluster, int keys, int size) : IAsyn
         var begun = Stopwatch.GetTimestamp();
         try
         {
-            await _session.Client.ProposeAsync<KeyWritten>(new SetKey($"key-{number % keys:d9}", $"{number:d16}{_filling}"));
+            await _session.KeyValue.SetAsync($"key-{number % keys:d9}", $"{number:d16}{_filling}");
             Interlocked.Increment(ref _done);
         }
         catch (ProposalIndeterminateException)

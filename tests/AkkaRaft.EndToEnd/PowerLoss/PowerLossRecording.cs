@@ -3,7 +3,9 @@ using System.Diagnostics;
 using System.Globalization;
 using System.Text.Json;
 using AkkaRaft.EndToEnd.Harness;
+using AkkaRaft.EndToEnd.KeyValue;
 using AkkaRaft.KeyValue;
+using AkkaRaft.KeyValue.Store;
 using AkkaRaft.Node.Hosting;
 using AkkaRaft.Node.Storage;
 
@@ -108,7 +110,7 @@ internal sealed class PowerLossRecording
                 var asked = DateTime.UtcNow;
                 try
                 {
-                    var committed = await cluster.Client.ProposeAsync<KeyWritten>(new SetKey(key, value));
+                    var committed = await cluster.Client.ProposeAsync<StoreResponse>(new StoreRequest(TestStore.Put(key, value)));
                     writes.Add(new RecordedWrite(key, value, asked, DateTime.UtcNow, committed.Index.Value));
                 }
                 catch (ProposalIndeterminateException)

@@ -3,6 +3,7 @@ using Akka.Configuration;
 using AkkaRaft.Client;
 using AkkaRaft.Core;
 using AkkaRaft.KeyValue;
+using AkkaRaft.KeyValue.Store;
 
 namespace AkkaRaft.Specs.Cluster;
 
@@ -19,11 +20,13 @@ public sealed class StoppedClientSpec : IAsyncLifetime
     /// <summary>Each public request of the clients, by name.</summary>
     public static TheoryData<string> Requests => [.. All.Keys];
 
+    private static StoreRequest AnyRequest => new(new AkkaRaft.KeyValue.Proto.CheckToken());
+
     private static Dictionary<string, Func<KeyValueClient, Task>> All { get; } = new()
     {
-        ["propose"] = store => store.RaftClient.ProposeAsync<string>(new DeleteKey("a")),
-        ["query"] = store => store.RaftClient.QueryAsync<string>(new GetKey("a")),
-        ["local query"] = store => store.RaftClient.QueryAsync<string>(new GetKey("a"), Consistency.Local, Nobody),
+        ["propose"] = store => store.RaftClient.ProposeAsync<string>(AnyRequest),
+        ["query"] = store => store.RaftClient.QueryAsync<string>(AnyRequest),
+        ["local query"] = store => store.RaftClient.QueryAsync<string>(AnyRequest, Consistency.Local, Nobody),
         ["status"] = store => store.RaftClient.StatusAsync(Nobody),
         ["snapshot"] = store => store.RaftClient.TakeSnapshotAsync(Nobody),
         ["form"] = store => store.RaftClient.FormClusterWithoutAsync(Nobody, [new ServerId("b")]),
@@ -91,8 +94,8 @@ public sealed class StoppedClientSpec : IAsyncLifetime
         using var client = RaftClient.Create(_system, settings, [Nobody]);
         client.Actor.Tell(new Answers(default, Term.Zero, null!), ActorRefs.NoSender);
 
-        await Assert.ThrowsAsync<QueryFailedException>(() => client.QueryAsync<string>(new GetKey("a")).WaitAsync(Deadline));
-        await Assert.ThrowsAsync<QueryFailedException>(() => client.QueryAsync<string>(new GetKey("a")).WaitAsync(Deadline));
+        await Assert.ThrowsAsync<QueryFailedException>(() => client.QueryAsync<string>(AnyRequest).WaitAsync(Deadline));
+        await Assert.ThrowsAsync<QueryFailedException>(() => client.QueryAsync<string>(AnyRequest).WaitAsync(Deadline));
     }
 
     /// <inheritdoc />

@@ -2,6 +2,8 @@ using Akka.Actor;
 using Akka.Configuration;
 using AkkaRaft.Core;
 using AkkaRaft.KeyValue;
+using AkkaRaft.KeyValue.Proto;
+using AkkaRaft.KeyValue.Store;
 
 namespace AkkaRaft.Specs.Cluster;
 
@@ -68,7 +70,7 @@ public sealed class WatchTimeoutSpec : IAsyncLifetime
         public object? Apply(LogIndex index, object command)
         {
             var result = _store.Apply(index, command);
-            if (command is SetKey { Key: var key } && key.StartsWith("slow/", StringComparison.Ordinal))
+            if (command is StoreRequest { Body: PutRequest put } && put.Key.Span.StartsWith("slow/"u8))
             {
                 Thread.Sleep(3 * WaitMax);
             }

@@ -16,8 +16,8 @@ public abstract class LeaseTestKit() : RaftTestKit(stateMachine: () => new KeyVa
     private const string Serializer =
         """
         akka.actor {
-          serializers.akkaraft-key-value = "AkkaRaft.KeyValue.KeyValueSerializer, AkkaRaft.KeyValue"
-          serialization-bindings { "AkkaRaft.KeyValue.IKeyValueMessage, AkkaRaft.KeyValue" = akkaraft-key-value }
+          serializers.akkaraft-key-value = "AkkaRaft.KeyValue.Store.KeyValueSerializer, AkkaRaft.KeyValue"
+          serialization-bindings { "AkkaRaft.KeyValue.Store.IKeyValueMessage, AkkaRaft.KeyValue" = akkaraft-key-value }
         }
         """;
 

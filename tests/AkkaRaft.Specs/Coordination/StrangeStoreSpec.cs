@@ -8,8 +8,8 @@ namespace AkkaRaft.Specs.Coordination;
 /// <summary>Servers with a state machine of the application's own.</summary>
 public sealed class StrangeStoreSpec() : RaftTestKit(config: """
     akka.actor {
-      serializers.akkaraft-key-value = "AkkaRaft.KeyValue.KeyValueSerializer, AkkaRaft.KeyValue"
-      serialization-bindings { "AkkaRaft.KeyValue.IKeyValueMessage, AkkaRaft.KeyValue" = akkaraft-key-value }
+      serializers.akkaraft-key-value = "AkkaRaft.KeyValue.Store.KeyValueSerializer, AkkaRaft.KeyValue"
+      serialization-bindings { "AkkaRaft.KeyValue.Store.IKeyValueMessage, AkkaRaft.KeyValue" = akkaraft-key-value }
     }
     """)
 {
