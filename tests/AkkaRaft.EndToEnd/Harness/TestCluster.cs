@@ -25,6 +25,9 @@ internal sealed record TestClusterOptions
     /// <summary>Whether the nodes reach each other through a network that can be broken.</summary>
     public bool WithNetwork { get; init; }
 
+    /// <summary>Whether each node serves etcd clients, on a port that stays the same across restarts.</summary>
+    public bool WithEtcd { get; init; }
+
     /// <summary>
     /// Where the nodes' files go, to stay there; without one they go to a temporary folder that is removed with the cluster.
     /// </summary>
@@ -47,6 +50,7 @@ internal sealed class TestCluster : IAsyncDisposable
     private readonly List<LocalNode> _nodes;
     private readonly List<NodeProcess?> _processes;
     private readonly HashSet<int> _retired = [];
+    private readonly List<int> _etcdPorts = [];
 
     private TestCluster(TestClusterOptions options)
     {
@@ -66,6 +70,7 @@ internal sealed class TestCluster : IAsyncDisposable
             }
         }
 
+        _nodes.ForEach(GiveEtcdPort);
         _processes = [.. new NodeProcess?[options.Nodes]];
         Session = StartSession(TimeSpan.FromSeconds(60));
     }
@@ -86,6 +91,9 @@ internal sealed class TestCluster : IAsyncDisposable
 
     /// <summary>Where the nodes are reached.</summary>
     public IReadOnlyList<string> Contacts => [.. Nodes.Select(node => node.Contact)];
+
+    /// <summary>Where etcd clients reach the nodes, as <c>http://127.0.0.1:PORT</c>.</summary>
+    public IReadOnlyList<string> EtcdUrls => [.. _etcdPorts.Select(port => $"http://127.0.0.1:{port}")];
 
     /// <summary>The folder with the nodes' files, a folder each for their data.</summary>
     public string Folder { get; }
@@ -134,6 +142,41 @@ internal sealed class TestCluster : IAsyncDisposable
         return cluster;
     }
 
+    /// <summary>Starts nodes that serve etcd clients, and waits until all are healthy.</summary>
+    public static async Task<TestCluster> StartWithEtcdAsync(int nodes = 3, string overrides = "")
+    {
+        var cluster = Start(new TestClusterOptions { Nodes = nodes, Overrides = overrides, WithEtcd = true });
+        try
+        {
+            await Task.WhenAll(Enumerable.Range(0, nodes).Select(cluster.WaitForEtcdAsync));
+            return cluster;
+        }
+        catch
+        {
+            await cluster.DisposeAsync();
+            throw;
+        }
+    }
+
+    /// <summary>Waits until a node can serve etcd clients.</summary>
+    public async Task WaitForEtcdAsync(int node)
+    {
+        using var http = new HttpClient();
+        await Eventually.IsTrueAsync($"{Nodes[node].Name} to serve etcd clients", async () =>
+        {
+            Assert.True(IsRunning(node), $"{Nodes[node].Name} has stopped: {LastLines(node)}");
+            try
+            {
+                using var response = await http.GetAsync(new Uri($"{EtcdUrls[node]}/health"));
+                return response.IsSuccessStatusCode;
+            }
+            catch (HttpRequestException)
+            {
+                return false;
+            }
+        });
+    }
+
     /// <summary>Writes the nodes' files and starts none yet.</summary>
     public static TestCluster Prepare(TestClusterOptions options) => new(options);
 
@@ -169,6 +212,7 @@ internal sealed class TestCluster : IAsyncDisposable
         name ??= $"node{place + 1}";
         var members = $"join = on\n  members = [{{ id = {name}, address = \"{ContactPoint.AddressAt("127.0.0.1", port, tls: false)}\" }}]";
         _nodes.Add(ClusterFiles.WriteNode(Folder, name, port, root, _options.ClusterId, members, Overrides, tls: false, _options.Journal));
+        GiveEtcdPort(_nodes[place]);
         _processes.Add(null);
         StartNode(place);
         return place;
@@ -279,6 +323,15 @@ internal sealed class TestCluster : IAsyncDisposable
 
         _network?.Dispose();
         _temporaryFolder?.Dispose();
+    }
+
+    private void GiveEtcdPort(LocalNode node)
+    {
+        if (_options.WithEtcd)
+        {
+            _etcdPorts.Add(Ports.Free(1)[0]);
+            File.AppendAllText(node.ConfigFile, $"\nakkaraft.etcd.port = {_etcdPorts[^1]}\n");
+        }
     }
 
     // The node is known by its proxy's address, and listens where only the proxy looks for it.
