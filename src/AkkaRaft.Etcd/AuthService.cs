@@ -4,11 +4,13 @@ internal static class AuthService
 {
     public static async ValueTask<StoreResponse> HandleAsync(EtcdCall call, IMessage request)
     {
-        using var timeout = new CancellationTokenSource(4 * LocalMember.Timeout);
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(call.Ended);
+        timeout.CancelAfter(4 * LocalMember.Timeout);
         try
         {
             return request switch
             {
+                AuthenticateRequest { Name.Length: > AuthTable.MaxRequestBytes } => new(StoreErrors.WrongPassword, 0),
                 AuthenticateRequest login => await AuthenticateAsync(login),
                 AuthUserAddRequest { HashedPassword: not "" } or AuthUserChangePasswordRequest { HashedPassword: not "" } =>
                     throw EtcdErrors.Of(StatusCode.InvalidArgument, "hashedPassword is not supported; send the password"),

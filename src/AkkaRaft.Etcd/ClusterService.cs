@@ -60,7 +60,8 @@ internal static class ClusterService
 
     private static string AddressOf(IList<string> urls, LocalMember member, RaftStatus status, ServerId own)
     {
-        if (urls is not [var url] || !Uri.TryCreate(url, UriKind.Absolute, out var peer) || peer.Scheme is not ("http" or "https"))
+        if (urls is not [var url] || !Uri.TryCreate(url, UriKind.Absolute, out var peer) || peer.Scheme is not ("http" or "https")
+            || !url.EndsWith($":{peer.Port}", StringComparison.Ordinal))
         {
             throw EtcdErrors.Of(StatusCode.InvalidArgument, "given member URLs are invalid");
         }

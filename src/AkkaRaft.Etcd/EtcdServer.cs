@@ -18,16 +18,25 @@ internal delegate Task Send(IMessage message, bool hasMore = false);
 /// <summary>One call of a client, over gRPC or JSON.</summary>
 internal sealed record EtcdCall(LocalMember Member, EtcdOptions Options, string Token, string Connection)
 {
-    /// <summary>Set only for calls that can wait without a timeout.</summary>
+    /// <summary>Set only for calls that can wait for a long time.</summary>
     public CancellationToken Ended { get; init; }
 
-    public ValueTask<StoreResponse> WriteAsync(IMessage command)
+    public async ValueTask<StoreResponse> WriteAsync(IMessage command)
     {
         // etcd's limit includes the header of its log entry.
         const int headerBytes = 17;
-        return command.CalculateSize() + headerBytes > Options.MaxRequestBytes
-            ? throw EtcdErrors.Of(StoreErrors.TooLarge)
-            : Member.WriteAsync(command, Token);
+        if (command.CalculateSize() + headerBytes > Options.MaxRequestBytes)
+        {
+            throw EtcdErrors.Of(StoreErrors.TooLarge);
+        }
+
+        // The store checks the token again, but strangers must not be able to fill the log.
+        if (Member.Local.Current.Auth.IsEnabled)
+        {
+            await Member.ReadAsync(new CheckToken(), Token, isSerializable: true, store => store);
+        }
+
+        return await Member.WriteAsync(command, Token);
     }
 }
 
@@ -61,7 +70,7 @@ internal sealed class EtcdServer(IServiceProvider services, EtcdOptions options,
             {
                 "KV" => await KeyService.HandleAsync(call, request),
                 "Lease" => await LeaseService.HandleAsync(call, request),
-                "Auth" => await AuthService.HandleAsync(call, request),
+                "Auth" => await AuthService.HandleAsync(call with { Ended = http.RequestAborted }, request),
                 "Cluster" => await ClusterService.HandleAsync(call, request),
                 "Lock" or "Election" => await ContendAsync(call, request, http),
                 _ => await MaintenanceService.HandleAsync(call, request),
@@ -97,6 +106,9 @@ internal sealed class EtcdServer(IServiceProvider services, EtcdOptions options,
             var monitoring = MonitorAsync(call, NeedsLeader(http));
             var finished = await Task.WhenAny(serving, monitoring);
             await end.CancelAsync();
+
+            // A send to a client that has stopped reading ends only when the request is aborted.
+            await using var abort = new Timer(_ => http.Abort(), null, LocalMember.Timeout, Timeout.InfiniteTimeSpan);
             await Task.WhenAll(serving, monitoring).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             await finished;
         }

@@ -46,7 +46,7 @@ internal static class KeyService
         {
             RangeRequest { Revision: > 0 } old => old.RangeEnd.IsEmpty && keys.Revision - old.Revision < MaxRevisionsUnderLock,
             RangeRequest range => range.RangeEnd.IsEmpty
-                || keys.NewestIn(new(range.Key, range.RangeEnd)).All(record => (sizeBytes += record.Length) <= MaxBytesUnderLock),
+                || keys.In(new(range.Key, range.RangeEnd)).All(record => (sizeBytes += record.Bytes.Length) <= MaxBytesUnderLock),
             _ => false,
         };
     }

@@ -30,7 +30,7 @@ internal static class LockService
                         ? proclaimed with { Body = new Done() }
                         : throw EtcdErrors.Unknown("election: not leader");
                 case ResignRequest { Leader: { } own }:
-                    return await ResignAsync(call, own) with { Body = new Done() };
+                    return await IfCreatedAsync(call, own, Delete(own)) with { Body = new Done() };
                 case LeaderRequest get:
                     var read = await KeyService.HandleAsync(call, Queue(get.Name, SortOrder.Ascend));
                     var first = read.As<RangeResponse>().Kvs.FirstOrDefault() ?? throw EtcdErrors.Unknown("election: no leader");
@@ -90,10 +90,16 @@ internal static class LockService
         {
             return (own, await WaitForTurnAsync(call, own));
         }
-        catch when (existing is null)
+        catch
         {
-            // A key from an earlier call stays, because that call may hold the lock.
-            await ResignAsync(call, own);
+            // The key stays if it is the oldest, because the caller may have retried on another member and hold the lock now.
+            var queue = Queue(name, default);
+            var isOldest = new Compare
+            {
+                Key = queue.Key, RangeEnd = queue.RangeEnd,
+                Target = Compare.Types.CompareTarget.Create, Result = Compare.Types.CompareResult.Greater, CreateRevision = own.Rev - 1,
+            };
+            await IfCreatedAsync(call, own, new RequestOp { RequestTxn = new() { Compare = { isOldest }, Failure = { Delete(own) } } });
             throw;
         }
     }
@@ -102,6 +108,12 @@ internal static class LockService
     {
         while (true)
         {
+            // Keep the place in the queue while there is no quorum.
+            while (!await call.Member.TryCatchUpAsync(LocalMember.Timeout).WaitAsync(call.Ended))
+            {
+                await Task.Delay(TimeSpan.FromSeconds(1), call.Ended);
+            }
+
             var read =
                 await KeyService.HandleAsync(call, new RangeRequest(Queue(own.Name, SortOrder.Descend)) { MaxCreateRevision = own.Rev });
             var newestFirst = read.As<RangeResponse>().Kvs;
@@ -158,8 +170,7 @@ internal static class LockService
     private static RequestOp Put(LeaderKey own, ByteString value) =>
         new() { RequestPut = new() { Key = own.Key, Value = value, Lease = own.Lease } };
 
-    private static Task<StoreResponse> ResignAsync(EtcdCall call, LeaderKey own) =>
-        IfCreatedAsync(call, own, new RequestOp { RequestDeleteRange = new() { Key = own.Key } });
+    private static RequestOp Delete(LeaderKey own) => new() { RequestDeleteRange = new() { Key = own.Key } };
 
     /// <summary>Runs an operation if the key was created at <c>Rev</c>. A missing key has the revision 0.</summary>
     private static async Task<StoreResponse> IfCreatedAsync(EtcdCall call, LeaderKey own, RequestOp then, params RequestOp[] otherwise)

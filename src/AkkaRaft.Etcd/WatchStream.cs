@@ -11,7 +11,7 @@ internal sealed class WatchStream(EtcdCall call, WatchQuota quota, Send send)
 {
     private const long NoWatch = -1;
     private const int FlushBytes = 32 * 1024;
-    private const int QueuedRequests = 16;
+    private const int QueuedRequests = 2;
 
     /// <summary>Has each watch at most once, and one item for each entry of <see cref="_requests"/>.</summary>
     private readonly Channel<Watch?> _work = Channel.CreateUnbounded<Watch?>();
@@ -88,7 +88,7 @@ internal sealed class WatchStream(EtcdCall call, WatchQuota quota, Send send)
                 _nextId++;
             }
 
-            if (range.IsEmpty || (create.WatchId != 0 && _watches.ContainsKey(create.WatchId)))
+            if (range.IsEmpty || create.WatchId == NoWatch || (create.WatchId != 0 && _watches.ContainsKey(create.WatchId)))
             {
                 return Refusal(range.IsEmpty ? "mvcc: watcher range is empty" : "mvcc: duplicate watch ID provided on the WatchStream");
             }

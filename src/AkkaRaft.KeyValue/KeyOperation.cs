@@ -48,6 +48,7 @@ public sealed class KeyCondition
 }
 
 /// <summary>A step of a transaction. One branch may set a key only once, and may not both set and delete it.</summary>
+/// <remarks>As in etcd, an empty end selects one key, and the end <c>"\0"</c> selects all keys from the first one on.</remarks>
 public sealed class KeyOperation
 {
     private KeyOperation(RequestOp message) => Message = message;

@@ -45,7 +45,7 @@ public sealed class KeyValueClient : IDisposable
 
     /// <summary>
     /// Returns a client that acts as a user, and shares this client's <see cref="RaftClient"/>. It logs in whenever the store requires it,
-    /// so it also works while authentication is off.
+    /// so it also works while authentication is off. Disposing of either client has the same effect.
     /// </summary>
     public KeyValueClient WithUser(string name, string password) =>
         new(RaftClient) { Connection = new StoreConnection(RaftClient, (name, password)), OwnsRaftClient = OwnsRaftClient, Clock = Clock };
@@ -161,7 +161,7 @@ public sealed class KeyValueClient : IDisposable
 
     /// <summary>Reads a range of keys in order. It fetches them page by page, all at the same revision.</summary>
     /// <param name="start">The first key; empty to start at the beginning.</param>
-    /// <param name="end">The first key after the range; null for no end.</param>
+    /// <param name="end">The first key after the range; null for no end. As in etcd, an empty end selects one key.</param>
     /// <param name="revision">The revision to read at; 0 for the newest.</param>
     /// <param name="cancellationToken">Ends the wait.</param>
     /// <exception cref="KeyValueRefusedException">The revision is compacted, possibly between two pages, or does not exist yet.</exception>

@@ -28,7 +28,7 @@ public sealed class KeyValueStore : ISnapshotStateMachine, ITimedStateMachine, I
         + StoreSnapshot.HashOf(Keys.Revision, Keys.CompactedRevision, Keys.Changes.First, Keys.Changes.Next)).ToString("x32");
 
     /// <inheritdoc />
-    public bool NeedsTime => Leases.Count > 0 || Metadata.Auth.Tokens.Count > 0 || Keys.HasCompactedChanges
+    public bool NeedsTime => Leases.Count > 0 || Metadata.Auth.Tokens.Count > 0 || Keys.NeedsTrim(Metadata.Limits.HistoryBytes)
         || (Metadata.Limits.HistoryAge > 0 && Keys.CompactedRevision < Keys.Revision);
 
     string IAttachedStateMachine.ServerToken => Auth.ServerToken;
@@ -52,7 +52,8 @@ public sealed class KeyValueStore : ISnapshotStateMachine, ITimedStateMachine, I
     /// <summary>The log index of the last command that this instance applied. It is not part of the state.</summary>
     internal long AppliedIndex { get; private set; }
 
-    internal long SizeBytes => Keys.SizeBytes + ((long)Leases.Count * LeaseTable.LeaseBytes);
+    /// <summary>What counts toward the quota. The history has its own limit.</summary>
+    internal long SizeBytes => Keys.LiveBytes + ((long)Leases.Count * LeaseTable.LeaseBytes);
 
     /// <inheritdoc />
     public Acceptance Accepts(object command) => command switch

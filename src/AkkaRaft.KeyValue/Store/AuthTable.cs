@@ -11,8 +11,7 @@ internal sealed class AuthTable(StoreMetadata metadata, LeaseTable leases)
     public const string ServerTokenPrefix = "server.";
     public const int MaxTokens = 65_536;
     public const int MaxEntries = 10_000;
-
-    private const int MaxRequestBytes = 4096;
+    public const int MaxRequestBytes = 4096;
 
     /// <summary>Reads renew a token only once a minute, so it lasts five to six minutes after its last use.</summary>
     private const long TokenLife = 6 * TimeSpan.TicksPerMinute;

@@ -26,8 +26,8 @@ internal sealed record StoreSnapshot(
             Numbers(id, lease.TimeToLive, lease.ExpiresAt);
         }
 
-        Numbers(Keys.Tree.Count);
-        foreach (var record in Keys.Tree.From(default))
+        Numbers(Keys.Tree.Count + Keys.Tombstones.Count);
+        foreach (var record in Keys.Tree.From(default).Concat(Keys.Tombstones.From(default)))
         {
             Bytes(record);
         }

@@ -14,9 +14,16 @@ internal sealed class Transaction(VersionedKeys keys, KeyValueStore? store)
     /// <summary>The result of a command must fit into a frame of 2 MiB.</summary>
     private const int MaxResponseBytes = 1_900_000;
 
+    /// <summary>Protobuf cannot parse the response of a much deeper transaction.</summary>
+    private const int MaxDepth = 32;
+
     private readonly Queue<bool> _outcomes = new();
     private readonly List<PutRequest> _puts = [];
-    private long _responseBytes;
+    private bool _hasDeleted;
+
+    // These budgets keep a small request from reading the whole store thousands of times.
+    private long _bytesLeft = store is null ? Math.Clamp(2 * (keys.LiveBytes + keys.HistoryBytes), 64 << 20, 1 << 30) : MaxResponseBytes;
+    private long _visitsLeft = 1_000_000 + (2L * keys.Tree.Count) + keys.Changes.Next - keys.Changes.First;
 
     /// <summary>The compares and operations of all branches, at any depth. An operation without content is null.</summary>
     public static IEnumerable<IMessage?> PartsOf(TxnRequest txn) => txn.Success.Concat(txn.Failure)
@@ -50,10 +57,11 @@ internal sealed class Transaction(VersionedKeys keys, KeyValueStore? store)
     private static IMessage? ContentOf(RequestOp op) =>
         op.RequestRange ?? op.RequestPut ?? op.RequestDeleteRange ?? (IMessage?)op.RequestTxn;
 
-    private static bool Fits(TxnRequest txn, int limit)
+    private static bool Fits(TxnRequest txn, int limit, int depth = 1)
     {
         var left = limit - Math.Max(txn.Compare.Count, Math.Max(txn.Success.Count, txn.Failure.Count));
-        return left >= 0 && txn.Success.Concat(txn.Failure).All(op => op.RequestTxn is null || Fits(op.RequestTxn, left));
+        return left >= 0 && depth <= MaxDepth
+            && txn.Success.Concat(txn.Failure).All(op => op.RequestTxn is null || Fits(op.RequestTxn, left, depth + 1));
     }
 
     /// <summary>Returns null if writes conflict. As in etcd, a nested transaction may delete a key that an earlier one has put.</summary>
@@ -95,6 +103,11 @@ internal sealed class Transaction(VersionedKeys keys, KeyValueStore? store)
 
     private StoreError? Plan(TxnRequest txn)
     {
+        if (!txn.Compare.All(compare => MayVisit(new(compare.Key, compare.RangeEnd))))
+        {
+            return StoreErrors.TooManyOperations;
+        }
+
         // An empty range counts as one missing key.
         var succeeded = txn.Compare.All(compare =>
             keys.In(new(compare.Key, compare.RangeEnd)).Select(record => (KeyRecord?)record).DefaultIfEmpty()
@@ -110,13 +123,12 @@ internal sealed class Transaction(VersionedKeys keys, KeyValueStore? store)
             case TxnRequest nested:
                 return Plan(nested);
             case RangeRequest range:
-                return RangeReader.CheckRevision(keys, range.Revision) ?? (store is null
-                    ? null
-                    : Reserve(new(range.Key, range.RangeEnd), RangeReader.Select(keys, range).Records, range.KeysOnly));
-            case DeleteRangeRequest { PrevKv: true } delete:
-                return Reserve(new(delete.Key, delete.RangeEnd), keys.In(new(delete.Key, delete.RangeEnd)));
+                return RangeReader.CheckRevision(keys, range.Revision) ?? Plan(range);
+            case DeleteRangeRequest delete:
+                _hasDeleted = true;
+                return Plan(new RangeRequest { Key = delete.Key, RangeEnd = delete.RangeEnd, CountOnly = !delete.PrevKv });
             case PutRequest put:
-                var error = store!.Check(put) ?? (put.PrevKv ? Reserve(KeyRange.Of(put.Key), keys.In(KeyRange.Of(put.Key))) : null);
+                var error = store!.Check(put) ?? (put.PrevKv ? Plan(new RangeRequest { Key = put.Key }) : null);
                 _puts.Add(put);
                 return error;
             default:
@@ -124,14 +136,32 @@ internal sealed class Transaction(VersionedKeys keys, KeyValueStore? store)
         }
     }
 
-    /// <summary>Adds records, and this transaction's earlier puts in their range, to the estimated size of the response.</summary>
-    private StoreError? Reserve(KeyRange range, IEnumerable<KeyRecord> records, bool keysOnly = false)
+    /// <summary>Charges a read to the budgets. If earlier writes may change which keys it returns, this assumes the largest.</summary>
+    private StoreError? Plan(RangeRequest read)
     {
-        var sizes = records.Select(record => record.Bytes.Length - (keysOnly ? record.Value.Length : 0))
-            .Concat(_puts.Where(put => range.Contains(put.Key.Span)).Select(put => KeyRecord.SizeOf(put.Key.Span, put.Value.Span)));
-        return sizes.Any(size => (_responseBytes += size + RangeReader.OverheadBytes) > MaxResponseBytes)
-            ? StoreErrors.ResponseTooLarge
-            : null;
+        var range = new KeyRange(read.Key, read.RangeEnd);
+        if (!MayVisit(range, read.Revision) || read.CountOnly)
+        {
+            return _visitsLeft < 0 ? StoreErrors.TooManyOperations : null;
+        }
+
+        var puts = _puts.FindAll(put => range.Contains(put.Key.Span));
+        var records = _hasDeleted || puts.Count > 0 ? keys.In(range, read.Revision) : RangeReader.Select(keys, read).Records;
+        var sizes = records.Select(record => SizeOf(record.Key, record.Value))
+            .Concat(puts.Select(put => SizeOf(put.Key.Span, put.Value.Span)));
+        _bytesLeft -= (read.Limit is > 0 and < int.MaxValue ? sizes.OrderDescending().Take((int)read.Limit) : sizes).Sum();
+        return _bytesLeft < 0 ? StoreErrors.ResponseTooLarge : null;
+
+        long SizeOf(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value) =>
+            KeyRecord.SizeOf(key, read.KeysOnly ? [] : value) + RangeReader.OverheadBytes;
+    }
+
+    /// <summary>Charges the keys of a range to the budget. A read at an old revision may also visit all later changes.</summary>
+    private bool MayVisit(KeyRange range, long revision = 0)
+    {
+        var laterChanges = revision > 0 && store is not null ? keys.Changes.Next - keys.FirstChangeFrom(revision) : 0;
+        var tombstones = revision > 0 && !range.End.IsEmpty ? keys.Tombstones.Count : 0;
+        return (_visitsLeft -= keys.In(range).Count() + Math.Max(laterChanges, tombstones)) >= 0;
     }
 
     private TxnResponse Execute(TxnRequest txn)

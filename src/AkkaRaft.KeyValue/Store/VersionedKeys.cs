@@ -13,9 +13,11 @@ internal sealed class VersionedKeys(long firstChange = 0) : IDisposable
     /// <summary>While there are none, records are overwritten in place. Other threads release captures.</summary>
     private int _openCaptures;
     private VersionedKeys? _capturedFrom;
-    private long _treeBytes;
 
     public RecordTree Tree { get; private init; } = new();
+
+    /// <summary>The deleted keys that the history still has. They are separate, so that reads of the newest revision skip them.</summary>
+    public RecordTree Tombstones { get; private init; } = new();
 
     public RecordQueue Changes { get; private init; } = new(firstChange);
 
@@ -26,39 +28,26 @@ internal sealed class VersionedKeys(long firstChange = 0) : IDisposable
 
     public long HistoryBytes { get; private set; }
 
-    public long SizeBytes => _treeBytes + HistoryBytes;
+    public long LiveBytes { get; private set; }
 
     /// <summary>The sum of the hashes of all versions. It ignores order, so a write updates it in constant time.</summary>
     public UInt128 Hash { get; private set; }
 
-    public bool HasCompactedChanges => Changes.First < Changes.Next && ChangeAt(Changes.First).Revision < CompactedRevision;
-
     private bool IsCaptured => Volatile.Read(ref _openCaptures) > 0;
 
-    public KeyRecord? Find(ReadOnlySpan<byte> key) => Tree[key] is { } newest ? VersionAt(new KeyRecord(newest), long.MaxValue) : null;
+    public KeyRecord? Find(ReadOnlySpan<byte> key) => Tree[key] is { } newest ? new KeyRecord(newest) : null;
 
     /// <summary>The keys of a range at a revision, in order. A revision of 0 or less means the newest.</summary>
-    public IEnumerable<KeyRecord> In(KeyRange range, long revision = 0)
-    {
-        foreach (var newest in NewestIn(range))
-        {
-            if (VersionAt(new KeyRecord(newest), revision > 0 ? revision : long.MaxValue) is { } record)
-            {
-                yield return record;
-            }
-        }
-    }
-
-    /// <summary>Includes the tombstones of deleted keys.</summary>
-    public IEnumerable<byte[]> NewestIn(KeyRange range) => range.End.IsEmpty
-        ? Tree[range.Key.Span] is { } only ? [only] : []
-        : Tree.From(range.Key.Memory).TakeWhile(record => range.Contains(KeyRecord.KeyOf(record)));
+    public IEnumerable<KeyRecord> In(KeyRange range, long revision = 0) => revision <= 0 || revision >= Revision
+        ? Scan(Tree, range)
+        : WithTombstones(range).Select(newest => VersionAt(newest, revision)).Where(record => record.Head.Version > 0);
 
     /// <summary>Writes a version or a tombstone at <see cref="Revision"/>, and returns the head of the previous version.</summary>
     public KeyHead Write(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long lease, KeyEventKind kind)
     {
-        ref var slot = ref Tree.Slot(key);
-        var (previous, length) = (slot, KeyRecord.SizeOf(key, value));
+        var (target, other) = kind == KeyEventKind.Set ? (Tree, Tombstones) : (Tombstones, Tree);
+        ref var slot = ref target.Slot(key);
+        var (previous, length) = (slot ?? other.Remove(key), KeyRecord.SizeOf(key, value));
         var before = previous is null ? default : new KeyRecord(previous).Head;
         var head = kind == KeyEventKind.Set ? before.Next(Revision, lease, Changes.Next) : new KeyHead(0, Revision, 0, 0, Changes.Next);
         if (previous is not null)
@@ -72,7 +61,7 @@ internal sealed class VersionedKeys(long firstChange = 0) : IDisposable
             AddChange(Revision, kind, new KeyRecord(new KeyRecord(slot).KeyOnly));
         }
 
-        _treeBytes += length - (previous?.Length ?? 0);
+        LiveBytes += (head.Version > 0 ? length : 0) - (before.Version > 0 ? previous!.Length : 0);
         Hash += XxHash128.HashToUInt128(slot);
         return before;
     }
@@ -80,8 +69,9 @@ internal sealed class VersionedKeys(long firstChange = 0) : IDisposable
     /// <summary>Adds a key without recording a change.</summary>
     public void Load(byte[] record)
     {
-        Tree.Slot(KeyRecord.KeyOf(record)) = record;
-        (_treeBytes, Hash) = (_treeBytes + record.Length, Hash + XxHash128.HashToUInt128(record));
+        var isLive = new KeyRecord(record).Head.Version > 0;
+        (isLive ? Tree : Tombstones).Slot(KeyRecord.KeyOf(record)) = record;
+        (LiveBytes, Hash) = (LiveBytes + (isLive ? record.Length : 0), Hash + XxHash128.HashToUInt128(record));
     }
 
     /// <summary>Removes a key without recording a change.</summary>
@@ -89,7 +79,7 @@ internal sealed class VersionedKeys(long firstChange = 0) : IDisposable
     {
         if (Tree.Remove(key) is { } record)
         {
-            (_treeBytes, Hash) = (_treeBytes - record.Length, Hash - XxHash128.HashToUInt128(record));
+            (LiveBytes, Hash) = (LiveBytes - record.Length, Hash - XxHash128.HashToUInt128(record));
         }
     }
 
@@ -99,19 +89,22 @@ internal sealed class VersionedKeys(long firstChange = 0) : IDisposable
         Hash += previous.Hash;
     }
 
+    public bool NeedsTrim(long maxHistoryBytes) =>
+        Changes.First < Changes.Next && ChangeAt(Changes.First).Revision < (HistoryBytes > maxHistoryBytes ? Revision : CompactedRevision);
+
     /// <summary>Frees compacted changes, and compacts further while the history is too large. The budget limits the pause.</summary>
     public void Trim(long maxHistoryBytes, long budgetBytes)
     {
-        while (budgetBytes > 0 && Changes.First < Changes.Next && ChangeAt(Changes.First) is var oldest
-            && oldest.Revision < (HistoryBytes > maxHistoryBytes ? Revision : CompactedRevision))
+        while (budgetBytes > 0 && NeedsTrim(maxHistoryBytes))
         {
+            var oldest = ChangeAt(Changes.First);
             if (oldest is { Kind: not KeyEventKind.Set, NextChange: 0 })
             {
-                Unload(oldest.Previous.Key);
+                Hash -= XxHash128.HashToUInt128(Tombstones.Remove(oldest.Previous.Key));
             }
 
             CompactedRevision = Math.Max(CompactedRevision, oldest.Revision + 1);
-            Hash -= oldest.Previous.Hash;
+            Hash -= oldest.Previous.Hash + HashOf(oldest.Revision, oldest.Kind, oldest.Previous);
             HistoryBytes -= oldest.Bytes.Length;
             budgetBytes -= oldest.Bytes.Length;
             Changes.RemoveBefore(Changes.First + 1, reuseChunks: !IsCaptured);
@@ -121,8 +114,9 @@ internal sealed class VersionedKeys(long firstChange = 0) : IDisposable
     public KeyChange ChangeAt(long number) => new(Changes[number]);
 
     /// <summary>The version that a change wrote. Do not call this on a capture, whose links may point to later changes.</summary>
-    public KeyRecord WrittenBy(KeyChange change) =>
-        change.NextChange == 0 ? new KeyRecord(Tree[change.Previous.Key]) : ChangeAt(change.NextChange).Previous;
+    public KeyRecord WrittenBy(KeyChange change) => change.NextChange == 0
+        ? new KeyRecord((change.Kind == KeyEventKind.Set ? Tree : Tombstones)[change.Previous.Key])
+        : ChangeAt(change.NextChange).Previous;
 
     /// <summary>The number of the first change at or after a revision.</summary>
     public long FirstChangeFrom(long revision)
@@ -146,7 +140,7 @@ internal sealed class VersionedKeys(long firstChange = 0) : IDisposable
         return new VersionedKeys
         {
             Tree = Tree.Capture(), Changes = Changes.Capture(), Revision = Revision, CompactedRevision = CompactedRevision,
-            _capturedFrom = this,
+            Tombstones = Tombstones.Capture(), LiveBytes = LiveBytes, HistoryBytes = HistoryBytes, _capturedFrom = this,
         };
     }
 
@@ -158,14 +152,33 @@ internal sealed class VersionedKeys(long firstChange = 0) : IDisposable
         }
     }
 
-    private KeyRecord? VersionAt(KeyRecord record, long revision)
+    private static ulong HashOf(long revision, KeyEventKind kind, KeyRecord previous) =>
+        XxHash3.HashToUInt64(previous.Key, seed: (revision << 8) + (byte)kind);
+
+    private static IEnumerable<KeyRecord> Scan(RecordTree tree, KeyRange range) => range.End.IsEmpty
+        ? tree[range.Key.Span] is { } only ? [new KeyRecord(only)] : []
+        : tree.From(range.Key.Memory).Select(bytes => new KeyRecord(bytes)).TakeWhile(record => range.Contains(record.Key));
+
+    private IEnumerable<KeyRecord> WithTombstones(KeyRange range)
+    {
+        using var live = Scan(Tree, range).GetEnumerator();
+        using var deleted = Scan(Tombstones, range).GetEnumerator();
+        for (var (hasLive, hasDeleted) = (live.MoveNext(), deleted.MoveNext()); hasLive || hasDeleted;)
+        {
+            var isLive = !hasDeleted || (hasLive && live.Current.Key.SequenceCompareTo(deleted.Current.Key) < 0);
+            yield return isLive ? live.Current : deleted.Current;
+            (hasLive, hasDeleted) = isLive ? (live.MoveNext(), hasDeleted) : (hasLive, deleted.MoveNext());
+        }
+    }
+
+    private KeyRecord VersionAt(KeyRecord record, long revision)
     {
         while (record.Head.ModRevision > revision)
         {
             record = ChangeAt(record.Head.Change).Previous;
         }
 
-        return record.Head.Version > 0 ? record : null;
+        return record;
     }
 
     private void AddChange(long revision, KeyEventKind kind, KeyRecord previous)
@@ -178,6 +191,7 @@ internal sealed class VersionedKeys(long firstChange = 0) : IDisposable
         var bytes = Changes.Append(KeyChange.HeadBytes + previous.Bytes.Length);
         KeyChange.Fill(bytes, revision, kind, previous);
         HistoryBytes += bytes.Length;
+        Hash += HashOf(revision, kind, previous);
     }
 }
 

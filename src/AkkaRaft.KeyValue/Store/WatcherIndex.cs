@@ -93,7 +93,7 @@ internal sealed class Watcher(KeyRange range, long fromRevision, Action wake)
             }
 
             var written = keys.WrittenBy(change);
-            var hasPrevious = WithPrevious && change.Previous.Head.Version > 0 && change.Revision > keys.CompactedRevision;
+            var hasPrevious = WithPrevious && change.Previous.Head.Version > 0;
             if (sizeBytes > 0 && sizeBytes + written.Bytes.Length > RangeReader.PageBytes)
             {
                 break;

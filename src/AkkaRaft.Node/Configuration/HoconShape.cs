@@ -74,6 +74,7 @@ internal sealed partial class HoconShape
     private void ReadValue(string key, int depth)
     {
         var (opening, place) = (Kind, Here);
+        Expect(depth < MaxDepth, $"nesting at most {MaxDepth} deep");
         if (opening is "{")
         {
             _at++;
