@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using Akka.Actor;
+using AkkaRaft.Core;
 
 namespace AkkaRaft.KeyValue;
 
@@ -22,6 +23,9 @@ public sealed class KeyValueClient : IDisposable
 
     /// <summary>The underlying Raft client.</summary>
     public RaftClient RaftClient { get; }
+
+    /// <summary>Pass this to <see cref="Consistency.AtIndex"/> to read this client's writes. A revision is not a log index.</summary>
+    public LogIndex LastWriteIndex => Connection.LastWriteIndex;
 
     internal TimeProvider Clock { get; init; } = LeaseClock.Instance;
 

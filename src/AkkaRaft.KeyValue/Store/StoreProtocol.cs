@@ -4,6 +4,7 @@ using System.Text;
 using Akka.Actor;
 using Akka.Event;
 using Akka.Serialization;
+using AkkaRaft.Core;
 
 namespace AkkaRaft.KeyValue.Store;
 
@@ -29,15 +30,23 @@ internal sealed class StoreConnection(RaftClient client, (string Name, string Pa
 {
     private readonly Lock _gate = new();
     private readonly HashSet<string> _renewing = [];
+    private long _history;
     private Task _login = Task.CompletedTask;
     private volatile string _token = "";
+
+    public LogIndex LastWriteIndex { get; private set; }
 
     public async Task<StoreResponse> ProposeAsync(IMessage command, CancellationToken cancellationToken)
     {
         for (var isRetry = false; ; isRetry = true)
         {
             var request = new StoreRequest(command, _token);
-            var response = (await client.ProposeAsync<StoreResponse>(request, cancellationToken).ConfigureAwait(false)).Result;
+            var (index, response) = await client.ProposeAsync<StoreResponse>(request, cancellationToken).ConfigureAwait(false);
+            lock (_gate)
+            {
+                (LastWriteIndex, _history) = (_history == client.History ? LogIndex.Max(LastWriteIndex, index) : index, client.History);
+            }
+
             if (isRetry || !NeedsLogin(response))
             {
                 return response;

@@ -33,7 +33,6 @@ internal sealed partial class HoconShape
 
     private void ReadFields(string path, int depth)
     {
-        Expect(depth < MaxDepth, $"a nesting depth of at most {MaxDepth}");
         for (SkipSeparators(); Kind is "word" or "quoted"; SkipSeparators())
         {
             var (place, start) = (Here, _tokens[_at].Index);
@@ -74,7 +73,7 @@ internal sealed partial class HoconShape
     private void ReadValue(string key, int depth)
     {
         var (opening, place) = (Kind, Here);
-        Expect(depth < MaxDepth, $"nesting at most {MaxDepth} deep");
+        Expect(depth < MaxDepth, $"a nesting depth of at most {MaxDepth}");
         if (opening is "{")
         {
             _at++;

@@ -145,7 +145,7 @@ internal static class KeyValueCommands
 
     private static void PrintWritten(ClientCall call, KeyWritten written, string note = "") => call.Print(
         $"Committed at revision {written.Revision}.{note}",
-        new { committed = true, revision = written.Revision, existed = written.Existed });
+        new { committed = true, revision = written.Revision, existed = written.Existed, index = call.Store.LastWriteIndex.Value });
 
     // Base64 looks like any other text on standard output, so a note goes to standard error.
     private static void PrintValue(ValueBytes value, bool raw)
