@@ -10,13 +10,16 @@ internal sealed class AkkaRaftCluster : BenchmarkCluster
     private readonly List<string> _files = [];
     private readonly Lazy<ClusterConnection> _session;
     private readonly Scraper? _scraper;
+    private readonly int[] _etcdPorts;
 
     public AkkaRaftCluster(SystemUnderTest system, ClusterSettings settings)
         : base(system, settings)
     {
-        var ports = Ports.Free(ClusterSettings.Nodes);
+        var free = Ports.Free(3 * ClusterSettings.Nodes).Chunk(ClusterSettings.Nodes).ToList();
+        var ports = free[0];
         Contacts = [.. ports.Select(port => ContactPoint.Parse($"127.0.0.1:{port}"))];
-        HttpPorts = system.IsScraped || settings.ServesMetrics ? Ports.Free(ClusterSettings.Nodes) : [];
+        HttpPorts = system.IsScraped || settings.ServesMetrics ? free[1] : [];
+        _etcdPorts = system.ServesEtcd ? free[2] : [];
         var members = string.Concat(ports.Select((port, i) =>
             $"    {{ id = node{i + 1}, address = \"{ContactPoint.AddressAt("127.0.0.1", port, tls: false)}\" }}\n"));
         var common = Path.Combine(Path.GetDirectoryName(Path.GetFullPath(system.Program))!, "hocon", "cluster.conf");
@@ -28,6 +31,7 @@ internal sealed class AkkaRaftCluster : BenchmarkCluster
 
                 akkaraft.data-directory = "{{Path.Combine(Folder, $"node{i + 1}")}}"
                 akkaraft.http.port = {{HttpPorts.ElementAtOrDefault(i)}}
+                akkaraft.etcd.port = {{_etcdPorts.ElementAtOrDefault(i)}}
                 akka.remote.dot-netty.tcp.port = {{port}}
                 akka-raft {
                   cluster-id = "benchmark"
@@ -52,6 +56,23 @@ internal sealed class AkkaRaftCluster : BenchmarkCluster
     public IReadOnlyList<int> HttpPorts { get; }
 
     public IReadOnlyList<string> ConfigFiles => _files;
+
+    public override async Task<IReadOnlyList<string>> LoadContactsAsync(CancellationToken cancellation)
+    {
+        if (System.Client == SystemKind.AkkaRaft)
+        {
+            return Contacts;
+        }
+
+        string[] urls = [.. _etcdPorts.Select(port => $"http://127.0.0.1:{port}")];
+        using var http = new HttpClient();
+        await WaitAsync($"the etcd ports of {System.Label}", async () =>
+        {
+            await Task.WhenAll(urls.Select(url => http.GetStringAsync($"{url}/health", cancellation)));
+            return true;
+        }, cancellation);
+        return Settings.AllEtcdEndpoints ? urls : [urls[await LeaderAsync(cancellation)]];
+    }
 
     public override async Task<NodeState> StateAsync(int node, CancellationToken cancellation)
     {

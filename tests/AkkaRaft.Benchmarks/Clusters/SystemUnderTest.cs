@@ -19,4 +19,10 @@ internal sealed record SystemUnderTest(string Label, SystemKind Kind, string Pro
 {
     /// <summary>Whether each node of AkkaRaft serves its metrics, and is scraped once a second.</summary>
     public bool IsScraped { get; init; }
+
+    /// <summary>Whether each node of AkkaRaft opens its port for etcd clients.</summary>
+    public bool ServesEtcd { get; init; }
+
+    /// <summary>Whose client carries the load.</summary>
+    public SystemKind Client { get; init; } = Kind;
 }

@@ -19,6 +19,7 @@ internal static class BenchmarkCommands
         {
             CompareCommand.Create(),
             TargetsCommand.Create(),
+            EtcdApiCommand.Create(),
             FailoverCommand.Create(),
             RecoveryCommand.Create(),
             GrowthCommand.Create(),

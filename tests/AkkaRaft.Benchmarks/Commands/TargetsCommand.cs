@@ -72,7 +72,7 @@ internal static class TargetsCommand
         return
         [
             .. systems.Where(system => system.Kind == SystemKind.Etcd),
-            own with { Label = TargetsPlan.Default },
+            own with { Label = TargetsPlan.Default, ServesEtcd = true },
             own with { Label = TargetsPlan.RaftLog, Hocon = $"{own.Hocon}\n{RaftLogHocon}" },
         ];
     }

@@ -29,7 +29,8 @@ internal sealed class LoadProcess : IAsyncDisposable
     {
         var contacts = await cluster.LoadContactsAsync(cancellation);
         var load = Start(
-            [Command, "--kind", $"{cluster.System.Kind}", "--keys", $"{keys}", "--value-bytes", $"{valueBytes}", "--contact", .. contacts]);
+            [Command, "--kind", $"{cluster.System.Client}", "--keys", $"{keys}", "--value-bytes", $"{valueBytes}",
+                "--contact", .. contacts]);
         await load.WaitUntilReadyAsync(cancellation);
         return load;
     }
