@@ -38,11 +38,11 @@ internal sealed record ApiReport(MachineFacts Machine, ApiPlan Plan, IReadOnlyLi
 
     private string[] Row(Figure figure, string system, ApiSample[] samples)
     {
-        var other = figure.Baseline is { } name ? (name, system) : (figure.Name, TargetsPlan.Etcd);
+        var other = figure.Baseline is { } name ? (name, system) : (figure.Name, TargetsPlan.EtcdLabel);
         var baseline = Median(Samples.Where(each => (each.Figure.Name, each.System) == other), each => each.Value);
         var value = Median(samples, each => each.Value);
         var target = new Target(figure.Name, baseline > 0 ? value / baseline : null, figure.AtLeast, figure.AtMost);
-        var applies = system != TargetsPlan.Etcd && baseline > 0 && (figure.AtLeast ?? figure.AtMost) is not null;
+        var applies = system != TargetsPlan.EtcdLabel && baseline > 0 && (figure.AtLeast ?? figure.AtMost) is not null;
         var limit = figure.AtLeast is null ? $"at most {figure.AtMost}" : $"at least {figure.AtLeast}";
         return
         [

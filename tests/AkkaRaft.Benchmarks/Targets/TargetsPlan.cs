@@ -21,7 +21,7 @@ internal sealed record TargetsPlan(
 {
     public const string Default = "default";
     public const string RaftLog = "raft-log";
-    public const string Etcd = "etcd";
+    public const string EtcdLabel = "etcd";
     public const string DotNextLabel = "DotNext";
     public const int ValueBytes = 256;
     public const int CpuClients = 64;

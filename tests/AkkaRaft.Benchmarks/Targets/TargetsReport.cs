@@ -19,9 +19,9 @@ internal sealed record TargetsReport(MachineFacts Machine, TargetsPlan Plan, IRe
 
     public void Print()
     {
-        PrintSets(Part.Sets, "Sets", "clients", ClientCounts, Etcd, [Default, RaftLog]);
+        PrintSets(Part.Sets, "Sets", "clients", ClientCounts, EtcdLabel, [Default, RaftLog]);
         PrintSets(Part.Callers, "Callers in the leader's process", "callers", CallerCounts, DotNextLabel, [Default]);
-        PrintTable("Resources", ["", Etcd, Default, RaftLog],
+        PrintTable("Resources", ["", EtcdLabel, Default, RaftLog],
         [
             BySystem($"CPU ms of all nodes per 1,000 sets, {CpuClients} clients", Cpu),
             BySystem("CPU of an idle node, % of a core (mean of the nodes)", Idle),
@@ -51,7 +51,7 @@ internal sealed record TargetsReport(MachineFacts Machine, TargetsPlan Plan, IRe
     private IEnumerable<Target> AllTargets() =>
     [
         .. ClientCounts.Select(count => new Target(
-            $"sets/s relative to etcd, clients: {count}", Speedup(Part.Sets, Default, Etcd, count), AtLeast: count == 1 ? 1.5 : 2.5)),
+            $"sets/s relative to etcd, clients: {count}", Speedup(Part.Sets, Default, EtcdLabel, count), AtLeast: count == 1 ? 1.5 : 2.5)),
         .. CallerCounts.Select(count => new Target(
             $"sets/s relative to DotNext, callers: {count}", Speedup(Part.Callers, Default, DotNextLabel, count), AtLeast: 1.5)),
         .. ClientCounts.Select(count => new Target(
@@ -64,10 +64,10 @@ internal sealed record TargetsReport(MachineFacts Machine, TargetsPlan Plan, IRe
             AtMost: 1),
         new($"restart to first write with {Plan.MillionKeys:n0} keys, s", Restart(Default), AtMost: 3),
         new($"CPU per 1,000 sets relative to etcd, {CpuClients} clients", RelativeToEtcd(Cpu), AtMost: 0.5),
-        new("CPU of an idle node, % of a core (the target is etcd's)", Idle(Default), AtMost: Idle(Etcd)),
+        new("CPU of an idle node, % of a core (the target is etcd's)", Idle(Default), AtMost: Idle(EtcdLabel)),
         .. ClientCounts.Select(count => new Target(
             $"raft-log: sets/s relative to etcd, clients: {count}",
-            Speedup(Part.Sets, RaftLog, Etcd, count),
+            Speedup(Part.Sets, RaftLog, EtcdLabel, count),
             AtLeast: count == 1 ? 2.2 : 3)),
     ];
 
@@ -95,11 +95,11 @@ internal sealed record TargetsReport(MachineFacts Machine, TargetsPlan Plan, IRe
     }
 
     private static string[] BySystem(string name, Func<string, double?> figure) =>
-        [name, $"{figure(Etcd):n2}", $"{figure(Default):n2}", $"{figure(RaftLog):n2}"];
+        [name, $"{figure(EtcdLabel):n2}", $"{figure(Default):n2}", $"{figure(RaftLog):n2}"];
 
     private static double? Ratio(double? value, double? baseline) => baseline > 0 ? value / baseline : null;
 
-    private static double? RelativeToEtcd(Func<string, double?> figure) => Ratio(figure(Default), figure(Etcd));
+    private static double? RelativeToEtcd(Func<string, double?> figure) => Ratio(figure(Default), figure(EtcdLabel));
 
     private string[] Stage(string name, Func<SetBudget, double> figure) =>
         [name, $"{Median(new Cell(Part.Budget, Default, 1), each => figure(each.Budget!)):n0}"];
