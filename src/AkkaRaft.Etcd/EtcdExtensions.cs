@@ -1,5 +1,7 @@
+using System.Buffers;
 using System.ComponentModel.DataAnnotations;
 using System.Net;
+using System.Net.Security;
 using System.Security.Cryptography.X509Certificates;
 using Grpc.AspNetCore.Server.Model;
 using Microsoft.AspNetCore.Builder;
@@ -72,7 +74,7 @@ public static class EtcdExtensions
         {
             using var timeout = new CancellationTokenSource(FirstBytesTimeout);
             var start = (await connection.Transport.Input.ReadAtLeastAsync("PRI "u8.Length, timeout.Token)).Buffer;
-            if (new System.Buffers.SequenceReader<byte>(start).IsNext("PRI "u8))
+            if (new SequenceReader<byte>(start).IsNext("PRI "u8))
             {
                 connection.Features.Set<ITlsConnectionFeature>(new PlainHttp2());
                 connection.Features.Set<ITlsApplicationProtocolFeature>(new PlainHttp2());
@@ -91,10 +93,11 @@ public static class EtcdExtensions
 
     private sealed class PlainHttp2 : ITlsConnectionFeature, ITlsApplicationProtocolFeature
     {
-        public ReadOnlyMemory<byte> ApplicationProtocol => System.Net.Security.SslApplicationProtocol.Http2.Protocol;
+        ReadOnlyMemory<byte> ITlsApplicationProtocolFeature.ApplicationProtocol => SslApplicationProtocol.Http2.Protocol;
 
         public X509Certificate2? ClientCertificate { get; set; }
 
-        public Task<X509Certificate2?> GetClientCertificateAsync(CancellationToken cancellationToken) => Task.FromResult(ClientCertificate);
+        Task<X509Certificate2?> ITlsConnectionFeature.GetClientCertificateAsync(CancellationToken cancellationToken) =>
+            Task.FromResult(ClientCertificate);
     }
 }

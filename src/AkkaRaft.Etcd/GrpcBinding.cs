@@ -28,7 +28,7 @@ internal sealed class GrpcBinding(EtcdOptions options) : IServiceMethodProvider<
         }
     }
 
-    public void OnServiceMethodDiscovery(ServiceMethodProviderContext<EtcdServer> context)
+    void IServiceMethodProvider<EtcdServer>.OnServiceMethodDiscovery(ServiceMethodProviderContext<EtcdServer> context)
     {
         foreach (var method in EtcdServer.Services.SelectMany(service => service.Methods))
         {
