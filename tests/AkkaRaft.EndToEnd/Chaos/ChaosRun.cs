@@ -72,7 +72,8 @@ internal sealed class ChaosRun : IAsyncDisposable
     {
         await ClusterChecks.LeaderAsync(_cluster);
         using var end = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        _workload = new Workload(_cluster.Contacts, _options.Clients, _options.Seed, () => _clock.Elapsed, Availability);
+        _workload = new Workload(
+            _ => new RaftRegisters(_cluster.Contacts), _options.Clients, _options.Seed, () => _clock.Elapsed, Availability);
         await AwaitAnswerAsync(_clock.Elapsed);
         end.CancelAfter(_options.Time);
         var progress = ShowProgressAsync(end.Token);

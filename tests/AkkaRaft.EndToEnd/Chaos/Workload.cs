@@ -11,13 +11,12 @@ namespace AkkaRaft.EndToEnd.Chaos;
 internal sealed class Workload : IAsyncDisposable
 {
     private const int ClientsPerSession = 2;
-    private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan ChapterLength = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan LongestThought = TimeSpan.FromMilliseconds(200);
 
     private readonly Lock _lock = new();
     private readonly CancellationTokenSource _stop = new();
-    private readonly List<ClusterConnection> _sessions = [];
+    private readonly List<IRegisters> _sessions = [];
     private readonly List<Chapter> _chapters = [new Chapter(0)];
     private readonly Availability _availability;
     private readonly Func<TimeSpan> _now;
@@ -25,7 +24,7 @@ internal sealed class Workload : IAsyncDisposable
     private long _indeterminate;
     private long _refused;
 
-    public Workload(IReadOnlyList<string> contacts, int clients, int seed, Func<TimeSpan> now, Availability availability)
+    public Workload(Func<int, IRegisters> connect, int clients, int seed, Func<TimeSpan> now, Availability availability)
     {
         _now = now;
         _availability = availability;
@@ -34,11 +33,11 @@ internal sealed class Workload : IAsyncDisposable
         {
             if (client % ClientsPerSession == 0)
             {
-                _sessions.Add(ClusterConnection.Start(contacts, RequestTimeout));
+                _sessions.Add(connect(_sessions.Count));
             }
 
             var (session, name, random) = (_sessions[^1], $"client{client + 1}", new Random((seed * 1000) + client));
-            work.Add(Task.Run(() => RunAsync(session.Client, name, random)));
+            work.Add(Task.Run(() => RunAsync(session, name, random)));
         }
 
         Work = Task.WhenAll(work);
@@ -87,7 +86,7 @@ internal sealed class Workload : IAsyncDisposable
         _stop.Dispose();
     }
 
-    private async Task RunAsync(RaftClient client, string name, Random random)
+    private async Task RunAsync(IRegisters client, string name, Random random)
     {
         var seen = new Dictionary<string, string?>();
         for (var i = 0; !_stop.IsCancellationRequested; i++)
@@ -130,23 +129,23 @@ internal sealed class Workload : IAsyncDisposable
         _ => new CompareAndSetRegister(key, seen.GetValueOrDefault(key), value),
     };
 
-    private async Task AskAsync(RaftClient client, string name, Chapter chapter, RegisterInput input, Dictionary<string, string?> seen)
+    private async Task AskAsync(IRegisters client, string name, Chapter chapter, RegisterInput input, Dictionary<string, string?> seen)
     {
         var operation = chapter.History.Call(name, input, _now());
         try
         {
-            var output = await ExecuteAsync(client, input);
+            var output = await client.ExecuteAsync(input);
             var answered = _now();
             chapter.History.Return(operation, output, answered);
             Interlocked.Increment(ref _succeeded);
             _availability.Answered(answered);
             seen[input.Key] = ValueBehind(input, output, seen.GetValueOrDefault(input.Key));
         }
-        catch (ProposalIndeterminateException)
+        catch (Exception failure) when (client.IsIndeterminate(failure))
         {
             Interlocked.Increment(ref _indeterminate);
         }
-        catch (Exception refusal) when (refusal is ProposalRejectedException or QueryFailedException)
+        catch (Exception refusal) when (client.IsRefusal(refusal))
         {
             chapter.History.Discard(operation);
             Interlocked.Increment(ref _refused);
@@ -160,10 +159,32 @@ internal sealed class Workload : IAsyncDisposable
         CompareAndSetRegister set when output.Succeeded => set.Value,
         _ => before,
     };
+}
 
-    private static async Task<RegisterOutput> ExecuteAsync(RaftClient client, RegisterInput input)
+/// <summary>A connection through which clients use the keys as registers.</summary>
+internal interface IRegisters : IAsyncDisposable
+{
+    Task<RegisterOutput> ExecuteAsync(RegisterInput input);
+
+    /// <summary>Whether the failed operation certainly had no effect.</summary>
+    bool IsRefusal(Exception failure);
+
+    bool IsIndeterminate(Exception failure);
+}
+
+internal sealed class RaftRegisters(IReadOnlyList<string> contacts) : IRegisters
+{
+    private readonly ClusterConnection _session = ClusterConnection.Start(contacts, TimeSpan.FromSeconds(5));
+
+    public bool IsRefusal(Exception failure) => failure is ProposalRejectedException or QueryFailedException;
+
+    public bool IsIndeterminate(Exception failure) => failure is ProposalIndeterminateException;
+
+    public ValueTask DisposeAsync() => _session.DisposeAsync();
+
+    public async Task<RegisterOutput> ExecuteAsync(RegisterInput input)
     {
-        var store = new KeyValueClient(client);
+        var store = new KeyValueClient(_session.Client);
         switch (input)
         {
             case ReadRegister read:
