@@ -34,8 +34,9 @@ internal sealed class GrpcBinding(EtcdOptions options) : IServiceMethodProvider<
         {
             var parser = method.InputType.Parser.WithDiscardUnknownFields(true);
             var marshaller = new Marshaller<IMessage>(Write, source => Read(parser, source));
-            var type = method.IsClientStreaming ? MethodType.DuplexStreaming
-                : method.IsServerStreaming ? MethodType.ServerStreaming : default;
+
+            // A single request is read as a stream too. Otherwise gRPC reports an invalid frame as an exception of the handler.
+            var type = method.IsServerStreaming ? MethodType.DuplexStreaming : MethodType.ClientStreaming;
             var bound = new Method<IMessage, IMessage>(type, method.Service.FullName, method.Name, marshaller, marshaller);
             if (method.IsClientStreaming)
             {
@@ -44,12 +45,13 @@ internal sealed class GrpcBinding(EtcdOptions options) : IServiceMethodProvider<
             }
             else if (method.IsServerStreaming)
             {
-                context.AddServerStreamingMethod(bound, [], (server, request, responses, call) =>
-                    server.StreamAsync(method, AsyncEnumerable.Repeat(request, 1), SenderOf(responses), call.GetHttpContext()));
+                context.AddDuplexStreamingMethod(bound, [], async (server, requests, responses, call) => await server.StreamAsync(
+                    method, AsyncEnumerable.Repeat(await ReadOneAsync(requests), 1), SenderOf(responses), call.GetHttpContext()));
             }
             else
             {
-                context.AddUnaryMethod(bound, [], (server, request, call) => server.UnaryAsync(method, request, call.GetHttpContext()));
+                context.AddClientStreamingMethod(bound, [], async (server, requests, call) =>
+                    await server.UnaryAsync(method, await ReadOneAsync(requests), call.GetHttpContext()));
             }
         }
     }
@@ -57,9 +59,26 @@ internal sealed class GrpcBinding(EtcdOptions options) : IServiceMethodProvider<
     private static async IAsyncEnumerable<IMessage> ReadAllAsync(
         IAsyncStreamReader<IMessage> requests, [EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
-        while (await requests.MoveNext(cancellationToken))
+        while (await NextAsync(requests, cancellationToken) is { } request)
         {
-            yield return requests.Current;
+            yield return request;
+        }
+    }
+
+    private static async ValueTask<IMessage> ReadOneAsync(IAsyncStreamReader<IMessage> requests) =>
+        await NextAsync(requests) is { } request && await NextAsync(requests) is null
+            ? request
+            : throw new RpcException(new(StatusCode.Internal, "grpc: exactly one request is expected"));
+
+    private static async ValueTask<IMessage?> NextAsync(IAsyncStreamReader<IMessage> requests, CancellationToken cancellation = default)
+    {
+        try
+        {
+            return await requests.MoveNext(cancellation) ? requests.Current : null;
+        }
+        catch (Exception failure) when (failure is InvalidDataException or IOException)
+        {
+            throw new RpcException(new(StatusCode.Internal, $"grpc: cannot read the request: {failure.Message}"));
         }
     }
 
