@@ -3,6 +3,7 @@ using System.ComponentModel.DataAnnotations;
 using System.Net;
 using System.Net.Security;
 using System.Security.Cryptography.X509Certificates;
+using System.Text;
 using Grpc.AspNetCore.Server.Model;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Connections;
@@ -48,6 +49,8 @@ public static class EtcdExtensions
         // One stalled stream would otherwise close its whole connection, with all watches.
         kestrel.Limits.MinRequestBodyDataRate = kestrel.Limits.MinResponseDataRate = null;
         kestrel.AllowAlternateSchemes = true;
+        var (authority, others) = (new AuthorityDecoding(), kestrel.RequestHeaderEncodingSelector);
+        kestrel.RequestHeaderEncodingSelector = name => name == ":authority" ? authority : others(name);
         kestrel.Listen(endpoint, listen => _ = https is null ? listen.Use(ChooseProtocolAsync) : listen.UseHttps(https));
     }
 
@@ -89,6 +92,30 @@ public static class EtcdExtensions
         }
 
         await next();
+    }
+
+    /// <summary>
+    /// For maintenance calls, version 3.4 of etcd's Go client sends a whole URL as <c>:authority</c>, and Kestrel would reset the stream.
+    /// Decoding is the only step before that check, so this drops the scheme there.
+    /// </summary>
+    private sealed class AuthorityDecoding : Encoding
+    {
+        public override int GetCharCount(byte[] bytes, int index, int count) => HostOf(bytes.AsSpan(index, count)).Length;
+
+        public override int GetChars(byte[] bytes, int byteIndex, int byteCount, char[] chars, int charIndex) =>
+            Latin1.GetChars(HostOf(bytes.AsSpan(byteIndex, byteCount)), chars.AsSpan(charIndex));
+
+        public override int GetMaxCharCount(int byteCount) => byteCount;
+
+        public override int GetByteCount(char[] chars, int index, int count) => count;
+
+        public override int GetBytes(char[] chars, int charIndex, int charCount, byte[] bytes, int byteIndex) =>
+            Latin1.GetBytes(chars, charIndex, charCount, bytes, byteIndex);
+
+        public override int GetMaxByteCount(int charCount) => charCount;
+
+        private static ReadOnlySpan<byte> HostOf(ReadOnlySpan<byte> url) =>
+            url.StartsWith("http://"u8) || url.StartsWith("https://"u8) ? url[(url.IndexOf((byte)':') + 1)..].Trim((byte)'/') : url;
     }
 
     private sealed class PlainHttp2 : ITlsConnectionFeature, ITlsApplicationProtocolFeature
