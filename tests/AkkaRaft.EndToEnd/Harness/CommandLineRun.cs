@@ -49,7 +49,11 @@ internal sealed record CommandLineRun(int ExitCode, string Output, string Error)
         null,
         arguments);
 
-    private static async Task<CommandLineRun> RunAsync(ProcessStartInfo start, byte[]? input, string[] arguments)
+    /// <summary>Runs another program to its end.</summary>
+    public static Task<CommandLineRun> RunOtherAsync(string program, params string[] arguments) =>
+        RunAsync(new ProcessStartInfo(program, arguments), null, arguments, minutes: 5);
+
+    private static async Task<CommandLineRun> RunAsync(ProcessStartInfo start, byte[]? input, string[] arguments, int minutes = 1)
     {
         (start.RedirectStandardInput, start.RedirectStandardOutput, start.RedirectStandardError) = (input is not null, true, true);
         using var process = Process.Start(start)!;
@@ -62,15 +66,15 @@ internal sealed record CommandLineRun(int ExitCode, string Output, string Error)
             process.StandardInput.Close();
         }
 
-        using var deadline = new CancellationTokenSource(TimeSpan.FromMinutes(1));
+        using var deadline = new CancellationTokenSource(TimeSpan.FromMinutes(minutes));
         try
         {
             await process.WaitForExitAsync(deadline.Token);
         }
         catch (OperationCanceledException)
         {
-            process.Kill();
-            Assert.Fail($"akkaraft {string.Join(' ', arguments)} did not end within a minute.");
+            process.Kill(entireProcessTree: true);
+            Assert.Fail($"{start.FileName} {string.Join(' ', arguments)} did not end within {minutes} min.");
         }
 
         await output;
@@ -78,6 +82,14 @@ internal sealed record CommandLineRun(int ExitCode, string Output, string Error)
         {
             OutputBytes = outputBytes.ToArray(),
         };
+    }
+
+    /// <summary>Asserts that the program succeeded.</summary>
+    /// <returns>What it printed.</returns>
+    public string AssertSucceeded()
+    {
+        Assert.True(ExitCode == 0, $"Exit code {ExitCode}. It printed: {Output}{Error}");
+        return Output;
     }
 
     /// <summary>Asserts that the program refused with one line that holds all of the words.</summary>

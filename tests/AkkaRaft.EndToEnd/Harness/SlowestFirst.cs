@@ -12,7 +12,7 @@ public sealed class SlowestFirst : ITestCollectionOrderer
 {
     private static readonly string[] Slowest =
     [
-        "PackagesTests",
+        "PatroniTests", "PackagesTests",
         "CrashPointTests", nameof(KillNineTests), nameof(SnapshotTests), nameof(TlsTests), "PowerLossTests", nameof(DisasterTests),
         nameof(SessionTests), nameof(MembershipTests), nameof(ReplacementTests), nameof(PeerReturnTests), nameof(PostgresTests),
     ];

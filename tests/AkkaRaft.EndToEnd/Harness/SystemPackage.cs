@@ -1,10 +1,15 @@
+using System.Diagnostics;
+
 namespace AkkaRaft.EndToEnd.Harness;
 
 /// <summary>What some tests need besides the .NET SDK.</summary>
 public enum SystemPackage
 {
     Chromium,
+    Etcd,
+    Etcd3Gateway,
     Mount,
+    Patroni,
     PostgreSql,
     Script,
     Strace,
@@ -13,6 +18,9 @@ public enum SystemPackage
 /// <summary>Finds the programs of packages.</summary>
 internal static class SystemPackages
 {
+    /// <summary>The interpreter that sees Debian's Python packages; another may come first on the PATH.</summary>
+    public const string Python = "/usr/bin/python3";
+
     private static readonly string[] Browsers = ["chromium", "chromium-browser", "google-chrome", "google-chrome-stable"];
     private static readonly Lazy<bool> CanMount = new(SmallDisk.CanMount);
 
@@ -42,6 +50,9 @@ internal static class SystemPackages
     public static string? WhySkipped(SystemPackage package) =>
         IsThere(package) || Environment.GetEnvironmentVariable("AKKARAFT_TEST_ALL") is { Length: > 0 } ? null : package switch
         {
+            SystemPackage.Etcd => "etcd 3.4 is not installed (Debian: apt-get install etcd-server etcd-client python3).",
+            SystemPackage.Etcd3Gateway => "etcd3gw is not installed (Debian: apt-get install python3-etcd3gw python3-oslotest).",
+            SystemPackage.Patroni => "Patroni is not installed (Debian: apt-get install patroni python3-etcd postgresql etcd-client).",
             SystemPackage.Mount => "Mounting a disk in memory takes Linux, root, and mount (Debian: apt-get install mount).",
             SystemPackage.Script => "script is not installed (Debian: apt-get install bsdutils).",
             _ => $"{package} is not installed (Debian: apt-get install {package.ToString().ToLowerInvariant()}).",
@@ -51,7 +62,10 @@ internal static class SystemPackages
     public static bool IsThere(SystemPackage package) => package switch
     {
         SystemPackage.Chromium => Browser is not null,
+        SystemPackage.Etcd => HasEtcd34() && Find("etcdctl") is not null && File.Exists(Python),
+        SystemPackage.Etcd3Gateway => HasModule("etcd3gw") && HasModule("oslotest"),
         SystemPackage.Mount => CanMount.Value,
+        SystemPackage.Patroni => HasModule("patroni") && HasModule("etcd") && PostgresFolder is not null && Find("etcdctl") is not null,
         SystemPackage.PostgreSql => PostgresFolder is not null,
         _ => Find(package.ToString().ToLowerInvariant()) is not null,
     };
@@ -60,6 +74,15 @@ internal static class SystemPackages
     public static string? Find(string program) =>
         (Environment.GetEnvironmentVariable("PATH") ?? "").Split(Path.PathSeparator)
             .Select(folder => Path.Combine(folder, program)).FirstOrDefault(File.Exists);
+
+    private static bool HasEtcd34()
+    {
+        var start = new ProcessStartInfo("etcd", "--version") { RedirectStandardOutput = true };
+        using var etcd = Find("etcd") is null ? null : Process.Start(start);
+        return etcd is not null && etcd.StandardOutput.ReadToEnd().Contains("etcd Version: 3.4.");
+    }
+
+    private static bool HasModule(string name) => Directory.Exists($"/usr/lib/python3/dist-packages/{name}");
 }
 
 /// <summary>A test that is skipped where a package is not installed.</summary>
