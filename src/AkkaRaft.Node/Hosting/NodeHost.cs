@@ -92,7 +92,12 @@ internal static class NodeHost
             throw damage;
         }
 
-        await (EtcdSettings.In(config) is { } etcd ? ServeEtcdAsync(etcd, system, raft, settings, stop) : Task.CompletedTask);
+        // The etcd API stops before the server, because its calls need the server to finish and to leave the queues of locks.
+        if (EtcdSettings.In(config) is { } etcd && stopping.Unregister())
+        {
+            await ServeEtcdAsync(etcd, system, raft, settings, stop);
+        }
+
         await system.WhenTerminated;
         return ExitCodes.Success;
     }
@@ -105,9 +110,9 @@ internal static class NodeHost
         await Task.WhenAny(serving, system.WhenTerminated);
         await ended.CancelAsync();
         await serving.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await (system.WhenTerminated.IsCompleted ? Task.CompletedTask : StopAsync(system, raft));
         if (serving.IsFaulted)
         {
-            await StopAsync(system, raft);
             await serving;
         }
     }
