@@ -24,6 +24,9 @@ internal sealed class StoreModel
 
     public long CompactedRevision { get; set; } = -1;
 
+    public static bool IsIn(ByteString key, ByteString start, ByteString end) =>
+        end.IsEmpty ? key == start : Order(key, start) >= 0 && (end.Span is [0] || Order(key, end) < 0);
+
     public IEnumerable<Entry> At(long revision) => _states[(int)revision].Values;
 
     public StoreResponse Apply(IMessage command)
@@ -66,8 +69,7 @@ internal sealed class StoreModel
 
     private static int Order(ByteString left, ByteString right) => left.Span.SequenceCompareTo(right.Span);
 
-    private List<Entry> In(ByteString key, ByteString end, long revision) => [.. At(revision)
-        .Where(entry => end.IsEmpty ? entry.Key == key : Order(entry.Key, key) >= 0 && (end.Span is [0] || Order(entry.Key, end) < 0))];
+    private List<Entry> In(ByteString key, ByteString end, long revision) => [.. At(revision).Where(entry => IsIn(entry.Key, key, end))];
 
     private Done Compact(long revision)
     {

@@ -1,5 +1,6 @@
 using AkkaRaft.KeyValue;
 using AkkaRaft.KeyValue.Proto;
+using AkkaRaft.KeyValue.Store;
 using static AkkaRaft.EndToEnd.KeyValue.TestStore;
 
 namespace AkkaRaft.EndToEnd.KeyValue;
@@ -20,6 +21,73 @@ public sealed class StoreModelSpec
             }
 
             AssertSameHistory(model, store);
+        }
+    }
+
+    [Theory]
+    [InlineData(1, 0, 0)]
+    [InlineData(2, 3_000, 0)]
+    [InlineData(3, 12_000, 0)]
+    [InlineData(4, 1 << 20, 5)]
+    [InlineData(5, 5_000, 10)]
+    public void Automatic_compaction_captures_and_restores_keep_the_rest_of_the_history(int seed, int bytes, int seconds)
+    {
+        var store = new TestStore().With(new KeyValueLimits { HistoryBytes = bytes, HistoryAge = TimeSpan.FromSeconds(seconds) });
+        var (model, script, compactions) = (new StoreModel(), new StoreScript(seed), 0);
+        for (var round = 0; round < 60; round++)
+        {
+            var (snapshot, revision) = (store.Snapshot(), model.Revision);
+            var restored = Restored(snapshot);
+
+            // Without a capture, the store overwrites in place and reuses memory.
+            using var capture = round % 2 == 0 ? (StoreSnapshot)store.Machine.Capture() : null;
+            for (var i = 0; i < 80; i++)
+            {
+                var step = script.Next(model.Revision);
+                var expected = step.RunOn(model);
+                Assert.Equal(expected, step.RunOn(store));
+                Assert.Equal(expected, step.RunOn(restored));
+                Assert.Equal(store.Machine.Digest, restored.Machine.Digest);
+
+                // StoreLimitsSpec checks how far the store compacts.
+                var compacted = store.Machine.Keys.CompactedRevision;
+                Assert.InRange(compacted, model.CompactedRevision, model.Revision);
+                compactions += compacted > model.CompactedRevision ? 1 : 0;
+                model.CompactedRevision = compacted;
+            }
+
+            AssertSameHistory(model, store);
+            AssertSameHistory(model, restored);
+            Assert.Equal(store.Machine.SizeBytes, restored.Machine.SizeBytes);
+            if (capture is not null)
+            {
+                var oldest = Math.Max(1, capture.Keys.CompactedRevision);
+                Assert.Equal(snapshot, BytesOf(capture));
+                Assert.Equal(model.At(revision), RangeReader.Read(capture.Keys, Prefix("")).Kvs);
+                Assert.Equal(model.At(oldest), RangeReader.Read(capture.Keys, Prefix("", oldest)).Kvs);
+            }
+        }
+
+        Assert.True(compactions > 20, $"Only {compactions} compactions were automatic.");
+    }
+
+    [Fact]
+    public void A_waiting_watch_is_woken_by_exactly_the_changes_of_its_range()
+    {
+        var (store, model, script) = (new TestStore(), new StoreModel(), new StoreScript(7));
+        (string Key, string End)[] ranges = [("a8", ""), ("a", "b"), ("a8", "ap"), ("b8", "d"), ("i", "\0"), ("\0", "\0"), ("d", "c")];
+        for (var i = 0; i < 2_000; i++)
+        {
+            var (next, known, woken) = (model.Revision + 1, model.Events.Count, new bool[ranges.Length]);
+            var watches = ranges
+                .Select(range => store.Wait(new() { Key = Bytes(range.Key), RangeEnd = Bytes(range.End), FromRevision = next })).ToList();
+            watches.ForEach(watch => watch.Woken = _ => woken[watches.IndexOf(watch)] = true);
+            var step = script.Next(model.Revision);
+            Assert.Equal(step.RunOn(model), step.RunOn(store));
+            var keys = model.Events.Skip(known).Select(happened => happened.Kv.Key);
+            Assert.Equal(ranges.Select(range => keys.Any(key => StoreModel.IsIn(key, Bytes(range.Key), Bytes(range.End)))), woken);
+            watches.ForEach(watch => watch.End());
+            Assert.True(store.Machine.Watchers.IsEmpty);
         }
     }
 
