@@ -16,8 +16,8 @@ public sealed class LockNameTests
         var store = new KeyValueClient(cluster.Client);
         await cluster.SetAsync("locks/report/notes", "nobody waits here");
         await using var lease = await store.LeaseAsync(TimeToLive);
-        await store.SetAsync($"locks/report/{lease.Id + 1}", "a plain key with a number", lease.Id);
-        await store.SetAsync($"locks/report/daily-{lease.Id}", "one that ends in its lease", lease.Id);
+        await store.SetAsync($"locks/report/{lease.Id + 1:x}", "a plain key with a number", lease.Id);
+        await store.SetAsync($"locks/report/daily-{lease.Id:x}", "one that ends in its lease", lease.Id);
 
         // Enough plain keys that the queue is not on the first page.
         await Task.WhenAll(Enumerable.Range(0, 1_100).Select(i => store.SetAsync($"locks/report/!{i}", "early")));

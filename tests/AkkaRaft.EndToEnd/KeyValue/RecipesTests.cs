@@ -31,6 +31,7 @@ public sealed partial class RecipesTests
         await FollowAsync(cluster, store);
         await Task.WhenAll(CountAsync(store), CountAsync(store), CountAsync(store));
         Assert.Equal("3", (await store.GetAsync("counter"))?.Value);
+        await MoveAsync(store);
     }
 
     [Fact]
@@ -39,7 +40,7 @@ public sealed partial class RecipesTests
         var source = WithoutIndentation(File.ReadAllText(SourceFile()));
         var page = File.ReadAllText(Path.Combine(Path.GetDirectoryName(SourceFile())!, "../../../docs/guide/locks-and-leases.md"));
         var recipes = Recipe().Matches(page).Select(match => WithoutIndentation(match.Groups[1].Value)).ToList();
-        Assert.Equal(7, recipes.Count);
+        Assert.Equal(8, recipes.Count);
         Assert.All(recipes, recipe => Assert.Contains(recipe, source));
     }
 
@@ -139,6 +140,21 @@ public sealed partial class RecipesTests
             var next = long.Parse(counter?.Value.Text ?? "0") + 1;
             done = (await store.CompareRevisionAndSetAsync("counter", counter?.Revision ?? 0, $"{next}")).Succeeded;
         }
+    }
+
+    private static async Task MoveAsync(KeyValueClient store)
+    {
+        await store.SetAsync("jobs/7", "waiting");
+        var moved = await store.TransactAsync(
+            [KeyCondition.Value("jobs/7", "waiting")], [KeyOperation.Delete("jobs/7"), KeyOperation.Set("running/7", "worker1")]);
+        await foreach (var job in store.RangeAsync("jobs/", "jobs0", moved.Revision - 1))
+        {
+            Console.WriteLine($"Before: {job.Key} was {job.Value}.");
+        }
+
+        Assert.Null(await store.GetAsync("jobs/7"));
+        Assert.Equal(moved.Revision, (await store.GetAsync("running/7"))?.Revision);
+        Assert.Equal("waiting", (await store.GetAtAsync("jobs/7", moved.Revision - 1))?.Value);
     }
 
     private static string WithoutIndentation(string text) => string.Join('\n', text.Split('\n').Select(line => line.Trim())).Trim();

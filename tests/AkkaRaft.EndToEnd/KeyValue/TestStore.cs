@@ -55,6 +55,12 @@ internal sealed class TestStore(KeyValueStore? machine = null)
 
     public StoreResponse Apply(IMessage command) => (StoreResponse)Machine.Apply(new LogIndex(++_index), new StoreRequest(command, Token))!;
 
+    public void AssertRefused(StoreError error, IMessage command)
+    {
+        var revision = Revision;
+        Assert.Equal(new StoreResponse(error, revision), Apply(command));
+    }
+
     public StoreResponse Query(IMessage query) => Assert.IsType<StoreResponse>(Machine.Query(new StoreRequest(query, Token)));
 
     public BlockingQuery Wait(WatchKeys query) => Assert.IsAssignableFrom<BlockingQuery>(Machine.Query(new StoreRequest(query, Token)));
