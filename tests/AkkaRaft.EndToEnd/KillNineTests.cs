@@ -84,6 +84,26 @@ public sealed class KillNineTests(ITestOutputHelper output)
         await ClusterChecks.AssertNodesAgreeAsync(cluster);
     }
 
+    [Trait("Lane", "process")]
+    [Fact]
+    public async Task Switching_direct_writes_off_and_on_between_kills_loses_no_acknowledged_write()
+    {
+        // With a single node, no other member can replace what the journal loses.
+        await using var cluster = TestCluster.Prepare(new TestClusterOptions { Nodes = 1, Overrides = "akka-raft.snapshot-entries = 150" });
+        await using var writers = new Writers(cluster, clients: 4);
+        foreach (var setting in (string[])["on", "off", "on"])
+        {
+            File.AppendAllText(cluster.Nodes[0].ConfigFile, $"\nakka.persistence.journal.sql.direct-writes = {setting}\n");
+            cluster.StartNode(0);
+            await writers.MoreAcknowledgementsAsync(400);
+            await cluster.KillAsync(0);
+        }
+
+        cluster.StartNode(0);
+        await writers.StopAsync();
+        await ClusterChecks.AssertNothingLostAndNothingInventedAsync(cluster, writers);
+    }
+
     private static async Task AssertReadThroughEachAsync(TestCluster cluster)
     {
         foreach (var node in cluster.Nodes)
