@@ -19,10 +19,10 @@ internal sealed class LeaseKey(RaftLeaseSettings settings, ActorSystem system, T
 
     public RaftRequestException? LastFailure { get; private set; }
 
-    /// <summary>The store client. Leases in one actor system share it if they have the same contact points and timeout.</summary>
+    /// <summary>The store client. Leases in one actor system share it if they have the same contact points, timeout and user.</summary>
     public KeyValueClient Client => Clients.GetOrCreateValue(system).GetOrAdd(
-        $"{string.Join(' ', settings.ContactPoints)} {settings.Client.Timeout}",
-        _ => new Lazy<KeyValueClient>(() => KeyValueClient.Create(system, settings.Client, settings.ContactPoints))).Value;
+        $"{string.Join(' ', settings.ContactPoints)} {settings.Client.Timeout} {settings.User}",
+        _ => new Lazy<KeyValueClient>(() => AsUser(KeyValueClient.Create(system, settings.Client, settings.ContactPoints)))).Value;
 
     /// <summary>Acquires the key, retrying until the outcome is known. Returns null if another owner holds it.</summary>
     public async Task<TakenLease?> TakeAsync(CancellationToken over)
@@ -111,6 +111,11 @@ internal sealed class LeaseKey(RaftLeaseSettings settings, ActorSystem system, T
                 LastFailure = failure;
                 await Task.Delay(RetryAfter, clock, over.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
+            catch (KeyValueRefusedException refused)
+            {
+                log.Warning("{0} could not release {1}; the lease will expire. {2}", settings.Owner, settings.Key, refused.Message);
+                return false;
+            }
             catch (OperationCanceledException)
             {
                 log.Warning("{0} could not release {1} within {2}; the lease expired.", settings.Owner, settings.Key, settings.TimeToLive);
@@ -137,6 +142,9 @@ internal sealed class LeaseKey(RaftLeaseSettings settings, ActorSystem system, T
 
         return compared.Succeeded ? compared.Revision : null;
     }
+
+    private KeyValueClient AsUser(KeyValueClient client) =>
+        settings.User.Name.Length > 0 ? client.WithUser(settings.User.Name, settings.User.Password) : client;
 
     private bool IsOwn(KeyEntry entry) => entry.Value.Memory.Span.SequenceEqual(Encoding.UTF8.GetBytes(settings.Owner));
 }

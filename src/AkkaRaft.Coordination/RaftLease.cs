@@ -74,7 +74,7 @@ public sealed class RaftLease : Lease
     /// <param name="leaseLostCallback">Runs once on the thread pool if the lease is lost, but not on release. Must not block.</param>
     /// <returns>False if another owner holds the lease.</returns>
     /// <exception cref="LeaseTimeoutException">No result arrived within <c>lease-operation-timeout</c>. The lease is not held.</exception>
-    /// <exception cref="LeaseException">The servers do not run the key-value store.</exception>
+    /// <exception cref="LeaseException">The servers do not run the key-value store, or the store refuses the user.</exception>
     public override Task<bool> Acquire(Action<Exception?>? leaseLostCallback)
     {
         var answer = new TaskCompletionSource<bool>(TaskCreationOptions.RunContinuationsAsynchronously);

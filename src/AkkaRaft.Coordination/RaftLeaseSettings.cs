@@ -20,6 +20,8 @@ internal sealed class RaftLeaseSettings
         var lease = new SettingsReader(section, PathOf);
 
         Owner = settings.OwnerName;
+        User = (lease.Text("user"), lease.Text("password"));
+        lease.Require(User is not ("", not ""), "user", "a name is expected, because a password is set");
         Key = lease.Text("key-prefix") + settings.LeaseName;
         if (Encoding.UTF8.GetString(Encoding.UTF8.GetBytes(Key)) != Key)
         {
@@ -70,6 +72,8 @@ internal sealed class RaftLeaseSettings
     public string Key { get; }
 
     public string Owner { get; }
+
+    public (string Name, string Password) User { get; }
 
     public TimeSpan TimeToLive { get; }
 

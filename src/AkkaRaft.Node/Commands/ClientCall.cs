@@ -3,6 +3,7 @@ using System.Text.Json;
 using Akka.Actor;
 using AkkaRaft.Core;
 using AkkaRaft.KeyValue;
+using Spectre.Console;
 
 namespace AkkaRaft.Node.Commands;
 
@@ -13,11 +14,14 @@ internal sealed class ClientCall(ParseResult parsed)
     private const string ContactOption = "--contact";
     private const string ClusterOption = "--cluster-id";
     private const string TimeoutOption = "--timeout";
+    private const string UserOption = "--user";
+    private const string UserVariable = "AKKARAFT_USER";
     private const string TlsCa = "--tls-ca";
     private const string TlsCertificate = "--tls-cert";
     private const string TlsKey = "--tls-key";
     private const string TlsHostName = "--tls-validate-host-name";
 
+    private readonly (string Name, string Password)? _user = ReadUser(parsed);
     private TlsIdentity? _identity;
     private ClusterConnection? _connection;
 
@@ -62,13 +66,16 @@ internal sealed class ClientCall(ParseResult parsed)
 
     public ClusterView NewView() => new(Client, Contacts, Timeout);
 
+    /// <summary>Does nothing without a user, because the cluster may run a state machine other than the key-value store.</summary>
+    public Task LoginAsync() => _user is null ? Task.CompletedTask : Store.LoginAsync();
+
     /// <summary>Connects on first use.</summary>
     public ClusterConnection Connect(bool isForOneCommand = true)
     {
         try
         {
             return _connection ??= ClusterConnection.Start(
-                Contacts, Timeout, _identity = LoadIdentity(), parsed.GetValue<string?>(ClusterOption) ?? "", isForOneCommand);
+                Contacts, Timeout, _identity = LoadIdentity(), parsed.GetValue<string?>(ClusterOption) ?? "", isForOneCommand, _user);
         }
         catch (ArgumentException failure)
         {
@@ -111,6 +118,7 @@ internal sealed class ClientCall(ParseResult parsed)
             AllowMultipleArgumentsPerToken = true,
         }.NotEmpty(),
         new Option<string?>(ClusterOption) { Description = "Use only nodes of this cluster (default: the first cluster to respond)." },
+        Parameters.TextOption(UserOption, $"Log in as NAME[:PASSWORD] (default: ${UserVariable}). Prompts if the password is missing."),
         Parameters.Flag(JsonOption, "Print one JSON object instead of text."),
         Parameters.NumberOption(TimeoutOption, "Timeout in seconds (default: 10).", 0.001, 3600),
         Parameters.TextOption(TlsCa, "Use TLS, and trust node certificates signed by the CA in this PEM file."),
@@ -118,6 +126,19 @@ internal sealed class ClientCall(ParseResult parsed)
         Parameters.TextOption(TlsKey, "The key of the client's certificate, a PEM file."),
         Parameters.Flag(TlsHostName, "Require a node's certificate to match the host in its address."),
     ];
+
+    private static (string, string)? ReadUser(ParseResult arguments) =>
+        (arguments.GetValue<string?>(UserOption) ?? Environment.GetEnvironmentVariable(UserVariable))?.Split(':', 2) switch
+        {
+            null or [""] => null,
+            [var name, var password] => (name, password),
+            [var name] when !Console.IsInputRedirected => (name, AskForPassword(name)),
+            _ => throw new NodeException("The password is missing. Without a terminal, pass NAME:PASSWORD.", ExitCodes.WrongUse),
+        };
+
+    private static string AskForPassword(string name) =>
+        AnsiConsole.Create(new AnsiConsoleSettings { Out = new AnsiConsoleOutput(Console.Error), Interactive = InteractionSupport.Yes })
+            .Prompt(new TextPrompt<string>($"Password for {Markup.Escape(name)}:").Secret(mask: null));
 
     private async Task<int> RunAsync(Func<ClientCall, Task> run)
     {
@@ -135,6 +156,10 @@ internal sealed class ClientCall(ParseResult parsed)
         {
             // The reason is specific to the requested change, so leave out the general cluster diagnostics.
             throw new NodeException($"Nothing was changed: {failure.Detail}.", ExitCodes.Failure, failure);
+        }
+        catch (KeyValueRefusedException failure) when (failure.Reason == KeyValue.Store.StoreErrors.NoUser.Text)
+        {
+            throw new NodeException($"Authentication is on. Pass {UserOption} NAME, or set {UserVariable}.", ExitCodes.Failure, failure);
         }
         catch (Exception failure) when (failure is RaftRequestException or KeyValueException)
         {

@@ -17,6 +17,9 @@ internal static class ClusterCommand
         var nodes = Parameters.NumberOption("--nodes", $"Number of nodes (default: {UsualNodes}).", 1, MostNodes, "-n");
         var port = Parameters.NumberOption(
             "--port", $"The first node's port (default: {ClusterFiles.FirstPort}); the others use the next ports.", 1, 65535 - MostNodes);
+        var etcdPort = Parameters.NumberOption(
+            "--etcd-port", $"The first node's port for etcd clients (default: {ClusterFiles.FirstEtcdPort}; 0 for none). Each node adds 2.",
+            0, 65535 - (2 * MostNodes));
         var data = Parameters.TextOption("--data", "The folder for the nodes' data (default: data).");
         var journal = new Option<string>("--journal")
         {
@@ -29,7 +32,7 @@ internal static class ClusterCommand
         var noDashboard = new Option<bool>("--no-dashboard") { Description = "Do not start the dashboard." };
         var command = new Command("cluster", "Runs a cluster of processes on this machine until Ctrl-C.")
         {
-            nodes, port, data, journal, output, dashboardPort, noDashboard,
+            nodes, port, etcdPort, data, journal, output, dashboardPort, noDashboard,
         };
         command.Excludes("a disabled dashboard has no port", dashboardPort, noDashboard);
         command.SetAction((parsed, _) => RunAsync(
@@ -37,7 +40,8 @@ internal static class ClusterCommand
                 parsed.GetValue(nodes) ?? UsualNodes,
                 parsed.GetValue(port) ?? ClusterFiles.FirstPort,
                 parsed.GetValue(data) ?? "data",
-                JournalKinds.Parse(parsed.GetRequiredValue(journal))),
+                JournalKinds.Parse(parsed.GetRequiredValue(journal)),
+                parsed.GetValue(etcdPort) ?? ClusterFiles.FirstEtcdPort),
             parsed.GetValue(output),
             !parsed.GetValue(noDashboard),
             parsed.GetValue(dashboardPort)));
@@ -68,7 +72,7 @@ internal static class ClusterCommand
             : throw new NodeException(string.Join("; ", cluster.Processes.Select(EndOf)), ExitCodes.Failure);
     }
 
-    /// <summary>Shows the table of <c>akkaraft status</c>. If it cannot be redrawn in place, prints it when a state changes.</summary>
+    /// <summary>Shows the table of <c>akkaraft status</c>. Without a live display, each change prints a new table.</summary>
     private static Task ShowAsync(LocalCluster cluster, RaftClient client, string hint, bool redraws, CancellationToken stop)
     {
         Console.WriteLine(hint);
@@ -82,10 +86,13 @@ internal static class ClusterCommand
                 var reports = await Task.WhenAll(cluster.Processes.Select(async process =>
                     Report(process, await StatusReport.AskAsync(client, process.Node.Contact, withDigest: false, stop))));
                 var summary = ClusterSummary.Of(reports);
-                live?.UpdateTarget(new Rows(new Text(summary.ToText(rate.Next(reports))), StatusReport.ToTable(reports)));
-                var state = summary.ToText() + string.Concat(reports.Select(StateOf));
+                var endpoints = string.Join(',', reports.Select(report => report.Etcd?.Authority).OfType<string>());
+                var etcd = endpoints.Length > 0 ? $"Try: etcdctl --endpoints {endpoints} put colour blue\n" : "";
+                live?.UpdateTarget(new Rows(new Text(etcd + summary.ToText(rate.Next(reports))), StatusReport.ToTable(reports)));
+                var state = etcd + summary.ToText() + string.Concat(reports.Select(StateOf));
                 if (live is null && state != printed && !stop.IsCancellationRequested)
                 {
+                    Console.Write(etcd);
                     StatusReport.Write(reports);
                     printed = state;
                 }
@@ -100,7 +107,7 @@ internal static class ClusterCommand
         + (report.Status is { Formation: { } formation } status ? FormationText.Of(status.Server, formation) : "");
 
     private static NodeReport Report(NodeProcess process, RaftStatus? status) => process.IsRunning
-        ? new NodeReport(process.Node.Contact, process.Node.Name, status, process.Id)
+        ? new NodeReport(process.Node.Contact, process.Node.Name, status, process.Id, Etcd: process.EtcdUrl)
         : new NodeReport(process.Node.Contact, process.Node.Name, status, null, $"ended with {process.ExitCode}", ErrorOf(process));
 
     // A killed process prints no error, and its exit code comes from the signal.

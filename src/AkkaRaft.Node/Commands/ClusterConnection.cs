@@ -16,7 +16,8 @@ internal sealed class ClusterConnection(ActorSystem system, TlsIdentity? identit
 
     /// <summary>Takes ownership of the TLS identity. Opens no client session if <paramref name="isForOneCommand"/> is set.</summary>
     public static ClusterConnection Start(
-        IReadOnlyList<string> contacts, TimeSpan timeout, TlsIdentity? identity = null, string clusterId = "", bool isForOneCommand = false)
+        IReadOnlyList<string> contacts, TimeSpan timeout, TlsIdentity? identity = null, string clusterId = "", bool isForOneCommand = false,
+        (string Name, string Password)? user = null)
     {
         var config = ConfigurationFactory.ParseString(
             $$"""
@@ -43,7 +44,8 @@ internal sealed class ClusterConnection(ActorSystem system, TlsIdentity? identit
         };
         try
         {
-            return new ClusterConnection(system, identity, KeyValueClient.Create(system, settings, contacts));
+            var client = KeyValueClient.Create(system, settings, contacts);
+            return new ClusterConnection(system, identity, user is var (name, password) ? client.WithUser(name, password) : client);
         }
         catch
         {

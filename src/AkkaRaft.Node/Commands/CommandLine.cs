@@ -33,7 +33,9 @@ internal static class CommandLine
             // An unhandled exception is a bug. Print one line instead of a stack trace.
             var at = new System.Diagnostics.StackTrace(fault).GetFrame(0)?.GetMethod();
             var what = $"{fault.GetType().Name} in {at?.DeclaringType?.Name}.{at?.Name} ({fault.Message})";
-            var quoted = string.Join(' ', arguments.Select(argument => $"'{argument}'"));
+
+            // Any value may be a secret, so print only the names of commands and options.
+            var quoted = string.Join(' ', arguments.Select(argument => NamesIn(Root()).Contains(argument) ? $"'{argument}'" : "***"));
             return Fail(errors, $"internal error, please report it: {what} for the arguments {quoted}", ExitCodes.Fault);
         }
     }
@@ -54,6 +56,8 @@ internal static class CommandLine
             KeyValueCommands.CreateList(),
             KeyValueCommands.CreateWatch(),
             LeaseCommand.Create(),
+            SpaceCommands.CreateCompact(),
+            SpaceCommands.CreateLimits(),
             StatusCommand.Create(),
             EndpointCommand.Create(),
             AdministrationCommands.CreateForm(),
@@ -69,6 +73,9 @@ internal static class CommandLine
             new HelpOption { Recursive = true },
             new VersionOption(),
         };
+
+    private static IEnumerable<string> NamesIn(Command command) =>
+        [command.Name, .. command.Options.Select(option => option.Name), .. command.Subcommands.SelectMany(NamesIn)];
 
     private static string? WhyWrong(ParseResult parsed, string[] arguments)
     {

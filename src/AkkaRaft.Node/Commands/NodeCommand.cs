@@ -5,7 +5,7 @@ namespace AkkaRaft.Node.Commands;
 
 internal static class NodeCommand
 {
-    /// <summary>Lets <c>akkaraft cluster</c> take its nodes down with it, even if it is killed.</summary>
+    /// <summary>Makes a node stop when <c>akkaraft cluster</c> exits or is killed.</summary>
     public const string StopWithParent = "--stop-with-parent";
 
     public static Command Create()

@@ -27,8 +27,14 @@ internal static class Parameters
         where T : struct, INumber<T>, IMinMaxValue<T> =>
         new(name) { Description = description, CustomParser = result => ParseNumber(name, result, T.One, T.MaxValue) ?? default };
 
-    public static Option<TimeSpan?> DurationOption(string name, string description) =>
-        new(name) { Description = description, CustomParser = result => ParseDuration(name, result) };
+    public static Option<TimeSpan?> DurationOption(string name, string description, bool orZero = false) => new(name)
+    {
+        Description = description,
+        CustomParser = result => orZero && result.Tokens is [{ Value: "0" }] ? TimeSpan.Zero : ParseDuration(name, result),
+    };
+
+    public static Option<long?> SizeOption(string name, string description) =>
+        new(name) { Description = description, CustomParser = result => Parse<long>(name, result, ToSize, "a size, like 64KiB or 2GiB") };
 
     public static Argument<TimeSpan> Duration(string name, string description) =>
         new(name) { Description = description, CustomParser = result => ParseDuration(name, result) ?? default };
@@ -75,13 +81,20 @@ internal static class Parameters
         return value;
     }
 
-    /// <summary>Returns null if the text is invalid or under a millisecond, the resolution of timers and of the wire format.</summary>
+    /// <summary>Returns null if the text is invalid. The minimum is 1 ms, because timers count whole milliseconds.</summary>
     public static TimeSpan? ToDuration(string text)
     {
         var unit = text.TrimStart("0123456789.".ToCharArray());
         var isNumber = double.TryParse(text[..^unit.Length], NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out var number);
         var seconds = number * unit switch { "ms" => 0.001, "s" => 1, "m" => 60, "h" => 3_600, "d" => 86_400, _ => double.NaN };
         return isNumber && seconds is >= 0.001 and < 1e9 ? TimeSpan.FromSeconds(seconds) : null;
+    }
+
+    private static long? ToSize(string text)
+    {
+        var unit = text.TrimStart("0123456789".ToCharArray());
+        var shift = unit switch { "" or "B" => 0, "KiB" => 10, "MiB" => 20, "GiB" => 30, "TiB" => 40, _ => -1 };
+        return shift >= 0 && long.TryParse(text[..^unit.Length], out var count) && count <= long.MaxValue >> shift ? count << shift : null;
     }
 
     private static TimeSpan? ParseDuration(string name, ArgumentResult result) =>

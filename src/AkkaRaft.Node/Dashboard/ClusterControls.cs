@@ -8,11 +8,11 @@ namespace AkkaRaft.Node.Dashboard;
 /// <summary>Applies dashboard actions to a local cluster, and streams its state to each open page as server-sent events.</summary>
 internal sealed class ClusterControls : IAsyncDisposable
 {
-    /// <summary>A page with a larger backlog of events is disconnected. It then reconnects and starts from the current state.</summary>
+    /// <summary>A page that lags by more events than this is disconnected. It reconnects and gets the current state.</summary>
     private const int MaxWaitingEvents = 2000;
 
     private readonly Lock _lock = new();
-    private readonly List<Channel<string>> _pages = [];
+    private readonly Dictionary<Channel<string>, RootUser?> _pages = [];
     private readonly NodeChannel[] _channels;
     private readonly SortedDictionary<int, NodeView> _views = [];
     private readonly HashSet<(int One, int Other)> _cut = [];
@@ -29,17 +29,19 @@ internal sealed class ClusterControls : IAsyncDisposable
 
     public LocalCluster? Cluster { get; set; }
 
-    public Channel<string> Open()
+    public DashboardAccess Access { get; } = new();
+
+    public Channel<string> Open(RootUser? user)
     {
         var page = Channel.CreateBounded<string>(MaxWaitingEvents);
         lock (_lock)
         {
             foreach (var text in _views.Select(view => NodeEvent(view.Key, view.Value)).Prepend(ClusterEvent()))
             {
-                page.Writer.TryWrite(text);
+                _ = Access.Allows(user) ? page.Writer.TryWrite(text) : page.Writer.TryComplete();
             }
 
-            _pages.Add(page);
+            _pages.Add(page, user);
             SendOrders();
             return page;
         }
@@ -51,9 +53,11 @@ internal sealed class ClusterControls : IAsyncDisposable
         SendOrders();
     });
 
-    public void Execute(string[] path, string body) => Update(path switch
+    public void Execute(string[] path, string body, RootUser? user) => Update(path switch
     {
-        ["nodes", var name, "proposals"] => () => Propose(IndexOf(name), Parse<ProposedValue>(body)),
+        // Check again, because a client can delay the body of a request.
+        _ when !Access.Allows(user) => throw new ControlException("Log in again.", StatusCodes.Status403Forbidden),
+        ["nodes", var name, "proposals"] => () => Propose(IndexOf(name), Parse<ProposedValue>(body), user),
         ["nodes", var name, var action] => () => ChangeProcess(name, action),
         ["links", var one, var other, "cut" or "mend"] => () => ChangeLink(IndexOf(one), IndexOf(other), isCut: path[3] == "cut"),
         ["time"] => () => SetSpeed(Parse<Speed>(body).Value),
@@ -146,7 +150,7 @@ internal sealed class ClusterControls : IAsyncDisposable
         Publish(EventOf("step", new { milliseconds = NodeOrder.StepMilliseconds, speed = NodeOrder.StepSpeed }));
     }
 
-    private void Propose(int node, ProposedValue proposed)
+    private void Propose(int node, ProposedValue proposed, RootUser? user)
     {
         if (proposed is not { Key.Length: > 0, Value: not null })
         {
@@ -158,7 +162,7 @@ internal sealed class ClusterControls : IAsyncDisposable
             throw new ControlException($"{Nodes[node].Name} is not running.");
         }
 
-        _channels[node].Send(_channels[node].State with { Propose = proposed });
+        _channels[node].Send(_channels[node].State with { Propose = proposed, ProposalToken = Access.TokenFor(user) });
     }
 
     private static (int, int) LinkOf(int one, int other) => (Math.Min(one, other), Math.Max(one, other));
@@ -182,17 +186,18 @@ internal sealed class ClusterControls : IAsyncDisposable
     {
         lock (_lock)
         {
+            Access.Learn(view.Access);
             var known = _views.GetValueOrDefault(node);
             _views[node] = new NodeView(view.Server ?? known?.Server, view.Log ?? known?.Log, [], []);
-            Publish(NodeEvent(node, view));
+            Publish(NodeEvent(node, view with { Access = null }));
         }
     }
 
     private void Publish(string text)
     {
-        foreach (var page in _pages)
+        foreach (var (page, user) in _pages)
         {
-            if (!page.Writer.TryWrite(text))
+            if (!Access.Allows(user) || !page.Writer.TryWrite(text))
             {
                 page.Writer.TryComplete();
             }

@@ -71,7 +71,7 @@ internal sealed class ClusterDashboard : IAsyncDisposable
 
     private void Map(WebApplication application)
     {
-        application.Use(GuardAsync);
+        application.Use(GuardAsync).Use(RequireLoginAsync);
         application.MapGet("/{file=index.html}", SendFileAsync);
         application.MapGet("/events", StreamAsync);
         application.MapPost("/{**action}", ExecuteAsync);
@@ -96,6 +96,27 @@ internal sealed class ClusterDashboard : IAsyncDisposable
         return HttpMethods.IsGet(request.Method) || isOwn
             ? next(context)
             : RefuseAsync(context, $"A page from '{origin}' may not change this cluster.");
+    }
+
+    private async Task RequireLoginAsync(HttpContext context, RequestDelegate next)
+    {
+        var isKnown = _controls.Access.IsKnown;
+        var user = await _controls.Access.LoginAsync(context.Request.Headers.Authorization.ToString(), context.RequestAborted);
+        if (_controls.Access.Allows(user))
+        {
+            context.Features.Set(user);
+            await next(context);
+        }
+        else if (isKnown)
+        {
+            context.Response.Headers.WWWAuthenticate = "Basic realm=\"AkkaRaft\", charset=\"UTF-8\"";
+            await RefuseAsync(context, "Authentication is on. Log in as a user with the role root.", StatusCodes.Status401Unauthorized);
+        }
+        else
+        {
+            context.Response.Headers["Refresh"] = "1";
+            await RefuseAsync(context, "The dashboard opens once the nodes have a leader.", StatusCodes.Status503ServiceUnavailable);
+        }
     }
 
     private static Task RefuseAsync(HttpContext context, string why, int status = StatusCodes.Status403Forbidden)
@@ -125,7 +146,8 @@ internal sealed class ClusterDashboard : IAsyncDisposable
         using var body = new StreamReader(context.Request.Body, leaveOpen: true);
         try
         {
-            _controls.Execute(context.Request.Path.Value!.Trim('/').Split('/'), await body.ReadToEndAsync(context.RequestAborted));
+            var path = context.Request.Path.Value!.Trim('/').Split('/');
+            _controls.Execute(path, await body.ReadToEndAsync(context.RequestAborted), context.Features.Get<RootUser>());
             context.Response.StatusCode = StatusCodes.Status204NoContent;
         }
         catch (ControlException refusal)
@@ -138,7 +160,7 @@ internal sealed class ClusterDashboard : IAsyncDisposable
     {
         context.Response.ContentType = "text/event-stream";
         using var end = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted, _stop.Token);
-        var page = _controls.Open();
+        var page = _controls.Open(context.Features.Get<RootUser>());
         try
         {
             await foreach (var text in page.Reader.ReadAllAsync(end.Token))

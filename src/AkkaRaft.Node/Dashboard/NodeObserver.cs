@@ -20,6 +20,7 @@ internal sealed class NodeObserver(ActorSystem system, RaftSettings settings) : 
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(50);
     private static readonly TimeSpan ConnectPatience = TimeSpan.FromSeconds(10);
 
+    private readonly LocalStore _store = LocalStore.Of(system);
     private readonly SlowNetwork _network = new(system, settings.Protocol);
     private readonly ServerViewer _viewer = new(system, settings);
     private readonly TaskCompletionSource _started = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -27,7 +28,7 @@ internal sealed class NodeObserver(ActorSystem system, RaftSettings settings) : 
     private readonly CancellationTokenSource _stop = new();
     private readonly ActorSelection _raft = system.ActorSelection("/user/raft");
     private ImmutableList<string> _outcomes = [];
-    private (NodeOrder? Order, IReadOnlyList<EntryView> Log) _reported = (null, []);
+    private (NodeOrder? Order, IReadOnlyList<EntryView> Log, AccessView? Access) _reported = (null, [], null);
     private Task _running = Task.CompletedTask;
 
     public static async Task<NamedPipeClientStream?> ConnectAsync(Config config)
@@ -75,8 +76,19 @@ internal sealed class NodeObserver(ActorSystem system, RaftSettings settings) : 
 
     private async Task RunAsync(Stream pipe)
     {
-        await NodeChannel.ExchangeAsync<NodeOrder, NodeView>(pipe, Obey, NextViewAsync, _stop.Token);
+        var caughtUp = CatchUpAsync();
+        await NodeChannel.ExchangeAsync<NodeOrder, NodeView>(pipe, Obey, closed => NextViewAsync(caughtUp, closed), _stop.Token);
         _network.Obey(NodeOrder.Normal);
+    }
+
+    private async Task CatchUpAsync()
+    {
+        await _started.Task;
+        var query = new Raft.Query(new StoreRequest(new CheckToken())) { Consistency = Consistency.LinearizableLocal };
+        while (await _raft.Ask<Raft.Reply>(query, Timeout.InfiniteTimeSpan, _stop.Token) is not Raft.Answered)
+        {
+            await Task.Delay(Interval, _stop.Token);
+        }
     }
 
     private void Obey(NodeOrder order)
@@ -84,19 +96,18 @@ internal sealed class NodeObserver(ActorSystem system, RaftSettings settings) : 
         _network.Obey(order);
         if (order.Propose is { } proposed)
         {
-            _ = ProposeAsync(proposed);
+            _ = ProposeAsync(proposed, order.ProposalToken);
         }
 
         _wake.Release();
     }
 
     /// <summary>Needs no timeout, because the server always replies in bounded time.</summary>
-    private async Task ProposeAsync(ProposedValue proposed)
+    private async Task ProposeAsync(ProposedValue proposed, string token)
     {
         await _started.Task;
         var put = new PutRequest { Key = ByteString.CopyFromUtf8(proposed.Key), Value = ByteString.CopyFromUtf8(proposed.Value) };
-        var command = new StoreRequest(put);
-        var reply = await _raft.Ask<Raft.Reply>(new Raft.Propose(command), Timeout.InfiniteTimeSpan);
+        var reply = await _raft.Ask<Raft.Reply>(new Raft.Propose(new StoreRequest(put, token)), Timeout.InfiniteTimeSpan);
         var outcome = reply switch
         {
             Raft.Committed { Result: StoreResponse { Body: StoreError error } } => $"The store refused the write: {error.Text}.",
@@ -109,25 +120,37 @@ internal sealed class NodeObserver(ActorSystem system, RaftSettings settings) : 
         _wake.Release();
     }
 
-    private async ValueTask<NodeView> NextViewAsync(CancellationToken cancellation)
+    private async ValueTask<NodeView> NextViewAsync(Task caughtUp, CancellationToken cancellation)
     {
-        await _started.Task.WaitAsync(cancellation);
-        do
+        await Task.WhenAll(_started.Task, _store.WhenAttached).WaitAsync(cancellation);
+        while (true)
         {
-            await _wake.WaitAsync(_network.Order.Watched ? Interval : Timeout.InfiniteTimeSpan, cancellation);
-        }
-        while (!_network.Order.Watched);
+            await _wake.WaitAsync(Interval, cancellation);
+            var view = _network.Order.Watched ? await ViewAsync(cancellation) : null;
 
+            // Read this after the log, so that the dashboard never checks new entries against an older state.
+            var access = AccessView.Read(_store, caughtUp.IsCompletedSuccessfully, _reported.Access);
+            _reported.Access = access ?? _reported.Access;
+            if (view is not null || access is not null)
+            {
+                return (view ?? new NodeView(null, null, [], [])) with { Access = access };
+            }
+        }
+    }
+
+    private async Task<NodeView> ViewAsync(CancellationToken cancellation)
+    {
         var order = _network.Order;
         var (server, log) = await _viewer.ViewAsync(_network, cancellation);
 
         // After a new order, the log is sent again: a page may have just connected.
         var sendsLog = server is not null && !(ReferenceEquals(order, _reported.Order) && log.SequenceEqual(_reported.Log));
-        _reported = (order, log);
+        (_reported.Order, _reported.Log) = (order, log);
         return new NodeView(server, sendsLog ? log : null, _network.DrainSent(), Interlocked.Exchange(ref _outcomes, _outcomes.Clear()));
     }
 }
 
 /// <summary>A report to the dashboard. <c>Server</c> is null if the server did not respond; <c>Log</c> is null if unchanged.</summary>
 internal sealed record NodeView(
-    ServerView? Server, IReadOnlyList<EntryView>? Log, IReadOnlyCollection<SentView> Sent, IReadOnlyList<string> Outcomes);
+    ServerView? Server, IReadOnlyList<EntryView>? Log, IReadOnlyCollection<SentView> Sent, IReadOnlyList<string> Outcomes,
+    AccessView? Access = null);

@@ -10,6 +10,7 @@ internal sealed record LocalNode(string Name, string ConfigFile, string Contact)
 internal static class ClusterFiles
 {
     public const int FirstPort = 4051;
+    public const int FirstEtcdPort = 2379;
 
     private const string Loopback = "127.0.0.1";
     private const string OwnFolder = "hocon";
@@ -18,7 +19,7 @@ internal static class ClusterFiles
     public static string HoconFolder =>
         File.Exists(Path.Combine(OwnFolder, JournalKind.Sqlite.ConfigFile())) ? Path.GetFullPath(OwnFolder) : ShippedFolder;
 
-    public static IReadOnlyList<LocalNode> For(int nodes, int firstPort, string data, JournalKind journal)
+    public static IReadOnlyList<LocalNode> For(int nodes, int firstPort, string data, JournalKind journal, int etcdPort = 0)
     {
         var cluster = firstPort == FirstPort ? "local" : $"local-{firstPort}";
         var firstNode = Path.Combine(data, "node1");
@@ -31,17 +32,21 @@ internal static class ClusterFiles
                 ExitCodes.WrongUse);
         }
 
-        return Write(Path.Combine(data, "hocon"), [.. Enumerable.Range(firstPort, nodes)], data, cluster, journal: journal);
+        int[] ports = [.. Enumerable.Range(firstPort, nodes)];
+        return Write(Path.Combine(data, "hocon"), ports, data, cluster, journal: journal, etcdPort: etcdPort);
     }
 
     public static IReadOnlyList<LocalNode> Write(
         string folder, IReadOnlyList<int> ports, string data, string cluster,
-        string overrides = "", bool tls = false, JournalKind journal = JournalKind.Sqlite)
+        string overrides = "", bool tls = false, JournalKind journal = JournalKind.Sqlite, int etcdPort = 0)
     {
         Directory.CreateDirectory(folder);
         var lines = ports.Select((port, i) => $"    {{ id = node{i + 1}, address = \"{ContactPoint.AddressAt(Loopback, port, tls)}\" }}\n");
         var members = $"members = [\n{string.Concat(lines)}  ]";
-        return [.. ports.Select((port, i) => WriteNode(folder, $"node{i + 1}", port, data, cluster, members, overrides, tls, journal))];
+        return [.. ports.Select((port, i) => WriteNode(folder, $"node{i + 1}", port, data, cluster, members, Extra(i), tls, journal))];
+
+        // Skip every other port, because a real etcd uses 2380 for its peers.
+        string Extra(int node) => etcdPort == 0 ? overrides : $"{EtcdSettings.Section}.port = {etcdPort + (2 * node)}\n{overrides}";
     }
 
     public static LocalNode WriteNode(

@@ -72,6 +72,8 @@ internal sealed class NodeProcess : IDisposable
 
     public bool WasKilled { get; private set; }
 
+    public Uri? EtcdUrl { get; private set; }
+
     public int ExitCode => _process.ExitCode;
 
     public IReadOnlyList<string> LastLines => _lastLines.ToArray();
@@ -134,6 +136,7 @@ internal sealed class NodeProcess : IDisposable
             return;
         }
 
+        EtcdUrl ??= line.Split($"{Node.Name} {EtcdHost.Serves}") is ["", var url] ? new Uri(url.TrimEnd('.')) : null;
         _lastLines.Enqueue(line);
         if (_lastLines.Count > KeptLines)
         {

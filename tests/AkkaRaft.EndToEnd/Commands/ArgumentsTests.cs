@@ -12,7 +12,7 @@ public sealed class ArgumentsTests
     [
         "set", "get", "delete", "cas", "list", "status", "transfer", "backup", "restore", "recover", "inspect", "node", "watch", "cluster",
         "member list", "member add", "member remove", "member promote", "member move", "member", "lease grant", "lease keep-alive",
-        "lease show", "lease revoke", "lease", "endpoint health", "endpoint", "sett", "",
+        "lease show", "lease revoke", "lease", "endpoint health", "endpoint", "compact", "limits", "sett", "",
     ];
 
     private static readonly string[] Words =
@@ -53,6 +53,8 @@ public sealed class ArgumentsTests
     [InlineData("'abc' for --timeout is not a number from 0.001 to 3600", "get", "k", "--timeout", "abc")]
     [InlineData("stale:200ms", "get", "k", "--consistency", "stale:0.00001ms")]
     [InlineData("refers to the same node as", "get", "k", "--contact", "one@127.0.0.1:1", "akka.tcp://other@127.0.0.1:1")]
+    [InlineData("for --quota is not a size", "limits", "--quota", "99999999TiB")]
+    [InlineData("for --history-size is not a size", "limits", "--history-size", "-1")]
     [InlineData("FILE must not be empty", "backup", "")]
     [InlineData("NODE must not be empty", "transfer", "")]
     [InlineData("'abc' for --nodes is not a whole number from 1 to 9", "cluster", "--nodes", "abc")]
@@ -72,6 +74,7 @@ public sealed class ArgumentsTests
     [InlineData("--lease", "set", "k", "v", "--lease", "5", "--ttl", "10s")]
     [InlineData("--delete", "cas", "k", "--delete", "--if-value", "v", "--lease", "5")]
     [InlineData("--if-absent", "cas", "k", "--delete", "--if-absent")]
+    [InlineData("--revision", "get", "k", "--revision", "2", "--consistency", "local")]
     [InlineData("--id", "node", "--config", "x", "--id", "a", "--set", "akka-raft.server-id=b")]
     [InlineData("--port", "node", "--config", "x", "--port", "1", "--set", "akka.remote.dot-netty.tcp.port = 2")]
     public async Task Options_that_exclude_each_other_are_refused(string option, params string[] arguments)
@@ -131,6 +134,15 @@ public sealed class ArgumentsTests
         Assert.Contains("internal error", error);
         Assert.Contains("'get'", error);
         Assert.Single(error.Split('\n', StringSplitOptions.RemoveEmptyEntries));
+    }
+
+    [Fact]
+    public async Task An_internal_error_prints_no_values()
+    {
+        var (_, error) = await RunAsync(["get", null!, "--user", "a:secret", "--user=a:secret", "--journal", "Password=secret"]);
+
+        Assert.Contains("'get' *** '--user' *** *** '--journal' ***", error);
+        Assert.DoesNotContain("secret", error);
     }
 
     private static string[] Draw(Random random)

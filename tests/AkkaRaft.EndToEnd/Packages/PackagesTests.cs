@@ -110,7 +110,8 @@ public sealed partial class PackagesTests(PackageFeed feed) : IClassFixture<Pack
     private async Task ShareWorkAsync()
     {
         var port = Ports.Row(3);
-        using var cluster = ReadmeProgram.Start(feed.Tool, feed.NewFolder("tool"), "cluster", "--port", $"{port}", "--data", ".");
+        using var cluster = ReadmeProgram.Start(
+            feed.Tool, feed.NewFolder("tool"), "cluster", "--port", $"{port}", "--etcd-port", "0", "--data", ".");
         try
         {
             await LineOf(cluster, " leads in term ");

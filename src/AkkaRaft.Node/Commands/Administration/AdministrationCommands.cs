@@ -11,6 +11,7 @@ internal static class AdministrationCommands
         return ClientCall.Define("transfer", "Transfers leadership to another node without losing any writes.", [node], async call =>
         {
             var name = call.Get(node);
+            await call.LoginAsync();
             await call.Client.TransferLeadershipAsync(name is null ? null : new ServerId(name));
             name ??= (await call.NewView().LeaderStatusAsync()).Server.Value;
             call.Print($"{name} leads.", new { transferred = true, to = name });
@@ -40,7 +41,7 @@ internal static class AdministrationCommands
     public static Command CreateForm()
     {
         const string help = "Forms a new cluster without some members. A cluster forms by itself once all members confirm that they have"
-            + " no data. Use this command only if some members will not start, and none of the missing members has the cluster's data.";
+            + " no data. Use this command only if some members cannot start. Those members must not have any data.";
         var without = new Option<string[]>("--without")
         {
             Description = "The members to leave out. They join when they start, with an empty data directory.",

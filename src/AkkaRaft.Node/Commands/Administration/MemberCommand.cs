@@ -46,6 +46,7 @@ internal static class MemberCommand
 
     private static async Task ChangeAsync(ClientCall call, MemberChange change, bool untilVoter = false)
     {
+        await call.LoginAsync();
         var view = call.NewView();
         await view.ChangeAsync(change);
         var status = untilVoter

@@ -68,7 +68,7 @@ internal static class RecoveryCommands
         DataRecovery.CheckSurvivor(survivor);
         Console.WriteLine(
             $"{survivor.Path} holds the log of '{survivor.Identity.Server}' up to entry {survivor.Journal.State.LastIndex} in term"
-            + $" {survivor.Journal.State.CurrentTerm}. Later entries that only other members have will be lost, even if they"
+            + $" {survivor.Journal.State.CurrentTerm}. Any later entries on other members will be lost, even if they"
             + " were committed. All entries in this log will be kept, even if they were never acknowledged to clients.");
         if (!accepted)
         {

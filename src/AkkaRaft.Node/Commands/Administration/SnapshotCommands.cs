@@ -21,6 +21,7 @@ internal static class SnapshotCommands
                 throw new NodeException($"{path} already exists.", ExitCodes.WrongUse);
             }
 
+            await call.LoginAsync();
             var server = await call.NewView().BackupSourceAsync();
             var (summary, digest) = await WorkProgress.ShowAsync(call.Json, progress => DownloadAsync(call.Client, server, path, progress));
             var (index, sizeBytes) = (summary.Index.Value, summary.SizeBytes);

@@ -12,8 +12,8 @@ internal static class ConsistencyOption
     public static Option<Consistency> Create() => new("--consistency")
     {
         Description = "How fresh the result must be: linearizable (all committed writes, from the leader), linearizable-local (the same, "
-            + "from the contacted node), stale:AGE (at most AGE old), index:N (includes log entry N; a revision is not a log "
-            + "index), local (the contacted node's state, which may be arbitrarily stale; needs no majority).",
+            + "from the contacted node), stale:AGE (at most AGE old), index:N (includes log entry N, such as the index from "
+            + "set --json), local (the contacted node's state, which may be arbitrarily stale; needs no majority).",
         HelpName = "linearizable|linearizable-local|stale:AGE|index:N|local",
         DefaultValueFactory = _ => Consistency.Linearizable,
         CustomParser = result => Parameters.Parse<Consistency>("--consistency", result, Parse, $"valid. Use {Expected}") ?? default,

@@ -10,7 +10,7 @@ internal static class KeyValueCommands
     {
         const string help = "Sets a key, and returns when a majority has it on disk.";
         var (key, value, lease) = (Key(), new ValueInput("The value."), Lease());
-        var ttl = Parameters.DurationOption("--ttl", "Remove the key after this time, like 10s, unless it is set again. Grants a lease.");
+        var ttl = Parameters.DurationOption("--ttl", "Attach the key to a new lease that expires after this time, like 10s.");
         return ClientCall.Define("set", help, [key, lease, ttl, .. value.Symbols], async call =>
         {
             var bytes = await value.ReadAsync(call) ?? ValueBytes.Empty;
@@ -35,9 +35,11 @@ internal static class KeyValueCommands
     {
         var (key, consistency) = (Key(), ConsistencyOption.Create());
         var raw = Parameters.Flag("--raw", "Write the value's raw bytes, without a trailing newline.");
-        return ClientCall.Define("get", "Prints a key's value; exit code 1 if it has none.", [key, raw, consistency], async call =>
+        var past = Parameters.NumberOption("--revision", "Read the value that the key had at this revision.", 1, long.MaxValue);
+        return ClientCall.Define("get", "Prints a key's value; exit code 1 if it has none.", [key, raw, past, consistency], async call =>
         {
-            var read = await call.Store.GetAsync(call.Get(key), call.Get(consistency), call.Contacts is [var only] ? only : null);
+            var read = call.Get(past) is { } revision ? await call.Store.GetAtAsync(call.Get(key), revision)
+                : await call.Store.GetAsync(call.Get(key), call.Get(consistency), call.Contacts is [var only] ? only : null);
             call.Failed = read is null;
             if (call.Get(consistency) == Consistency.Local)
             {
@@ -57,6 +59,7 @@ internal static class KeyValueCommands
                 PrintValue(read.Value, call.Get(raw));
             }
         })
+        .Excludes("the leader answers reads at a revision", past, consistency)
         .Refuses(result => result.GetValue(raw) && result.GetValue<bool>(ClientCall.JsonOption), "--raw and --json cannot be combined.");
     }
 
@@ -97,7 +100,7 @@ internal static class KeyValueCommands
     public static Command CreateList()
     {
         var prefix = Prefix();
-        return ClientCall.Define("list", "Prints the keys with a prefix, in order, and their values.", [prefix], async call =>
+        return ClientCall.Define("list", "Prints the keys and values under a prefix, sorted by key.", [prefix], async call =>
         {
             // Streams the output, because the list may not fit in memory.
             var entries = call.Store.ListAsync(call.Get(prefix) ?? "");
@@ -118,7 +121,7 @@ internal static class KeyValueCommands
 
     public static Command CreateWatch()
     {
-        const string help = "Prints changes to the keys with a prefix, each event once and in order, until Ctrl-C.";
+        const string help = "Prints changes under a prefix until Ctrl-C. Each change appears once and in order.";
         var prefix = Prefix();
         var first = Parameters.NumberOption("--from", "The first revision, past or future (default: only new events).", 1, long.MaxValue);
         var count = Parameters.NumberOption("--count", "Stop after N events.", 1, long.MaxValue);

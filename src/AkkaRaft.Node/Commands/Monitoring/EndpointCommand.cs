@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Diagnostics;
+using AkkaRaft.KeyValue.Proto;
 
 namespace AkkaRaft.Node.Commands.Monitoring;
 
@@ -34,7 +35,8 @@ internal static class EndpointCommand
     {
         try
         {
-            await call.Store.GetAsync("health", Consistency.LinearizableLocal, contact);
+            // A refusal also shows that the node can serve reads, so this needs no user.
+            await call.Store.Connection.QueryAsync(new CheckToken(), CancellationToken.None, Consistency.LinearizableLocal, contact);
             return status.IsDiskFull ? "Its disk is full: it accepts no entries." : null;
         }
         catch (QueryFailedException failure)

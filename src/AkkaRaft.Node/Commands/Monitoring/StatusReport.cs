@@ -6,7 +6,8 @@ using Spectre.Console;
 namespace AkkaRaft.Node.Commands.Monitoring;
 
 internal sealed record NodeReport(
-    string Contact, string Name, RaftStatus? Status, int? ProcessId = null, string? Ended = null, string? LastOutput = null);
+    string Contact, string Name, RaftStatus? Status, int? ProcessId = null, string? Ended = null, string? LastOutput = null,
+    Uri? Etcd = null);
 
 internal static class StatusReport
 {
@@ -54,6 +55,7 @@ internal static class StatusReport
         [
             ("node", report => Markup.Escape(report.Status?.Server.Value ?? report.Name)),
             ("address", report => Markup.Escape(ContactPoint.ShortName(report.Contact))),
+            ("etcd", report => report.Etcd?.Port.ToString()),
             ("role", RoleOf),
             ("term", Figure(status => status.Term)),
             ("last index", Figure(status => status.LastLogIndex)),
@@ -66,7 +68,7 @@ internal static class StatusReport
             ("pid", report => report.ProcessId?.ToString()),
             ("note", report => Markup.Escape(NotesOn(report, all))),
         ];
-        columns.RemoveAll(column => column.Heading is "pid" or "note" && all.Select(column.Cell).All(string.IsNullOrEmpty));
+        columns.RemoveAll(column => column.Heading is "etcd" or "pid" or "note" && all.Select(column.Cell).All(string.IsNullOrEmpty));
         var table = new Table().Border(TableBorder.Rounded).AddColumns(columns.Select(column => column.Heading).ToArray());
         foreach (var row in all)
         {

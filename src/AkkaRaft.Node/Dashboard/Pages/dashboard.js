@@ -142,7 +142,10 @@ events.addEventListener('step', event => {
 });
 events.addEventListener('error', () => {
   isConnected = false;
-  if (cluster) {
+  if (events.readyState === EventSource.CLOSED && cluster) {
+    // The dashboard refused to reconnect. A reload clears the page and asks for a login.
+    location.reload();
+  } else if (cluster) {
     show();
   }
 });

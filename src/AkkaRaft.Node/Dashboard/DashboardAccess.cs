@@ -1,0 +1,67 @@
+using System.Collections.Concurrent;
+using System.Security.Cryptography;
+using System.Text;
+using AkkaRaft.KeyValue.Store;
+using Google.Protobuf;
+
+namespace AkkaRaft.Node.Dashboard;
+
+/// <summary>Checks logins against the newest authentication state that any node has reported, so it needs no quorum.</summary>
+internal sealed class DashboardAccess
+{
+    private readonly ConcurrentDictionary<string, RootUser> _verified = new();
+    private volatile AccessView? _state;
+
+    public bool IsKnown => _state is not null;
+
+    /// <summary>Null stands for a visitor who has not logged in.</summary>
+    public bool Allows(RootUser? user) => _state is { } state && (state.Token.Length == 0 || state.Roots.Contains(user));
+
+    public string TokenFor(RootUser? user) => _state is { } state && state.Roots.Contains(user) ? state.Token : "";
+
+    /// <summary>A node that has just started may still have a state from before authentication was enabled.</summary>
+    public void Learn(AccessView? view) => _state =
+        view is not null && (view.History == _state?.History ? view.Revision > _state.Revision : view.HasCaughtUp) ? view : _state;
+
+    /// <summary>Returns null unless the HTTP Basic header has the name and password of a root user.</summary>
+    public async Task<RootUser?> LoginAsync(string header, CancellationToken cancellation)
+    {
+        var bytes = new byte[header.Length];
+        if (_state is not { Token.Length: > 0, Roots: var roots } || !header.StartsWith("Basic ", StringComparison.OrdinalIgnoreCase)
+            || !Convert.TryFromBase64String(header["Basic ".Length..], bytes, out var length)
+            || Encoding.UTF8.GetString(bytes, 0, length).Split(':', 2) is not [var name, var password])
+        {
+            return null;
+        }
+
+        var user = roots.FirstOrDefault(root => root.Name == name);
+        var key = Convert.ToHexString(SHA256.HashData(bytes.AsSpan(0, length)));
+        if (user is not null && user == _verified.GetValueOrDefault(key))
+        {
+            return user;
+        }
+
+        // Hash for unknown names too, so that the response time does not reveal which users exist.
+        var hash = (await Passwords.HashAsync(password, cancellation, ByteString.FromBase64(user?.Salt ?? ""))).Hash;
+        var matches = CryptographicOperations.FixedTimeEquals(hash.Span, Convert.FromBase64String(user?.Hash ?? ""));
+        return matches ? _verified[key] = user! : null;
+    }
+}
+
+/// <summary>A node's authentication state. It is secret, so pages never get it. <c>Token</c> is empty if authentication is off.</summary>
+internal sealed record AccessView(long History, ulong Revision, bool HasCaughtUp, string Token, IReadOnlyList<RootUser> Roots)
+{
+    /// <summary>Returns null if nothing has changed since <paramref name="last"/>, or if the node has no state yet.</summary>
+    public static AccessView? Read(LocalStore local, bool hasCaughtUp, AccessView? last)
+    {
+        using var scope = local.Enter(out var store);
+        var (history, auth) = (local.Server.Position().History, store.Metadata.Auth);
+        var roots = auth.Users.Where(user => user.Value.Password is not null && user.Value.Roles.Contains(AuthTable.Root))
+            .Select(user => new RootUser(user.Key, user.Value.Password.Salt.ToBase64(), user.Value.Password.Hash.ToBase64()));
+        return history == 0 || (history, auth.Revision, hasCaughtUp) == (last?.History, last?.Revision, last?.HasCaughtUp)
+            ? null
+            : new AccessView(history, auth.Revision, hasCaughtUp, store.Auth.ServerToken, [.. roots]);
+    }
+}
+
+internal sealed record RootUser(string Name, string Salt, string Hash);
