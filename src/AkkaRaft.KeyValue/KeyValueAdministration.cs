@@ -15,9 +15,7 @@ public sealed record KeyValueLimits
     internal StoreLimits ToMessage() => new() { HistoryBytes = HistoryBytes, HistoryAge = HistoryAge.Ticks, QuotaBytes = QuotaBytes };
 }
 
-/// <summary>
-/// Compaction and limits. With authentication, changes need the role <c>root</c>. Manage users and roles with an etcd client.
-/// </summary>
+/// <summary>Compaction and limits. With authentication, changes need the role <c>root</c>.</summary>
 public static class KeyValueAdministration
 {
     /// <summary>Discards the history before a revision.</summary>

@@ -123,9 +123,7 @@ public sealed class KeyValueClient : IDisposable
         ValueBytes key, long expectedRevision, ValueBytes? value, long lease = 0, CancellationToken cancellationToken = default) =>
         CompareAsync(KeyCondition.Revision(key, expectedRevision), key, value, lease, cancellationToken);
 
-    /// <summary>
-    /// Runs <paramref name="then"/> if all conditions are true, and <paramref name="otherwise"/> if not, in one revision.
-    /// </summary>
+    /// <summary>Atomically runs <paramref name="then"/> if all conditions are true, and <paramref name="otherwise"/> if not.</summary>
     /// <exception cref="KeyValueRefusedException">An operation is invalid, or its lease does not exist. Nothing was written.</exception>
     public async Task<TransactionResult> TransactAsync(
         IEnumerable<KeyCondition> conditions, IEnumerable<KeyOperation> then, IEnumerable<KeyOperation>? otherwise = null,

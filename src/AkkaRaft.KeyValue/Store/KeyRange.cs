@@ -1,8 +1,6 @@
 namespace AkkaRaft.KeyValue.Store;
 
-/// <summary>
-/// Keys from <c>Key</c> up to, but not including, <c>End</c>. As in etcd, an empty end means one key, and \0 means no end.
-/// </summary>
+/// <summary>A range of keys that excludes <c>End</c>. As in etcd, an empty end means one key, and \0 means no end.</summary>
 internal readonly record struct KeyRange(ByteString Key, ByteString End)
 {
     public static readonly ByteString Zero = ByteString.CopyFrom(0);

@@ -13,9 +13,7 @@ internal interface IKeyValueMessage;
 /// <summary>A command or a query. The token is empty without authentication.</summary>
 internal sealed record StoreRequest(IMessage Body, string Token = "") : IKeyValueMessage;
 
-/// <summary>
-/// <c>Revision</c> is the store's newest. A query cannot renew its token, so <c>TokenIsOld</c> tells the client to do it.
-/// </summary>
+/// <summary>A result with the store's current revision. <c>TokenIsOld</c> tells the client to renew its token.</summary>
 internal sealed record StoreResponse(IMessage Body, long Revision, bool TokenIsOld = false) : IKeyValueMessage
 {
     public bool Is(StoreError error) => error.Equals(Body);
