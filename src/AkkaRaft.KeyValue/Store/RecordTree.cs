@@ -1,8 +1,8 @@
 namespace AkkaRaft.KeyValue.Store;
 
 /// <summary>
-/// A B+ tree of records (<see cref="KeyRecord"/>) with constant-time captures. Nodes change in place, and are copied on their first change
-/// after a capture.
+/// A B+ tree of records (<see cref="KeyRecord"/>) that can be captured (copied for reading) in constant time. Nodes change in place, and
+/// are copied on their first change after a capture.
 /// </summary>
 internal sealed class RecordTree
 {
@@ -37,7 +37,7 @@ internal sealed class RecordTree
         }
     }
 
-    /// <summary>A reference to a key's record. It is null if the key is new, and the caller must then assign a record.</summary>
+    /// <summary>A reference to a key's record. For a new key, the slot holds null and the caller must fill it.</summary>
     public ref byte[]? Slot(scoped ReadOnlySpan<byte> key)
     {
         _root = Own(_root);
@@ -143,7 +143,7 @@ internal sealed class RecordTree
         }
     }
 
-    /// <summary>A leaf has records. An inner node has children and, for each but the first, the smallest key of its subtree.</summary>
+    /// <summary>A leaf has records. An inner node has children, plus the smallest key under every child but the first.</summary>
     private sealed class Node(object owner, bool isLeaf)
     {
         public object Owner { get; } = owner;

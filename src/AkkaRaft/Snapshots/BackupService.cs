@@ -8,7 +8,7 @@ internal sealed class BackupService(RaftSettings settings, ReplicatedState state
     /// <summary>Limits concurrent backups, because each one writes a full copy of the state to disk.</summary>
     public const int MaxBackups = 4;
 
-    /// <summary>A backup that has been idle this long counts as abandoned. Its file is deleted when the next backup starts.</summary>
+    /// <summary>A backup that gets no requests for this long is abandoned. Its file is deleted when the next backup starts.</summary>
     private static readonly TimeSpan AbandonedAfter = TimeSpan.FromMinutes(1);
 
     private readonly Dictionary<long, BackupFile> _backups = [];
