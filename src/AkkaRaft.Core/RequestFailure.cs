@@ -42,7 +42,7 @@ public enum RejectionReason
     /// <summary>The leader has not committed an entry in its term yet. Retry shortly.</summary>
     LeaderNotReady,
 
-    /// <summary>Another membership change or a leadership transfer is in progress.</summary>
+    /// <summary>A membership change, leadership transfer, entry skip or rules activation is already in progress.</summary>
     ChangeInProgress,
 
     /// <summary>The membership change is invalid, or the new member cannot be admitted. The detail says why.</summary>

@@ -4,7 +4,7 @@ using AkkaRaft.Requests;
 
 namespace AkkaRaft.Etcd;
 
-/// <summary>A member's peer URL has the host and port of its Akka.Remote address.</summary>
+/// <summary>Lists and changes members. A member's peer URL has the host and port of its Akka.Remote address.</summary>
 internal static class ClusterService
 {
     public static async ValueTask<StoreResponse> HandleAsync(EtcdCall call, IMessage request)
@@ -75,7 +75,7 @@ internal static class ClusterService
         return why is null ? address : throw EtcdErrors.Of(StatusCode.FailedPrecondition, why);
     }
 
-    /// <summary>etcd's request has no name, so the new member must already be running.</summary>
+    /// <summary>Asks the new member for its name, which etcd's request does not include. The member must already be running.</summary>
     private static async Task<ServerId> NameAtAsync(LocalMember member, string address)
     {
         try

@@ -20,7 +20,7 @@ namespace AkkaRaft.Etcd;
 /// <summary>Serves the etcd v3 API from a host whose <c>ActorSystem</c> runs a server with a <see cref="KeyValueStore"/>.</summary>
 public static class EtcdExtensions
 {
-    /// <summary>Kestrel's own timeouts start only after the protocol is chosen.</summary>
+    /// <summary>How long a new connection may stay silent. Kestrel's own timeouts start only after the protocol is chosen.</summary>
     private static readonly TimeSpan FirstBytesTimeout = TimeSpan.FromSeconds(10);
 
     /// <summary>Adds the services that <see cref="MapEtcd"/> needs. The <c>ActorSystem</c> must be registered too.</summary>
@@ -70,7 +70,7 @@ public static class EtcdExtensions
     private static T Required<T>(IServiceProvider services) =>
         services.GetService<T>() ?? throw new InvalidOperationException("The etcd services are missing. Call services.AddEtcd() first.");
 
-    /// <summary>Without TLS, Kestrel treats every connection as HTTP/1.1, unless a feature reports that HTTP/2 was negotiated.</summary>
+    /// <summary>Detects HTTP/2 by its preface and reports it as negotiated. Without TLS, Kestrel would assume HTTP/1.1.</summary>
     private static async Task ChooseProtocolAsync(ConnectionContext connection, Func<Task> next)
     {
         try
@@ -95,8 +95,8 @@ public static class EtcdExtensions
     }
 
     /// <summary>
-    /// For maintenance calls, version 3.4 of etcd's Go client sends a whole URL as <c>:authority</c>, and Kestrel would reset the stream.
-    /// Decoding is the only step before that check, so this drops the scheme there.
+    /// Strips the scheme from <c>:authority</c> before Kestrel validates the header. Version 3.4 of etcd's Go client sends a whole URL
+    /// there for maintenance calls, which would make Kestrel reset the stream.
     /// </summary>
     private sealed class AuthorityDecoding : Encoding
     {

@@ -5,9 +5,7 @@ namespace AkkaRaft.Etcd;
 /// <summary>Settings of one member's etcd endpoint. Limits of the whole cluster are in <see cref="KeyValueLimits"/>.</summary>
 public sealed record EtcdOptions
 {
-    /// <summary>
-    /// This member's URL in the member list, which some clients switch to. Null for the addresses that the host listens on.
-    /// </summary>
+    /// <summary>The URL that the member list advertises to clients. If null, the host's listening addresses are used.</summary>
     [Url]
     public string? AdvertiseUrl { get; init; }
 

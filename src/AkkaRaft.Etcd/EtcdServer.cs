@@ -18,7 +18,7 @@ internal delegate Task Send(IMessage message, bool hasMore = false);
 /// <summary>One call of a client, over gRPC or JSON.</summary>
 internal sealed record EtcdCall(LocalMember Member, EtcdOptions Options, string Token, string Connection)
 {
-    /// <summary>Set only for calls that can wait for a long time.</summary>
+    /// <summary>Cancelled when the call ends. Set only for calls that can wait for a long time.</summary>
     public CancellationToken Ended { get; init; }
 
     public async ValueTask<StoreResponse> WriteAsync(IMessage command)
@@ -30,7 +30,7 @@ internal sealed record EtcdCall(LocalMember Member, EtcdOptions Options, string 
             throw EtcdErrors.Of(StoreErrors.TooLarge);
         }
 
-        // The store checks the token again, but strangers must not be able to fill the log.
+        // The store checks the token again, but unauthenticated clients must not be able to fill the log.
         if (Member.Local.Current.Auth.IsEnabled)
         {
             await Member.ReadAsync(new CheckToken(), Token, isSerializable: true, store => store);
@@ -146,7 +146,7 @@ internal sealed class EtcdServer(IServiceProvider services, EtcdOptions options,
     private static bool NeedsLeader(HttpContext http) =>
         http.Request.Headers["hasleader"] == "true" || http.Request.Headers["Grpc-Metadata-Hasleader"] == "true";
 
-    /// <summary>Keeps a stream's token alive, and ends the stream if it requires a leader and this member has lost it.</summary>
+    /// <summary>Keeps a stream's token alive. If the client requires a leader, ends the stream once this member has none.</summary>
     private static async Task MonitorAsync(EtcdCall call, bool needsLeader)
     {
         var interval = needsLeader ? call.Member.Local.Server.Settings.Protocol.ElectionTimeoutMax : TimeSpan.FromMinutes(1);
@@ -189,7 +189,7 @@ internal sealed class EtcdServer(IServiceProvider services, EtcdOptions options,
             throw EtcdErrors.NoLeader;
         }
 
-        // Only a user's token may reach the store. The members' own token has a different length.
+        // Accept only user tokens. The length check excludes the server token, which lets members act as root.
         var token = (string?)http.Request.Headers["token"] ?? (string?)http.Request.Headers.Authorization ?? "";
         token = token.Length is 0 or Passwords.TokenLength && System.Text.Ascii.IsValid(token) ? token : "malformed";
         return new EtcdCall(member, options, token, http.Connection.Id);

@@ -13,7 +13,7 @@ using Microsoft.AspNetCore.WebUtilities;
 
 namespace AkkaRaft.Etcd;
 
-/// <summary>etcd's JSON gateway. ASP.NET Core's transcoding has no bidirectional streams, and writes errors in another form.</summary>
+/// <summary>etcd's JSON gateway. ASP.NET Core's transcoding lacks bidirectional streams and etcd's error format.</summary>
 internal static class JsonGateway
 {
     private static readonly JsonFormatter Formatter = new(JsonFormatter.Settings.Default.WithPreserveProtoFieldNames(true));
@@ -29,7 +29,7 @@ internal static class JsonGateway
                 null => RefuseAsync(http, StatusCodes.Status404NotFound),
                 _ when !HttpMethods.IsPost(http.Request.Method) => RefuseAsync(http, StatusCodes.Status405MethodNotAllowed),
 
-                // Any web page can make a browser post to a loopback port. Other clients do not send this header.
+                // Refuse browsers, because any web page can make them post to a loopback port. Only browsers send Origin.
                 _ when http.Request.Headers.Origin.Count > 0 => RefuseAsync(http, StatusCodes.Status403Forbidden),
                 var method => ServeAsync(server, method, http),
             });
@@ -162,7 +162,7 @@ internal static class JsonGateway
         }
     }
 
-    /// <summary>Protobuf's own JSON parser rounds large lease ids, and reads a misspelled enum name as the first value.</summary>
+    /// <summary>Replaces Protobuf's JSON parser, which rounds large lease ids and reads a misspelled enum name as 0.</summary>
     private static IMessage ReadMessage(JsonElement json, MessageDescriptor type)
     {
         var message = type.Parser.ParseFrom([]);

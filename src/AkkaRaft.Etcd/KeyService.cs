@@ -2,7 +2,7 @@ namespace AkkaRaft.Etcd;
 
 internal static class KeyService
 {
-    /// <summary>Larger reads use a capture, so that they do not delay writes.</summary>
+    /// <summary>Larger reads run on a copy-on-write view outside the store's lock, so that they do not delay writes.</summary>
     private const int MaxBytesUnderLock = 64 * 1024;
     private const int MaxRevisionsUnderLock = 1000;
 

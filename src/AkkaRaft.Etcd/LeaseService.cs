@@ -4,7 +4,7 @@ namespace AkkaRaft.Etcd;
 
 internal static class LeaseService
 {
-    /// <summary>etcd's minimum with its default election timeout.</summary>
+    /// <summary>The shortest lease that etcd grants with its default election timeout.</summary>
     private const long MinSeconds = 2;
     private const int RenewalsInFlight = 256;
 
@@ -22,7 +22,7 @@ internal static class LeaseService
             case LeaseTimeToLiveRequest get:
                 var read = await call.Member.ReadAsync(new GetLease { Id = get.ID, WithKeys = get.Keys }, call.Token);
 
-                // Some time has always passed, so etcd reports 9 seconds right after granting 10.
+                // Subtract a tick to match etcd, which reports 9 seconds right after granting 10.
                 LeaseTimeToLiveResponse found = read.Body is LeaseState lease
                     ? new() { TTL = Seconds(lease.Remaining - 1), GrantedTTL = Seconds(lease.TimeToLive), Keys = { lease.Keys } }
                     : new() { TTL = -1 };
@@ -38,7 +38,7 @@ internal static class LeaseService
         }
     }
 
-    /// <summary>Each renewal is a log entry, and a client renews all its leases on one stream, so several renewals run at once.</summary>
+    /// <summary>Runs renewals concurrently, because each waits for a commit and a client renews all its leases on one stream.</summary>
     public static async Task KeepAliveAsync(EtcdCall call, IAsyncEnumerable<IMessage> requests, Send send)
     {
         var renewals = Channel.CreateBounded<Task<LeaseKeepAliveResponse>>(RenewalsInFlight);

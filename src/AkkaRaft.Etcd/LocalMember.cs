@@ -6,9 +6,7 @@ using AkkaRaft.Core;
 
 namespace AkkaRaft.Etcd;
 
-/// <summary>
-/// Sends writes to the leader in a session, so that they survive a failover. Reads come straight from this member's store.
-/// </summary>
+/// <summary>Reads from this member's store, and sends writes to the leader in a session so that they survive a failover.</summary>
 internal sealed class LocalMember : IDisposable
 {
     public static readonly TimeSpan Timeout = TimeSpan.FromSeconds(7);
@@ -21,9 +19,7 @@ internal sealed class LocalMember : IDisposable
     private bool _isBarrierRunning;
     private (Task<RaftStatus>? Task, long At) _status;
 
-    /// <summary>
-    /// A store that is still replaying its log lacks keys and permissions, so it serves nothing until it has caught up once.
-    /// </summary>
+    /// <summary>The last store to catch up with the leader. Only it serves reads, because a newer one may still be replaying.</summary>
     private volatile KeyValueStore? _caughtUp;
     private long _lastWrittenIndex;
 
@@ -33,7 +29,7 @@ internal sealed class LocalMember : IDisposable
         (Local, Id) = (local, IdOf(settings.ServerId));
         Contact = supervisor.ToStringWithAddress(((ExtendedActorSystem)system).Provider.DefaultAddress);
 
-        // An open session keeps the leader appending time entries, so it ends soon on an idle member.
+        // The session timeout is short, because the leader must keep appending time entries while any session is open.
         var ofClient = RaftClientSettings.From(system.Settings.Config) with
         {
             ClusterId = settings.ClusterId, Timeout = Timeout, Session = true, SessionTimeout = 2 * Timeout,
@@ -87,7 +83,7 @@ internal sealed class LocalMember : IDisposable
             using var scope = Local.Enter(out var store);
             var refusal = store.Auth.Check(new StoreRequest(request, token));
 
-            // Another member may have issued the token or the permission a moment ago.
+            // Catch up before refusing a read, because this member may not have applied a new token or permission yet.
             if (store == _caughtUp
                 && !(isSerializable && (refusal is not null || store.AppliedIndex < Volatile.Read(ref _lastWrittenIndex))))
             {

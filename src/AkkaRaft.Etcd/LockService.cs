@@ -7,7 +7,7 @@ internal static class LockService
 {
     private const int DefaultLeaseSeconds = 60;
 
-    /// <summary>Reading again keeps the token of a waiting caller alive.</summary>
+    /// <summary>How often a waiting caller rereads the queue, which keeps its token alive.</summary>
     private static readonly TimeSpan RereadAfter = TimeSpan.FromMinutes(1);
 
     public static async Task<StoreResponse> HandleAsync(EtcdCall call, IMessage request)
@@ -92,7 +92,7 @@ internal static class LockService
         }
         catch
         {
-            // The key stays if it is the oldest, because the caller may have retried on another member and hold the lock now.
+            // Leave the queue, unless this key is the oldest: the caller may have retried on another member and now hold the lock.
             var queue = Queue(name, default);
             var isOldest = new Compare
             {

@@ -8,7 +8,7 @@ namespace AkkaRaft.Etcd;
 
 internal static class MaintenanceService
 {
-    /// <summary>Some clients trust progress requests only from this version on.</summary>
+    /// <summary>The etcd version to report. Some clients do not use watch progress requests with older versions.</summary>
     public const string Version = "3.5.13";
 
     private static readonly TimeSpan HealthTimeout = TimeSpan.FromSeconds(2);
@@ -107,7 +107,7 @@ internal static class MaintenanceService
         return new StoreResponse(response, revision);
     }
 
-    /// <summary>The alarm belongs to the whole cluster. Each member reports it under its own id.</summary>
+    /// <summary>Reads, raises or clears the NOSPACE alarm. It is cluster-wide, but each member reports it under its own id.</summary>
     private static async Task<AlarmResponse> AlarmAsync(EtcdCall call, AlarmRequest request)
     {
         var isListed = call.Member.Peek(store => store.Metadata.IsOutOfSpace) && request.Alarm != AlarmType.Corrupt;

@@ -13,7 +13,7 @@ internal sealed class WatchStream(EtcdCall call, WatchQuota quota, Send send)
     private const int FlushBytes = 32 * 1024;
     private const int QueuedRequests = 2;
 
-    /// <summary>Has each watch at most once, and one item for each entry of <see cref="_requests"/>.</summary>
+    /// <summary>The loop's queue. It holds each woken watch at most once, and a null for each request or progress tick.</summary>
     private readonly Channel<Watch?> _work = Channel.CreateUnbounded<Watch?>();
     private readonly Channel<WatchRequest> _requests = Channel.CreateBounded<WatchRequest>(QueuedRequests);
     private readonly Dictionary<long, Watch> _watches = [];
@@ -198,7 +198,7 @@ internal sealed class WatchStream(EtcdCall call, WatchQuota quota, Send send)
         }
     }
 
-    /// <summary>Clients resume from a progress response. So every event up to its revision must have been sent, and no later one.</summary>
+    /// <summary>Reports progress only for watches that have sent all their events, because clients resume from that revision.</summary>
     private List<WatchResponse> Progress(KeyValueStore store)
     {
         var (header, ids) = (call.Member.Header(store.Keys.Revision), new List<long>());

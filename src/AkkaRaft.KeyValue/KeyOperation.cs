@@ -2,19 +2,19 @@ using static AkkaRaft.KeyValue.Proto.Compare.Types;
 
 namespace AkkaRaft.KeyValue;
 
-/// <summary>How the stored side of a <see cref="KeyCondition"/> must compare to the given one.</summary>
+/// <summary>How a <see cref="KeyCondition"/> compares the stored value with the given value.</summary>
 public enum KeyComparison
 {
-    /// <summary>Both are equal.</summary>
+    /// <summary>The values are equal.</summary>
     Equal,
 
-    /// <summary>The stored one is greater.</summary>
+    /// <summary>The stored value is greater.</summary>
     Greater,
 
-    /// <summary>The stored one is less.</summary>
+    /// <summary>The stored value is less.</summary>
     Less,
 
-    /// <summary>They differ.</summary>
+    /// <summary>The values differ.</summary>
     NotEqual,
 }
 
@@ -48,22 +48,22 @@ public sealed class KeyCondition
 }
 
 /// <summary>A step of a transaction. One branch may set a key only once, and may not both set and delete it.</summary>
-/// <remarks>As in etcd, an empty end selects one key, and the end <c>"\0"</c> selects all keys from the first one on.</remarks>
+/// <remarks>As in etcd, an empty end selects one key, and the end <c>"\0"</c> means that the range has no upper bound.</remarks>
 public sealed class KeyOperation
 {
     private KeyOperation(RequestOp message) => Message = message;
 
     internal RequestOp Message { get; }
 
-    /// <summary>Reads a key, or the keys from it up to, but not including, <paramref name="end"/>.</summary>
+    /// <summary>Reads one key, or the range from <paramref name="key"/> to <paramref name="end"/> (exclusive).</summary>
     public static KeyOperation Get(ValueBytes key, ValueBytes? end = null) =>
         new(new() { RequestRange = new() { Key = key.ToByteString(), RangeEnd = end?.ToByteString() ?? ByteString.Empty } });
 
-    /// <summary>Sets a key and attaches it to <paramref name="lease"/>, or detaches it if that is 0.</summary>
+    /// <summary>Sets a key and attaches it to <paramref name="lease"/>. A lease of 0 detaches the key.</summary>
     public static KeyOperation Set(ValueBytes key, ValueBytes value, long lease = 0) =>
         new(new() { RequestPut = new() { Key = key.ToByteString(), Value = value.ToByteString(), Lease = lease } });
 
-    /// <summary>Deletes a key, or the keys from it up to, but not including, <paramref name="end"/>.</summary>
+    /// <summary>Deletes one key, or the range from <paramref name="key"/> to <paramref name="end"/> (exclusive).</summary>
     public static KeyOperation Delete(ValueBytes key, ValueBytes? end = null) =>
         new(new() { RequestDeleteRange = new() { Key = key.ToByteString(), RangeEnd = end?.ToByteString() ?? ByteString.Empty } });
 

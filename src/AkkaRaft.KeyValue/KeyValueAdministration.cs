@@ -1,15 +1,15 @@
 namespace AkkaRaft.KeyValue;
 
-/// <summary>Limits of the whole cluster. They are replicated, because all servers must compact and refuse at the same point.</summary>
+/// <summary>Cluster-wide limits. They are replicated, so that all servers compact and refuse writes at the same log index.</summary>
 public sealed record KeyValueLimits
 {
-    /// <summary>The oldest revisions are compacted when replaced versions take more bytes than this. They are kept in memory.</summary>
+    /// <summary>How many bytes of old versions to keep in memory. Above this limit, the oldest revisions are compacted.</summary>
     public long HistoryBytes { get; init; } = 32 << 20;
 
     /// <summary>Revisions are compacted when they are older than this. Zero means no limit.</summary>
     public TimeSpan HistoryAge { get; init; }
 
-    /// <summary>A write that would exceed this size in bytes raises an alarm. The store then refuses sets and new leases.</summary>
+    /// <summary>The store's maximum size in bytes. Exceeding it raises an alarm, which blocks setting keys and granting leases.</summary>
     public long QuotaBytes { get; init; } = 2L << 30;
 
     internal StoreLimits ToMessage() => new() { HistoryBytes = HistoryBytes, HistoryAge = HistoryAge.Ticks, QuotaBytes = QuotaBytes };

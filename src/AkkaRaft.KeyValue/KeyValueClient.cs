@@ -65,7 +65,7 @@ public sealed class KeyValueClient : IDisposable
         Connection.ShareToken();
     }
 
-    /// <summary>Sets a key and attaches it to <paramref name="lease"/>, or detaches it if that is 0.</summary>
+    /// <summary>Sets a key and attaches it to <paramref name="lease"/>. A lease of 0 detaches the key.</summary>
     /// <exception cref="LeaseLostException">The lease does not exist. Nothing was written.</exception>
     public async Task<KeyWritten> SetAsync(ValueBytes key, ValueBytes value, long lease = 0, CancellationToken cancellationToken = default)
     {
@@ -186,7 +186,7 @@ public sealed class KeyValueClient : IDisposable
     /// <param name="prefix">The prefix of the keys; empty for all keys.</param>
     /// <param name="fromRevision">The first revision to report, in the past or in the future; 0 for the next one.</param>
     /// <param name="cancellationToken">Ends the watch.</param>
-    /// <exception cref="WatchCompactedException">Events from that revision on are compacted.</exception>
+    /// <exception cref="WatchCompactedException">The next events to report have been compacted.</exception>
     public async IAsyncEnumerable<KeyEvent> WatchAsync(
         ValueBytes prefix, long fromRevision = 0, [EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
@@ -301,7 +301,7 @@ public sealed class KeyValueClient : IDisposable
         return new KeysListed([.. page.Kvs.Select(KeyEntry.Of)], page.More, revision > 0 ? revision : response.Revision);
     }
 
-    /// <summary>Retries, so that neither a failover nor an idle period ends the watch.</summary>
+    /// <summary>Polls for the next events. It retries, so that neither a failover nor an idle period ends the watch.</summary>
     private async Task<KeysWatched> WatchOnceAsync(WatchKeys query, long history, CancellationToken cancellationToken)
     {
         while (history == 0 || history == RaftClient.History)
@@ -316,7 +316,7 @@ public sealed class KeyValueClient : IDisposable
             }
         }
 
-        // The revision of this watch belongs to a history that the cluster no longer has.
+        // The cluster was restored or recovered, so this watch's revision is no longer valid.
         return new KeysWatched { CompactedRevision = query.FromRevision + 1 };
     }
 }

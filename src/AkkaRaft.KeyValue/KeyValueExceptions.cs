@@ -51,7 +51,7 @@ public sealed class KeyValueRefusedException : KeyValueException
     /// <summary>The kind of error.</summary>
     public KeyValueError Error { get; }
 
-    /// <summary>The error in etcd's words, such as "permission denied".</summary>
+    /// <summary>etcd's text for the error, such as "permission denied".</summary>
     public string Reason { get; }
 
     private static string AdviceFor(StoreError error) =>

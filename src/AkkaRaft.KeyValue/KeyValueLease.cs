@@ -7,7 +7,7 @@ namespace AkkaRaft.KeyValue;
 /// <remarks>
 /// The cluster measures leases in replicated time, which never runs faster than real time and stops while there is no leader. The holder
 /// gives up 10% early to allow for clock drift, so <see cref="Lost"/> is cancelled before the keys are removed. If the process is paused or
-/// suspended, that happens within a second after it resumes. Protect critical writes with a fencing token.
+/// suspended, cancellation follows within a second after it resumes. Protect critical writes with a fencing token.
 /// </remarks>
 public sealed class KeyValueLease : IAsyncDisposable
 {

@@ -9,8 +9,8 @@ public static class KeyValueLocks
     /// </summary>
     /// <param name="client">The store.</param>
     /// <param name="name">
-    /// The lock's name: any text. Its queue is the keys <c>name/lease</c>, each attached to that lease. Keys and locks with the same prefix
-    /// are independent of it.
+    /// The lock's name: any text. Each contender creates the key <c>name/lease</c>, attached to its lease. Other keys and locks with
+    /// the same prefix do not affect this lock.
     /// </param>
     /// <param name="timeToLive">How long the lock stays held if this process exits without releasing it.</param>
     /// <param name="holder">The holder's name or address, which others can read with <see cref="HolderAsync"/>.</param>
@@ -58,7 +58,7 @@ public static class KeyValueLocks
         return queue.Count > 0 ? queue[0] : null;
     }
 
-    /// <summary>A lease as etcd's clients write it in the key of a lock.</summary>
+    /// <summary>Formats a lease id the way etcd's clients do in lock keys.</summary>
     internal static string HexOf(long lease) => lease < 0 ? $"-{unchecked(-lease):x}" : $"{lease:x}";
 
     private static string KeyOf(string name, long lease) => $"{name}/{HexOf(lease)}";
@@ -80,7 +80,7 @@ public static class KeyValueLocks
         return ([.. queue.OrderBy(entry => entry.CreateRevision)], pages.Min(page => page.Revision));
     }
 
-    /// <summary>May return early, so the caller must check again.</summary>
+    /// <summary>Waits until a key is removed. It may return early, so the caller must check again.</summary>
     private static async Task AwaitRemovalAsync(KeyValueClient client, string key, long fromRevision, CancellationToken cancellationToken)
     {
         try

@@ -11,7 +11,7 @@ namespace AkkaRaft.KeyValue;
 /// </summary>
 public sealed class KeyValueStore : ISnapshotStateMachine, ITimedStateMachine, IHistoryStateMachine, IStateDigest, IAttachedStateMachine
 {
-    /// <summary>More than a cluster writes between a backup and its restore. etcd recommends the same bump.</summary>
+    /// <summary>The revision bump after a restore, as etcd recommends. It must exceed the number of writes since the backup.</summary>
     private const long RevisionsBetweenHistories = 1_000_000_000;
     private const int TrimBytesPerCommand = 4096;
     private const int TrimBytesPerTimeEntry = 1 << 20;
@@ -46,13 +46,13 @@ public sealed class KeyValueStore : ISnapshotStateMachine, ITimedStateMachine, I
 
     internal WatcherIndex Watchers { get; } = new();
 
-    /// <summary>Removing a million keys in one step would delay heartbeats and cause an election.</summary>
+    /// <summary>Limits the keys that expire in one step. Removing a million at once would delay heartbeats and cause an election.</summary>
     internal int KeysExpiredAtOnce { get; init; } = 20_000;
 
     /// <summary>The log index of the last command that this instance applied. It is not part of the state.</summary>
     internal long AppliedIndex { get; private set; }
 
-    /// <summary>What counts toward the quota. The history has its own limit.</summary>
+    /// <summary>The size that counts toward the quota. Old versions have their own limit.</summary>
     internal long SizeBytes => Keys.LiveBytes + ((long)Leases.Count * LeaseTable.LeaseBytes);
 
     /// <inheritdoc />
@@ -131,7 +131,7 @@ public sealed class KeyValueStore : ISnapshotStateMachine, ITimedStateMachine, I
         Keys.Trim(Metadata.Limits.HistoryBytes, TrimBytesPerTimeEntry);
     }
 
-    /// <summary>Jumps past the revisions that clients may have seen in the old history. Watches from those fail as compacted.</summary>
+    /// <summary>Skips the revisions that clients may have seen before a restore or recovery. Older watches fail as compacted.</summary>
     public void BeginHistory(LogIndex index)
     {
         using var scope = Gate.EnterScope();
@@ -232,7 +232,7 @@ public sealed class KeyValueStore : ISnapshotStateMachine, ITimedStateMachine, I
         (put.IgnoreValue || put.IgnoreLease) && Keys.Find(put.Key.Span) is null ? StoreErrors.KeyNotFound
         : put.Lease != 0 && Leases.Find(put.Lease, Metadata.Now) is null ? StoreErrors.LeaseNotFound : null;
 
-    /// <summary>As in etcd, the alarm stays raised until an operator clears it.</summary>
+    /// <summary>Raises the alarm if a write would exceed the quota. As in etcd, it stays raised until an operator clears it.</summary>
     internal StoreError? CheckSpace(int addedBytes)
     {
         Metadata.IsOutOfSpace |= SizeBytes + addedBytes > Metadata.Limits.QuotaBytes;
@@ -272,7 +272,7 @@ public sealed class KeyValueStore : ISnapshotStateMachine, ITimedStateMachine, I
     private void BeginRevision(LogIndex index, bool isFormatOne) =>
         (_isFormatOne, _nextRevision) = (isFormatOne, isFormatOne ? index.Value + Metadata.RevisionOffset : Keys.Revision + 1);
 
-    /// <summary>If there are too many keys to remove at once, later time entries remove the rest.</summary>
+    /// <summary>Ends a lease and removes its keys. If there are too many for one step, later time entries remove the rest.</summary>
     private IMessage Revoke(long id)
     {
         var result = Leases.Describe(id, Metadata.Now);

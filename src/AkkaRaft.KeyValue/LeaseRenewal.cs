@@ -19,7 +19,7 @@ internal sealed class LeaseRenewal(
 {
     public const double DefaultMaxClockDrift = 0.1;
 
-    /// <summary>Timers stop during suspend but the clock does not, so poll it at least this often.</summary>
+    /// <summary>The longest wait between checks of the clock. Timers stop while the machine is suspended, but the clock does not.</summary>
     private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(1);
 
     /// <summary>The resolution of timers.</summary>
@@ -92,7 +92,7 @@ internal sealed class LeaseRenewal(
             _timer = null;
         }
 
-        // A late renewal would keep others waiting.
+        // Cancel any renewal in flight, because it would extend the lease and delay the next holder.
         _stop.Cancel();
         return true;
     }

@@ -20,7 +20,7 @@ public sealed class ValueBytes : IEquatable<ValueBytes>
     public ValueBytes(ReadOnlyMemory<byte> bytes) => Memory = bytes;
 
     /// <summary>Creates a value from text.</summary>
-    /// <exception cref="ArgumentException">The text has half a surrogate pair, which has no UTF-8.</exception>
+    /// <exception cref="ArgumentException">The text has an unpaired surrogate, which UTF-8 cannot encode.</exception>
     public ValueBytes(string text) => Memory = EncodeStrictly(text);
 
     /// <summary>The bytes.</summary>
@@ -45,15 +45,15 @@ public sealed class ValueBytes : IEquatable<ValueBytes>
     /// <summary>Compares bytes.</summary>
     public static bool operator !=(ValueBytes? left, ValueBytes? right) => !(left == right);
 
-    /// <summary>Text as a value; null stays null.</summary>
+    /// <summary>Encodes text as UTF-8; null stays null.</summary>
     [return: NotNullIfNotNull(nameof(text))]
     public static implicit operator ValueBytes?(string? text) => text is null ? null : new ValueBytes(text);
 
-    /// <summary>Bytes as a value, not copied; null stays null.</summary>
+    /// <summary>Wraps bytes without copying them; null stays null.</summary>
     [return: NotNullIfNotNull(nameof(bytes))]
     public static implicit operator ValueBytes?(byte[]? bytes) => bytes is null ? null : new ValueBytes(bytes.AsMemory());
 
-    /// <summary>Bytes as a value, not copied.</summary>
+    /// <summary>Wraps bytes without copying them.</summary>
     public static implicit operator ValueBytes(ReadOnlyMemory<byte> bytes) => new(bytes);
 
     /// <summary>Reads the value as text.</summary>

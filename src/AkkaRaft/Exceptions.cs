@@ -147,6 +147,9 @@ public sealed class RaftConfigurationException : Exception
     public RaftConfigurationException(string key, string value, string expected, Exception? cause = null)
         : base($"{key} is {value}, but {expected}.", cause) => Key = key;
 
+    internal RaftConfigurationException(string unknownKey, string hint)
+        : base($"{unknownKey} is not a setting. {hint}") => Key = unknownKey;
+
     /// <summary>The full path of the invalid key.</summary>
     public string Key { get; }
 }

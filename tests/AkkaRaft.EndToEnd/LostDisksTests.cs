@@ -117,7 +117,7 @@ public sealed class LostDisksTests
 
         var report = Node.Commands.Monitoring.StatusReport.ToJson(await Task.WhenAll(cluster.Nodes.Select(
             async node => new Node.Commands.Monitoring.NodeReport(node.Contact, node.Name, await cluster.Client.StatusAsync(node.Contact)))));
-        Assert.Matches(@"has history \w+, and refuses node3 \(history \w+\).*choose one history", report);
+        Assert.Matches(@"its cluster history \(\w+\) differs from that of node3 \(\w+\).*choose one history", report);
         Assert.DoesNotContain("\"answering\":3", report);
         await cluster.SetAsync("k", "newer");
         await cluster.KillAsync(2);

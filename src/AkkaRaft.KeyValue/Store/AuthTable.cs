@@ -13,7 +13,7 @@ internal sealed class AuthTable(StoreMetadata metadata, LeaseTable leases)
     public const int MaxEntries = 10_000;
     public const int MaxRequestBytes = 4096;
 
-    /// <summary>Reads renew a token only once a minute, so it lasts five to six minutes after its last use.</summary>
+    /// <summary>A token is renewed at most once a minute, so it expires five to six minutes after its last use.</summary>
     private const long TokenLife = 6 * TimeSpan.TicksPerMinute;
     private const long RenewBelow = 5 * TimeSpan.TicksPerMinute;
 
@@ -172,7 +172,7 @@ internal sealed class AuthTable(StoreMetadata metadata, LeaseTable leases)
     private bool CoversLease(string user, Access access, long lease) =>
         leases.KeysOf(lease).All(key => Covers(user, access, KeyRange.Of(key)));
 
-    /// <summary>Permissions of all roles add up, including those of adjacent ranges.</summary>
+    /// <summary>Whether the permissions of all the user's roles together cover a range. Adjacent ranges combine.</summary>
     private bool Covers(string user, Access access, KeyRange range)
     {
         if (!_sortedPermissions.TryGetValue(user, out var permissions))

@@ -1,8 +1,8 @@
 namespace AkkaRaft.KeyValue.Store;
 
 /// <summary>
-/// Reads journals and snapshots from before the store kept old versions. A revision was then a log index, and commands compare revisions,
-/// so a replay must number them the same way. It keeps no history, because members that start from different snapshots must agree.
+/// Reads journals and snapshots of format 1, in which a revision was a log index. Replay keeps that numbering, because commands compare
+/// revisions. It records no old versions, so that members that start from different snapshots reach the same state.
 /// </summary>
 internal static class FormatOne
 {

@@ -10,8 +10,8 @@ internal sealed record StoredLease(long TimeToLive, long ExpiresAt = StoredLease
 }
 
 /// <summary>
-/// The leases and the keys that are attached to them. The time of a lease starts at the first time entry after its grant or renewal. That
-/// entry may account for time before the grant, so a lease never expires early and may expire one time entry late.
+/// The leases and their keys. A lease's countdown starts at the first time entry after its grant or renewal, because that entry may include
+/// time that passed earlier. A lease therefore never expires early, but may expire one time entry late.
 /// </summary>
 internal sealed class LeaseTable
 {

@@ -3,9 +3,7 @@ using AkkaRaft.StateMachine;
 
 namespace AkkaRaft.KeyValue.Store;
 
-/// <summary>
-/// Gives code in the same actor system direct access to the store of its first server. A restart or a snapshot replaces the store.
-/// </summary>
+/// <summary>Gives direct access to the store of an actor system's first server. A restart or a snapshot replaces the store.</summary>
 internal sealed class LocalStore : IExtension
 {
     private readonly TaskCompletionSource _attached = new(TaskCreationOptions.RunContinuationsAsynchronously);

@@ -3,7 +3,7 @@ using System.Text;
 
 namespace AkkaRaft.KeyValue.Store;
 
-/// <summary>Hashes passwords where they are received. They never enter the log, and hashing never delays it.</summary>
+/// <summary>Hashes passwords outside the state machine, so that they never enter the log and hashing never delays commands.</summary>
 internal static class Passwords
 {
     public const int TokenLength = 32;
@@ -12,7 +12,7 @@ internal static class Passwords
     private const int Iterations = 210_000;
     private const int HashBytes = 32;
 
-    /// <summary>A flood of logins must leave cores for other requests.</summary>
+    /// <summary>Limits concurrent hashing, so that a flood of logins leaves cores for other requests.</summary>
     private static readonly SemaphoreSlim Cores = new(Math.Max(1, Environment.ProcessorCount / 4));
 
     public static string NewToken() => RandomNumberGenerator.GetHexString(TokenLength, lowercase: true);

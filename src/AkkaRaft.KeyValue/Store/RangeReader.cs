@@ -4,7 +4,7 @@ namespace AkkaRaft.KeyValue.Store;
 
 internal static class RangeReader
 {
-    /// <summary>A page for <see cref="KeyValueClient"/> may exceed this if it has only one key.</summary>
+    /// <summary>The size limit of a page for <see cref="KeyValueClient"/>. A page with only one key may exceed it.</summary>
     public const int PageBytes = 60 * 1024;
 
     /// <summary>How much larger a key can be in a message than in its record.</summary>

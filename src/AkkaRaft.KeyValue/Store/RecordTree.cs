@@ -91,7 +91,7 @@ internal sealed class RecordTree
         return removed;
     }
 
-    /// <summary>The tree must not change during the enumeration.</summary>
+    /// <summary>Enumerates records in key order, starting at a key. The tree must not change during the enumeration.</summary>
     public IEnumerable<byte[]> From(ReadOnlyMemory<byte> first)
     {
         foreach (var leaf in _root.LeavesFrom(first))

@@ -8,7 +8,7 @@ namespace AkkaRaft.KeyValue.Store;
 /// </summary>
 internal sealed class Transaction(VersionedKeys keys, KeyValueStore? store)
 {
-    /// <summary>For all lists together, at any depth.</summary>
+    /// <summary>The limit on compares and operations in total, including those of nested transactions.</summary>
     public const int MaxOperations = 4096;
 
     /// <summary>The result of a command must fit into a frame of 2 MiB.</summary>
@@ -64,7 +64,7 @@ internal sealed class Transaction(VersionedKeys keys, KeyValueStore? store)
             && txn.Success.Concat(txn.Failure).All(op => op.RequestTxn is null || Fits(op.RequestTxn, left, depth + 1));
     }
 
-    /// <summary>Returns null if writes conflict. As in etcd, a nested transaction may delete a key that an earlier one has put.</summary>
+    /// <summary>Collects writes, or returns null on a conflict. As in etcd, a nested transaction may delete an earlier one's put.</summary>
     private static (HashSet<ByteString> Puts, List<KeyRange> Deletes)? WritesOf(IList<RequestOp> branch)
     {
         var puts = new HashSet<ByteString>(KeyComparer.Instance);
@@ -136,7 +136,7 @@ internal sealed class Transaction(VersionedKeys keys, KeyValueStore? store)
         }
     }
 
-    /// <summary>Charges a read to the budgets. If earlier writes may change which keys it returns, this assumes the largest.</summary>
+    /// <summary>Charges a read to the budgets. If earlier writes may change its result, assumes the largest possible result.</summary>
     private StoreError? Plan(RangeRequest read)
     {
         var range = new KeyRange(read.Key, read.RangeEnd);

@@ -10,13 +10,13 @@ namespace AkkaRaft.KeyValue.Store;
 /// </summary>
 internal sealed class VersionedKeys(long firstChange = 0) : IDisposable
 {
-    /// <summary>While there are none, records are overwritten in place. Other threads release captures.</summary>
+    /// <summary>Records are overwritten in place only while no capture is open. Other threads decrement this count.</summary>
     private int _openCaptures;
     private VersionedKeys? _capturedFrom;
 
     public RecordTree Tree { get; private init; } = new();
 
-    /// <summary>The deleted keys that the history still has. They are separate, so that reads of the newest revision skip them.</summary>
+    /// <summary>Deleted keys that are not compacted yet. A separate tree lets reads of the newest revision skip them.</summary>
     public RecordTree Tombstones { get; private init; } = new();
 
     public RecordQueue Changes { get; private init; } = new(firstChange);
@@ -195,7 +195,7 @@ internal sealed class VersionedKeys(long firstChange = 0) : IDisposable
     }
 }
 
-/// <summary>A tombstone has version 0. <c>Change</c> is the number of the change that wrote this version.</summary>
+/// <summary>The metadata of one version of a key. <c>Change</c> is its position in the undo log. A tombstone has version 0.</summary>
 internal readonly record struct KeyHead(long CreateRevision, long ModRevision, long Version, long Lease, long Change)
 {
     public const int Size = 5 * sizeof(long);
@@ -204,7 +204,7 @@ internal readonly record struct KeyHead(long CreateRevision, long ModRevision, l
         new(Version == 0 ? revision : CreateRevision, revision, Version + 1, lease, change);
 }
 
-/// <summary>A view of a key's length and the key, usually followed by a head and a value. The next write may change the bytes.</summary>
+/// <summary>One version of a key: key length, key, and usually a head and a value. The next write may overwrite the bytes.</summary>
 internal readonly record struct KeyRecord(ReadOnlyMemory<byte> Bytes)
 {
     public ReadOnlySpan<byte> Key => KeyOf(Bytes.Span);

@@ -112,7 +112,7 @@ internal sealed class Watcher(KeyRange range, long fromRevision, Action wake)
         Skip = (int)(number - keys.FirstChangeFrom(NextRevision));
     }
 
-    /// <summary>Skips to a revision, because no earlier change matched.</summary>
+    /// <summary>Wakes the watcher and advances it to a revision. No earlier change matched its range.</summary>
     public void Continue(long revision)
     {
         NextRevision = Math.Max(NextRevision, revision);

@@ -42,7 +42,7 @@ internal sealed class ClientCall(ParseResult parsed)
 
     private bool UsesTls => FileAt(TlsCa) is not null;
 
-    /// <summary>If one contact names its actor system, the name applies to all addresses without one.</summary>
+    /// <summary>The actor system name for addresses that omit it. It comes from the first contact that includes a name.</summary>
     private string SystemName => Given.FirstOrDefault(contact => contact.Contains('@')) is { } named
         ? ActorPath.Parse(ContactPoint.Parse(named)).Address.System
         : ContactPoint.SystemName;
@@ -66,10 +66,9 @@ internal sealed class ClientCall(ParseResult parsed)
 
     public ClusterView NewView() => new(Client, Contacts, Timeout);
 
-    /// <summary>Does nothing without a user, because the cluster may run a state machine other than the key-value store.</summary>
+    /// <summary>Logs in only if a user was given, because the cluster may not be running the key-value store.</summary>
     public Task LoginAsync() => _user is null ? Task.CompletedTask : Store.LoginAsync();
 
-    /// <summary>Connects on first use.</summary>
     public ClusterConnection Connect(bool isForOneCommand = true)
     {
         try

@@ -18,7 +18,7 @@ internal static class ClusterCommand
         var port = Parameters.NumberOption(
             "--port", $"The first node's port (default: {ClusterFiles.FirstPort}); the others use the next ports.", 1, 65535 - MostNodes);
         var etcdPort = Parameters.NumberOption(
-            "--etcd-port", $"The first node's port for etcd clients (default: {ClusterFiles.FirstEtcdPort}; 0 for none). Each node adds 2.",
+            "--etcd-port", $"The first node's etcd port (default: {ClusterFiles.FirstEtcdPort}; 0 for none). Ports increase by 2 per node.",
             0, 65535 - (2 * MostNodes));
         var data = Parameters.TextOption("--data", "The folder for the nodes' data (default: data).");
         var journal = new Option<string>("--journal")
@@ -72,7 +72,7 @@ internal static class ClusterCommand
             : throw new NodeException(string.Join("; ", cluster.Processes.Select(EndOf)), ExitCodes.Failure);
     }
 
-    /// <summary>Shows the table of <c>akkaraft status</c>. Without a live display, each change prints a new table.</summary>
+    /// <summary>Shows the same table as <c>akkaraft status</c>. Without a live display, prints a new table on each change.</summary>
     private static Task ShowAsync(LocalCluster cluster, RaftClient client, string hint, bool redraws, CancellationToken stop)
     {
         Console.WriteLine(hint);

@@ -5,7 +5,6 @@ using AkkaRaft.Remote;
 
 namespace AkkaRaft.Node.Commands;
 
-/// <summary>A cluster client with its own actor system, for the duration of one command.</summary>
 internal sealed class ClusterConnection(ActorSystem system, TlsIdentity? identity, KeyValueClient keyValue) : IAsyncDisposable
 {
     public RaftClient Client => keyValue.RaftClient;

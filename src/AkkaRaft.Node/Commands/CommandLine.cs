@@ -4,7 +4,7 @@ using System.CommandLine.Parsing;
 
 namespace AkkaRaft.Node.Commands;
 
-/// <summary>Reports every failure as one line on standard error and one of the <see cref="ExitCodes"/>.</summary>
+/// <summary>Runs a command. A failure prints one line to standard error and returns one of the <see cref="ExitCodes"/>.</summary>
 internal static class CommandLine
 {
     public static Task<int> RunAsync(string[] arguments) => RunAsync(arguments, Console.Error);

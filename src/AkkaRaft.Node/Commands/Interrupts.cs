@@ -2,7 +2,6 @@ using System.Runtime.InteropServices;
 
 namespace AkkaRaft.Node.Commands;
 
-/// <summary>Turns Ctrl-C and SIGTERM into a cancellation.</summary>
 internal sealed class Interrupts : IDisposable
 {
     // Never disposed, because a second signal may arrive while the command ends.
@@ -14,7 +13,7 @@ internal sealed class Interrupts : IDisposable
 
     public CancellationToken Token => _stop.Token;
 
-    /// <summary>Runs work that continues until it is interrupted. Ctrl-C and SIGTERM do not count as errors.</summary>
+    /// <summary>Runs the work until it finishes or is interrupted. Ctrl-C and SIGTERM do not count as errors.</summary>
     public static async Task RunAsync(Func<CancellationToken, Task> work)
     {
         using var interrupts = new Interrupts();

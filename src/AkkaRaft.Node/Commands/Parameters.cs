@@ -5,7 +5,6 @@ using System.Numerics;
 
 namespace AkkaRaft.Node.Commands;
 
-/// <summary>Creates options and arguments whose error messages describe the valid input.</summary>
 internal static class Parameters
 {
     public static Option<bool> Flag(string name, string description) => new(name) { Description = description };
@@ -81,7 +80,7 @@ internal static class Parameters
         return value;
     }
 
-    /// <summary>Returns null if the text is invalid. The minimum is 1 ms, because timers count whole milliseconds.</summary>
+    /// <summary>Parses a duration, or returns null. The minimum is 1 ms, because timers count whole milliseconds.</summary>
     public static TimeSpan? ToDuration(string text)
     {
         var unit = text.TrimStart("0123456789.".ToCharArray());

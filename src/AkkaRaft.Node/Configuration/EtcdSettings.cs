@@ -8,7 +8,7 @@ using AkkaRaft.Settings;
 
 namespace AkkaRaft.Node.Configuration;
 
-/// <summary><c>Chain</c> starts with the server's certificate, and is empty without TLS.</summary>
+/// <summary>The etcd endpoint's settings. <c>Chain</c> starts with the server's certificate, and is empty without TLS.</summary>
 internal sealed record EtcdSettings(
     IPEndPoint Endpoint, EtcdOptions Options, X509Certificate2Collection Chain, X509Certificate2Collection ClientCas)
 {

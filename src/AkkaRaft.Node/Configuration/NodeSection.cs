@@ -14,7 +14,7 @@ internal static class NodeSection
 
         if (value?.GetObject()?.Items.Keys.Except(known).FirstOrDefault() is { } unknown)
         {
-            throw new RaftConfigurationException($"{section}.{unknown}", "not a setting", $"{section} accepts these keys: {keys}");
+            throw new RaftConfigurationException($"{section}.{unknown}", $"The valid keys in {section} are: {keys}.");
         }
     }
 }

@@ -55,7 +55,7 @@ internal sealed class ClusterControls : IAsyncDisposable
 
     public void Execute(string[] path, string body, RootUser? user) => Update(path switch
     {
-        // Check again, because a client can delay the body of a request.
+        // Check access again, because it may have been revoked while the client was sending the request body.
         _ when !Access.Allows(user) => throw new ControlException("Log in again.", StatusCodes.Status403Forbidden),
         ["nodes", var name, "proposals"] => () => Propose(IndexOf(name), Parse<ProposedValue>(body), user),
         ["nodes", var name, var action] => () => ChangeProcess(name, action),
@@ -71,7 +71,6 @@ internal sealed class ClusterControls : IAsyncDisposable
         SetSpeed(1);
     });
 
-    /// <summary>Makes a change under the lock, and publishes the cluster's state if it has changed.</summary>
     public void Update(Action? change = null)
     {
         lock (_lock)

@@ -4,7 +4,6 @@ using Microsoft.AspNetCore.Http;
 
 namespace AkkaRaft.Node.Dashboard;
 
-/// <summary>Serves the dashboard's page, its events and its actions over HTTP.</summary>
 internal sealed class ClusterDashboard : IAsyncDisposable
 {
     public const int UsualPort = 4050;
@@ -22,7 +21,7 @@ internal sealed class ClusterDashboard : IAsyncDisposable
 
     public string Address => $"http://127.0.0.1:{_http!.Port}";
 
-    /// <summary>Call before starting the nodes, so that a port conflict fails early.</summary>
+    /// <summary>Starts the HTTP server. Call this before starting the nodes, so that a port conflict is reported early.</summary>
     public static async Task<ClusterDashboard> StartAsync(IReadOnlyList<LocalNode> nodes, int? port)
     {
         var dashboard = new ClusterDashboard(nodes);

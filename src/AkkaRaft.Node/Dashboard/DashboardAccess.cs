@@ -14,12 +14,12 @@ internal sealed class DashboardAccess
 
     public bool IsKnown => _state is not null;
 
-    /// <summary>Null stands for a visitor who has not logged in.</summary>
+    /// <summary>Whether the user may use the dashboard. A null user is a visitor who has not logged in.</summary>
     public bool Allows(RootUser? user) => _state is { } state && (state.Token.Length == 0 || state.Roots.Contains(user));
 
     public string TokenFor(RootUser? user) => _state is { } state && state.Roots.Contains(user) ? state.Token : "";
 
-    /// <summary>A node that has just started may still have a state from before authentication was enabled.</summary>
+    /// <summary>Keeps the newest state. Waits for a caught-up node first, because a stale node may report authentication as off.</summary>
     public void Learn(AccessView? view) => _state =
         view is not null && (view.History == _state?.History ? view.Revision > _state.Revision : view.HasCaughtUp) ? view : _state;
 

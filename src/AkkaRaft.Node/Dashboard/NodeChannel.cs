@@ -7,7 +7,7 @@ namespace AkkaRaft.Node.Dashboard;
 /// <summary>The dashboard's end of the pipe to a node. Only the current user can open it. A restarted node reconnects.</summary>
 internal sealed class NodeChannel : IAsyncDisposable
 {
-    /// <summary>A paused node reads no orders. Each order carries the full desired state, so the oldest can be dropped.</summary>
+    /// <summary>Limits the queue for a paused node. The oldest orders can be dropped, because each has the full desired state.</summary>
     private const int MaxOrders = 100;
 
     private readonly string _name = $"akkaraft-{Guid.NewGuid():N}";
@@ -27,7 +27,7 @@ internal sealed class NodeChannel : IAsyncDisposable
 
     public string Setting => $"{NodeObserver.PipeKey}={_name}";
 
-    /// <summary>The first order that a node receives when it connects.</summary>
+    /// <summary>The desired state, which is sent to the node whenever it connects.</summary>
     public NodeOrder State { get; set; } = NodeOrder.Normal;
 
     public void Send(NodeOrder order) => _orders.Writer.TryWrite(order);
@@ -71,7 +71,7 @@ internal sealed class NodeChannel : IAsyncDisposable
             }
             catch (Exception end) when (end is OperationCanceledException or IOException or JsonException)
             {
-                // This process is stopping, or the other was killed (possibly mid-line).
+                // This process is stopping, or the process at the other end was killed (possibly mid-line).
                 await closed.CancelAsync();
             }
         }

@@ -102,7 +102,7 @@ internal sealed class NodeObserver(ActorSystem system, RaftSettings settings) : 
         _wake.Release();
     }
 
-    /// <summary>Needs no timeout, because the server always replies in bounded time.</summary>
+    /// <summary>Proposes a write and reports the outcome. No timeout is needed, because the server always replies.</summary>
     private async Task ProposeAsync(ProposedValue proposed, string token)
     {
         await _started.Task;
@@ -128,7 +128,7 @@ internal sealed class NodeObserver(ActorSystem system, RaftSettings settings) : 
             await _wake.WaitAsync(Interval, cancellation);
             var view = _network.Order.Watched ? await ViewAsync(cancellation) : null;
 
-            // Read this after the log, so that the dashboard never checks new entries against an older state.
+            // Read the authentication state after the log, so that outdated permissions never expose new entries.
             var access = AccessView.Read(_store, caughtUp.IsCompletedSuccessfully, _reported.Access);
             _reported.Access = access ?? _reported.Access;
             if (view is not null || access is not null)

@@ -11,7 +11,6 @@ using AkkaRaft.Wire;
 
 namespace AkkaRaft.Node.Dashboard;
 
-/// <summary>Describes the local server and the end of its log.</summary>
 internal sealed class ServerViewer(ActorSystem system, RaftSettings settings)
 {
     /// <summary>Enough entries to fill the dashboard on the widest screen.</summary>

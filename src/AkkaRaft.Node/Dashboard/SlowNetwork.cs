@@ -19,7 +19,7 @@ internal sealed class SlowNetwork(ActorSystem system, RaftOptions protocol) : II
 
     public NodeOrder Order => _order;
 
-    /// <summary>A message's delay in slow motion. A round trip is shorter than the heartbeat interval.</summary>
+    /// <summary>The message delay in slow motion, chosen so that a round trip is shorter than the heartbeat interval.</summary>
     public TimeSpan Transit => protocol.HeartbeatInterval * 0.4;
 
     public void Obey(NodeOrder order)

@@ -13,7 +13,6 @@ using Microsoft.Extensions.Logging;
 
 namespace AkkaRaft.Node.Hosting;
 
-/// <summary>Serves the etcd API of a node.</summary>
 internal static class EtcdHost
 {
     public const string Serves = "serves etcd clients on ";
@@ -45,7 +44,7 @@ internal static class EtcdHost
         await Task.Delay(Timeout.Infinite, stop);
     }
 
-    /// <summary>Another port would not match an advertised URL, so a taken port is an error in that case.</summary>
+    /// <summary>Binds the configured port. If it is taken, picks a free port, unless <c>advertise-url</c> is set.</summary>
     private static Socket Bind(EtcdSettings settings, string node)
     {
         try

@@ -175,7 +175,7 @@ internal static class NodeHost
             // Allow an edit distance of only 1 for short keys, because two edits can turn them into unrelated words.
             if (known.FirstOrDefault(each => SettingsChecks.Distance(each, key) <= (each.Length > 4 ? 2 : 1)) is { } nearest)
             {
-                throw new RaftConfigurationException($"{section}.{key}", "not a setting", $"the closest match is {section}.{nearest}");
+                throw new RaftConfigurationException($"{section}.{key}", $"The closest match is {section}.{nearest}.");
             }
         }
     }

@@ -29,7 +29,7 @@ internal sealed record Refusal(RejectionReason Reason, string Text, string? Deta
             RejectionReason.ShuttingDown => $"{server} is not running",
             RejectionReason.LeaderNotReady =>
                 $"{server} has just become leader and has not committed an entry in its term yet. Try again in a moment",
-            RejectionReason.ChangeInProgress => "another membership change is in progress. Try again when it has finished",
+            RejectionReason.ChangeInProgress => "another administrative operation must finish first",
             RejectionReason.InvalidChange => "it is not allowed",
             RejectionReason.MemberUnresponsive => "the new member does not respond",
             RejectionReason.InvalidCommand => "the state machine cannot apply it",

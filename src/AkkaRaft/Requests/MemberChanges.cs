@@ -23,7 +23,7 @@ internal sealed class MemberChanges(
         }
         else if (_probed is not null)
         {
-            Refuse(request, RejectionReason.ChangeInProgress, "the leader is still checking the servers in that change");
+            Refuse(request, RejectionReason.ChangeInProgress, "the leader is still checking the servers in an earlier membership change");
         }
         else if (candidates.Select(one => MemberChecks.WhyNoAddress(one, KnownMembers)).OfType<string>().FirstOrDefault() is { } why)
         {

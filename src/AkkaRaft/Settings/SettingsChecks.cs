@@ -81,7 +81,7 @@ internal static class SettingsChecks
             if (!known.TryGetValue(key, out var usual))
             {
                 var nearest = known.Keys.MinBy(candidate => Distance(candidate, key));
-                throw new RaftConfigurationException($"{path}.{key}", "not a setting", $"the closest match is {path}.{nearest}");
+                throw new RaftConfigurationException($"{path}.{key}", $"The closest match is {path}.{nearest}.");
             }
 
             if (value.IsObject() && usual.IsObject() && key != "members")

@@ -30,7 +30,7 @@ internal sealed class BackupService(RaftSettings settings, ReplicatedState state
                 Drop(each => each == backup);
                 return null;
             default:
-                throw new InvalidOperationException("this server has no such backup: it restarted, or the download paused for too long");
+                throw new InvalidOperationException("the backup was discarded because the server restarted or the download stalled");
         }
     }
 
@@ -45,7 +45,7 @@ internal sealed class BackupService(RaftSettings settings, ReplicatedState state
 
         if (settings.SnapshotDirectory.Length == 0)
         {
-            throw new NotSupportedException("akka-raft.snapshot-directory is not set; backups are written there first");
+            throw new NotSupportedException("the server has no folder for temporary backup files; set akka-raft.snapshot-directory");
         }
 
         Drop(each => each.Taken.IsFaulted || (each.Taken.IsCompleted && each.Idle.Elapsed > AbandonedAfter));
@@ -70,10 +70,7 @@ internal sealed class BackupService(RaftSettings settings, ReplicatedState state
     }
 }
 
-/// <summary>
-/// A backup's temporary file in the snapshot folder. The file is deleted when the download completes. If the download is abandoned, a later
-/// backup or the next startup deletes the file.
-/// </summary>
+/// <summary>Holds a backup on disk while a client downloads it. Files left by a crash are deleted at the next startup.</summary>
 internal sealed class BackupFile : IDisposable
 {
     private readonly string _path;

@@ -30,7 +30,7 @@ internal sealed class StateMachineDecisions(RaftSettings settings, ServerCore se
         }
         else if (_pending is not null)
         {
-            Refuse(request, RejectionReason.ChangeInProgress, "another skip or activation is being checked");
+            Refuse(request, RejectionReason.ChangeInProgress, "the leader is still checking an earlier skip or activate request");
         }
         else
         {

@@ -4,22 +4,22 @@ using AkkaRaft.Node.Hosting;
 
 namespace AkkaRaft.EndToEnd.Harness;
 
-/// <summary>What one run of the program printed and how it ended.</summary>
+/// <summary>The exit code and output of one run of the program.</summary>
 internal sealed record CommandLineRun(int ExitCode, string Output, string Error)
 {
-    /// <summary>What it printed, byte by byte.</summary>
+    /// <summary>The raw bytes of standard output.</summary>
     public byte[] OutputBytes { get; init; } = [];
 
-    /// <summary>The assembly that is the program in tests.</summary>
+    /// <summary>The path of the `akkaraft` assembly under test.</summary>
     public static string Program => typeof(NodeProcess).Assembly.Location;
 
-    /// <summary>Runs `akkaraft` to its end.</summary>
+    /// <summary>Runs `akkaraft` and waits for it to exit.</summary>
     public static Task<CommandLineRun> RunAsync(params string[] arguments) =>
         RunAsync(new ProcessStartInfo("dotnet", [Program, .. arguments]), null, arguments);
 
     /// <summary>
-    /// Runs `akkaraft set` to its end, and again where a busy machine's election left it in doubt: the command has no session, and setting the same
-    /// value twice harms nobody.
+    /// Runs `akkaraft set`, and retries if an election leaves the outcome in doubt. The command has no session, but setting the same value
+    /// twice is harmless.
     /// </summary>
     public static async Task<CommandLineRun> SetAsync(params string[] arguments)
     {
@@ -29,7 +29,7 @@ internal sealed record CommandLineRun(int ExitCode, string Output, string Error)
         return run!;
     }
 
-    /// <summary>Runs `akkaraft` to its end on a terminal, which has its output and its errors in one.</summary>
+    /// <summary>Runs `akkaraft` on a terminal, which merges standard output and standard error.</summary>
     public static Task<CommandLineRun> OnTerminalAsync(params string[] arguments)
     {
         var command = string.Join(' ', new[] { "dotnet", Program }.Concat(arguments).Select(argument => $"'{argument}'"));
@@ -38,18 +38,18 @@ internal sealed record CommandLineRun(int ExitCode, string Output, string Error)
         return RunAsync(start, null, arguments);
     }
 
-    /// <summary>Runs `akkaraft` to its end, with bytes as its standard input.</summary>
+    /// <summary>Runs `akkaraft` with the given bytes as standard input.</summary>
     public static Task<CommandLineRun> RunWithInputAsync(byte[] input, params string[] arguments) =>
         RunAsync(new ProcessStartInfo("dotnet", [Program, .. arguments]), input, arguments);
 
-    /// <summary>Runs `akkaraft` to its end, with arguments as a shell makes them: in octal escapes they may have any bytes.</summary>
+    /// <summary>Runs `akkaraft` through a shell that expands octal escapes, so that arguments can contain arbitrary bytes.</summary>
     public static Task<CommandLineRun> RunEscapedAsync(params string[] arguments) => RunAsync(
         new ProcessStartInfo(
             "sh", ["-c", $"exec dotnet '{Program}' {string.Join(' ', arguments.Select(argument => $"\"$(printf '%b' '{argument}')\""))}"]),
         null,
         arguments);
 
-    /// <summary>Runs another program to its end.</summary>
+    /// <summary>Runs another program and waits for it to exit.</summary>
     public static Task<CommandLineRun> RunOtherAsync(string program, params string[] arguments) =>
         RunAsync(new ProcessStartInfo(program, arguments), null, arguments, minutes: 5);
 
@@ -85,14 +85,14 @@ internal sealed record CommandLineRun(int ExitCode, string Output, string Error)
     }
 
     /// <summary>Asserts that the program succeeded.</summary>
-    /// <returns>What it printed.</returns>
+    /// <returns>Its standard output.</returns>
     public string AssertSucceeded()
     {
         Assert.True(ExitCode == 0, $"Exit code {ExitCode}. It printed: {Output}{Error}");
         return Output;
     }
 
-    /// <summary>Asserts that the program refused with one line that holds all of the words.</summary>
+    /// <summary>Asserts the exit code, and that the program printed one error line that contains all the words.</summary>
     public void AssertRefused(int exitCode, params string[] words)
     {
         Assert.True(ExitCode == exitCode, $"Exit code {ExitCode}, not {exitCode}. It printed: {Output}{Error}");

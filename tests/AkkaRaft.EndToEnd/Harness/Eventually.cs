@@ -2,7 +2,7 @@ using System.Diagnostics;
 
 namespace AkkaRaft.EndToEnd.Harness;
 
-/// <summary>Waits for a condition, with a deadline that says what was waited for.</summary>
+/// <summary>Polls until a condition holds. On timeout, fails the test with a description of the condition.</summary>
 internal static class Eventually
 {
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(20);

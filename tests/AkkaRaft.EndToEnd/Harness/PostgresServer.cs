@@ -3,12 +3,10 @@ using Npgsql;
 
 namespace AkkaRaft.EndToEnd.Harness;
 
-/// <summary>
-/// A PostgreSQL server of the test's own on a free port of the loopback interface. It ends with the test's process, however that ends.
-/// </summary>
+/// <summary>A private PostgreSQL server on a free loopback port. It stops when the test process exits, even after a crash.</summary>
 internal sealed class PostgresServer : IAsyncDisposable
 {
-    /// <summary>The server's end is the end of this shell's input, which comes with the end of whoever holds the other end.</summary>
+    /// <summary>A shell script that stops the server when standard input closes, which also happens if the test process dies.</summary>
     private const string EndWithInput = "\"$@\" < /dev/null & server=$!; cat > /dev/null; kill -QUIT $server; wait";
 
     private readonly TemporaryFolder _folder = new();
@@ -19,20 +17,20 @@ internal sealed class PostgresServer : IAsyncDisposable
 
     public int Port { get; } = Ports.Free(1)[0];
 
-    /// <summary>What stands for <c>akkaraft.postgres</c> in a node's configuration.</summary>
+    /// <summary>The value of <c>akkaraft.postgres</c> in a node's configuration.</summary>
     public string ConnectionString => $"Host=127.0.0.1;Port={Port};Username=akkaraft";
 
     private string Data => Path.Combine(_folder.Path, "data");
 
     private string Log => Path.Combine(_folder.Path, "log");
 
-    /// <summary>The text of <c>hocon/postgres.conf</c> for this server, to be laid over another node's file.</summary>
+    /// <summary><c>hocon/postgres.conf</c>, adapted to this server, as overrides for a node's configuration.</summary>
     public string Overrides =>
         File.ReadAllText(Path.Combine(Node.Hosting.ClusterFiles.HoconFolder, "postgres.conf"))
             .Replace("include \"cluster.conf\"", "", StringComparison.Ordinal)
         + $"\nakkaraft.postgres = \"{ConnectionString}\"\n";
 
-    /// <summary>Makes a server, starts it and waits until it answers.</summary>
+    /// <summary>Creates a server, starts it and waits until it accepts queries.</summary>
     public static async Task<PostgresServer> StartNewAsync()
     {
         var server = new PostgresServer(SystemPackages.PostgresFolder
@@ -58,7 +56,7 @@ internal sealed class PostgresServer : IAsyncDisposable
     /// <summary>The connection string of a node's journal.</summary>
     public string JournalOf(string node) => $"{ConnectionString};Database=akkaraft_{node}";
 
-    /// <summary>Starts the server on its data and waits until it answers.</summary>
+    /// <summary>Starts the server with its existing data and waits until it accepts queries.</summary>
     public async Task StartAsync()
     {
         _shell?.Dispose();
@@ -92,7 +90,6 @@ internal sealed class PostgresServer : IAsyncDisposable
         }
     }
 
-    /// <summary>Executes a statement.</summary>
     public async Task ExecuteAsync(string statement, string database = "postgres")
     {
         await using var connection = new NpgsqlConnection($"{ConnectionString};Database={database};Pooling=false");
@@ -101,7 +98,7 @@ internal sealed class PostgresServer : IAsyncDisposable
         await command.ExecuteNonQueryAsync();
     }
 
-    /// <summary>Ends the server and all its processes with SIGKILL and waits until they are gone.</summary>
+    /// <summary>Kills all the server's processes with SIGKILL and waits for them to exit.</summary>
     public async Task KillAsync()
     {
         var postmaster = int.Parse(File.ReadLines(Path.Combine(Data, "postmaster.pid")).First());
@@ -144,7 +141,7 @@ internal sealed class PostgresServer : IAsyncDisposable
         }
     }
 
-    /// <summary>PostgreSQL does not run as root. Unlike runuser, setpriv does not stay between the shell and it.</summary>
+    /// <summary>Builds a command that drops root, which PostgreSQL requires. Unlike runuser, setpriv leaves no wrapper process.</summary>
     private string[] AsItsUser(string program, params string[] arguments)
     {
         string[] command = [Path.Combine(_programs, program), .. arguments];

@@ -8,7 +8,7 @@ using AkkaRaft.Wire;
 
 namespace AkkaRaft.EndToEnd.Harness;
 
-/// <summary>Says to servers what a test wants, number by number, where a client that is made well would never say it.</summary>
+/// <summary>Sends hand-built requests, so that a test can use sequence numbers that a correct client would never send.</summary>
 internal sealed class RawClient : IAsyncDisposable
 {
     private static readonly TimeSpan AskAgainAfter = TimeSpan.FromSeconds(1);
@@ -38,7 +38,7 @@ internal sealed class RawClient : IAsyncDisposable
         _actor = _system.ActorOf(Props.Create(() => new Collector(_answers.Writer)));
     }
 
-    /// <summary>Asks whoever leads until it is answered with a result.</summary>
+    /// <summary>Sends a proposal to each server in turn until one returns a result.</summary>
     public async Task<ResultAnswer> AskAsync(IReadOnlyList<string> contacts, EntryPayload part)
     {
         ResultAnswer? result = null;

@@ -3,23 +3,23 @@ using System.Text.RegularExpressions;
 
 namespace AkkaRaft.EndToEnd.Harness;
 
-/// <summary>A program as the README prints it, built in a folder of its own against this repository.</summary>
+/// <summary>Builds and runs a program from the README in a separate folder, against this repository.</summary>
 internal static partial class ReadmeProgram
 {
     private const string Checkout = "../AkkaRaft/";
 
-    /// <summary>The README's blocks of a language, in order.</summary>
+    /// <summary>The README's code blocks in the given language, in order.</summary>
     public static IReadOnlyList<string> Blocks(string language) =>
         [.. Block().Matches(Text).Where(block => block.Groups[1].Value == language).Select(block => block.Groups[2].Value)];
 
-    /// <summary>The only block of a language that has a text.</summary>
+    /// <summary>The one code block in the given language that contains the text.</summary>
     public static string BlockWith(string language, string text) =>
         Blocks(language).Single(block => block.Contains(text, StringComparison.Ordinal));
 
     /// <summary>Builds a program with the README's project file.</summary>
-    /// <param name="folder">Where its project goes.</param>
+    /// <param name="folder">The folder to create the project in.</param>
     /// <param name="name">The project's name.</param>
-    /// <param name="code">The program, whole.</param>
+    /// <param name="code">The complete source code.</param>
     /// <returns>The program's assembly.</returns>
     public static async Task<string> BuildAsync(TemporaryFolder folder, string name, string code)
     {
@@ -39,7 +39,7 @@ internal static partial class ReadmeProgram
         return Path.Combine(project, "bin", configuration, "net10.0", $"{name}.dll");
     }
 
-    /// <summary>Starts a program; what it prints is read by the caller.</summary>
+    /// <summary>Starts a program. The caller must read its output.</summary>
     public static Process Start(string program, string folder, params string[] arguments)
     {
         var start = new ProcessStartInfo(program, arguments)
@@ -51,7 +51,7 @@ internal static partial class ReadmeProgram
         return Process.Start(start)!;
     }
 
-    /// <summary>Runs a program to its end.</summary>
+    /// <summary>Runs a program and waits for it to exit.</summary>
     public static async Task<(int ExitCode, string Output, string Error)> RunAsync(string program, string folder, params string[] arguments)
     {
         using var process = Start(program, folder, arguments);

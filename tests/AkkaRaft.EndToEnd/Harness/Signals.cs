@@ -11,6 +11,6 @@ internal static class Signals
     /// <summary>Asks a process to end, as Ctrl-C does (SIGINT).</summary>
     public static void Interrupt(int process) => ProcessSignals.Send(process, InterruptNumber);
 
-    /// <summary>Asks a process to end, as a service's manager does (SIGTERM).</summary>
+    /// <summary>Asks a process to end, as a service manager does (SIGTERM).</summary>
     public static void Terminate(int process) => ProcessSignals.Send(process, TerminateNumber);
 }

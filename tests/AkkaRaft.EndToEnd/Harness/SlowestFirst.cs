@@ -4,10 +4,7 @@ using Xunit.Abstractions;
 
 namespace AkkaRaft.EndToEnd.Harness;
 
-/// <summary>
-/// Starts the classes that take longest ahead of all others. One of them, begun last, would run for a minute on its own while nothing else is
-/// left to be done beside it.
-/// </summary>
+/// <summary>Starts the slowest test classes first. One that started last would run alone for a minute after the rest finished.</summary>
 public sealed class SlowestFirst : ITestCollectionOrderer
 {
     private static readonly string[] Slowest =
@@ -21,7 +18,7 @@ public sealed class SlowestFirst : ITestCollectionOrderer
     public IEnumerable<ITestCollection> OrderTestCollections(IEnumerable<ITestCollection> testCollections) =>
         testCollections.OrderBy(collection => RankOf(collection.DisplayName));
 
-    // A collection that holds one class has a name that ends in the class's.
+    // The name of a single-class collection ends with the class name.
     private static int RankOf(string name) =>
         Array.FindIndex(Slowest, slow => name.EndsWith($".{slow}", StringComparison.Ordinal)) is var rank and >= 0 ? rank : Slowest.Length;
 }

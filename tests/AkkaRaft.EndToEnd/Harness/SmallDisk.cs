@@ -3,8 +3,8 @@ using System.Diagnostics;
 namespace AkkaRaft.EndToEnd.Harness;
 
 /// <summary>
-/// A disk that a test can fill: one of its own in memory where mounting is allowed; elsewhere the disk of the temporary folder, which
-/// then counts as full while it still has a lot of room.
+/// A disk that a test can fill. It is a private tmpfs if mounting is allowed. Otherwise it is the shared disk of the temporary folder, with
+/// a threshold so high that the disk counts as full while it still has plenty of space.
 /// </summary>
 internal sealed class SmallDisk : IDisposable
 {
@@ -22,10 +22,10 @@ internal sealed class SmallDisk : IDisposable
     /// <summary>The folder on the disk.</summary>
     public string Path => _folder.Path;
 
-    /// <summary>Whether nothing else is on it, so that it can be filled to the last byte.</summary>
+    /// <summary>Whether the disk is a private tmpfs, which can be filled to the last byte.</summary>
     public bool IsItsOwn { get; }
 
-    /// <summary>With less room than this the disk is to count as full.</summary>
+    /// <summary>The disk counts as full when it has less free space than this.</summary>
     public long MinFreeBytes { get; }
 
     private long FreeBytes => new DriveInfo(_folder.Path).AvailableFreeSpace;
@@ -37,7 +37,7 @@ internal sealed class SmallDisk : IDisposable
         return Mount(folder.Path) && Run("umount", folder.Path);
     }
 
-    /// <summary>Takes room away until so much is left; on a disk of others, a gigabyte.</summary>
+    /// <summary>Fills a private disk until the given number of bytes is left. On a shared disk, allocates 1 GiB instead.</summary>
     public void Fill(long leaveBytes)
     {
         using var file = new FileStream(Filler, new FileStreamOptions
@@ -49,12 +49,12 @@ internal sealed class SmallDisk : IDisposable
         });
         if (IsItsOwn)
         {
-            // Others write meanwhile, so that nobody can say how much is left.
+            // Nodes write concurrently, so the only way to leave no space is to write until a write fails.
             Take(file, leaveBytes == 0 ? long.MaxValue : FreeBytes - leaveBytes);
         }
     }
 
-    /// <summary>Gives the room back.</summary>
+    /// <summary>Frees the space that <c>Fill</c> used.</summary>
     public void Empty() => File.Delete(Filler);
 
     public void Dispose()
@@ -79,7 +79,7 @@ internal sealed class SmallDisk : IDisposable
         }
         catch (IOException) when (bytes > FreeBytes)
         {
-            // There is no room left, as was wanted.
+            // The disk is full, as intended.
         }
     }
 

@@ -10,10 +10,10 @@ namespace AkkaRaft.EndToEnd.Harness;
 /// <param name="File">The name of its file, without a folder.</param>
 /// <param name="Text">The whole line.</param>
 /// <param name="Began">When it began.</param>
-/// <param name="Ended">When it came back.</param>
+/// <param name="Ended">When it returned.</param>
 internal sealed record Syscall(string Name, string File, string Text, DateTime Began, DateTime Ended);
 
-/// <summary>Writes down how a running process writes and syncs its files, and makes its syncs slow or fail meanwhile.</summary>
+/// <summary>Uses strace to record a running process's writes and syncs, and to delay its syncs or make them fail.</summary>
 internal sealed partial class SyscallTrace : IAsyncDisposable
 {
     private readonly TemporaryFolder _folder = new();
@@ -45,7 +45,7 @@ internal sealed partial class SyscallTrace : IAsyncDisposable
 
     /// <summary>Begins to trace a process.</summary>
     /// <param name="process">The process.</param>
-    /// <param name="inject">What happens to its syncs, in strace's words.</param>
+    /// <param name="inject">The fault to inject into its syncs, in strace's syntax.</param>
     public static async Task<SyscallTrace> StartAsync(int process, string inject)
     {
         var trace = new SyscallTrace(process, inject);
@@ -55,7 +55,7 @@ internal sealed partial class SyscallTrace : IAsyncDisposable
         return trace;
     }
 
-    /// <summary>Ends the trace; the process goes on by itself.</summary>
+    /// <summary>Stops tracing. The process keeps running.</summary>
     /// <returns>The calls, in the order in which they began.</returns>
     public async Task<IReadOnlyList<Syscall>> StopAsync()
     {
@@ -87,7 +87,7 @@ internal sealed partial class SyscallTrace : IAsyncDisposable
         _folder.Dispose();
     }
 
-    // Told to end, strace lets its process go; killed, it might take it along.
+    // SIGINT makes strace detach. SIGKILL might kill the traced process too.
     private async Task DetachAsync()
     {
         if (!_strace.HasExited)

@@ -15,7 +15,7 @@ public enum SystemPackage
     Strace,
 }
 
-/// <summary>Finds the programs of packages.</summary>
+/// <summary>Finds the programs that system packages install.</summary>
 internal static class SystemPackages
 {
     /// <summary>The interpreter that sees Debian's Python packages; another may come first on the PATH.</summary>
@@ -24,7 +24,7 @@ internal static class SystemPackages
     private static readonly string[] Browsers = ["chromium", "chromium-browser", "google-chrome", "google-chrome-stable"];
     private static readonly Lazy<bool> CanMount = new(SmallDisk.CanMount);
 
-    /// <summary>The browser; <c>AKKARAFT_CHROMIUM</c> may name its program.</summary>
+    /// <summary>The path of the browser. <c>AKKARAFT_CHROMIUM</c> overrides it.</summary>
     public static string? Browser =>
         Environment.GetEnvironmentVariable("AKKARAFT_CHROMIUM") is { Length: > 0 } own && File.Exists(own)
             ? own
@@ -45,7 +45,8 @@ internal static class SystemPackages
     }
 
     /// <summary>
-    /// Why a test is skipped: the package is not installed. Never where <c>AKKARAFT_TEST_ALL</c> is set, as in CI: the test then runs, and fails.
+    /// Returns the reason to skip a test if its package is missing. If <c>AKKARAFT_TEST_ALL</c> is set, as in CI, this returns null, so
+    /// that the test runs and fails.
     /// </summary>
     public static string? WhySkipped(SystemPackage package) =>
         IsThere(package) || Environment.GetEnvironmentVariable("AKKARAFT_TEST_ALL") is { Length: > 0 } ? null : package switch
@@ -58,7 +59,7 @@ internal static class SystemPackages
             _ => $"{package} is not installed (Debian: apt-get install {package.ToString().ToLowerInvariant()}).",
         };
 
-    /// <summary>Whether a package's programs are there.</summary>
+    /// <summary>Whether a package is installed.</summary>
     public static bool IsThere(SystemPackage package) => package switch
     {
         SystemPackage.Chromium => Browser is not null,
@@ -85,13 +86,13 @@ internal static class SystemPackages
     private static bool HasModule(string name) => Directory.Exists($"/usr/lib/python3/dist-packages/{name}");
 }
 
-/// <summary>A test that is skipped where a package is not installed.</summary>
+/// <summary>A fact that is skipped if a package is not installed.</summary>
 public sealed class FactWithAttribute : FactAttribute
 {
     public FactWithAttribute(SystemPackage package) => Skip = SystemPackages.WhySkipped(package);
 }
 
-/// <summary>A test with data that is skipped where a package is not installed.</summary>
+/// <summary>A theory that is skipped if a package is not installed.</summary>
 public sealed class TheoryWithAttribute : TheoryAttribute
 {
     public TheoryWithAttribute(SystemPackage package) => Skip = SystemPackages.WhySkipped(package);

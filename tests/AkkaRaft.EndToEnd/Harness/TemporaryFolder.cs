@@ -1,6 +1,6 @@
 namespace AkkaRaft.EndToEnd.Harness;
 
-/// <summary>A folder that goes with the test.</summary>
+/// <summary>A folder that is deleted on disposal.</summary>
 internal sealed class TemporaryFolder : IDisposable
 {
     public string Path { get; } = Directory.CreateTempSubdirectory("akkaraft-").FullName;

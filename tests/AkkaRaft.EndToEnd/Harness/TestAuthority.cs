@@ -4,7 +4,7 @@ using System.Security.Cryptography.X509Certificates;
 
 namespace AkkaRaft.EndToEnd.Harness;
 
-/// <summary>A CA of the tests' own.</summary>
+/// <summary>A self-signed certificate authority for tests.</summary>
 internal sealed class TestAuthority : IDisposable
 {
     private const string ServerAuthentication = "1.3.6.1.5.5.7.3.1";
@@ -12,7 +12,7 @@ internal sealed class TestAuthority : IDisposable
     private static readonly DateTimeOffset Begin = DateTimeOffset.UtcNow.AddDays(-30);
     private readonly X509Certificate2 _certificate;
 
-    /// <param name="name">Its name.</param>
+    /// <param name="name">The CA's common name.</param>
     public TestAuthority(string name)
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
@@ -27,10 +27,10 @@ internal sealed class TestAuthority : IDisposable
     public string Pem => _certificate.ExportCertificatePem();
 
     /// <summary>Signs a certificate and writes it with its key to files.</summary>
-    /// <param name="folder">Where <c>NAME.pem</c> and <c>NAME.key</c> go; what is there is replaced.</param>
-    /// <param name="name">Whose it is.</param>
-    /// <param name="host">The host that it is for, a name or an IP address.</param>
-    /// <param name="expired">Whether it was good until yesterday.</param>
+    /// <param name="folder">The folder for <c>NAME.pem</c> and <c>NAME.key</c>. Existing files are replaced.</param>
+    /// <param name="name">The subject's common name.</param>
+    /// <param name="host">The host name or IP address that the certificate is valid for.</param>
+    /// <param name="expired">Whether to issue a certificate that expired yesterday.</param>
     public void Issue(string folder, string name, string host = "127.0.0.1", bool expired = false)
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);

@@ -3,14 +3,14 @@ using AkkaRaft.Node.Tls;
 
 namespace AkkaRaft.EndToEnd.Harness;
 
-/// <summary>The certificates of a cluster that speaks TLS: a CA that all believe, one for each node and one for clients.</summary>
+/// <summary>The certificates of a TLS cluster: a trusted CA, a certificate for each node, and one for clients.</summary>
 internal sealed class TestTls : IDisposable
 {
     private const string Client = "client";
     private readonly TemporaryFolder _folder = new();
 
-    /// <param name="authority">Who signs for all.</param>
-    /// <param name="alsoBelieved">CAs that nobody has a certificate of yet.</param>
+    /// <param name="authority">The CA that signs all certificates.</param>
+    /// <param name="alsoBelieved">Other trusted CAs, which have not issued a certificate yet.</param>
     public TestTls(TestAuthority authority, params IEnumerable<TestAuthority> alsoBelieved)
     {
         Authority = authority;
@@ -23,10 +23,10 @@ internal sealed class TestTls : IDisposable
 
     public TestAuthority Authority { get; }
 
-    /// <summary>The folder with <c>ca.pem</c>, and <c>NAME.pem</c> and <c>NAME.key</c> for each.</summary>
+    /// <summary>The folder with <c>ca.pem</c>, and <c>NAME.pem</c> and <c>NAME.key</c> for each node and the client.</summary>
     public string Folder => _folder.Path;
 
-    /// <summary>What the nodes' files say of it.</summary>
+    /// <summary>The HOCON that makes the nodes use these certificates.</summary>
     public string Overrides =>
         $$"""
         akkaraft.tls {
@@ -38,19 +38,19 @@ internal sealed class TestTls : IDisposable
         akka.remote.dot-netty.tcp.enable-ssl = on
         """;
 
-    /// <summary>The options of a command that has a certificate.</summary>
-    /// <param name="name">Whose certificate.</param>
+    /// <summary>The command-line options for connecting with a certificate.</summary>
+    /// <param name="name">The name of the certificate's owner.</param>
     public string[] Options(string name = Client) =>
         ["--tls-ca", FileOf("ca.pem"), "--tls-cert", FileOf($"{name}.pem"), "--tls-key", FileOf($"{name}.key")];
 
     public string FileOf(string name) => Path.Combine(Folder, name);
 
-    /// <summary>The client's, for a session that it goes with.</summary>
+    /// <summary>Loads the client's identity. The connection that uses it disposes of it.</summary>
     public TlsIdentity Identity() => TlsIdentity.Load(new TlsFiles(
         new TlsFile("ca", FileOf("ca.pem")), new TlsFile("cert", FileOf("client.pem")), new TlsFile("key", FileOf("client.key")),
         ValidateHostName: true));
 
-    /// <summary>A certificate with its key, fit for a connection that the test makes itself.</summary>
+    /// <summary>Loads a certificate with its key, for a TLS connection that the test opens itself.</summary>
     public X509Certificate2 Certificate(string name)
     {
         using var read = X509Certificate2.CreateFromPemFile(FileOf($"{name}.pem"), FileOf($"{name}.key"));

@@ -6,13 +6,13 @@ using System.Security.Cryptography.X509Certificates;
 
 namespace AkkaRaft.EndToEnd.Harness;
 
-/// <summary>Somebody who shows a certificate to whoever connects, and does no more.</summary>
+/// <summary>A server that presents a certificate to each client and discards everything it receives.</summary>
 internal sealed class TlsListener : IDisposable
 {
     private readonly TcpListener _listener = new(IPAddress.Loopback, 0);
     private readonly X509Certificate2 _certificate;
 
-    /// <param name="certificate">What is shown; it goes with the listener.</param>
+    /// <param name="certificate">The certificate to present. The listener disposes of it.</param>
     public TlsListener(X509Certificate2 certificate)
     {
         _certificate = certificate;
@@ -56,7 +56,7 @@ internal sealed class TlsListener : IDisposable
             }
             catch (Exception refused) when (refused is IOException or AuthenticationException or ObjectDisposedException)
             {
-                // Whoever connected did not like what it was shown.
+                // The client rejected the certificate.
             }
         }
     }

@@ -20,10 +20,10 @@ internal sealed class Writers : IAsyncDisposable
     private readonly Task _work;
 
     /// <param name="cluster">The cluster to write to.</param>
-    /// <param name="clients">How many write at once.</param>
+    /// <param name="clients">The number of concurrent clients.</param>
     /// <param name="withoutPause">
-    /// Whether each writes as fast as it is answered. Else it writes some sixty times a second, which leaves the processors to nodes that
-    /// start.
+    /// Whether each client writes as fast as it can. Otherwise it writes about 60 times a second, which leaves CPU time for nodes that
+    /// are starting.
     /// </param>
     public Writers(TestCluster cluster, int clients, bool withoutPause = false)
     {
@@ -38,9 +38,9 @@ internal sealed class Writers : IAsyncDisposable
     /// <summary>Every key whose write was acknowledged, with its value.</summary>
     public IReadOnlyDictionary<string, string> Acknowledged => _acknowledged;
 
-    /// <summary>Waits for the first write that is acknowledged after a moment.</summary>
-    /// <param name="timestamp">The moment, from <see cref="Stopwatch.GetTimestamp"/>.</param>
-    /// <returns>How long after the moment that was.</returns>
+    /// <summary>Waits for the first write that is acknowledged after the given time.</summary>
+    /// <param name="timestamp">The time, from <see cref="Stopwatch.GetTimestamp"/>.</param>
+    /// <returns>The delay from that time to the acknowledgement.</returns>
     public async Task<TimeSpan> NextAcknowledgementAsync(long timestamp)
     {
         var first = 0L;
@@ -61,7 +61,7 @@ internal sealed class Writers : IAsyncDisposable
         return Stopwatch.GetElapsedTime(timestamp, first);
     }
 
-    /// <summary>The longest time between two acknowledged writes of any of the clients since this was asked last.</summary>
+    /// <summary>Returns the longest gap between acknowledged writes, across all clients, since the previous call.</summary>
     public TimeSpan TakeLongestGap()
     {
         lock (_lock)
@@ -86,7 +86,7 @@ internal sealed class Writers : IAsyncDisposable
         });
     }
 
-    /// <summary>Stops writing and waits for the writes under way.</summary>
+    /// <summary>Stops writing and waits for the writes in flight.</summary>
     public async Task StopAsync()
     {
         await _stop.CancelAsync();

@@ -79,7 +79,7 @@ public sealed class CommandTests
     [Trait("Lane", "process")]
     [Theory]
     [InlineData("one of --if-value", "cas", "k", "v")]
-    [InlineData("either VALUE or --delete", "cas", "k", "--absent")]
+    [InlineData("exactly one of VALUE, --file or --delete", "cas", "k", "--absent")]
     [InlineData("is not a duration", "lease", "grant", "soon")]
     [InlineData("akkaraft lease grant TTL", "lease", "grant")]
     public async Task Wrong_use_is_told_in_one_line(string words, params string[] arguments) =>

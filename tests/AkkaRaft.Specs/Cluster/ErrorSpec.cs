@@ -43,7 +43,7 @@ public sealed class ErrorSpec() : RaftTestKit(servers: 1)
 
     [Theory]
     [InlineData(RejectionReason.InvalidChange, "is not allowed")]
-    [InlineData(RejectionReason.ChangeInProgress, "another membership change")]
+    [InlineData(RejectionReason.ChangeInProgress, "another administrative operation")]
     [InlineData(RejectionReason.LeaderNotReady, "just become leader")]
     public async Task A_refused_change_of_members_says_why(RejectionReason reason, string words)
     {

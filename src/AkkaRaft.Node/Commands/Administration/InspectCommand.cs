@@ -64,10 +64,10 @@ internal static class InspectCommand
             $"Journal: {journal.Records} records, from {journal.FirstRecord} to {journal.LastRecord}"
                 + (owner is { TrimmedUpTo: > 0 } ? $", trimmed up to {owner.TrimmedUpTo}" : "")
                 + (owner is null ? "." : $", incarnation {owner.Incarnation:x}."),
-            $"Term {state.CurrentTerm}, vote for {state.VotedFor?.Value ?? "nobody"}.",
+            $"Term {state.CurrentTerm}, voted for {state.VotedFor?.Value ?? "nobody"}.",
             state.Entries.Count == 0
                 ? $"Log: no entries after {state.LastIncludedIndex}."
-                : $"Log: entries {state.Entries[0].Index} to {state.LastIndex}, the last of term {state.Entries[^1].Term}.",
+                : $"Log: entries {state.Entries[0].Index} to {state.LastIndex}; the last is from term {state.Entries[^1].Term}.",
             $"Members: {journal.Configuration?.ToString() ?? "not known"}.",
             .. inspection.Snapshots.Select(ToText),
             .. inspection.Faults.Select(fault => $"DAMAGED {fault}"),
@@ -77,7 +77,7 @@ internal static class InspectCommand
     }
 
     private static string ToText(InspectedSnapshot snapshot) => snapshot.Header is { } header
-        ? $"{snapshot.Name}: {snapshot.SizeBytes} bytes of cluster '{header.ClusterId}', up to entry"
+        ? $"{snapshot.Name}: {snapshot.SizeBytes} bytes, from cluster '{header.ClusterId}', up to entry"
             + $" {header.LastIncludedIndex} of term {header.LastIncludedTerm}, {header.Configuration}, "
             + (snapshot.Fault is { } fault ? $"DAMAGED: {fault}" : $"digest {snapshot.Digest}, SHA-256 {snapshot.Checksum}.")
         : $"{snapshot.Name}: {snapshot.SizeBytes} bytes, DAMAGED: {snapshot.Fault}";

@@ -3,7 +3,6 @@ using AkkaRaft.KeyValue;
 
 namespace AkkaRaft.Node.Commands.Keys;
 
-/// <summary>Formats keys and values. Those that are not text are printed in base64, and marked as such.</summary>
 internal static class KeyOutput
 {
     public static JsonObject ToJson(KeyEntry entry) => new()

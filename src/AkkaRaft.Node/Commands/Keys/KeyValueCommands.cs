@@ -92,7 +92,7 @@ internal static class KeyValueCommands
         .Refuses(result => conditions.Count(result.IsGiven) != 1, "cas needs one of --if-value, --if-revision and --if-absent.")
         .Refuses(
             result => value.Count(result) != (result.GetValue(delete) ? 0 : 1),
-            "cas needs either VALUE or --delete, or --file instead of VALUE.")
+            "cas needs exactly one of VALUE, --file or --delete.")
         .Excludes("a deleted key cannot have a lease", delete, lease)
         .Excludes("a key that does not exist cannot be removed", absent, delete);
     }

@@ -4,7 +4,6 @@ using AkkaRaft.KeyValue;
 
 namespace AkkaRaft.Node.Commands.Keys;
 
-/// <summary>A value from the command line, a file or standard input.</summary>
 internal sealed class ValueInput(string description)
 {
     private readonly Argument<string?> _value = Parameters.OptionalText("VALUE", $"{description} Use - to read standard input.");

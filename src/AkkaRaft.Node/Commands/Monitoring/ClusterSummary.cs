@@ -6,7 +6,7 @@ internal sealed record ClusterSummary(string? ClusterId, ServerId? Leader, Term 
 {
     public bool IsForming { get; private init; }
 
-    /// <summary>A candidate and a member that it cannot reach, although this client can.</summary>
+    /// <summary>A candidate and a member that the candidate cannot reach, although both answer this client.</summary>
     public (ServerId Candidate, ServerId Member)? CutOff { get; private init; }
 
     public int Majority => (Voters / 2) + 1;
@@ -50,7 +50,7 @@ internal sealed record ClusterSummary(string? ClusterId, ServerId? Leader, Term 
         return ClusterId is null ? "No node answers." : $"Cluster {ClusterId}: {state}";
     }
 
-    /// <summary>Checks only candidates, because followers do not contact every member.</summary>
+    /// <summary>Finds a broken link. Checks only candidates, because followers do not contact every member.</summary>
     private static (ServerId Candidate, ServerId Member)? CutOffOf(List<RaftStatus> up) =>
         (from status in up.Where(each => each.Role is RaftRole.Candidate or RaftRole.PreCandidate)
          from member in status.UnresponsiveMembers.Intersect(up.Select(other => other.Server))

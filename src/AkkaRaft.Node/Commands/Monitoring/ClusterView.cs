@@ -29,7 +29,7 @@ internal sealed class ClusterView(RaftClient client, IReadOnlyList<string> conta
             .MinBy(report => report.Status!.Role == RaftRole.Leader);
     }
 
-    /// <summary>If a leader change leaves the outcome unknown, checks the next leader's status and retries if necessary.</summary>
+    /// <summary>Changes the membership. If the outcome is unknown, checks the leader's status and retries if necessary.</summary>
     public async Task ChangeAsync(MemberChange change, CancellationToken cancellation = default)
     {
         var mayBeDone = false;
@@ -120,7 +120,6 @@ internal sealed class ClusterView(RaftClient client, IReadOnlyList<string> conta
         return $"{member} is " + (status.Learners.Contains(member) ? $"a learner and has {done} of {all} entries" : "becoming a voter");
     }
 
-    /// <summary>Polls until <paramref name="find"/> returns a result. Returns null on timeout.</summary>
     private async Task<T?> PollAsync<T>(Func<T?> find, Stopwatch waited, CancellationToken cancellation)
         where T : class
     {
@@ -139,7 +138,6 @@ internal sealed class ClusterView(RaftClient client, IReadOnlyList<string> conta
     }
 }
 
-/// <summary>Committed entries per second over a sliding window.</summary>
 internal sealed class CommitRate
 {
     private static readonly TimeSpan Window = TimeSpan.FromSeconds(2);

@@ -26,7 +26,7 @@ internal static class EndpointCommand
         }));
         var lines = endpoints.Select(each => each.contact + (each.node is null ? "" : $" ({each.node})") + (each.healthy
             ? $" is healthy: answered in {each.tookMilliseconds:0.0} ms."
-            : $" is not healthy, after {each.tookMilliseconds:0.0} ms: {each.why}"));
+            : $" is not healthy (the check took {each.tookMilliseconds:0.0} ms). {each.why}"));
         call.Print(string.Join(Environment.NewLine, lines), new { endpoints });
         call.Failed = endpoints.Any(each => !each.healthy);
     }
@@ -35,7 +35,7 @@ internal static class EndpointCommand
     {
         try
         {
-            // A refusal also shows that the node can serve reads, so this needs no user.
+            // No login is needed, because even an authentication error shows that the node can serve reads.
             await call.Store.Connection.QueryAsync(new CheckToken(), CancellationToken.None, Consistency.LinearizableLocal, contact);
             return status.IsDiskFull ? "Its disk is full: it accepts no entries." : null;
         }

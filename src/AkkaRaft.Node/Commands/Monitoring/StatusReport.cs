@@ -20,7 +20,6 @@ internal static class StatusReport
         Task.WhenAll(contacts.Select(async contact =>
             new NodeReport(contact, ContactPoint.ShortName(contact), await AskAsync(client, contact, withDigest: false, cancellation))));
 
-    /// <summary>Null if the node does not respond.</summary>
     public static async Task<RaftStatus?> AskAsync(
         RaftClient client, string contact, bool withDigest = false, CancellationToken cancellation = default)
     {
@@ -139,7 +138,7 @@ internal static class StatusReport
         advice = AdviceOn(all),
     });
 
-    public static string InstallText(MemberStatus progress) => $"is receiving the snapshot at {progress.Installing!.LastIncludedIndex}:"
+    public static string InstallText(MemberStatus progress) => $"is receiving a snapshot at index {progress.Installing!.LastIncludedIndex}:"
         + $" {progress.InstalledBytes / Mebibyte:0.0} of {progress.Installing.SizeBytes / Mebibyte:0.0} MiB";
 
     public static string RoleOf(NodeReport report) => report.Status switch
@@ -201,7 +200,7 @@ internal static class StatusReport
         var remaining = survivors.Select(status => $"{status.Server} up to entry {status.LastLogIndex}");
         return 2 * withoutData.Count < voters.Count
             ? null
-            : $"{string.Join(", ", withoutData)} lost their data, and a majority is needed to continue. The cluster has stopped."
+            : $"{string.Join(", ", withoutData)} lost their data. The cluster has stopped because the other voters are not a majority."
                 + $" Remaining data: {string.Join(", ", remaining)}. If the lost disks cannot be restored,"
                 + " stop all nodes and recover from the survivor with the latest entry: akkaraft recover DATA_DIR --config NODE.conf";
     }
@@ -209,14 +208,14 @@ internal static class StatusReport
     private static string NotesOn(NodeReport report, IReadOnlyList<NodeReport> all)
     {
         var status = report.Status;
-        var refused = status?.OtherHistories.Select(found => $"{found.Member} (history {found.History:x})") ?? [];
-        var newerRules = status?.LatestRules > status?.Rules ? $", supports {status?.LatestRules}" : "";
+        var refused = string.Join(", ", status?.OtherHistories.Select(found => $"{found.Member} ({found.History:x})") ?? []);
+        var newerRules = status?.LatestRules > status?.Rules ? $" (supports up to {status?.LatestRules})" : "";
         string?[] notes =
         [
             status is { Formation: { } formation } ? FormationText.Of(status.Server, formation) : null,
-            status is { OtherHistories.Count: > 0 } ? $"has history {status.History:x}, and refuses {string.Join(", ", refused)}" : null,
+            status is { OtherHistories.Count: > 0 } ? $"its cluster history ({status.History:x}) differs from that of {refused}" : null,
             status is { LastFailure: { } failure } ? $"has failed: {failure}" : null,
-            status is { LatestRules: > 1 } ? $"rules {status.Rules}{newerRules}" : null,
+            status is { LatestRules: > 1 } ? $"uses rules version {status.Rules}{newerRules}" : null,
             report.LastOutput,
             status is { UnappliedEntries: >= NotableBacklog }
                 ? $"{status.UnappliedEntries} entries ({status.UnappliedBytes / Mebibyte:0.0} MiB) waiting to be applied"
