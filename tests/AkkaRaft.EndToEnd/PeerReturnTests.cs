@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using AkkaRaft.EndToEnd.Harness;
 using AkkaRaft.EndToEnd.Links;
+using AkkaRaft.EndToEnd.Network;
 using Xunit.Abstractions;
 
 namespace AkkaRaft.EndToEnd;
@@ -49,6 +50,27 @@ public sealed class PeerReturnTests(ITestOutputHelper output)
         await AwaitCaughtUpAsync(cluster, leader, with: await ClusterChecks.LeaderAsync(cluster));
         Report("a partition heals until the former leader has caught up", Stopwatch.GetElapsedTime(healed));
         await ClusterChecks.AssertNodesAgreeAsync(cluster);
+    }
+
+    /// <summary>Akka.Remote 1.5.75 can leave such a connection when a handshake times out, as TLS does on a busy machine.</summary>
+    [Fact]
+    public async Task A_cluster_forms_although_a_connection_works_in_only_one_direction()
+    {
+        await using var cluster = TestCluster.Prepare(new TestClusterOptions { WithNetwork = true });
+        cluster.StartNode(0);
+        cluster.StartNode(1);
+        await WaitsForAsync(members: 1);
+        cluster.Network.Break("node2", "node1", LinkFault.Half);
+        await WaitsForAsync(members: 2);
+
+        // New connections work again, but the existing one keeps dropping bytes.
+        cluster.Network.Break("node2", "node1", default);
+        cluster.StartNode(2);
+
+        await ClusterChecks.LeaderAsync(cluster);
+
+        Task WaitsForAsync(int members) => Eventually.IsTrueAsync(
+            $"node1 to wait for {members} members", async () => (await StatusAsync(cluster, 0))?.Formation?.Unresponsive.Count == members);
     }
 
     /// <summary>Orders in which nodes stayed cut off for minutes, with their connections established, until they were restarted.</summary>

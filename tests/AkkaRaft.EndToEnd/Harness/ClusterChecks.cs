@@ -2,7 +2,7 @@ using AkkaRaft.KeyValue;
 
 namespace AkkaRaft.EndToEnd.Harness;
 
-/// <summary>What must hold of a cluster when the storm is over.</summary>
+/// <summary>Checks on a cluster after its faults have ended.</summary>
 internal static class ClusterChecks
 {
     /// <summary>Waits until all nodes have applied the same index, and asserts that their states are equal there.</summary>
@@ -71,12 +71,10 @@ internal static class ClusterChecks
     public static async Task<int> LeaderAsync(TestCluster cluster)
     {
         var leader = default(int?);
-        await Eventually.IsTrueAsync("a leader that a majority follows", async () =>
-        {
-            leader = await TryLeaderAsync(cluster);
-            return leader is not null;
-        });
-        return leader!.Value;
+        var failure = await Record.ExceptionAsync(() => Eventually.IsTrueAsync(
+            "a leader that a majority follows", async () => (leader = await TryLeaderAsync(cluster)) is not null));
+        return leader ?? throw new Xunit.Sdk.XunitException(
+            string.Join('\n', [failure!.Message, .. Enumerable.Range(0, cluster.Nodes.Count).Select(cluster.LastLines)]), failure);
     }
 
     /// <summary>The place of the leader that a majority follows, or null when there is none or too few nodes answer.</summary>
