@@ -113,10 +113,11 @@ public sealed class TlsTests(TlsCluster fixture) : IClassFixture<TlsCluster>
         run.AssertRefused(ExitCodes.Failure, $"The node at {impostor.Contact} {why}");
 
         var line = $"Refused a TLS connection to ssl.tcp://akkaraft@{impostor.Contact}: it {why}";
+        await using var impatient = Cluster.StartSession(TimeSpan.FromSeconds(5));
         await Eventually.IsTrueAsync($"the line '{line}'", async () =>
         {
-            // The leader makes sure of who is there, and refuses while it does so for another.
-            await Assert.ThrowsAnyAsync<RaftRequestException>(() => Cluster.Client.ChangeMembersAsync(
+            // The leader probes a new member first. It rejects the change if another probe is still running.
+            await Assert.ThrowsAnyAsync<RaftRequestException>(() => impatient.Client.ChangeMembersAsync(
                 [new AddMember(new ServerId(name), $"akka.ssl.tcp://akkaraft@{impostor.Contact}", 0, AsLearner: true)]));
             return _fixture.HasPrinted(line);
         });

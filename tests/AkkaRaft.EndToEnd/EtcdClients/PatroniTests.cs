@@ -61,9 +61,11 @@ public sealed class PatroniTests(ITestOutputHelper output)
             // The new leader of the store has to expire a lease that the old one granted.
             var killed = primary;
             await killed.KillAsync();
-            await WritesAsync("the death of the primary", [.. members.Except([killed])]);
+            primary = await WritesAsync("the death of the primary", [.. members.Except([killed])]);
             await killed.StartAsync();
 
+            // Patroni exits if the store stops answering while it starts, and no service manager restarts it here.
+            await SynchronousStandbyAsync(primary);
             await LoseQuorumAsync(storeLeader);
             await WritesAsync("the return of the quorum", members);
             await clients.StopAsync();
