@@ -31,7 +31,7 @@ internal sealed record EtcdCall(LocalMember Member, EtcdOptions Options, string 
         }
 
         // The store checks the token again, but unauthenticated clients must not be able to fill the log.
-        if (Member.Local.Current.Auth.IsEnabled)
+        if (Member.Local.Current.Auth.IsEnabled || Token is AuthTable.Anonymous)
         {
             await Member.ReadAsync(new CheckToken(), Token, isSerializable: true, store => store);
         }
@@ -75,7 +75,7 @@ internal sealed class EtcdServer(IServiceProvider services, EtcdOptions options,
                 "Lock" or "Election" => await ContendAsync(call, request, http),
                 _ => await MaintenanceService.HandleAsync(call, request),
             };
-            body = body is StoreError error ? throw EtcdErrors.Of(error) : body is Done ? method.OutputType.Parser.ParseFrom([]) : body;
+            body = body is StoreError error ? throw EtcdErrors.Of(error) : body is Ok ? method.OutputType.Parser.ParseFrom([]) : body;
             if (body is not (AlarmResponse or DefragmentResponse or MoveLeaderResponse or HealthCheckResponse))
             {
                 method.OutputType.Fields[1].Accessor.SetValue(body, call.Member.Header(revision));
@@ -178,8 +178,9 @@ internal sealed class EtcdServer(IServiceProvider services, EtcdOptions options,
     private async ValueTask<EtcdCall> AdmitAsync(HttpContext http)
     {
         var member = await MemberAsync();
-        if (http.Connection.RemoteIpAddress is { } peer && !IPAddress.IsLoopback(peer) && http.Features.Get<ITlsHandshakeFeature>() is null
-            && !member.Peek(store => store.Auth.IsEnabled))
+        var needsUser = http.Connection.RemoteIpAddress is { } peer && !IPAddress.IsLoopback(peer)
+            && http.Features.Get<ITlsHandshakeFeature>() is null;
+        if (needsUser && !member.Peek(store => store.Auth.IsEnabled))
         {
             throw EtcdErrors.Of(StatusCode.Unavailable, "only local clients are served until TLS or authentication is enabled");
         }
@@ -192,7 +193,7 @@ internal sealed class EtcdServer(IServiceProvider services, EtcdOptions options,
         // Accept only user tokens. The length check excludes the server token, which lets members act as root.
         var token = (string?)http.Request.Headers["token"] ?? (string?)http.Request.Headers.Authorization ?? "";
         token = token.Length is 0 or Passwords.TokenLength && System.Text.Ascii.IsValid(token) ? token : "malformed";
-        return new EtcdCall(member, options, token, http.Connection.Id);
+        return new EtcdCall(member, options, needsUser && token.Length == 0 ? AuthTable.Anonymous : token, http.Connection.Id);
     }
 
     private async Task<StoreResponse> ContendAsync(EtcdCall call, IMessage request, HttpContext http)
@@ -207,7 +208,7 @@ internal sealed class EtcdServer(IServiceProvider services, EtcdOptions options,
         {
             await member.CatchUpAsync();
             var (isKnown, token) = member.Peek(store => (store.Metadata.Members.Values.Contains(own), store.Auth.ServerToken));
-            return isKnown || (await member.WriteAsync(own, token)).Body is Done;
+            return isKnown || (await member.WriteAsync(own, token)).Body is Ok;
         }
         catch (Exception failure) when (failure is RaftRequestException or ObjectDisposedException)
         {

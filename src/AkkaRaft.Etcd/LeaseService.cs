@@ -18,7 +18,7 @@ internal static class LeaseService
                 var granted = await call.WriteAsync(new GrantLease { Id = id, TimeToLive = seconds * TimeSpan.TicksPerSecond });
                 return granted.OrThrow() with { Body = new LeaseGrantResponse { ID = id, TTL = seconds } };
             case LeaseRevokeRequest revoke:
-                return (await call.WriteAsync(new RevokeLease { Id = revoke.ID })).OrThrow() with { Body = new Done() };
+                return (await call.WriteAsync(new RevokeLease { Id = revoke.ID })).OrThrow() with { Body = new Ok() };
             case LeaseTimeToLiveRequest get:
                 var read = await call.Member.ReadAsync(new GetLease { Id = get.ID, WithKeys = get.Keys }, call.Token);
 

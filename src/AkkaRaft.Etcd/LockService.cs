@@ -23,14 +23,14 @@ internal static class LockService
                     var (leader, electedAt) = await AcquireAsync(call, campaign.Name, campaign.Lease, campaign.Value);
                     return new(new CampaignResponse { Leader = leader }, electedAt);
                 case UnlockRequest unlock:
-                    return await KeyService.HandleAsync(call, new DeleteRangeRequest { Key = unlock.Key }) with { Body = new Done() };
+                    return await KeyService.HandleAsync(call, new DeleteRangeRequest { Key = unlock.Key }) with { Body = new Ok() };
                 case ProclaimRequest { Leader: { } own } proclaim:
                     var proclaimed = await IfCreatedAsync(call, own, Put(own, proclaim.Value));
                     return proclaimed.As<TxnResponse>().Succeeded
-                        ? proclaimed with { Body = new Done() }
+                        ? proclaimed with { Body = new Ok() }
                         : throw EtcdErrors.Unknown("election: not leader");
                 case ResignRequest { Leader: { } own }:
-                    return await IfCreatedAsync(call, own, Delete(own)) with { Body = new Done() };
+                    return await IfCreatedAsync(call, own, Delete(own)) with { Body = new Ok() };
                 case LeaderRequest get:
                     var read = await KeyService.HandleAsync(call, Queue(get.Name, SortOrder.Ascend));
                     var first = read.As<RangeResponse>().Kvs.FirstOrDefault() ?? throw EtcdErrors.Unknown("election: no leader");

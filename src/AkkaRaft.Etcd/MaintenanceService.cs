@@ -16,7 +16,12 @@ internal static class MaintenanceService
     public static async ValueTask<StoreResponse> HandleAsync(EtcdCall call, IMessage request)
     {
         var member = call.Member;
-        await (request is StatusRequest or HealthCheckRequest ? Task.CompletedTask : member.RequireRootAsync(call.Token));
+        await (request switch
+        {
+            StatusRequest or HealthCheckRequest => Task.CompletedTask,
+            AlarmRequest { Action: AlarmAction.Get } => member.ReadAsync(new CheckToken(), call.Token).AsTask(),
+            _ => member.RequireRootAsync(call.Token),
+        });
         return request switch
         {
             HealthCheckRequest { Service: "" } => new(new HealthCheckResponse { Status = ServingStatus.Serving }, 0),
@@ -30,7 +35,7 @@ internal static class MaintenanceService
             MoveLeaderRequest move => new(await MoveLeaderAsync(member, move.TargetID), 0),
 
             // Defragment has nothing to do, because compaction frees memory and each snapshot frees disk space.
-            _ => new(new Done(), 0),
+            _ => new(new Ok(), 0),
         };
     }
 
@@ -133,7 +138,7 @@ internal static class MaintenanceService
         CompactRevision = keys.CompactedRevision,
     };
 
-    private static async Task<Done> MoveLeaderAsync(LocalMember member, ulong target)
+    private static async Task<Ok> MoveLeaderAsync(LocalMember member, ulong target)
     {
         var status = await member.StatusAsync();
         if (status.Leader != status.Server || ClusterService.NameOf(target, status) is not { } name || status.Learners.Contains(name))
@@ -142,6 +147,6 @@ internal static class MaintenanceService
         }
 
         await (name == status.Server ? Task.CompletedTask : member.Client.TransferLeadershipAsync(name));
-        return new Done();
+        return new Ok();
     }
 }

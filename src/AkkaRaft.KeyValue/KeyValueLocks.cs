@@ -111,7 +111,8 @@ public sealed class KeyValueLock : IAsyncDisposable
     /// </summary>
     public long FencingToken { get; }
 
-    /// <summary>Cancelled before another process may hold the lock. Stop the work that the lock guards.</summary>
+    /// <summary>Cancelled before the lock's lease can expire. Stop the work that the lock guards.</summary>
+    /// <remarks>If another client deletes the key or revokes the lease, only <see cref="FencingToken"/> protects the resource.</remarks>
     public CancellationToken Lost => _lease.Lost;
 
     /// <summary>Releases the lock to the next process in the queue.</summary>

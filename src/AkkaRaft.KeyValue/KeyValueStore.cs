@@ -215,7 +215,7 @@ public sealed class KeyValueStore : ISnapshotStateMachine, ITimedStateMachine, I
                 return Auth.Apply(command);
         }
 
-        return new Done();
+        return new Ok();
     }
 
     internal IMessage Read(IMessage query) => query switch
@@ -224,7 +224,7 @@ public sealed class KeyValueStore : ISnapshotStateMachine, ITimedStateMachine, I
             RangeReader.Validate(range) ?? RangeReader.CheckRevision(Keys, range.Revision) ?? (IMessage)RangeReader.ReadPage(Keys, range),
         GetLease get => Leases.Describe(get.Id, Metadata.Now, get.WithKeys),
         GetLimits => Metadata.Limits,
-        CheckToken => new Done(),
+        CheckToken => new Ok(),
         _ => Auth.Read(query) ?? throw NoQuery(query),
     };
 

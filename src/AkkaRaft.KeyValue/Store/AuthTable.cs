@@ -13,6 +13,9 @@ internal sealed class AuthTable(StoreMetadata metadata, LeaseTable leases)
     public const int MaxEntries = 10_000;
     public const int MaxRequestBytes = 4096;
 
+    /// <summary>Stands in for the token of a caller that must be refused even if authentication is turned off during its call.</summary>
+    public const string Anonymous = "anonymous";
+
     /// <summary>A token is renewed at most once a minute, so it expires five to six minutes after its last use.</summary>
     private const long TokenLife = 6 * TimeSpan.TicksPerMinute;
     private const long RenewBelow = 5 * TimeSpan.TicksPerMinute;
@@ -33,7 +36,7 @@ internal sealed class AuthTable(StoreMetadata metadata, LeaseTable leases)
     public StoreError? Check(StoreRequest request) => request switch
     {
         { Body: Login or GetSalt } => IsEnabled ? null : StoreErrors.AuthIsOff,
-        { Token: "" } => IsEnabled ? StoreErrors.NoUser : null,
+        { Token: "" or Anonymous } => IsEnabled || request.Token is Anonymous ? StoreErrors.NoUser : null,
         _ => UserOf(request.Token) is not { } user ? StoreErrors.InvalidToken : Allows(user, request.Body) ? null : StoreErrors.Denied,
     };
 
@@ -45,7 +48,10 @@ internal sealed class AuthTable(StoreMetadata metadata, LeaseTable leases)
         WatchKeys watch => Covers(name, Access.Read, new(watch.Key, watch.RangeEnd)),
         PutRequest put => MayWrite(name, KeyRange.Of(put.Key), put.PrevKv) && CoversLease(name, Access.Write, put.Lease),
         DeleteRangeRequest delete => MayWrite(name, new(delete.Key, delete.RangeEnd), delete.PrevKv),
-        TxnRequest txn => Transaction.PartsOf(txn).All(part => part is null or TxnRequest || Allows(name, part)),
+        TxnRequest txn => Transaction.PartsOf(txn).All(part => part is PutRequest put
+                ? MayWrite(name, KeyRange.Of(put.Key), put.PrevKv)
+                : part is null or TxnRequest || Allows(name, part))
+            && Transaction.PartsOf(txn).OfType<PutRequest>().DistinctBy(put => put.Lease).All(put => Allows(name, put)),
         RevokeLease revoke => CoversLease(name, Access.Write, revoke.Id),
         GetLease get => !get.WithKeys || CoversLease(name, Access.Read, get.Id),
         AuthUserGetRequest get => get.Name == name,
@@ -83,7 +89,7 @@ internal sealed class AuthTable(StoreMetadata metadata, LeaseTable leases)
     public IMessage Apply(IMessage command)
     {
         var result = command.CalculateSize() > MaxRequestBytes ? StoreErrors.TooLarge : Change(command);
-        if (result is Done && command is not Login)
+        if (result is Ok && command is not Login)
         {
             _state.Revision++;
             _sortedPermissions.Clear();
@@ -92,14 +98,14 @@ internal sealed class AuthTable(StoreMetadata metadata, LeaseTable leases)
         return result;
     }
 
-    private static Done Do(params ReadOnlySpan<Action> steps)
+    private static Ok Do(params ReadOnlySpan<Action> steps)
     {
         foreach (var step in steps)
         {
             step();
         }
 
-        return new Done();
+        return new Ok();
     }
 
     private static IEnumerable<Permission> Sorted(IEnumerable<Permission> permissions) =>
@@ -122,16 +128,16 @@ internal sealed class AuthTable(StoreMetadata metadata, LeaseTable leases)
         AddUser or AuthRoleAddRequest or AuthRoleGrantPermissionRequest
             when _state.Users.Count + _state.Roles.Values.Sum(role => 1 + role.Permissions.Count) >= MaxEntries => StoreErrors.AuthIsFull,
         AddUser { Name: "" } => StoreErrors.NoUser,
-        AddUser add => _state.Users.TryAdd(add.Name, new StoredUser { Password = add.Password }) ? new Done() : StoreErrors.UserExists,
+        AddUser add => _state.Users.TryAdd(add.Name, new StoredUser { Password = add.Password }) ? new Ok() : StoreErrors.UserExists,
         ChangePassword change => WithUser(change.Name, user => Do(() => user.Password = change.Password, () => LogOut(change.Name))),
         AuthUserDeleteRequest delete => _state.Users.Remove(delete.Name) ? Do(() => LogOut(delete.Name)) : StoreErrors.UserNotFound,
         AuthUserGrantRoleRequest grant => WithUser(grant.User, user => grant.Role == Root || _state.Roles.ContainsKey(grant.Role)
             ? Do(() => user.Roles.Remove(grant.Role), () => user.Roles.Add(grant.Role))
             : StoreErrors.RoleNotFound),
         AuthUserRevokeRoleRequest revoke =>
-            WithUser(revoke.Name, user => user.Roles.Remove(revoke.Role) ? new Done() : StoreErrors.RoleNotGranted),
+            WithUser(revoke.Name, user => user.Roles.Remove(revoke.Role) ? new Ok() : StoreErrors.RoleNotGranted),
         AuthRoleAddRequest { Name: "" } => StoreErrors.NoRole,
-        AuthRoleAddRequest add => _state.Roles.TryAdd(add.Name, new StoredRole()) ? new Done() : StoreErrors.RoleExists,
+        AuthRoleAddRequest add => _state.Roles.TryAdd(add.Name, new StoredRole()) ? new Ok() : StoreErrors.RoleExists,
         AuthRoleDeleteRequest delete => _state.Roles.Remove(delete.Role)
             ? Do(() => _state.Users.Values.ToList().ForEach(user => user.Roles.Remove(delete.Role)))
             : StoreErrors.RoleNotFound,
@@ -139,7 +145,7 @@ internal sealed class AuthTable(StoreMetadata metadata, LeaseTable leases)
         AuthRoleGrantPermissionRequest { Perm: var added } grant =>
             WithRole(grant.Name, role => Do(() => Revoke(role, added.Key, added.RangeEnd), () => role.Permissions.Add(added))),
         AuthRoleRevokePermissionRequest revoke =>
-            WithRole(revoke.Role, role => Revoke(role, revoke.Key, revoke.RangeEnd) ? new Done() : StoreErrors.PermissionNotGranted),
+            WithRole(revoke.Role, role => Revoke(role, revoke.Key, revoke.RangeEnd) ? new Ok() : StoreErrors.PermissionNotGranted),
         _ => throw new ArgumentException($"The key-value store has no command {command.GetType().Name}.", nameof(command)),
     };
 

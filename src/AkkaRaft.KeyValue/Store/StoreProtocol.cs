@@ -135,7 +135,7 @@ internal sealed class KeyValueSerializer(ExtendedActorSystem system) : Serialize
 {
     private const int ResponseHeadBytes = sizeof(long) + 1;
 
-    private static readonly Dictionary<Type, (string Request, string Response)> Manifests = typeof(Done).Assembly.GetTypes()
+    private static readonly Dictionary<Type, (string Request, string Response)> Manifests = typeof(Ok).Assembly.GetTypes()
         .Where(typeof(IMessage).IsAssignableFrom).ToDictionary(type => type, type => (type.Name, "=" + type.Name));
 
     private static readonly Dictionary<string, Type> Types = Manifests

@@ -71,11 +71,11 @@ internal sealed class StoreModel
 
     private List<Entry> In(ByteString key, ByteString end, long revision) => [.. At(revision).Where(entry => IsIn(entry.Key, key, end))];
 
-    private Done Compact(long revision)
+    private Ok Compact(long revision)
     {
         _error = revision > Revision ? StoreErrors.FutureRevision : revision <= CompactedRevision ? StoreErrors.Compacted : null;
         CompactedRevision = _error is null ? revision : CompactedRevision;
-        return new Done();
+        return new Ok();
     }
 
     private bool IsTrue(Compare compare) => In(compare.Key, compare.RangeEnd, _revisionBefore).DefaultIfEmpty(new Entry()).All(entry =>
