@@ -2,11 +2,11 @@ using AkkaRaft.EndToEnd.Harness;
 
 namespace AkkaRaft.EndToEnd;
 
-/// <summary>A leader's process ends: its connections tell, and nobody waits for an election timeout.</summary>
+/// <summary>Followers detect a dead leader by its closed connections, without waiting for an election timeout.</summary>
 [Trait("Lane", "process")]
 public sealed class FailoverTests
 {
-    /// <summary>Twice as long as the test may take, so that no follower can campaign for want of a leader.</summary>
+    /// <summary>Twice as long as the test may take, so that no follower times out.</summary>
     private const string LongTimeouts =
         "akka-raft { election-timeout-min = 240s, election-timeout-max = 300s }";
 
@@ -25,6 +25,7 @@ public sealed class FailoverTests
 
         await cluster.SetAsync("colour", "blue");
         Assert.Equal(0, await ClusterChecks.LeaderAsync(cluster));
+        await ClusterChecks.AssertNodesAgreeAsync(cluster);
 
         await cluster.KillAsync(0);
 
