@@ -229,12 +229,12 @@ public sealed class RaftClient : IDisposable
     /// Forms a new cluster without waiting for the absent members; they must join later. Normally, all members must first confirm that they
     /// have no data. If an absent member does have data, the new cluster will not contain that data.
     /// </summary>
-    /// <param name="contactPoint">The address of a member that is waiting to form the cluster.</param>
+    /// <param name="contactPoint">The address of a member that is waiting to form the cluster. If it has joined, nothing changes.</param>
     /// <param name="absent">The members to leave out.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
     /// <returns>The server's status; it has a <see cref="RaftStatus.History"/> once the cluster is formed.</returns>
     /// <exception cref="ContactUnreachableException">The server did not answer in time.</exception>
-    /// <exception cref="InvalidOperationException">A cluster exists, or a server listed as absent is running or not a member.</exception>
+    /// <exception cref="InvalidOperationException">Another member has data, or an absent server is running or not a member.</exception>
     public Task<RaftStatus> FormClusterWithoutAsync(
         string contactPoint, IEnumerable<ServerId> absent, CancellationToken cancellationToken = default) =>
         StatusAsync(new GetStatus { FormWithout = [.. absent] }, contactPoint, cancellationToken);

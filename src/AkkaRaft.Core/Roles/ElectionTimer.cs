@@ -30,7 +30,7 @@ internal sealed class ElectionTimer(ServerState state, SeededRandom random)
         }
     }
 
-    /// <summary>Sets a campaign's timeout. It is short just after the leader disconnects, to retry once other voters notice too.</summary>
+    /// <summary>Sets a campaign's timeout. It is short if the leader has just disconnected, as others may not have noticed yet.</summary>
     public void AwaitOutcome()
     {
         if (IsHurried)

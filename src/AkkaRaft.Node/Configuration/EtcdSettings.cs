@@ -38,7 +38,7 @@ internal sealed record EtcdSettings(
         reader.Require(isAddress, $"{Section}.hostname", "an IP address is expected");
         reader.Require(
             url.Length == 0 ? address!.GetAddressBytes().Any(part => part != 0) : url.StartsWith("http://") || url.StartsWith("https://"),
-            $"{Section}.advertise-url", "a URL that clients can reach is expected, such as \"https://10.0.0.1:2379\"");
+            $"{Section}.advertise-url", "it must be a URL that clients can reach, such as \"https://10.0.0.1:2379\"");
         var options = new EtcdOptions
         {
             AdvertiseUrl = url.Length > 0 ? url : null,

@@ -1,3 +1,4 @@
+using Akka.Actor;
 using Akka.Persistence;
 using SnapshotMetadata = AkkaRaft.Core.Snapshots.SnapshotMetadata;
 
@@ -115,6 +116,39 @@ internal sealed class ServerJournal(Eventsourced journal, RaftSettings settings,
     }
 
     private TimeSpan? MeasuredNow() => RaftMetrics.WriteDuration.Enabled ? server.Now : null;
+}
+
+/// <summary>Sends the write replies that Akka.Persistence expects. Used by journals that do not extend AsyncWriteJournal.</summary>
+internal static class WriteReplies
+{
+    public static void Send(
+        WriteMessages write, List<AtomicWrite> batch, Exception? failure, Dictionary<AtomicWrite, Exception>? rejections)
+    {
+        var (actor, instance) = (write.PersistentActor, write.ActorInstanceId);
+        actor.Tell(failure is null ? WriteMessagesSuccessful.Instance : new WriteMessagesFailed(failure, batch.Count));
+        var next = 0;
+        foreach (var envelope in write.Messages)
+        {
+            if (envelope is not AtomicWrite)
+            {
+                actor.Tell(new LoopMessageSuccess(envelope.Payload, instance), envelope.Sender);
+                continue;
+            }
+
+            var written = batch[next++];
+            var rejection = rejections?.GetValueOrDefault(written);
+            foreach (var message in (IEnumerable<IPersistentRepresentation>)written.Payload)
+            {
+                object answer = (failure, rejection) switch
+                {
+                    ({ } cause, _) => new WriteMessageFailure(message, cause, instance),
+                    (_, { } cause) => new WriteMessageRejected(message, cause, instance),
+                    _ => new WriteMessageSuccess(message, instance),
+                };
+                actor.Tell(answer, message.Sender);
+            }
+        }
+    }
 }
 
 /// <summary>Tracks the journal's records to determine which of them can be trimmed.</summary>

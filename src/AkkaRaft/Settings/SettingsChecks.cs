@@ -125,7 +125,7 @@ internal static class SettingsChecks
     {
         RequireClusterProvider(reader);
         var role = settings.DiscoveryRole;
-        reader.Require(role.Length > 0, "akka-raft.discovery-role", "the role of the nodes that run servers is expected, such as raft");
+        reader.Require(role.Length > 0, "akka-raft.discovery-role", "it must name the cluster role of the servers, such as raft");
         var roles = reader.Config.HasPath(RolesKey) ? reader.Config.GetStringList(RolesKey) : [];
         if (!roles.Contains(role))
         {

@@ -74,7 +74,7 @@ public sealed partial class PackagesTests(PackageFeed feed) : IClassFixture<Pack
     {
         var names = feed.Files.Select(file => Version().Replace(Path.GetFileName(file), "")).Order(StringComparer.Ordinal);
         var projects = Directory.GetDirectories(Path.Combine(ReadmeProgram.RepositoryRoot(), "src"))
-            .Where(folder => Path.GetFileName(folder) != "AkkaRaft.Analyzers")
+            .Where(folder => Path.GetFileName(folder) != "AkkaRaft.Analyzers" && Directory.GetFiles(folder, "*.csproj").Length > 0)
             .Select(folder => Path.GetFileName(folder) is var name and not "AkkaRaft.Node" ? name : "AkkaRaft.Tool");
         Assert.Equal(projects.Order(StringComparer.Ordinal), names);
 
