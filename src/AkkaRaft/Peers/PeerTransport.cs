@@ -241,7 +241,8 @@ internal sealed class PeerDirectory(IActorContext context, RaftSettings settings
         if (sent is AppendEntries or InstallSnapshot or PreVote or RequestVote or JoinRequest && peer.Address is { } address)
         {
             _associations.NoteRequest(peer.Watch, address, now);
-            if (sent is not JoinRequest && peer.Watch.UnresponsiveFor >= settings.ReconnectAfter && !(now - peer.ReportedAt < ReportInterval))
+            if (sent is not JoinRequest && peer.Watch.UnresponsiveFor >= settings.ReconnectAfter
+                && !(now - peer.ReportedAt < ReportInterval))
             {
                 peer.ReportedAt = now;
                 server.Log.Responds(server.CurrentTerm, id, peer.Watch.UnresponsiveFor);
