@@ -37,7 +37,7 @@ public sealed class DeterminismAnalyzer : DiagnosticAnalyzer
             var (operation, owner) = (context.Operation, context.ContainingSymbol);
             var isEntry = IsEntry(owner);
 
-            // Attribute an instance initializer to its type, because it runs when the object is created, not when the member is read.
+            // An instance initializer runs when the object is created, so record it under its type rather than under its member.
             var node = NodeOf(isEntry ? stateMachine : owner is IMethodSymbol || owner.IsStatic ? owner : owner.ContainingType ?? owner);
             var used = Rules.MemberOf(operation);
             if (used is not null && SymbolEqualityComparer.Default.Equals(used.ContainingAssembly, owner.ContainingAssembly))
@@ -51,7 +51,7 @@ public sealed class DeterminismAnalyzer : DiagnosticAnalyzer
 
             if (Rules.BrokenBy(operation) is { } rule)
             {
-                // Report at once where possible, so that editors show the warning. Warnings that need the call graph appear only in builds.
+                // Report entry points immediately, so that editors show the warning. Warnings found via the call graph need a build.
                 Action<Diagnostic> report = isEntry ? context.ReportDiagnostic : node.Warnings.Enqueue;
                 var location = used is null ? operation.Syntax.GetFirstToken().GetLocation() : operation.Syntax.GetLocation();
                 report(Diagnostic.Create(rule, location, NameOf(used) ?? operation.Syntax.GetFirstToken().Text));
@@ -80,7 +80,7 @@ public sealed class DeterminismAnalyzer : DiagnosticAnalyzer
             && type.AllInterfaces.Contains(stateMachine, SymbolEqualityComparer.Default)
             && member.Name.Split('.').Last() is not ("Query" or "Accepts" or "Capture");
 
-        /// <summary>Finds a symbol's node. An accessor shares its property's node, and an override shares its base method's.</summary>
+        /// <summary>Returns a symbol's node. Accessors map to their property, and overrides map to their base method.</summary>
         private Node NodeOf(ISymbol symbol) => symbol switch
         {
             IMethodSymbol { AssociatedSymbol: { } property } => NodeOf(property),

@@ -69,7 +69,7 @@ internal static class Rules
         "Order" or "OrderDescending" or "OrderBy" or "OrderByDescending" or "ThenBy" or "ThenByDescending" or "Min" or "Max" or "MinBy"
             or "MaxBy" or "Sort" => IsText(method.TypeArguments.LastOrDefault() ?? method.ContainingType.TypeArguments.FirstOrDefault()),
 
-        // Skip base constructor arguments: StateMachine gives the sorted collections in its initial state an ordinal comparer.
+        // Skip base constructor arguments: StateMachine switches sorted collections in the initial state to an ordinal comparer.
         ".ctor" or "Create" or "CreateRange" or "ToImmutableSortedSet" or "ToImmutableSortedDictionary" =>
             use.Type is INamedTypeSymbol type && type.Name.Contains("Sorted") && IsText(type.TypeArguments.FirstOrDefault())
             && !use.Syntax.Ancestors().Any(node => node is ConstructorInitializerSyntax or PrimaryConstructorBaseTypeSyntax),

@@ -11,7 +11,7 @@ namespace AkkaRaft.Coordination;
 /// <summary>An acquired lease. <c>Revision</c> is its fencing token, and <c>SentAt</c> is when it was requested.</summary>
 internal sealed record TakenLease(long Lease, long Revision, long SentAt);
 
-/// <summary>The key that represents a lease. Its value is the owner, and it expires unless the owner renews it.</summary>
+/// <summary>The key that represents a lease. It holds the owner's name, and expires unless the owner renews the lease.</summary>
 internal sealed class LeaseKey(RaftLeaseSettings settings, ActorSystem system, TimeProvider clock, ILoggingAdapter log)
 {
     private static readonly TimeSpan RetryAfter = TimeSpan.FromMilliseconds(50);

@@ -68,8 +68,8 @@ public sealed class RaftLease : Lease
     public override Task<bool> Acquire() => Acquire(null);
 
     /// <summary>
-    /// Acquires the lease. If this instance already holds it, only the callback changes. If another instance with the same owner name holds
-    /// it, this one takes over.
+    /// Acquires the lease. If this instance is already the holder, only the callback is replaced. If the holder is another instance with
+    /// the same owner name, this instance takes the lease over.
     /// </summary>
     /// <param name="leaseLostCallback">Runs once on the thread pool if the lease is lost, but not on release. Must not block.</param>
     /// <returns>False if another owner holds the lease.</returns>
@@ -118,8 +118,8 @@ public sealed class RaftLease : Lease
     }
 
     /// <summary>
-    /// Checks locally that the lease is held. Returns false once <c>heartbeat-timeout</c>, reduced by <c>max-clock-drift</c>, has passed
-    /// since the last successful renewal was sent.
+    /// Checks that the lease is held, without contacting the cluster. The lease is valid for
+    /// <c>heartbeat-timeout</c> * (1 - <c>max-clock-drift</c>), measured from when the last successful renewal was sent.
     /// </summary>
     public override bool CheckLease()
     {

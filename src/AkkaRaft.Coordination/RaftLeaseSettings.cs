@@ -54,7 +54,7 @@ internal sealed class RaftLeaseSettings
             // A system that runs a server uses that server's cluster id.
             ClusterId = client.ClusterId.Length > 0 || contacts.Length > 0 ? client.ClusterId : system.Text("akka-raft.cluster-id"),
 
-            // Requests time out before the operation does, so that the operation's error can say why the last request failed.
+            // Use a request timeout below lease-operation-timeout, so that a timed-out Acquire or Release can report the last failure.
             Timeout = OperationTimeout / 2 < client.Timeout ? OperationTimeout / 2 : client.Timeout,
         };
 
@@ -63,7 +63,8 @@ internal sealed class RaftLeaseSettings
             : throw new RaftConfigurationException(
                 PathOf("contact-points"), "'[]'", $"the lease needs server addresses, {Example}, and akka-raft.members has none");
 
-        // Names a setting in an error. Akka.NET does not pass the section's path, so assume the default section if it has the same value.
+        // Returns a setting's path for error messages. Akka.NET does not say which section is in use, so assume the default section if the
+        // setting has the same value there.
         string PathOf(string key) => SettingsReader.Quote(section, key) == SettingsReader.Quote(config, $"{RaftLease.ConfigPath}.{key}")
             ? $"{RaftLease.ConfigPath}.{key}"
             : $"{key} of the lease's section";
@@ -77,7 +78,7 @@ internal sealed class RaftLeaseSettings
 
     public TimeSpan TimeToLive { get; }
 
-    /// <summary>How long the holder relies on a renewal. Shorter than <c>TimeToLive</c>, in case the holder's clock runs slow.</summary>
+    /// <summary>The time to live that the holder assumes. It is less than <c>TimeToLive</c> to allow for a slow clock.</summary>
     public TimeSpan LocalTimeToLive { get; }
 
     public TimeSpan RenewalInterval { get; }

@@ -5,9 +5,7 @@ internal class ProtocolRules
 {
     public static readonly ProtocolRules Correct = new();
 
-    /// <summary>
-    /// Election restriction: the candidate's log must be at least as up-to-date as the voter's (Raft paper, section 5.4.1).
-    /// </summary>
+    /// <summary>Election restriction: the candidate's log must be at least as up-to-date as ours (Raft paper, section 5.4.1).</summary>
     public virtual bool IsUpToDate(RaftLog log, LogIndex lastLogIndex, Term lastLogTerm) =>
         lastLogTerm > log.LastTerm || (lastLogTerm == log.LastTerm && lastLogIndex >= log.LastIndex);
 
@@ -34,14 +32,14 @@ internal class ProtocolRules
     public virtual ClusterConfiguration ConfigurationInForce(ServerState state) => state.Configurations.Latest;
 
     /// <summary>
-    /// Whether a lost connection may trigger an early election. This needs pre-vote to protect a live leader. It is unsafe with heartbeat
-    /// leases, which require every server to wait out the election timeout (dissertation, section 6.4.1).
+    /// Whether a lost connection may trigger an early election. Pre-vote must be on, so that a live leader is not disrupted. Lease reads
+    /// must be off, because they rely on every server waiting out the election timeout (dissertation, section 6.4.1).
     /// </summary>
     public virtual bool MayDoubtLeader(RaftOptions options) => options.PreVote && !options.LeaseReads;
 
     // The remaining members are hooks that let the simulator inject bugs. Some take parameters that only a broken override uses.
 
-    /// <summary>Whether the core asserts its invariants. Off for a broken rule, so that the simulator must find the bug itself.</summary>
+    /// <summary>Whether the core asserts its invariants. Broken rules turn this off, so that the simulator has to find the bug.</summary>
     public virtual bool AreAsserted => true;
 
     public virtual bool ChecksIncarnations => true;

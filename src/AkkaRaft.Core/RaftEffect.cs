@@ -19,7 +19,7 @@ public sealed record Send(RaftMessage Message) : RaftEffect;
 /// <param name="Requests">For each entry, the request that waits for its result on this server, or null.</param>
 public sealed record Apply(IReadOnlyList<LogEntry> Entries, IReadOnlyList<RequestId?> Requests) : RaftEffect;
 
-/// <summary>Answer a read from state that includes the read index. Emitted after every <see cref="Apply"/> that it needs.</summary>
+/// <summary>Answer a read. Emitted after the <see cref="Apply"/> effects for all entries up to the read index.</summary>
 public sealed record Serve(RequestId Request, LogIndex ReadIndex) : RaftEffect;
 
 /// <summary>Tell a client that its request failed.</summary>
@@ -52,7 +52,7 @@ public sealed record StoreSnapshotChunk(SnapshotMetadata Snapshot, long Offset, 
     public bool IsLast => Offset + Data.Length == Snapshot.SizeBytes;
 }
 
-/// <summary>Restore a snapshot, in order with the <see cref="Apply"/> effects. Then report <see cref="Applied"/> for its index.</summary>
+/// <summary>Restore a snapshot after all earlier <see cref="Apply"/> effects. Then report <see cref="Applied"/> for its index.</summary>
 /// <param name="Snapshot">A complete local snapshot. Index 0 has no file and means the initial state.</param>
 public sealed record RestoreSnapshot(SnapshotMetadata Snapshot) : RaftEffect;
 
@@ -64,7 +64,7 @@ public sealed record RestoreSnapshot(SnapshotMetadata Snapshot) : RaftEffect;
 /// </param>
 public sealed record Compact(LogIndex UpTo, IReadOnlyList<SnapshotMetadata> Keep) : RaftEffect
 {
-    /// <summary>The oldest snapshot that the server can restart from. The journal must keep its record and all later ones.</summary>
+    /// <summary>The oldest snapshot that the server can restart from. Keep the journal from this snapshot's record onward.</summary>
     public SnapshotMetadata? OldestBase => Keep.Count == 0 ? null : Keep[0];
 }
 

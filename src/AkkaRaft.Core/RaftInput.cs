@@ -1,6 +1,6 @@
 namespace AkkaRaft.Core;
 
-/// <summary>An event that drives a server, which has no clock, thread or network of its own.</summary>
+/// <summary>An event that drives a server. The server has no clock, thread or network of its own.</summary>
 /// <param name="Now">The time of the event on a monotonic clock with any origin.</param>
 public abstract record RaftInput(TimeSpan Now);
 
@@ -67,7 +67,7 @@ public enum ReadConsistency
 /// <summary>Requests a snapshot even if none is due. Ignored while another is in progress.</summary>
 public sealed record SnapshotWanted(TimeSpan Now) : RaftInput(Now);
 
-/// <summary>The shell has made a snapshot of the applied state durable.</summary>
+/// <summary>The shell has taken a snapshot of the applied state and stored it durably.</summary>
 public sealed record SnapshotTaken(TimeSpan Now, SnapshotMetadata Snapshot) : RaftInput(Now);
 
 /// <summary>A <see cref="TakeSnapshot"/> failed. The server retries later.</summary>

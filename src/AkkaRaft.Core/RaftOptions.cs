@@ -22,8 +22,8 @@ public sealed record RaftOptions
     public bool PreVote { get; init; } = true;
 
     /// <summary>
-    /// Whether a leader steps down after an election timeout without a quorum, and followers with a live leader refuse to vote
-    /// (dissertation, sections 6.2 and 4.2.3).
+    /// If true, a leader steps down when it cannot reach a quorum for an election timeout, and followers refuse to vote while they have a
+    /// live leader (dissertation, sections 6.2 and 4.2.3).
     /// </summary>
     public bool CheckQuorum { get; init; } = true;
 
@@ -79,8 +79,8 @@ public sealed record RaftOptions
     public double SnapshotGrowth { get; init; }
 
     /// <summary>
-    /// The number of entries before the last snapshot that stay in memory for lagging followers. The journal always keeps the entries since
-    /// the second-newest snapshot.
+    /// How many entries to keep in memory for lagging followers, counting back from the last snapshot. The journal always keeps the entries
+    /// since the second-newest snapshot.
     /// </summary>
     public int SnapshotCatchUpEntries { get; init; } = 5000;
 

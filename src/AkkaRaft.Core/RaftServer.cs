@@ -68,7 +68,7 @@ public sealed class RaftServer
     /// <summary>The leader of the current term, or null if unknown.</summary>
     public ServerId? Leader => _state.Term.Leader;
 
-    /// <summary>When the election timeout expires, on the inputs' clock. A leader then checks its quorum; other roles campaign.</summary>
+    /// <summary>The time (as in RaftInput.Now) at which a leader next checks its quorum, or any other role starts an election.</summary>
     public TimeSpan ElectionDeadline => _state.Timer.Deadline;
 
     /// <summary>Index of the last entry known to be committed. Never decreases.</summary>
@@ -218,7 +218,6 @@ public sealed class RaftServer
         BecomeFollower(CurrentTerm, null);
     }
 
-    /// <summary>Does the work that is the same in all roles, and passes the rest to the current role.</summary>
     private void Dispatch(RaftInput input)
     {
         switch (input)
@@ -320,7 +319,7 @@ public sealed class RaftServer
     }
 
     /// <summary>
-    /// Accepts replies and ReadIndex requests only from the incarnation (data directory) that the configuration records for the sender.
+    /// Drops a reply or a ReadIndex request if the sender's incarnation (data directory id) differs from the one in our configuration.
     /// Other requests are always accepted, because our configuration may be outdated.
     /// </summary>
     private bool IsAdmitted(MessageReceived received) =>

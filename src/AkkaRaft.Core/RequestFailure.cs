@@ -85,6 +85,6 @@ public enum IndeterminateReason
     /// <summary>The session expired between two attempts. Reported by the client.</summary>
     SessionExpired,
 
-    /// <summary>The state machine failed at or before this command. It will be applied later, unless an operator skips it.</summary>
+    /// <summary>The state machine failed at or before this command. The command is applied later unless an operator skips it.</summary>
     StateMachineFailed,
 }

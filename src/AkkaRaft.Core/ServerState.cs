@@ -69,13 +69,13 @@ internal sealed class ServerState
     /// </summary>
     public bool MayBeNeededAsLeader => Configurations.IsVoterSince(SettledIndex, Id);
 
-    /// <summary>Whether the configuration records another data directory for this server. If so, it neither votes nor campaigns.</summary>
+    /// <summary>Whether this server's data directory id differs from the configuration's. If so, it cannot vote or campaign.</summary>
     public bool HasStaleIncarnation =>
         Rules.ChecksIncarnations && Configuration.IsMember(Id) && IncarnationOf(Id) != History.Identity.Incarnation;
 
     /// <summary>
-    /// Whether a leader's lease may still depend on this server not voting. True just after a restart too, because the server may have
-    /// acknowledged a heartbeat before it stopped (dissertation, section 6.4.1).
+    /// Whether this server must refuse to vote because a leader may still hold a lease. Also true just after a restart, because the server
+    /// may have acknowledged a heartbeat before it stopped (dissertation, section 6.4.1).
     /// </summary>
     public bool MustHonorLease => Options.LeaseReads
         && (Now - Term.StartedAt < Options.ElectionTimeoutMin || Now - Term.LastLeaderContact < Options.ElectionTimeoutMin);

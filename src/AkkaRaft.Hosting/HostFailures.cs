@@ -9,7 +9,7 @@ namespace AkkaRaft.Hosting;
 /// <summary>Lets tests observe the exit code without setting it on the test process.</summary>
 internal delegate void SetExitCode(int code);
 
-/// <summary>Reports failures to the host's log, and to the service manager through the exit code.</summary>
+/// <summary>Logs failures, and sets the exit code so that a service manager can detect them.</summary>
 internal sealed class HostFailures
 {
     private readonly IServiceProvider _services;

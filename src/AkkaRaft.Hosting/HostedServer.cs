@@ -143,8 +143,8 @@ internal sealed class HostedServer(RaftServerOptions options, Func<IServiceProvi
     }
 
     /// <summary>
-    /// Sets the exit code when the server fails. Also stops the host if <c>StopHostOnFailure</c> is set, or if the server failed while
-    /// starting, even after <c>StartTimeout</c>.
+    /// Sets the exit code when the server fails, and stops the host if <c>StopHostOnFailure</c> is set. A failure during startup always
+    /// stops the host, even if <c>StartTimeout</c> has already elapsed.
     /// </summary>
     private async Task FailHostAsync(HostFailures host, Task started, Task failure)
     {

@@ -5,7 +5,7 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace AkkaRaft.Hosting;
 
-/// <summary>The server's liveness or readiness check, depending on whether the tag is <c>live</c> or <c>ready</c>.</summary>
+/// <summary>A health check of the server: liveness if the tag is <c>live</c>, readiness if the tag is <c>ready</c>.</summary>
 internal sealed class RaftHealth(string tag, ActorSystem? system = null) : IAkkaHealthCheck, IHealthCheck
 {
     public static ServerHealth Of(ActorSystem system) => system.WithExtension<ServerHealth, Provider>();

@@ -10,7 +10,7 @@ namespace AkkaRaft.Hosting;
 public static class RaftServiceExtensions
 {
     /// <summary>
-    /// Adds a <see cref="RaftClient"/> that uses the contact points from <c>WithRaftClient</c>, or the local server's members.
+    /// Adds a <see cref="RaftClient"/>. Its contact points come from <c>WithRaftClient</c>, and default to <c>akka-raft.members</c>.
     /// </summary>
     public static IServiceCollection AddRaftClient(this IServiceCollection services)
     {

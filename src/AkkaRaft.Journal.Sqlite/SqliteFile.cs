@@ -4,7 +4,7 @@ using Microsoft.Data.Sqlite;
 
 namespace AkkaRaft.Journal.Sqlite;
 
-/// <summary>Sets up and checks a SQLite journal. It configures every connection, because pooled connections keep old settings.</summary>
+/// <summary>Sets up and checks a SQLite journal. Reconfigures each connection on open, because a pooled one keeps old settings.</summary>
 internal static class SqliteFile
 {
     public const string Provider = "SQLite.MS";
@@ -114,7 +114,7 @@ internal static class SqliteFile
         MakeSafe(connection);
         var mode = Scalar(connection, "PRAGMA journal_mode=WAL");
 
-        // Check whether the tables exist, because creating them takes the write lock.
+        // Creating the tables takes the write lock, so skip this step if they already exist.
         if (Scalar(connection, "SELECT count(*) FROM sqlite_master WHERE name IN ('journal', 'journal_uq', 'tags')") is not 3L)
         {
             Scalar(connection, $"BEGIN IMMEDIATE; {Tables} COMMIT");

@@ -12,7 +12,7 @@ internal sealed class SqliteRaftJournal(string connectionString) : RaftJournal(
     SqlPlugin, SqlSettings(SqliteFile.Provider, connectionString),
     SqlDefaults.WithFallback(SqliteWriter.DefaultsFor(SqlPlugin)).WithFallback(SqlPersistence.DefaultConfiguration))
 {
-    /// <summary>How long to wait for a locked database. Shorter than the circuit breaker's timeout, so the error names the lock.</summary>
+    /// <summary>The lock timeout. It expires before the circuit breaker's timeout, so that errors say "database is locked".</summary>
     private const int LockTimeoutSeconds = 8;
 
     public static SqliteRaftJournal In(string directory) => new(new SqliteConnectionStringBuilder
@@ -23,7 +23,7 @@ internal sealed class SqliteRaftJournal(string connectionString) : RaftJournal(
 
     public override Setup SetupFor(IEnumerable<Setup> existing)
     {
-        // An actor system holds only one setup of each type, so extend the application's if it has one.
+        // An actor system holds only one setup of each type. If the application already has a MultiDataOptionsSetup, add to that one.
         var connections = existing.OfType<MultiDataOptionsSetup>().FirstOrDefault() ?? new MultiDataOptionsSetup();
         connections.AddDataOptions(Plugin, SqliteFile.OptionsOf(SqliteFile.Provider, connectionString));
         return connections;

@@ -9,15 +9,15 @@ using SQLitePCL;
 namespace AkkaRaft.Journal.Sqlite;
 
 /// <summary>
-/// Writes a server's records into the table of Akka.Persistence.Sql: one thread, one connection, and one transaction per batch. The plugin
-/// replays them.
+/// Writes a server's records directly into the table of the Akka.Persistence.Sql plugin, using a single thread and connection. Each batch
+/// is one transaction. Replay requests are forwarded to the plugin.
 /// </summary>
 internal sealed class SqliteWriter(Config config) : WriteJournalBase
 {
     private readonly string _plugin = config.GetString("plugin");
     private JournalTable? _table;
 
-    /// <summary>Set when a write fails. Later writes fail too until the next replay, because they would leave a gap.</summary>
+    /// <summary>Set when a write fails. To avoid a gap in the journal, all further writes fail until the next replay.</summary>
     private Exception? _failure;
 
     private JournalTable Table => _table ??= new JournalTable(Context.System.Settings.Config.GetString($"{_plugin}.connection-string"));

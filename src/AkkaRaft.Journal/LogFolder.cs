@@ -58,7 +58,7 @@ internal static class LogFolder
     /// <summary>Checks the last segment, and returns a scan positioned at the end of the log.</summary>
     public static SegmentScan ScanTail(string folder, string persistenceId) => Scan(folder, persistenceId, long.MaxValue).Last();
 
-    /// <summary>Reads frames from the start of the segment that contains record <c>from</c>, so earlier records may be included.</summary>
+    /// <summary>Reads frames, starting with the segment that holds record number <c>from</c>. May also return earlier records.</summary>
     public static IEnumerable<Frame> Frames(string folder, string persistenceId, long from) =>
         Scan(folder, persistenceId, from).SelectMany(scan => scan.Frames());
 

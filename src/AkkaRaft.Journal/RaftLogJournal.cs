@@ -22,7 +22,7 @@ public sealed class RaftLogJournal(Config config) : WriteJournalBase
     private readonly Serialization _serialization = Context.System.Serialization;
     private readonly Dictionary<string, SegmentedLog> _logs = [];
 
-    /// <summary>Persistence ids whose last write failed. Later writes fail too until the next replay, as they would leave a gap.</summary>
+    /// <summary>Persistence ids whose last write failed. To avoid a gap in the log, their writes fail until the next replay.</summary>
     private readonly Dictionary<string, Exception> _failed = [];
     private readonly ArrayBufferWriter<byte> _records = new(64 * 1024);
 

@@ -55,7 +55,10 @@ internal sealed class SegmentPool(string folder, int segmentSize) : IDisposable
         });
     }
 
-    /// <summary>Renames old segments for reuse. It syncs the renames, or a reused file could look damaged after a crash.</summary>
+    /// <summary>
+    /// Renames old segments for reuse, and syncs the folder. Without the sync, a crash could restore the old name of a file that has since
+    /// been overwritten, and the log would look damaged.
+    /// </summary>
     public void Recycle(IReadOnlyList<string> paths)
     {
         foreach (var path in paths)

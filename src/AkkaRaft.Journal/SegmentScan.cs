@@ -52,7 +52,10 @@ internal sealed class SegmentScan(string path, byte[] bytes, SegmentHeader heade
         }
     }
 
-    /// <summary>Reads the remaining frames. Throws if a valid frame follows an invalid one, as a power loss tears only the last.</summary>
+    /// <summary>
+    /// Reads the remaining frames. A power loss can tear only the last frame, so a valid frame after an invalid one means that the file is
+    /// corrupt. Throws in that case.
+    /// </summary>
     public void ReadToEnd()
     {
         _ = Frames().Count();

@@ -14,7 +14,7 @@ internal sealed class SegmentedLog(string folder, string persistenceId, SegmentP
     private readonly ArrayBufferWriter<byte> _buffer = new(64 * 1024);
     private Segment _segment = null!;
 
-    /// <summary>The number of the last record that was written, deleted or not; 0 for none.</summary>
+    /// <summary>The number of the last record written, even if it has since been deleted. 0 if nothing was ever written.</summary>
     public long LastRecord { get; private set; }
 
     public long DeletedUpTo { get; private set; }
@@ -103,7 +103,7 @@ internal sealed class SegmentedLog(string folder, string persistenceId, SegmentP
         }
     }
 
-    /// <summary>Rewrites the last segment. This drops a torn frame, and persists data that a failed sync left only in memory.</summary>
+    /// <summary>Rewrites the last segment, to drop a torn frame and to persist any data left in the page cache by a failed sync.</summary>
     private void Recover()
     {
         pool.Clear();

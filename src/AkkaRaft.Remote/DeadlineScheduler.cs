@@ -7,8 +7,8 @@ using Akka.Event;
 namespace AkkaRaft.Remote;
 
 /// <summary>
-/// A scheduler that sleeps until the next timer is due. Akka's default wakes two threads on every tick, even on an idle node, and fires
-/// timers up to a tick late.
+/// A scheduler that sleeps until the next timer is due. Akka's default scheduler wakes two threads on every tick, even on an idle node, and
+/// fires timers up to a tick late.
 /// </summary>
 internal sealed class DeadlineScheduler : SchedulerBase, IDateTimeOffsetNowTimeProvider, IDisposable
 {
@@ -43,7 +43,7 @@ internal sealed class DeadlineScheduler : SchedulerBase, IDateTimeOffsetNowTimeP
 
     protected override DateTimeOffset TimeNow => DateTimeOffset.UtcNow;
 
-    /// <summary>Stops the scheduler and fires the remaining timers at once, as Akka's default scheduler does.</summary>
+    /// <summary>Stops the scheduler and fires the remaining timers immediately, like Akka's default scheduler.</summary>
     public void Dispose()
     {
         lock (_gate)

@@ -115,7 +115,7 @@ internal sealed class EventLoop : ExecutorService
         var waits = false;
         if (_work.IsEmpty)
         {
-            // A thread that enqueues work after the flag is set wakes the loop. Check again for work enqueued just before.
+            // Other threads wake the loop only while _isAsleep is set. Set the flag first, then recheck the queue so no work is missed.
             Interlocked.Exchange(ref _isAsleep, 1);
             waits = _work.IsEmpty && !_isShutDown;
         }
@@ -142,8 +142,8 @@ internal enum EpollEvents : uint
 }
 
 /// <summary>
-/// Wraps epoll(7) and an eventfd(2). One thread waits, and any thread can wake it. The finalizer closes the descriptors, so that a late
-/// Wake() cannot hit a reused one.
+/// Wraps epoll(7) and an eventfd(2). One thread waits, and any thread can wake it. The descriptors stay open until finalization, so that a
+/// late Wake() cannot write to a descriptor number that has been reused.
 /// </summary>
 internal sealed class Epoll
 {

@@ -244,7 +244,7 @@ internal sealed class TcpConnection : AssociationHandle
 
         if ((length & 0xFFFF) == TlsHandshake)
         {
-            _log.Info("{0} speaks TLS, which is off here (akka.remote.dot-netty.tcp.enable-ssl). The connection is closed.", RemoteAddress);
+            _log.Info("{0} uses TLS, but akka.remote.dot-netty.tcp.enable-ssl is off. Closing the connection.", RemoteAddress);
         }
         else
         {

@@ -10,7 +10,7 @@ namespace AkkaRaft.TestKit;
 /// <summary>
 /// Checks that a state machine is deterministic by replaying a server's commands on two instances. Before each command, the check restores
 /// the second instance from a snapshot of the first (if snapshots are supported) and reverses the order of its dictionaries. This reveals a
-/// dependency on enumeration order. Comparing servers would not, because servers in one process share hash codes.
+/// dependency on enumeration order. Comparing servers cannot reveal it, because servers in one process share hash codes.
 /// </summary>
 internal sealed class DeterminismCheck(Func<IStateMachine> code, PayloadCodec codec)
 {

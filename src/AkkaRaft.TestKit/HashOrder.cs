@@ -5,9 +5,7 @@ using AkkaRaft.Wire.Json;
 
 namespace AkkaRaft.TestKit;
 
-/// <summary>
-/// Reverses the order in which the dictionaries and hash sets of a state machine enumerate. Their content stays the same.
-/// </summary>
+/// <summary>Reverses the enumeration order of a state machine's dictionaries and hash sets, without changing their content.</summary>
 internal sealed class HashOrder
 {
     private const int MaxDepth = 32;

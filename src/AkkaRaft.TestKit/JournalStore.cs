@@ -28,7 +28,7 @@ public sealed class JournalStore
     /// <summary>The durable log entries.</summary>
     public IReadOnlyList<LogEntry> Entries => _lock.Run(() => _state.Entries.ToList());
 
-    /// <summary>The index of the last durable entry, or of the snapshot if the log is empty.</summary>
+    /// <summary>The index of the last durable entry. If the log is empty, this is the snapshot's last included index.</summary>
     public LogIndex LastIndex => _lock.Run(() => _state.LastIndex);
 
     /// <summary>The sequence number of the first record that has not been trimmed, or 0 if there is none.</summary>

@@ -142,7 +142,7 @@ public sealed class TestNetwork : IInterceptor
     }
 }
 
-/// <summary>A fault that a <see cref="TestNetwork"/> applies to matching messages until it is healed.</summary>
+/// <summary>A fault that a <see cref="TestNetwork"/> applies to matching messages until <c>Heal</c> removes the rule.</summary>
 public sealed class NetworkRule
 {
     private readonly Func<RaftMessage?, bool> _matches;

@@ -38,7 +38,7 @@ internal sealed class TestServer
 
     public int Starts { get; private set; }
 
-    /// <summary>Whether the server has finished its disk work, or the test is holding back its writes.</summary>
+    /// <summary>True if the server has no disk work pending, or if the test has stalled or delayed the server's writes.</summary>
     public bool IsAtRest =>
         Status is not { Down: null } status || (status.PendingWrites == 0 && status.SnapshotWork == 0) || Journal.HeldWrites > 0;
 
@@ -107,7 +107,7 @@ internal sealed class TestServer
             + $"commit {status.CommitIndex}, applied {status.LastApplied}{(status.Down is { } down ? $", down: {down}" : "")}"
         : "crashed";
 
-    /// <summary>Gives the server an address that survives restarts. Clients send to the relay, and peers to its child.</summary>
+    /// <summary>Gives the server an address that survives restarts. Clients use the relay; peers use its child actor.</summary>
     private sealed class Relay : ReceiveActor
     {
         public Relay(TestServer server, TestNetwork network, string child)

@@ -19,8 +19,8 @@ public sealed class Raft
     }
 
     /// <summary>
-    /// The defaults from <c>reference.conf</c>. Add them with <c>WithFallback</c> before you create the actor system. Most defaults load
-    /// without this, but the settings that make Akka.Remote reconnect quickly do not.
+    /// The defaults from <c>reference.conf</c>. Add them with <c>WithFallback</c> before you create the actor system. Otherwise AkkaRaft
+    /// adds them later, which is too late for the settings that make Akka.Remote reconnect quickly.
     /// </summary>
     public static Config DefaultConfig => Reference.Value;
 
@@ -155,7 +155,7 @@ public sealed class Raft
     /// <summary>Warns if Akka.Remote's reconnect delay is so long that the first request after a server restart could time out.</summary>
     private static void WarnOfLongGate(ActorSystem system)
     {
-        // Read the delay from the provider: the configuration has AkkaRaft's default by now, but remoting started without that default.
+        // Read the delay from the provider. The configuration may show a default that was added after remoting started.
         var timeout = system.Settings.Config.GetTimeSpan("akka-raft.client.timeout");
         if (((ExtendedActorSystem)system).Provider is IRemoteActorRefProvider { RemoteSettings.RetryGateClosedFor: var gate }
             && gate > timeout / 4)

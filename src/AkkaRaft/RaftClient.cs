@@ -229,7 +229,7 @@ public sealed class RaftClient : IDisposable
     /// Forms a new cluster without waiting for the absent members; they must join later. Normally, all members must first confirm that they
     /// have no data. If an absent member does have data, the new cluster will not contain that data.
     /// </summary>
-    /// <param name="contactPoint">The address of a member that is waiting to form the cluster. If it has joined, nothing changes.</param>
+    /// <param name="contactPoint">The address of a member. The call has no effect if that member is already in a cluster.</param>
     /// <param name="absent">The members to leave out.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
     /// <returns>The server's status; it has a <see cref="RaftStatus.History"/> once the cluster is formed.</returns>

@@ -72,7 +72,7 @@ public static class RaftJson
         }
 
         /// <summary>
-        /// Omits a property that has its default value, so that older code can read the JSON until a new property is used.
+        /// Omits a property that has its default value. Older code can then read the JSON as long as new properties keep their defaults.
         /// </summary>
         private static void OmitDefault(JsonPropertyInfo property, JsonParameterInfo parameter)
         {

@@ -107,7 +107,7 @@ public sealed record RaftStatus
     /// </summary>
     public TimeSpan LongestLeaderContactGap { get; init; }
 
-    /// <summary>Whether the last snapshot was found to be damaged while sending it, and is being replaced.</summary>
+    /// <summary>Whether the server is replacing its last snapshot because it could not read the file for a follower.</summary>
     public bool IsSnapshotUnreadable { get; init; }
 
     /// <summary>An entry that the state machine cannot apply; null if there is none.</summary>
@@ -134,13 +134,13 @@ public sealed record RaftStatus
     /// <summary>The state machine's digest, if it was asked for and the state machine has one (<see cref="IStateDigest"/>).</summary>
     public string? Digest { get; init; }
 
-    /// <summary>The index whose state <see cref="Digest"/> describes.</summary>
+    /// <summary>The applied index at which <see cref="Digest"/> was computed.</summary>
     public LogIndex DigestIndex { get; init; }
 
     /// <summary>The failure that caused the last restart, if any. Cleared after 10 seconds.</summary>
     public string? LastFailure { get; init; }
 
-    /// <summary>Why the server is not running; null if it is. If set, only the server id and the cluster id are meaningful.</summary>
+    /// <summary>Why the server is down, or null while it runs. If set, only the server id and the cluster id are meaningful.</summary>
     public string? Down { get; init; }
 }
 

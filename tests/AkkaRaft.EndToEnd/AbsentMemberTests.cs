@@ -20,7 +20,7 @@ public sealed class AbsentMemberTests
         cluster.StartNode(0);
         cluster.StartNode(1);
         await LineAsync($"data in {cluster.DataFolder(0)}");
-        await LineAsync("node1 term 0: is new, without data");
+        await LineAsync("node1 term 0: has an empty journal");
         await LineAsync("node1 term 0: is waiting for node3 to start");
 
         var formed = await RunAsync(cluster, "form", "--without", "node3", "--json");

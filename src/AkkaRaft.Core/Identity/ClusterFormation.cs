@@ -21,7 +21,7 @@ internal sealed class ClusterFormation(ServerState state, ServerIdentity identit
 
     private bool IsWaiting => state.History.Id == 0 && members.Count > 0;
 
-    /// <summary>The members that must confirm the founder. An operator can exclude a member while it is unresponsive.</summary>
+    /// <summary>The members that must confirm the founder: all except the unresponsive ones that an operator has excluded.</summary>
     private IEnumerable<ServerId> Participants
     {
         get
@@ -226,7 +226,6 @@ internal sealed class ClusterFormation(ServerState state, ServerIdentity identit
         state.Timer.SetDeadline(state.Now + state.Options.HeartbeatInterval);
     }
 
-    /// <summary>Builds the first configuration. Absent members start as learners, and are promoted once they have caught up.</summary>
     private ClusterConfiguration InitialConfiguration(List<ServerId> participants)
     {
         var absent = members.Except(participants).ToList();

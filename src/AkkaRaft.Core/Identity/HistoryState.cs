@@ -35,7 +35,7 @@ internal sealed class HistoryState(ServerState state, ServerIdentity identity, P
         }
     }
 
-    /// <summary>Leaves the history if this server has no data yet. Called when the leader is silent, as the cluster may be gone.</summary>
+    /// <summary>Leaves the history if this server has no data yet. Called on election timeout, in case the cluster is gone.</summary>
     public void LeaveIfNew()
     {
         if (IsNew && Id != 0)

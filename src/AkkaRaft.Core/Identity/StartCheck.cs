@@ -12,11 +12,11 @@ public readonly record struct Reception(bool IsInput, RaftMessage? Reply = null,
 /// that peer's messages until it replies. The check sits between the network and <see cref="RaftServer"/>, and has no clock or I/O.
 /// </summary>
 /// <remarks>
-/// Each start of a server has an id that replies must echo, so a late reply cannot raise a false alarm. A rollback is detected only if some
-/// peer still remembers the lost promise and replies. Peers forget promises when they restart.
+/// Replies must echo the server's start id, so a reply from before a restart cannot raise a false alarm. A rollback is detected only if a
+/// peer that remembers the lost promise replies. Peers forget promises when they restart.
 /// </remarks>
 /// <param name="id">The server.</param>
-/// <param name="start">An increasing start id, such as the time. It is raised if a peer has seen a larger one.</param>
+/// <param name="start">An id that increases with each restart, such as a timestamp. It is raised if a peer saw a larger one.</param>
 /// <param name="onDisk">The term and the last index on the disk.</param>
 /// <param name="isNew">Whether the disk is empty. If so, the server asks its peers but does not wait for their replies.</param>
 public sealed class StartCheck(ServerId id, long start, Promise onDisk, bool isNew)
@@ -24,7 +24,7 @@ public sealed class StartCheck(ServerId id, long start, Promise onDisk, bool isN
     /// <summary>How many peers are remembered. Limited because any process can claim to be a member.</summary>
     private const int MaxRemembered = 256;
 
-    /// <summary>The exclusive upper limit of start ids. It keeps our own id valid when we have to raise it past one from a peer.</summary>
+    /// <summary>The exclusive upper limit of start ids. It stops a peer's reply from pushing our own start id out of range.</summary>
     private const long StartLimit = long.MaxValue / 2;
 
     private readonly HashSet<ServerId> _answered = [];
@@ -135,7 +135,6 @@ public sealed class StartCheck(ServerId id, long start, Promise onDisk, bool isN
     {
         public long Incarnation => incarnation;
 
-        /// <summary>The value of the message counter when this peer's latest message arrived.</summary>
         public long ReceivedAt { get; set; }
 
         public long Start { get; set; } = start;
@@ -148,8 +147,8 @@ public sealed class StartCheck(ServerId id, long start, Promise onDisk, bool isN
 }
 
 /// <summary>
-/// A term that a server has reported as durable, and the last index that it acknowledged in that term, or 0. An intact disk holds at least
-/// this much, because a leader never overwrites entries that were acknowledged to it.
+/// What a server has reported as durable: a term, and the last index acknowledged in that term (0 if none). An intact disk holds at least
+/// this much, because a leader never overwrites entries that a follower has acknowledged.
 /// </summary>
 public readonly record struct Promise(Term Term, LogIndex Index) : IComparable<Promise>
 {

@@ -1,8 +1,8 @@
 namespace AkkaRaft.Core.Leader;
 
 /// <summary>
-/// Linearizable reads with ReadIndex (dissertation, section 6.4). A quorum must acknowledge a heartbeat sent after the read arrived, which
-/// proves that no newer leader had committed anything. A lease (dissertation, section 6.4.1) avoids this round trip.
+/// Serves linearizable reads with ReadIndex (dissertation, section 6.4). After a read arrives, the leader confirms its leadership by
+/// sending a heartbeat and waiting for a quorum to reply. A lease (dissertation, section 6.4.1) avoids this round trip.
 /// </summary>
 internal sealed class LeaderReads(ServerState state, ProgressTracker progress, Replicator replicator, ProposalTracker proposals)
 {
@@ -51,7 +51,6 @@ internal sealed class LeaderReads(ServerState state, ProgressTracker progress, R
         ServeConfirmed();
     }
 
-    /// <summary>Starts a heartbeat round for the waiting reads, unless an earlier round is still unconfirmed.</summary>
     public void SendHeartbeatsIfReadsWait()
     {
         if (_waiting.Count > 0 && _outstanding.Count == 0 && proposals.HasCommittedInItsTerm)
@@ -89,7 +88,7 @@ internal sealed class LeaderReads(ServerState state, ProgressTracker progress, R
     {
         if (read.Request is { } early && readIndex > state.Commits.LastIssued)
         {
-            state.Reject(early, RejectionReason.NotCaughtUp, "a decision to skip an entry is not committed yet");
+            state.Reject(early, RejectionReason.NotCaughtUp, "reads are paused until a skip request is committed");
         }
         else if (read.Request is { } request)
         {

@@ -50,7 +50,7 @@ internal sealed class MembershipChanges(
     /// <summary>Creates the C-new entry, even on a full disk, because staying in joint consensus reduces availability.</summary>
     public LogEntry EntryAfterJoint() => EntryOf(MembershipArithmetic.Leave(state.Configuration), _request);
 
-    /// <summary>Promotes a learner once a catch-up round takes less than an election timeout (dissertation, section 4.2.1).</summary>
+    /// <summary>Promotes a learner if its last catch-up round took less than an election timeout (dissertation, section 4.2.1).</summary>
     public ClusterConfiguration? PromoteIfCaughtUp(Progress peer)
     {
         if (peer.MatchIndex < peer.CatchUp.UpTo)
@@ -69,8 +69,8 @@ internal sealed class MembershipChanges(
     }
 
     /// <summary>
-    /// Returns a configuration that readmits, as a learner, a member that lost its data. Returns null if there is no such member, or if a
-    /// process with the member's old data directory is still responding.
+    /// Finds a member that lost its data, and returns a configuration that readmits it as a learner. Returns null if there is no such
+    /// member, or if a process with the member's old data directory is still responding.
     /// </summary>
     public ClusterConfiguration? Readmission()
     {
@@ -93,7 +93,10 @@ internal sealed class MembershipChanges(
         return null;
     }
 
-    /// <summary>Returns the configuration with the new history id after a restore, or null if it needs no update or is joint.</summary>
+    /// <summary>
+    /// After a restore, returns the configuration with the new history id. Returns null if the configuration already has that id or is
+    /// joint.
+    /// </summary>
     public ClusterConfiguration? WithCurrentHistory() => state.Configuration.History == state.History.Id || state.Configuration.IsJoint
         ? null
         : state.Configuration with { History = state.History.Id };

@@ -71,12 +71,11 @@ internal sealed class ProposalTracker(ServerState state) : IProposers
         }
     }
 
-    /// <summary>Checks the limits on uncommitted entries. Earlier terms do not count, as their entries may already be committed.</summary>
+    /// <summary>Checks the limits on uncommitted entries. Ignores entries from earlier terms, which may already be committed.</summary>
     private bool HasRoomFor(LogEntry entry) =>
         entry.Index - LogIndex.Max(state.Commits.CommitIndex, FirstOwnIndex.Previous) <= state.Options.MaxUncommittedEntries
         && _uncommittedBytes + entry.SizeBytes <= state.Options.MaxUncommittedBytes;
 
-    /// <summary>Checks the limits on unapplied entries. This happens before the append, while the entry can still be rejected.</summary>
     private bool StateMachineKeepsUp(LogEntry entry, long unappliedBytes) =>
         entry.Index - state.Commits.AppliedOrRestored <= state.Options.MaxUnappliedEntries
         && unappliedBytes + entry.SizeBytes <= state.Options.MaxUnappliedBytes;

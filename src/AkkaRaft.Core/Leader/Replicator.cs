@@ -135,7 +135,10 @@ internal sealed class Replicator(ServerState state, ProgressTracker progress, Sn
 
     private bool LacksCommit(Progress peer) => peer.IsIdle && peer.SentCommit < LogIndex.Min(CommitFor(peer.MatchIndex), peer.MatchIndex);
 
-    /// <summary>The commit index to send to a follower. It stops before a skipped entry until the follower has the SkipEntry.</summary>
+    /// <summary>
+    /// The commit index to send to a follower. If an entry is skipped, the index stays below that entry until the follower also has the
+    /// SkipEntry. Otherwise the follower would apply the skipped entry.
+    /// </summary>
     private LogIndex CommitFor(LogIndex held) => state.Rules.LastToApply(state.Skips, state.Commits.CommitIndex, held);
 
     private void Send(Progress peer, IReadOnlyList<LogEntry> entries)

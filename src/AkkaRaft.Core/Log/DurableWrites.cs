@@ -94,7 +94,7 @@ internal sealed class DurableWrites(ServerState state, LogIndex durableIndex)
         _termIsDirty = false;
     }
 
-    /// <summary>Sends a message once the state that it depends on is on stable storage (Raft paper, figure 2).</summary>
+    /// <summary>Holds a message until the state it depends on is durable, then sends it (Raft paper, figure 2).</summary>
     public void SendWhenDurable(RaftMessage message, LogIndex acknowledged)
     {
         var needed = Math.Max(acknowledged <= DurableIndex ? 0 : SequenceThatWrites(acknowledged), _termSequence);
@@ -109,7 +109,7 @@ internal sealed class DurableWrites(ServerState state, LogIndex durableIndex)
         }
     }
 
-    /// <summary>Drops the held messages in a new term, because the new leader may overwrite entries that they acknowledge.</summary>
+    /// <summary>Called when the term changes. Held replies may acknowledge entries that the new leader will overwrite.</summary>
     public void DropHeldMessages() => _held.Clear();
 
     private void ReleaseMessages()

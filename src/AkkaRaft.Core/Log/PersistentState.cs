@@ -1,7 +1,7 @@
 namespace AkkaRaft.Core.Log;
 
 /// <summary>A server's durable state (Raft paper, figure 2), rebuilt by replaying its journal.</summary>
-/// <remarks>A trimmed journal starts in the middle of the log. A snapshot recorded later in it covers the missing entries.</remarks>
+/// <remarks>A trimmed journal starts in the middle of the log. A later snapshot record covers the missing entries.</remarks>
 public sealed class PersistentState
 {
     private readonly List<LogEntry> _entries = [];
@@ -69,7 +69,7 @@ public sealed class PersistentState
     /// <exception cref="InvariantViolationException">Entries are missing and no snapshot covers them.</exception>
     public void Complete()
     {
-        // An older snapshot is useless if an installed one has replaced the entries that followed it.
+        // Drop the older snapshot if the entries after it are gone. This happens when a snapshot from the leader replaces the log.
         while (_snapshots.Count > 1 && _snapshots[0].LastIncludedIndex < LastIncludedIndex)
         {
             _snapshots.RemoveAt(0);
@@ -88,9 +88,7 @@ public sealed class PersistentState
         }
     }
 
-    /// <summary>
-    /// Falls back from an unreadable snapshot to the previous one. Returns false if the server cannot restart from an older one.
-    /// </summary>
+    /// <summary>Falls back from an unreadable snapshot to the previous one. Returns false if no usable older snapshot exists.</summary>
     public bool FallBack()
     {
         if (_snapshots.Count < 2 || LastIncludedIndex > _snapshots[0].LastIncludedIndex)

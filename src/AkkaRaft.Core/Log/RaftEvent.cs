@@ -18,6 +18,7 @@ public sealed record EntriesAppended(IReadOnlyList<LogEntry> Entries) : RaftEven
 /// <summary>Records a durable snapshot. The term, vote and history are rewritten with it, so older records can be trimmed.</summary>
 /// <param name="Snapshot">The snapshot.</param>
 /// <param name="Installed">
-/// Whether it replaces the whole log: it came from the leader, and the log did not hold the entry at its index (Raft paper, section 7).
+/// Whether the snapshot replaces the whole log. True if it came from the leader and the local log did not contain the snapshot's last entry
+/// (Raft paper, section 7).
 /// </param>
 public sealed record SnapshotRecorded(SnapshotMetadata Snapshot, bool Installed) : RaftEvent;

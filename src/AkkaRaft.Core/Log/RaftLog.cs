@@ -65,7 +65,7 @@ internal sealed class RaftLog
         (LastIncludedIndex, LastIncludedTerm, _packed) = (lastIncludedIndex, lastIncludedTerm, new(lastIncludedIndex.Next.Value));
     }
 
-    /// <summary>Packs applied commands into byte arrays to reduce garbage collection. Usually only lagging followers need them.</summary>
+    /// <summary>Packs applied commands into byte arrays to reduce GC pressure. They are rarely read again.</summary>
     public void PackUpTo(LogIndex applied)
     {
         while (_packed.Next <= LogIndex.Min(applied, LastIndex).Value)
@@ -146,7 +146,7 @@ internal sealed class RaftLog
     }
 }
 
-/// <summary>The <see cref="SkipEntry"/> entries in the log. While one is uncommitted, the entry that it skips is not applied.</summary>
+/// <summary>Tracks each <see cref="SkipEntry"/> in the log. While a SkipEntry is uncommitted, its target entry is not applied.</summary>
 internal sealed class SkipDecisions
 {
     private readonly List<(LogIndex At, LogIndex Skipped)> _decisions = [];
@@ -250,7 +250,7 @@ internal sealed class RecordQueue(long first)
         }
     }
 
-    /// <summary>Adds a record, which the caller fills.</summary>
+    /// <summary>Adds a record and returns a buffer for the caller to fill.</summary>
     public Span<byte> Append(int length)
     {
         if (_chunks.Count == 0 || _lastOffset - length < (Next - _chunks[^1].First + 1) * sizeof(int))

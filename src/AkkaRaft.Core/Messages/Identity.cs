@@ -1,6 +1,6 @@
 namespace AkkaRaft.Core.Messages;
 
-/// <summary>Asks a peer what the sender had reported as durable before it restarted. Handled by <see cref="StartCheck"/>.</summary>
+/// <summary>Asks a peer: "What did I report as durable before my restart?" Handled by <see cref="StartCheck"/>.</summary>
 /// <param name="From">The server that has started.</param>
 /// <param name="To">The peer.</param>
 /// <param name="Term">The term that was on the sender's disk.</param>

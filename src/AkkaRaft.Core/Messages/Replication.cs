@@ -38,8 +38,8 @@ public sealed record AppendEntries(
 /// <param name="MatchIndex">On success: the last durable index that matches the leader's log, up to the request's last entry.</param>
 /// <param name="RejectedIndex">On rejection: the request's PrevLogIndex, so that the leader can ignore stale rejections.</param>
 /// <param name="ConflictIndex">
-/// On rejection: the follower's last index up to PrevLogIndex whose term is at most PrevLogTerm. The logs cannot match after it, so the
-/// leader can skip whole terms (Raft paper, section 5.3).
+/// On rejection: the index of the follower's last entry with an index of at most PrevLogIndex and a term of at most PrevLogTerm. The logs
+/// cannot match beyond that entry, so the leader can skip whole terms (Raft paper, section 5.3).
 /// </param>
 /// <param name="ConflictTerm">On rejection: the follower's term at <paramref name="ConflictIndex"/>.</param>
 public sealed record AppendEntriesReply(

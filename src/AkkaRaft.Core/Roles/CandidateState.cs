@@ -57,8 +57,8 @@ internal sealed class CandidateState(ServerState state, RaftServer server, bool 
     }
 
     /// <summary>
-    /// Backs off if the rival's name sorts first. Otherwise, after the leader disconnects, two pre-candidates could grant each other's
-    /// pre-votes and then split the vote. The rival's request arrives before its grant, so this server backs off in time.
+    /// Yields to a rival pre-candidate whose name sorts first. Otherwise, after the leader disconnects, both could win the pre-vote and
+    /// then split the real vote. The rival sends its own request before it answers ours, so we yield before we can count its pre-vote.
     /// </summary>
     protected override void OnPreVoteGranted(ServerId asking)
     {

@@ -30,7 +30,10 @@ internal sealed class ElectionTimer(ServerState state, SeededRandom random)
         }
     }
 
-    /// <summary>Sets a campaign's timeout. It is short if the leader has just disconnected, as others may not have noticed yet.</summary>
+    /// <summary>
+    /// Sets the timeout for a campaign. Just after the leader disconnects, voters that have not noticed yet will refuse to vote, so a short
+    /// timeout is used to retry sooner.
+    /// </summary>
     public void AwaitOutcome()
     {
         if (IsHurried)

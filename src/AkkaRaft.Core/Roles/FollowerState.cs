@@ -112,7 +112,7 @@ internal sealed class FollowerState(
 
     private void FollowLeader(ServerId leader)
     {
-        State.Require(State.Term.Leader is null || State.Term.Leader == leader, $"{leader} leads in the same term as {State.Term.Leader}");
+        State.Require(State.Term.Leader is null || State.Term.Leader == leader, $"{leader} and {State.Term.Leader} both lead this term");
         (State.Term.Leader, State.Term.LastLeaderContact) = (leader, State.Now);
         State.Timer.Reset();
         EndTransfer();

@@ -44,7 +44,7 @@ internal sealed class LeaderState : RoleState
         AppendConfiguration(_membership.WithCurrentHistory(), null);
     }
 
-    /// <summary>Fails the pending requests on stepping down. Returns any unfinished transfer for the follower role to complete.</summary>
+    /// <summary>Fails pending requests when the leader steps down. Returns any unfinished transfer; FollowerState completes it.</summary>
     public LeadershipTransfer? Leave()
     {
         var transfer = _transfers.Current;
@@ -98,7 +98,7 @@ internal sealed class LeaderState : RoleState
                 OnRead(new PendingRead(null, request.From, request.ReadContext));
                 break;
             case MessageReceived { Message: AppendEntries or InstallSnapshot } received:
-                State.Require(false, $"{received.Message.From} leads in the same term");
+                State.Require(false, $"{received.Message.From} also claims to lead this term");
                 break;
             case Read read:
                 OnRead(new PendingRead(read.Request));
@@ -254,8 +254,8 @@ internal sealed class LeaderState : RoleState
     }
 
     /// <summary>
-    /// The commit rule (Raft paper, sections 5.3 and 5.4.2, figure 8): commits up to the last entry that a quorum has on disk, if it is
-    /// from the current term.
+    /// The commit rule (Raft paper, sections 5.3 and 5.4.2, figure 8): finds the last entry that a quorum has on disk, and commits up to
+    /// that entry only if it is from the current term.
     /// </summary>
     private bool AdvanceCommit()
     {

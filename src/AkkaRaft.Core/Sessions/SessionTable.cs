@@ -25,7 +25,7 @@ public sealed class SessionTable<TAnswer>
         }
     }
 
-    /// <summary>The sum of all time entries since the cluster was formed.</summary>
+    /// <summary>The total time that TimeEntry records have added since the cluster was formed.</summary>
     public TimeSpan ReplicatedTime { get; private set; }
 
     /// <summary>How many sessions are open.</summary>
@@ -34,7 +34,7 @@ public sealed class SessionTable<TAnswer>
     /// <summary>Whether a session is open.</summary>
     public bool IsOpen(SessionId sessionId) => _sessions.ContainsKey(sessionId);
 
-    /// <summary>Opens a session. At <see cref="SessionLimits.MaxSessions"/>, evicts the session that has been idle longest.</summary>
+    /// <summary>Opens a session. If <see cref="SessionLimits.MaxSessions"/> are already open, evicts the least recently used.</summary>
     /// <param name="sessionId">The id. An existing session with this id is replaced.</param>
     /// <param name="timeout">The session expires after this much replicated time without a command.</param>
     public void Open(SessionId sessionId, TimeSpan timeout)
@@ -51,8 +51,8 @@ public sealed class SessionTable<TAnswer>
     public void Close(SessionId sessionId) => _sessions.Remove(sessionId);
 
     /// <summary>
-    /// Advances replicated time and expires idle sessions. Idle time counts from the first time entry after a command, so no session
-    /// expires early.
+    /// Advances replicated time and expires idle sessions. A session's idle period starts at the first TimeEntry after its last command, so
+    /// no session expires early.
     /// </summary>
     /// <param name="elapsed">The time to add; must not be negative.</param>
     public void AdvanceTime(TimeSpan elapsed)
@@ -188,7 +188,7 @@ public sealed record SessionsCapture<TAnswer>(TimeSpan ReplicatedTime, IReadOnly
 /// <typeparam name="TAnswer">The type of a command's answer.</typeparam>
 /// <param name="Id">Its id.</param>
 /// <param name="Timeout">The session expires after this much replicated time without a command.</param>
-/// <param name="IdleSince">The replicated time at the first time entry after the last command, or null if none followed.</param>
+/// <param name="IdleSince">The replicated time of the first TimeEntry after the last command, or null if there is none yet.</param>
 /// <param name="Acknowledged">The client has received all answers up to this sequence number.</param>
 /// <param name="Answers">The unacknowledged answers, by sequence number.</param>
 public sealed record SessionCapture<TAnswer>(

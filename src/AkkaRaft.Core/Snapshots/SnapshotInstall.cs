@@ -33,7 +33,7 @@ internal sealed class SnapshotInstall(SnapshotMetadata snapshot, TimeSpan now)
 
     public void SentChunk(int bytes) => SentBytes += bytes;
 
-    /// <summary>Rewinds to the first unacknowledged chunk, or else to the last chunk, to check that the follower still has it.</summary>
+    /// <summary>Rewinds to the first unacknowledged chunk. If all are acknowledged, rewinds to the last one to prompt a reply.</summary>
     public void Resend(int chunkBytes, TimeSpan time)
     {
         SendAgainFrom(StoredBytes < snapshot.SizeBytes ? StoredBytes : Math.Max(0, snapshot.SizeBytes - chunkBytes), time);

@@ -20,7 +20,7 @@ internal sealed class SnapshotKeeper(ServerState state, IEnumerable<SnapshotMeta
 
     private TimeSpan _replacementNotBefore;
 
-    /// <summary>The followers' progress, or null if this server is not the leader. Compaction keeps what they are installing.</summary>
+    /// <summary>The followers' progress; null except on the leader. Compaction keeps the snapshots that followers are installing.</summary>
     public ProgressTracker? Followers { get; set; }
 
     public SnapshotMetadata? Last => _snapshots.Count == 0 ? null : _snapshots[^1];
@@ -40,7 +40,7 @@ internal sealed class SnapshotKeeper(ServerState state, IEnumerable<SnapshotMeta
     public LogIndex MemoryBase =>
         LogIndex.Max(StartBase, new LogIndex(Math.Max(0, LastIndex.Value - state.Options.SnapshotCatchUpEntries)));
 
-    /// <summary>Whether a snapshot can start now. A newly added server must first apply a configuration to store in the snapshot.</summary>
+    /// <summary>Whether a snapshot can start now. Snapshots include a configuration, so a new server must apply one first.</summary>
     private bool MayTake => !_isUnderWay && _recordSequence == 0
         && !state.Configurations.At(LogIndex.Max(state.Commits.LastApplied, state.Log.LastIncludedIndex)).Voters.IsEmpty;
 
@@ -104,7 +104,7 @@ internal sealed class SnapshotKeeper(ServerState state, IEnumerable<SnapshotMeta
         }
 
         state.Require(state.Log.TermAt(index) == snapshot.LastIncludedTerm, $"{snapshot} should have term {state.Log.TermAt(index)}");
-        state.Require(state.Configurations.At(index).Equals(snapshot.Configuration), $"{snapshot} wrongly lists {snapshot.Configuration}");
+        state.Require(state.Configurations.At(index).Equals(snapshot.Configuration), $"{snapshot} disagrees with the log's configuration");
         if (_unreadable.Remove(snapshot))
         {
             // The file was rewritten with the same bytes, and the journal already refers to it.

@@ -106,7 +106,6 @@ internal sealed class SnapshotReceiver(ServerState state, SnapshotKeeper keeper)
     private void ReplyInstalled(ServerId leader, LogIndex index, long sequence) =>
         state.Post(new InstallSnapshotReply(state.Id, leader, state.CurrentTerm, index, 0, Installed: true, sequence), index);
 
-    /// <summary>Reports progress only to the leader that sent the chunks.</summary>
     private void ReplyStored(IncomingSnapshot incoming)
     {
         if (state.Term is { Leader: { } leader, Role: RaftRole.Follower }

@@ -57,7 +57,7 @@ internal sealed record EtcdSettings(
             reader.Require(chain.Count > 0, $"{Section}.cert-file", "TLS needs the server's certificate");
             ReadPem(reader, $"{Section}.key-file", () =>
             {
-                // Windows cannot use a key that was read from PEM directly.
+                // Convert to PKCS #12, because Windows cannot use a PEM-loaded key for TLS.
                 using var pem = X509Certificate2.CreateFromPemFile(reader.Text($"{Section}.cert-file"), keyFile);
                 chain[0] = X509CertificateLoader.LoadPkcs12(pem.Export(X509ContentType.Pkcs12), null);
             });

@@ -17,12 +17,11 @@ internal static class EtcdHost
 {
     public const string Serves = "serves etcd clients on ";
 
-    /// <summary>Runs until <paramref name="stop"/> is cancelled.</summary>
     public static async Task RunAsync(EtcdSettings settings, ActorSystem system, string node, CancellationToken stop)
     {
         if (!IPAddress.IsLoopback(settings.Endpoint.Address) && settings.Chain.Count == 0 && !await HasPasswordsAsync(system, stop))
         {
-            Console.WriteLine($"{node} does not listen on {settings.Endpoint}, because neither TLS nor a password protects it."
+            Console.WriteLine($"{node} uses loopback instead of {settings.Endpoint}, because neither TLS nor a password protects it."
                 + $" Set {EtcdSettings.Section}.cert-file or run 'etcdctl auth enable', then restart the node.");
             var loopback = new IPEndPoint(IPAddress.Loopback, settings.Endpoint.Port);
             settings = settings with { Endpoint = loopback, Options = settings.Options with { AdvertiseUrl = null } };
@@ -33,7 +32,7 @@ internal static class EtcdHost
         {
             builder.Services.AddSingleton(system).AddEtcd(settings.Options);
 
-            // Only report exceptions that no handler expected. gRPC logs each malformed message as an error.
+            // Log only unexpected exceptions. Suppress gRPC's own log, which reports every malformed message as an error.
             builder.Logging.AddSimpleConsole()
                 .AddFilter((category, level) => level >= LogLevel.Error && category is "AkkaRaft.Etcd.EtcdServer");
             builder.WebHost.UseKestrelHttpsConfiguration()

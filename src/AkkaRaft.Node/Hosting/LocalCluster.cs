@@ -3,7 +3,7 @@ using System.Diagnostics;
 
 namespace AkkaRaft.Node.Hosting;
 
-/// <summary>The processes of a local cluster. They exit when this process does; a paused one exits once it is resumed.</summary>
+/// <summary>The child processes of a local cluster. They exit with this process, except that a paused child must resume first.</summary>
 internal sealed class LocalCluster(IReadOnlyList<LocalNode> nodes, Action<string, string> output) : IDisposable
 {
     private readonly NodeProcess[] _processes = [.. nodes.Select(node => new NodeProcess(node, output))];

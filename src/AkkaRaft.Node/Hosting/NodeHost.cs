@@ -92,7 +92,7 @@ internal static class NodeHost
             throw damage;
         }
 
-        // The etcd API stops before the server, because its calls need the server to finish and to leave the queues of locks.
+        // Stop the etcd API before the Raft server. In-flight calls still need the server, for example to remove a waiter from a lock.
         if (EtcdSettings.In(config) is { } etcd && stopping.Unregister())
         {
             await ServeEtcdAsync(etcd, system, raft, settings, stop);

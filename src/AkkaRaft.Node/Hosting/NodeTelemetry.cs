@@ -25,7 +25,7 @@ internal sealed class NodeTelemetry : IDisposable
         {
             metrics.AddOtlpExporter(exporter => exporter.Endpoint = otlp.Endpoint);
 
-            // A node starts no traces. It only continues those that a client has sampled.
+            // A node never starts a trace. It only adds spans to traces that a client has sampled.
             _traces = Sdk.CreateTracerProviderBuilder().SetResourceBuilder(resource).AddSource(RaftDiagnostics.ActivitySourceName)
                 .SetSampler(new ParentBasedSampler(new AlwaysOffSampler()))
                 .AddOtlpExporter(exporter => exporter.Endpoint = otlp.Endpoint)

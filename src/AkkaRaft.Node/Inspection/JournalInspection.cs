@@ -96,7 +96,7 @@ internal sealed class JournalInspection(DirectoryIdentity identity)
 
     private void Replay(long number, object record)
     {
-        Require(Records == 0 || number == LastRecord + 1, $"it is missing; the next record is {number}");
+        Require(Records == 0 || number == LastRecord + 1, $"this record is missing; the next record is {number}");
         if (record is JournalOwner owner)
         {
             Require(

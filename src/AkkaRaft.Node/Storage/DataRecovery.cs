@@ -68,7 +68,8 @@ internal sealed class DataRecovery(Config config, RaftSettings settings, WorkPro
     }
 
     /// <summary>
-    /// Builds journal records from a backup. Drops client sessions, because the backup lacks the results of later commands.
+    /// Builds journal records from a backup. Client sessions are dropped, because they lack the results of commands that ran after the
+    /// backup was taken.
     /// </summary>
     private IEnumerable<object> RecordsOf(InspectedSnapshot backup)
     {
@@ -79,9 +80,7 @@ internal sealed class DataRecovery(Config config, RaftSettings settings, WorkPro
         yield return NewMembers(snapshot.LastIncludedIndex, term, snapshot.Configuration.History);
     }
 
-    /// <summary>
-    /// Builds journal records from all of the survivor's entries, committed or not. Does not change the survivor's files.
-    /// </summary>
+    /// <summary>Builds journal records from all of the survivor's entries, committed or not. Its files are not modified.</summary>
     private IEnumerable<object> RecordsOf(DataDirectoryInspection survivor)
     {
         var state = survivor.Journal.State;
@@ -108,7 +107,7 @@ internal sealed class DataRecovery(Config config, RaftSettings settings, WorkPro
         yield return NewMembers(state.LastIndex, term, survivor.Journal.Configuration?.History ?? 0);
     }
 
-    /// <summary>Makes this server the only voter, because only it has the data. The others catch up as learners.</summary>
+    /// <summary>Makes this server the only voter, because no other server has the data. The others catch up as learners.</summary>
     private EntriesAppended NewMembers(LogIndex last, Term term, long formerHistory)
     {
         var others = settings.Members.Select(member => member.Id).Where(member => member != settings.ServerId).ToList();

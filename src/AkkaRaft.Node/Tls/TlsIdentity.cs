@@ -9,9 +9,7 @@ internal sealed record TlsIdentity(X509Certificate2Collection Authorities, X509C
     /// <summary>Whether the certificate is a self-signed stand-in. Akka.Remote needs a certificate to listen, even in a client.</summary>
     public bool IsPlaceholder => Files.Certificate is null;
 
-    /// <summary>
-    /// An error message that explains why this process last refused a peer's certificate, or null if it has refused none.
-    /// </summary>
+    /// <summary>Why this process last refused a peer's certificate, or null if it has never refused one.</summary>
     public string? LastRefusal { get; set; }
 
     public static TlsIdentity Load(TlsFiles files) => new(

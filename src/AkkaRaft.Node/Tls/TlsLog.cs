@@ -63,9 +63,7 @@ internal sealed partial class TlsLog
     [GeneratedRegex(@"^(?<anonymous>Mutual TLS required but) .* from (?<remote>\S+)|->(?<remote>\S+)\]\(Id=")]
     private static partial Regex Peer();
 
-    /// <summary>
-    /// Describes why a handshake failed. Returns null if there is no cause, or if the certificate check already logged it.
-    /// </summary>
+    /// <summary>Describes why a handshake failed. Returns null if the cause is unknown or was logged by the certificate check.</summary>
     private static string? WhyFailed(Exception? cause) => cause switch
     {
         null => null,

@@ -31,7 +31,7 @@ internal static class TlsSetup
 
         bool Validate(X509Certificate2? certificate, X509Chain? chain, string peer, SslPolicyErrors errors, ILoggingAdapter log)
         {
-            // Akka.Remote names an outgoing connection ssl.tcp://system@host:port, and an incoming one by its endpoint.
+            // For an outgoing connection, peer has the form ssl.tcp://system@host:port. For an incoming one, it is the remote endpoint.
             var target = Uri.TryCreate(peer, UriKind.Absolute, out var address) && address.Host.Length > 0 ? address : null;
             if (CertificateCheck.WhyRefused(certificate, chain, identity, target?.Host) is not { } why)
             {

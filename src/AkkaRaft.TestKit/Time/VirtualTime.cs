@@ -2,7 +2,7 @@ using Akka.TestKit;
 
 namespace AkkaRaft.TestKit.Time;
 
-/// <summary>Implements waiting for a test and its probes. Fires one timer at a time, and lets all actors become idle in between.</summary>
+/// <summary>Advances the clock while a test or probe waits. Fires one timer at a time, and lets all actors go idle in between.</summary>
 internal sealed class VirtualTime(VirtualScheduler scheduler, TestKitSettings settings, Func<Task> settle, Func<string> describe)
 {
     private static readonly TimeSpan DefaultWait = TimeSpan.FromSeconds(30);
@@ -98,9 +98,7 @@ internal sealed class VirtualTime(VirtualScheduler scheduler, TestKitSettings se
         }
     }
 
-    /// <summary>
-    /// Retries an assertion until it passes. It runs in the test's context, so the test actor remains the implicit sender.
-    /// </summary>
+    /// <summary>Retries an assertion until it passes. Stays in the test's context, to keep the test actor as the implicit sender.</summary>
     public async Task Retry(Func<Task> assertion, TimeSpan? duration, TimeSpan? interval, bool blocks, CancellationToken cancellation)
     {
         var until = Now + (duration ?? Remaining ?? settings.SingleExpectDefault);
@@ -136,7 +134,7 @@ internal sealed class VirtualTime(VirtualScheduler scheduler, TestKitSettings se
         }
     }
 
-    private RaftTestException TimedOut(TimeSpan from, string what) => Failure($"Timed out waiting from {from} to {Now} for {what}");
+    private RaftTestException TimedOut(TimeSpan from, string what) => Failure($"Timed out waiting for {what} ({from} to {Now})");
 
     private RaftTestException Failure(string why) => new($"{why}.{Environment.NewLine}{describe()}");
 }

@@ -5,8 +5,8 @@ using Akka.TestKit.Xunit2;
 namespace AkkaRaft.TestKit.Time;
 
 /// <summary>
-/// A test probe whose <c>ExpectMsg</c> and <c>ExpectNoMsg</c> advance virtual time. Akka's methods are not virtual, so they wait in real
-/// time if you call them through a variable of type <see cref="TestProbe"/>.
+/// A test probe whose <c>ExpectMsg</c> and <c>ExpectNoMsg</c> advance virtual time. These methods hide Akka's, which cannot be overridden,
+/// so a call through a variable of type <see cref="TestProbe"/> waits in real time.
 /// </summary>
 public sealed class VirtualTimeProbe : TestProbe
 {

@@ -117,7 +117,7 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
             Timers.StartSingleTimer(nameof(BackoffEnded), new BackoffEnded(), next - now);
         }
 
-        // Refresh the member list before every known member is replaced. This also keeps a connection open to any future leader.
+        // Refresh the member list regularly, because members can be replaced. This also keeps a connection open to any future leader.
         if (mayAskLeader && batches.Count > 0 && !(now - _askedForMembers < _settings.MembersInterval))
         {
             _askedForMembers = now;
@@ -132,7 +132,7 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
             return false;
         }
 
-        // Attempts share an id if an answer to any of them may complete the call.
+        // Reuse the id if a late answer to an earlier attempt can still complete the call.
         call.Id = call.Id != 0 && (call.InSession is not null || call.Request is GetStatus) ? call.Id : ++_lastId;
         var path = call.NeedsLeader ? null : call.ContactPath ?? _contacts.PathToRead(call.Attempt.Count);
         var server = path is null ? LeaderFor(call, now) : _contacts[path];
@@ -193,8 +193,8 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
 
             if (isGathering)
             {
-                // This runs after the callers' continuations, so their next calls share a batch.
-                // If the thread pool is blocked, the next check of the deadlines sends them.
+                // Wake this actor only after the callers' continuations have run, so that their next calls share a batch. If the thread
+                // pool is blocked, OnCheckDeadlines sends those calls instead.
                 ThreadPool.UnsafeQueueUserWorkItem(self => self.Tell(_arrivals, ActorRefs.NoSender), Self, preferLocal: false);
             }
         }
@@ -224,7 +224,7 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
             return;
         }
 
-        // Stop waiting for former leaders. Leadership transfers are exempt: they change the term themselves and may still be answered.
+        // Abandon calls sent to a former leader. Keep leadership transfers: they cause the term change and may still be answered.
         _calls.Abandon(call => call is { Attempt: { SentTo: null } attempt, Request: not TransferRequest }
             && (attempt.Term < Leader.Term || (attempt.History != 0 && attempt.History != Leader.History))
             && (now - attempt.SentAt >= _settings.ProbeInterval || IsCutOff(call)));
@@ -279,7 +279,7 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
         _disconnectedAt = Now;
         if (_calls.Count > 0)
         {
-            // No new leader is known yet, but probing now opens the connection to it during the election.
+            // Probe during the election, so that the client is already connected to the server that wins.
             Probe();
             ScheduleCheck();
         }

@@ -64,7 +64,7 @@ internal sealed record ProposeRequest(EntryPayload Entry) : ClientRequest
     public Activity? Span { get; set; }
 }
 
-/// <summary>A read. If <c>Query</c> is null, the server returns only its applied index, once the consistency level is met.</summary>
+/// <summary>A read. If <c>Query</c> is null, the server waits for the consistency level and returns only its applied index.</summary>
 internal sealed record QueryRequest(Command? Query, Consistency Consistency = default) : ClientRequest;
 
 internal sealed record TransferRequest(ServerId? Target) : ClientRequest;

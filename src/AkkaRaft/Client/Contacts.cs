@@ -8,7 +8,7 @@ internal sealed class Contacts
 {
     private const int MaxContacts = 64;
 
-    /// <summary>How long non-member contact points are skipped after a member has answered.</summary>
+    /// <summary>After a member answers, the client skips non-member contact points for this long.</summary>
     private static readonly TimeSpan MembersSuffice = TimeSpan.FromSeconds(2);
 
     private readonly IActorContext _context;
@@ -173,7 +173,7 @@ internal sealed class Contacts
 
     public RequestFacts Facts(TimeSpan askedAt, TimeSpan now)
     {
-        // A contact that was last asked long before this request may have recovered since.
+        // Report only contacts that failed to answer a recent probe. The others may have recovered.
         var unanswered = _byPath.Where(pair => pair.Value.AskedAt >= askedAt - MembersSuffice).Select(pair => pair.Key);
         var unresponsive = Leader.UnresponsiveMembers.Select(member => member.Value);
         return new RequestFacts(Leader.LastAnswer, Leader.Term, Leader.Id, [.. unanswered, .. unresponsive], now - askedAt)

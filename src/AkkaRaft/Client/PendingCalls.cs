@@ -188,7 +188,7 @@ internal sealed class PendingCalls(RaftClientSettings settings, Contacts contact
             Waiting.FindAll(command => refusal.IsFinal && command.IsCommand).ForEach(command => Fail(command, refusal));
         }
 
-        // A retry that runs into the deadline would turn a rejected change into an indeterminate one.
+        // Do not retry a change close to its deadline: a timeout would turn a definite rejection into an unknown outcome.
         var isChange = call.Request is ChangeMembersRequest or ProposeRequest { Entry: SkipEntry or ActivateRules };
         if (refusal.IsFinal || (isChange && call.Deadline - clock() <= settings.Timeout / 8))
         {

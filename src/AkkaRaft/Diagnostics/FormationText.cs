@@ -11,7 +11,7 @@ internal static class FormationText
     {
         { Restored.Count: > 1 } =>
             $"is waiting because {Names(formation.Restored)} all have restored data: keep one, and move the data"
-            + " directories of the others aside; the cluster loses the writes that only they have",
+            + " directories of the others aside; writes that exist only in those directories will be lost",
         { Found: { Count: > 0 } found } when formation.Restored.Contains(server) =>
             $"has restored data and will not join, because {Names(found.Select(each => each.Member))} {(found.Count == 1 ? "has" : "have")}"
             + " the cluster's data. To keep that data, move this server's data directory aside. To go back to the restored data,"

@@ -47,7 +47,7 @@ internal sealed class RaftServerLogger(ILoggingAdapter log, string clusterId, Se
 
     public void StartsWithoutData(Term term, IReadOnlyList<RaftMember> members) => Info(
         term,
-        members.Count == 0 ? "is new, without data" : "is new, without data; asking {Members} whether the cluster exists",
+        members.Count == 0 ? "has an empty journal" : "has an empty journal; asking {Members} whether the cluster exists",
         string.Join(", ", members.Select(member => member.Id)));
 
     public void WaitsToBeAdded(Term term) => Info(term, "waiting to be added to a cluster (akkaraft member add)");
@@ -77,11 +77,11 @@ internal sealed class RaftServerLogger(ILoggingAdapter log, string clusterId, Se
     public void DiskStaysFull(string details) =>
         _log.Warning("{Server} term unknown: waiting for free disk space before restarting: {Details}", _server, details);
 
-    public void StopsOnPurpose(Term term) => Info(term, "stopping; transferring leadership first if leader");
+    public void StopsOnPurpose(Term term) => Info(term, "stopping gracefully");
 
     public void StopsUnfinished(Term term, int writes, TimeSpan waited) => Warning(
         term,
-        "stopping with {Writes} writes that its journal has not confirmed within {Milliseconds} ms;"
+        "stopping with {Writes} journal writes still pending after {Milliseconds} ms;"
             + " this server did not acknowledge them",
         writes,
         Milliseconds(waited));

@@ -275,7 +275,7 @@ internal sealed class WriteTraces(ServerDiagnostics server)
         return _current.Count > 0 && entries[^1].Index >= _first ? Write(_current[0]) : null;
     }
 
-    /// <summary>Drops the traces of committed batches, so a lagging follower writes those entries without a span.</summary>
+    /// <summary>Drops the traces of committed batches. A follower that receives those entries later records no span.</summary>
     public void Committed(LogIndex upTo)
     {
         while (_uncommitted.Count > 0 && _uncommitted[0].Last <= upTo)

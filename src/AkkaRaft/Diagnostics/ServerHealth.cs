@@ -8,7 +8,7 @@ namespace AkkaRaft.Diagnostics;
 /// </summary>
 internal sealed class ServerHealth : IExtension
 {
-    /// <summary>The reason that a server gives for being down before its first start.</summary>
+    /// <summary>The value of <c>RaftStatus.Down</c> until the server has started for the first time.</summary>
     public const string Starting = "it is starting";
 
     private const string ServerCheck = "server";
@@ -38,7 +38,7 @@ internal sealed class ServerHealth : IExtension
             _ => null,
         });
 
-        // The server still votes and replicates, so it is live: a restart would not help.
+        // A failed or diverged state machine affects only readiness. The server still votes and replicates, and a restart would not help.
         var divergence = status.Divergence?.Servers.Contains(status.Server) == true ? status.Divergence : null;
         if (((object?)status.StateMachineFailure ?? divergence) is { } failure)
         {

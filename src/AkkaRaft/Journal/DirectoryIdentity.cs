@@ -16,7 +16,7 @@ internal sealed record DirectoryIdentity(int Format, string Cluster, string Serv
             return;
         }
 
-        // This file implies that a journal exists, so the journal's directory entry must be durable first.
+        // Readers of the identity file assume that a journal exists, so make the journal's directory entry durable first.
         DirectorySync.Flush(directory);
         DirectorySync.Flush(Path.GetDirectoryName(directory) ?? directory);
         CrashPoint.Reached(CrashPoint.BeforeWrite);

@@ -26,7 +26,7 @@ internal class RaftJournal(string plugin, Config settings, Config defaults)
     {
     }
 
-    /// <summary>Returns the id of the plugin to write to. If <c>direct-writes</c> is on, that is the subsection <c>direct</c>.</summary>
+    /// <summary>Returns the id of the journal plugin, or of its <c>direct</c> subsection if <c>direct-writes</c> is on.</summary>
     public static string WriterOf(ActorSystem system, RaftSettings server)
     {
         var config = system.Settings.Config;

@@ -19,12 +19,12 @@ internal sealed class ServerJournal(Eventsourced journal, RaftSettings settings,
     private const int RecordsPerDeletion = 256;
     private const long BytesPerDeletion = 1024 * 1024;
 
-    /// <summary>When the journal last confirmed a write, or received one while idle. Null if metrics are off.</summary>
+    /// <summary>When the wait for the next write confirmation began. Null if metrics are off.</summary>
     private TimeSpan? _progressAt;
     private bool _isDeleting;
     private int _pendingTrims;
 
-    /// <summary>The data directory's random id. Every peer message carries this id, so it is persisted before any is sent.</summary>
+    /// <summary>The data directory's random id. It must be durable before the server sends it to any peer.</summary>
     public long Incarnation { get; set; } = Random.Shared.NextInt64(1, long.MaxValue / 2);
 
     public JournalExtent Extent { get; } = new();
@@ -78,7 +78,7 @@ internal sealed class ServerJournal(Eventsourced journal, RaftSettings settings,
         });
     }
 
-    /// <summary>Deletes old records. The trim point is persisted first, so that a replay does not report them as lost.</summary>
+    /// <summary>Deletes old records. Persists the trim point first, so that a replay does not mistake the gap for data loss.</summary>
     public void Trim(Compact compact)
     {
         var upTo = Extent.TrimmableUpTo(compact.UpTo, compact.OldestBase);

@@ -146,7 +146,7 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
         _core.ReportFailure($"the journal rejected a write: {FailureText.Of(cause)}", cause, ofJournal: true);
         base.OnPersistRejected(cause, @event, sequenceNr);
 
-        // Akka would keep the actor running with a log that it does not have on disk.
+        // Akka does not stop the actor after a rejected write. Stop it here, because its state no longer matches the journal.
         Context.Stop(Self);
     }
 
@@ -156,7 +156,7 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
         base.OnRecoveryFailure(reason, message);
     }
 
-    /// <summary>Stashes messages after the replay, while the snapshots are opened.</summary>
+    /// <summary>Stashes messages from the end of the replay until the snapshots are open.</summary>
     private void Opening()
     {
         Command<SnapshotsOpened>(_start.OnSnapshotsOpened);
@@ -306,7 +306,7 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
             return;
         }
 
-        // Continue through a message to self, so that the step's remaining effects, which may include writes, run first.
+        // The callback runs during a step. It only sends a message, so that the step's remaining writes are issued before FinishWrites.
         var transfer = _requests.Pending.Add(new OwnRequest(_ => Self.Tell(new TransferEnded())));
         Timers.StartSingleTimer(nameof(PrepareToStop), new TransferEnded(), 2 * _options.ElectionTimeoutMax);
         _core.Step(new TransferLeadership(_core.Now, transfer, Target: null, Forwarded: true));

@@ -113,7 +113,7 @@ internal sealed class RaftSupervisor : ReceiveActor, IWithTimers
         {
             server.Tell(new PrepareToStop());
 
-            // A server in replay cannot respond, but has no writes to finish. A running server has its own, shorter timeouts.
+            // This timeout is for a server that is still replaying and cannot respond. A running server has its own, shorter timeouts.
             var protocol = _settings.Protocol;
             var patience = (2 * protocol.ElectionTimeoutMax) + (_lastStart.IsComplete ? 2 * protocol.MaxWriteStall : TimeSpan.Zero);
             Timers.StartSingleTimer(nameof(ReadyToStop), new ReadyToStop(), patience);
@@ -188,7 +188,7 @@ internal sealed class RaftSupervisor : ReceiveActor, IWithTimers
 
     private void OnGetStatus(GetStatus getStatus)
     {
-        // A server does not answer while it replays its journal, so missing replies do not indicate a broken connection then.
+        // Do not reconnect during the journal replay. The server answers nothing while it replays, even on a healthy connection.
         if (getStatus.IsUnheard && (_lastStart.IsComplete || _server is null) && !Sender.IsNobody())
         {
             Associations.Of(Context.System).RenewUnanswered(Sender.Path.Address, _settings.ReconnectAfter);

@@ -133,7 +133,7 @@ internal sealed class ServerCore(IActorContext context, RaftSettings settings, R
     }
 }
 
-/// <summary>Runs the protocol's timers. Warns when a process pause delays heartbeats, since that looks like a network fault.</summary>
+/// <summary>Runs the protocol's timers. Warns about heartbeats delayed by process pauses, which can look like network faults.</summary>
 internal sealed class ServerTimers(IScheduler scheduler, IActorRef self, RaftOptions options)
 {
     private static readonly TimeSpan WarningInterval = TimeSpan.FromSeconds(10);

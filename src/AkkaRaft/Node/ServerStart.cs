@@ -79,7 +79,7 @@ internal sealed class ServerStart(
         AskAgain();
     }
 
-    /// <summary>Keeps asking, because a silent peer may be the only one that can tell that this server's disk was rolled back.</summary>
+    /// <summary>Asks the voters that have not answered yet. Any one of them may hold the only evidence of a disk rollback.</summary>
     public void AskAgain()
     {
         if (!peers.StartCheck.IsAnsweredBy(OtherVoters))

@@ -32,7 +32,7 @@ internal sealed class StatusReporter(
         }
     }
 
-    /// <summary>Returns why the cluster cannot be formed, or null if it is formed.</summary>
+    /// <summary>Forms the cluster without the absent members. Returns null on success, or the reason for refusing.</summary>
     private string? FormWithout(IReadOnlyList<ServerId> absent)
     {
         if (server.Protocol.Formation is null)

@@ -7,13 +7,13 @@ namespace AkkaRaft.Peers;
 
 /// <summary>
 /// Tracks Akka.Remote associations and replaces broken ones.
-/// <para>Akka.Remote 1.5.75 has no command to close one association. A quarantine without a uid closes it without a ban: it stops
-/// the endpoints and gates the address for <c>retry-gate-closed-for</c>. An endpoint stopped during its handshake leaks a connection that
-/// the peer may keep writing to, so such endpoints are left to <c>handshake-timeout</c>.</para>
-/// <para>A quarantine with a uid bans that system. Akka.Remote also bans a healthy system if a connection from its dead predecessor is
-/// accepted after its own, or after <c>quarantine-after-silence</c>. An address has one banned uid at a time, so banning
-/// <see cref="NoUid"/> lifts the ban. Akka.Cluster relies on bans of downed nodes, so with Akka.Cluster a ban is lifted only if
-/// <c>akka-raft.lift-quarantine</c> is on.</para>
+/// <para>Akka.Remote 1.5.75 has no command to close one association, so this class quarantines the address without a uid. That stops the
+/// endpoints and gates the address for <c>retry-gate-closed-for</c>, but bans nothing. Stopping an endpoint during its handshake leaks a
+/// connection that the peer may keep writing to, so this class lets <c>handshake-timeout</c> close such endpoints.</para>
+/// <para>A quarantine with a uid bans the actor system that has that uid. Akka.Remote can ban a healthy system in two cases: when
+/// <c>quarantine-after-silence</c> expires, and when a node restarts and a connection from the old process is accepted after one from the
+/// new process. An address has one banned uid at a time, so banning <see cref="NoUid"/> lifts the ban. Akka.Cluster needs downed nodes to
+/// stay banned, so with Akka.Cluster a ban is lifted only if <c>akka-raft.lift-quarantine</c> is on.</para>
 /// </summary>
 internal sealed class Associations : IExtension
 {
@@ -65,7 +65,7 @@ internal sealed class Associations : IExtension
 
     public bool HasAliasOf(Address node) => _established.Keys.Any(other => NodeAddress.IsAlias(node, other));
 
-    /// <summary>Records a request to a node. Reconnects only if the whole node is silent, as other actors share the connection.</summary>
+    /// <summary>Records a request to a node. Reconnects only if the whole node is silent: other actors share the connection.</summary>
     public void NoteRequest(ContactGapWatch watch, Address node, TimeSpan now)
     {
         switch (watch.Asked(now, _echoes.GetValueOrDefault(node)))
@@ -153,7 +153,7 @@ internal sealed class Associations : IExtension
                 _established[made.RemoteAddress] = true;
                 break;
             case ActorIdentity { Subject.Path.Address: { } node }:
-                // An Identify that does not reach the node is also answered, but that answer has no subject.
+                // Require a subject, because Akka answers an undeliverable Identify with an empty ActorIdentity.
                 Remember(_echoes, node, _echoes.GetValueOrDefault(node) + 1);
                 break;
             case QuarantinedEvent banned when banned.Uid != NoUid:
@@ -228,7 +228,7 @@ internal sealed class ContactGapWatch(TimeSpan patience)
     private TimeSpan? _reportedSince;
 
     /// <summary>
-    /// True if reconnecting did not help. Requests carry this flag, because the peer may be replying on a dead connection.
+    /// Whether the peer is still silent after a reconnect. Requests carry this flag to tell the peer that its replies are not arriving.
     /// </summary>
     public bool IsUnheard => _factor > 1 && _lastAsked - _since >= patience / 2;
 
@@ -258,7 +258,7 @@ internal sealed class ContactGapWatch(TimeSpan patience)
     {
         if (now - _lastAsked > patience)
         {
-            // No response was due while there were no requests.
+            // Nothing was sent for a while, so the peer's silence does not count.
             RecordContact();
         }
         else if (echoes != _echoes)

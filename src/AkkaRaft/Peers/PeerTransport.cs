@@ -38,7 +38,7 @@ internal sealed class PeerTransport(RaftSettings settings, ServerCore server, Pe
         CrashPoint.Reached(CrashPoint.AfterSend);
     }
 
-    /// <summary>Whether the core must see the message in any role, to check its term (Raft paper, section 5.1) or its sender.</summary>
+    /// <summary>Whether every role must pass the message to the core, which checks its term (Raft paper, section 5.1) and sender.</summary>
     public bool ConcernsEveryRole(PeerMessage received) =>
         received.Message is JoinRequest or JoinReply
         || received.Message.Term != server.CurrentTerm
@@ -96,8 +96,9 @@ internal sealed class PeerTransport(RaftSettings settings, ServerCore server, Pe
     }
 
     /// <summary>
-    /// Whether to accept the message from a non-member. The entry that adds the sender may not have arrived yet, and an election may depend
-    /// on the sender (dissertation, section 4.2.3). StartAcknowledged is included because a peer is ignored until it has sent one.
+    /// Whether to accept the message from a non-member. The sender may be a new member that is not in this server's log yet, and an
+    /// election may depend on it (dissertation, section 4.2.3). StartAcknowledged must be accepted too: until a peer sends it, that peer's
+    /// other messages are ignored.
     /// </summary>
     private static bool MayComeFromStranger(RaftMessage message) =>
         message is AppendEntries or InstallSnapshot or PreVote or RequestVote or TimeoutNow
@@ -112,8 +113,8 @@ internal sealed class PeerTransport(RaftSettings settings, ServerCore server, Pe
                 "akka-raft.journal-plugin-id",
                 $"'{settings.JournalPluginId}'",
                 $"{proof}. The data directory is an outdated copy. Restore the latest one. If there is none, move this one"
-                + " aside and start the server with an empty data directory: it gets its data from the other members. Writes that none of"
-                + " them has are lost");
+                + " aside and start the server with an empty data directory: it gets its data from the other members. Writes that exist"
+                + " only on this server will be lost");
         }
 
         if (reception.Reply is { } reply)
@@ -130,8 +131,8 @@ internal sealed class PeerTransport(RaftSettings settings, ServerCore server, Pe
     }
 
     /// <summary>
-    /// Holds a RequestVote or its reply until the sender has answered <c>StartCheck</c>, because neither message is resent. This happens if
-    /// the sender's name or address was unknown when this server started.
+    /// Holds a RequestVote or its reply until the sender has answered <c>StartCheck</c>, because neither message is resent. A vote can
+    /// arrive that early if this server did not know the sender's name or address at startup.
     /// </summary>
     private void HoldOrReleaseVote(PeerMessage peerMessage, Reception reception, IActorRef sender)
     {
@@ -195,16 +196,16 @@ internal sealed class MessageFilter(RaftSettings settings, ServerCore server, Pe
     {
         _ when clusterId != settings.ClusterId => $"from cluster '{clusterId}'",
         _ when to != settings.ServerId => $"for {to}",
-        _ when to == from || !(mayBeStranger || server.Configuration.IsMember(from)) => $"from {from}, which is not another member",
+        _ when to == from || !(mayBeStranger || server.Configuration.IsMember(from)) => $"from {from}, which is not a peer",
         not null when !directory.IsAt(from, sender) => $"that claims to be from {from} but came from {sender.Path}",
         _ => null,
     };
 }
 
 /// <summary>
-/// Tracks the address and last contact of each peer. It never uses DeathWatch, because a failed remote watch quarantines the node. A
-/// responsive peer is addressed by its sender reference, and a silent one by a selection: the remote side caches the actor that a path-only
-/// reference resolved to, even after that actor is replaced.
+/// Tracks the address and last contact of each peer. It never uses DeathWatch, because a failed remote watch quarantines the node. Messages
+/// go to the sender of the peer's last message, or to an actor selection if the peer has gone silent. A reference built from the path alone
+/// would not work: the remote node caches the lookup, and keeps delivering to the old actor after a restart.
 /// </summary>
 internal sealed class PeerDirectory(IActorContext context, RaftSettings settings, ServerCore server, ClusterDiscovery? discovery)
 {
@@ -266,7 +267,7 @@ internal sealed class PeerDirectory(IActorContext context, RaftSettings settings
 
     public bool IsOn(ServerId id, Address node) => PeerOf(id)?.Address == node;
 
-    /// <summary>Records a message from a peer. Non-members are tracked too, as the entry that adds them may still be in flight.</summary>
+    /// <summary>Records a message from a peer, even a non-member: the entry that adds the peer may still be in flight.</summary>
     public void RecordContact(ServerId id, IActorRef sender, bool reportsNoReplies)
     {
         var peer = PeerOf(id) ?? AddStranger(id);

@@ -11,7 +11,7 @@ internal sealed class ServerTable(RaftMember self, string clusterId, TimeSpan re
     private Dictionary<Address, ProbedNode> _nodes = [];
     private readonly Dictionary<ServerId, ProbedNode> _servers = [];
 
-    /// <summary>Another node that has claimed this server's id for long enough that both must be running.</summary>
+    /// <summary>Another node that uses this server's id. It is set only if the conflict lasts long enough to rule out a restart.</summary>
     public ServerNode? Double { get; private set; }
 
     public FoundServers Found => new(_servers

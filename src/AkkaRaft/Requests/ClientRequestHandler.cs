@@ -24,7 +24,7 @@ internal sealed class ClientRequestHandler(
     /// <summary>Batches the requests that are in the mailbox, so that they share one write and one round of replication.</summary>
     public void OnMessage(ClientMessage message, IActorRef client)
     {
-        // The sender is the client, so its address does not identify the forwarding server.
+        // A forwarded message keeps the client as its sender, so the forwarding server's address cannot be checked.
         if (message.Forwarding is null || peers.Filter.Accepts(message.Forwarding))
         {
             foreach (var request in message.Requests)
@@ -122,8 +122,8 @@ internal sealed class ClientRequestHandler(
     }
 
     /// <summary>
-    /// Validates the batched proposals and submits them to the core. Only a leader validates, so checking on arrival would miss proposals
-    /// that arrived just before this server became leader.
+    /// Validates the batched proposals and submits them to the core. Validation happens here, not on arrival, because only a leader
+    /// validates and this server may have become leader in the meantime.
     /// </summary>
     private void SubmitProposals()
     {

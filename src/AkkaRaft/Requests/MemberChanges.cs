@@ -67,7 +67,7 @@ internal sealed class MemberChanges(
         server.StartTimer(nameof(ProbeAgain), new ProbeAgain(), left < interval ? left : interval);
     }
 
-    /// <summary>Records a new member's status, unless that member is running but has not yet persisted its data directory's id.</summary>
+    /// <summary>Records a new member's status. Ignores the answer if the member is still persisting its data directory's id.</summary>
     public void OnStatus(StatusAnswer answer)
     {
         if (answer.Status is not { Incarnation: 0, Down: null } && _unanswered.Remove(answer.Id, out var candidate))

@@ -49,7 +49,7 @@ internal static class MemberChecks
             _ when status.Server != id => $"the server at {address} is {status.Server}, not {id}",
             { Down: { } down } => $"{id} at {address} is not running: {down}",
             _ when change is MoveMember && (status.IsWaiting || (recorded != 0 && recorded != status.Incarnation)) =>
-                $"the server that now runs as {id} does not have the member's data directory: it has lost its data, or is another server",
+                $"{id} does not have its original data directory: it has lost its data, or is another server",
             _ when change is MoveMember || recorded == status.Incarnation => null,
             { LastLogIndex.Value: > 0 } => $"{id} has a used data directory, whose log ends at entry {status.LastLogIndex}: {remedy}",
             { IsWaiting: false } => $"{id} was started as a member of a separate cluster: {remedy}",

@@ -3,7 +3,7 @@ using Akka.Actor;
 
 namespace AkkaRaft.Requests;
 
-/// <summary>Acts as the client for each <see cref="Raft.Request"/>, which gets exactly one reply in bounded time.</summary>
+/// <summary>Acts as the client for each <see cref="Raft.Request"/>. Every request gets exactly one reply in bounded time.</summary>
 internal sealed class PendingAsks(RaftSettings settings, PayloadCodec payloads, IActorContext context, IWithTimers actor)
 {
     private static readonly TimeSpan FactsTimeout = TimeSpan.FromMilliseconds(500);

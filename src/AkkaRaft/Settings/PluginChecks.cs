@@ -11,9 +11,7 @@ internal static class PluginChecks
     private const string AllowVolatile = "or set akka-raft.allow-volatile-journal = on in a test";
     private static readonly string[] SqliteSources = ["Data Source", "DataSource", "Filename", "FullUri"];
 
-    /// <summary>
-    /// Maps a linq2db provider prefix to its driver packages, one of which is required. Package and assembly names match.
-    /// </summary>
+    /// <summary>Maps a linq2db provider prefix to the driver packages that support it. Each name is also an assembly name.</summary>
     private static readonly (string Provider, string[] Packages)[] Providers =
     [
         ("SQLite.MS", ["Microsoft.Data.Sqlite"]),
@@ -89,7 +87,7 @@ internal static class PluginChecks
         return (reader, plugin.Length > 0 ? plugin : "akka.persistence.journal.inmem");
     }
 
-    /// <summary>Checks that a segment fits in min-free-disk, because the raft-log journal rewrites one at each start.</summary>
+    /// <summary>Checks that a segment fits in min-free-disk, because the raft-log journal rewrites a segment at startup.</summary>
     private static void CheckSegmentSize(Config config, string key, RaftSettings settings)
     {
         try

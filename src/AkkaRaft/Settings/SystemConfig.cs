@@ -18,10 +18,10 @@ internal static class SystemConfig
             .Select(member => IsShort(member.Address) ? new RaftMember(member.Id, $"{protocol}://{system.Name}@{member.Address}") : member)
             .ToList();
 
-        // A system without a server gets no cluster id: its name says nothing about the cluster that its clients use.
+        // Only a server uses the system's name as its default cluster id. A client's system can have any name.
         var needsClusterId = reader.Text(ClusterKey).Length == 0 && reader.Text("akka-raft.server-id").Length > 0;
 
-        // Akka.Hosting selects the provider with a setup, which leaves the configuration unchanged.
+        // Copy the provider into the configuration, because Akka.Hosting sets it through a Setup object instead of HOCON.
         return new HoconLines()
             .Add("akka.actor.provider", system.Settings.ProviderClass)
             .Add(ClusterKey, needsClusterId ? system.Name : null)

@@ -31,7 +31,7 @@ internal static class SnapshotLayout
 
     public static ReadOnlySpan<byte> Magic => "AKRFSNAP"u8;
 
-    /// <summary>The number of zeros that pad a backup saved by etcdctl to a multiple of 512 bytes. A SHA-256 follows them.</summary>
+    /// <summary>The padding size for a backup saved by etcdctl: zeros up to a multiple of 512 bytes, followed by a SHA-256.</summary>
     public static int PaddingAfter(long sizeBytes) => (int)(-sizeBytes & 511);
 }
 

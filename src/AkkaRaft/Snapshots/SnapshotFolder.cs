@@ -64,7 +64,7 @@ internal sealed class SnapshotFolder(string directory, FileStream lockFile) : ID
     public void DeleteOrphans(IReadOnlyList<SnapshotMetadata> known) =>
         FilesExcept(known, Ending, UnfinishedEnding, ReceivedEnding).ForEach(Delete);
 
-    /// <summary>Deletes unneeded snapshots that precede the newest needed one. Later ones may not be in the journal yet.</summary>
+    /// <summary>Deletes old snapshots except <c>needed</c>. Newer snapshots are kept, because the journal may not list them yet.</summary>
     public void DeleteAllBut(IReadOnlyList<SnapshotMetadata> needed)
     {
         var newest = needed.Select(snapshot => snapshot.LastIncludedIndex.Value).DefaultIfEmpty().Max().ToString("d19");

@@ -192,7 +192,7 @@ internal interface ISnapshotOutcome;
 /// <summary>Opens the snapshot folder. <c>Known</c> lists the snapshots recorded in the journal, oldest first.</summary>
 internal sealed record OpenSnapshots(IReadOnlyList<SnapshotMetadata> Known, bool JournalIsEmpty);
 
-/// <summary>The reply to OpenSnapshots. <c>Faults</c> describes each snapshot newer than the latest usable one, newest first.</summary>
+/// <summary>The reply to OpenSnapshots. <c>Faults</c> has one error for each snapshot that had to be skipped, newest first.</summary>
 internal sealed record SnapshotsOpened(string? Refusal, IReadOnlyList<string> Faults, int Rules = 1);
 
 /// <summary>Asks for a captured state to be written to a file. The receiver disposes of the capture.</summary>

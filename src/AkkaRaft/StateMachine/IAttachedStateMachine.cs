@@ -17,6 +17,6 @@ internal interface IAttachedStateMachine
     bool MayAdminister(string token);
 }
 
-/// <summary>A state machine's host server. <c>Position</c> is thread-safe and returns the term and history of the last reply.</summary>
+/// <summary>The server that hosts a state machine. Any thread can call <c>Position</c> for the last reply's term and history.</summary>
 internal sealed record LocalServer(
     ActorSystem System, RaftSettings Settings, ActorPath Supervisor, Func<(Term Term, long History)> Position);

@@ -4,8 +4,8 @@ using Akka.Actor;
 namespace AkkaRaft.StateMachine;
 
 /// <summary>
-/// Answers queries, and holds blocking queries until they have an answer. <c>due</c> lists those that must run again once the next entries
-/// are applied. A rerun reads a later state, so it still meets the query's consistency level.
+/// Answers queries, and holds blocking queries until they have an answer. <c>due</c> lists the queries to rerun after the next batch of
+/// entries. A rerun reads a later state, so it still meets the query's consistency level.
 /// </summary>
 internal sealed class QueryRunner(
     RaftSettings settings, StateMachineFactory stateMachines, ReplicatedState state, BackupService backups, ReplyBatcher replies,

@@ -16,7 +16,7 @@ internal sealed class ReplicatedState(RaftSettings settings, StateMachineFactory
 
     public IStateMachine Machine { get; private set; } = stateMachines.Create();
 
-    /// <summary>A copy of another member's state. It replaces the local state once the log is applied up to the copy's index.</summary>
+    /// <summary>A copy of another member's state. It replaces the local state when <c>LastApplied</c> reaches the copy's index.</summary>
     public StateRestored? Replacement { get; set; }
 
     public LogIndex ReplacedAt { get; private set; }

@@ -21,7 +21,7 @@ internal sealed class StateDigests(IActorRef server)
     {
         if (machine is IStateDigest own)
         {
-            // Hash it again, because a user's digest can have any length.
+            // The user's digest can have any length, so hash it to a fixed size.
             server.Tell(new StateDigest(index, $"{ValueDigest.Of(own.Digest):x32}"), ActorRefs.NoSender);
         }
         else if (machine is ISnapshotStateMachine snapshots && _running.IsCompleted)

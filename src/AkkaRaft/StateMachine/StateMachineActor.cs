@@ -130,7 +130,7 @@ internal sealed class StateMachineActor : ReceiveActor, IWithTimers, IWithUnboun
         CrashPoint.Reached(CrashPoint.AfterApply);
         if (_dueQueries.Count > 0 && !_isRerunQueued)
         {
-            // The queries run once after all queued entries, instead of after each batch.
+            // Rerun the queries after all batches that are already in the mailbox, instead of after each batch.
             _isRerunQueued = true;
             Self.Tell(new RunDueQueries());
         }

@@ -8,7 +8,7 @@ internal sealed class StateMachineDecisions(RaftSettings settings, ServerCore se
 {
     private (ProposeRequest Request, TimeSpan AskedAt, long Round)? _pending;
 
-    /// <summary>The round in which members were asked which rules they support. Older reports may predate a code rollback.</summary>
+    /// <summary>The last round that asked members for their rule versions. Older reports are ignored, in case of a downgrade.</summary>
     private long? _askedForRules;
 
     public void Submit(ProposeRequest request)
@@ -96,7 +96,7 @@ internal sealed class StateMachineDecisions(RaftSettings settings, ServerCore se
         (SkipEntry skip, var member) when report.FailedAt != LogIndex.Zero =>
             report.FailedAt == skip.Skipped ? null : $"{member} failed at entry {report.FailedAt}, not {skip.Skipped}",
         (SkipEntry skip, var member) => report.LastApplied >= skip.Skipped
-            ? $"{member} has applied entry {skip.Skipped}, so it cannot be skipped; deploy that server's code to those that failed"
+            ? $"{member} has applied entry {skip.Skipped}, so it cannot be skipped; deploy the same code on the failed servers"
             : $"{member} has not reached entry {skip.Skipped}: it has applied up to {report.LastApplied}",
         (ActivateRules rules, _) when rules.Version < reports.Applied.Rules =>
             $"version {reports.Applied.Rules} of the rules is already active, and an activation cannot be undone",

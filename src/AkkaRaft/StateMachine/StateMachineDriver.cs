@@ -73,7 +73,7 @@ internal sealed class StateMachineDriver
                 Queue.OnFailed();
                 _poisoned.OnFailed(failed.Cause);
 
-                // Check again shortly, once the followers have received the commit index and tried to apply the entry.
+                // Check again soon. The followers first need time to receive the commit index and try the entry themselves.
                 _server.StartTimer(nameof(StateMachineDriver), new Tick(), Interval / 4);
                 break;
             case StateReplaced replaced:
@@ -290,7 +290,7 @@ internal sealed class ReplicatedTime(RaftSettings settings, ServerCore server, P
 
         var id = pending.Add(new OwnRequest(failure =>
         {
-            // If the entry was never appended, the next one includes its time.
+            // A rejected entry never entered the log, so carry its elapsed time over to the next entry.
             _proposedUpTo = failure is Rejection && _proposedUpTo is not null ? from : _proposedUpTo;
             _isPending = false;
         }));

@@ -8,12 +8,12 @@ using Akka.Serialization;
 namespace AkkaRaft.Wire;
 
 /// <summary>
-/// Serializes commands, queries and results: with the Akka serializer that is bound to a type, and otherwise with System.Text.Json. All
-/// methods throw <see cref="SerializationException"/>, and no other exception.
+/// Serializes commands, queries and results. Uses the type's Akka serializer if one is bound, and System.Text.Json otherwise. Every failure
+/// is reported as a <see cref="SerializationException"/>.
 /// </summary>
 internal sealed class PayloadCodec(ActorSystem system, bool allowJson)
 {
-    /// <summary>The id of Akka's fallback serializer. It is refused by default, because the sender chooses the type to create.</summary>
+    /// <summary>The id of Akka's fallback serializer. It is refused by default, because it lets a sender instantiate any type.</summary>
     public const int JsonSerializerId = 1;
 
     /// <summary>The id for System.Text.Json. The manifest is a <see cref="TypeSet"/> discriminator, or a result's type name.</summary>
@@ -36,7 +36,7 @@ internal sealed class PayloadCodec(ActorSystem system, bool allowJson)
         return new Command(id, manifest, data);
     }
 
-    /// <summary>Serializes a result into an answer. If that fails, it returns an answer that says why instead of throwing.</summary>
+    /// <summary>Serializes a result. Returns a <c>NoResultAnswer</c> if the result is too large or not serializable.</summary>
     public Answer AnswerOf(LogIndex index, object? result, object? request, int maxBytes)
     {
         try

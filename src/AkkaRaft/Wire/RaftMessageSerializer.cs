@@ -61,7 +61,7 @@ public sealed class RaftMessageSerializer : SerializerWithStringManifest
     /// <inheritdoc />
     public override int Identifier => Id;
 
-    /// <summary>The codec for Raft.Request and its replies. It is created on first use, once the other serializers exist.</summary>
+    /// <summary>The codec for Raft.Request and its replies. It is created lazily, because it needs the other serializers.</summary>
     private AskCodec Asks => field ??= CreateAskCodec();
 
     /// <inheritdoc />

@@ -6,8 +6,8 @@ using Akka.Serialization;
 namespace AkkaRaft.Wire;
 
 /// <summary>
-/// Replaces Akka's fallback JSON serializer, which lets anyone who can reach the port create any type. This one refuses to read or write.
-/// Set it as <c>akka.actor.serializers.json</c> if all your types have serializers.
+/// A serializer that refuses to read or write. It replaces Akka's fallback JSON serializer, which lets a remote sender instantiate any
+/// type. Set this class as <c>akka.actor.serializers.json</c> if all your types have serializers.
 /// </summary>
 public sealed class RefusedJsonSerializer : SerializerWithStringManifest
 {
@@ -17,7 +17,7 @@ public sealed class RefusedJsonSerializer : SerializerWithStringManifest
     {
     }
 
-    /// <summary>Called by Akka if the serializer's name has settings, as <c>json</c> does by default.</summary>
+    /// <summary>Called by Akka if the serializer has a settings section. The <c>json</c> serializer has one by default.</summary>
     public RefusedJsonSerializer(ExtendedActorSystem system, Config settings)
         : this(system)
     {

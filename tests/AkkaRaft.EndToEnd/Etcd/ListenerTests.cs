@@ -37,7 +37,7 @@ public sealed class ListenerTests
 
         cluster.StartNode(0);
 
-        Assert.Contains("neither TLS nor a password", await LineAsync("node1 does not listen on 192.0.2.1"));
+        Assert.Contains("neither TLS nor a password", await LineAsync("node1 uses loopback instead of 192.0.2.1"));
         await cluster.WaitForEtcdAsync(0);
     }
 

@@ -106,7 +106,7 @@ public sealed class EventLoopTransportSpec : IAsyncLifetime
         await Assert.ThrowsAnyAsync<IOException>(() => tls.AuthenticateAsClientAsync("localhost"));
 
         var line = Assert.IsType<Info>(log.ReceiveWhere(logged => logged is not Debug, Patience));
-        Assert.Contains("speaks TLS, which is off here", line.ToString());
+        Assert.Contains("uses TLS, but akka.remote.dot-netty.tcp.enable-ssl is off", line.ToString());
     }
 
     [Fact]

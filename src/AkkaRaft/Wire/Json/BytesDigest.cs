@@ -40,7 +40,7 @@ internal sealed class BytesDigest : ForwardStream
         }
         catch (Exception cause) when (cause is JsonException or InvalidDataException)
         {
-            // The data only started like JSON or gzip. Fall back to the byte counts.
+            // The first bytes looked like JSON or gzip, but the data is neither. Fall back to the byte counts.
         }
 
         return XxHash128.HashToUInt128(MemoryMarshal.AsBytes(digest._counts.AsSpan()));

@@ -11,7 +11,7 @@ namespace AkkaRaft.Wire.Json;
 
 /// <summary>
 /// Hashes the parts of a value that are serialized to JSON. The hash ignores the order of dictionaries, sets and properties. It also
-/// ignores properties that are null, zero or empty, so old and new code agree until a new property is used.
+/// ignores properties that are null, zero or empty, so adding a property does not change the hash until the property is set.
 /// </summary>
 internal static class ValueDigest
 {
