@@ -12,7 +12,7 @@ using ServiceDescriptor = Google.Protobuf.Reflection.ServiceDescriptor;
 
 namespace AkkaRaft.Etcd;
 
-/// <summary>Sends a message on a stream. With <c>hasMore</c>, another follows at once, so flushing may wait.</summary>
+/// <summary>Sends a message on a stream. Set <c>hasMore</c> to delay the flush until the next message.</summary>
 internal delegate Task Send(IMessage message, bool hasMore = false);
 
 /// <summary>One call of a client, over gRPC or JSON.</summary>
@@ -146,7 +146,7 @@ internal sealed class EtcdServer(IServiceProvider services, EtcdOptions options,
     private static bool NeedsLeader(HttpContext http) =>
         http.Request.Headers["hasleader"] == "true" || http.Request.Headers["Grpc-Metadata-Hasleader"] == "true";
 
-    /// <summary>Keeps a stream's token alive. If the client requires a leader, ends the stream once this member has none.</summary>
+    /// <summary>Keeps a stream's token alive. If the client requires a leader, ends the stream when the leader is lost.</summary>
     private static async Task MonitorAsync(EtcdCall call, bool needsLeader)
     {
         var interval = needsLeader ? call.Member.Local.Server.Settings.Protocol.ElectionTimeoutMax : TimeSpan.FromMinutes(1);

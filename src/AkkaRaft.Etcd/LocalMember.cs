@@ -19,7 +19,7 @@ internal sealed class LocalMember : IDisposable
     private bool _isBarrierRunning;
     private (Task<RaftStatus>? Task, long At) _status;
 
-    /// <summary>The last store to catch up with the leader. Only it serves reads, because a newer one may still be replaying.</summary>
+    /// <summary>The store that has caught up with the leader. After a restart, the new store must catch up before serving reads.</summary>
     private volatile KeyValueStore? _caughtUp;
     private long _lastWrittenIndex;
 
@@ -29,7 +29,7 @@ internal sealed class LocalMember : IDisposable
         (Local, Id) = (local, IdOf(settings.ServerId));
         Contact = supervisor.ToStringWithAddress(((ExtendedActorSystem)system).Provider.DefaultAddress);
 
-        // The session timeout is short, because the leader must keep appending time entries while any session is open.
+        // The session timeout is short, because the leader must keep advancing the replicated clock while any session is open.
         var ofClient = RaftClientSettings.From(system.Settings.Config) with
         {
             ClusterId = settings.ClusterId, Timeout = Timeout, Session = true, SessionTimeout = 2 * Timeout,

@@ -55,8 +55,8 @@ public sealed class KeyValueClient : IDisposable
         new(RaftClient) { Connection = new StoreConnection(RaftClient, (name, password)), OwnsRaftClient = OwnsRaftClient, Clock = Clock };
 
     /// <summary>
-    /// Logs in now. For at least five minutes, <see cref="RaftClient"/> then takes backups, changes members and transfers leadership as
-    /// this user. With authentication, those operations need the role <c>root</c>.
+    /// Logs in, so that <see cref="RaftClient"/> can take backups, change members and transfer leadership as this user. The login lasts
+    /// at least five minutes. With authentication, those operations need the role <c>root</c>.
     /// </summary>
     /// <exception cref="KeyValueRefusedException">The user or the password is missing or wrong.</exception>
     public async Task LoginAsync(CancellationToken cancellationToken = default)

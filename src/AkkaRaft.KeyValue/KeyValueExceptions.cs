@@ -20,7 +20,7 @@ public sealed class LeaseLostException : KeyValueException
     public long Lease { get; }
 }
 
-/// <summary>A value was read as text, and its bytes are not UTF-8. Read <see cref="ValueBytes.Memory"/> instead.</summary>
+/// <summary>A value was read as text, but its bytes are not UTF-8. Read <see cref="ValueBytes.Memory"/> instead.</summary>
 public sealed class ValueNotTextException : KeyValueException
 {
     internal ValueNotTextException(int length)

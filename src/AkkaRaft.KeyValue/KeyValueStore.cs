@@ -272,7 +272,7 @@ public sealed class KeyValueStore : ISnapshotStateMachine, ITimedStateMachine, I
     private void BeginRevision(LogIndex index, bool isFormatOne) =>
         (_isFormatOne, _nextRevision) = (isFormatOne, isFormatOne ? index.Value + Metadata.RevisionOffset : Keys.Revision + 1);
 
-    /// <summary>Ends a lease and removes its keys. If there are too many for one step, later time entries remove the rest.</summary>
+    /// <summary>Ends a lease and removes its keys. If there are too many for one step, <c>AdvanceTime</c> removes the rest.</summary>
     private IMessage Revoke(long id)
     {
         var result = Leases.Describe(id, Metadata.Now);

@@ -4,8 +4,8 @@ using AkkaRaft.Settings;
 namespace AkkaRaft.KeyValue;
 
 /// <summary>
-/// Renews a lease, and calls <c>lost</c> once if the cluster ends it or <c>timeToLive</c> passes after the last successful renewal was
-/// sent. <c>renew</c> returns false if the lease is gone, and throws if the outcome is unknown.
+/// Keeps a lease alive. Calls <c>lost</c> if the lease ends or <c>timeToLive</c> runs out, counting from when the last successful
+/// renewal was sent. <c>renew</c> returns false if the lease is gone, and throws if the outcome is unknown.
 /// </summary>
 #pragma warning disable CA1001 // A CancellationTokenSource without a timer has nothing to dispose of.
 internal sealed class LeaseRenewal(
@@ -31,7 +31,7 @@ internal sealed class LeaseRenewal(
     private volatile bool _ended;
     private long _renewedAt = sentAt;
 
-    /// <summary>When the last attempt was sent, and how long after it the next one is due; null during an attempt.</summary>
+    /// <summary>The send time of the last attempt, and the delay until the next one; null during an attempt.</summary>
     private (long SentAt, TimeSpan Pause)? _attempt = (sentAt, interval);
 
     private Exception? _failure;

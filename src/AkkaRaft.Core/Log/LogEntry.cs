@@ -93,7 +93,7 @@ public sealed record SessionCommand(SessionId SessionId, long Sequence, long Ack
 /// Advances replicated time, the clock that all servers derive from the log and use to expire sessions and leases. A leader counts only the
 /// time since its election, so this clock never runs faster than real time.
 /// </summary>
-/// <param name="Elapsed">The time since the leader's previous time entry, or since its election.</param>
+/// <param name="Elapsed">The time since the leader's previous <c>TimeEntry</c>, or since its election.</param>
 public sealed record TimeEntry(TimeSpan Elapsed) : EntryPayload
 {
     /// <inheritdoc />

@@ -115,7 +115,7 @@ public sealed class SessionTable<TAnswer>
 
         public TimeSpan Timeout => timeout;
 
-        /// <summary>The replicated time when the session became idle. Null if it has been active since the last time entry.</summary>
+        /// <summary>The replicated time when the session became idle. Null if it has been active since the clock last advanced.</summary>
         public TimeSpan? IdleSince { get; set; }
 
         public long Acknowledged { get; private set; } = acknowledged;

@@ -2,7 +2,7 @@ namespace AkkaRaft.KeyValue.Store;
 
 /// <summary>
 /// Reads journals and snapshots of format 1, in which a revision was a log index. Replay keeps that numbering, because commands compare
-/// revisions. It records no old versions, so that members that start from different snapshots reach the same state.
+/// revisions. It records no old versions, because the state would then depend on which snapshot a member started from.
 /// </summary>
 internal static class FormatOne
 {

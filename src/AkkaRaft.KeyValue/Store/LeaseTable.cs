@@ -10,8 +10,8 @@ internal sealed record StoredLease(long TimeToLive, long ExpiresAt = StoredLease
 }
 
 /// <summary>
-/// The leases and their keys. A lease's countdown starts at the first time entry after its grant or renewal, because that entry may include
-/// time that passed earlier. A lease therefore never expires early, but may expire one time entry late.
+/// The leases and their keys. After a grant or renewal, the countdown starts only when the replicated clock next advances, because
+/// that step may include time from before the request. So a lease may expire slightly late, but never early.
 /// </summary>
 internal sealed class LeaseTable
 {
@@ -29,7 +29,7 @@ internal sealed class LeaseTable
 
     public UInt128 Hash { get; private set; }
 
-    /// <summary>Ignores expired leases, whose keys may take several time entries to remove.</summary>
+    /// <summary>Ignores expired leases, whose keys may not all be removed yet.</summary>
     public StoredLease? Find(long id, long now) => ById.TryGetValue(id, out var lease) && lease.ExpiresAt > now ? lease : null;
 
     public IReadOnlyCollection<ByteString> KeysOf(long id) => _keys.TryGetValue(id, out var keys) ? keys : [];

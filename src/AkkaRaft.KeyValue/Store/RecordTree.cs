@@ -8,7 +8,7 @@ internal sealed class RecordTree
 {
     private const int Capacity = 32;
 
-    /// <summary>Two nodes that fit into one with room to spare are joined, so that removals do not leave many small nodes.</summary>
+    /// <summary>A node below this size is merged with a neighbor if both fit into one node.</summary>
     private const int JoinBelow = Capacity / 4;
     private const int JoinUpTo = Capacity * 3 / 4;
 

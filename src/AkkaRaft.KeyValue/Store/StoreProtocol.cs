@@ -128,7 +128,7 @@ internal sealed class StoreConnection(RaftClient client, (string Name, string Pa
 }
 
 /// <summary>
-/// Writes a request as its token and its Protobuf message, and a response as its revision, a flag and its message. The manifest is the
+/// A request is a token followed by a Protobuf message. A response is a revision, a flag and a message. The manifest is the
 /// message's name, with the prefix "=" for a response. Journals keep commands for years, so none of this may change.
 /// </summary>
 internal sealed class KeyValueSerializer(ExtendedActorSystem system) : SerializerWithStringManifest(system)

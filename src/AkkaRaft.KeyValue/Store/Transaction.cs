@@ -64,7 +64,7 @@ internal sealed class Transaction(VersionedKeys keys, KeyValueStore? store)
             && txn.Success.Concat(txn.Failure).All(op => op.RequestTxn is null || Fits(op.RequestTxn, left, depth + 1));
     }
 
-    /// <summary>Collects writes, or returns null on a conflict. As in etcd, a nested transaction may delete an earlier one's put.</summary>
+    /// <summary>Collects a branch's writes. Returns null if etcd would reject them as duplicate writes to a key.</summary>
     private static (HashSet<ByteString> Puts, List<KeyRange> Deletes)? WritesOf(IList<RequestOp> branch)
     {
         var puts = new HashSet<ByteString>(KeyComparer.Instance);

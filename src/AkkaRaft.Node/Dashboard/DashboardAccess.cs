@@ -41,7 +41,7 @@ internal sealed class DashboardAccess
             return user;
         }
 
-        // Hash for unknown names too, so that the response time does not reveal which users exist.
+        // Hash the password even for an unknown user, so that the response time does not reveal which users exist.
         var hash = (await Passwords.HashAsync(password, cancellation, ByteString.FromBase64(user?.Salt ?? ""))).Hash;
         var matches = CryptographicOperations.FixedTimeEquals(hash.Span, Convert.FromBase64String(user?.Hash ?? ""));
         return matches ? _verified[key] = user! : null;

@@ -110,7 +110,7 @@ internal sealed class SlowScheduler : SchedulerBase, IDisposable
     {
         if (_speed > 0 && _queue.TryPeek(out _, out var next) && !(next.At > _until))
         {
-            // Fire checks the time again, so a clamped or outdated wait is harmless.
+            // Fire() checks the time again, so a clamped or outdated wait is harmless.
             var wait = Math.Clamp((next.At - MonotonicClock).TotalMilliseconds / _speed, 0, int.MaxValue);
             _timer.Change((int)Math.Ceiling(wait), Timeout.Infinite);
         }

@@ -250,7 +250,7 @@ internal sealed class StateReports(RaftSettings settings, ServerCore server, Pee
 }
 
 /// <summary>
-/// Advances the replicated clock by proposing time entries, one at a time, while sessions or the state machine need it. The clock counts
+/// Advances the replicated clock by periodically proposing a TimeEntry while sessions or the state machine need it. The clock counts
 /// only the time during which this server is the leader.
 /// </summary>
 internal sealed class ReplicatedTime(RaftSettings settings, ServerCore server, PendingRequests pending)

@@ -6,7 +6,7 @@ internal sealed record ClusterSummary(string? ClusterId, ServerId? Leader, Term 
 {
     public bool IsForming { get; private init; }
 
-    /// <summary>A candidate and a member that the candidate cannot reach, although both answer this client.</summary>
+    /// <summary>A broken link: the candidate cannot reach the member, although both answer this client.</summary>
     public (ServerId Candidate, ServerId Member)? CutOff { get; private init; }
 
     public int Majority => (Voters / 2) + 1;
