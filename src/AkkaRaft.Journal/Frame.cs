@@ -19,8 +19,8 @@ internal enum FrameKind : ushort
 ///      4      4  CRC-32C of the segment's salt, the length and the body
 ///      8      -  body, padded with zeros to a multiple of 8
 /// body:
-///      0      8  number of the last record before the frame
-///      8      8  number of the frame's last record, or of the last record that is deleted
+///      0      8  sequence number of the last record before the frame
+///      8      8  sequence number of the frame's last record (in a deletion frame: the last deleted record)
 ///     16      2  kind: 1 records, 2 deletion
 ///     18      2  length of the writer's name
 ///     20      4  how many records follow

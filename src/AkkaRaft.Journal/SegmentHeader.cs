@@ -13,8 +13,8 @@ namespace AkkaRaft.Journal;
 ///     12      4  length of this header, a multiple of 8
 ///     16      8  random salt, which invalidates old frames in a recycled file
 ///     24      8  the segment's number; segments are numbered consecutively
-///     32      8  number of the last record before the segment
-///     40      8  number of the last deleted record at the time the segment was created
+///     32      8  sequence number of the last record before the segment
+///     40      8  sequence number of the last deleted record at the time the segment was created
 ///     48      8  length of the file, to detect truncation
 ///     56      4  length of the persistence id
 ///     60      -  the persistence id, UTF-8, padded with zeros

@@ -14,7 +14,7 @@ internal sealed class SegmentedLog(string folder, string persistenceId, SegmentP
     private readonly ArrayBufferWriter<byte> _buffer = new(64 * 1024);
     private Segment _segment = null!;
 
-    /// <summary>The number of the last record written, even if it has since been deleted. 0 if nothing was ever written.</summary>
+    /// <summary>The highest sequence number ever written, including deleted records. 0 for a new log.</summary>
     public long LastRecord { get; private set; }
 
     public long DeletedUpTo { get; private set; }

@@ -118,7 +118,7 @@ internal sealed class VersionedKeys(long firstChange = 0) : IDisposable
         ? new KeyRecord((change.Kind == KeyEventKind.Set ? Tree : Tombstones)[change.Previous.Key])
         : ChangeAt(change.NextChange).Previous;
 
-    /// <summary>The number of the first change at or after a revision.</summary>
+    /// <summary>The position of the first change at or after a revision.</summary>
     public long FirstChangeFrom(long revision)
     {
         // Searches from the end in growing steps, because most watchers need only the latest changes.
@@ -250,7 +250,7 @@ internal readonly record struct KeyChange(ReadOnlyMemory<byte> Bytes)
 {
     public const int HeadBytes = (2 * sizeof(long)) + 1;
 
-    /// <summary>The number of the next change of the same key, or 0 if there is none yet.</summary>
+    /// <summary>The position of the next change of the same key, or 0 if there is none yet.</summary>
     public long NextChange => MemoryMarshal.Read<long>(Bytes.Span);
 
     public long Revision => MemoryMarshal.Read<long>(Bytes.Span[sizeof(long)..]);
