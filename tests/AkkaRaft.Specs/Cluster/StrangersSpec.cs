@@ -67,7 +67,7 @@ public sealed class StrangersSpec : RaftTestKit
         await Await(() => Status(victim).Down is not null, "the server to stop");
         await Advance(TimeSpan.FromSeconds(10));
 
-        Assert.Contains("also claims to lead this term", Status(victim).Down);
+        Assert.Contains("both lead this term", Status(victim).Down);
         Assert.DoesNotContain("restarted", Status(victim).Down);
         var proposal = Propose(leader, "the others continue");
         await AwaitAnswer(proposal);

@@ -114,7 +114,7 @@ public sealed class VirtualTimeoutSpec() : RaftTestKit(config: "akka.test.single
     {
         var failure = Assert.Throws<RaftTestException>(() => ExpectMsg<string>(TimeSpan.FromSeconds(1)));
 
-        Assert.Contains("to 00:00:01 for a message of type System.String", failure.Message);
+        Assert.Contains("for a message of type System.String (00:00:00 to 00:00:01)", failure.Message);
         Assert.Contains("node3: ", failure.Message);
     }
 
