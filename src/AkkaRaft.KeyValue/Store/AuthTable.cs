@@ -13,7 +13,7 @@ internal sealed class AuthTable(StoreMetadata metadata, LeaseTable leases)
     public const int MaxEntries = 10_000;
     public const int MaxRequestBytes = 4096;
 
-    /// <summary>A placeholder token that is always refused, even if authentication is turned off during the call.</summary>
+    /// <summary>A placeholder token that permits only a login, even if authentication is turned off during the call.</summary>
     public const string Anonymous = "anonymous";
 
     /// <summary>A token is renewed at most once a minute, so it expires five to six minutes after its last use.</summary>

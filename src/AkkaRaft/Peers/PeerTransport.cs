@@ -242,6 +242,8 @@ internal sealed class PeerDirectory(IActorContext context, RaftSettings settings
         if (sent is AppendEntries or InstallSnapshot or PreVote or RequestVote or JoinRequest && peer.Address is { } address)
         {
             _associations.NoteRequest(peer.Watch, address, now);
+
+            // A server that is forming a cluster already logs which members it is waiting for.
             if (sent is not JoinRequest && peer.Watch.UnresponsiveFor >= settings.ReconnectAfter
                 && !(now - peer.ReportedAt < ReportInterval))
             {
