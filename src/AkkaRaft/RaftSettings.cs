@@ -163,7 +163,7 @@ public sealed record RaftSettings
     /// The log growth required between snapshots, as a fraction of the last snapshot's size. It scales down with <c>snapshot-entries</c>,
     /// so that lowering the setting also makes snapshots of a large state more frequent.
     /// </summary>
-    private static double SnapshotGrowthOf(int entries) => entries is > 0 and < 100_000 ? 0.25 * entries / 100_000 : 0.25;
+    private static double SnapshotGrowthOf(int entries) => 0.125 * (entries is > 0 and < 100_000 ? entries / 100_000.0 : 1);
 }
 
 /// <summary>Where to find member addresses that are not in the log.</summary>

@@ -41,7 +41,7 @@ public sealed class SettingsSpec
     {
         var expected = new RaftOptions
         {
-            MaxCommandBytes = 128_000 - 4096, SnapshotEntries = 100_000, SnapshotBytes = 64 * 1024 * 1024, SnapshotGrowth = 0.25,
+            MaxCommandBytes = 128_000 - 4096, SnapshotEntries = 100_000, SnapshotBytes = 64 * 1024 * 1024, SnapshotGrowth = 0.125,
             ElectionTimeoutMin = TimeSpan.FromMilliseconds(600), ElectionTimeoutMax = TimeSpan.FromSeconds(1),
             HeartbeatInterval = TimeSpan.FromMilliseconds(100),
         };
@@ -170,9 +170,9 @@ public sealed class SettingsSpec
     }
 
     [Theory]
-    [InlineData(0, 0.25)]
-    [InlineData(50_000, 0.125)]
-    [InlineData(200_000, 0.25)]
+    [InlineData(0, 0.125)]
+    [InlineData(50_000, 0.0625)]
+    [InlineData(200_000, 0.125)]
     public void Fewer_snapshot_entries_also_shorten_the_delay_for_a_large_state(int entries, double growth) =>
         Assert.Equal(growth, Read($"akka-raft.snapshot-entries = {entries}").Protocol.SnapshotGrowth);
 
