@@ -11,7 +11,6 @@ internal sealed class SnapshotKeeper(ServerState state, IEnumerable<SnapshotMeta
 
     private readonly HashSet<SnapshotMetadata> _unreadable = [];
     private bool _isUnderWay;
-
     private bool _dropsPending;
     private LogIndex _lastAttempt = state.Commits.CommitIndex;
 

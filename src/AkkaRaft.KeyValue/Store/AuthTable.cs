@@ -22,6 +22,7 @@ internal sealed class AuthTable(StoreMetadata metadata, LeaseTable leases)
 
     private readonly AuthState _state = metadata.Auth;
     private readonly Dictionary<string, Permission[]> _sortedPermissions = [];
+    private readonly Dictionary<string, int> _tokenCounts = metadata.Auth.Tokens.Values.CountBy(token => token.User).ToDictionary();
 
     public bool IsEnabled => _state.Secret.Length > 0;
 
@@ -122,7 +123,7 @@ internal sealed class AuthTable(StoreMetadata metadata, LeaseTable leases)
         EnableAuth when !_state.Users[Root].Roles.Contains(Root) => StoreErrors.NoRootRole,
         EnableAuth when PasswordOf(Root) is null => StoreErrors.NoRootPassword,
         EnableAuth enable => Do(() => _state.Secret = IsEnabled ? _state.Secret : enable.Secret),
-        AuthDisableRequest => Do(() => _state.Secret = "", _state.Tokens.Clear),
+        AuthDisableRequest => Do(() => _state.Secret = "", _state.Tokens.Clear, _tokenCounts.Clear),
         AuthUserDeleteRequest { Name: Root } or AuthRoleDeleteRequest { Role: Root } or AuthUserRevokeRoleRequest { Name: Root, Role: Root }
             when IsEnabled => StoreErrors.RootIsNeeded,
         AddUser or AuthRoleAddRequest or AuthRoleGrantPermissionRequest
@@ -160,17 +161,29 @@ internal sealed class AuthTable(StoreMetadata metadata, LeaseTable leases)
     private bool IsProven(Login login) => login.Token.Length == Passwords.TokenLength && PasswordOf(login.Name) is { Hash: var hash }
         && CryptographicOperations.FixedTimeEquals(Passwords.Sign(hash, login.Token).Span, login.Proof.Span);
 
+    /// <summary>If the table is full, the user with the most tokens loses the oldest, so that one user cannot log out the others.</summary>
     private void Issue(string token, string user)
     {
-        _state.Tokens.Remove(token);
+        EndToken(token);
         _state.Tokens.Add(token, new StoredToken { User = user, ExpiresAt = metadata.Now + TokenLife });
-        EndTokens(_state.Tokens.Take(_state.Tokens.Count - MaxTokens));
+        _tokenCounts[user] = _tokenCounts.GetValueOrDefault(user) + 1;
+        if (_state.Tokens.Count > MaxTokens && _tokenCounts.Values.Max() is var most)
+        {
+            EndToken(_state.Tokens.First(each => _tokenCounts[each.Value.User] == most).Key);
+        }
     }
 
     private void LogOut(string user) => EndTokens(_state.Tokens.Where(token => token.Value.User == user));
 
-    private void EndTokens(IEnumerable<KeyValuePair<string, StoredToken>> tokens) =>
-        tokens.ToList().ForEach(token => _state.Tokens.Remove(token.Key));
+    private void EndTokens(IEnumerable<KeyValuePair<string, StoredToken>> tokens) => tokens.ToList().ForEach(token => EndToken(token.Key));
+
+    private void EndToken(string token)
+    {
+        if (_state.Tokens.TryGetValue(token, out var ended) && _state.Tokens.Remove(token) && --_tokenCounts[ended.User] == 0)
+        {
+            _tokenCounts.Remove(ended.User);
+        }
+    }
 
     private bool MayWrite(string user, KeyRange range, bool alsoReads) =>
         Covers(user, Access.Write, range) && (!alsoReads || Covers(user, Access.Read, range));

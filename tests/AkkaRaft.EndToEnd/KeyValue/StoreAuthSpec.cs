@@ -168,16 +168,14 @@ public sealed class StoreAuthSpec
     }
 
     [Fact]
-    public void One_token_too_many_ends_the_oldest()
+    public void One_token_too_many_ends_the_oldest_of_the_user_who_has_the_most()
     {
-        while (_logins < AuthTable.MaxTokens)
-        {
-            LogIn("alice");
-        }
+        List<string> alice = [_store.Token, .. Enumerable.Range(0, AuthTable.MaxTokens - _logins).Select(_ => LogIn("alice"))];
 
-        Assert.Equal("root", _store.Machine.Auth.UserOf(_root));
-        LogIn("alice");
-        Assert.Null(_store.Machine.Auth.UserOf(_root));
+        var newest = LogIn("root");
+
+        Assert.Equal([null, "alice", "root", "root"], new[] { alice[0], alice[1], _root, newest }.Select(_store.Machine.Auth.UserOf));
+        Assert.Equal(AuthTable.MaxTokens, _store.Machine.Metadata.Auth.Tokens.Count);
     }
 
     [Fact]
