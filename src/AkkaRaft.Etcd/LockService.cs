@@ -88,7 +88,10 @@ internal static class LockService
 
         try
         {
-            return (own, await WaitForTurnAsync(call, own));
+            // An earlier attempt with the same lease deletes the key when its caller disconnects. In that case, join the queue again.
+            return await WaitForTurnAsync(call, own) is { } revision ? (own, revision)
+                : existing is not null ? await AcquireAsync(call, name, lease, value)
+                : throw EtcdErrors.Unknown("mutex: session is expired");
         }
         catch
         {
@@ -104,7 +107,8 @@ internal static class LockService
         }
     }
 
-    private static async Task<long> WaitForTurnAsync(EtcdCall call, LeaderKey own)
+    /// <summary>Returns the revision at which the key is the oldest, or null if the key is gone.</summary>
+    private static async Task<long?> WaitForTurnAsync(EtcdCall call, LeaderKey own)
     {
         while (true)
         {
@@ -119,7 +123,7 @@ internal static class LockService
             var newestFirst = read.As<RangeResponse>().Kvs;
             if (newestFirst.FirstOrDefault()?.Key != own.Key)
             {
-                throw EtcdErrors.Unknown("mutex: session is expired");
+                return null;
             }
 
             if (newestFirst is not [_, var predecessor])

@@ -1,3 +1,4 @@
+using AkkaRaft.EndToEnd.Harness;
 using AkkaRaft.KeyValue;
 using Grpc.Core;
 using V3Electionpb;
@@ -30,6 +31,25 @@ public sealed class LockServiceTests(LimitedNode node) : IDisposable
         await AssertWaitsAsync(third, "queue/");
         await _etcd.Locks.UnlockAsync(new() { Key = holder.Key });
         Assert.Equal((await third).Key, Assert.Single((await _etcd.ListAsync("queue/")).Kvs).Key);
+    }
+
+    [Fact]
+    public async Task A_retry_keeps_waiting_when_its_first_attempt_leaves_the_queue()
+    {
+        using var leaving = node.Connect();
+        var (holder, lease) = (await LockAsync(_etcd, "retried"), await _etcd.GrantAsync());
+        var first = LockAsync(leaving, "retried", lease);
+        await AssertWaitsAsync(first, "retried/");
+        var retry = LockAsync(_etcd, "retried", lease);
+        await AssertWaitsAsync(retry, "retried/");
+        var before = (await _etcd.ListAsync("retried/")).Header.Revision;
+
+        leaving.Dispose();
+
+        await Eventually.IsTrueAsync("the retry to join the queue again", async () =>
+            retry.IsCompleted || (await _etcd.ListAsync("retried/")).Kvs.Any(each => each.CreateRevision > before));
+        await _etcd.Locks.UnlockAsync(new() { Key = holder.Key });
+        Assert.Equal((await retry).Key, Assert.Single((await _etcd.ListAsync("retried/")).Kvs).Key);
     }
 
     [Fact]
