@@ -4,6 +4,7 @@ using System.Runtime.CompilerServices;
 using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using AkkaRaft.Snapshots;
 using Google.Protobuf.Reflection;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
@@ -71,10 +72,10 @@ internal static class JsonGateway
 
     private static async Task ServeAsync(EtcdServer server, MethodDescriptor method, HttpContext http)
     {
-        http.Features.Get<IHttpMaxRequestBodySizeFeature>()?.MaxRequestBodySize = 2L * server.Options.MaxMessageBytes;
+        http.Features.Get<IHttpMaxRequestBodySizeFeature>()?.MaxRequestBodySize = null;
         try
         {
-            var requests = ReadAllAsync(http.Request.Body, method.InputType);
+            var requests = ReadAllAsync(new LimitedBody(http.Request.Body, 2L * server.Options.MaxMessageBytes), method.InputType);
             if (method.IsServerStreaming)
             {
                 await server.StreamAsync(
@@ -135,13 +136,14 @@ internal static class JsonGateway
     }
 
     private static async IAsyncEnumerable<IMessage> ReadAllAsync(
-        Stream body, MessageDescriptor type, [EnumeratorCancellation] CancellationToken cancellationToken = default)
+        LimitedBody body, MessageDescriptor type, [EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
         await using var documents = JsonSerializer
             .DeserializeAsyncEnumerable<JsonElement>(body, topLevelValues: true, options: null, cancellationToken)
             .GetAsyncEnumerator(cancellationToken);
         while (await NextAsync() is { } message)
         {
+            body.BeginDocument();
             yield return message;
         }
 
@@ -154,10 +156,6 @@ internal static class JsonGateway
             catch (Exception failure) when (failure is JsonException or FormatException or OverflowException or InvalidOperationException)
             {
                 throw new RpcException(new(StatusCode.InvalidArgument, $"invalid {type.Name}: {failure.Message}"));
-            }
-            catch (BadHttpRequestException failure) when (failure.StatusCode == StatusCodes.Status413PayloadTooLarge)
-            {
-                throw EtcdErrors.Of(StoreErrors.TooLarge);
             }
         }
     }
@@ -202,4 +200,20 @@ internal static class JsonGateway
             var other => $"of type {other.ToString().ToLowerInvariant()}",
         }),
     };
+
+    /// <summary>Limits each document instead of the whole body, because a stream of lease renewals may stay open for months.</summary>
+    private sealed class LimitedBody(Stream body, long maxDocumentBytes) : ForwardStream
+    {
+        private long _documentBytes;
+
+        public override bool CanRead => true;
+
+        public void BeginDocument() => _documentBytes = 0;
+
+        public override async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
+        {
+            var count = await body.ReadAsync(buffer, cancellationToken);
+            return (_documentBytes += count) <= maxDocumentBytes ? count : throw EtcdErrors.Of(StoreErrors.TooLarge);
+        }
+    }
 }

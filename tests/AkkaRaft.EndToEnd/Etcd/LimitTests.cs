@@ -34,6 +34,25 @@ public sealed class LimitTests(LimitedNode node) : IDisposable
     }
 
     [Fact]
+    public async Task A_json_stream_limits_each_request_but_not_their_sum()
+    {
+        var lease = await _etcd.GrantAsync();
+
+        var lines = await RenewAsync([.. Enumerable.Repeat(1_000_000, 40)]);
+        var refusal = await RenewAsync(5_000_000);
+
+        Assert.Equal(40, lines.Count(line => line.Contains("\"TTL\":\"600\"")));
+        Assert.Contains("etcdserver: request is too large", Assert.Single(refusal));
+
+        async Task<string[]> RenewAsync(params int[] paddings)
+        {
+            using var body = new StringContent(string.Concat(paddings.Select(n => $$"""{"ID":{{lease}},"x":"{{new string('x', n)}}"}""")));
+            using var response = await _http.PostAsync("/v3/lease/keepalive", body);
+            return (await response.Content.ReadAsStringAsync()).Split('\n', StringSplitOptions.RemoveEmptyEntries);
+        }
+    }
+
+    [Fact]
     public async Task A_txn_has_at_most_128_operations_including_the_list_around_it()
     {
         const string tooMany = "etcdserver: too many operations in txn request";
