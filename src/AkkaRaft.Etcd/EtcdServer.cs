@@ -16,27 +16,18 @@ namespace AkkaRaft.Etcd;
 internal delegate Task Send(IMessage message, bool hasMore = false);
 
 /// <summary>One call of a client, over gRPC or JSON.</summary>
-internal sealed record EtcdCall(LocalMember Member, EtcdOptions Options, string Token, string Connection)
+internal sealed record EtcdCall(LocalMember Member, EtcdOptions Options, string Token)
 {
     /// <summary>Cancelled when the call ends. Set only for calls that can wait for a long time.</summary>
     public CancellationToken Ended { get; init; }
 
-    public async ValueTask<StoreResponse> WriteAsync(IMessage command)
+    public ValueTask<StoreResponse> WriteAsync(IMessage command)
     {
         // etcd's limit includes the header of its log entry.
         const int headerBytes = 17;
-        if (command.CalculateSize() + headerBytes > Options.MaxRequestBytes)
-        {
-            throw EtcdErrors.Of(StoreErrors.TooLarge);
-        }
-
-        // The store checks the token again, but unauthenticated clients must not be able to fill the log.
-        if (Member.Local.Current.Auth.IsEnabled || Token is AuthTable.Anonymous)
-        {
-            await Member.ReadAsync(new CheckToken(), Token, isSerializable: true, store => store);
-        }
-
-        return await Member.WriteAsync(command, Token);
+        return command.CalculateSize() + headerBytes <= Options.MaxRequestBytes
+            ? Member.WriteAsync(command, Token)
+            : throw EtcdErrors.Of(StoreErrors.TooLarge);
     }
 }
 
@@ -53,7 +44,6 @@ internal sealed class EtcdServer(IServiceProvider services, EtcdOptions options,
     private const int ElectionTimeoutsWithoutLeader = 3;
 
     private readonly TaskCompletionSource<LocalMember> _member = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private readonly WatchQuota _watches = new(options.MaxWatchesPerConnection);
 
     public EtcdOptions Options => options;
 
@@ -61,10 +51,11 @@ internal sealed class EtcdServer(IServiceProvider services, EtcdOptions options,
 
     public Task<LocalMember> MemberAsync() => _member.Task.WaitAsync(LocalMember.Timeout);
 
-    public async Task<IMessage> UnaryAsync(MethodDescriptor method, IMessage request, HttpContext http)
+    public async Task<IMessage> UnaryAsync(MethodDescriptor method, ValueTask<IMessage> reading, HttpContext http)
     {
         try
         {
+            var request = await reading;
             var call = await AdmitAsync(http);
             var (body, revision, _) = method.Service.Name switch
             {
@@ -75,7 +66,13 @@ internal sealed class EtcdServer(IServiceProvider services, EtcdOptions options,
                 "Lock" or "Election" => await ContendAsync(call, request, http),
                 _ => await MaintenanceService.HandleAsync(call, request),
             };
-            body = body is StoreError error ? throw EtcdErrors.Of(error) : body is Ok ? method.OutputType.Parser.ParseFrom([]) : body;
+            body = body switch
+            {
+                StoreError error => throw EtcdErrors.Of(error),
+                PutResult put => new PutResponse { PrevKv = put.Previous },
+                Ok => method.OutputType.Parser.ParseFrom([]),
+                _ => body,
+            };
             if (body is not (AlarmResponse or DefragmentResponse or MoveLeaderResponse or HealthCheckResponse))
             {
                 method.OutputType.Fields[1].Accessor.SetValue(body, call.Member.Header(revision));
@@ -100,7 +97,7 @@ internal sealed class EtcdServer(IServiceProvider services, EtcdOptions options,
                 HealthCheckRequest check => MaintenanceService.WatchHealthAsync(call, check, send),
                 var first when method.Name == "Observe" => LockService.ObserveAsync(call, first as LeaderRequest ?? new(), send),
                 _ when method.Name == "Snapshot" => MaintenanceService.SnapshotAsync(call, send),
-                _ when method.Name == "Watch" => new WatchStream(call, _watches, send).RunAsync(requests),
+                _ when method.Name == "Watch" => new WatchStream(call, WatchConnection.Of(http), send).RunAsync(requests),
                 _ => LeaseService.KeepAliveAsync(call, requests, send),
             };
             var monitoring = MonitorAsync(call, NeedsLeader(http));
@@ -193,7 +190,7 @@ internal sealed class EtcdServer(IServiceProvider services, EtcdOptions options,
         // Accept only user tokens. The length check excludes the server token, which lets members act as root.
         var token = (string?)http.Request.Headers["token"] ?? (string?)http.Request.Headers.Authorization ?? "";
         token = token.Length is 0 or Passwords.TokenLength && System.Text.Ascii.IsValid(token) ? token : "malformed";
-        return new EtcdCall(member, options, needsUser && token.Length == 0 ? AuthTable.Anonymous : token, http.Connection.Id);
+        return new EtcdCall(member, options, needsUser && token.Length == 0 ? AuthTable.Anonymous : token);
     }
 
     private async Task<StoreResponse> ContendAsync(EtcdCall call, IMessage request, HttpContext http)
@@ -210,7 +207,7 @@ internal sealed class EtcdServer(IServiceProvider services, EtcdOptions options,
             var (isKnown, token) = member.Peek(store => (store.Metadata.Members.Values.Contains(own), store.Auth.ServerToken));
             return isKnown || (await member.WriteAsync(own, token)).Body is Ok;
         }
-        catch (Exception failure) when (failure is RaftRequestException or ObjectDisposedException)
+        catch (Exception failure) when (failure is RaftRequestException or RpcException or ObjectDisposedException)
         {
             log.LogDebug(failure, "Cannot publish this member's client URLs yet.");
             return false;

@@ -50,8 +50,8 @@ internal sealed class GrpcBinding(EtcdOptions options) : IServiceMethodProvider<
             }
             else
             {
-                context.AddClientStreamingMethod(bound, [], async (server, requests, call) =>
-                    await server.UnaryAsync(method, await ReadOneAsync(requests), call.GetHttpContext()));
+                context.AddClientStreamingMethod(bound, [], (server, requests, call) =>
+                    server.UnaryAsync(method, ReadOneAsync(requests), call.GetHttpContext()));
             }
         }
     }

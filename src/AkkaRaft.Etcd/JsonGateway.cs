@@ -84,7 +84,7 @@ internal static class JsonGateway
             }
 
             var request = await requests.FirstOrDefaultAsync() ?? method.InputType.Parser.ParseFrom([]);
-            await WriteAsync(http, ToJson(await server.UnaryAsync(method, request, http)));
+            await WriteAsync(http, ToJson(await server.UnaryAsync(method, new(request), http)));
         }
         catch (RpcException error)
         {

@@ -12,6 +12,7 @@ internal sealed class LocalMember : IDisposable
     public static readonly TimeSpan Timeout = TimeSpan.FromSeconds(7);
 
     private const int StatusMaxAgeMilliseconds = 250;
+    private const int MaxYieldsBetweenBarriers = 4;
 
     private readonly Lock _gate = new();
     private readonly StoreConnection _connection;
@@ -62,6 +63,12 @@ internal sealed class LocalMember : IDisposable
 
     public async ValueTask<StoreResponse> WriteAsync(IMessage command, string token)
     {
+        // The store checks the token again, but unauthenticated clients must not be able to fill the log.
+        if (Local.Current.Auth.IsEnabled || token is AuthTable.Anonymous)
+        {
+            await ReadAsync(new CheckToken(), token, isSerializable: true, store => store);
+        }
+
         var (index, response) = await Client.ProposeAsync<StoreResponse>(new StoreRequest(command, token));
         lock (_gate)
         {
@@ -152,6 +159,13 @@ internal sealed class LocalMember : IDisposable
             await read.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             _caughtUp = read.IsCompletedSuccessfully ? store : _caughtUp;
             barrier.SetFromTask(read);
+
+            // Let queued requests run first, so that more reads share the next round trip. A lone read queues only its own continuation.
+            for (var yields = 0; yields < MaxYieldsBetweenBarriers && ThreadPool.PendingWorkItemCount > 1; yields++)
+            {
+                await Task.Yield();
+            }
+
             lock (_gate)
             {
                 (barrier, _nextBarrier, _isBarrierRunning) = (_nextBarrier, null, _nextBarrier is not null);

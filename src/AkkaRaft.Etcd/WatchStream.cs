@@ -1,4 +1,6 @@
 using System.Threading.Channels;
+using Microsoft.AspNetCore.Connections.Features;
+using Microsoft.AspNetCore.Http;
 using static AkkaRaft.Etcd.Proto.WatchCreateRequest.Types;
 
 namespace AkkaRaft.Etcd;
@@ -7,14 +9,15 @@ namespace AkkaRaft.Etcd;
 /// The watches of one stream. One loop handles requests and woken watches, so responses stay in order. Events are read from the history
 /// only when the client is ready for them. A slow client therefore has no backlog, and its watch ends if the history is compacted.
 /// </summary>
-internal sealed class WatchStream(EtcdCall call, WatchQuota quota, Send send)
+internal sealed class WatchStream(EtcdCall call, WatchConnection connection, Send send)
 {
     private const long NoWatch = -1;
     private const int FlushBytes = 32 * 1024;
     private const int QueuedRequests = 2;
+    private const int WorkPerFlush = 64;
 
     /// <summary>The loop's queue. It holds each woken watch at most once, and a null for each request or progress tick.</summary>
-    private readonly Channel<Watch?> _work = Channel.CreateUnbounded<Watch?>();
+    private readonly Channel<Watch?> _work = Channel.CreateUnbounded<Watch?>(new() { SingleReader = true });
     private readonly Channel<WatchRequest> _requests = Channel.CreateBounded<WatchRequest>(QueuedRequests);
     private readonly Dictionary<long, Watch> _watches = [];
     private WatchResponse? _unsent;
@@ -23,7 +26,9 @@ internal sealed class WatchStream(EtcdCall call, WatchQuota quota, Send send)
     private bool _isProgressRequested;
     private bool _hasIntervalPassed;
 
-    public async Task RunAsync(IAsyncEnumerable<IMessage> requests)
+    public Task RunAsync(IAsyncEnumerable<IMessage> requests) => connection.Tasks.StartNew(() => ServeAsync(requests)).Unwrap();
+
+    private async Task ServeAsync(IAsyncEnumerable<IMessage> requests)
     {
         // The stream stays open after the client has sent its last request.
         await using var reading =
@@ -31,22 +36,32 @@ internal sealed class WatchStream(EtcdCall call, WatchQuota quota, Send send)
         await using var timer = new Timer(
             _ => _ = Interlocked.Exchange(ref _hasIntervalPassed, true) || _work.Writer.TryWrite(null),
             null, call.Options.ProgressInterval, call.Options.ProgressInterval);
+
+        // A wait with a cancellation token would allocate and register for each event.
+        await using var ending = call.Ended.Register(() => _work.Writer.TryComplete(new OperationCanceledException(call.Ended)));
         try
         {
-            while (await _work.Reader.WaitToReadAsync(call.Ended))
+            while (await _work.Reader.WaitToReadAsync(CancellationToken.None))
             {
-                for (var left = _work.Reader.Count; left > 0 && _work.Reader.TryRead(out var woken); left--)
+                for (var left = WorkPerFlush; left > 0 && _work.Reader.TryRead(out var woken); left--)
                 {
                     await (woken is not null ? DeliverAsync(woken)
                         : _requests.Reader.TryRead(out var request) ? HandleAsync(request) : default);
                 }
 
-                foreach (var progress in _isProgressRequested || Volatile.Read(ref _hasIntervalPassed) ? call.Member.Peek(Progress) : [])
+                var isBusy = _work.Reader.TryPeek(out _);
+                var isProgressDue = (_isProgressRequested && !isBusy) || Volatile.Read(ref _hasIntervalPassed);
+                foreach (var progress in isProgressDue ? call.Member.Peek(Progress) : [])
                 {
                     await SendAsync(progress);
                 }
 
                 await SendAsync(null);
+                if (isBusy)
+                {
+                    // A stream that is catching up must not keep the other streams of its connection waiting.
+                    await Task.Yield();
+                }
             }
         }
         finally
@@ -93,7 +108,8 @@ internal sealed class WatchStream(EtcdCall call, WatchQuota quota, Send send)
                 return Refusal(range.IsEmpty ? "mvcc: watcher range is empty" : "mvcc: duplicate watch ID provided on the WatchStream");
             }
 
-            quota.Add(call.Connection, WatchQuota.WeightOf(create));
+            var weight = connection.Weight + WatchConnection.WeightOf(create);
+            connection.Weight = weight <= call.Options.MaxWatchesPerConnection ? weight : throw EtcdErrors.TooManyRequests;
             var watch = new Watch(create.WatchId != 0 ? create.WatchId : _nextId++, create, user, permission);
             var from = create.StartRevision > 0 ? create.StartRevision : revision + 1;
             watch.Watcher = new Watcher(range, from, () => Wake(watch)) { WithPrevious = create.PrevKv };
@@ -182,8 +198,11 @@ internal sealed class WatchStream(EtcdCall call, WatchQuota quota, Send send)
             }
 
             // A partly read revision goes into the next response.
-            watcher.Skip = 0;
-            events.RemoveAll(change => change.Kv.ModRevision >= watcher.NextRevision);
+            for (watcher.Skip = 0; events.Count > 0 && events[^1].Kv.ModRevision >= watcher.NextRevision;)
+            {
+                events.RemoveAt(events.Count - 1);
+            }
+
             watch.IsWaiting = watcher.NextRevision > keys.Revision;
             if (watch.IsWaiting)
             {
@@ -237,7 +256,7 @@ internal sealed class WatchStream(EtcdCall call, WatchQuota quota, Send send)
     private void Remove(Watch watch)
     {
         _watches.Remove(watch.Id);
-        quota.Add(call.Connection, -WatchQuota.WeightOf(watch.Request));
+        connection.Weight -= WatchConnection.WeightOf(watch.Request);
         using var scope = call.Member.Local.Enter(out var store);
         store.Watchers.Remove(watch.Watcher);
     }
@@ -261,24 +280,35 @@ internal sealed class WatchStream(EtcdCall call, WatchQuota quota, Send send)
     }
 }
 
-/// <summary>Counts the watches of each connection, across its streams.</summary>
-internal sealed class WatchQuota(int max)
+/// <summary>What the watch streams of one connection share. They run one at a time, so they need no lock.</summary>
+internal sealed class WatchConnection
 {
-    private readonly Dictionary<string, long> _counts = [];
+    /// <summary>
+    /// After this many streams, other work gets its turn. Otherwise, a change with 1,000 watchers would fill the thread pool's queue, and
+    /// the connection would send the first event only after the last one was ready.
+    /// </summary>
+    private const int StreamsPerTurn = 32;
+
+    public TaskFactory Tasks { get; } =
+        new(new ConcurrentExclusiveSchedulerPair(TaskScheduler.Default, 1, StreamsPerTurn).ExclusiveScheduler);
+
+    /// <summary>The sum of <see cref="WeightOf"/> over all watches.</summary>
+    public long Weight { get; set; }
 
     /// <summary>A watch with very long keys counts as several, so that the limit also bounds memory.</summary>
     public static int WeightOf(WatchCreateRequest request) => 1 + (request.CalculateSize() / 1024);
 
-    public void Add(string connection, int change)
+    public static WatchConnection Of(HttpContext http)
     {
-        lock (_counts)
+        if (http.Features.Get<IConnectionItemsFeature>() is not { } connection)
         {
-            var count = _counts.GetValueOrDefault(connection) + change;
-            _counts[connection] = count <= max ? count : throw EtcdErrors.TooManyRequests;
-            if (count == 0)
-            {
-                _counts.Remove(connection);
-            }
+            return new();
+        }
+
+        lock (connection)
+        {
+            connection.Items.TryAdd(typeof(WatchConnection), new WatchConnection());
+            return (WatchConnection)connection.Items[typeof(WatchConnection)]!;
         }
     }
 }
