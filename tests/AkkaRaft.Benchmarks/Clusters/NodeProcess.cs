@@ -3,9 +3,11 @@ using System.Diagnostics;
 
 namespace AkkaRaft.Benchmarks.Clusters;
 
-/// <summary>The process of a node. It is killed when this process ends in good order.</summary>
+/// <summary>The process of a node. It is killed when this process exits normally.</summary>
 internal sealed class NodeProcess : IDisposable
 {
+    public const string ArrayPoolSize = "DOTNET_SYSTEM_BUFFERS_SHAREDARRAYPOOL_MAXARRAYSPERPARTITION";
+
     private const int KeptLines = 20;
     private static readonly ConcurrentDictionary<NodeProcess, bool> Running = new();
     private readonly Process _process;
@@ -28,6 +30,7 @@ internal sealed class NodeProcess : IDisposable
             RedirectStandardOutput = true,
             RedirectStandardError = true,
         };
+        start.Environment.Remove(ArrayPoolSize);
         _process = Process.Start(start) ?? throw new BenchmarkException($"{program} could not be started.");
         _process.OutputDataReceived += (_, line) => Keep(line.Data);
         _process.ErrorDataReceived += (_, line) => Keep(line.Data);
@@ -36,10 +39,10 @@ internal sealed class NodeProcess : IDisposable
         Running[this] = true;
     }
 
-    /// <summary>The operating system's number for the process.</summary>
+    /// <summary>The process id.</summary>
     public int Id => _process.Id;
 
-    /// <summary>Whether the process is there.</summary>
+    /// <summary>Whether the process is running.</summary>
     public bool IsRunning => !_process.HasExited;
 
     /// <summary>What it printed last, in one line.</summary>

@@ -8,9 +8,12 @@ internal enum SystemKind
 
     /// <summary>Nodes of <c>etcd</c>.</summary>
     Etcd,
+
+    /// <summary>Only a client: the generated stub of etcd's API on one plain channel.</summary>
+    Grpc,
 }
 
-/// <summary>A system that is measured beside others.</summary>
+/// <summary>A system that is compared with others.</summary>
 /// <param name="Label">What the figures call it; no two systems of a run have the same.</param>
 /// <param name="Kind">What it is.</param>
 /// <param name="Program">The program that its nodes run.</param>

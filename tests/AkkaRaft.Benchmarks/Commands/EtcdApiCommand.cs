@@ -19,22 +19,26 @@ internal static class EtcdApiCommand
             AllowMultipleArgumentsPerToken = true,
         };
         var repeats = Measures.Number("--repeats", "How often everything is measured.", 3, 1);
-        var settle = Measures.Number("--settle", "Seconds of puts for the JIT. Ranges and watchers get a third each.", 18.0, 0);
-        var seconds = Measures.Number("--seconds", "Seconds per measurement.", 3.0, 0.1);
-        var pairs = Measures.Number("--pairs", "Measurements with and without idle watches per repeat.", 2, 1);
+        var settle = Measures.Number("--settle", "Seconds of puts for the JIT. Each later part gets a shorter warm-up.", 18.0, 0);
+        var seconds = Measures.Number("--seconds", "Seconds per measurement.", 1.0, 0.1);
+        var rounds = Measures.Number("--rounds", "How often the systems take turns at each figure, per repeat.", 5, 1);
         var keys = Measures.Number("--keys", "The number of keys in all parts except million.", 20_000, 1);
         var million = Measures.Number("--million-keys", "The number of keys in million.", 1_000_000, 1);
+        var library = new Option<bool>("--dotnet-etcd") { Description = "Use the client of dotnet-etcd instead of the plain gRPC stub." };
         var command = new Command(Name, "Checks the targets of the etcd API, with the same client against AkkaRaft and etcd.")
         {
-            only, repeats, settle, seconds, pairs, keys, million,
+            only, repeats, settle, seconds, rounds, keys, million, library,
         };
         var options = new SystemOptions().AddTo(command);
         command.SetAction((parsed, cancellation) => RunAsync(
-            [.. options.Systems(parsed).Select(system => system with { ServesEtcd = true, Client = SystemKind.Etcd })],
+            [
+                .. options.Systems(parsed).Select(
+                    system => system with { ServesEtcd = true, Client = parsed.GetValue(library) ? SystemKind.Etcd : SystemKind.Grpc }),
+            ],
             options.Settings(parsed),
             new ApiPlan(
                 parsed.GetRequiredValue(only), parsed.GetValue(repeats), parsed.GetValue(settle), parsed.GetValue(seconds),
-                parsed.GetValue(pairs), parsed.GetValue(keys), parsed.GetValue(million)),
+                parsed.GetValue(rounds), parsed.GetValue(keys), parsed.GetValue(million)),
             options.Output(parsed),
             cancellation));
         return command;
@@ -47,13 +51,11 @@ internal static class EtcdApiCommand
         var report = new ApiReport(MachineFacts.Of(systems), plan, samples);
         for (var repeat = 1; repeat <= plan.Repeats; repeat++)
         {
-            // The million keys get a cluster of their own.
+            // The million keys get clusters of their own.
             foreach (var parts in plan.Parts.Order().GroupBy(part => part == ApiPart.Million))
             {
-                foreach (var system in repeat % 2 == 1 ? systems : systems.Reverse())
-                {
-                    await ApiRun.RunAsync(system, settings, plan with { Parts = [.. parts] }, Record, cancellation);
-                }
+                await ApiRun.RunAsync(
+                    repeat % 2 == 1 ? systems : [.. systems.Reverse()], settings, plan with { Parts = [.. parts] }, Record, cancellation);
             }
         }
 

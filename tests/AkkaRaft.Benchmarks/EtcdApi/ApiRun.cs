@@ -22,7 +22,7 @@ internal enum ApiPart
 
 /// <summary>What <c>etcd-api</c> measures. Its options describe the values.</summary>
 internal sealed record ApiPlan(
-    IReadOnlyList<ApiPart> Parts, int Repeats, double SettleSeconds, double Seconds, int Pairs, int Keys, int MillionKeys);
+    IReadOnlyList<ApiPart> Parts, int Repeats, double SettleSeconds, double Seconds, int Rounds, int Keys, int MillionKeys);
 
 /// <summary>The measurements on one cluster.</summary>
 internal sealed class ApiRun(
@@ -35,15 +35,53 @@ internal sealed class ApiRun(
     private static readonly int[] ClientCounts = [1, 64, 256];
     private static readonly LoadOrder Fill = new(Workload.Fill, 256, 0, 0);
 
+    /// <summary>Starts all systems, and runs each step on them in turn. A machine's speed can halve within a minute.</summary>
     public static async Task RunAsync(
-        SystemUnderTest system, ClusterSettings settings, ApiPlan plan, Action<ApiSample> record, CancellationToken cancellation)
+        IReadOnlyList<SystemUnderTest> systems, ClusterSettings settings, ApiPlan plan, Action<ApiSample> record,
+        CancellationToken cancellation, params ApiRun[] started)
     {
-        var isMillion = plan.Parts.Contains(ApiPart.Million);
-        var keys = isMillion ? plan.MillionKeys : plan.Keys;
-        await using var cluster = await BenchmarkCluster.StartAsync(system, settings, cancellation);
+        if (started.Length == systems.Count)
+        {
+            foreach (var step in StepsOf(plan))
+            {
+                foreach (var run in started)
+                {
+                    await step(run);
+                }
+            }
+
+            return;
+        }
+
+        var keys = plan.Parts.Contains(ApiPart.Million) ? plan.MillionKeys : plan.Keys;
+        await using var cluster = await BenchmarkCluster.StartAsync(systems[started.Length], settings, cancellation);
         await using var load = await LoadProcess.StartAsync(cluster, keys, TargetsPlan.ValueBytes, cancellation);
-        var run = new ApiRun(cluster, load, await cluster.TermAsync(cancellation), plan, record, cancellation);
-        await (isMillion ? run.MemoryAsync() : run.SpeedAsync());
+        var next = new ApiRun(cluster, load, await cluster.TermAsync(cancellation), plan, record, cancellation);
+        await RunAsync(systems, settings, plan, record, cancellation, [.. started, next]);
+    }
+
+    private static IEnumerable<Func<ApiRun, Task>> StepsOf(ApiPlan plan)
+    {
+        IEnumerable<Func<ApiRun, Task>> warmUp = plan.Parts.Contains(ApiPart.Million)
+            ? []
+            : [run => run.SettleAsync(Fill), run => run.SettleAsync(new(Workload.Sets, Clients, 0, plan.SettleSeconds))];
+        return warmUp.Concat(plan.Parts.SelectMany(part => part switch
+        {
+            ApiPart.Puts => Throughput("puts/s", Workload.Sets, atLeast: 1.5),
+            ApiPart.Ranges => Throughput("linearizable ranges/s", Workload.Gets, atLeast: 2),
+            ApiPart.Idle => Rounds(run => run.IdleWatchesAsync()),
+            ApiPart.Watchers => [.. Watchers(streams: WatchersOfOneKey), .. Watchers(streams: 1)],
+            _ => [run => run.MemoryAsync()],
+        }));
+
+        IEnumerable<Func<ApiRun, Task>> Rounds(Func<ApiRun, Task> step) => Enumerable.Repeat(step, plan.Rounds);
+
+        IEnumerable<Func<ApiRun, Task>> Throughput(string name, Workload workload, double atLeast) => ClientCounts.SelectMany(clients =>
+            Rounds(run => run.MeasureAsync(new Figure($"{name}, clients: {clients}", atLeast), workload, clients))
+                .Prepend(run => run.SettleAsync(new(workload, clients, 0, plan.SettleSeconds / 6))));
+
+        IEnumerable<Func<ApiRun, Task>> Watchers(int streams) => Rounds(run => run.WatchersAsync(streams, plan.Seconds / 3))
+            .Prepend(run => run.WatchersAsync(streams, plan.SettleSeconds / 3));
     }
 
     private async Task MemoryAsync()
@@ -58,44 +96,12 @@ internal sealed class ApiRun(
         });
     }
 
-    private async Task SpeedAsync()
+    private async Task MeasureAsync(Figure figure, Workload workload, int clients) =>
+        record(await LoadAsync(figure, new(workload, clients, plan.Seconds / 3, plan.Seconds)));
+
+    private async Task IdleWatchesAsync()
     {
-        await SettleAsync(Fill);
-        await SettleAsync(new LoadOrder(Workload.Sets, Clients, 0, plan.SettleSeconds));
-        if (plan.Parts.Contains(ApiPart.Puts))
-        {
-            await ThroughputAsync("puts/s", Workload.Sets, atLeast: 1.5);
-        }
-
-        if (plan.Parts.Contains(ApiPart.Ranges))
-        {
-            await SettleAsync(new LoadOrder(Workload.Gets, Clients, 0, plan.SettleSeconds / 3));
-            await ThroughputAsync("linearizable ranges/s", Workload.Gets, atLeast: 2);
-        }
-
         var url = (await cluster.LoadContactsAsync(cancellation))[0];
-        if (plan.Parts.Contains(ApiPart.Watchers))
-        {
-            await WatchersAsync(url, streams: WatchersOfOneKey, plan.SettleSeconds / 3);
-            await WatchersAsync(url, streams: 1, plan.Seconds / 3);
-        }
-
-        if (plan.Parts.Contains(ApiPart.Idle))
-        {
-            await IdleWatchesAsync(url);
-        }
-    }
-
-    private async Task ThroughputAsync(string name, Workload workload, double atLeast)
-    {
-        foreach (var clients in ClientCounts)
-        {
-            record(await LoadAsync(new Figure($"{name}, clients: {clients}", atLeast), Timed(workload, clients)));
-        }
-    }
-
-    private async Task IdleWatchesAsync(string url)
-    {
         var quiet = new Figure($"puts/s without watches, clients: {Clients}");
         var watched = new Figure($"puts/s with {IdleWatches:n0} idle watches", AtLeast: 0.95, Baseline: quiet.Name);
 
@@ -104,22 +110,22 @@ internal sealed class ApiRun(
         {
             Key = ByteString.CopyFromUtf8($"key-{2 * i:d8}/"), RangeEnd = ByteString.CopyFromUtf8(i % 2 == 0 ? "" : $"key-{2 * i:d8}0"),
         }).ToList();
-        for (var turn = 0; turn < 2 * plan.Pairs; turn++)
+        for (var turn = 0; turn < 4; turn++)
         {
             // The order without, with, with, without cancels a steady drift.
-            var isWatched = turn % 4 is 1 or 2;
+            var isWatched = turn is 1 or 2;
             using var watchers = new Watchers(url, cancellation);
             await (isWatched ? watchers.CreateAsync(idle, IdleStreams) : Task.CompletedTask);
-            record(await LoadAsync(isWatched ? watched : quiet, Timed(Workload.Sets, Clients)));
+            await MeasureAsync(isWatched ? watched : quiet, Workload.Sets, Clients);
             watchers.ThrowIfFailed();
         }
     }
 
     /// <summary>The time from sending a put until the last watcher has its event.</summary>
-    private async Task WatchersAsync(string url, int streams, double warmUpSeconds)
+    private async Task WatchersAsync(int streams, double warmUpSeconds)
     {
-        var key = $"watched-{streams}";
-        await using var writer = new EtcdStore([url]);
+        var (url, key) = ((await cluster.LoadContactsAsync(cancellation))[0], $"watched-{streams}");
+        await using var writer = new GrpcStore(url);
         using var watchers = new Watchers(url, cancellation);
         var request = new WatchCreateRequest { Key = ByteString.CopyFromUtf8(key) };
         await watchers.CreateAsync([.. Enumerable.Repeat(request, WatchersOfOneKey)], streams);
@@ -145,8 +151,6 @@ internal sealed class ApiRun(
             return milliseconds;
         }
     }
-
-    private LoadOrder Timed(Workload workload, int clients) => new(workload, clients, plan.Seconds / 3, plan.Seconds);
 
     private async Task SettleAsync(LoadOrder order)
     {

@@ -30,6 +30,10 @@ internal static class StoreClient
     /// <summary>Opens a client of a system.</summary>
     /// <param name="kind">The kind of the system.</param>
     /// <param name="contacts">Where its nodes are reached.</param>
-    public static IStoreClient Open(SystemKind kind, IReadOnlyList<string> contacts) =>
-        kind == SystemKind.Etcd ? new EtcdStore(contacts) : new AkkaRaftStore(contacts);
+    public static IStoreClient Open(SystemKind kind, IReadOnlyList<string> contacts) => kind switch
+    {
+        SystemKind.Etcd => new EtcdStore(contacts),
+        SystemKind.Grpc => new GrpcStore(contacts[0]),
+        _ => new AkkaRaftStore(contacts),
+    };
 }
