@@ -96,8 +96,8 @@ internal sealed class ApiRun(
         });
     }
 
-    private async Task MeasureAsync(Figure figure, Workload workload, int clients) =>
-        record(await LoadAsync(figure, new(workload, clients, plan.Seconds / 3, plan.Seconds)));
+    private async Task MeasureAsync(Figure figure, Workload workload, int clients, double? warmUpSeconds = null) =>
+        record(await LoadAsync(figure, new(workload, clients, warmUpSeconds ?? plan.Seconds / 3, plan.Seconds)));
 
     private async Task IdleWatchesAsync()
     {
@@ -116,7 +116,9 @@ internal sealed class ApiRun(
             var isWatched = turn is 1 or 2;
             using var watchers = new Watchers(url, cancellation);
             await (isWatched ? watchers.CreateAsync(idle, IdleStreams) : Task.CompletedTask);
-            await MeasureAsync(isWatched ? watched : quiet, Workload.Sets, Clients);
+
+            // The first collections after creating the watches have to copy them. That is a cost of creating them, not of keeping them.
+            await MeasureAsync(isWatched ? watched : quiet, Workload.Sets, Clients, warmUpSeconds: 2 * plan.Seconds);
             watchers.ThrowIfFailed();
         }
     }
