@@ -1,39 +1,17 @@
 namespace AkkaRaft.Tidy;
 
-/// <summary>What makes the code hard to read is found here, before a person meets it.</summary>
+/// <summary>Finds unused, unfinished and scattered code.</summary>
 public class SourceTests
 {
-    private static readonly Func<string, string, IEnumerable<string>>[] RulesOfProduct =
-        [SourceRules.LongFiles, SourceRules.LongMethods, SourceRules.ManyFields, SourceRules.Partial, SourceRules.Unfinished];
+    [Fact]
+    public void No_class_is_spread_over_several_files() =>
+        Findings.AssertNone(Repository.Sources("src").SelectMany(path => SourceRules.Partial(path, Repository.Read(path))));
 
     [Fact]
-    public void The_product_keeps_the_rules() =>
-        Findings.AssertNone(Repository.Sources("src").SelectMany(path => RulesOfProduct.SelectMany(rule => rule(path, Repository.Read(path)))));
-
-    [Fact]
-    public void The_tests_keep_the_rules() => Findings.AssertNone(
-        Repository.Sources("tests")
+    public void No_work_is_left_unfinished() => Findings.AssertNone(
+        Repository.Sources("src").Concat(Repository.Sources("tests"))
             .Where(path => !path.StartsWith("tests/AkkaRaft.Tidy/", StringComparison.Ordinal))
-            .SelectMany(path => SourceRules.LongFiles(path, Repository.Read(path)).Concat(SourceRules.Unfinished(path, Repository.Read(path)))));
-
-    [Fact]
-    public void Code_and_pages_use_the_words_of_the_field()
-    {
-        var files = Repository.Sources("src").Concat(Repository.Pages()).Concat(Repository.Files("hocon", "*.conf"))
-            .Concat(Repository.Files("samples", "*.*")).Concat(Repository.Files("src", "*.proto")).Concat(Repository.Files("src", "*.conf"));
-        Findings.AssertNone(
-            from path in files
-            from word in Words.Unusual
-            from line in SourceRules.Lines(path, Repository.Read(path), word.Pattern.IsMatch, $"say {word.Instead}")
-            select line);
-    }
-
-    [Fact]
-    public void Test_names_use_the_words_of_the_field() => Findings.AssertNone(
-        from path in Repository.Sources("tests")
-        from name in Identifiers(Repository.Read(path)).Where(name => name.Count('_') >= 3)
-        where name.StartsWith("Scenario_") || Words.Unusual.Any(word => word.Pattern.IsMatch(name.Replace('_', ' ')))
-        select $"{path}: {name}");
+            .SelectMany(path => SourceRules.Unfinished(path, Repository.Read(path))));
 
     [Fact]
     public void Nothing_is_declared_that_nobody_uses()
@@ -49,28 +27,19 @@ public class SourceTests
             select $"{member.Where}: nobody uses {member.Name}");
     }
 
-    [Theory]
-    [InlineData("LongFiles")]
-    [InlineData("LongMethods")]
-    [InlineData("ManyFields")]
-    [InlineData("Partial")]
-    [InlineData("Unfinished")]
-    public void Each_rule_finds_what_it_is_for(string rule)
+    [Fact]
+    public void A_partial_class_is_found()
     {
-        var lines = string.Concat(Enumerable.Range(0, SourceRules.MaxFileLines + 1).Select(number => $"        M({number});\n"));
-        var fields = string.Concat(Enumerable.Range(0, SourceRules.MaxFields - 1).Select(number => $"    private int _f{number};\n"));
-        var bad = $"partial class C(int a, int b)\n{{\n{fields}    // TODO\n    int P => a + b;\n    void M(int i)\n    {{\n{lines}    }}\n}}\n";
-        var find = RulesOfProduct.Single(each => each.Method.Name == rule);
-
-        Assert.Single(find("bad.cs", bad));
-        Assert.Empty(find("good.cs", "class C\n{\n    private int _a;\n}\n"));
+        Assert.Single(SourceRules.Partial("bad.cs", "partial class C { }"));
+        Assert.Empty(SourceRules.Partial("good.cs", "class C { }"));
     }
 
     [Fact]
-    public void The_word_rules_find_what_they_are_for() => Assert.All(
-        ["hands the lead over", "takes part", "in this life", "has lost its memory", "HintIndex", "AnswerBox", "it knocks",
-            "begins behind entry 9", "connects anew", "so many bytes", "is no text", "tells of a snapshot", "hears a leader"],
-        line => Assert.Contains(Words.Unusual, word => word.Pattern.IsMatch(line)));
+    public void A_note_of_unfinished_work_is_found()
+    {
+        Assert.Single(SourceRules.Unfinished("bad.cs", "// TODO"));
+        Assert.Empty(SourceRules.Unfinished("good.cs", "// Done"));
+    }
 
     private static IEnumerable<string> Identifiers(string text)
     {

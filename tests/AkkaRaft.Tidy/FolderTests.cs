@@ -1,0 +1,21 @@
+namespace AkkaRaft.Tidy;
+
+/// <summary>The folders of <c>src</c> agree with their namespaces and with the architecture page.</summary>
+public sealed class FolderTests
+{
+    private static IEnumerable<IGrouping<string, string>> Folders => Repository.Sources("src").GroupBy(path => path[..path.LastIndexOf('/')]);
+
+    // Extension methods such as UseSqlite are in the namespace of the type that they extend.
+    [Fact]
+    public void A_namespace_matches_its_folder() => Findings.AssertNone(
+        from folder in Folders
+        from path in folder
+        where !path.EndsWith("Extensions.cs") && !path.EndsWith("Program.cs")
+            && !Repository.Read(path).Contains($"namespace {folder.Key["src/".Length..].Replace('/', '.')};")
+        select path);
+
+    [Fact]
+    public void The_architecture_describes_each_folder() => Findings.AssertNone(
+        Folders.Select(folder => $"`{folder.Key["src/".Length..]}`")
+            .Where(name => !Repository.Read("docs/internals/architecture.md").Contains(name)));
+}
