@@ -1,3 +1,4 @@
+using AkkaRaft.Wire;
 using static AkkaRaft.KeyValue.Proto.Compare.Types;
 
 namespace AkkaRaft.KeyValue;
@@ -47,13 +48,19 @@ public sealed class KeyCondition
         new(key, comparison, CompareTarget.Lease, new() { Lease = lease });
 }
 
-/// <summary>A step of a transaction. One branch may set a key only once, and may not both set and delete it.</summary>
+/// <summary>
+/// A step of a transaction. One branch may set a key only once, and may not both set and delete it. An operation that is proposed by itself
+/// runs as a transaction with one step, and without a login.
+/// </summary>
 /// <remarks>As in etcd, an empty end selects one key, and the end <c>"\0"</c> means that the range has no upper bound.</remarks>
-public sealed class KeyOperation
+[RequiresSerializer(KeyValueConfiguration.Advice)]
+public sealed class KeyOperation : IReturns<TransactionResult>, IKeyValueMessage, IResultSelector
 {
     private KeyOperation(RequestOp message) => Message = message;
 
     internal RequestOp Message { get; }
+
+    string IResultSelector.ResultKind => StoreResults.Transaction;
 
     /// <summary>Reads one key, or the range from <paramref name="key"/> to <paramref name="end"/> (exclusive).</summary>
     public static KeyOperation Get(ValueBytes key, ValueBytes? end = null) =>
@@ -78,6 +85,16 @@ public sealed class KeyOperation
                 Failure = { (otherwise ?? []).Select(step => step.Message) },
             },
         });
+
+    /// <summary>Sets a key, or deletes it if the value is null, if the condition is true. Otherwise reads it.</summary>
+    internal static KeyOperation WriteIf(KeyCondition condition, ValueBytes key, ValueBytes? value, long lease)
+    {
+        var write = value is null ? Delete(key) : Set(key, value, lease);
+        return If([condition], [write], [Get(key)]);
+    }
+
+    /// <summary>The transaction that consists of this operation alone.</summary>
+    internal TxnRequest ToTransaction() => Message.RequestTxn ?? new TxnRequest { Success = { Message } };
 }
 
 /// <summary>The result of a transaction.</summary>

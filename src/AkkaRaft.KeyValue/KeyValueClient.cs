@@ -17,6 +17,8 @@ public sealed class KeyValueClient : IDisposable
     private const long MaxLeaseTicks = 365 * TimeSpan.TicksPerDay;
     private static readonly TimeSpan WatchRetryAfter = TimeSpan.FromMilliseconds(100);
 
+    private readonly KeySubscriptions _subscriptions = new();
+
     /// <summary>Wraps a Raft client. The caller remains responsible for disposing of it.</summary>
     public KeyValueClient(RaftClient raftClient) =>
         (RaftClient, Connection) = (raftClient ?? throw new ArgumentNullException(nameof(raftClient)), new StoreConnection(raftClient));
@@ -28,6 +30,8 @@ public sealed class KeyValueClient : IDisposable
     public LogIndex LastWriteIndex => Connection.LastWriteIndex;
 
     internal TimeProvider Clock { get; init; } = LeaseClock.Instance;
+
+    internal int SubscriptionCount => _subscriptions.Count;
 
     internal StoreConnection Connection { get; private init; }
 
@@ -58,11 +62,12 @@ public sealed class KeyValueClient : IDisposable
     /// Logs in, so that <see cref="RaftClient"/> can take backups, change members and transfer leadership as this user. The login lasts
     /// at least five minutes. With authentication, those operations need the role <c>root</c>.
     /// </summary>
+    /// <returns>The login, for messages such as <see cref="SetKey"/>.</returns>
     /// <exception cref="KeyValueRefusedException">The user or the password is missing or wrong.</exception>
-    public async Task LoginAsync(CancellationToken cancellationToken = default)
+    public async Task<KeyValueLogin> LoginAsync(CancellationToken cancellationToken = default)
     {
         (await Connection.QueryAsync(new CheckToken(), cancellationToken).ConfigureAwait(false)).OrThrow();
-        Connection.ShareToken();
+        return new KeyValueLogin(Connection.ShareToken());
     }
 
     /// <summary>Sets a key and attaches it to <paramref name="lease"/>. A lease of 0 detaches the key.</summary>
@@ -70,9 +75,9 @@ public sealed class KeyValueClient : IDisposable
     public async Task<KeyWritten> SetAsync(ValueBytes key, ValueBytes value, long lease = 0, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(value);
-        var put = new PutRequest { Key = key.ToByteString(), Value = value.ToByteString(), Lease = lease };
+        var put = new SetKey(key, value) { Lease = lease }.ToMessage();
         var response = await Connection.ProposeAsync(put, cancellationToken).ConfigureAwait(false);
-        return new KeyWritten(response.Revision, WithLease<PutResult>(response, lease).Existed);
+        return StoreResults.OfSet(WithLease(response, lease));
     }
 
     /// <summary>
@@ -82,22 +87,25 @@ public sealed class KeyValueClient : IDisposable
     public async Task<KeyEntry?> GetAsync(
         ValueBytes key, Consistency consistency = default, string? contactPoint = null, CancellationToken cancellationToken = default)
     {
-        var get = new RangeRequest { Key = key.ToByteString() };
+        var get = new GetKey(key).ToMessage();
         var response = await Connection.QueryAsync(get, cancellationToken, consistency, contactPoint).ConfigureAwait(false);
-        return response.As<RangeResponse>().Kvs is [var found] ? KeyEntry.Of(found) : null;
+        return StoreResults.OfGet(response).Entry;
     }
 
     /// <summary>Reads a key as it was at a revision, or returns null if it did not exist.</summary>
     /// <exception cref="KeyValueRefusedException">The revision is compacted, or does not exist yet.</exception>
-    public async Task<KeyEntry?> GetAtAsync(ValueBytes key, long revision, CancellationToken cancellationToken = default) =>
-        (await PageAsync(KeyRange.Of(key.ToByteString()), 1, revision, cancellationToken).ConfigureAwait(false)).Items.SingleOrDefault();
+    public async Task<KeyEntry?> GetAtAsync(ValueBytes key, long revision, CancellationToken cancellationToken = default)
+    {
+        var get = new RangeRequest { Key = key.ToByteString(), Revision = revision };
+        return StoreResults.OfGet(await Connection.QueryAsync(get, cancellationToken).ConfigureAwait(false)).Entry;
+    }
 
     /// <summary>Deletes a key.</summary>
     /// <returns>The store's revision, and whether the key existed.</returns>
     public async Task<KeyWritten> DeleteAsync(ValueBytes key, CancellationToken cancellationToken = default)
     {
-        var result = await TransactAsync([], [KeyOperation.Delete(key)], null, cancellationToken).ConfigureAwait(false);
-        return new KeyWritten(result.Revision, result.Results[0].Deleted > 0);
+        var response = await ProposeAsync(new DeleteKey(key).ToMessage(), cancellationToken).ConfigureAwait(false);
+        return StoreResults.OfDelete(response);
     }
 
     /// <summary>Sets or deletes a key if it has the expected value.</summary>
@@ -109,8 +117,7 @@ public sealed class KeyValueClient : IDisposable
     /// <exception cref="LeaseLostException">The lease does not exist, and nothing was written.</exception>
     public Task<KeyCompared> CompareAndSetAsync(
         ValueBytes key, ValueBytes? expected, ValueBytes? value, long lease = 0, CancellationToken cancellationToken = default) =>
-        CompareAsync(
-            expected is null ? KeyCondition.Version(key, 0) : KeyCondition.Value(key, expected), key, value, lease, cancellationToken);
+        CompareAsync(new CompareAndSetKey(key, expected, value) { Lease = lease }.ToMessage(), lease, cancellationToken);
 
     /// <summary>Sets or deletes a key if it has not changed since it was read.</summary>
     /// <param name="key">The key; not empty.</param>
@@ -120,8 +127,11 @@ public sealed class KeyValueClient : IDisposable
     /// <param name="cancellationToken">Ends the wait; the write may still take effect.</param>
     /// <exception cref="LeaseLostException">The lease does not exist, and nothing was written.</exception>
     public Task<KeyCompared> CompareRevisionAndSetAsync(
-        ValueBytes key, long expectedRevision, ValueBytes? value, long lease = 0, CancellationToken cancellationToken = default) =>
-        CompareAsync(KeyCondition.Revision(key, expectedRevision), key, value, lease, cancellationToken);
+        ValueBytes key, long expectedRevision, ValueBytes? value, long lease = 0, CancellationToken cancellationToken = default)
+    {
+        var write = KeyOperation.WriteIf(KeyCondition.Revision(key, expectedRevision), key, value, lease);
+        return CompareAsync(write.ToTransaction(), lease, cancellationToken);
+    }
 
     /// <summary>Atomically runs <paramref name="then"/> if all conditions are true, and <paramref name="otherwise"/> if not.</summary>
     /// <exception cref="KeyValueRefusedException">An operation is invalid, or its lease does not exist. Nothing was written.</exception>
@@ -129,9 +139,9 @@ public sealed class KeyValueClient : IDisposable
         IEnumerable<KeyCondition> conditions, IEnumerable<KeyOperation> then, IEnumerable<KeyOperation>? otherwise = null,
         CancellationToken cancellationToken = default)
     {
-        var txn = KeyOperation.If(conditions, then, otherwise).Message.RequestTxn;
+        var txn = KeyOperation.If(conditions, then, otherwise).ToTransaction();
         var response = await ProposeAsync(txn, cancellationToken).ConfigureAwait(false);
-        return TransactionResult.Of(response.As<TxnResponse>(), response.Revision);
+        return StoreResults.OfTransaction(response);
     }
 
     /// <summary>Lists the keys with a prefix, in order. Pages may be read at different revisions.</summary>
@@ -156,9 +166,13 @@ public sealed class KeyValueClient : IDisposable
     /// <param name="cancellationToken">Ends the wait.</param>
     public Task<KeysListed> ListPageAsync(ValueBytes prefix, ValueBytes after, int limit, CancellationToken cancellationToken = default)
     {
-        var range = KeyRange.OfPrefix(prefix.ToByteString());
-        var first = after.Span.SequenceCompareTo(range.Key.Span) >= 0 ? KeyRange.After(after.ToByteString()) : range.Key;
-        return PageAsync(range with { Key = first }, limit, revision: 0, cancellationToken);
+        var query = GetRange.OfPrefix(prefix) with { Limit = limit };
+        if (after.Span.SequenceCompareTo(query.Start.Span) >= 0)
+        {
+            query = query with { Start = ValueBytes.Of(KeyRange.After(after.ToByteString())) };
+        }
+
+        return PageAsync(query, cancellationToken);
     }
 
     /// <summary>Reads a range of keys in order. It fetches them page by page, all at the same revision.</summary>
@@ -170,15 +184,16 @@ public sealed class KeyValueClient : IDisposable
     public async IAsyncEnumerable<KeyEntry> RangeAsync(
         ValueBytes start, ValueBytes? end, long revision = 0, [EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
-        KeyRange? rest = new(start.Length > 0 ? start.ToByteString() : KeyRange.Zero, end?.ToByteString() ?? KeyRange.Zero);
-        while (rest is { } range)
+        var query = new GetRange(start, end) { Limit = PageItems, Revision = revision };
+        while (query is not null)
         {
-            (var entries, var more, revision) = await PageAsync(range, PageItems, revision, cancellationToken).ConfigureAwait(false);
-            rest = more ? range with { Key = KeyRange.After(entries[^1].KeyBytes.ToByteString()) } : null;
-            foreach (var entry in entries)
+            var page = await PageAsync(query, cancellationToken).ConfigureAwait(false);
+            foreach (var entry in page.Items)
             {
                 yield return entry;
             }
+
+            query = query.Next(page);
         }
     }
 
@@ -211,6 +226,26 @@ public sealed class KeyValueClient : IDisposable
             (query.FromRevision, query.Skip) = (watched.NextRevision, watched.NextSkip);
         }
     }
+
+    /// <summary>
+    /// Sends an actor <see cref="KeysSubscribed"/>, and then a <see cref="KeyEvent"/> for each change of the keys with a prefix: once and
+    /// in order, across server and network failures. The subscription ends when the actor stops, when you call <see cref="Unsubscribe"/>,
+    /// or with <see cref="KeySubscriptionFailed"/>.
+    /// </summary>
+    /// <param name="subscriber">An actor in this process. Events wait in its mailbox if it is slow.</param>
+    /// <param name="prefix">The prefix of the keys; empty for all keys.</param>
+    /// <param name="fromRevision">The first revision to report, in the past or in the future; 0 for the next one.</param>
+    /// <returns>False if the actor is already subscribed to this prefix. Nothing changes then, so an actor may subscribe at each restart.</returns>
+    public bool Subscribe(IActorRef subscriber, ValueBytes prefix, long fromRevision = 0)
+    {
+        ArgumentNullException.ThrowIfNull(subscriber);
+        ArgumentNullException.ThrowIfNull(prefix);
+        return _subscriptions.Add(this, subscriber, prefix, fromRevision);
+    }
+
+    /// <summary>Ends a subscription of this client. No event is sent after this returns, but some may still be in the mailbox.</summary>
+    /// <returns>Whether the actor was subscribed to this prefix.</returns>
+    public bool Unsubscribe(IActorRef subscriber, ValueBytes prefix) => _subscriptions.Remove(subscriber, prefix);
 
     /// <summary>Grants a lease and renews it until disposal.</summary>
     /// <param name="timeToLive">
@@ -248,7 +283,7 @@ public sealed class KeyValueClient : IDisposable
     public async Task<TimeSpan> KeepLeaseAliveAsync(long lease, CancellationToken cancellationToken = default)
     {
         var response = await Connection.ProposeAsync(new KeepLeaseAlive { Id = lease }, cancellationToken).ConfigureAwait(false);
-        return new TimeSpan(WithLease<LeaseState>(response, lease).TimeToLive);
+        return new TimeSpan(WithLease(response, lease).As<LeaseState>().TimeToLive);
     }
 
     /// <summary>Ends a lease and removes its keys.</summary>
@@ -264,7 +299,7 @@ public sealed class KeyValueClient : IDisposable
     public async Task<LeaseRead> GetLeaseAsync(long lease, CancellationToken cancellationToken = default)
     {
         var response = await Connection.QueryAsync(new GetLease { Id = lease }, cancellationToken).ConfigureAwait(false);
-        var state = WithLease<LeaseState>(response, lease);
+        var state = WithLease(response, lease).As<LeaseState>();
         return new LeaseRead(true, new TimeSpan(state.TimeToLive), new TimeSpan(state.Remaining), state.KeyCount);
     }
 
@@ -280,26 +315,25 @@ public sealed class KeyValueClient : IDisposable
     internal async Task<StoreResponse> ProposeAsync(IMessage command, CancellationToken cancellationToken) =>
         (await Connection.ProposeAsync(command, cancellationToken).ConfigureAwait(false)).OrThrow();
 
-    private static T WithLease<T>(StoreResponse response, long lease) =>
-        response.Body is StoreError && response.Is(StoreErrors.LeaseNotFound) ? throw new LeaseLostException(lease) : response.As<T>();
-
-    private async Task<KeyCompared> CompareAsync(
-        KeyCondition condition, ValueBytes key, ValueBytes? value, long lease, CancellationToken cancellationToken)
+    /// <summary>Returns the revision that the next change will have, retrying while the cluster is unavailable.</summary>
+    internal async Task<long> NextRevisionAsync(ValueBytes prefix, CancellationToken cancellationToken)
     {
-        var write = value is null ? KeyOperation.Delete(key) : KeyOperation.Set(key, value, lease);
-        var txn = KeyOperation.If([condition], [write], [KeyOperation.Get(key)]).Message.RequestTxn;
-        var response = await Connection.ProposeAsync(txn, cancellationToken).ConfigureAwait(false);
-        var result = TransactionResult.Of(WithLease<TxnResponse>(response, lease), response.Revision);
-        return new KeyCompared(result.Revision, result.Succeeded, result.Results[0].Entries.SingleOrDefault());
+        var range = KeyRange.OfPrefix(prefix.ToByteString());
+        var query = new WatchKeys { Key = range.Key, RangeEnd = range.End };
+        return (await WatchOnceAsync(query, history: 0, cancellationToken).ConfigureAwait(false)).NextRevision;
     }
 
-    private async Task<KeysListed> PageAsync(KeyRange range, int limit, long revision, CancellationToken cancellationToken)
+    private static StoreResponse WithLease(StoreResponse response, long lease) =>
+        response.Body is StoreError && response.Is(StoreErrors.LeaseNotFound) ? throw new LeaseLostException(lease) : response;
+
+    private async Task<KeyCompared> CompareAsync(IMessage transaction, long lease, CancellationToken cancellationToken)
     {
-        var query = new RangeRequest { Key = range.Key, RangeEnd = range.End, Limit = Math.Max(1, limit), Revision = revision };
-        var response = await Connection.QueryAsync(query, cancellationToken).ConfigureAwait(false);
-        var page = response.As<RangeResponse>();
-        return new KeysListed([.. page.Kvs.Select(KeyEntry.Of)], page.More, revision > 0 ? revision : response.Revision);
+        var response = await Connection.ProposeAsync(transaction, cancellationToken).ConfigureAwait(false);
+        return StoreResults.OfCompare(WithLease(response, lease));
     }
+
+    private async Task<KeysListed> PageAsync(GetRange query, CancellationToken cancellationToken) =>
+        StoreResults.OfPage(await Connection.QueryAsync(query.ToMessage(), cancellationToken).ConfigureAwait(false));
 
     /// <summary>Polls for the next events. It retries, so that neither a failover nor an idle period ends the watch.</summary>
     private async Task<KeysWatched> WatchOnceAsync(WatchKeys query, long history, CancellationToken cancellationToken)
@@ -310,8 +344,9 @@ public sealed class KeyValueClient : IDisposable
             {
                 return (await Connection.QueryAsync(query, cancellationToken).ConfigureAwait(false)).As<KeysWatched>();
             }
-            catch (QueryFailedException failure) when (!failure.IsFinal)
+            catch (RaftRequestException failure) when (failure is not QueryFailedException { IsFinal: true })
             {
+                // A login that the watch needs is a proposal, which fails during an outage too.
                 await Task.Delay(WatchRetryAfter, cancellationToken).ConfigureAwait(false);
             }
         }

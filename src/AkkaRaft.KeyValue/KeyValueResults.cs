@@ -21,6 +21,11 @@ public sealed record KeyEntry(ValueBytes KeyBytes, ValueBytes Value, long Revisi
 /// <param name="Existed">Whether the key had a value before.</param>
 public sealed record KeyWritten(long Revision, bool Existed);
 
+/// <summary>The result of reading a key.</summary>
+/// <param name="Revision">The store's revision at the time of the read.</param>
+/// <param name="Entry">The key with its value; null if the key does not exist.</param>
+public sealed record KeyRead(long Revision, KeyEntry? Entry);
+
 /// <summary>The result of a compare-and-set.</summary>
 /// <param name="Revision">The store's revision after the command.</param>
 /// <param name="Succeeded">Whether the key was as expected, and so was written or removed.</param>
@@ -62,6 +67,19 @@ public sealed record KeyEvent(KeyEventKind Kind, KeyEntry Entry)
     /// <summary>The revision of the change; several events may share one.</summary>
     public long Revision => Entry.Revision;
 }
+
+/// <summary>The first message of a subscription. A <see cref="KeyEvent"/> follows for each later change.</summary>
+/// <param name="Prefix">The prefix of the keys.</param>
+/// <param name="FromRevision">The first revision whose changes are reported.</param>
+public sealed record KeysSubscribed(ValueBytes Prefix, long FromRevision);
+
+/// <summary>The last message of a subscription that cannot continue. Failures of nodes and of the network do not cause this.</summary>
+/// <param name="Prefix">The prefix of the keys.</param>
+/// <param name="Cause">
+/// <see cref="WatchCompactedException"/> if changes were missed, <see cref="KeyValueRefusedException"/> if the user lacks a permission, or
+/// <see cref="ObjectDisposedException"/> if the client was disposed of.
+/// </param>
+public sealed record KeySubscriptionFailed(ValueBytes Prefix, Exception Cause);
 
 /// <summary>The result of granting a lease.</summary>
 /// <param name="Id">The lease's id.</param>

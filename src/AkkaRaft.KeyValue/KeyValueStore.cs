@@ -66,7 +66,10 @@ public sealed class KeyValueStore : ISnapshotStateMachine, ITimedStateMachine, I
                 or AuthRoleDeleteRequest or AuthRoleGrantPermissionRequest or AuthRoleRevokePermissionRequest,
         } => Acceptance.Yes,
         FormatOne.Command => Acceptance.No("the client uses an older version of the key-value store. Upgrade the client"),
-        _ => Acceptance.No($"the key-value store has no command {((command as StoreRequest)?.Body ?? command).GetType().Name}"),
+        StoreRequest { Body: RangeRequest } => Acceptance.No("a read is a query, not a command. Send it with Raft.Query or QueryAsync"),
+        _ => Acceptance.No(
+            $"the key-value store has no command {((command as StoreRequest)?.Body ?? command).GetType().Name}. "
+            + "Its commands include SetKey, DeleteKey, CompareAndSetKey and KeyTransaction"),
     };
 
     /// <inheritdoc />
@@ -225,6 +228,7 @@ public sealed class KeyValueStore : ISnapshotStateMachine, ITimedStateMachine, I
         GetLease get => Leases.Describe(get.Id, Metadata.Now, get.WithKeys),
         GetLimits => Metadata.Limits,
         CheckToken => new Ok(),
+        PutRequest or TxnRequest => StoreErrors.WriteAsQuery,
         _ => Auth.Read(query) ?? throw NoQuery(query),
     };
 
@@ -267,7 +271,8 @@ public sealed class KeyValueStore : ISnapshotStateMachine, ITimedStateMachine, I
         return before.Version > 0;
     }
 
-    private static ArgumentException NoQuery(object query) => new($"The key-value store has no query {query.GetType()}.", nameof(query));
+    private static ArgumentException NoQuery(object query) =>
+        new($"The key-value store has no query {query.GetType()}. Its queries include GetKey and GetRange.", nameof(query));
 
     private void BeginRevision(LogIndex index, bool isFormatOne) =>
         (_isFormatOne, _nextRevision) = (isFormatOne, isFormatOne ? index.Value + Metadata.RevisionOffset : Keys.Revision + 1);

@@ -1,9 +1,11 @@
 using System.Runtime.CompilerServices;
+using System.Runtime.Serialization;
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.Event;
 using Akka.Remote;
 using Akka.Remote.Serialization;
+using Akka.Util;
 
 namespace AkkaRaft;
 
@@ -14,6 +16,14 @@ public sealed class Raft
 {
     private static readonly Lazy<Config> Reference = new(() => ConfigurationFactory.FromResource<Raft>("AkkaRaft.reference.conf"));
 
+    private static readonly Lazy<Config> Client = new(() => ConfigurationFactory.ParseString(
+        """
+        akka.actor.provider = remote
+        akka.remote.dot-netty.tcp { hostname = "127.0.0.1", port = 0 }
+        # Twice akka-raft.client.timeout, within which a running server replies. By default, Ask waits forever for a dead one.
+        akka.actor.ask-timeout = 10s
+        """).WithFallback(DefaultConfig));
+
     private Raft()
     {
     }
@@ -23,6 +33,13 @@ public sealed class Raft
     /// adds them later, which is too late for the settings that make Akka.Remote reconnect quickly.
     /// </summary>
     public static Config DefaultConfig => Reference.Value;
+
+    /// <summary>
+    /// The whole configuration of an actor system that only sends requests: <c>ActorSystem.Create("client", Raft.ClientConfig)</c>. It is
+    /// <see cref="DefaultConfig"/> with remoting on a free port of 127.0.0.1, and a default timeout of 10 seconds for <c>Ask</c>. To reach
+    /// servers on other machines, use it as the fallback of a configuration that sets <c>akka.remote.dot-netty.tcp.hostname</c>.
+    /// </summary>
+    public static Config ClientConfig => Client.Value;
 
     /// <summary>Starts the server configured under <c>akka-raft</c>, as <c>/user/raft</c>.</summary>
     /// <param name="system">The actor system. Its address must match this server's member address.</param>
@@ -195,7 +212,7 @@ public sealed class Raft
     /// A request that any local or remote actor can send to <c>/user/raft</c> with <c>Ask</c> or <c>Tell</c>. Each request gets one
     /// <see cref="Reply"/>. These requests use no session, so a command that is sent twice may be applied twice.
     /// </summary>
-    public abstract record Request : IRaftWireMessage
+    public abstract record Request : IRaftWireMessage, ISurrogated
     {
         private protected Request()
         {
@@ -203,6 +220,12 @@ public sealed class Raft
 
         /// <summary>The target cluster; servers of other clusters reject the request. Empty matches any cluster.</summary>
         public string ClusterId { get; init; } = "";
+
+        // Only Akka's fallback serializers call this, so the system lacks ours. The server could not read their output or reply to it.
+        // Akka.Remote logs the exception in the sender's system.
+        ISurrogate ISurrogated.ToSurrogate(ActorSystem system) => throw new SerializationException(
+            $"Cannot send Raft.{GetType().Name}: the actor system '{system.Name}' lacks AkkaRaft's serializers. Create it with "
+            + "Raft.ClientConfig, or KeyValueConfiguration.ClientConfig for the key-value store. You can also use either as a fallback.");
     }
 
     /// <summary>
@@ -249,6 +272,9 @@ public sealed class Raft
     /// <summary>The request was rejected and had no effect. It is safe to retry.</summary>
     public sealed record Rejected(RejectionReason Reason, string Message, RequestFacts Facts) : Reply
     {
+        /// <summary>The key-value store's error, if the store refused the command; otherwise null. Forwarding to another node drops it.</summary>
+        public Exception? Cause { get; init; }
+
         /// <summary>The leader's address, if known.</summary>
         public string? LeaderAddress { get; init; }
     }
@@ -273,6 +299,9 @@ public sealed class Raft
     {
         /// <summary>The leader's address, if known.</summary>
         public string? LeaderAddress { get; init; }
+
+        /// <summary>The key-value store's error, if the store refused the query; otherwise null. Forwarding to another node drops it.</summary>
+        public Exception? Cause { get; init; }
 
         /// <summary>Whether a blocking query timed out. Send it again to keep waiting.</summary>
         public bool TimedOut { get; init; }

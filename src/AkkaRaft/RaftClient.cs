@@ -139,7 +139,7 @@ public sealed class RaftClient : IDisposable
         {
             outcome = await CallAsync(request, cancellationToken).ConfigureAwait(false);
             span?.SetTag("raft.log.index", outcome.Index.Value);
-            return new Committed<T>(outcome.Index, Decode<T>(outcome.Result));
+            return new Committed<T>(outcome.Index, Decode<T>(outcome.Result, command));
         }
         catch (SerializationException cause) when (outcome is not null)
         {
@@ -178,7 +178,7 @@ public sealed class RaftClient : IDisposable
         var outcome = await CallAsync(new QueryRequest(payload, consistency), cancellationToken, contactPoint).ConfigureAwait(false);
         try
         {
-            return Decode<T>(outcome.Result);
+            return Decode<T>(outcome.Result, query);
         }
         catch (SerializationException cause)
         {
@@ -297,11 +297,13 @@ public sealed class RaftClient : IDisposable
                 $"'{contactPoint}' is not a contact point. Use the form akka.tcp://raft@127.0.0.1:5001/user/raft.", nameof(contactPoint));
     }
 
-    private T Decode<T>(Payload? result)
+    private T Decode<T>(Payload? payload, object request)
     {
+        var result = IResultSelector.Select(payload, IResultSelector.KindOf(request));
         var value = result is null ? null : _codec.Decode(result, typeof(T) == typeof(object) ? null : typeof(T));
         return value switch
         {
+            RefusedResult refused => throw refused.Cause,
             T typed => typed,
             null when default(T) is null => default!,
             _ => throw new SerializationException($"expected {typeof(T)}, but got {value?.GetType().ToString() ?? "null"}"),

@@ -16,7 +16,7 @@ public sealed partial class EmbeddingTests
         using var folder = new TemporaryFolder();
         var ports = Ports.Free(3);
         var server = await ReadmeProgram.BuildAsync(folder, "server", WithPorts(ReadmeProgram.BlockWith("csharp", "Raft.Start("), ports));
-        var asker = await ReadmeProgram.BuildAsync(folder, "asker", WithPorts(ReadmeProgram.BlockWith("csharp", "Raft.Propose("), ports));
+        var asker = await ReadmeProgram.BuildAsync(folder, "asker", WithPorts(ReadmeProgram.BlockWith("csharp", "Raft.Propose(5L)"), ports));
         WriteFiles(folder, ports);
 
         var nodes = Enumerable.Range(1, 3).Select(node => ReadmeProgram.Start("dotnet", folder.Path, server, $"node{node}.conf")).ToList();

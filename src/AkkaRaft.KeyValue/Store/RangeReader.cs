@@ -29,7 +29,8 @@ internal static class RangeReader
     /// <summary>Reads keys in order without counting the rest, so that a page of a large range is cheap.</summary>
     public static RangeResponse ReadPage(VersionedKeys keys, RangeRequest range)
     {
-        var (page, sizeBytes) = (new RangeResponse(), 0);
+        var page = new RangeResponse { Header = range.Revision > 0 ? new() { Revision = range.Revision } : null };
+        var sizeBytes = 0;
         foreach (var record in keys.In(new(range.Key, range.RangeEnd), range.Revision))
         {
             sizeBytes += record.Bytes.Length + OverheadBytes;

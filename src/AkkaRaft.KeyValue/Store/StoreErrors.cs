@@ -19,6 +19,7 @@ internal static class StoreErrors
     public static StoreError NoPermission => Of(InvalidArgument, "permission not given");
     public static StoreError RootIsNeeded => Of(InvalidArgument, "invalid auth management");
     public static StoreError InvalidLimits => Of(InvalidArgument, "the quota must be positive, and no limit may be negative");
+    public static StoreError WriteAsQuery => Of(InvalidArgument, "a write is a command; send it with Raft.Propose or ProposeAsync");
     public static StoreError LeaseNotFound => Of(NotFound, "requested lease not found");
     public static StoreError Denied => Of(PermissionDenied, "permission denied");
     public static StoreError NoSpace => Of(ResourceExhausted, "mvcc: database space exceeded");

@@ -5,12 +5,14 @@ using Akka.Actor;
 using Akka.Event;
 using Akka.Serialization;
 using AkkaRaft.Core;
+using AkkaRaft.Wire;
 
 namespace AkkaRaft.KeyValue.Store;
 
 internal interface IKeyValueMessage;
 
 /// <summary>A command or a query. The token is empty without authentication.</summary>
+[RequiresSerializer(KeyValueConfiguration.Advice)]
 internal sealed record StoreRequest(IMessage Body, string Token = "") : IKeyValueMessage;
 
 /// <summary>A result with the store's current revision. <c>TokenIsOld</c> tells the client to renew its token.</summary>
@@ -74,8 +76,13 @@ internal sealed class StoreConnection(RaftClient client, (string Name, string Pa
         }
     }
 
-    /// <summary>Makes the Raft client send this user's token with administrative requests.</summary>
-    public void ShareToken() => client.Token = _token;
+    /// <summary>Makes the Raft client send this user's token with administrative requests, and returns the token.</summary>
+    public string ShareToken()
+    {
+        var token = _token;
+        client.Token = token;
+        return token;
+    }
 
     public async Task RenewAsync(string token)
     {
@@ -144,7 +151,7 @@ internal sealed class KeyValueSerializer(ExtendedActorSystem system) : Serialize
     public override int Identifier => 151;
 
     public override string Manifest(object o) =>
-        o is StoreRequest request ? Manifests[request.Body.GetType()].Request : Manifests[((StoreResponse)o).Body.GetType()].Response;
+        o is StoreResponse response ? Manifests[response.Body.GetType()].Response : Manifests[RequestOf(o).Body.GetType()].Request;
 
     public override byte[] ToBinary(object obj)
     {
@@ -156,13 +163,34 @@ internal sealed class KeyValueSerializer(ExtendedActorSystem system) : Serialize
             return result;
         }
 
-        var (body, token) = (StoreRequest)obj;
+        var (body, token) = RequestOf(obj);
         var bytes = WriteAfter(1 + token.Length, body);
         bytes[0] = checked((byte)Encoding.ASCII.GetBytes(token, bytes.AsSpan(1)));
         return bytes;
     }
 
     public override object FromBinary(byte[] bytes, string manifest)
+    {
+        var separator = manifest.IndexOf(IResultSelector.Separator);
+        if (separator < 0)
+        {
+            return Read(bytes, manifest);
+        }
+
+        var response = Read(bytes, manifest[..separator]) as StoreResponse
+            ?? throw new SerializationException($"The manifest '{manifest}' selects a result, but the message is not a response.");
+        return StoreResults.Of(response, kind: manifest[(separator + 1)..]);
+    }
+
+    /// <summary>A public message is written as the request that it stands for, so the log does not depend on who sent it.</summary>
+    private static StoreRequest RequestOf(object message) => message switch
+    {
+        KeyValueRequest request => new StoreRequest(request.ToMessage(), request.Login?.Token ?? ""),
+        KeyOperation operation => new StoreRequest(operation.ToTransaction()),
+        _ => (StoreRequest)message,
+    };
+
+    private static object Read(byte[] bytes, string manifest)
     {
         if (!Types.TryGetValue(manifest, out var type))
         {

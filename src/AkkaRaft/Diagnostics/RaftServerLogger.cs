@@ -1,3 +1,4 @@
+using Akka.Actor;
 using Akka.Event;
 
 namespace AkkaRaft.Diagnostics;
@@ -108,6 +109,9 @@ internal sealed class RaftServerLogger(ILoggingAdapter log, string clusterId, Se
     }
 
     public void Dropped(Term term, string why, long count) => Warning(term, "dropped a message {Why} ({Count} so far)", why, count);
+
+    public void BareMessage(Type type, ActorPath sender, string advice, long count) => _log.Warning(
+        "{Server} term unknown: rejected a {Type} from {Sender} ({Count} so far). {Advice}", _server, type.Name, sender, count, advice);
 
     public void Stops(Term term, string why, Exception? cause) =>
         (cause is ApplyFailedException failed ? At(failed.Index) : _log).Error(

@@ -49,6 +49,8 @@ internal sealed class RaftSupervisor : ReceiveActor, IWithTimers
         Receive<DiskMeasured>(OnDiskMeasured);
         Receive<StopGracefully>(_ => OnStopGracefully());
         Receive<ReadyToStop>(_ => Context.Stop(Self));
+        var bareMessages = new BareMessages(settings.ServerId, _log);
+        Receive<object>(BareMessages.IsBare, message => bareMessages.Reject(message, Sender));
         if (discovery?.Finder is { } finder)
         {
             Context.ActorOf(finder, "discovery");

@@ -5,7 +5,11 @@ namespace AkkaRaft.Requests;
 /// <summary>
 /// A serialized <see cref="Raft.Request"/>. <c>Refusal</c> is set if the command or query is too large or not serializable.
 /// </summary>
-internal sealed record AskMessage(string ClusterId, ClientRequest Request, RequestFailure? Refusal) : IRaftWireMessage;
+internal sealed record AskMessage(string ClusterId, ClientRequest Request, RequestFailure? Refusal) : IRaftWireMessage
+{
+    /// <inheritdoc cref="IResultSelector.ResultKind" />
+    public string ResultKind { get; init; } = "";
+}
 
 /// <summary>
 /// Converts between the messages of <see cref="Raft"/> and those of the client protocol. Serialization failures are reported in the message
@@ -26,7 +30,12 @@ internal sealed class AskCodec(PayloadCodec payloads, int maxCommandBytes, int m
         {
             var content = request is Raft.Query query ? query.Question : ((Raft.Propose)request).Command;
             var command = payloads.Encode(content ?? throw new SerializationException("a command or query cannot be null"));
-            return WhyTooLarge(command) is { } refusal ? MessageOf(request, null, refusal) : MessageOf(request, command, null);
+            if (WhyTooLarge(command) is { } refusal)
+            {
+                return MessageOf(request, null, refusal);
+            }
+
+            return MessageOf(request, command, null) with { ResultKind = IResultSelector.KindOf(content) };
         }
         catch (SerializationException cause)
         {
@@ -34,9 +43,20 @@ internal sealed class AskCodec(PayloadCodec payloads, int maxCommandBytes, int m
         }
     }
 
-    public Rejection? WhyRefused(AskMessage message, string clusterId) => message.ClusterId.Length > 0 && message.ClusterId != clusterId
-        ? Refuse(RejectionReason.WrongCluster, $"its cluster is '{clusterId}', but the request is for '{message.ClusterId}'")
-        : WhyTooLarge((message.Request as QueryRequest)?.Query ?? (message.Request as ProposeRequest)?.Entry as Command);
+    public Rejection? WhyRefused(AskMessage message, string clusterId)
+    {
+        if (message.ClusterId.Length > 0 && message.ClusterId != clusterId)
+        {
+            return Refuse(RejectionReason.WrongCluster, $"its cluster is '{clusterId}', but the request is for '{message.ClusterId}'");
+        }
+
+        if (message.ResultKind.Length > IResultSelector.MaxLength)
+        {
+            return Refuse(RejectionReason.Unreadable, $"its result kind is longer than {IResultSelector.MaxLength} characters");
+        }
+
+        return WhyTooLarge((message.Request as QueryRequest)?.Query ?? (message.Request as ProposeRequest)?.Entry as Command);
+    }
 
     public Answer AnswerOf(LogIndex index, object? result, string? noResult = null) => (result, noResult) switch
     {
@@ -59,12 +79,25 @@ internal sealed class AskCodec(PayloadCodec payloads, int maxCommandBytes, int m
         try
         {
             var result = decode && payload is not null ? payloads.Decode(payload) : payload;
+            if (result is RefusedResult refused)
+            {
+                return ReplyOf(refused, isQuery, facts);
+            }
+
             return isQuery ? new Raft.Answered(index, result) : new Raft.Committed(index, result);
         }
         catch (SerializationException cause)
         {
             return ReplyOf(new NoResultAnswer(0, index, $"its result cannot be read: {cause.Message}"), isQuery, facts);
         }
+    }
+
+    private static Raft.Reply ReplyOf(RefusedResult refused, bool isQuery, RequestFacts facts)
+    {
+        const RejectionReason reason = RejectionReason.InvalidCommand;
+        return isQuery
+            ? new Raft.QueryFailed(reason, refused.Cause.Message, facts) { IsFinal = true, Cause = refused.Cause }
+            : new Raft.Rejected(reason, refused.Cause.Message, facts) { Cause = refused.Cause };
     }
 
     private AskMessage MessageOf(Raft.Request asked, Command? command, Rejection? refusal)

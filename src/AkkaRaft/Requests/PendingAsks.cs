@@ -24,7 +24,9 @@ internal sealed class PendingAsks(RaftSettings settings, PayloadCodec payloads, 
         var frame = Math.Min(message.Request.MaxAnswerBytes, settings.MaxAnswerBytes);
         var ask = new PendingAsk(message.Request with { Id = ++_lastId, MaxAnswerBytes = frame }, context.Sender, Now)
         {
-            Deadline = Now + settings.RequestTimeout, Failure = message.Refusal ?? _codec.WhyRefused(message, settings.ClusterId),
+            Deadline = Now + settings.RequestTimeout,
+            Failure = message.Refusal ?? _codec.WhyRefused(message, settings.ClusterId),
+            ResultKind = message.ResultKind,
         };
         if (_pending.Count >= settings.MaxPendingRequests)
         {
@@ -128,11 +130,17 @@ internal sealed class PendingAsks(RaftSettings settings, PayloadCodec payloads, 
             case FailureAnswer failed:
                 Fail(ask, failed.Failure, facts.Server, failed.LeaderAddress, failed.UnresponsiveMembers);
                 break;
+            case ResultAnswer answered:
+                Reply(ask, answered with { Result = IResultSelector.Select(answered.Result, ask.ResultKind) }, facts);
+                break;
             default:
-                Reply(ask, _codec.ReplyOf(answer, ask.Request is QueryRequest, facts, decode: ask.Asker is not Akka.Remote.RemoteActorRef));
+                Reply(ask, answer, facts);
                 break;
         }
     }
+
+    private void Reply(PendingAsk ask, Answer answer, RequestFacts facts) =>
+        Reply(ask, _codec.ReplyOf(answer, ask.Request is QueryRequest, facts, decode: ask.Asker is not Akka.Remote.RemoteActorRef));
 
     private void Fail(
         PendingAsk ask, RequestFailure failure, ServerId? server = null, string? leaderAddress = null, params IEnumerable<ServerId> silent)
@@ -162,6 +170,8 @@ internal sealed class PendingAsks(RaftSettings settings, PayloadCodec payloads, 
 
     private sealed record PendingAsk(ClientRequest Request, IActorRef Asker, TimeSpan AskedAt)
     {
+        public required string ResultKind { get; init; }
+
         public TimeSpan Deadline { get; set; }
 
         public TimeSpan? ResendAt { get; set; }

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Reflection;
 using System.Runtime.InteropServices;
 using System.Runtime.Serialization;
 using System.Text.Json;
@@ -144,6 +145,12 @@ internal sealed class PayloadCodec(ActorSystem system, bool allowJson)
 
     private RequestFormat CreateFormat(Type type)
     {
+        if (type.GetCustomAttribute<RequiresSerializerAttribute>() is { } required)
+        {
+            var bound = BoundTo(type) ?? throw new SerializationException($"{type.Name} has no serializer. {required.Advice}");
+            return new RequestFormat(bound, "", Result: null);
+        }
+
         var result = type.GetInterfaces()
             .FirstOrDefault(each => each.IsGenericType && each.GetGenericTypeDefinition() == typeof(IReturns<>))
             ?.GenericTypeArguments[0];

@@ -17,8 +17,12 @@ internal static partial class ProtoReader
     public static partial BackupTaken Read(Proto.BackupTaken taken);
     public static partial BackupPart Read(Proto.BackupPart part);
     public static partial AskMessage Read(Proto.AskMessage message);
+
+    [MapperIgnoreTarget(nameof(Raft.Rejected.Cause))]
     public static partial Raft.Rejected ReadRejected(Proto.AskFailed reply);
     public static partial Raft.Indeterminate ReadIndeterminate(Proto.AskFailed reply);
+
+    [MapperIgnoreTarget(nameof(Raft.QueryFailed.Cause))]
     public static partial Raft.QueryFailed Read(Proto.QueryFailed reply);
     public static partial JournalOwner Read(Proto.JournalOwner owner);
     public static partial Bootstrapped Read(Proto.Bootstrapped record);

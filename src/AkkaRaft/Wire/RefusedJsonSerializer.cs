@@ -38,5 +38,7 @@ public sealed class RefusedJsonSerializer : SerializerWithStringManifest
     /// <inheritdoc />
     /// <exception cref="SerializationException">Always.</exception>
     public override object FromBinary(byte[] bytes, string manifest) =>
-        throw new SerializationException("Refused an incoming JSON message, because it names the type to create.");
+        throw new SerializationException(
+            "Refused an incoming JSON message, because it names the type to create. A client must be configured with Raft.ClientConfig "
+            + "or KeyValueConfiguration.ClientConfig, and must wrap each command in Raft.Propose and each query in Raft.Query.");
 }

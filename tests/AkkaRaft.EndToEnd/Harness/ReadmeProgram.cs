@@ -39,6 +39,13 @@ internal static partial class ReadmeProgram
         return Path.Combine(project, "bin", configuration, "net10.0", $"{name}.dll");
     }
 
+    /// <summary>The assembly of a sample that was built along with the tests.</summary>
+    public static string SampleAssembly(string name)
+    {
+        var configuration = new DirectoryInfo(AppContext.BaseDirectory).Parent!.Name;
+        return Path.Combine(RepositoryRoot(), "samples", name, "bin", configuration, "net10.0", $"{name}.dll");
+    }
+
     /// <summary>Starts a program. The caller must read its output.</summary>
     public static Process Start(string program, string folder, params string[] arguments)
     {

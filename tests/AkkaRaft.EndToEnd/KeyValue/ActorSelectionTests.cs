@@ -1,0 +1,68 @@
+using System.Threading.Channels;
+using Akka.Actor;
+using Akka.Configuration;
+using AkkaRaft.EndToEnd.Harness;
+using AkkaRaft.KeyValue;
+
+namespace AkkaRaft.EndToEnd.KeyValue;
+
+/// <summary>Actors as clients of three real nodes.</summary>
+[Trait("Lane", "process")]
+public sealed class ActorSelectionTests
+{
+    [Fact]
+    public async Task The_sample_continues_when_the_leader_is_killed()
+    {
+        await using var cluster = TestCluster.Start();
+        var leader = await ClusterChecks.LeaderAsync(cluster);
+
+        // The sample uses the first node that answers, so it loses its own node too.
+        var ports = cluster.Contacts.OrderBy(contact => contact != cluster.Contacts[leader]).Select(contact => $"{new Uri(contact).Port}");
+        using var sample = ReadmeProgram.Start("dotnet", cluster.Folder, [ReadmeProgram.SampleAssembly("ActorSelectionClient"), .. ports]);
+        Assert.NotNull(await sample.StandardOutput.ReadLineAsync());
+        await cluster.KillAsync(leader);
+        var output = await sample.StandardOutput.ReadToEndAsync();
+        await sample.WaitForExitAsync();
+
+        Assert.True(sample.ExitCode == 0, output + await sample.StandardError.ReadToEndAsync());
+        Assert.Matches(@"Committed at revision \d+\.\s+round = 20\s*$", output);
+    }
+
+    [Fact]
+    public async Task Any_node_accepts_messages_and_a_subscription_survives_the_leader()
+    {
+        await using var cluster = TestCluster.Start();
+        var leader = await ClusterChecks.LeaderAsync(cluster);
+        var config = ConfigurationFactory.ParseString("akka.loglevel = OFF").WithFallback(KeyValueConfiguration.ClientConfig);
+        using var system = ActorSystem.Create("client", config);
+        using var store = KeyValueClient.Create(system, cluster.Contacts);
+        var keys = Channel.CreateUnbounded<string>();
+        store.Subscribe(system.ActorOf(Props.Create(() => new Subscriber(keys.Writer))), "", fromRevision: 1);
+
+        foreach (var node in cluster.Nodes)
+        {
+            var server = system.ActorSelection(new RaftMember(default, node.Contact).ContactPath);
+
+            // A busy machine may hold an election. The comparison makes it harmless to send the command again.
+            var create = new Raft.Propose(new CompareAndSetKey(node.Name, null, "here"));
+            await Eventually.IsTrueAsync($"{node.Name} to commit", async () => await server.Ask<Raft.Reply>(create) is Raft.Committed);
+            var answered = await Eventually.GetAsync(
+                $"{node.Name} to answer", async () => await server.Ask<Raft.Reply>(new Raft.Query(new GetKey(node.Name))) as Raft.Answered);
+            Assert.Equal("here", ((KeyRead)answered.Result!).Entry!.Value.Text);
+        }
+
+        await cluster.KillAsync(leader);
+        await cluster.SetAsync("after", "the failover");
+
+        using var deadline = new CancellationTokenSource(TimeSpan.FromMinutes(1));
+        foreach (var expected in (string[])["node1", "node2", "node3", "after"])
+        {
+            Assert.Equal(expected, await keys.Reader.ReadAsync(deadline.Token));
+        }
+    }
+
+    private sealed class Subscriber : ReceiveActor
+    {
+        public Subscriber(ChannelWriter<string> keys) => Receive<KeyEvent>(change => keys.TryWrite(change.Key));
+    }
+}
