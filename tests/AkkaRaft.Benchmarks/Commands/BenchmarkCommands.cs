@@ -21,6 +21,7 @@ internal static class BenchmarkCommands
             TargetsCommand.Create(),
             EtcdApiCommand.Create(),
             FailoverCommand.Create(),
+            ShardingCommand.Create(),
             RecoveryCommand.Create(),
             GrowthCommand.Create(),
             IdleCommand.Create(),
@@ -29,6 +30,7 @@ internal static class BenchmarkCommands
             MicroCommand.Create(),
             LoadCommand.Create(),
             HostCommand.Create(),
+            ShardingHostCommand.Create(),
         };
         var parsed = root.Parse(WithCommand(arguments));
         if (parsed.Errors.Count > 0)

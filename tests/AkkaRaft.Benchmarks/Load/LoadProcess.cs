@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using System.Runtime.InteropServices;
 using AkkaRaft.Benchmarks.Clusters;
 
 namespace AkkaRaft.Benchmarks.Load;
@@ -36,17 +35,8 @@ internal sealed class LoadProcess : IAsyncDisposable
     }
 
     /// <summary>Starts this program again, optionally with the <c>runtimeconfig.json</c> of another program.</summary>
-    public static LoadProcess Start(IEnumerable<string> arguments, string? runtimeConfig = null)
-    {
-        var dotnet = Path.GetFullPath(Path.Combine(RuntimeEnvironment.GetRuntimeDirectory(), "..", "..", "..", "dotnet"));
-        string[] runtime = runtimeConfig is null ? [] : ["--runtimeconfig", runtimeConfig];
-        var start = new ProcessStartInfo(dotnet, ["exec", .. runtime, typeof(LoadProcess).Assembly.Location, .. arguments])
-        {
-            RedirectStandardInput = true,
-            RedirectStandardOutput = true,
-        };
-        return new LoadProcess(Process.Start(start) ?? throw new BenchmarkException($"{dotnet} could not be started."));
-    }
+    public static LoadProcess Start(IEnumerable<string> arguments, string? runtimeConfig = null) =>
+        new(ThisProgram.Start(arguments, runtimeConfig));
 
     public Task WaitUntilReadyAsync(CancellationToken cancellation) => ExpectAsync(LoadEvent.Ready, cancellation);
 

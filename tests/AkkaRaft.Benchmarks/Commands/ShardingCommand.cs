@@ -1,0 +1,103 @@
+using System.CommandLine;
+using System.Diagnostics;
+using System.Text.Json;
+using AkkaRaft.Benchmarks.Clusters;
+using AkkaRaft.Benchmarks.Reports;
+using AkkaRaft.Benchmarks.Sharding;
+
+namespace AkkaRaft.Benchmarks.Commands;
+
+/// <summary><c>sharding</c>: how long a Raft state machine and a sharded entity in the same hosts are silent after a kill -9.</summary>
+internal static class ShardingCommand
+{
+    // The longest wait for a host to start, or for a round to end.
+    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(3);
+
+    public static Command Create()
+    {
+        var rounds = Measures.Number("--rounds", "How often each case is measured. Each kill takes about a minute.", 3, 1);
+        var command = new Command("sharding", "Kills a host: the time until Raft and Akka.Cluster.Sharding answer again.") { rounds };
+        command.SetAction((parsed, cancellation) => RunAsync(parsed.GetValue(rounds), cancellation));
+        return command;
+    }
+
+    private static async Task RunAsync(int rounds, CancellationToken cancellation)
+    {
+        var results = new List<ShardingRound>();
+        for (var round = 1; round <= rounds; round++)
+        {
+            // The first host is the oldest member, and runs the shard coordinator. The second does not.
+            foreach (var victim in (int[])[0, 1])
+            {
+                var result = await MeasureAsync(victim, cancellation);
+                results.Add(result);
+                Console.WriteLine(
+                    $"round {round}, {CaseOf(result)}: Raft answered after {result.Raft.TotalSeconds:0.00} s,"
+                    + $" the entity after {result.Entity.TotalSeconds:0.00} s");
+            }
+        }
+
+        Tables.Print(
+            "Seconds from kill -9 of the host with the Raft leader and the entity to the first answer",
+            ["killed host", "Raft median", "Raft worst", "entity median", "entity best"],
+            results.GroupBy(CaseOf).Select(RowOf));
+    }
+
+    private static string CaseOf(ShardingRound round) => round.HadCoordinator ? "with the coordinator" : "without the coordinator";
+
+    private static IReadOnlyList<string> RowOf(IGrouping<string, ShardingRound> rounds)
+    {
+        var raft = rounds.Select(round => round.Raft.TotalSeconds).ToList();
+        var entity = rounds.Select(round => round.Entity.TotalSeconds).ToList();
+        double[] figures = [Statistics.Median(raft), raft.Max(), Statistics.Median(entity), entity.Min()];
+        return [rounds.Key, .. figures.Select(Tables.Fine)];
+    }
+
+    /// <summary>Starts a new cluster, and lets its last host kill the host with the given index.</summary>
+    private static async Task<ShardingRound> MeasureAsync(int victim, CancellationToken cancellation)
+    {
+        // The lowest address leads an Akka.Cluster. Sorting gives that job to the same host in every round.
+        var ports = Ports.Free(ClusterSettings.Nodes).Order().Select(port => $"{port}").ToList();
+        var folder = Directory.CreateTempSubdirectory("akkaraft-sharding-");
+        var hosts = new List<Process>();
+        try
+        {
+            // One at a time, because a host that misses the seed node waits several seconds before it tries again.
+            foreach (var port in ports)
+            {
+                var host = ThisProgram.Start(
+                    [ShardingHostCommand.Name, "--port", port, "--victim", ports[victim], "--folder", folder.FullName, "--ports", .. ports]);
+                hosts.Add(host);
+                await ReadLineAsync(host, cancellation);
+            }
+
+            var observer = hosts[^1];
+            await observer.StandardInput.WriteLineAsync($"{hosts[victim].Id}");
+            return JsonSerializer.Deserialize<ShardingRound>(await ReadLineAsync(observer, cancellation))!;
+        }
+        finally
+        {
+            foreach (var host in hosts)
+            {
+                host.Kill();
+                await host.WaitForExitAsync(CancellationToken.None);
+                host.Dispose();
+            }
+
+            folder.Delete(recursive: true);
+        }
+    }
+
+    private static async Task<string> ReadLineAsync(Process host, CancellationToken cancellation)
+    {
+        try
+        {
+            return await host.StandardOutput.ReadLineAsync(cancellation).AsTask().WaitAsync(Patience, cancellation)
+                ?? throw new BenchmarkException("A host has ended; see its error above.");
+        }
+        catch (TimeoutException)
+        {
+            throw new BenchmarkException($"A host did not answer within {Patience.TotalMinutes:0} minutes.");
+        }
+    }
+}
