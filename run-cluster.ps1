@@ -2,24 +2,37 @@
 # Runs a three-node cluster on this machine. Builds the program first if it is missing or out of date.
 # All arguments are passed to `akkaraft cluster`; see `./run-cluster.ps1 --help`.
 $ErrorActionPreference = 'Stop'
-Set-Location $PSScriptRoot
 $name = if ($IsWindows -or $env:OS -eq 'Windows_NT') { 'akkaraft.exe' } else { 'akkaraft' }
 $program = Join-Path $PSScriptRoot "src/AkkaRaft.Node/bin/Release/net10.0/$name"
 
-$stale = $true
-if (Test-Path $program) {
-    $built = (Get-Item $program).LastWriteTimeUtc
-    $stale = $null -ne (Get-ChildItem -Path src, Directory.* -Recurse -File `
-        -Include *.cs, *.csproj, *.props, *.targets, *.proto, *.conf, *.js, *.css, *.html |
-        Where-Object { $_.FullName -notmatch '[\\/](bin|obj)[\\/]' -and $_.LastWriteTimeUtc -gt $built } | Select-Object -First 1)
-}
+# A script shares its location with the shell that calls it, so the location is restored at the end.
+Push-Location -LiteralPath $PSScriptRoot
+try {
+    $stale = $true
+    if (Test-Path $program) {
+        $built = (Get-Item $program).LastWriteTimeUtc
+        $stale = $null -ne (Get-ChildItem -Path src, Directory.* -Recurse -File `
+            -Include *.cs, *.csproj, *.props, *.targets, *.proto, *.conf, *.js, *.css, *.html |
+            Where-Object { $_.FullName -notmatch '[\\/](bin|obj)[\\/]' -and $_.LastWriteTimeUtc -gt $built } | Select-Object -First 1)
+    }
 
-if ($stale) {
-    [Console]::Error.WriteLine('Building akkaraft ...')
-    dotnet build src/AkkaRaft.Node -c Release -nologo -v minimal -p:RunAnalyzers=false
-    if ($LASTEXITCODE -ne 0) { exit $LASTEXITCODE }
-    (Get-Item $program).LastWriteTimeUtc = [DateTime]::UtcNow
-}
+    if ($stale) {
+        [Console]::Error.WriteLine('Building akkaraft ...')
+        dotnet build src/AkkaRaft.Node -c Release -nologo -v minimal -p:RunAnalyzers=false
+        if ($LASTEXITCODE -ne 0) { exit $LASTEXITCODE }
+        (Get-Item $program).LastWriteTimeUtc = [DateTime]::UtcNow
+    }
 
-& $program cluster @args
-exit $LASTEXITCODE
+    & $program cluster @args
+}
+catch {
+    # Without this block, the exit below would hide an error such as a missing `dotnet`.
+    [Console]::Error.WriteLine($_)
+    $LASTEXITCODE = 1
+}
+finally {
+    Pop-Location
+
+    # After Ctrl-C, PowerShell runs only this block, and would otherwise exit with 0.
+    exit $LASTEXITCODE
+}

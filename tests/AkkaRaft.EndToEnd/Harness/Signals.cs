@@ -11,6 +11,9 @@ internal static class Signals
     /// <summary>Asks a process to end, as Ctrl-C does (SIGINT).</summary>
     public static void Interrupt(int process) => ProcessSignals.Send(process, InterruptNumber);
 
+    /// <summary>Interrupts every process in the group that this process leads, as a terminal does on Ctrl-C.</summary>
+    public static void InterruptGroup(int leader) => ProcessSignals.Send(-leader, InterruptNumber);
+
     /// <summary>Asks a process to end, as a service manager does (SIGTERM).</summary>
     public static void Terminate(int process) => ProcessSignals.Send(process, TerminateNumber);
 }

@@ -11,6 +11,7 @@ public enum SystemPackage
     Mount,
     Patroni,
     PostgreSql,
+    PowerShell,
     Script,
     Strace,
 }
@@ -55,6 +56,7 @@ internal static class SystemPackages
             SystemPackage.Etcd3Gateway => "etcd3gw is not installed (Debian: apt-get install python3-etcd3gw python3-oslotest).",
             SystemPackage.Patroni => "Patroni is not installed (Debian: apt-get install patroni python3-etcd postgresql etcd-client).",
             SystemPackage.Mount => "Mounting a disk in memory takes Linux, root, and mount (Debian: apt-get install mount).",
+            SystemPackage.PowerShell => "This takes Linux and pwsh (dotnet tool install --global PowerShell).",
             SystemPackage.Script => "script is not installed (Debian: apt-get install bsdutils).",
             _ => $"{package} is not installed (Debian: apt-get install {package.ToString().ToLowerInvariant()}).",
         };
@@ -68,6 +70,7 @@ internal static class SystemPackages
         SystemPackage.Mount => CanMount.Value,
         SystemPackage.Patroni => HasModule("patroni") && HasModule("etcd") && PostgresFolder is not null && Find("etcdctl") is not null,
         SystemPackage.PostgreSql => PostgresFolder is not null,
+        SystemPackage.PowerShell => OperatingSystem.IsLinux() && Find("pwsh") is not null,
         _ => Find(package.ToString().ToLowerInvariant()) is not null,
     };
 
