@@ -63,6 +63,12 @@ public partial class GuideCodeTests
         List<string> files = [Usings + Scope], statements = [], declared = [];
         foreach (var block in Block().Matches(text).Select(match => match.Groups[1]))
         {
+            if (Excerpts.In(text).Any(excerpt => excerpt.Code == block.Value))
+            {
+                // It is compiled as part of its file.
+                continue;
+            }
+
             var line = text.AsSpan(0, block.Index).Count('\n') + 1;
             var unit = SyntaxFactory.ParseCompilationUnit(block.Value);
             var code = unit.Members.OfType<GlobalStatementSyntax>().ToList();

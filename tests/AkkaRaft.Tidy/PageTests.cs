@@ -2,7 +2,7 @@ using System.Text.RegularExpressions;
 
 namespace AkkaRaft.Tidy;
 
-/// <summary>Links in the pages lead somewhere. That every setting is documented, SettingsTableSpec checks.</summary>
+/// <summary>The links and excerpts of the pages are right. SettingsTableSpec checks that every setting is documented.</summary>
 public partial class PageTests
 {
     [Fact]
@@ -15,6 +15,23 @@ public partial class PageTests
         Assert.Single(DeadLinks("README.md", "[a](docs/nowhere.md)"));
         Assert.Single(DeadLinks("README.md", "[a](docs/internals/protocol.md#no-such-heading)"));
         Assert.Empty(DeadLinks("README.md", "[a](docs/internals/protocol.md#invariants) and [b](https://getakka.net)"));
+    }
+
+    [Fact]
+    public void Every_excerpt_matches_its_file() => Findings.AssertNone(
+        from page in Repository.Pages()
+        from excerpt in Excerpts.In(Repository.Read(page))
+        where !excerpt.MatchesItsFile
+        select $"{page}: {excerpt.Path} does not contain\n{excerpt.Code}");
+
+    [Fact]
+    public void The_readme_quotes_the_follower_of_RaftActor()
+    {
+        var follower = Assert.Single(Excerpts.In(Repository.Read("README.md")), excerpt => excerpt.Path.EndsWith("/RaftActor.cs"));
+
+        Assert.StartsWith("private void Follower()", follower.Code);
+        Assert.True(follower.MatchesItsFile);
+        Assert.False((follower with { Code = follower.Code.Replace("Follower", "Leader") }).MatchesItsFile);
     }
 
     private static IEnumerable<string> DeadLinks(string path, string text)

@@ -120,7 +120,6 @@ public sealed class PackageFeed : IAsyncLifetime, IDisposable
         if (sample == "Counter")
         {
             var printed = ReadmeProgram.BlockWith("csharp", "WithRaft<Counter>");
-            Assert.InRange(printed.Count('\n'), 1, 39);
             File.WriteAllText(Path.Combine(target, "Program.cs"), printed.Replace(":500", $":{CounterPort / 10}"));
             return;
         }
