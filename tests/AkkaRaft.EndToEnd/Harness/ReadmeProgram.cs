@@ -3,12 +3,12 @@ using System.Text.RegularExpressions;
 
 namespace AkkaRaft.EndToEnd.Harness;
 
-/// <summary>Builds and runs a program from the README in a separate folder, against this repository.</summary>
+/// <summary>Builds and runs a program from the guide in a separate folder, against this repository.</summary>
 internal static partial class ReadmeProgram
 {
     private const string Checkout = "../AkkaRaft/";
 
-    /// <summary>The README's code blocks in the given language, in order.</summary>
+    /// <summary>The guide's code blocks in the given language, in order.</summary>
     public static IReadOnlyList<string> Blocks(string language) =>
         [.. Block().Matches(Text).Where(block => block.Groups[1].Value == language).Select(block => block.Groups[2].Value)];
 
@@ -16,7 +16,7 @@ internal static partial class ReadmeProgram
     public static string BlockWith(string language, string text) =>
         Blocks(language).Single(block => block.Contains(text, StringComparison.Ordinal));
 
-    /// <summary>Builds a program with the README's project file.</summary>
+    /// <summary>Builds a program with the guide's project file.</summary>
     /// <param name="folder">The folder to create the project in.</param>
     /// <param name="name">The project's name.</param>
     /// <param name="code">The complete source code.</param>
@@ -35,7 +35,7 @@ internal static partial class ReadmeProgram
         // The libraries are built already; two builds of them at once would write the same files.
         var built = await RunAsync(
             "dotnet", project, "build", file, "-c", configuration, "-m:1", "-nodeReuse:false", "-p:BuildProjectReferences=false");
-        Assert.True(built.ExitCode == 0, $"The README's program does not build:\n{built.Output}");
+        Assert.True(built.ExitCode == 0, $"The guide's program does not build:\n{built.Output}");
         return Path.Combine(project, "bin", configuration, "net10.0", $"{name}.dll");
     }
 
@@ -80,7 +80,7 @@ internal static partial class ReadmeProgram
 
     public static string Read(string path) => File.ReadAllText(Path.Combine(RepositoryRoot(), path));
 
-    private static string Text => Read("README.md") + Read("docs/guide/without-hosting.md");
+    private static string Text => Read("docs/guide/getting-started.md") + Read("docs/guide/without-hosting.md");
 
     public static string RepositoryRoot()
     {

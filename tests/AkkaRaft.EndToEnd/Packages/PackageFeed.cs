@@ -27,7 +27,7 @@ public sealed class PackageFeed : IAsyncLifetime, IDisposable
     /// <summary>The first port of the sample LeaseMajority, which has three in a row.</summary>
     internal int LeaseMajorityPort { get; } = Ports.Row(3);
 
-    /// <summary>The first port of the README's counter, which has three in a row.</summary>
+    /// <summary>The first port of the guide's counter, which has three in a row.</summary>
     internal int CounterPort { get; } = Ports.Row(3);
 
     /// <summary>The program, as the tool's installation has it.</summary>

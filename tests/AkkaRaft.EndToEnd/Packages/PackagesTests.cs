@@ -133,7 +133,7 @@ public sealed partial class PackagesTests(PackageFeed feed) : IClassFixture<Pack
         }
     }
 
-    /// <summary>The README's host runs three times, and one of them is restarted.</summary>
+    /// <summary>The guide's host runs three times, and one of them is restarted.</summary>
     private async Task CountAsync()
     {
         var folder = feed.NewFolder("counter");
