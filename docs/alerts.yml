@@ -17,6 +17,16 @@ groups:
         for: 30s
         labels: { severity: critical }
         annotations: { summary: "{{ $labels.raft_server_id }} has had no leader for 30 s and cannot serve writes." }
+      - alert: AkkaRaftServerUnfit
+        expr: raft_server_problem{raft_problem_kind=~"journal_stalled|disk_full|apply_lagging|state_machine_.*|diverged|removed|second_cluster"} == 1
+        for: 30s
+        labels: { severity: critical }
+        annotations: { summary: "{{ $labels.raft_server_id }} is not fit to serve: {{ $labels.raft_problem_kind }}. Run akkaraft status." }
+      - alert: AkkaRaftServerWarns
+        expr: raft_server_problem{raft_problem_kind!~"journal_stalled|disk_full|apply_lagging|state_machine_.*|diverged|removed|second_cluster"} == 1
+        for: 5m
+        labels: { severity: warning }
+        annotations: { summary: "{{ $labels.raft_server_id }} has a problem: {{ $labels.raft_problem_kind }}. Run akkaraft status." }
       - alert: AkkaRaftLeaderChanges
         expr: increase(raft_leader_changes_total[15m]) > 4
         labels: { severity: warning }

@@ -48,6 +48,18 @@ internal class ProtocolRules
 
     public virtual bool MayForm(int confirmed, int members) => confirmed == members;
 
+    public virtual bool ListensBeforeForming => true;
+
+    public virtual bool StopsSecondCluster => true;
+
+    public virtual bool KeepsWorkingHistory => true;
+
+    public virtual bool HandsOverWhenUnfit => true;
+
+    public virtual bool DeclinesWhenUnfit => true;
+
+    public virtual bool ReportsStrain => true;
+
     public virtual bool ReadmitsAsLearner => true;
 
     public virtual bool LeaseEndsWithTransfer => true;

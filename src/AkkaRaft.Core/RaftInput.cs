@@ -104,6 +104,12 @@ public sealed record FormCluster(TimeSpan Now, IReadOnlyList<ServerId> Absent) :
 /// <summary>The disk is full, or has space again. A server with a full disk accepts no new commands but keeps running.</summary>
 public sealed record DiskSpaceChanged(TimeSpan Now, bool IsFull) : RaftInput(Now);
 
+/// <summary>The state machine has failed or diverged, or is sound again. See <see cref="Unfitness"/>.</summary>
+/// <param name="Now">Monotonic time.</param>
+/// <param name="HasFailed">Whether it cannot apply an entry.</param>
+/// <param name="HasDiverged">Whether its state differs from that of a majority.</param>
+public sealed record StateMachineChanged(TimeSpan Now, bool HasFailed, bool HasDiverged) : RaftInput(Now);
+
 /// <summary>The connection to a peer has closed, so the peer may have crashed. A follower may start an election early.</summary>
 public sealed record PeerDisconnected(TimeSpan Now, ServerId Peer) : RaftInput(Now);
 

@@ -48,10 +48,10 @@ public sealed record RaftOptions
     /// <summary>The maximum total size of uncommitted entries on a leader. Further proposals are rejected as overloaded.</summary>
     public long MaxUncommittedBytes { get; init; } = 16 * 1024 * 1024;
 
-    /// <summary>The maximum number of unapplied entries on a leader, committed or not. Further proposals are rejected.</summary>
+    /// <summary>The maximum number of unapplied entries on a leader, committed or not. A follower accepts twice as many.</summary>
     public int MaxUnappliedEntries { get; init; } = 64 * 1024;
 
-    /// <summary>The maximum total size of unapplied entries on a leader. Further proposals are rejected.</summary>
+    /// <summary>The maximum total size of unapplied entries on a leader. A follower accepts twice as much.</summary>
     public long MaxUnappliedBytes { get; init; } = 64 * 1024 * 1024;
 
     /// <summary>The maximum number of pending reads on a leader. Further reads are rejected as overloaded.</summary>
@@ -59,6 +59,15 @@ public sealed record RaftOptions
 
     /// <summary>How long a server's journal writes may stall before it gives up leadership and stops campaigning.</summary>
     public TimeSpan MaxWriteStall { get; init; } = TimeSpan.FromSeconds(3);
+
+    /// <summary>How long a committed entry may wait for the state machine before the server counts as unfit to lead and to serve.</summary>
+    public TimeSpan MaxApplyDelay { get; init; } = TimeSpan.FromSeconds(3);
+
+    /// <summary>
+    /// How long a server without data listens for an existing cluster before it forms one or confirms a founder. The cluster may have
+    /// members that this server's list lacks, and only they can tell it. It should be at least <see cref="ElectionTimeoutMax"/>.
+    /// </summary>
+    public TimeSpan ListenBeforeForming { get; init; }
 
     /// <summary>The maximum number of messages waiting for a write to become durable. Further messages are dropped.</summary>
     public int MaxHeldMessages { get; init; } = 1024;
@@ -115,6 +124,8 @@ public sealed record RaftOptions
         ArgumentOutOfRangeException.ThrowIfLessThan(CommitNoticeDelay, TimeSpan.Zero);
         ArgumentOutOfRangeException.ThrowIfLessThan(ElectionTimeoutMax, ElectionTimeoutMin);
         ArgumentOutOfRangeException.ThrowIfLessThan(MaxWriteStall, ElectionTimeoutMax);
+        ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(MaxApplyDelay, TimeSpan.Zero);
+        ArgumentOutOfRangeException.ThrowIfLessThan(ListenBeforeForming, TimeSpan.Zero);
         ArgumentOutOfRangeException.ThrowIfLessThan(MaxBatchEntries, 1);
         ArgumentOutOfRangeException.ThrowIfLessThan(MaxInFlight, 1);
         ArgumentOutOfRangeException.ThrowIfLessThan(MaxUncommittedEntries, 1);

@@ -107,6 +107,33 @@ public sealed class RaftServer
     /// <summary>Servers with this cluster's id that belong to other histories.</summary>
     public IReadOnlyList<HistoryFound> OtherHistories => [.. _state.History.Others];
 
+    /// <summary>Whether the history began with restored or recovered data.</summary>
+    public bool IsRestored => _state.History.IsRestored;
+
+    /// <summary>The older history that has stopped this server (<see cref="Unfitness.SecondCluster"/>), or null.</summary>
+    public HistoryFound? OlderHistory => _state.History.OlderHistory;
+
+    /// <summary>Why the server is not fit to lead and not ready to serve, as of the last input.</summary>
+    public Unfitness Unfitness => _state.Fitness.Reasons;
+
+    /// <summary>Whether the server answers from its own state. An unfit server does so only if no other could do better.</summary>
+    public bool Serves => _state.Fitness.Serves;
+
+    /// <summary>The highest version of the rules that an unapplied entry activates, or 0. It scans those entries.</summary>
+    public int UnappliedRules
+    {
+        get
+        {
+            var version = 0;
+            for (var index = LogIndex.Max(LastApplied, LastIncludedIndex).Next; index <= LastLogIndex; index = index.Next)
+            {
+                version = Math.Max(version, (_state.Log[index].Payload as ActivateRules)?.Version ?? 0);
+            }
+
+            return version;
+        }
+    }
+
     /// <summary>Whether the latest configuration is joint or uncommitted.</summary>
     public bool IsChangingMembers => _state.IsChangingMembers;
 
@@ -141,8 +168,10 @@ public sealed class RaftServer
         _state.Now = input.Now > _state.Now ? input.Now : _state.Now;
         _state.Require(_started || input is Started, $"the first input must be Started, but was {input}");
 
+        _state.Fitness.Observe();
+
         // Check the quorum first, so that a paused leader does not count the replies that queued up during the pause.
-        if (_role is LeaderState leader && (leader.HasExpired() || _state.Writes.HasStalled))
+        if (_role is LeaderState leader && (leader.HasExpired() || leader.MustYieldToStall))
         {
             StepDown(leader, handsOver: _state.Writes.HasStalled);
         }
@@ -196,6 +225,7 @@ public sealed class RaftServer
         var leader = new LeaderState(_state, this, _snapshots, _lastHeartbeatSequence);
         (_role, _state.Term.Role, _state.Term.Leader) = (leader, RaftRole.Leader, Id);
         _snapshots.Followers = leader.Followers;
+        _state.Fitness.WasToldOfRemoval = false;
         leader.Begin();
     }
 
@@ -237,6 +267,9 @@ public sealed class RaftServer
                 _state.Commits.NoteApplied(applied.UpTo);
                 _snapshots.TakeIfDue();
                 break;
+            case Read read when IsAnsweredHere(read) && !_state.Fitness.Serves:
+                _state.Fitness.Refuse(read.Request);
+                break;
             case Read { Consistency: not ReadConsistency.Linearizable } read:
                 _localReads.OnRead(read, _role);
                 break;
@@ -252,6 +285,10 @@ public sealed class RaftServer
                 break;
             case DiskSpaceChanged space:
                 _state.Writes.DiskIsFull = space.IsFull;
+                _role.Handle(input);
+                break;
+            case StateMachineChanged changed:
+                _state.Fitness.OnStateMachineChanged(changed);
                 _role.Handle(input);
                 break;
             case SnapshotWanted:
@@ -283,6 +320,8 @@ public sealed class RaftServer
         }
     }
 
+    private bool IsAnsweredHere(Read read) => read.Consistency != ReadConsistency.Linearizable || Role == RaftRole.Leader;
+
     private void Start()
     {
         _state.Require(!_started, $"started twice");
@@ -301,9 +340,22 @@ public sealed class RaftServer
     {
         var message = received.Message;
         var concernsFormation = History == 0 || received.History != History || message is JoinRequest or JoinReply;
-        if (message.To != Id || message.From == Id || (concernsFormation && _formation.Handles(received)))
+        var isHandled = message.To != Id || message.From == Id || (concernsFormation && _formation.Handles(received));
+        if (OlderHistory is not null)
+        {
+            // The server neither leads, votes nor follows, so that members that have not met the older history cannot continue either.
+            BecomeFollower(CurrentTerm, null);
+            return;
+        }
+
+        if (isHandled)
         {
             return;
+        }
+
+        if (message is PreVoteReply { ReceiverWasRemoved: true })
+        {
+            _state.Fitness.WasToldOfRemoval = true;
         }
 
         _state.History.NoteIncarnation(message.From, received.Incarnation);

@@ -71,6 +71,12 @@ public enum RejectionReason
 
     /// <summary>The state machine failed on an earlier entry and cannot apply commands or answer queries.</summary>
     StateMachineFailed,
+
+    /// <summary>The server is not fit to serve the request; the detail says why. Use another server.</summary>
+    Unfit,
+
+    /// <summary>The server belongs to another history than the client: its cluster was restored, recovered or formed again.</summary>
+    OtherHistory,
 }
 
 /// <summary>Why the outcome of a command is unknown.</summary>

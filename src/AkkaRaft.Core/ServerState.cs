@@ -18,6 +18,7 @@ internal sealed class ServerState
         Configurations.Add(persisted.LastIncludedIndex, atBase?.Configuration ?? persisted.Bootstrap ?? ClusterConfiguration.Empty);
         Writes = new DurableWrites(this, Log.LastIndex);
         Timer = new ElectionTimer(this, random);
+        Fitness = new ServerFitness(this);
         Commits = new CommitState(this, persisted.Snapshot?.LastIncludedIndex ?? LogIndex.Zero);
         foreach (var entry in persisted.Entries)
         {
@@ -50,6 +51,8 @@ internal sealed class ServerState
     public CommitState Commits { get; }
 
     public ElectionTimer Timer { get; }
+
+    public ServerFitness Fitness { get; }
 
     public LogIndex SettledIndex => LogIndex.Max(Commits.CommitIndex, Log.LastIncludedIndex);
 
@@ -172,7 +175,11 @@ internal sealed class ServerState
 
     public void ForwardOrReject(RequestId request, bool forwarded)
     {
-        if (Term.Leader is not { } leader)
+        if (Fitness.IsRemoved || History.OlderHistory is not null)
+        {
+            Fitness.Refuse(request);
+        }
+        else if (Term.Leader is not { } leader)
         {
             Reject(request, Configuration.IsMember(Id) ? RejectionReason.NoLeaderKnown : RejectionReason.NotAMember);
         }

@@ -71,7 +71,7 @@ internal static class ClusterService
         var (candidate, known) = (new RaftMember(own, address), status.Members.Where(each => each.Address.Length > 0).ToList());
         var why = known.Exists(each => each.Id != own && each.ContactPath == candidate.ContactPath)
             ? "Peer URLs already exists"
-            : MemberChecks.WhyNoAddress(candidate, known);
+            : MemberChecks.WhyNoAddress(candidate, known, local.Address.Protocol);
         return why is null ? address : throw EtcdErrors.Of(StatusCode.FailedPrecondition, why);
     }
 

@@ -30,6 +30,9 @@ internal static class EtcdErrors
             or RejectionReason.InvalidCommand }
             or ResultUnavailableException or QueryFailedException { IsFinal: true } => Of(StatusCode.Internal, failure.Message),
         AdministrationRejectedException { Detail: { } detail } => Of(StatusCode.FailedPrecondition, detail),
+        ProposalRejectedException { Reason: RejectionReason.Unfit or RejectionReason.NotAMember or RejectionReason.OtherHistory }
+            or QueryFailedException { Reason: RejectionReason.Unfit or RejectionReason.NotAMember or RejectionReason.OtherHistory } =>
+            Of(StatusCode.Unavailable, failure.Message),
         RaftRequestException or TimeoutException => Of(StatusCode.Unavailable, "request timed out"),
         ObjectDisposedException => Stopped,
         _ => null,

@@ -56,7 +56,7 @@ internal sealed class EtcdServer(IServiceProvider services, EtcdOptions options,
         try
         {
             var request = await reading;
-            var call = await AdmitAsync(http);
+            var call = await AdmitAsync(method, http);
             var (body, revision, _) = method.Service.Name switch
             {
                 "KV" => await KeyService.HandleAsync(call, request),
@@ -91,7 +91,8 @@ internal sealed class EtcdServer(IServiceProvider services, EtcdOptions options,
         using var end = CancellationTokenSource.CreateLinkedTokenSource(http.RequestAborted, lifetime.ApplicationStopping);
         try
         {
-            var call = await AdmitAsync(http) with { Ended = end.Token };
+            var call = await AdmitAsync(method, http) with { Ended = end.Token };
+            await using var unfit = ReportsHealth(method) ? default : EndWhenUnfit(call, end);
             var serving = (method.IsClientStreaming ? null : await requests.FirstOrDefaultAsync(end.Token)) switch
             {
                 HealthCheckRequest check => MaintenanceService.WatchHealthAsync(call, check, send),
@@ -143,6 +144,12 @@ internal sealed class EtcdServer(IServiceProvider services, EtcdOptions options,
     private static bool NeedsLeader(HttpContext http) =>
         http.Request.Headers["hasleader"] == "true" || http.Request.Headers["Grpc-Metadata-Hasleader"] == "true";
 
+    private static bool ReportsHealth(MethodDescriptor method) => method.Service.Name == "Health" || method.Name == "Status";
+
+    /// <summary>Ends a long call when the member stops serving. A watch would otherwise stay open, and silently miss every event.</summary>
+    private static CancellationTokenRegistration EndWhenUnfit(EtcdCall call, CancellationTokenSource end) =>
+        call.Member.Availability.Ended.Register(end.Cancel);
+
     /// <summary>Keeps a stream's token alive. If the client requires a leader, ends the stream when the leader is lost.</summary>
     private static async Task MonitorAsync(EtcdCall call, bool needsLeader)
     {
@@ -160,10 +167,17 @@ internal sealed class EtcdServer(IServiceProvider services, EtcdOptions options,
 
     private RpcException ErrorOf(Exception failure, HttpContext http)
     {
-        var error = lifetime.ApplicationStopping.IsCancellationRequested && failure is OperationCanceledException ? EtcdErrors.Stopped
-            : http.RequestAborted.IsCancellationRequested || failure is IOException
-                ? EtcdErrors.Of(StatusCode.Cancelled, "request canceled")
-            : EtcdErrors.Of(failure);
+        var error = failure switch
+        {
+            OperationCanceledException when lifetime.ApplicationStopping.IsCancellationRequested => EtcdErrors.Stopped,
+            _ when http.RequestAborted.IsCancellationRequested || failure is IOException =>
+                EtcdErrors.Of(StatusCode.Cancelled, "request canceled"),
+
+            // Only EndWhenUnfit cancels a call otherwise. The member may have recovered since.
+            OperationCanceledException when _member.Task.IsCompletedSuccessfully =>
+                EtcdErrors.Of(StatusCode.Unavailable, _member.Task.Result.Availability.Refusal ?? "the member was not fit to serve"),
+            _ => EtcdErrors.Of(failure),
+        };
         if (error is null)
         {
             log.LogError(failure, "The call {Path} failed unexpectedly.", http.Request.Path);
@@ -172,9 +186,15 @@ internal sealed class EtcdServer(IServiceProvider services, EtcdOptions options,
         return error ?? EtcdErrors.Unknown("Exception was thrown by handler.");
     }
 
-    private async ValueTask<EtcdCall> AdmitAsync(HttpContext http)
+    private async ValueTask<EtcdCall> AdmitAsync(MethodDescriptor method, HttpContext http)
     {
         var member = await MemberAsync();
+        if (member.Availability.Refusal is { } why && !ReportsHealth(method))
+        {
+            // Clients try another endpoint after this code.
+            throw EtcdErrors.Of(StatusCode.Unavailable, why);
+        }
+
         var needsUser = http.Connection.RemoteIpAddress is { } peer && !IPAddress.IsLoopback(peer)
             && http.Features.Get<ITlsHandshakeFeature>() is null;
         if (needsUser && !member.Peek(store => store.Auth.IsEnabled))
@@ -196,6 +216,7 @@ internal sealed class EtcdServer(IServiceProvider services, EtcdOptions options,
     private async Task<StoreResponse> ContendAsync(EtcdCall call, IMessage request, HttpContext http)
     {
         using var end = CancellationTokenSource.CreateLinkedTokenSource(http.RequestAborted, lifetime.ApplicationStopping);
+        await using var unfit = EndWhenUnfit(call, end);
         return await LockService.HandleAsync(call with { Ended = end.Token }, request);
     }
 

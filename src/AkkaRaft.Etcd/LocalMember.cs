@@ -3,6 +3,7 @@ using System.Text;
 using Akka.Actor;
 using AkkaRaft.Client;
 using AkkaRaft.Core;
+using AkkaRaft.Node;
 
 namespace AkkaRaft.Etcd;
 
@@ -33,13 +34,15 @@ internal sealed class LocalMember : IDisposable
         // The session timeout is short, because the leader must keep advancing the replicated clock while any session is open.
         var ofClient = RaftClientSettings.From(system.Settings.Config) with
         {
-            ClusterId = settings.ClusterId, Timeout = Timeout, Session = true, SessionTimeout = 2 * Timeout,
+            ClusterId = settings.ClusterId, Timeout = Timeout, Session = true, SessionTimeout = 2 * Timeout, Home = settings.ServerId,
         };
         Client = RaftClient.Create(system, ofClient, [Contact]);
         _connection = new StoreConnection(Client);
     }
 
     public LocalStore Local { get; }
+
+    public ServerAvailability Availability => Local.Server.Availability;
 
     public RaftClient Client { get; }
 

@@ -12,6 +12,7 @@ internal static class MaintenanceService
     public const string Version = "3.5.13";
 
     private static readonly TimeSpan HealthTimeout = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan HealthInterval = TimeSpan.FromSeconds(1);
 
     public static async ValueTask<StoreResponse> HandleAsync(EtcdCall call, IMessage request)
     {
@@ -24,7 +25,7 @@ internal static class MaintenanceService
         });
         return request switch
         {
-            HealthCheckRequest { Service: "" } => new(new HealthCheckResponse { Status = ServingStatus.Serving }, 0),
+            HealthCheckRequest { Service: "" } => new(new HealthCheckResponse { Status = HealthOf(member) }, 0),
             HealthCheckRequest => throw new RpcException(new(StatusCode.NotFound, "unknown service")),
             StatusRequest => StatusOf(member, await member.StatusAsync()),
             AlarmRequest alarm => new(await AlarmAsync(call, alarm), 0),
@@ -41,12 +42,23 @@ internal static class MaintenanceService
 
     public static async Task WatchHealthAsync(EtcdCall call, HealthCheckRequest check, Send send)
     {
-        await send(new HealthCheckResponse { Status = check.Service.Length == 0 ? ServingStatus.Serving : ServingStatus.ServiceUnknown });
-        await Task.Delay(Timeout.Infinite, call.Ended);
+        ServingStatus? sent = null;
+        while (true)
+        {
+            var status = check.Service.Length == 0 ? HealthOf(call.Member) : ServingStatus.ServiceUnknown;
+            if (status != sent)
+            {
+                sent = status;
+                await send(new HealthCheckResponse { Status = status });
+            }
+
+            await Task.Delay(HealthInterval, call.Ended);
+        }
     }
 
     public static async Task<bool> IsHealthyAsync(LocalMember member) =>
-        await member.TryCatchUpAsync(HealthTimeout) && !member.Peek(store => store.Metadata.IsOutOfSpace);
+        member.Availability.Refusal is null && await member.TryCatchUpAsync(HealthTimeout)
+        && !member.Peek(store => store.Metadata.IsOutOfSpace);
 
     /// <summary>The gauges that etcd's tools and common alerts read.</summary>
     public static async Task<string> MetricsAsync(LocalMember member)
@@ -92,13 +104,18 @@ internal static class MaintenanceService
         }
     }
 
+    private static ServingStatus HealthOf(LocalMember member) =>
+        member.Availability.Refusal is null ? ServingStatus.Serving : ServingStatus.NotServing;
+
     private static StoreResponse StatusOf(LocalMember member, RaftStatus status)
     {
         var (revision, sizeBytes, isOutOfSpace) = member.Peek(store => (store.Keys.Revision, store.SizeBytes, store.Metadata.IsOutOfSpace));
         string?[] errors =
         [
             status.Leader is null ? EtcdErrors.NoLeader.Status.Detail : null, isOutOfSpace ? $"memberID:{member.Id} alarm:NOSPACE " : null,
-            status.Down, status.StateMachineFailure?.ToString(), status.Divergence?.ToString(),
+            status.Down,
+            .. status.Problems.Where(problem => status.Down is null && (problem.MakesUnfit || problem.Kind == ProblemKind.StatesDisagree))
+                .Select(problem => problem.Description),
         ];
 
         // JSON omits a size of 0, and clients expect the field.

@@ -20,7 +20,13 @@ internal sealed class RaftHealth(string tag, ActorSystem? system = null) : IAkka
     {
         var checks = await (tag == "live" ? Of(asked).LiveAsync() : Of(asked).ReadyAsync()).ConfigureAwait(false);
         var failures = string.Join("; ", from check in checks where check.Failure != null select $"{check.Name}: {check.Failure}");
-        return failures.Length == 0 ? HealthCheckResult.Healthy() : new HealthCheckResult(registration.FailureStatus, failures);
+        if (failures.Length > 0)
+        {
+            return new HealthCheckResult(registration.FailureStatus, failures);
+        }
+
+        var warnings = string.Join("; ", from check in checks where check.Warning != null select $"{check.Name}: {check.Warning}");
+        return warnings.Length > 0 ? HealthCheckResult.Degraded(warnings) : HealthCheckResult.Healthy();
     }
 
     private sealed class Provider : ExtensionIdProvider<ServerHealth>

@@ -75,6 +75,7 @@ public sealed class Raft
         }
 
         PluginChecks.CheckPackages(system, settings);
+        settings = settings with { Certificates = [.. CertificateInUse.OfRemoting(system), .. settings.Certificates] };
 
         // Load the extension here: adding defaults to a system is not thread-safe, and several servers may start at once.
         Akka.Persistence.Persistence.Instance.Apply(system);

@@ -18,7 +18,7 @@ public sealed class RaftClient : IDisposable
     private readonly RaftClientSettings _settings;
     private readonly PayloadCodec _codec;
     private readonly IActorRef _actor;
-    private readonly KnownLeader _leader = new();
+    private readonly KnownLeader _leader;
     private readonly CallQueue _calls = new();
 
     private RaftClient(ActorSystem system, RaftClientSettings settings, IReadOnlyList<string> contactPoints, IServerNodes? nodes)
@@ -26,6 +26,8 @@ public sealed class RaftClient : IDisposable
         System = system;
         _settings = settings;
         _codec = new PayloadCodec(system, settings.AllowJsonPayloads);
+        var patience = TimeSpan.FromTicks(Math.Max(settings.ReconnectAfter.Ticks, 3 * settings.ProbeInterval.Ticks));
+        _leader = new KnownLeader(new HistoryChoice(patience, settings.Home));
         var (leader, calls) = (_leader, _calls);
         _actor = system.ActorOf(
             Props.Create(() => new ClientActor(settings, contactPoints, nodes, leader, calls)).WithDispatcher(settings.Dispatcher),
@@ -34,7 +36,8 @@ public sealed class RaftClient : IDisposable
 
     /// <summary>
     /// The id that the cluster was assigned when it formed, or 0 until a server answers. The id changes when the cluster is restored,
-    /// recovered or formed again. Log indexes from before such a change are no longer valid.
+    /// recovered or formed again. Log indexes from before such a change are no longer valid. A client never leaves a history that still
+    /// has a leader, and a client in a server's own process always uses that server's history.
     /// </summary>
     public long History => _leader.History;
 
@@ -62,6 +65,13 @@ public sealed class RaftClient : IDisposable
     {
         string[] paths = [.. contactPoints.Select(PathOf).Distinct()];
         IServerNodes? nodes = null;
+        var own = ((ExtendedActorSystem)system).Provider.DefaultAddress;
+        var usesOwnCluster = paths.Length == 0 || paths.Any(path => ActorPath.Parse(path).Address == own);
+        if (settings.Home is null && usesOwnCluster && system.Settings.Config.GetString("akka-raft.server-id") is { Length: > 0 } home)
+        {
+            settings = settings with { Home = new ServerId(home) };
+        }
+
         if (paths.Length == 0)
         {
             var known = KnownServers.Of(system);
@@ -76,7 +86,7 @@ public sealed class RaftClient : IDisposable
                 nameof(contactPoints));
         }
 
-        var addresses = paths.Select(path => ActorPath.Parse(path).Address).Append(((ExtendedActorSystem)system).Provider.DefaultAddress);
+        var addresses = paths.Select(path => ActorPath.Parse(path).Address).Append(own);
         foreach (var path in paths)
         {
             if (addresses.FirstOrDefault(other => NodeAddress.IsAlias(other, ActorPath.Parse(path).Address)) is { } alias)
@@ -199,7 +209,7 @@ public sealed class RaftClient : IDisposable
     /// <param name="cancellationToken">Cancels the wait. The snapshot may still be taken.</param>
     /// <returns>The server's status, once a snapshot covers everything applied before the call.</returns>
     /// <exception cref="ContactUnreachableException">The server did not answer in time.</exception>
-    /// <exception cref="InvalidOperationException">The server is down, or has no folder for snapshots.</exception>
+    /// <exception cref="InvalidOperationException">The server is down, does not support snapshots, or failed to take one.</exception>
     public async Task<RaftStatus> TakeSnapshotAsync(string contactPoint, CancellationToken cancellationToken = default)
     {
         var first = await StatusAsync(new GetStatus(), contactPoint, cancellationToken).ConfigureAwait(false);
@@ -212,12 +222,19 @@ public sealed class RaftClient : IDisposable
 
             if (!status.TakesSnapshots)
             {
-                throw new InvalidOperationException($"{status.Server} cannot take snapshots. Set its akka-raft.snapshot-directory.");
+                throw new InvalidOperationException(
+                    $"{status.Server} cannot take snapshots. It needs akka-raft.snapshot-directory, and an {nameof(ISnapshotStateMachine)}.");
             }
 
             if (status.SnapshotIndex >= first.LastApplied)
             {
                 return status;
+            }
+
+            if (status.SnapshotFailures > first.SnapshotFailures
+                && status.Problems.FirstOrDefault(problem => problem.Kind == ProblemKind.SnapshotsFail) is { } failure)
+            {
+                throw new InvalidOperationException($"{failure.Description}.");
             }
 
             var wanted = new GetStatus { WantedSnapshot = first.LastApplied };

@@ -32,6 +32,9 @@ public sealed record RaftClientSettings
     /// <summary>Whether to probe only one contact point at first. This saves a short-lived client from opening many connections.</summary>
     internal bool AsksOneFirst { get; init; }
 
+    /// <summary>The server in the client's own process, if there is one. The client always uses that server's history.</summary>
+    internal ServerId? Home { get; init; }
+
     /// <summary>The maximum number of pending requests.</summary>
     public required int MaxPendingRequests { get; init; }
 

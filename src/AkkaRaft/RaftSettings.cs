@@ -18,6 +18,9 @@ public sealed record RaftSettings
     /// <summary>Whether a server with an empty journal waits to be added to a cluster instead of forming one.</summary>
     public required bool Join { get; init; }
 
+    /// <summary>Whether the addresses in <see cref="Members"/> take precedence over those in the log.</summary>
+    public bool UseConfiguredAddresses { get; init; }
+
     /// <summary>Where the addresses of members come from.</summary>
     public required MemberDiscovery Discovery { get; init; }
 
@@ -94,6 +97,9 @@ public sealed record RaftSettings
 
     internal string SnapshotPluginId { get; } = "akka-raft.no-snapshot-store";
 
+    /// <summary>The certificates to warn about before they expire.</summary>
+    internal IReadOnlyList<CertificateInUse> Certificates { get; init; } = [];
+
     internal IInterceptor? Interceptor { get; init; }
 
     internal Action? OnFatalFailure { get; init; }
@@ -111,6 +117,7 @@ public sealed record RaftSettings
             ServerId = new ServerId(reader.Text("akka-raft.server-id")),
             Members = reader.Members("akka-raft.members"),
             Join = reader.Switch("akka-raft.join"),
+            UseConfiguredAddresses = reader.Switch("akka-raft.use-configured-addresses"),
             Discovery = Enum.Parse<MemberDiscovery>(reader.Choice("akka-raft.discovery"), ignoreCase: true),
             DiscoveryRole = reader.Text("akka-raft.discovery-role"),
             AutoJoin = reader.Switch("akka-raft.auto-join"),
@@ -151,10 +158,26 @@ public sealed record RaftSettings
         SnapshotGrowth = SnapshotGrowthOf(reader.Number("akka-raft.snapshot-entries", min: 0)),
         SnapshotChunkBytes = SettingsChecks.BatchBytes(reader),
         MaxWriteStall = SettingsChecks.AtLeastElectionTimeout(reader, TimeSpan.FromSeconds(3)),
+        MaxApplyDelay = reader.Time("akka-raft.max-apply-delay"),
+        ListenBeforeForming = ListeningTime(reader),
         LeaseReads = reader.Switch("akka-raft.lease-reads"),
         MaxClockDrift = reader.Fraction("akka-raft.max-clock-drift", max: 0.5),
         Priority = reader.Number("akka-raft.priority", min: int.MinValue),
     };
+
+    private static TimeSpan ListeningTime(SettingsReader reader)
+    {
+        const string key = "akka-raft.listen-before-forming";
+        if (reader.Text(key) != "auto")
+        {
+            return reader.Time(key, what: "auto or a duration");
+        }
+
+        // Without remoting, no unknown member can exist. With it, a member may need an election timeout and a new connection.
+        return SettingsChecks.HasRemoting(reader)
+            ? reader.Time("akka-raft.election-timeout-max") + TimeSpan.FromMilliseconds(500)
+            : TimeSpan.Zero;
+    }
 
     /// <summary>The limit on uncommitted bytes. It must exceed the largest command, or that command would always be rejected.</summary>
     private static long BacklogBytes(SettingsReader reader) => Math.Max(16L << 20, 2L * SettingsChecks.CommandBytes(reader));

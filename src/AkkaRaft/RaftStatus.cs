@@ -84,8 +84,17 @@ public sealed record RaftStatus
     /// </summary>
     public long History { get; init; }
 
-    /// <summary>Whether the server has a snapshot directory.</summary>
+    /// <summary>Whether an operator began the history with restored or recovered data.</summary>
+    public bool IsRestored { get; init; }
+
+    /// <summary>The server's lasting problems; empty if it has none.</summary>
+    public IReadOnlyList<ServerProblem> Problems { get; init; } = [];
+
+    /// <summary>False if the server has no snapshot directory, or has found that its state machine does not support snapshots.</summary>
     public bool TakesSnapshots { get; init; }
+
+    /// <summary>The number of snapshots that could not be taken since the server started.</summary>
+    public long SnapshotFailures { get; init; }
 
     /// <summary>Index of the last entry in the server's last snapshot; 0 when it has none.</summary>
     public LogIndex SnapshotIndex { get; init; }
@@ -140,7 +149,7 @@ public sealed record RaftStatus
     /// <summary>The failure that caused the last restart, if any. Cleared after 10 seconds.</summary>
     public string? LastFailure { get; init; }
 
-    /// <summary>Why the server is down, or null while it runs. If set, only the server id and the cluster id are meaningful.</summary>
+    /// <summary>Why the server is down, or null while it runs. If set, only the ids and the problems are meaningful.</summary>
     public string? Down { get; init; }
 }
 

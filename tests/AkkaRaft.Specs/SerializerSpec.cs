@@ -271,6 +271,7 @@ public sealed class SerializerSpec : IDisposable
             MembersWithoutData = [Node2],
             OtherHistories = [new HistoryFound(Node2, 8, SomeSnapshot.Configuration)],
             IsChangingMembers = true, Incarnation = 8, IsWaiting = true,
+            IsRestored = true, SnapshotFailures = 2, Problems = [new ServerProblem(ProblemKind.SnapshotsFail, "no room")],
             SnapshotIndex = new LogIndex(5),
             IsDiskFull = true, FreeDiskBytes = 12, SnapshotSizeBytes = 13, SnapshotWrittenBytes = 0,
             Progress = [new MemberStatus(Node2, new LogIndex(4), new LogIndex(5), TimeSpan.FromSeconds(1))
@@ -289,8 +290,10 @@ public sealed class SerializerSpec : IDisposable
         Assert.Equal(status.Progress, read.Status.Progress);
         Assert.Equal(status.MembersWithoutData, read.Status.MembersWithoutData);
         Assert.Equal(status.OtherHistories, read.Status.OtherHistories);
+        Assert.Equal(status.Problems, read.Status.Problems);
         var rest = status with
         {
+            Problems = read.Status.Problems,
             Members = read.Status.Members,
             UnresponsiveMembers = read.Status.UnresponsiveMembers,
             LostMembers = read.Status.LostMembers,

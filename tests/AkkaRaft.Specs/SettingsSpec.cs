@@ -43,7 +43,7 @@ public sealed class SettingsSpec
         {
             MaxCommandBytes = 128_000 - 4096, SnapshotEntries = 100_000, SnapshotBytes = 64 * 1024 * 1024, SnapshotGrowth = 0.125,
             ElectionTimeoutMin = TimeSpan.FromMilliseconds(600), ElectionTimeoutMax = TimeSpan.FromSeconds(1),
-            HeartbeatInterval = TimeSpan.FromMilliseconds(100),
+            HeartbeatInterval = TimeSpan.FromMilliseconds(100), ListenBeforeForming = TimeSpan.FromMilliseconds(1500),
         };
 
         Assert.Equal(expected, Read("").Protocol);

@@ -6,9 +6,15 @@ namespace AkkaRaft.Core.Identity;
 /// the server with restored data, or else the first by name. If some member already has a history, the server waits for that cluster's
 /// leader to admit it.
 /// </summary>
-/// <remarks>Only one history can start: each member confirms one founder, and a member with a history confirms none.</remarks>
+/// <remarks>
+/// Only one history can start among the configured members: each confirms one founder, and a member with a history confirms none. But the
+/// list may be outdated, because a cluster can grow. So a server first listens, and a message from any server with a history blocks it.
+/// </remarks>
 internal sealed class ClusterFormation(ServerState state, ServerIdentity identity, IReadOnlyList<ServerId> members)
 {
+    /// <summary>How many servers with a history are remembered. Limited because any process can claim to have one.</summary>
+    private const int MaxFound = 64;
+
     private readonly Dictionary<ServerId, Confirmation> _confirmations = [];
     private readonly Dictionary<ServerId, HistoryFound> _found = [];
     private IReadOnlyList<ServerId> _absent = [];
@@ -20,6 +26,10 @@ internal sealed class ClusterFormation(ServerState state, ServerIdentity identit
     private bool HoldsRestoredData => IsWaiting && !state.History.IsNew;
 
     private bool IsWaiting => state.History.Id == 0 && members.Count > 0;
+
+    /// <summary>Whether this server has listened for long enough, and has found no cluster.</summary>
+    private bool KnowsOfNoCluster => _found.Count == 0
+        && (state.Now - state.Term.StartedAt >= state.Options.ListenBeforeForming || !state.Rules.ListensBeforeForming);
 
     /// <summary>The members that must confirm the founder: all except the unresponsive ones that an operator has excluded.</summary>
     private IEnumerable<ServerId> Participants
@@ -117,11 +127,22 @@ internal sealed class ClusterFormation(ServerState state, ServerIdentity identit
                 OnJoinReply(reply, received.History);
                 return true;
             case var _ when state.History.IsOther(received.History):
-                state.History.NoteOther(new HistoryFound(message.From, received.History, ClusterConfiguration.Empty));
+                state.History.NoteRequestFrom(new HistoryFound(message.From, received.History, ClusterConfiguration.Empty));
                 SendHistoryTo(message.From);
                 return true;
             default:
+                NoteHistoryOf(message.From, received.History);
                 return HoldsRestoredData;
+        }
+    }
+
+    /// <summary>Remembers a sender that has a history, member or not. Its silence proves nothing, so only its own word clears this.</summary>
+    private void NoteHistoryOf(ServerId sender, long history)
+    {
+        if (IsWaiting && history != 0 && _found.Count < MaxFound && state.Rules.ListensBeforeForming)
+        {
+            _confirmations.Remove(sender);
+            _found.TryAdd(sender, new HistoryFound(sender, history, ClusterConfiguration.Empty));
         }
     }
 
@@ -132,9 +153,9 @@ internal sealed class ClusterFormation(ServerState state, ServerIdentity identit
             state.History.NoteIncarnation(request.From, incarnation);
         }
 
+        _found.Remove(request.From);
         if (IsWaiting && members.Contains(request.From))
         {
-            _found.Remove(request.From);
             var knownFounder = FounderIncarnation;
             _confirmations[request.From] = new Confirmation(request, incarnation, state.Now);
             if (FounderIncarnation != knownFounder || (Founder == state.Id && request.FounderIncarnation != FounderIncarnation))
@@ -196,13 +217,13 @@ internal sealed class ClusterFormation(ServerState state, ServerIdentity identit
     private bool Agrees(JoinRequest request) => request.Members.SequenceEqual(members);
 
     private void Ask(ServerId member) => state.Post(new JoinRequest(
-        state.Id, member, state.CurrentTerm, members, _absent, FounderIncarnation, state.Log.LastIndex));
+        state.Id, member, state.CurrentTerm, members, _absent, KnowsOfNoCluster ? FounderIncarnation : 0, state.Log.LastIndex));
 
     private void BeginIfConfirmed()
     {
         var participants = Participants.ToList();
         var confirmed = 1 + participants.Count(member => IsConfirmed(member) && HasConfirmed(_confirmations[member].Request));
-        if (Founder != state.Id || _found.Count > 0 || !state.Rules.MayForm(confirmed, participants.Count))
+        if (Founder != state.Id || !KnowsOfNoCluster || !state.Rules.MayForm(confirmed, participants.Count))
         {
             return;
         }

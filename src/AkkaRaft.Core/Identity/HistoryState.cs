@@ -24,6 +24,12 @@ internal sealed class HistoryState(ServerState state, ServerIdentity identity, P
 
     public IEnumerable<HistoryFound> Others => _others.Values.OrderBy(other => other.Member);
 
+    /// <summary>Whether the history began with restored data. Until its first leader records that, the log still names the former one.</summary>
+    public bool IsRestored => Id != 0 && !IsNew && (state.Configuration.IsRestored || state.Configuration.History != Id);
+
+    /// <summary>The older history that has stopped this one, or null. See <see cref="NoteRequestFrom"/>.</summary>
+    public HistoryFound? OlderHistory { get; private set; }
+
     public bool IsOther(long history) => state.Rules.ChecksHistories && history != Id && history != 0 && Id != 0;
 
     public void Join(long history)
@@ -61,6 +67,20 @@ internal sealed class HistoryState(ServerState state, ServerIdentity identity, P
         if (state.Configuration.IsMember(member))
         {
             _incarnations[member] = incarnation;
+        }
+    }
+
+    /// <summary>
+    /// Records a request from another history, which shows that this server is a member there. If that history is older and the sender is
+    /// not one of our members, our founders had an outdated list and never asked the sender. We are then a second cluster, and stop.
+    /// </summary>
+    /// <remarks>A restored cluster never stops. An operator has chosen it, and a survivor of the old one must not undo that.</remarks>
+    public void NoteRequestFrom(HistoryFound other)
+    {
+        NoteOther(other);
+        if (other.History < Id && !IsNew && !IsRestored && !state.Configuration.IsMember(other.Member) && state.Rules.StopsSecondCluster)
+        {
+            OlderHistory ??= other;
         }
     }
 

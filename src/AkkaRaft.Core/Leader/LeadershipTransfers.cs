@@ -4,10 +4,15 @@ namespace AkkaRaft.Core.Leader;
 internal sealed class LeadershipTransfers(ServerState state, ProgressTracker progress, Replicator replicator, ProposalTracker proposals)
 {
     private TimeSpan _since = state.Now;
+    private TimeSpan _nextAttemptIfUnfit;
 
     public LeadershipTransfer? Current { get; private set; }
 
     public bool HasSentTimeoutNow { get; private set; }
+
+    /// <summary>Whether other voters respond, and none of them would do better than this unfit leader.</summary>
+    public bool AreAllFollowersWorse =>
+        RespondingVoters().Any() && !RespondingVoters().Any(peer => state.Fitness.IsWorseThan(peer.Contact.Fitness));
 
     /// <summary>Whether an automatic transfer may start now. Attempts are rate-limited, because each one delays proposals.</summary>
     private bool MayBeginUnasked => Current is null && proposals.HasCommittedInItsTerm && !state.IsChangingMembers
@@ -27,11 +32,15 @@ internal sealed class LeadershipTransfers(ServerState state, ProgressTracker pro
         }
         else if (target is not { } id)
         {
-            Refuse("no other voter has responded recently");
+            Refuse("no other voter has responded recently and is fit to lead");
         }
         else if (!state.Configuration.Voters.Contains(id))
         {
             Refuse($"{id} is not a voter; the voters are {string.Join(", ", state.Configuration.Voters)}");
+        }
+        else if (progress.Of(id)?.Contact.Fitness == Fitness.Unfit)
+        {
+            Refuse($"{id} is not fit to lead; its status says why");
         }
         else
         {
@@ -83,29 +92,42 @@ internal sealed class LeadershipTransfers(ServerState state, ProgressTracker pro
         }
     }
 
-    private Progress? PreferredTarget() =>
-        PossibleLeaders().OrderByDescending(peer => peer.Contact.Priority).ThenByDescending(peer => peer.MatchIndex).FirstOrDefault();
+    private Progress? PreferredTarget() => PossibleLeaders()
+        .OrderBy(peer => peer.Contact.Fitness)
+        .ThenByDescending(peer => peer.Contact.Priority)
+        .ThenByDescending(peer => peer.MatchIndex)
+        .FirstOrDefault();
 
     /// <summary>The voter most likely to win an immediate election.</summary>
     public ServerId? Successor() => PossibleLeaders()
         .Where(peer => peer.MatchIndex >= state.Commits.CommitIndex)
         .OrderByDescending(peer => peer.MatchIndex)
+        .ThenBy(peer => peer.Contact.Fitness)
         .ThenByDescending(peer => peer.Contact.Priority)
         .FirstOrDefault()?.Id;
 
-    public void BeginIfAnotherShouldLead()
+    /// <summary>Hands over to a voter with a higher priority, once it has caught up.</summary>
+    public void BeginIfAnotherIsPreferred()
     {
-        if (MayBeginUnasked && PreferredTarget() is { } best && best.MatchIndex >= state.Commits.CommitIndex
-            && (best.Contact.Priority > state.Options.Priority || state.Writes.DiskIsFull))
+        if (MayBeginUnasked && PreferredTarget() is { Contact.Fitness: Fitness.Fit } best && best.MatchIndex >= state.Commits.CommitIndex
+            && best.Contact.Priority > state.Options.Priority)
         {
             Begin(best.Id, null);
         }
     }
 
-    public void TransferBecauseDiskIsFull()
+    /// <summary>Hands over if this leader is unfit and a follower would do better.</summary>
+    public void BeginIfUnfit()
     {
-        if (Current is null && PreferredTarget() is { } best)
+        if (state.Fitness.IsFit || Current is not null || state.Now < _nextAttemptIfUnfit || !state.Rules.HandsOverWhenUnfit)
         {
+            return;
+        }
+
+        if (PreferredTarget() is { } best && state.Fitness.IsWorseThan(best.Contact.Fitness))
+        {
+            // An attempt holds proposals back for up to one election timeout. If it fails, leave as much time for them.
+            _nextAttemptIfUnfit = state.Now + (2 * state.Options.ElectionTimeoutMax);
             Begin(best.Id, null);
         }
     }
@@ -118,12 +140,13 @@ internal sealed class LeadershipTransfers(ServerState state, ProgressTracker pro
         }
     }
 
-    private IEnumerable<Progress> PossibleLeaders() => progress.Peers.Where(peer =>
+    private IEnumerable<Progress> RespondingVoters() => progress.Peers.Where(peer =>
         state.Configuration.Voters.Contains(peer.Id)
         && peer.Contact.HasAnswered
-        && state.Now - peer.Contact.Last < state.Options.ElectionTimeoutMin
-        && peer.Contact.Priority >= 0
-        && peer.State == ProgressState.Replicate);
+        && state.Now - peer.Contact.Last < state.Options.ElectionTimeoutMin);
+
+    private IEnumerable<Progress> PossibleLeaders() => RespondingVoters().Where(peer =>
+        peer.Contact.Priority >= 0 && peer.Contact.Fitness != Fitness.Unfit && peer.State == ProgressState.Replicate);
 }
 
 /// <summary>A transfer in progress (dissertation, section 3.10). It holds new proposals back for the next leader.</summary>

@@ -99,7 +99,7 @@ internal sealed class MembershipChanges(
     /// </summary>
     public ClusterConfiguration? WithCurrentHistory() => state.Configuration.History == state.History.Id || state.Configuration.IsJoint
         ? null
-        : state.Configuration with { History = state.History.Id };
+        : state.Configuration with { History = state.History.Id, IsRestored = true };
 
     public void Abandon()
     {

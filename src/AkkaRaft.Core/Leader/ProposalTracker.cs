@@ -29,6 +29,13 @@ internal sealed class ProposalTracker(ServerState state) : IProposers
                 continue;
             }
 
+            // A diverged state would give the client a wrong result. Other entries are still needed, for example to compare states again.
+            if (state.Fitness.HasDiverged && proposal.Payload is Command or SessionCommand)
+            {
+                state.Fitness.Refuse(proposal.Request);
+                continue;
+            }
+
             var entry = new LogEntry(state.Log.LastIndex + (entries.Count + 1), state.Term.CurrentTerm, proposal.Payload);
             if (proposal.Payload is not SkipEntry && (!HasRoomFor(entry) || !StateMachineKeepsUp(entry, unappliedBytes)))
             {

@@ -120,7 +120,8 @@ internal sealed class Replicator(ServerState state, ProgressTracker progress, Sn
     /// <summary>True if the follower's next entry was discarded, or if the snapshot is cheaper to send than the entries.</summary>
     private bool NeedsSnapshot(Progress peer)
     {
-        if (keeper.LastReadable is not { } snapshot || keeper.IsRecordPending)
+        // A diverged state must not spread, or it could become the majority's.
+        if (keeper.LastReadable is not { } snapshot || keeper.IsRecordPending || state.Fitness.HasDiverged)
         {
             return false;
         }
@@ -272,6 +273,8 @@ internal sealed class FollowerContact(TimeSpan now)
     public bool HasAnswered { get; private set; }
 
     public int Priority { get; set; }
+
+    public Fitness Fitness { get; set; }
 
     public void Record(long sequence, TimeSpan time)
     {

@@ -32,6 +32,8 @@ internal sealed class CommitState(ServerState state, LogIndex commitIndex)
 
     public IReadOnlyList<SnapshotMetadata> Restoring => _restoring;
 
+    public ApplyBacklog Backlog { get; } = new(state);
+
     public int WaitingReads => _waiting.Count;
 
     public long UnappliedBytes(LogIndex upTo) => state.Log.BytesBetween(AppliedOrRestored, upTo);
@@ -70,6 +72,7 @@ internal sealed class CommitState(ServerState state, LogIndex commitIndex)
             $"the cluster has decided to skip entry {skipped}, but {begin} already includes it: move the data directory aside");
         _skippedLate = null;
         snapshots.DropPending();
+        Backlog.Clear();
         (LastIssued, _applyBase) = (begin.LastIncludedIndex, begin.LastIncludedIndex);
         Restore(begin);
         Issue(_waitingProposers);
@@ -84,6 +87,7 @@ internal sealed class CommitState(ServerState state, LogIndex commitIndex)
         {
             var last = LogIndex.Min(end, next.Previous + state.Options.MaxBatchEntries);
             state.Emit(CollectCommitted(next, last, proposers));
+            Backlog.Add(last, last - next.Previous, state.Log.BytesBetween(next.Previous, last));
             next = last.Next;
         }
 
@@ -102,6 +106,7 @@ internal sealed class CommitState(ServerState state, LogIndex commitIndex)
     public void Restore(SnapshotMetadata snapshot)
     {
         _restoring.Add(snapshot);
+        Backlog.Add(snapshot.LastIncludedIndex, entries: 0, sizeBytes: 0);
         state.Emit(new RestoreSnapshot(snapshot));
     }
 
@@ -109,6 +114,7 @@ internal sealed class CommitState(ServerState state, LogIndex commitIndex)
     {
         state.Require(upTo <= _highestIssued, $"entry {upTo} was reported as applied, but the last entry issued is {_highestIssued}");
         LastApplied = LogIndex.Max(LastApplied, upTo);
+        Backlog.RemoveUpTo(upTo);
         state.Log.PackUpTo(LastApplied);
         _restoring.RemoveAll(snapshot => snapshot.LastIncludedIndex <= LastApplied);
     }

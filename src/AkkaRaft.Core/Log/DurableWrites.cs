@@ -24,7 +24,10 @@ internal sealed class DurableWrites(ServerState state, LogIndex durableIndex)
 
     public bool TermAndVoteAreDurable => _termSequence <= DurableSequence;
 
-    public bool HasStalled => DurableSequence < _issuedSequence && state.Now - _lastProgress >= state.Options.MaxWriteStall;
+    /// <summary>How long the journal has had writes and confirmed none.</summary>
+    public TimeSpan Waited => DurableSequence < _issuedSequence ? state.Now - _lastProgress : TimeSpan.Zero;
+
+    public bool HasStalled => Waited >= state.Options.MaxWriteStall;
 
     public void WriteNewTerm()
     {
@@ -88,7 +91,11 @@ internal sealed class DurableWrites(ServerState state, LogIndex durableIndex)
         }
 
         IReadOnlyList<RaftEvent> events = _termIsDirty ? [new TermAndVote(currentTerm, votedFor, history), .. _events] : [.. _events];
-        _lastProgress = _issuedSequence == DurableSequence ? state.Now : _lastProgress;
+        if (_issuedSequence == DurableSequence)
+        {
+            _lastProgress = state.Now;
+        }
+
         state.EmitFirst(new Persist(++_issuedSequence, events));
         _events.Clear();
         _termIsDirty = false;

@@ -72,6 +72,9 @@ public sealed record ClusterConfiguration
     /// </summary>
     public long History { get; init; }
 
+    /// <summary>Whether an operator began the history with restored or recovered data. Otherwise empty servers formed it by themselves.</summary>
+    public bool IsRestored { get; init; }
+
     /// <summary>Whether this is a joint configuration, which needs a majority of both the old and the new voters.</summary>
     public bool IsJoint => OutgoingVoters.Length > 0;
 
@@ -96,7 +99,7 @@ public sealed record ClusterConfiguration
         other is not null && Voters.SequenceEqual(other.Voters) && OutgoingVoters.SequenceEqual(other.OutgoingVoters)
         && Learners.SequenceEqual(other.Learners) && Addresses.SequenceEqual(other.Addresses)
         && Promotable.SequenceEqual(other.Promotable) && Incarnations.SequenceEqual(other.Incarnations)
-        && History == other.History;
+        && History == other.History && IsRestored == other.IsRestored;
 
     /// <inheritdoc />
     public override int GetHashCode() => Members.Aggregate(Voters.Length, (hash, member) => HashCode.Combine(hash, member));

@@ -108,5 +108,6 @@ internal static class MembershipArithmetic
             incarnations ?? source.Incarnations)
         {
             History = source.History,
+            IsRestored = source.IsRestored,
         };
 }

@@ -11,7 +11,11 @@ public sealed record PreVote(ServerId From, ServerId To, Term Term, LogIndex Las
 }
 
 /// <summary>Answers a <see cref="PreVote"/>. It echoes the request's term so that stale replies can be ignored.</summary>
-public sealed record PreVoteReply(ServerId From, ServerId To, Term Term, Term RequestTerm, bool Granted) : RaftMessage(From, To, Term);
+public sealed record PreVoteReply(ServerId From, ServerId To, Term Term, Term RequestTerm, bool Granted) : RaftMessage(From, To, Term)
+{
+    /// <summary>Whether the sender's log shows that the receiver was removed from the cluster.</summary>
+    public bool ReceiverWasRemoved { get; init; }
+}
 
 /// <summary>Asks for a vote (Raft paper, figure 2).</summary>
 /// <param name="From">The candidate.</param>

@@ -55,4 +55,7 @@ public sealed record AppendEntriesReply(
 {
     /// <summary>The follower's <see cref="RaftOptions.Priority"/>.</summary>
     public int Priority { get; init; }
+
+    /// <summary>How well the follower would do as the leader.</summary>
+    public Fitness Fitness { get; init; }
 }

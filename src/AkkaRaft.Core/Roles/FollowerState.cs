@@ -5,11 +5,12 @@ internal sealed class FollowerState(
     ServerState state, RaftServer server, SnapshotReceiver receiver, LocalReads localReads, ClusterFormation formation)
     : RoleState(state, server)
 {
+    private bool _hasLetOthersCampaign;
+
     /// <summary>A transfer that this server began as leader, and whose outcome is still unknown.</summary>
     public LeadershipTransfer? Transfer { get; set; }
 
-    private bool MayTakeOver =>
-        State.Configuration.IsVoter(State.Id) && !State.Writes.HasStalled && !State.Writes.DiskIsFull && !State.HasStaleIncarnation;
+    private bool MayTakeOver => State.Configuration.IsVoter(State.Id) && !State.HasStaleIncarnation && State.Fitness.Level != Fitness.Unfit;
 
     public override void Handle(RaftInput input)
     {
@@ -19,8 +20,7 @@ internal sealed class FollowerState(
                 OnAppendEntries(append);
                 break;
             case MessageReceived { Message: InstallSnapshot install }:
-                FollowLeader(install.From);
-                receiver.OnInstallSnapshot(install);
+                OnInstallSnapshot(install);
                 break;
             case MessageReceived { Message: TimeoutNow } when MayTakeOver:
                 EndTransfer();
@@ -42,10 +42,21 @@ internal sealed class FollowerState(
     {
         EndTransfer();
         State.History.LeaveIfNew();
-        if (!formation.Continue())
+        if (formation.Continue())
+        {
+            return;
+        }
+
+        if (State.Fitness.IsFit || _hasLetOthersCampaign)
         {
             base.Campaign();
+            return;
         }
+
+        // Wait for one more timeout, so that a fit server wins. An unfit one must campaign in the end: it may be the only one that can win.
+        _hasLetOthersCampaign = true;
+        Server.BecomeFollower(State.CurrentTerm, null);
+        State.Timer.Reset();
     }
 
     /// <summary>
@@ -79,6 +90,7 @@ internal sealed class FollowerState(
     private void OnAppendEntries(AppendEntries request)
     {
         FollowLeader(request.From);
+        State.Fitness.LeaderCommit = request.LeaderCommit;
         if (State.History.IsNew && request.Initial is { } initial)
         {
             State.History.BeginLog(initial, State.History.Id);
@@ -97,10 +109,27 @@ internal sealed class FollowerState(
             return;
         }
 
+        if (State.Commits.Backlog.IsFull && !LetsANewLeaderServe(request))
+        {
+            // Drop the request, or the entries that wait for a slow state machine would fill the memory.
+            return;
+        }
+
         AppendNewEntries(request.Entries);
         var lastCovered = request.PrevLogIndex + request.Entries.Count;
         State.Commits.CommitTo(LogIndex.Min(request.LeaderCommit, lastCovered));
         Acknowledge(request, lastCovered);
+    }
+
+    private void OnInstallSnapshot(InstallSnapshot install)
+    {
+        FollowLeader(install.From);
+
+        // A snapshot would be restored only after the backlog, so it would not help.
+        if (!State.Commits.Backlog.IsFull)
+        {
+            receiver.OnInstallSnapshot(install);
+        }
     }
 
     /// <summary>
@@ -113,7 +142,10 @@ internal sealed class FollowerState(
     private void FollowLeader(ServerId leader)
     {
         State.Require(State.Term.Leader is null || State.Term.Leader == leader, $"{leader} and {State.Term.Leader} both lead this term");
-        (State.Term.Leader, State.Term.LastLeaderContact) = (leader, State.Now);
+        State.Term.Leader = leader;
+        State.Term.LastLeaderContact = State.Now;
+        State.Fitness.WasToldOfRemoval = false;
+        _hasLetOthersCampaign = false;
         State.Timer.Reset();
         EndTransfer();
     }
@@ -157,6 +189,7 @@ internal sealed class FollowerState(
             State.Id, request.From, State.CurrentTerm, request.HeartbeatSequence, true, match, LogIndex.Zero, LogIndex.Zero, Term.Zero)
         {
             Priority = State.Options.Priority,
+            Fitness = State.Fitness.Level,
         };
         State.Post(reply, acknowledged: match);
     }
@@ -166,7 +199,10 @@ internal sealed class FollowerState(
         var conflict = State.Log.LastIndexWithTermAtMost(request.PrevLogTerm, request.PrevLogIndex) ?? State.Log.LastIncludedIndex;
         State.Post(new AppendEntriesReply(
             State.Id, request.From, State.CurrentTerm, request.HeartbeatSequence, Success: false, MatchIndex: LogIndex.Zero,
-            RejectedIndex: request.PrevLogIndex, ConflictIndex: conflict, ConflictTerm: State.Log.TermAt(conflict)));
+            RejectedIndex: request.PrevLogIndex, ConflictIndex: conflict, ConflictTerm: State.Log.TermAt(conflict))
+        {
+            Fitness = State.Fitness.Level,
+        });
     }
 
     private void EndTransfer()

@@ -35,6 +35,12 @@ internal sealed class LeaderState : RoleState
     /// <summary>Whether this leader's removal is committed. It keeps leading until then (dissertation, section 4.2.2).</summary>
     public bool IsRemoved => _proposals.HasCommittedInItsTerm && !State.IsChangingMembers && !State.Configuration.IsVoter(State.Id);
 
+    /// <summary>
+    /// Whether this leader must step down because its journal has stalled. It stays if all followers are in trouble too: the next leader
+    /// would stall in the same way, and the elections would leave no time to commit anything.
+    /// </summary>
+    public bool MustYieldToStall => State.Writes.HasStalled && !_transfers.AreAllFollowersWorse;
+
     /// <summary>Appends a no-op to learn which entries are committed (Raft paper, sections 5.4.2 and 8).</summary>
     public void Begin()
     {
@@ -119,8 +125,8 @@ internal sealed class LeaderState : RoleState
             case ChangeMembers change:
                 AppendConfiguration(_membership.Accept(change), change.Request);
                 break;
-            case DiskSpaceChanged { IsFull: true }:
-                _transfers.TransferBecauseDiskIsFull();
+            case DiskSpaceChanged or StateMachineChanged:
+                _transfers.BeginIfUnfit();
                 break;
             case SnapshotUnreadable unreadable:
                 _replicator.CancelInstalls(unreadable.Snapshot);
@@ -150,7 +156,8 @@ internal sealed class LeaderState : RoleState
         }
 
         AppendConfiguration(_membership.Readmission(), null);
-        _transfers.BeginIfAnotherShouldLead();
+        _transfers.BeginIfUnfit();
+        _transfers.BeginIfAnotherIsPreferred();
         _reads.SendHeartbeats();
     }
 
@@ -169,6 +176,7 @@ internal sealed class LeaderState : RoleState
     private void OnAppendEntriesReply(Progress peer, AppendEntriesReply reply)
     {
         peer.Contact.Record(reply.HeartbeatSequence, State.Now);
+        peer.Contact.Fitness = reply.Fitness;
         if (reply.Success)
         {
             peer.Contact.Priority = reply.Priority;

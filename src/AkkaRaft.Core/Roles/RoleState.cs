@@ -12,7 +12,8 @@ internal abstract class RoleState(ServerState state, RaftServer server)
         State.Term.Leader is not null && State.Now - State.Term.LastLeaderContact < State.Options.ElectionTimeoutMin;
 
     protected bool MayCampaign =>
-        State.MayBeNeededAsLeader && !State.Writes.HasStalled && !State.HasStaleIncarnation && State.Options.Priority >= 0;
+        State.MayBeNeededAsLeader && !State.Writes.HasStalled && !State.HasStaleIncarnation && State.Options.Priority >= 0
+        && State.History.OlderHistory is null;
 
     public virtual void Handle(RaftInput input)
     {
@@ -49,7 +50,8 @@ internal abstract class RoleState(ServerState state, RaftServer server)
             case MessageReceived { Message: PreVoteReply or RequestVoteReply or AppendEntriesReply or InstallSnapshotReply }:
             case MessageReceived { Message: TimeoutNow or ReadIndexRequest or ReadIndexReply }:
             case TimerElapsed { Timer: RaftTimer.Heartbeat or RaftTimer.CommitNotice }:
-            case Persisted or PeerDisconnected or TransferLeadership or DiskSpaceChanged or SnapshotUnreadable or SnapshotFailed:
+            case Persisted or PeerDisconnected or TransferLeadership or SnapshotUnreadable or SnapshotFailed:
+            case DiskSpaceChanged or StateMachineChanged:
                 // Ignore inputs that are meant for another role or come from a former member.
                 break;
             default:
@@ -87,11 +89,24 @@ internal abstract class RoleState(ServerState state, RaftServer server)
             && !State.Writes.HasStalled
             && State.MayVoteAs(request.ToIncarnation);
         var granted = couldVote && !HasLiveLeader && !State.MustHonorLease;
-        State.Post(new PreVoteReply(State.Id, request.From, State.CurrentTerm, request.Term, granted));
+        State.Post(new PreVoteReply(State.Id, request.From, State.CurrentTerm, request.Term, granted)
+        {
+            ReceiverWasRemoved = WasRemoved(request),
+        });
         if (granted)
         {
             OnPreVoteGranted(request.From);
         }
+    }
+
+    /// <summary>
+    /// Whether the asking server's removal is committed. If its log is newer than ours, it may instead be a new member that we do not know.
+    /// </summary>
+    private bool WasRemoved(PreVote request)
+    {
+        var log = State.Log;
+        var hasNewerLog = request.LastLogTerm > log.LastTerm || (request.LastLogTerm == log.LastTerm && request.LastLogIndex > log.LastIndex);
+        return HasLiveLeader && !hasNewerLog && !State.IsChangingMembers && !State.Configuration.IsMember(request.From);
     }
 
     /// <summary>The vote check: at most one vote per term, for an up-to-date log (Raft paper, sections 5.2 and 5.4.1).</summary>

@@ -55,6 +55,8 @@ internal sealed record EtcdSettings(
         if (chain.Count > 0 || clientCas.Count > 0 || keyFile.Length > 0)
         {
             reader.Require(chain.Count > 0, $"{Section}.cert-file", "TLS needs the server's certificate");
+            var whyInvalid = CertificateCheck.WhyNotToday(chain[0]);
+            reader.Require(whyInvalid is null, $"{Section}.cert-file", $"the certificate {whyInvalid}. Use one that is valid today");
             ReadPem(reader, $"{Section}.key-file", () =>
             {
                 // Convert to PKCS #12, because Windows cannot use a PEM-loaded key for TLS.

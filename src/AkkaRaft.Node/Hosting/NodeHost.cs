@@ -3,6 +3,7 @@ using System.Runtime;
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.Persistence.Sql;
+using AkkaRaft.Diagnostics;
 using AkkaRaft.Journal;
 using AkkaRaft.KeyValue;
 using AkkaRaft.Settings;
@@ -25,6 +26,9 @@ internal static class NodeHost
 
         using var identity = LoadIdentity(file, config, settings);
         var repair = new DataRepair(config, settings, () => LoadIdentity(file, config, settings));
+
+        // The health checks must answer while the node waits for its database or for a repair. A restart would help with neither.
+        await using var services = await NodeServices.StartAsync(config, settings);
         try
         {
             for (var attempt = 0; ; attempt++)
@@ -32,15 +36,22 @@ internal static class NodeHost
                 try
                 {
                     using var storage = NodeStorage.Open(config, settings);
-                    return await RunAsync(config, settings, identity, storage, repair, stop.Token);
+                    return await RunAsync(config, settings, identity, storage, repair, services, stop.Token);
                 }
-                catch (DataDamagedException damage) when (repair.IsPossible)
+                catch (DataDamagedException damage)
                 {
+                    if (!await repair.IsPossibleAsync())
+                    {
+                        throw;
+                    }
+
+                    services.Wait($"{settings.ServerId} is waiting to repair itself: {damage.Message}");
                     await repair.UntilOthersHaveDataAsync(damage, stop.Token);
                     repair.SetAside(DateTimeOffset.UtcNow);
                 }
                 catch (NodeException down) when (down.InnerException?.InnerException is DbException { IsTransient: true })
                 {
+                    services.Wait($"{settings.ServerId} is waiting. {down.Message}");
                     if (attempt % 60 == 0)
                     {
                         Console.WriteLine($"{settings.ServerId} is waiting. {down.Message}");
@@ -61,15 +72,20 @@ internal static class NodeHost
     }
 
     private static async Task<int> RunAsync(
-        Config config, RaftSettings settings, TlsIdentity? identity, DataDirectory storage, DataRepair repair, CancellationToken stop)
+        Config config, RaftSettings settings, TlsIdentity? identity, DataDirectory storage, DataRepair repair, NodeServices services,
+        CancellationToken stop)
     {
         // Avoid blocking full garbage collections. With a large state, they take longer than an election timeout.
         GCSettings.LatencyMode = GCLatencyMode.SustainedLowLatency;
-        await using var services = await NodeServices.StartAsync(config, settings);
         await using var dashboard = await NodeObserver.ConnectAsync(config);
         var system = CreateSystem(config, identity);
         await using var observer = dashboard is null ? null : await NodeObserver.StartAsync(dashboard, system, settings);
-        var prepared = RaftSettings.From(system.Settings.Config);
+        var prepared = RaftSettings.From(system.Settings.Config) with
+        {
+            // A repaired node knows that its cluster exists, whatever its member list says.
+            Join = settings.Join || repair.HasSetAside,
+            Certificates = [.. CertificatesOf(identity, EtcdSettings.In(config))],
+        };
         var raft = Raft.Start(system, () => new KeyValueStore(), observer?.Observe(prepared) ?? prepared);
         services.Watch(raft);
         observer?.Watch();
@@ -84,7 +100,7 @@ internal static class NodeHost
             throw refusal;
         }
 
-        if (started.Exception?.InnerException is DataDamagedException damage && repair.IsPossible)
+        if (started.Exception?.InnerException is DataDamagedException damage && await repair.IsPossibleAsync())
         {
             // Keep the system running during the wait, so that the status shows why the server is down.
             await repair.UntilOthersHaveDataAsync(damage, stop);
@@ -101,6 +117,14 @@ internal static class NodeHost
         await system.WhenTerminated;
         return ExitCodes.Success;
     }
+
+    /// <summary>The certificates besides the node's own, which the library finds itself.</summary>
+    private static IEnumerable<CertificateInUse> CertificatesOf(TlsIdentity? identity, EtcdSettings? etcd) =>
+    [
+        .. identity?.Authorities.Select(each => CertificateInUse.Of($"the CA certificate {each.Subject}", each)) ?? [],
+        .. etcd?.Chain.Select(each => CertificateInUse.Of($"the certificate {each.Subject} for etcd clients", each)) ?? [],
+        .. etcd?.ClientCas.Select(each => CertificateInUse.Of($"the CA certificate {each.Subject} for etcd clients", each)) ?? [],
+    ];
 
     private static async Task ServeEtcdAsync(
         EtcdSettings etcd, ActorSystem system, IActorRef raft, RaftSettings settings, CancellationToken stop)

@@ -27,6 +27,8 @@ internal sealed class NodeServices : IAsyncDisposable
 
     public void Watch(IActorRef raft) => _health.Watch(raft);
 
+    public void Wait(string why) => _health.Wait(why);
+
     public ValueTask DisposeAsync() => _telemetry is null ? ValueTask.CompletedTask : EndAsync();
 
     private async Task BeginAsync(HttpSettings? http, OtlpSettings? otlp, RaftSettings settings)
@@ -55,16 +57,23 @@ internal sealed class NodeServices : IAsyncDisposable
         _telemetry?.MapMetrics(application);
     }
 
-    /// <summary>Replies in etcd's format: just "ok", or a list of all checks if one failed or the request has <c>?verbose</c>.</summary>
+    /// <summary>Replies in etcd's format: warnings and "ok", or all checks if one failed or the request has <c>?verbose</c>.</summary>
     private static async Task AnswerAsync(HttpContext context, Task<IReadOnlyList<HealthCheck>> checking)
     {
         var checks = await checking;
         var isHealthy = checks.All(check => check.Failure is null);
-        var lines = checks.Select(check => check.Failure is null ? $"[+]{check.Name} ok\n" : $"[-]{check.Name} failed: {check.Failure}\n");
-        var details = !isHealthy || context.Request.Query.ContainsKey("verbose") ? string.Concat(lines) : "";
+        var isVerbose = !isHealthy || context.Request.Query.ContainsKey("verbose");
+        var details = string.Concat(checks.Where(check => isVerbose || check.Warning is not null).Select(LineOf));
         context.Response.StatusCode = isHealthy ? StatusCodes.Status200OK : StatusCodes.Status503ServiceUnavailable;
         context.Response.ContentType = "text/plain; charset=utf-8";
         context.Response.Headers.CacheControl = "no-store";
         await context.Response.WriteAsync(isHealthy ? details + "ok\n" : details);
     }
+
+    private static string LineOf(HealthCheck check) => check switch
+    {
+        { Failure: { } failure } => $"[-]{check.Name} failed: {failure}\n",
+        { Warning: { } warning } => $"[!]{check.Name} warning: {warning}\n",
+        _ => $"[+]{check.Name} ok\n",
+    };
 }

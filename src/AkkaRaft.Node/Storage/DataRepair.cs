@@ -1,6 +1,8 @@
 using Akka.Configuration;
 using AkkaRaft.Core;
 using AkkaRaft.Journal;
+using AkkaRaft.Peers;
+using AkkaRaft.Settings;
 using Microsoft.Data.Sqlite;
 
 namespace AkkaRaft.Node.Storage;
@@ -19,13 +21,24 @@ internal sealed class DataRepair(Config config, RaftSettings settings, Func<TlsI
 
     private bool _othersHaveData;
 
-    private IReadOnlyList<string> Others =>
+    /// <summary>The other members, by their contact paths. The file may be outdated, so this also holds those that the log names.</summary>
+    private readonly HashSet<string> _others =
         [.. settings.Members.Where(member => member.Id != settings.ServerId).Select(member => member.ContactPath)];
 
-    /// <summary>Whether repair is enabled, the other members form a majority, and the journal is stored in local files.</summary>
-    public bool IsPossible => SwitchReader.Of(config, $"akkaraft.{Key}", byDefault: true)
-        && 2 * Others.Count > settings.Members.Count
-        && (SqliteJournal.IsUsedBy(config) || NodeStorage.PluginOf(config) == RaftLogJournalSettings.Plugin);
+    public bool HasSetAside { get; private set; }
+
+    /// <summary>Whether repair is enabled, the journal is stored in local files, and the other members can form a majority.</summary>
+    public async Task<bool> IsPossibleAsync()
+    {
+        var hasFiles = SqliteJournal.IsUsedBy(config) || NodeStorage.PluginOf(config) == RaftLogJournalSettings.Plugin;
+        if (!hasFiles || !SwitchReader.Of(config, $"akkaraft.{Key}", byDefault: true))
+        {
+            return false;
+        }
+
+        AddOthers(await LoggedMembersAsync());
+        return _others.Count >= 2;
+    }
 
     public static bool IsSetAside(string path) => Path.GetFileName(path).Contains(Mark, StringComparison.Ordinal);
 
@@ -38,7 +51,7 @@ internal sealed class DataRepair(Config config, RaftSettings settings, Func<TlsI
 
         Console.Error.WriteLine(
             $"{settings.ServerId}: {damage.Message} The node will repair itself once a majority of members is running with intact data.");
-        await using var session = ClusterConnection.Start(Others, Patience, identity());
+        await using var session = ClusterConnection.Start([.. _others], Patience, identity());
         while (!HaveData(settings.ServerId, await StatusesAsync(session.Client, cancellation)))
         {
             await Task.Delay(Interval, cancellation);
@@ -50,6 +63,7 @@ internal sealed class DataRepair(Config config, RaftSettings settings, Func<TlsI
     public void SetAside(DateTimeOffset now)
     {
         _othersHaveData = false;
+        HasSetAside = true;
 
         // A pooled connection would keep using the renamed file.
         SqliteConnection.ClearAllPools();
@@ -87,9 +101,37 @@ internal sealed class DataRepair(Config config, RaftSettings settings, Func<TlsI
     private async Task<IEnumerable<RaftStatus>> StatusesAsync(RaftClient client, CancellationToken cancellation)
     {
         var statuses = await Task.WhenAll(
-            Others.Select(contact => StatusReport.AskAsync(client, contact, withDigest: false, cancellation)));
+            _others.Select(contact => StatusReport.AskAsync(client, contact, withDigest: false, cancellation)));
         cancellation.ThrowIfCancellationRequested();
-        return statuses.OfType<RaftStatus>();
+        var ofCluster = statuses.OfType<RaftStatus>().Where(status => status.ClusterId == settings.ClusterId).ToList();
+        AddOthers(ofCluster.SelectMany(status => status.Members));
+        return ofCluster;
+    }
+
+    private void AddOthers(IEnumerable<RaftMember> members)
+    {
+        var protocol = SettingsChecks.ProtocolOf(config);
+        _others.UnionWith(
+            from member in members
+            where member.Id != settings.ServerId && member.Address.Length > 0
+            select NodeAddress.WithProtocol(member.ContactPath, protocol));
+    }
+
+    /// <summary>The members according to the readable part of the journal, or none if it cannot be opened.</summary>
+    private async Task<IEnumerable<RaftMember>> LoggedMembersAsync()
+    {
+        try
+        {
+            var owner = new DirectoryIdentity(DirectoryIdentity.LatestFormat, settings.ClusterId, settings.ServerId.Value);
+            var location = SqliteJournal.IsUsedBy(config) ? JournalPaths()[^1] : RaftLogStorage.SettingsOf(config).Directory;
+            var journal = await JournalInspection.OfAsync(location, owner, isInUse: true);
+            return journal.Configuration?.Addresses.Select(pair => new RaftMember(pair.Key, pair.Value)) ?? [];
+        }
+        catch (NodeException unreadable)
+        {
+            Console.Error.WriteLine($"{settings.ServerId}: only the members in its file are known. {unreadable.Message}");
+            return [];
+        }
     }
 
     private string[] JournalPaths() => SqliteJournal.IsUsedBy(config) && SqliteJournal.FileOf(config) is { } file

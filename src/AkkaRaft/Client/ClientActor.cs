@@ -106,7 +106,7 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
         _calls.Waiting.RemoveAll(call => call.IsDone || ((mayAskLeader || !call.NeedsLeader) && TrySend(call, now, batches)));
         foreach (var (server, requests) in batches)
         {
-            foreach (var message in ClientMessage.Split(requests, _settings.MaxBatchBytes, _contacts.ClusterId))
+            foreach (var message in ClientMessage.Split(requests, _settings.MaxBatchBytes, _contacts.ClusterId, Leader.History))
             {
                 server.Tell(message, Self);
             }
@@ -180,7 +180,12 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
         {
             _lastAnswer = Now;
             _contacts.RecordContact(Sender.Path.Address, _lastAnswer);
-            if (Leader.AcceptHistory(answers.History) && answers.Server == Leader.Id)
+            if (!Leader.AcceptHistory(answers.History))
+            {
+                // Only a status says enough to choose between histories.
+                Probe();
+            }
+            else if (answers.Server == Leader.Id)
             {
                 _lastFromLeader = (Sender, answers.Server, answers.Term, _lastAnswer);
             }
@@ -216,7 +221,7 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
             return;
         }
 
-        _contacts.OnStatus(status);
+        _contacts.OnStatus(status, now);
         _contacts.RecordContact(Sender.Path.Address, now);
         _lastAnswer = status.Role == RaftRole.Leader && status.Server == Leader.Id ? now : _lastAnswer;
         if (Leader.Path is null)
@@ -259,7 +264,7 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
 
         // Blocking queries cause no traffic, so a change of leader would go unnoticed without probes.
         var isProbeOld = !(now - _lastProbe < _settings.QueryResendAfter);
-        if (IsLeaderUnresponsive(now)
+        if (IsLeaderUnresponsive(now) || Leader.IsInDoubt
             || _calls.Sent.Values.Any(call => (!KnowsLeader && IsCutOff(call)) || (isProbeOld && call.WaitsAtServer)))
         {
             Probe();

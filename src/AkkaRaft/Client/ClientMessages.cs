@@ -10,17 +10,20 @@ internal sealed record ClientMessage(params IReadOnlyList<ClientRequest> Request
     /// <summary>The target cluster, or empty if it is not known yet. Servers of other clusters must reject the requests.</summary>
     public string ClusterId { get; init; } = "";
 
+    /// <summary>The sender's history, or 0 if it is not known yet. Servers of other histories must reject the requests.</summary>
+    public long History { get; init; }
+
     public Forwarding? Forwarding { get; init; }
 
     /// <summary>Packs requests into messages of up to <c>maxBytes</c>. A larger request gets its own message.</summary>
-    public static IEnumerable<ClientMessage> Split(List<ClientRequest> requests, int maxBytes, string clusterId)
+    public static IEnumerable<ClientMessage> Split(List<ClientRequest> requests, int maxBytes, string clusterId, long history)
     {
         for (int first = 0, next = 1, sizeBytes = 0; next <= requests.Count; next++)
         {
             sizeBytes += requests[next - 1].SizeBytes();
             if (next == requests.Count || sizeBytes + requests[next].SizeBytes() > maxBytes)
             {
-                yield return new ClientMessage(requests[first..next]) { ClusterId = clusterId };
+                yield return new ClientMessage(requests[first..next]) { ClusterId = clusterId, History = history };
                 (first, sizeBytes) = (next, 0);
             }
         }

@@ -138,8 +138,10 @@ internal sealed class Contacts
         return paths[_nextToRead % paths.Count];
     }
 
-    public void OnStatus(RaftStatus status)
+    public void OnStatus(RaftStatus status, TimeSpan now)
     {
+        Leader.Observe(status, now);
+
         // A server may know a member's name before it knows its address.
         var members = status.Members.Where(member => member.Address.Length > 0).ToList();
         foreach (var member in members.TakeWhile(_ => _byPath.Count < MaxContacts))
@@ -223,73 +225,5 @@ internal sealed class Contacts
         public TimeSpan? AskedAt { get; set; }
 
         public string? OtherCluster { get; set; }
-    }
-}
-
-internal sealed class KnownLeader
-{
-    private (ServerId Leader, Term Term)? _disconnected;
-    private long _history;
-
-    /// <summary>The newest <c>RaftStatus.History</c> that any server has reported, or 0. Any thread may read it.</summary>
-    public long History => Volatile.Read(ref _history);
-
-    public Term Term { get; private set; }
-
-    public ServerId? Id { get; private set; }
-
-    public string? Path { get; private set; }
-
-    /// <summary>Whether the leader itself has confirmed its leadership.</summary>
-    public bool IsConfirmed { get; private set; }
-
-    public ServerId? LastAnswer { get; set; }
-
-    public LogIndex MembersAsOf { get; set; }
-
-    public IReadOnlyList<ServerId> UnresponsiveMembers { get; private set; } = [];
-
-    public void Forget() => Path = null;
-
-    /// <summary>Stops using the leader until the term changes or the leader itself confirms its leadership.</summary>
-    public void Disconnect()
-    {
-        _disconnected = Id is { } leader ? (leader, Term) : null;
-        Path = null;
-    }
-
-    /// <summary>Records a server's history id. A newer id resets the known term and leader. Returns false for an older id.</summary>
-    public bool AcceptHistory(long history)
-    {
-        if (history > History && Interlocked.Exchange(ref _history, history) != 0)
-        {
-            (Term, Id, Path, _disconnected, MembersAsOf) = (Term.Zero, null, null, null, LogIndex.Zero);
-        }
-
-        // A server that has just started may not have a history yet.
-        return history == History || history == 0;
-    }
-
-    public void Learn(ServerId server, Term term, ServerId? leader, string? address, IReadOnlyList<ServerId> unresponsiveMembers)
-    {
-        LastAnswer = server;
-        UnresponsiveMembers = unresponsiveMembers;
-        if (term < Term)
-        {
-            return;
-        }
-
-        if (term > Term)
-        {
-            (Term, Id, Path) = (term, null, null);
-        }
-
-        _disconnected = leader == server ? null : _disconnected;
-        if (leader is { } id && address is not null && _disconnected != (id, term))
-        {
-            var path = new RaftMember(id, address).ContactPath;
-            IsConfirmed = id == server || (IsConfirmed && path == Path);
-            (Id, Path) = (id, path);
-        }
     }
 }

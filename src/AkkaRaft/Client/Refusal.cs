@@ -8,7 +8,8 @@ internal sealed record Refusal(RejectionReason Reason, string Text, string? Deta
             or RejectionReason.StateMachineFailed or RejectionReason.TransferFailed;
 
     public bool MeansNotLeader => Reason
-        is RejectionReason.NoLeaderKnown or RejectionReason.NotLeader or RejectionReason.NotAMember or RejectionReason.ShuttingDown;
+        is RejectionReason.NoLeaderKnown or RejectionReason.NotLeader or RejectionReason.NotAMember or RejectionReason.ShuttingDown
+        or RejectionReason.Unfit or RejectionReason.OtherHistory;
 
     public static Refusal Of(Rejection rejected, ServerId server)
     {
@@ -43,6 +44,9 @@ internal sealed record Refusal(RejectionReason Reason, string Text, string? Deta
                 "the client's session has expired. Raise akka-raft.client.session-timeout if clients are idle for long periods",
             RejectionReason.WrongCluster =>
                 $"{server} belongs to another cluster. Correct the contact points or akka-raft.client.cluster-id",
+            RejectionReason.Unfit => $"{server} is not fit to serve. Ask another server",
+            RejectionReason.OtherHistory =>
+                $"{server} belongs to another history of the cluster. A client moves there only once its own history is gone",
             _ => $"{server} gave a reason that this version does not know ({(int)rejected.Reason})",
         };
         return new Refusal(rejected.Reason, rejected.Detail is { } detail ? $"{words} ({detail})" : words, rejected.Detail);

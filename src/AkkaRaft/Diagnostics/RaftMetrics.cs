@@ -91,6 +91,9 @@ internal static class RaftMetrics
             "The first index at which members' states were found to differ, or 0.",
             each => each.StateMachine.DivergedAt?.Value ?? 0);
         Meter.CreateObservableGauge<int>("raft.server.role", MeasureRoles, "{server}", "1 for the server's role, 0 for the others.");
+        Meter.CreateObservableGauge<int>("raft.server.problem", MeasureProblems, "{problem}", "1 for each kind of problem that lasts, else 0.");
+        Meter.CreateObservableGauge<double>(
+            "raft.certificate.remaining", MeasureCertificates, "s", "Time until the first of the server's TLS certificates expires.");
         Meter.CreateObservableGauge<long>(
             "raft.peer.backlog", MeasureBacklogs, "{entry}", "At a leader: entries that a member is not known to have on disk.");
     }
@@ -107,6 +110,18 @@ internal static class RaftMetrics
         from server in Servers
         from role in Enum.GetValues<RaftRole>()
         select new Measurement<int>(server.Value.Status.Role == role ? 1 : 0, server.Key.AttributesWith("raft.role", role));
+
+    private static IEnumerable<Measurement<int>> MeasureProblems() =>
+        from server in Servers
+        from kind in Enum.GetValues<ProblemKind>()
+        let lasts = server.Value.Status.Problems.Any(problem => problem.Kind == kind)
+        select new Measurement<int>(lasts ? 1 : 0, server.Key.AttributesWith("raft.problem.kind", kind));
+
+    private static IEnumerable<Measurement<double>> MeasureCertificates() =>
+        from server in Servers
+        let remaining = server.Key.CertificateExpiry - DateTimeOffset.UtcNow
+        where remaining is not null
+        select new Measurement<double>(remaining.Value.TotalSeconds, server.Key.Attributes);
 
     private static IEnumerable<Measurement<long>> MeasureBacklogs() =>
         from server in Servers

@@ -78,6 +78,10 @@ internal sealed class RaftServerLogger(ILoggingAdapter log, string clusterId, Se
     public void DiskStaysFull(string details) =>
         _log.Warning("{Server} term unknown: waiting for free disk space before restarting: {Details}", _server, details);
 
+    public void ProblemBegan(Term term, ServerProblem problem) => Warning(term, "{Kind}: {Problem}", problem.Kind, problem.Description);
+
+    public void ProblemEnded(Term term, ProblemKind kind) => Info(term, "the problem {Kind} has ended", kind);
+
     public void StopsOnPurpose(Term term) => Info(term, "stopping gracefully");
 
     public void StopsUnfinished(Term term, int writes, TimeSpan waited) => Warning(

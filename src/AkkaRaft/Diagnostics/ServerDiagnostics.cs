@@ -40,6 +40,9 @@ internal sealed class ServerDiagnostics : IDisposable
 
     public WriteTraces Traces { get; }
 
+    /// <summary>When the first of the certificates expires; null without TLS.</summary>
+    public DateTimeOffset? CertificateExpiry { get; init; }
+
     public (int Sessions, int Rules, LogIndex FailedAt, LogIndex? DivergedAt) StateMachine { get; set; } = (0, 1, LogIndex.Zero, null);
 
     public void Dispose() => RaftMetrics.Servers.TryRemove(this, out _);

@@ -1,10 +1,11 @@
+using System.Text.Json;
 using Akka.Actor;
 
 namespace AkkaRaft.Diagnostics;
 
 /// <summary>
-/// Runs the health checks. A server is live unless a fault has stopped it. It is ready when it is a full member, has a leader, and has
-/// served a linearizable read since it started.
+/// Runs the health checks. A server is live unless restarting its process would help. It is ready if it is a full member, is fit, has a
+/// leader, and can serve a linearizable read.
 /// </summary>
 internal sealed class ServerHealth : IExtension
 {
@@ -13,74 +14,101 @@ internal sealed class ServerHealth : IExtension
 
     private const string ServerCheck = "server";
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);
+    private static readonly string NoAnswer = $"it has not answered within {Patience.TotalSeconds:0} s";
 
     private volatile IActorRef? _raft;
-    private volatile bool _hasCaughtUp;
+    private volatile string _whyAbsent = Starting;
 
     public void Watch(IActorRef raft) => _raft = raft;
 
-    public async Task<IReadOnlyList<HealthCheck>> LiveAsync() => [(await PollAsync().ConfigureAwait(false)).Check];
-
-    public async Task<IReadOnlyList<HealthCheck>> ReadyAsync()
+    /// <summary>Reports that the process has no server at the moment, for example because it is waiting for its database.</summary>
+    public void Wait(string why)
     {
-        var (server, status) = await PollAsync().ConfigureAwait(false);
-        if (status is null)
-        {
-            return [new(ServerCheck, server.Failure ?? Starting), NotAsked("member"), NotAsked("leader"), NotAsked("applied")];
-        }
-
-        // A rolling restart must not stop the next member until this one is a full member.
-        var member = new HealthCheck("member", status switch
-        {
-            { Formation: { } formation } => $"{status.Server} {FormationText.Of(status.Server, formation)}",
-            { Membership: MembershipStatus.None } => $"{status.Server} is waiting to be added to a cluster",
-            { Membership: MembershipStatus.Joining } => $"{status.Server} is receiving the cluster's data and does not vote yet",
-            _ => null,
-        });
-
-        // A failed or diverged state machine affects only readiness. The server still votes and replicates, and a restart would not help.
-        var divergence = status.Divergence?.Servers.Contains(status.Server) == true ? status.Divergence : null;
-        if (((object?)status.StateMachineFailure ?? divergence) is { } failure)
-        {
-            return [server, member, new HealthCheck("state machine", failure.ToString())];
-        }
-
-        var leader = new HealthCheck(
-            "leader", status.Leader is null ? $"{status.Server} has no leader (role {status.Role}, term {status.Term})" : null);
-        return leader.Failure is null
-            ? [server, member, leader, new("applied", _hasCaughtUp ? null : await WhyUnreadableAsync(status).ConfigureAwait(false))]
-            : [server, member, leader, NotAsked("applied")];
+        _whyAbsent = why;
+        _raft = null;
     }
 
-    private static HealthCheck NotAsked(string name) => new(name, "not checked because an earlier check failed");
-
-    private async Task<(HealthCheck Check, RaftStatus? Status)> PollAsync()
+    public async Task<IReadOnlyList<HealthCheck>> LiveAsync()
     {
         if (_raft is not { } raft)
         {
-            return (new HealthCheck(ServerCheck, null), null);
+            return [new(ServerCheck, null)];
         }
 
+        var status = await StatusAsync(raft).ConfigureAwait(false);
+        return [new(ServerCheck, status is null ? NoAnswer : status.Problems.FirstOrDefault(problem => problem.RestartHelps)?.Description)];
+    }
+
+    public async Task<IReadOnlyList<HealthCheck>> ReadyAsync()
+    {
+        if (_raft is not { } raft)
+        {
+            return NotRunning(_whyAbsent);
+        }
+
+        var status = await StatusAsync(raft).ConfigureAwait(false);
+        if (status is not { Down: null })
+        {
+            return NotRunning(status switch
+            {
+                null => NoAnswer,
+                { Down: Starting } => Starting,
+                _ => $"{status.Server} is down: {status.Down}",
+            });
+        }
+
+        var unfit = string.Join("; ", status.Problems.Where(problem => problem.MakesUnfit).Select(problem => problem.Description));
+        var noLeader = status.Leader is null ? $"{status.Server} has no leader (role {status.Role}, term {status.Term})" : null;
+        var applied = noLeader is null && unfit.Length == 0
+            ? new HealthCheck("applied", await WhyUnreadableAsync(raft, status).ConfigureAwait(false))
+            : NotAsked("applied");
+        return
+        [
+            new(ServerCheck, null),
+            new("member", WhyNoFullMember(status)),
+            new("fitness", unfit.Length > 0 ? unfit : null),
+            new("leader", noLeader),
+            applied,
+            .. status.Problems.Where(problem => !problem.MakesUnfit).Select(WarningOf),
+        ];
+    }
+
+    private static HealthCheck[] NotRunning(string why) =>
+        [new(ServerCheck, why), NotAsked("member"), NotAsked("fitness"), NotAsked("leader"), NotAsked("applied")];
+
+    private static HealthCheck NotAsked(string name) => new(name, "not checked because an earlier check failed");
+
+    private static HealthCheck WarningOf(ServerProblem problem) =>
+        new(JsonNamingPolicy.SnakeCaseLower.ConvertName(problem.Kind.ToString()), null) { Warning = problem.Description };
+
+    /// <summary>A rolling restart must not stop the next member until this one is a full member.</summary>
+    private static string? WhyNoFullMember(RaftStatus status) => status switch
+    {
+        { Formation: { } formation } => $"{status.Server} {FormationText.Of(status.Server, formation)}",
+        { Membership: MembershipStatus.None } => $"{status.Server} is waiting to be added to a cluster",
+        { Membership: MembershipStatus.Joining } => $"{status.Server} is receiving the cluster's data and does not vote yet",
+        _ => null,
+    };
+
+    /// <summary>Returns null if the server does not answer in time.</summary>
+    private static async Task<RaftStatus?> StatusAsync(IActorRef raft)
+    {
         try
         {
-            var answer = await raft.Ask<StatusAnswer>(new GetStatus(), Patience).ConfigureAwait(false);
-            return answer.Status.Down is { } down
-                ? (new HealthCheck(ServerCheck, down == Starting ? null : $"{answer.Status.Server} is down: {down}"), null)
-                : (new HealthCheck(ServerCheck, null), answer.Status);
+            return (await raft.Ask<StatusAnswer>(new GetHealth(), Patience).ConfigureAwait(false)).Status;
         }
         catch (AskTimeoutException)
         {
-            return (new HealthCheck(ServerCheck, $"it has not answered within {Patience.TotalSeconds:0} s"), null);
+            return null;
         }
     }
 
-    private async Task<string?> WhyUnreadableAsync(RaftStatus status)
+    private static async Task<string?> WhyUnreadableAsync(IActorRef raft, RaftStatus status)
     {
         try
         {
             var read = new ClientMessage(new QueryRequest(Query: null, Consistency.LinearizableLocal));
-            var answer = (await _raft!.Ask<Answers>(read, Patience).ConfigureAwait(false)).Items[0];
-            _hasCaughtUp = answer is ResultAnswer;
+            var answer = (await raft.Ask<Answers>(read, Patience).ConfigureAwait(false)).Items[0];
             return answer switch
             {
                 ResultAnswer => null,
@@ -95,4 +123,8 @@ internal sealed class ServerHealth : IExtension
     }
 }
 
-internal sealed record HealthCheck(string Name, string? Failure);
+/// <summary>The result of one check. A check with a warning still passes.</summary>
+internal sealed record HealthCheck(string Name, string? Failure)
+{
+    public string? Warning { get; init; }
+}

@@ -108,11 +108,18 @@ internal sealed class ServerJournal(Eventsourced journal, RaftSettings settings,
         }
     }
 
+    public void OnDeleted()
+    {
+        server.Problems.Clear(ProblemKind.JournalNotTrimmed);
+        DeleteNextBatch();
+    }
+
     /// <summary>Logs a failed deletion. No retry is needed, because the next trim deletes these records too.</summary>
     public void OnNotDeleted(DeleteMessagesFailure failure)
     {
         _isDeleting = false;
         server.Log.NotTrimmed(server.CurrentTerm, failure.ToSequenceNr, failure.Cause);
+        server.Problems.Report(ProblemKind.JournalNotTrimmed, $"{server.Id} cannot trim its journal: {FailureText.Of(failure.Cause)}");
     }
 
     private TimeSpan? MeasuredNow() => RaftMetrics.WriteDuration.Enabled ? server.Now : null;

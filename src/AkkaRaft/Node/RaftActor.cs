@@ -15,6 +15,7 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
     private readonly ClientRequestHandler _requests;    // Batches client requests, and holds them until the core decides.
     private readonly StateMachineDriver _stateMachine;  // Passes committed entries and queries to the user's code.
     private readonly SnapshotCoordinator _snapshots;    // Takes, sends and stores snapshots.
+    private readonly ProblemMonitor _problems;          // Lists lasting problems, and sends clients away from an unfit server.
     private readonly StatusReporter _status;            // Reports the server's status.
     private readonly ServerStart _start;                // Starts the protocol after the replay.
 
@@ -23,7 +24,7 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
 
     public RaftActor(
         RaftSettings settings, StateMachineFactory stateMachines, ClusterDiscovery? discovery, LeadershipFeed leadership,
-        string? lastFailure)
+        ServerAvailability availability, string? lastFailure)
     {
         (JournalPluginId, SnapshotPluginId) = (RaftJournal.WriterOf(Context.System, settings), settings.SnapshotPluginId);
         _options = settings.Protocol;
@@ -32,10 +33,11 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
         _peers = new PeerTransport(settings, _core, new PeerDirectory(Context, settings, _core, discovery), _journal);
         var reports = new StateReports(settings, _core, _peers, stateMachines);
         _requests = new ClientRequestHandler(Context, settings, _core, _peers, stateMachines, reports);
-        var machine = Context.ActorOf(StateMachineActor.PropsOf(settings, stateMachines, _core.Diagnostics), "state-machine");
+        var machine = Context.ActorOf(StateMachineActor.PropsOf(settings, stateMachines, _core.Diagnostics, availability), "state-machine");
         _stateMachine = new StateMachineDriver(Context.Watch(machine), settings, _core, _peers.Directory, reports, _requests);
         _snapshots = SnapshotCoordinator.Start(Context, settings, _core, _peers, machine);
-        _status = new StatusReporter(settings, _core, _journal, _peers, _stateMachine, _snapshots, lastFailure);
+        _problems = new ProblemMonitor(settings, _core, _peers.Directory, _stateMachine, availability, Context.System.Scheduler);
+        _status = new StatusReporter(settings, _core, _journal, _peers, _stateMachine, _snapshots, _problems, lastFailure);
         var replay = new JournalReplay(settings, this, _journal, _core);
         _start = new ServerStart(Context, settings, _core, _journal, replay, _peers, stateMachines, machine, _snapshots.StoreActor, Enter);
 
@@ -116,6 +118,7 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
     public void EndStep()
     {
         _requests.Pending.Flush();
+        _problems.UpdateAvailability();
         if (RaftMetrics.Term.Enabled && _core.Diagnostics.MustPublish(_core.Now))
         {
             _core.Diagnostics.Publish(_core.Now, _status.Collect(), _journal.PendingWrites, _journal.Waited);
@@ -232,11 +235,11 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
     {
         Command<ConnectionEnded>(_peers.OnConnectionEnded);
         Command<ISnapshotOutcome>(_snapshots.OnOutcome);
-        Command<DeleteMessagesSuccess>(_ => _journal.DeleteNextBatch());
+        Command<DeleteMessagesSuccess>(_ => _journal.OnDeleted());
         Command<DeleteMessagesFailure>(_journal.OnNotDeleted);
         Command<ClientMessage>(message => _requests.OnMessage(message, Sender));
         Command<EntriesApplied>(OnApplied);
-        Command<IMonitorMessage>(_stateMachine.OnMessage);
+        Command<IMonitorMessage>(OnMonitorMessage);
         Command<GetStatus>(getStatus => _status.OnGetStatus(getStatus, Sender));
         Command<ReadCore>(request => Sender.Tell(request.Read(_core.Protocol)));
         Command<DiskMeasured>(_journal.Disk.OnMeasured);
@@ -255,6 +258,13 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
         _stateMachine.OnApplied(applied);
         _core.AnnounceLeadershipIfReady();
         ReportIfFinished();
+    }
+
+    /// <summary>These messages include a tick each second, which is often enough for the log.</summary>
+    private void OnMonitorMessage(IMonitorMessage message)
+    {
+        _stateMachine.OnMessage(message);
+        _problems.LogChanges();
     }
 
     private void Enter(StartPhase phase)

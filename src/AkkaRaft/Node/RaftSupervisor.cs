@@ -15,18 +15,22 @@ internal sealed class RaftSupervisor : ReceiveActor, IWithTimers
     private readonly List<IActorRef> _awaitingStart = [];
     private readonly LeadershipFeed _leadership;
     private readonly PendingAsks _asks;
+    private readonly ServerAvailability _availability = new();
     private IActorRef? _server;
     private ServerFailed? _failure;
     private (TimeSpan At, TimeSpan Backoff, bool IsComplete) _lastStart;
     private object? _startOutcome;
     private string _whyDown = ServerHealth.Starting;
+    private bool _hasRun;
+    private bool _isHalted;
 
     public RaftSupervisor(RaftSettings settings, StateMachineFactory stateMachines, ClusterDiscovery? discovery)
     {
         _settings = settings;
         _log = new RaftServerLogger(Context.GetLogger(), settings.ClusterId, settings.ServerId);
         _leadership = new LeadershipFeed(Context.System.EventStream, settings.ClusterId, settings.ServerId);
-        _propsOfServer = lastFailure => Props.Create(() => new RaftActor(settings, stateMachines, discovery, _leadership, lastFailure))
+        _propsOfServer = lastFailure => Props
+            .Create(() => new RaftActor(settings, stateMachines, discovery, _leadership, _availability, lastFailure))
             .WithDispatcher(settings.Dispatcher).WithMailbox("akka-raft.guarded-mailbox");
         _asks = new PendingAsks(settings, stateMachines.Codec, Context, this);
         Receive<Raft.Request>(_asks.OnRequest);
@@ -36,6 +40,7 @@ internal sealed class RaftSupervisor : ReceiveActor, IWithTimers
         Receive<CheckAsks>(_ => _asks.OnCheck());
         Receive<ClientMessage>(OnClientMessage);
         Receive<GetStatus>(OnGetStatus);
+        Receive<GetHealth>(_ => OnGetHealth());
         Receive<AwaitStarted>(_ => _startOutcome is null, _ => _awaitingStart.Add(Sender));
         Receive<AwaitStarted>(_ => Sender.Tell(_startOutcome!));
         Receive<GetLeadershipFeed>(_ => Sender.Tell(_leadership));
@@ -106,6 +111,7 @@ internal sealed class RaftSupervisor : ReceiveActor, IWithTimers
         }
 
         _whyDown = $"{disk}: {_failure?.Why}; {space.Details}";
+        _availability.Refuse($"{_settings.ServerId} is down: {_whyDown}");
         Timers.StartSingleTimer(nameof(StartServer), new StartServer(), DiskMonitor.Interval);
     }
 
@@ -135,7 +141,9 @@ internal sealed class RaftSupervisor : ReceiveActor, IWithTimers
 
     private void OnStartOutcome(object outcome)
     {
-        (_startOutcome, _lastStart.IsComplete) = (outcome, outcome is ServerStarted);
+        _startOutcome = outcome;
+        _lastStart.IsComplete = outcome is ServerStarted;
+        _hasRun |= outcome is ServerStarted;
         _awaitingStart.ForEach(waiting => waiting.Tell(outcome));
         _awaitingStart.Clear();
         if (outcome is ServerRefused && _server is { } server)
@@ -157,6 +165,10 @@ internal sealed class RaftSupervisor : ReceiveActor, IWithTimers
         {
             _whyDown =
                 refused.Cause is DataDamagedException damaged ? $"{damaged.Message} {DataDamagedException.Advice}" : refused.Cause.Message;
+
+            // A new process replays the journal, or repairs it. It would meet wrong settings, older code or damage at startup again.
+            _isHalted = refused.Cause is InvariantViolationException || (refused.Cause is DataDamagedException && _hasRun);
+            _availability.Refuse($"{_settings.ServerId} is down: {_whyDown}");
             _log.Refused(refused.Cause);
             _settings.OnFatalFailure?.Invoke();
             return;
@@ -166,6 +178,12 @@ internal sealed class RaftSupervisor : ReceiveActor, IWithTimers
         var (min, max) = (_settings.RestartBackoffMin, _settings.RestartBackoffMax);
         var isRepeated = _lastStart.Backoff > TimeSpan.Zero && Now - _lastStart.At <= max;
         var backoff = _lastStart.Backoff = isRepeated ? TimeSpan.FromTicks(Math.Min(2 * _lastStart.Backoff.Ticks, max.Ticks)) : min;
+        if (isRepeated)
+        {
+            // Clients wait through a single restart, which is quicker than moving to another server.
+            _availability.Refuse($"{_settings.ServerId} is down: {_whyDown}");
+        }
+
         _log.RestartsIn(backoff, _failure?.Why ?? "it stopped");
         Timers.StartSingleTimer(nameof(StartServer), new StartServer(), backoff);
     }
@@ -202,16 +220,38 @@ internal sealed class RaftSupervisor : ReceiveActor, IWithTimers
             return;
         }
 
-        Sender.Tell(new StatusAnswer(getStatus.Id, new RaftStatus
-        {
-            ClusterId = _settings.ClusterId, Server = _settings.ServerId, Members = _settings.Members, Down = _whyDown,
-        }));
+        Sender.Tell(new StatusAnswer(getStatus.Id, StatusWhileDown()));
     }
+
+    /// <summary>Answers for a server that is replaying its journal. Its silence would look like a hang.</summary>
+    private void OnGetHealth()
+    {
+        if (_server is { } server && _lastStart.IsComplete)
+        {
+            server.Forward(new GetStatus());
+        }
+        else
+        {
+            Sender.Tell(new StatusAnswer(0, StatusWhileDown()));
+        }
+    }
+
+    private RaftStatus StatusWhileDown() => new()
+    {
+        ClusterId = _settings.ClusterId,
+        Server = _settings.ServerId,
+        Members = _settings.Members,
+        Down = _whyDown,
+        Problems = _isHalted ? [new ServerProblem(ProblemKind.Halted, $"{_settings.ServerId} is down: {_whyDown}")] : [],
+    };
 
     private sealed record StartServer;
 }
 
 internal sealed record AwaitStarted;
+
+/// <summary>Requests a <see cref="StatusAnswer"/>. Unlike <see cref="GetStatus"/>, it does not wait for a replay to end.</summary>
+internal sealed record GetHealth;
 
 internal sealed record GetLeadershipFeed;
 

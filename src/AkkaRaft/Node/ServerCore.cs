@@ -18,7 +18,12 @@ internal sealed class ServerCore(IActorContext context, RaftSettings settings, R
 
     public RaftServerLogger Log { get; } = new(context.GetLogger(), settings.ClusterId, settings.ServerId);
 
-    public ServerDiagnostics Diagnostics { get; } = new(settings.ClusterId, settings.ServerId, settings.Protocol.MaxWriteStall);
+    public ServerDiagnostics Diagnostics { get; } = new(settings.ClusterId, settings.ServerId, settings.Protocol.MaxWriteStall)
+    {
+        CertificateExpiry = settings.Certificates.Min(certificate => (DateTimeOffset?)certificate.NotAfter),
+    };
+
+    public ReportedProblems Problems { get; } = new();
 
     public TimeSpan Now => _timers.Now;
 

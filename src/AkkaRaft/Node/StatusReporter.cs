@@ -9,6 +9,7 @@ internal sealed class StatusReporter(
     PeerTransport peers,
     StateMachineDriver stateMachine,
     SnapshotCoordinator snapshots,
+    ProblemMonitor problems,
     string? lastFailure)
 {
     private readonly TimeSpan _startedAt = server.Now;
@@ -76,6 +77,9 @@ internal sealed class StatusReporter(
             OtherHistories = core.OtherHistories,
             IsChangingMembers = core.IsChangingMembers,
             History = core.History,
+            IsRestored = core.IsRestored,
+            Problems = problems.Current(),
+            SnapshotFailures = snapshots.Failures,
             SnapshotIndex = SnapshotIndexOf(core),
             TakesSnapshots = snapshots.TakesSnapshots,
             SnapshotSizeBytes = core.Snapshot?.SizeBytes ?? 0,

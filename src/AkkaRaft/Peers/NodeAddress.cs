@@ -22,6 +22,14 @@ internal static class NodeAddress
         return normal + path[address.ToString().Length..];
     }
 
+    /// <summary>Replaces the protocol of a remote address. Whether to use TLS is a setting of the nodes, which the log cannot know.</summary>
+    public static string WithProtocol(string path, string protocol)
+    {
+        var end = path.IndexOf("://", StringComparison.Ordinal);
+        var isRemote = path.Contains('@', StringComparison.Ordinal);
+        return end > 0 && isRemote && !path.AsSpan(0, end).SequenceEqual(protocol) ? protocol + path[end..] : path;
+    }
+
     public static string? WhyNotNormal(string host) =>
         NormalHost(host) is var normal && normal == host ? null
         : $"'{host}' must be written '{normal}': a node's address must have only one spelling";

@@ -222,12 +222,30 @@ internal sealed class PeerDirectory(IActorContext context, RaftSettings settings
     private ClusterConfiguration? _known;
     private FoundServers? _found;
 
+    /// <summary>The protocol of this node, such as <c>akka.ssl.tcp</c>. It can reach no other.</summary>
+    public string Protocol { get; } = ((ExtendedActorSystem)context.System).Provider.DefaultAddress.Protocol;
+
     public string? AddressOf(ServerId id)
     {
-        var logged = server.Configuration.Addresses.GetValueOrDefault(id);
-        return discovery is null
-            ? logged ?? settings.Members.FirstOrDefault(member => member.Id == id)?.Address
-            : discovery.Found.AddressOf(id, logged);
+        var logged = LoggedAddressOf(id);
+        if (discovery is not null)
+        {
+            return discovery.Found.AddressOf(id, logged);
+        }
+
+        return settings.UseConfiguredAddresses ? ConfiguredAddressOf(id) ?? logged : logged ?? ConfiguredAddressOf(id);
+    }
+
+    /// <summary>Returns both addresses if the log has another one for this server than it listens at. Discovery corrects that itself.</summary>
+    public (string Logged, string Actual)? OutdatedOwnAddress()
+    {
+        var id = settings.ServerId;
+        if (discovery is not null || LoggedAddressOf(id) is not { } logged || ConfiguredAddressOf(id) is not { } actual)
+        {
+            return null;
+        }
+
+        return new RaftMember(id, logged).ContactPath == new RaftMember(id, actual).ContactPath ? null : (logged, actual);
     }
 
     public void Tell(ServerId id, object message, IActorRef sender)
@@ -295,6 +313,11 @@ internal sealed class PeerDirectory(IActorContext context, RaftSettings settings
 
     public IReadOnlyList<RaftMember> Members() =>
         [.. server.Configuration.Members.Select(member => new RaftMember(member, AddressOf(member) ?? ""))];
+
+    private string? ConfiguredAddressOf(ServerId id) => settings.Members.FirstOrDefault(member => member.Id == id)?.Address;
+
+    private string? LoggedAddressOf(ServerId id) =>
+        server.Configuration.Addresses.TryGetValue(id, out var logged) ? NodeAddress.WithProtocol(logged, Protocol) : null;
 
     private IReadOnlyList<ServerId> UnresponsiveSince(TimeSpan time) =>
         [.. server.Configuration.Members.Where(id => id != settings.ServerId && (PeerOf(id)?.LastContact ?? TimeSpan.MinValue) < time)];

@@ -15,7 +15,7 @@ internal sealed class ClientRequestHandler(
 
     public PendingRequests Pending { get; } = new(settings, server, peers.Directory);
 
-    public MemberChanges Members => field ??= new(context, settings, server, peers.Directory, Pending);
+    public MemberChanges Members => field ??= new(context, settings, server, peers.Directory, Pending, reports);
 
     public StateMachineDecisions Decisions => field ??= new(settings, server, reports, Pending);
 
@@ -29,7 +29,7 @@ internal sealed class ClientRequestHandler(
         {
             foreach (var request in message.Requests)
             {
-                Add(request with { Client = client, IsForwarded = message.Forwarding is not null }, message.ClusterId);
+                Add(request with { Client = client, IsForwarded = message.Forwarding is not null }, message);
             }
         }
 
@@ -43,9 +43,6 @@ internal sealed class ClientRequestHandler(
         Pending.Flush();
     }
 
-    public void TransferTo(ServerId target) =>
-        Add(new TransferRequest(target) { Token = stateMachines.Attached?.ServerToken ?? "" }, settings.ClusterId);
-
     /// <summary>Submits the current batch, and rejects all later requests.</summary>
     public void Close()
     {
@@ -53,13 +50,18 @@ internal sealed class ClientRequestHandler(
         IsClosed = true;
     }
 
-    private void Add(ClientRequest request, string cluster)
+    private void Add(ClientRequest request, ClientMessage message)
     {
+        var cluster = message.ClusterId;
         switch (request)
         {
             case not null when cluster.Length > 0 && cluster != settings.ClusterId:
                 Pending.Refuse(
                     request, RejectionReason.WrongCluster, $"its cluster is '{settings.ClusterId}', but the client's is '{cluster}'");
+                break;
+            case not null when message.History != 0 && server.History != 0 && message.History != server.History:
+                Pending.Refuse(
+                    request, RejectionReason.OtherHistory, $"its history is {server.History:x}, but the client's is {message.History:x}");
                 break;
             case not null when IsClosed:
                 Pending.Refuse(request, RejectionReason.ShuttingDown);

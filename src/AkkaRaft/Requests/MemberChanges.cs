@@ -4,7 +4,7 @@ namespace AkkaRaft.Requests;
 
 /// <summary>Handles membership changes. The leader asks each new member for its status before it appends the change.</summary>
 internal sealed class MemberChanges(
-    IActorContext context, RaftSettings settings, ServerCore server, PeerDirectory directory, PendingRequests pending)
+    IActorContext context, RaftSettings settings, ServerCore server, PeerDirectory directory, PendingRequests pending, StateReports reports)
 {
     private readonly Dictionary<ServerId, RaftStatus> _answers = [];
     private Dictionary<long, RaftMember> _unanswered = [];
@@ -25,7 +25,7 @@ internal sealed class MemberChanges(
         {
             Refuse(request, RejectionReason.ChangeInProgress, "the leader is still checking the servers in an earlier membership change");
         }
-        else if (candidates.Select(one => MemberChecks.WhyNoAddress(one, KnownMembers)).OfType<string>().FirstOrDefault() is { } why)
+        else if (candidates.Select(WhyNoAddress).OfType<string>().FirstOrDefault() is { } why)
         {
             Refuse(request, RejectionReason.InvalidChange, why);
         }
@@ -81,6 +81,8 @@ internal sealed class MemberChanges(
         }
     }
 
+    private string? WhyNoAddress(RaftMember candidate) => MemberChecks.WhyNoAddress(candidate, KnownMembers, directory.Protocol);
+
     private void Decide()
     {
         if (_probed is not { } request)
@@ -89,7 +91,9 @@ internal sealed class MemberChanges(
         }
 
         _probed = null;
-        var refusals = request.Changes.Select(one => MemberChecks.WhyRefused(one, _answers.GetValueOrDefault(one.Id), settings, server));
+        var rules = Math.Max(reports.Applied.Rules, server.Protocol.UnappliedRules);
+        var refusals = request.Changes.Select(
+            one => MemberChecks.WhyRefused(one, _answers.GetValueOrDefault(one.Id), settings, server, rules));
         if (server.Role == RaftRole.Leader && refusals.OfType<string>().FirstOrDefault() is { } why)
         {
             Refuse(request, _unanswered.Count == 0 ? RejectionReason.InvalidChange : RejectionReason.MemberUnresponsive, why);

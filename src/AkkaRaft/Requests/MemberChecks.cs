@@ -12,7 +12,7 @@ internal static class MemberChecks
         _ => null,
     };
 
-    public static string? WhyNoAddress(RaftMember candidate, IReadOnlyList<RaftMember> members)
+    public static string? WhyNoAddress(RaftMember candidate, IReadOnlyList<RaftMember> members, string protocol)
     {
         if (!ActorPath.TryParse(candidate.ServerPath, out _))
         {
@@ -25,6 +25,11 @@ internal static class MemberChecks
             return why;
         }
 
+        if (address.HasGlobalScope && address.Protocol != protocol)
+        {
+            return $"the address must begin with {protocol}://, like those of the other members";
+        }
+
         if (members.FirstOrDefault(member => NodeAddress.IsAlias(address, ActorPath.Parse(member.ServerPath).Address)) is { } alias)
         {
             return $"the node of {alias.Id} is at {alias.Address} and cannot be addressed by another name";
@@ -34,7 +39,7 @@ internal static class MemberChecks
         return same is null ? null : $"{candidate.Address} is the address of {same.Id}";
     }
 
-    public static string? WhyRefused(MemberChange change, RaftStatus? status, RaftSettings settings, ServerCore leader)
+    public static string? WhyRefused(MemberChange change, RaftStatus? status, RaftSettings settings, ServerCore leader, int rules)
     {
         const string remedy = "check the address. If it is right, stop the server, move its data directory aside, and start it with"
             + " akka-raft.join = on. The data in that directory is not copied to this cluster";
@@ -48,6 +53,9 @@ internal static class MemberChecks
                 $"the server at {address} belongs to the cluster '{status.ClusterId}', not '{settings.ClusterId}'",
             _ when status.Server != id => $"the server at {address} is {status.Server}, not {id}",
             { Down: { } down } => $"{id} at {address} is not running: {down}",
+            _ when status.LatestRules < rules =>
+                $"the cluster uses version {rules} of the state machine's rules, but {id} supports only version {status.LatestRules}:"
+                + " deploy the newer code there first",
             _ when change is MoveMember && (status.IsWaiting || (recorded != 0 && recorded != status.Incarnation)) =>
                 $"{id} does not have its original data directory: it has lost its data, or is another server",
             _ when change is MoveMember || recorded == status.Incarnation => null,

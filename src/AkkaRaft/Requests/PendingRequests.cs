@@ -77,7 +77,7 @@ internal sealed class PendingRequests(RaftSettings settings, ServerCore server, 
         _replies.Flush();
         foreach (var ((leader, client), requests) in _toForward)
         {
-            foreach (var message in ClientMessage.Split(requests, settings.Protocol.MaxBatchBytes, settings.ClusterId))
+            foreach (var message in ClientMessage.Split(requests, settings.Protocol.MaxBatchBytes, settings.ClusterId, server.History))
             {
                 directory.Tell(leader, message with { Forwarding = new Forwarding(settings.ClusterId, settings.ServerId, leader) }, client);
             }

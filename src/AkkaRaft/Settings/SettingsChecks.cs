@@ -69,6 +69,8 @@ internal static class SettingsChecks
         CheckNetwork(reader, settings);
     }
 
+    public static bool HasRemoting(SettingsReader reader) => HasProvider(reader, "remote") || HasProvider(reader, "cluster");
+
     public static void RequireClusterProvider(SettingsReader reader) => reader.Require(
         HasProvider(reader, "cluster"), ProviderKey, $"it must be 'cluster' for {ByCluster}, which finds servers through Akka.Cluster");
 
@@ -178,8 +180,7 @@ internal static class SettingsChecks
         }
 
         var isRemote = settings.Members.Any(each => (each.Id != settings.ServerId || settings.Join) && AddressOf(each).Host is not null);
-        var hasRemoting = HasProvider(reader, "remote") || HasProvider(reader, "cluster");
-        reader.Require(!isRemote || hasRemoting, ProviderKey, "it must be 'remote' to reach members at other addresses");
+        reader.Require(!isRemote || HasRemoting(reader), ProviderKey, "it must be 'remote' to reach members at other addresses");
         if (AddressOf(settings.Members.First(member => member.Id == settings.ServerId)).Host is { } host)
         {
             CheckHosts(reader, settings.ServerId, host);

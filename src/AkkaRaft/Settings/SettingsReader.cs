@@ -33,12 +33,12 @@ internal sealed class SettingsReader(Config config, Func<string, string>? pathOf
     }
 
     /// <summary>Reads a duration from 1 ms to <c>maxDays</c> days. A value outside that range probably has the wrong unit.</summary>
-    public TimeSpan Time(string key, int maxDays = 1) => Bounded(
+    public TimeSpan Time(string key, int maxDays = 1, string what = "a duration") => Bounded(
         key,
         () => Config.GetTimeSpan(key),
         TimeSpan.FromMilliseconds(1),
         TimeSpan.FromDays(maxDays),
-        $"a duration from 1ms to {maxDays}d is expected, such as 150ms or 5s");
+        $"{what} from 1ms to {maxDays}d is expected, such as 150ms or 5s");
 
     public int Number(string key, int min = 1) =>
         Bounded(key, () => Config.GetInt(key), min, int.MaxValue, $"a whole number from {min} to {int.MaxValue} is expected");

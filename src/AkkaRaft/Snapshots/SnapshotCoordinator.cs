@@ -7,13 +7,16 @@ internal sealed class SnapshotCoordinator(ServerCore server, PeerTransport peers
 {
     private volatile DurableFile? _writing;
     private long _failedChunks;
+    private bool _isUnsupported;
 
     /// <summary>The number of unanswered requests.</summary>
     public int Work { get; private set; }
 
     public IActorRef? StoreActor { get; private set; }
 
-    public bool TakesSnapshots => StoreActor is not null;
+    public bool TakesSnapshots => StoreActor is not null && !_isUnsupported;
+
+    public long Failures { get; private set; }
 
     public long? WrittenBytes => _writing?.SizeBytes;
 
@@ -59,13 +62,17 @@ internal sealed class SnapshotCoordinator(ServerCore server, PeerTransport peers
             case SnapshotWritten written:
                 server.Diagnostics.SnapshotTaken(written.Snapshot, written.Took);
                 server.Log.SnapshotTaken(server.CurrentTerm, written.Snapshot, written.Took);
+                server.Problems.Clear(ProblemKind.SnapshotsFail);
                 server.Step(new SnapshotTaken(server.Now, written.Snapshot));
                 break;
             case SnapshotNotWritten unwritten:
                 server.Log.SnapshotFailed(server.CurrentTerm, unwritten.Why);
+                server.Problems.Report(ProblemKind.SnapshotsFail, $"{server.Id} cannot take a snapshot: {unwritten.Why.TrimEnd('.')}");
+                Failures++;
                 server.Step(new SnapshotFailed(server.Now));
                 break;
             case StateNotCaptured:
+                _isUnsupported = true;
                 server.Log.CannotSnapshot(server.CurrentTerm);
                 break;
             case ChunkRead read:
@@ -82,14 +89,20 @@ internal sealed class SnapshotCoordinator(ServerCore server, PeerTransport peers
             case SnapshotStored stored:
                 server.Diagnostics.SnapshotReceived(stored.Snapshot, server.Now);
                 server.Log.SnapshotReceived(server.CurrentTerm, stored.Snapshot, server.Leader);
+                server.Problems.Clear(ProblemKind.SnapshotsFail);
                 server.Step(new SnapshotReceived(server.Now, stored.Snapshot));
                 break;
             case SnapshotNotStored unstored:
                 CountFailedChunk($"cannot store a {unstored.Snapshot}: {unstored.Why}");
+                server.Problems.Report(ProblemKind.SnapshotsFail, $"{server.Id} cannot store the leader's snapshot: {unstored.Why}");
                 server.Step(new SnapshotReceptionFailed(server.Now, unstored.Snapshot));
                 break;
             case UnneededDeleted { Failure: { } failure }:
                 server.Log.SnapshotsNotDeleted(server.CurrentTerm, failure);
+                server.Problems.Report(ProblemKind.SnapshotsNotDeleted, $"{server.Id} cannot delete old snapshots: {failure}");
+                break;
+            case UnneededDeleted:
+                server.Problems.Clear(ProblemKind.SnapshotsNotDeleted);
                 break;
         }
     }

@@ -19,4 +19,7 @@ internal interface IAttachedStateMachine
 
 /// <summary>The server that hosts a state machine. Any thread can call <c>Position</c> for the last reply's term and history.</summary>
 internal sealed record LocalServer(
-    ActorSystem System, RaftSettings Settings, ActorPath Supervisor, Func<(Term Term, long History)> Position);
+    ActorSystem System, RaftSettings Settings, ActorPath Supervisor, Func<(Term Term, long History)> Position)
+{
+    public required ServerAvailability Availability { get; init; }
+}

@@ -4,7 +4,7 @@ namespace AkkaRaft.StateMachine;
 /// Handles an entry that the state machine failed to apply. If a majority has applied the entry, the fault is local and this server stops.
 /// Otherwise the server keeps voting and replicating until fixed code is deployed or the entry is skipped.
 /// </summary>
-internal sealed class PoisonedEntry(ServerCore server, StateReports reports, StateMachineQueue queue, ClientRequestHandler requests)
+internal sealed class PoisonedEntry(ServerCore server, StateReports reports, StateMachineQueue queue)
 {
     private (ApplyFailedException Cause, TimeSpan At, long Round)? _failure;
 
@@ -42,11 +42,6 @@ internal sealed class PoisonedEntry(ServerCore server, StateReports reports, Sta
         {
             server.ReportFailure($"{cause.Message}; {string.Join(", ", applied)} applied it, so the fault is local to this server", cause);
             throw cause;
-        }
-
-        if (applied.Count > 0 && server.Role == RaftRole.Leader && !queue.IsRestoring)
-        {
-            requests.TransferTo(applied[0]);
         }
 
         var failed = members.FindAll(member => reports.Of(member, round)?.FailedAt == cause.Index);

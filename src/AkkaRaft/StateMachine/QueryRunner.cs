@@ -41,12 +41,12 @@ internal sealed class QueryRunner(
 
     public void RunAll() => Rerun([.. _waiting]);
 
-    public void FailAll()
+    public void EndAll(string why)
     {
         foreach (var waiting in _waiting)
         {
             waiting.Blocking?.End();
-            replies.Add(waiting.Query, TimedOut("the state machine has failed"));
+            replies.Add(waiting.Query, TimedOut(why));
         }
 
         _waiting.Clear();

@@ -25,7 +25,9 @@ internal sealed class StateComparison(
             return;
         }
 
-        (_comparedAt, _nextRequest) = (server.Now, server.Now);
+        _comparedAt = server.Now;
+        _nextRequest = server.Now;
+        server.Problems.Clear(ProblemKind.ComparisonFails);
         reports.Digests.RemoveAll(known => known.Index >= digest.Index);
         reports.Digests.Add(digest);
         reports.Digests.RemoveRange(0, Math.Max(0, reports.Digests.Count - KeptDigests));
@@ -36,6 +38,7 @@ internal sealed class StateComparison(
     {
         _comparedAt = server.Now;
         server.Log.ComparisonFailed(server.CurrentTerm, failed.What, failed.Cause);
+        server.Problems.Report(ProblemKind.ComparisonFails, $"{reports.Self} {failed.What}: {FailureText.Of(failed.Cause)}");
     }
 
     public void OnReplaced(StateReplaced replaced)
@@ -77,7 +80,6 @@ internal sealed class StateComparison(
         if (settings.ReinstallDivergedState && Divergence is { Majority: [var source, ..] } divergence
             && divergence.Servers.Contains(reports.Self) && reports.Digests is [.., var latest] && server.Now >= _nextReinstall)
         {
-            _nextReinstall = server.Now + (server.Role == RaftRole.Leader ? TimeSpan.Zero : Interval);
             Reinstall(source, latest.Index);
         }
     }
@@ -115,15 +117,12 @@ internal sealed class StateComparison(
         }
     }
 
-    /// <summary>Copies another member's state. The download pauses the state machine, so a leader transfers leadership first.</summary>
+    /// <summary>Copies another member's state. The download pauses the state machine, so a leader waits until it has handed over.</summary>
     private void Reinstall(ServerId source, LogIndex differedAt)
     {
-        if (server.Role == RaftRole.Leader)
+        if (server.Role != RaftRole.Leader && directory.AddressOf(source) is { } address)
         {
-            requests.TransferTo(source);
-        }
-        else if (directory.AddressOf(source) is { } address)
-        {
+            _nextReinstall = server.Now + Interval;
             queue.Tell(new ReinstallState(address, differedAt));
         }
     }

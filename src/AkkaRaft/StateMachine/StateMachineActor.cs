@@ -21,7 +21,8 @@ internal sealed class StateMachineActor : ReceiveActor, IWithTimers, IWithUnboun
     /// <summary>The requests held back since the state machine failed; null if it has not failed.</summary>
     private UnansweredRequests? _unanswered;
 
-    public StateMachineActor(RaftSettings settings, StateMachineFactory stateMachines, ServerDiagnostics diagnostics)
+    public StateMachineActor(
+        RaftSettings settings, StateMachineFactory stateMachines, ServerDiagnostics diagnostics, ServerAvailability availability)
     {
         var self = Self;
         _diagnostics = diagnostics;
@@ -30,7 +31,10 @@ internal sealed class StateMachineActor : ReceiveActor, IWithTimers, IWithUnboun
         var backups = new BackupService(settings, _state, () => self.Tell(new RunDueQueries(), self));
         _queries = new QueryRunner(settings, stateMachines, _state, backups, _replies, _dueQueries, Context.System.Scheduler, this);
         _restorer = new SnapshotRestorer(settings, stateMachines);
-        _server = new LocalServer(Context.System, settings, Context.Parent.Path.Parent, () => (_replies.Term, _replies.History));
+        _server = new LocalServer(Context.System, settings, Context.Parent.Path.Parent, () => (_replies.Term, _replies.History))
+        {
+            Availability = availability,
+        };
         _state.Attach(_server);
         Receive<ApplyEntries>(OnApply);
         Receive<ServeQueries>(OnServe);
@@ -41,6 +45,7 @@ internal sealed class StateMachineActor : ReceiveActor, IWithTimers, IWithUnboun
             _queries.RunDue();
         });
         Receive<StateMachineFailure>(failure => _unanswered?.Explain(failure.ToString()));
+        Receive<EndWaitingQueries>(OnEndWaitingQueries);
         Receive<ReinstallState>(OnReinstall);
         Receive<AddDigest>(OnAddDigest);
         Receive<StateBegins>(OnBegins);
@@ -52,8 +57,9 @@ internal sealed class StateMachineActor : ReceiveActor, IWithTimers, IWithUnboun
 
     public IStash Stash { get; set; } = null!;
 
-    public static Props PropsOf(RaftSettings settings, StateMachineFactory stateMachines, ServerDiagnostics diagnostics) =>
-        Props.Create(() => new StateMachineActor(settings, stateMachines, diagnostics))
+    public static Props PropsOf(
+        RaftSettings settings, StateMachineFactory stateMachines, ServerDiagnostics diagnostics, ServerAvailability availability) =>
+        Props.Create(() => new StateMachineActor(settings, stateMachines, diagnostics, availability))
             .WithDispatcher(settings.StateMachineDispatcher).WithMailbox("akka-raft.guarded-mailbox");
 
     protected override void PostStop()
@@ -88,7 +94,7 @@ internal sealed class StateMachineActor : ReceiveActor, IWithTimers, IWithUnboun
             // The entry may be partly applied, so the state is no longer used for queries or snapshots.
             _unanswered = new UnansweredRequests(_replies);
             _unanswered.Add(apply, failed.Index);
-            _queries.FailAll();
+            _queries.EndAll("the state machine has failed");
             Context.Parent.Tell(new ApplyFailed(failed));
         }
 
@@ -157,6 +163,12 @@ internal sealed class StateMachineActor : ReceiveActor, IWithTimers, IWithUnboun
             _queries.Serve(query);
         }
 
+        _replies.Flush();
+    }
+
+    private void OnEndWaitingQueries(EndWaitingQueries request)
+    {
+        _queries.EndAll(request.Why);
         _replies.Flush();
     }
 
@@ -274,5 +286,8 @@ internal sealed record StateNotCaptured : ISnapshotOutcome;
 internal sealed record RestoreState(SnapshotMetadata Snapshot);
 
 internal sealed record ReinstallState(string Source, LogIndex DifferedAt);
+
+/// <summary>The server no longer serves. Blocking queries time out, so that their clients ask again and are sent elsewhere.</summary>
+internal sealed record EndWaitingQueries(string Why);
 
 internal sealed record WaitIsOver;

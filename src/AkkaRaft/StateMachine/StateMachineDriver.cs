@@ -15,6 +15,7 @@ internal sealed class StateMachineDriver
     private readonly PoisonedEntry _poisoned;
     private readonly StateComparison _comparison;
     private readonly ReplicatedTime _time;
+    private readonly HangDetector _hangs;
 
     public StateMachineDriver(
         IActorRef actor, RaftSettings settings, ServerCore server, PeerDirectory directory, StateReports reports,
@@ -22,12 +23,19 @@ internal sealed class StateMachineDriver
     {
         (_server, _reports, _decisions) = (server, reports, requests.Decisions);
         Queue = new StateMachineQueue(actor, 4L * settings.Protocol.MaxBatchEntries);
-        _poisoned = new PoisonedEntry(server, reports, Queue, requests);
+        _poisoned = new PoisonedEntry(server, reports, Queue);
         _comparison = new StateComparison(settings, server, reports, Queue, requests, directory);
         _time = new ReplicatedTime(settings, server, requests.Pending);
+        _hangs = new HangDetector(settings, server, reports, Queue);
     }
 
     public StateMachineQueue Queue { get; }
+
+    public StateMachineFailure? Failure => _reports.Failure;
+
+    public StateDivergence? Divergence => _comparison.Divergence;
+
+    public bool Hangs => _hangs.Hangs;
 
     public void Start() => _server.StartTimer(nameof(StateMachineDriver), new Tick(), Interval);
 
@@ -48,6 +56,7 @@ internal sealed class StateMachineDriver
     public void OnApplied(EntriesApplied applied)
     {
         Queue.Applied(applied.UpTo);
+        _hangs.OnApplied();
         _server.Step(new Applied(_server.Now, applied.UpTo));
         if (applied.Rules > _reports.Applied.Rules)
         {
@@ -100,11 +109,26 @@ internal sealed class StateMachineDriver
                 _poisoned.OnTick();
                 _decisions.OnTick();
                 _comparison.OnTick();
+                _hangs.OnTick();
                 break;
         }
 
         _server.Diagnostics.StateMachine =
             _server.Diagnostics.StateMachine with { FailedAt = _reports.FailedAt, DivergedAt = _comparison.Divergence?.FirstDifferent };
+        ReportFitness();
+    }
+
+    private void ReportFitness()
+    {
+        var hasFailed = _reports.FailedAt != LogIndex.Zero;
+
+        // Without a majority nobody knows which state is right, and no other server would serve better.
+        var hasDiverged = Divergence is { Majority.Count: > 0 } divergence && divergence.Servers.Contains(_reports.Self);
+        var known = _server.Protocol.Unfitness;
+        if (hasFailed != known.HasFlag(Unfitness.StateMachineFailed) || hasDiverged != known.HasFlag(Unfitness.Diverged))
+        {
+            _server.Step(new StateMachineChanged(_server.Now, hasFailed, hasDiverged));
+        }
     }
 
     private sealed record Tick : IMonitorMessage;
@@ -129,11 +153,13 @@ internal sealed record EntriesApplied(
 internal sealed class StateMachineQueue(IActorRef stateMachine, long maxEntries)
 {
     private readonly Queue<object> _waiting = [];
-    private LogIndex _sent;
     private LogIndex _applied;
     private bool _hasFailed;
 
     public bool IsRestoring { get; private set; }
+
+    /// <summary>The last entry in the mailbox of the state machine.</summary>
+    public LogIndex LastSent { get; private set; }
 
     public int Waiting => _waiting.Count;
 
@@ -161,14 +187,14 @@ internal sealed class StateMachineQueue(IActorRef stateMachine, long maxEntries)
 
     private void SendWaiting()
     {
-        while (_waiting.TryPeek(out var next) && (_hasFailed || next is not ApplyEntries || _sent - _applied < maxEntries))
+        while (_waiting.TryPeek(out var next) && (_hasFailed || next is not ApplyEntries || LastSent - _applied < maxEntries))
         {
             _waiting.Dequeue();
-            _sent = next switch
+            LastSent = next switch
             {
                 ApplyEntries apply => apply.Entries[^1].Index,
                 RestoreState restore => restore.Snapshot.LastIncludedIndex,
-                _ => _sent,
+                _ => LastSent,
             };
             stateMachine.Tell(next);
         }

@@ -43,7 +43,9 @@ internal static partial class ProtoReader
     // Mapperly does not use our own mappings for the items of a repeated field (findings/mapperly-repeated-fields.sh).
     public static ClientMessage Read(Proto.ClientMessage message) => new([.. message.Requests.Select(Read)])
     {
-        ClusterId = message.ClusterId, Forwarding = message.Forwarding is { } route ? Read(route) : null,
+        ClusterId = message.ClusterId,
+        History = Number(message.History),
+        Forwarding = message.Forwarding is { } route ? Read(route) : null,
     };
 
     public static Answers Read(Proto.Answers answers) =>
@@ -52,7 +54,11 @@ internal static partial class ProtoReader
     public static ClusterConfiguration Read(Proto.Configuration members) => new(
         members.Voters.Select(Server), members.OutgoingVoters.Select(Server), members.Learners.Select(Server),
         members.Addresses.ToDictionary(pair => Server(pair.Key), pair => pair.Value), members.Promotable.Select(Server),
-        members.Incarnations.ToDictionary(pair => Server(pair.Key), pair => Number(pair.Value))) { History = Number(members.History) };
+        members.Incarnations.ToDictionary(pair => Server(pair.Key), pair => Number(pair.Value)))
+    {
+        History = Number(members.History),
+        IsRestored = members.IsRestored,
+    };
 
     public static EntriesAppended Read(Proto.EntriesAppended record) => new(Read(record.Entries, record.FirstIndex));
 

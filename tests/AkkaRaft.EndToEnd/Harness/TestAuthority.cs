@@ -31,7 +31,8 @@ internal sealed class TestAuthority : IDisposable
     /// <param name="name">The subject's common name.</param>
     /// <param name="host">The host name or IP address that the certificate is valid for.</param>
     /// <param name="expired">Whether to issue a certificate that expired yesterday.</param>
-    public void Issue(string folder, string name, string host = "127.0.0.1", bool expired = false)
+    /// <param name="daysLeft">How long the certificate is valid otherwise.</param>
+    public void Issue(string folder, string name, string host = "127.0.0.1", bool expired = false, int daysLeft = 30)
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         var request = new CertificateRequest($"CN={name}", key, HashAlgorithmName.SHA256);
@@ -48,7 +49,7 @@ internal sealed class TestAuthority : IDisposable
         request.CertificateExtensions.Add(hosts.Build());
         request.CertificateExtensions.Add(
             new X509EnhancedKeyUsageExtension([new(ServerAuthentication), new(ClientAuthentication)], critical: false));
-        var until = expired ? DateTimeOffset.UtcNow.AddDays(-1) : DateTimeOffset.UtcNow.AddDays(30);
+        var until = DateTimeOffset.UtcNow.AddDays(expired ? -1 : daysLeft);
         using var certificate = request.Create(_certificate, Begin.AddDays(1), until, RandomNumberGenerator.GetBytes(8));
         File.WriteAllText(Path.Combine(folder, $"{name}.pem"), certificate.ExportCertificatePem());
         File.WriteAllText(Path.Combine(folder, $"{name}.key"), key.ExportPkcs8PrivateKeyPem());

@@ -4,6 +4,7 @@ using System.Text.RegularExpressions;
 using AkkaRaft.EndToEnd.Harness;
 using AkkaRaft.Node.Hosting;
 using AkkaRaft.Node.Storage;
+using static AkkaRaft.EndToEnd.Harness.HealthChecks;
 
 namespace AkkaRaft.EndToEnd.Http;
 
@@ -30,7 +31,7 @@ public sealed partial class NodeHttpTests : IDisposable
             await AwaitAsync(port, "/readyz", HttpStatusCode.OK, "ok\n");
         }
 
-        Assert.Equal("[+]server ok\n[+]member ok\n[+]leader ok\n[+]applied ok\nok\n", await TextAsync(ports[0], "/readyz?verbose"));
+        Assert.Equal("[+]server ok\n[+]member ok\n[+]fitness ok\n[+]leader ok\n[+]applied ok\nok\n", await TextAsync(ports[0], "/readyz?verbose"));
         await cluster.SetAsync("a", "b");
         foreach (var contact in cluster.Contacts)
         {
@@ -101,21 +102,6 @@ public sealed partial class NodeHttpTests : IDisposable
         });
         return (node, scrapes.Max(scrape => scrape.Sum("raft_leader_changes_total")));
     }
-
-    private Task AwaitAsync(int port, string path, HttpStatusCode status, string words) =>
-        Eventually.IsTrueAsync($"{path} to answer {(int)status} with '{words.Trim()}'", async () =>
-        {
-            try
-            {
-                using var answer = await _http.GetAsync($"http://127.0.0.1:{port}{path}");
-                return answer.StatusCode == status && (await answer.Content.ReadAsStringAsync()).Contains(words, StringComparison.Ordinal);
-            }
-            catch (HttpRequestException)
-            {
-                // The node does not listen yet.
-                return false;
-            }
-        });
 
     private async Task<string> TextAsync(int port, string path)
     {

@@ -114,6 +114,28 @@ internal sealed class Administrator(World world)
         Change(random.Chance(0.8) ? leader : random.Pick(world.Running), changes);
     }
 
+    /// <summary>Adds the first running or unused server that is not a member, as a voter.</summary>
+    public void Grow()
+    {
+        if (IsWaiting || world.Leader is not { } leader)
+        {
+            return;
+        }
+
+        var current = leader.Log.Configuration;
+        if (current.Learners.IsEmpty && world.Servers.FirstOrDefault(each => !current.IsMember(each.Id) && MayBeAdded(each)) is { } server)
+        {
+            var add = new AddMember(server.Id, $"{server.Id}:1", server.Disk.Incarnation, AsLearner: false);
+            if (IsCareful(current, [add]))
+            {
+                server.BeAdded();
+                Change(leader, add);
+            }
+        }
+    }
+
+    private static bool MayBeAdded(SimulatedServer server) => server is { IsIntact: true, CanJoin: true } && (!server.IsInUse || server.IsUp);
+
     private MemberChange? Draw(ClusterConfiguration current, SimulatedServer leader, SimulationRandom random)
     {
         if (random.Chance(0.15))
@@ -132,7 +154,7 @@ internal sealed class Administrator(World world)
             return random.Chance(0.5) ? new PromoteMember(server.Id) : new RemoveMember(server.Id);
         }
 
-        return server is { IsIntact: true, CanJoin: true } && (!server.IsInUse || server.IsUp)
+        return MayBeAdded(server)
             ? new AddMember(server.Id, $"{server.Id}:1", server.Disk.Incarnation, random.Chance(0.3))
             : null;
     }

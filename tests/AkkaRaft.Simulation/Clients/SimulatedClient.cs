@@ -48,6 +48,9 @@ internal sealed class SimulatedClient(World world, int number, SimulationRandom 
 
     public bool IsStopped { get; set; }
 
+    /// <summary>Chooses its history. Without one, it uses the latest, as if an operator restarted it after each restore.</summary>
+    public HistoryFinder? Finder { get; set; }
+
     public int Number => number;
 
     /// <summary>The servers that it asks.</summary>
@@ -63,13 +66,19 @@ internal sealed class SimulatedClient(World world, int number, SimulationRandom 
             return;
         }
 
-        if (_history != world.Histories.Latest)
+        var history = Finder?.Choose() ?? world.Histories.Latest;
+        if (_history != history)
         {
-            (_history, _again, _session, _lastIndex) = (world.Histories.Latest, null, null, 0);
+            _history = history;
+            _again = null;
+            _session = null;
+            _lastIndex = 0;
             _lastSeen.Clear();
         }
 
-        Ask(_again is { } again ? world.TryAgain(again) : Next(), Knows.Contains(_server) ? _server : random.Pick(Knows));
+        var attempt = _again is { } again ? world.TryAgain(again) : Next();
+        attempt.History = history;
+        Ask(attempt, Knows.Contains(_server) ? _server : random.Pick(Knows));
     }
 
     /// <summary>Sends an attempt to a server and begins to wait.</summary>

@@ -36,6 +36,9 @@ internal sealed class SimulatedNetwork(World world, int servers, SimulationRando
     /// <summary>Lost requests and answers of clients.</summary>
     public double ClientLoss { get; set; }
 
+    /// <summary>Whether clients that look for their history get answers only from the founders.</summary>
+    public bool CutsOffLaterMembers { get; set; }
+
     public long ClientMeanDelay { get; set; } = 300 * Duration.Microsecond;
 
     /// <summary>A scenario's say over a message: true to drop it.</summary>

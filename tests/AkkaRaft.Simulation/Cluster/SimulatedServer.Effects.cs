@@ -47,7 +47,7 @@ internal sealed partial class SimulatedServer
     {
         if (attempt.History != History)
         {
-            // A client accepts no answer from another history than the latest that it knows.
+            // A client accepts no answer from another history than its own.
             return;
         }
 
@@ -124,6 +124,7 @@ internal sealed partial class SimulatedServer
         }
 
         History.Invariants.Histories.OnBegun(this);
+        History.Invariants.SecondClusters.OnBegun(this);
         if (HoldsRestoredData)
         {
             _world.Histories.BeginRestored(name, History, Log);
@@ -290,6 +291,16 @@ internal sealed partial class SimulatedServer
 
     private void HandToStateMachine(RaftEffect effect)
     {
+        if (effect is Apply)
+        {
+            EntriesWaitSince ??= LocalTime;
+        }
+        else if (effect is RestoreSnapshot)
+        {
+            // The snapshot makes the entries before it unnecessary.
+            EntriesWaitSince = null;
+        }
+
         _forStateMachine.Enqueue(effect);
         if (_forStateMachine.Count == 1)
         {
@@ -298,13 +309,19 @@ internal sealed partial class SimulatedServer
     }
 
     private void ScheduleStateMachine() => _world.Schedule(
-        _world.Now + (20 * Duration.Microsecond) + _random.Exponential(MeanApplyTime),
+        _world.Now + (20 * Duration.Microsecond) + _random.Exponential((long)(MeanApplyTime * ApplySlowness)),
         new SimulatedEvent(EventKind.StateMachine, Index, Life));
 
     private void RunStateMachine()
     {
+        if (StateMachineHangs)
+        {
+            return;
+        }
+
         var life = Life;
         LogIndex? applied = null;
+        EntriesWaitSince = null;
         while (_forStateMachine.TryDequeue(out var effect))
         {
             if (effect is Apply apply)
@@ -329,6 +346,12 @@ internal sealed partial class SimulatedServer
         if (applied is { } upTo && Life == life)
         {
             Step(new Applied(LocalTime, upTo));
+        }
+
+        if (Life == life && IsUp && _hasFailed != (StateMachine.FailedAt > 0))
+        {
+            _hasFailed = !_hasFailed;
+            ReportStateMachine();
         }
     }
 

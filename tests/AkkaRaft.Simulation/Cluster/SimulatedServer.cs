@@ -75,6 +75,15 @@ internal sealed partial class SimulatedServer
 
     public long StartedAt { get; private set; }
 
+    /// <summary>When it started, by its own clock.</summary>
+    public TimeSpan LocalStartTime { get; private set; }
+
+    /// <summary>The servers that have sent it a message with a history since it started, and have not reported a lost disk since.</summary>
+    public HashSet<ServerId> KnownToHaveData { get; } = [];
+
+    /// <summary>Whether it belongs to a second cluster, and a server that its founders did not know has reached it since it started.</summary>
+    public bool HasMetOlderHistory { get; set; }
+
     /// <summary>The server itself; null while the process is not there.</summary>
     public RaftServer? Core { get; private set; }
 
@@ -116,6 +125,9 @@ internal sealed partial class SimulatedServer
     {
         Life++;
         StartedAt = _world.Now;
+        LocalStartTime = LocalTime;
+        KnownToHaveData.Clear();
+        HasMetOlderHistory = false;
         if (Disk.Recover(out var records) == Recovery.Corrupt || Recover(records) is not { } state)
         {
             Process = ProcessState.Refused;
@@ -186,6 +198,8 @@ internal sealed partial class SimulatedServer
         _tickTerm = Term.Zero;
         _batch.Clear();
         _forStateMachine.Clear();
+        EntriesWaitSince = null;
+        _hasFailed = false;
         _toStore.Clear();
         RestartAfter(restartAfter);
     }
@@ -311,6 +325,9 @@ internal sealed partial class SimulatedServer
                 break;
             case EventKind.StateMachine:
                 RunStateMachine();
+                break;
+            case EventKind.StatesCompared:
+                ReportStateMachine();
                 break;
             case EventKind.DiskCheck:
                 CheckDisk();

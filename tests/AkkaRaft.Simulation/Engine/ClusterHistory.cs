@@ -17,6 +17,9 @@ internal sealed class ClusterHistory
     /// <summary>Its place among the histories of a run, from 0.</summary>
     public int Number { get; }
 
+    /// <summary>Whether it was formed by mistake: a server that its founders did not ask had data of the latest history.</summary>
+    public bool IsSecond { get; init; }
+
     public Ledger Ledger { get; }
 
     public InvariantSet Invariants { get; }

@@ -49,6 +49,7 @@ internal sealed class Healing(World world, FaultInjector faults, SimulationRando
         {
             case Prospect.Serves or Prospect.Forms:
                 RequireService(prospect == Prospect.Serves ? world.Ledger.LastIndex : 0, settledFrom);
+                new FitnessTrial(world, _healed, random).Run();
                 break;
             case Prospect.Stops:
                 RequireStandstill(settledFrom);
@@ -98,19 +99,19 @@ internal sealed class Healing(World world, FaultInjector faults, SimulationRando
         world.RunUntil(settledFrom);
         var committed = Committed();
         world.RunUntil(world.Now + Bound);
-        if (Committed() != committed || world.Servers.Any(server => server.IsLeader && server.Options.CheckQuorum))
+        if (Committed() != committed || world.Servers.Any(server => server.IsLeader && server.Options.CheckQuorum && !server.History.IsSecond))
         {
             throw new InvariantBrokenException(
                 "Liveness", $"no majority with data is left, and {Committed() - committed} entries were committed: {Describe()}");
         }
 
-        long Committed() => world.Histories.All.Sum(history => history.Ledger.LastIndex);
+        long Committed() => world.Histories.All.Where(history => !history.IsSecond).Sum(history => history.Ledger.LastIndex);
     }
 
     /// <summary>How far the member has come that lags most.</summary>
     private long Slowest() =>
-        _healed.Where(server => world.Ledger.Configuration.IsMember(server.Id)).Select(server => server.Core?.LastApplied.Value ?? 0)
-            .DefaultIfEmpty().Min();
+        _healed.Where(server => world.Ledger.Configuration.IsMember(server.Id) && !server.History.IsSecond)
+            .Select(server => server.Core?.LastApplied.Value ?? 0).DefaultIfEmpty().Min();
 
     /// <summary>
     /// Whether no change of members is under way, all members that are healed follow the leader and have what was committed, and none of
@@ -124,7 +125,8 @@ internal sealed class Healing(World world, FaultInjector faults, SimulationRando
             return false;
         }
 
-        return _healed.TrueForAll(server => !configuration.IsMember(server.Id)
+        // An empty server may form a second cluster even now, before the first leader reaches it. It then waits for an operator.
+        return _healed.TrueForAll(server => !configuration.IsMember(server.Id) || server.History.IsSecond
             || (server.Core is { } core && core.LastApplied.Value >= commitBefore && core.Leader == leader.Id
                 && !configuration.Promotable.Contains(server.Id) && server.StateMachine.FailedAt == 0
                 && (!configuration.IsVoter(server.Id) || server.Options.Priority <= leader.Options.Priority)));
@@ -182,6 +184,7 @@ internal sealed class Healing(World world, FaultInjector faults, SimulationRando
         foreach (var client in world.Clients.Where(_ => healed.Count > 0))
         {
             client.MeanThinkTime = Math.Max(client.MeanThinkTime, 50 * Duration.Millisecond);
+            client.Finder = null;
             client.Knows = [.. healed.Select(server => server.Index)];
         }
     }

@@ -1,6 +1,6 @@
 namespace AkkaRaft.Simulation;
 
-/// <summary>The histories of the cluster. Clients and the administrator believe in the latest.</summary>
+/// <summary>The histories of the cluster. The administrator uses the latest one that was not formed by mistake.</summary>
 internal sealed class Histories
 {
     private readonly World _world;
@@ -11,12 +11,13 @@ internal sealed class Histories
     public Histories(World world)
     {
         _world = world;
-        _all = [new ClusterHistory(world, 0, new Ledger())];
+        Latest = new ClusterHistory(world, 0, new Ledger());
+        _all = [Latest];
     }
 
     public IReadOnlyList<ClusterHistory> All => _all;
 
-    public ClusterHistory Latest => _all[^1];
+    public ClusterHistory Latest { get; private set; }
 
     /// <summary>A name that is larger than all before.</summary>
     public long NewName() => ++_lastName;
@@ -29,18 +30,32 @@ internal sealed class Histories
     {
         if (_byName.Count > 0)
         {
-            _all.Add(new ClusterHistory(_world, _all.Count, new Ledger()));
+            var isSecond = _world.Servers.Any(server => !initial.IsMember(server.Id) && Named(server.HistoryName) == Latest);
+            Add(new ClusterHistory(_world, _all.Count, new Ledger()) { IsSecond = isSecond });
         }
 
-        Latest.Ledger.Begin(initial);
-        _byName.Add(name, Latest);
+        _all[^1].Ledger.Begin(initial);
+        _byName.Add(name, _all[^1]);
     }
 
     /// <summary>A history begins with restored data. All that they have is committed by that, and what came later is lost.</summary>
     public void BeginRestored(long name, ClusterHistory former, SimulatedLog restored)
     {
-        _all.Add(new ClusterHistory(_world, _all.Count, new Ledger(former.Ledger, restored, _world.Now)));
+        Add(new ClusterHistory(_world, _all.Count, new Ledger(former.Ledger, restored, _world.Now)));
         _byName.Add(name, Latest);
         _world.Statistics.Restorations++;
+    }
+
+    private void Add(ClusterHistory history)
+    {
+        _all.Add(history);
+        if (history.IsSecond)
+        {
+            _world.Statistics.SecondClusters++;
+        }
+        else
+        {
+            Latest = history;
+        }
     }
 }

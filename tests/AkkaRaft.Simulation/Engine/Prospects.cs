@@ -15,7 +15,7 @@ internal enum Prospect
     Stops,
 
     /// <summary>
-    /// It depends on which of several configurations comes into force, or on who hears in time that it can do without a member.
+    /// It depends on which of several configurations comes into force, or on which messages arrive before a cluster is formed.
     /// </summary>
     Open,
 }
@@ -43,7 +43,14 @@ internal sealed class Prospects(World world)
             return Prospect.Open;
         }
 
-        return servers.Any(server => Forms(server.Members, servers)) ? Prospect.Forms : Prospect.Stops;
+        if (servers.FirstOrDefault(server => Forms(server.Members, servers)) is not { } founder)
+        {
+            return Prospect.Stops;
+        }
+
+        // A server with data that is not on the list stops the forming if it reaches a member in time, or has done so.
+        var mayBeStopped = world.Servers.Any(other => !founder.Members.Contains(other.Id) && other.IsInUse);
+        return mayBeStopped ? Prospect.Open : Prospect.Forms;
 
         bool IsThere(ServerId id) => servers.Any(server => server.Id == id);
     }
@@ -59,18 +66,18 @@ internal sealed class Prospects(World world)
             && (!configuration.IsVoter(id) || server.DurableLog.Configuration.Admits(id, server.Disk.Incarnation));
     }
 
-    /// <summary>Whether servers with data are majorities of all configurations that may be in force, even without one of them.</summary>
-    public bool MayLose(SimulatedServer lost) => !world.Administrator.IsWaiting
+    /// <summary>Whether servers with data are majorities of all configurations that may be in force, even without some of them.</summary>
+    public bool MayLose(params IReadOnlyList<SimulatedServer> lost) => !world.Administrator.IsWaiting
         && ConfigurationsInForce().TrueForAll(configuration => KeepsMajority(configuration, configuration.Learners, lost));
 
     /// <summary>Whether servers with data are a majority of a configuration, whichever of some learners become voters too.</summary>
-    public bool KeepsMajority(ClusterConfiguration configuration, IEnumerable<ServerId> learners, SimulatedServer? without = null)
+    public bool KeepsMajority(ClusterConfiguration configuration, IEnumerable<ServerId> learners, params IReadOnlyList<SimulatedServer> without)
     {
         // It is worst when only those learners become voters that have no data.
         return Majorities.Has(configuration, IsThere)
             && Majorities.Has(ClusterConfiguration.Of(configuration.Voters.Union(learners.Where(id => !IsThere(id)))), IsThere);
 
-        bool IsThere(ServerId id) => id != without?.Id && HasData(id, configuration);
+        bool IsThere(ServerId id) => without.All(lost => lost.Id != id) && HasData(id, configuration);
     }
 
     /// <summary>Of the latest history: the last that was committed, and all later ones in logs, in memory or on disk.</summary>
@@ -108,7 +115,7 @@ internal sealed class Prospects(World world)
     }
 
     private static bool MayCount(SimulatedServer server, ClusterConfiguration configuration) =>
-        server.Process != ProcessState.Refused && configuration.Admits(server.Id, server.Disk.Incarnation);
+        server.Process != ProcessState.Refused && !server.History.IsSecond && configuration.Admits(server.Id, server.Disk.Incarnation);
 
     private SimulatedServer ServerOf(ServerId id) => world.Servers[world.IndexOf(id)];
 }

@@ -30,19 +30,26 @@ internal sealed class Run
         _random = new SimulationRandom(settings.Seed);
         var planned = FaultPlan.Draw(_random.Fork(), settings.SafetyTime);
         var drawnServers = _random.Pick([3, 3, 3, 3, 3, 4, 4, 5, 5, 5, 7]);
-        var servers = settings.Servers ?? drawnServers;
+        var grows = IsOfGrowth(settings.CoreFaults) || (settings is { Servers: null, CoreFaults: RaftFault.None } && _random.Chance(0.25));
+        var servers = settings.Servers ?? (grows ? _random.Pick([1, 1, 2, 3]) : drawnServers);
+        if (grows)
+        {
+            planned = FaultPlan.WithGrowth(planned, _random.Fork(), settings.SafetyTime);
+        }
+
         var options = DrawOptions(_random.Fork(), settings.CoreFaults);
-        if (options(0).LeaseReads || IsOfSnapshots(settings.CoreFaults))
+        if (options(0).LeaseReads || IsOfSnapshots(settings.CoreFaults) || settings.CoreFaults == RaftFault.UnfitFollowerTakesOver)
         {
             planned = FaultPlan.WithTransfers(planned, _random.Fork(), settings.SafetyTime);
         }
 
         _plan = [.. planned.Where(fault => settings.OnlyFaults?.Contains(fault.Number) != false)];
+        var spares = _plan.Any(fault => fault.Kind is FaultKind.ChangeMembers or FaultKind.Grow) ? 1 + _random.Below(2) : 0;
         _world = new World(new WorldSettings
         {
             Seed = _random.NextULong(),
             Servers = servers,
-            Spares = _plan.Any(fault => fault.Kind is FaultKind.ChangeMembers) ? 1 + _random.Below(2) : 0,
+            Spares = grows ? servers + 1 : spares,
             Clients = 3 + _random.Below(4),
             OptionsOf = options,
             CoreFaults = settings.CoreFaults,
@@ -107,6 +114,9 @@ internal sealed class Run
             ElectionTimeoutMax = TimeSpan.FromMilliseconds(random.Pick([300, 300, 600])),
             MaxSnapshotChunksInFlight = random.Pick([1, 2, 4]),
             MaxWriteStall = TimeSpan.FromMilliseconds(random.Pick([600, 2000])),
+            MaxApplyDelay = TimeSpan.FromMilliseconds(random.Pick([400, 400, 3000])),
+            MaxUnappliedEntries = random.Pick([50, 64 * 1024]),
+            ListenBeforeForming = TimeSpan.FromMilliseconds(600),
         };
         var mixed = random.Chance(0.1);
         var differing = random.NextULong();
@@ -132,6 +142,9 @@ internal sealed class Run
     private static bool IsOfSnapshots(RaftFault coreFaults) =>
         coreFaults is RaftFault.InstallOverNewerCommit or RaftFault.AnswerFormerLeadersRound;
 
+    private static bool IsOfGrowth(RaftFault coreFaults) =>
+        coreFaults is RaftFault.FormWithoutListening or RaftFault.SecondClusterContinues or RaftFault.ClientFollowsNewestHistory;
+
     private static bool IsOfDecisions(RaftFault coreFaults) => coreFaults is RaftFault.ApplyBeforeSkip or RaftFault.SnapshotWithoutRules;
 
     private void SetPace(SimulationRandom random)
@@ -148,6 +161,7 @@ internal sealed class Run
         var sessions = random.Pick([0, 0.5, 1]);
         foreach (var client in _world.Clients)
         {
+            client.Finder = new HistoryFinder(_world, $"client{client.Number}", random.Fork());
             client.MeanThinkTime = think;
             client.Patience = patience;
             client.IsStubborn = isEager && random.Chance(0.6);

@@ -27,6 +27,9 @@ internal enum EventKind : byte
     /// <summary>To a server, in one life: the state machine has got to the next thing in its queue.</summary>
     StateMachine,
 
+    /// <summary>To a server, in one life: it learns whether its state has diverged.</summary>
+    StatesCompared,
+
     /// <summary>To a server, in one life: look how much room the disk has.</summary>
     DiskCheck,
 

@@ -21,6 +21,8 @@ internal sealed class Statistics
     public long Transfers;
     public long Wipes;
     public long Restorations;
+    public long SecondClusters;
+    public long ClientMoves;
     public long Skips;
     public long Activations;
 
@@ -48,6 +50,8 @@ internal sealed class Statistics
         Transfers += other.Transfers;
         Wipes += other.Wipes;
         Restorations += other.Restorations;
+        SecondClusters += other.SecondClusters;
+        ClientMoves += other.ClientMoves;
         Skips += other.Skips;
         Activations += other.Activations;
         for (var i = 0; i < Prospects.Length; i++)
@@ -60,6 +64,7 @@ internal sealed class Statistics
         $"{SnapshotsTaken} snapshots taken, {SnapshotsReceived} received, {SnapshotsUnreadable} found damaged; "
         + $"{ConfigurationsCommitted} configurations; "
         + $"{LeadersElected} leaders, {Transfers} transfers; {Sessions} sessions, {Retries} retries; "
-        + $"{Wipes} disks lost, {Restorations} clusters restored; {Skips} skips, {Activations} activations; "
+        + $"{Wipes} disks lost, {Restorations} clusters restored, {SecondClusters} formed by mistake, {ClientMoves} moves of clients; "
+        + $"{Skips} skips, {Activations} activations; "
         + $"at the end {string.Join(", ", Prospects.Select((count, prospect) => $"{count} {(Prospect)prospect}"))}";
 }

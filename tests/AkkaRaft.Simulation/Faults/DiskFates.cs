@@ -21,7 +21,7 @@ internal sealed class DiskFates(World world)
         switch (fault.Kind)
         {
             case FaultKind.Wipe when MayTake(target, random):
-                Wipe(target, fault.Length);
+                Wipe(target, fault.Length, keepsItsFile: random.Chance(0.5));
                 return null;
             case FaultKind.OtherDisk when MayTake(target, random):
                 PutOtherDisk(target, random, fault.Length);
@@ -51,12 +51,32 @@ internal sealed class DiskFates(World world)
         var survivors = world.Running.Where(HasData).ToList();
         if (world.Running.Where(NeedsOperator).ToList() is { Count: > 0 } lost)
         {
-            Wipe(random.Pick(lost), restartAfter: Duration.Millisecond);
+            Wipe(random.Pick(lost), restartAfter: Duration.Millisecond, keepsItsFile: false);
         }
         else if (survivors.Count > 0 && random.Chance(0.3) && IsDead())
         {
             BeginFrom([Backup.Of(survivors.MaxBy(server => server.DurableLog.LastIndex)!)], random);
         }
+    }
+
+    /// <summary>The founders of a cluster that has grown lose their disks, and start with the list of members that formed it.</summary>
+    /// <returns>Whether they did.</returns>
+    public bool WipeFounders(SimulationRandom random)
+    {
+        var founders = world.Servers.Take(world.InitialServers).ToList();
+        var hasGrown = world.Ledger.Configuration.Voters.Any(voter => world.IndexOf(voter) >= world.InitialServers);
+        if (!hasGrown || !(world.Prospects.MayLose(founders) || random.Chance(Reckless)))
+        {
+            return false;
+        }
+
+        foreach (var founder in founders)
+        {
+            founder.Members = [.. founders.Select(each => each.Id)];
+            founder.Wipe(random.Exponential(50 * Duration.Millisecond));
+        }
+
+        return true;
     }
 
     private static bool NeedsOperator(SimulatedServer server) =>
@@ -67,11 +87,13 @@ internal sealed class DiskFates(World world)
     /// <summary>Whether its disk is of use as a copy.</summary>
     private bool HasData(SimulatedServer server) => server.IsIntact && server.HistoryName != 0 && server.CanJoin;
 
-    /// <summary>A disk is lost. Its server is configured with the present members, or waits to be added if it is none of them.</summary>
-    private void Wipe(SimulatedServer target, long restartAfter)
+    /// <summary>
+    /// A disk is lost. Unless its server keeps its file, it is configured with the present members, or waits to be added if it is not one.
+    /// </summary>
+    private void Wipe(SimulatedServer target, long restartAfter, bool keepsItsFile)
     {
         var configuration = world.Ledger.Configuration;
-        if (!configuration.Voters.IsEmpty)
+        if (!configuration.Voters.IsEmpty && !keepsItsFile)
         {
             target.Members = configuration.IsMember(target.Id) ? [.. configuration.Members] : [];
         }

@@ -86,6 +86,21 @@ internal enum FaultKind
 
     /// <summary>Requests and answers of clients get lost.</summary>
     ClientLoss,
+
+    /// <summary>A state machine applies nothing for a while.</summary>
+    ApplyHangs,
+
+    /// <summary>A state machine is slow.</summary>
+    SlowApply,
+
+    /// <summary>A server is told that its state has diverged, and later that it is repaired.</summary>
+    Divergence,
+
+    /// <summary>A server that is not a member is added.</summary>
+    Grow,
+
+    /// <summary>All founders lose their disks and keep their files. Often they cannot reach the later members for a while.</summary>
+    WipeFounders,
 }
 
 /// <summary>One fault of a run. Whom it hits is drawn, from its own stream, when it begins.</summary>

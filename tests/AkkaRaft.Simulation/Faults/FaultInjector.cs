@@ -72,7 +72,7 @@ internal sealed class FaultInjector
         _world.Trace?.Note(
             $"fault {fault.Number} begins: {fault.Kind}, at {target.Id} if it is one server's, for {Duration.Text(fault.Length)} s");
         var undo = Administer(fault, target, random) ?? BeginOnProcess(fault, target, random) ?? _fates.Begin(fault, target, random)
-            ?? BeginOnDisk(fault, target, random) ?? BeginOnNetwork(fault, target, random);
+            ?? BeginOnStateMachine(fault, target, random) ?? BeginOnDisk(fault, target, random) ?? BeginOnNetwork(fault, target, random);
         if (undo is not null)
         {
             _undo.Add(fault.Number, undo);
@@ -120,6 +120,9 @@ internal sealed class FaultInjector
         {
             case FaultKind.ChangeMembers:
                 _world.Administrator.ChangeSomething(random);
+                break;
+            case FaultKind.Grow:
+                _world.Administrator.Grow();
                 break;
             case FaultKind.Transfer:
                 ServerId? to = random.Chance(0.5) ? null : random.Pick(_world.Running).Id;
@@ -174,6 +177,24 @@ internal sealed class FaultInjector
         return isMild ? 1 - drift + (2 * drift * random.Fraction()) : 0.4 + (1.8 * random.Fraction());
     }
 
+    private static Action? BeginOnStateMachine(Fault fault, SimulatedServer target, SimulationRandom random)
+    {
+        switch (fault.Kind)
+        {
+            case FaultKind.ApplyHangs:
+                target.HangStateMachine();
+                return target.ReleaseStateMachine;
+            case FaultKind.SlowApply:
+                target.ApplySlowness = 20 + (400 * random.Fraction());
+                return () => target.ApplySlowness = 1;
+            case FaultKind.Divergence:
+                target.SetDiverged(true);
+                return () => target.SetDiverged(false);
+            default:
+                return null;
+        }
+    }
+
     private Action? BeginOnDisk(Fault fault, SimulatedServer target, SimulationRandom random)
     {
         switch (fault.Kind)
@@ -220,6 +241,8 @@ internal sealed class FaultInjector
         {
             case FaultKind.Isolate:
                 return Cut(Pairs().Where(pair => pair.From == target.Index || pair.To == target.Index));
+            case FaultKind.WipeFounders when _fates.WipeFounders(random) && random.Chance(0.6):
+                return CutOffFounders(withClients: random.Chance(0.3));
             case FaultKind.OneWay:
                 var isMute = random.Chance(0.5);
                 return Cut(Pairs().Where(pair => (isMute ? pair.From : pair.To) == target.Index));
@@ -247,6 +270,19 @@ internal sealed class FaultInjector
             default:
                 return null;
         }
+    }
+
+    private Action CutOffFounders(bool withClients)
+    {
+        var mend = Cut(Pairs().Where(pair => IsFounder(pair.From) != IsFounder(pair.To)));
+        _world.Network.CutsOffLaterMembers = withClients;
+        return () =>
+        {
+            mend();
+            _world.Network.CutsOffLaterMembers = false;
+        };
+
+        bool IsFounder(int server) => server < _world.InitialServers;
     }
 
     private Action SpoilLinks(SimulationRandom random)

@@ -38,6 +38,19 @@ internal static class FaultPlan
         return faults;
     }
 
+    /// <summary>The cluster grows whenever it can, and now and then its founders lose their disks.</summary>
+    public static IReadOnlyList<Fault> WithGrowth(IReadOnlyList<Fault> plan, SimulationRandom random, long until)
+    {
+        var faults = plan.ToList();
+        for (var at = Duration.Second; at < until; at += random.Exponential(700 * Duration.Millisecond))
+        {
+            var kind = random.Chance(0.15) ? FaultKind.WipeFounders : FaultKind.Grow;
+            faults.Add(new Fault(faults.Count, kind, at, random.Between(0, 4 * Duration.Second), random.NextULong()));
+        }
+
+        return faults;
+    }
+
     private static List<FaultKind> DrawKinds(SimulationRandom random)
     {
         var share = 0.15 + (0.6 * random.Fraction());

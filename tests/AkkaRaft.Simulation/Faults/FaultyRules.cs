@@ -19,6 +19,24 @@ internal sealed class FaultyRules(RaftFault faults) : ProtocolRules
     public override bool LeaseEndsWithTransfer => !Has(RaftFault.LeaseOutlivesTransfer);
 
     /// <inheritdoc />
+    public override bool ListensBeforeForming => !Has(RaftFault.FormWithoutListening);
+
+    /// <inheritdoc />
+    public override bool StopsSecondCluster => !Has(RaftFault.SecondClusterContinues);
+
+    /// <inheritdoc />
+    public override bool KeepsWorkingHistory => !Has(RaftFault.ClientFollowsNewestHistory);
+
+    /// <inheritdoc />
+    public override bool HandsOverWhenUnfit => !Has(RaftFault.UnfitLeaderStays);
+
+    /// <inheritdoc />
+    public override bool DeclinesWhenUnfit => !Has(RaftFault.UnfitFollowerTakesOver);
+
+    /// <inheritdoc />
+    public override bool ReportsStrain => !Has(RaftFault.HandOverToEquallySlow);
+
+    /// <inheritdoc />
     public override bool MayForm(int confirmed, int members) =>
         base.MayForm(confirmed, members) || (Has(RaftFault.FormWithMajority) && 2 * confirmed > members);
 

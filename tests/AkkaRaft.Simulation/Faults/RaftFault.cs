@@ -3,7 +3,7 @@ namespace AkkaRaft.Core;
 /// <summary>Faults that a simulation puts into a server on purpose, to prove that it would find them. A real server has none.</summary>
 /// <remarks>With any fault on, the server's own assertions are off: the simulation's invariants have to notice.</remarks>
 [Flags]
-internal enum RaftFault
+internal enum RaftFault : long
 {
     /// <summary>The protocol as it should be.</summary>
     None = 0,
@@ -91,4 +91,22 @@ internal enum RaftFault
 
     /// <summary>A snapshot leaves out the version of the rules; the simulation's shell does that.</summary>
     SnapshotWithoutRules = 1 << 30,
+
+    /// <summary>Empty servers trust their list of members, and form a cluster without listening for one that has grown.</summary>
+    FormWithoutListening = 1L << 31,
+
+    /// <summary>A cluster that was formed by mistake continues after it has met the older one.</summary>
+    SecondClusterContinues = 1L << 32,
+
+    /// <summary>Clients move to the newest history that they see.</summary>
+    ClientFollowsNewestHistory = 1L << 33,
+
+    /// <summary>A leader whose state machine hangs keeps leading.</summary>
+    UnfitLeaderStays = 1L << 34,
+
+    /// <summary>A follower whose state machine hangs accepts leadership.</summary>
+    UnfitFollowerTakesOver = 1L << 35,
+
+    /// <summary>A slow leader hands over to a follower that is almost as slow.</summary>
+    HandOverToEquallySlow = 1L << 36,
 }

@@ -14,6 +14,7 @@ internal sealed class InvariantSet
         _world = world;
         _history = history;
         Histories = new OneHistory { World = world, History = history };
+        SecondClusters = new NoSecondCluster { World = world, History = history };
         Snapshots = new SnapshotSafety { World = world, History = history };
         Once = new AppliesOnce { World = world, History = history };
         Sessions = new SessionLifetime { World = world, History = history };
@@ -43,7 +44,9 @@ internal sealed class InvariantSet
             new OnlyVotersCampaign { World = world, History = history },
             new AnswersWhatWasAsked { World = world, History = history },
             new DecisionsHold { World = world, History = history },
+            new UnfitFollowerDeclines { World = world, History = history },
             Histories,
+            SecondClusters,
             Snapshots,
             Sessions,
             Reads,
@@ -52,6 +55,8 @@ internal sealed class InvariantSet
     }
 
     public OneHistory Histories { get; }
+
+    public NoSecondCluster SecondClusters { get; }
 
     public SnapshotSafety Snapshots { get; }
 

@@ -4,7 +4,7 @@ namespace AkkaRaft.Simulation;
 
 /// <summary>
 /// A cluster has one history at a time. None begins while the disk of a member has another. A log belongs to one history for good. Once a
-/// history has committed an entry, earlier ones commit nothing more.
+/// history has committed an entry, earlier ones commit nothing more. <see cref="NoSecondCluster"/> covers lists that are outdated.
 /// </summary>
 internal sealed class OneHistory : Invariant
 {
@@ -29,7 +29,7 @@ internal sealed class OneHistory : Invariant
     {
         var latest = World.Histories.Latest;
         Require(
-            latest == History || latest.Ledger.LastIndex == latest.Ledger.RestoredUpTo,
+            latest == History || History.IsSecond || latest.Ledger.LastIndex == latest.Ledger.RestoredUpTo,
             server,
             $"it commits {entry.Index} in the history {server.Core!.History}, and a later history has committed {latest.Ledger.LastIndex}");
     }

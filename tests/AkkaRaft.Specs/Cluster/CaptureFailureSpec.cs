@@ -29,6 +29,25 @@ public sealed class CaptureFailureSpec() : RaftTestKit(
         Assert.All(Servers, server => Assert.True(Status(server).SnapshotIndex > LogIndex.Zero, $"{server} has no snapshot."));
     }
 
+    [Fact]
+    public async Task A_failed_snapshot_fails_the_call_and_stays_in_the_status_until_one_succeeds()
+    {
+        using var client = CreateClient();
+        await Await(client.ProposeAsync<long>(1L));
+        var server = await AwaitLeader();
+
+        var failure = await Assert.ThrowsAsync<InvalidOperationException>(TakeSnapshotAsync);
+        Assert.Contains($"{server} cannot take a snapshot: the state cannot be captured", failure.Message);
+
+        // A call may cause a second attempt before it sees that the first has failed.
+        await Record.ExceptionAsync(TakeSnapshotAsync);
+        await TakeSnapshotAsync();
+        await Advance(TimeSpan.FromMilliseconds(50));
+        Assert.Equal((2, 0), (Status(server).SnapshotFailures, Status(server).Problems.Count));
+
+        Task TakeSnapshotAsync() => client.TakeSnapshotAsync(AddressOf(server)).WaitAsync(TimeSpan.FromSeconds(30));
+    }
+
     private sealed class Sum : ISnapshotStateMachine
     {
         private long _sum;

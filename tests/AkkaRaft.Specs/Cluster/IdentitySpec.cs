@@ -82,7 +82,7 @@ public sealed class IdentitySpec() : RaftTestKit(servers: 1)
     }
 
     [Fact]
-    public async Task The_leader_of_a_later_history_is_followed_whatever_its_term()
+    public async Task A_client_does_not_leave_a_working_history_for_a_later_one()
     {
         var (former, present) = (
             new ScriptedCluster { Id = "c", Term = new Term(6), History = 100 },
@@ -93,9 +93,21 @@ public sealed class IdentitySpec() : RaftTestKit(servers: 1)
         await Await(client.StatusAsync(Start("b", present)));
         await Await(client.ProposeAsync<string?>("y"));
 
-        Assert.Equal(200, client.History);
-        Assert.Single(former.AskedFor);
-        Assert.Single(present.AskedFor);
+        Assert.Equal(100, client.History);
+        Assert.Equal(2, former.AskedFor.Count);
+        Assert.Empty(present.AskedFor);
+    }
+
+    [Fact]
+    public async Task A_server_refuses_a_request_for_another_history()
+    {
+        var leader = await AwaitLeader();
+        var request = new ProposeRequest(new Command(1, "", new byte[4])) { Id = 1 };
+        RaftOf(leader).Tell(new ClientMessage([request]) { History = Status(leader).History + 1 }, TestActor);
+
+        var answer = Assert.IsType<FailureAnswer>(Assert.Single(ExpectMsg<Answers>().Items));
+
+        Assert.Equal(RejectionReason.OtherHistory, Assert.IsType<Rejection>(answer.Failure).Reason);
     }
 
     [Fact]

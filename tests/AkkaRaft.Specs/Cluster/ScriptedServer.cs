@@ -20,7 +20,7 @@ internal sealed class ScriptedServer : ReceiveActor
 
     /// <param name="network">Counts its messages among those that a spec waits for.</param>
     /// <param name="answer">Answers a request of which it is told the number of the try, or says nothing.</param>
-    /// <param name="cluster">Whose server it says it is, and of which history; looked at anew for each message.</param>
+    /// <param name="cluster">Whose server it says it is, and of which history; read again for each message.</param>
     public ScriptedServer(TestNetwork network, Func<object, int, Answer?> answer, ScriptedCluster cluster)
     {
         _network = network;
@@ -29,6 +29,12 @@ internal sealed class ScriptedServer : ReceiveActor
         Receive<GetStatus>(status => Sender.Tell(new StatusAnswer(status.Id, Status)));
         Receive<ClientMessage>(requests =>
         {
+            if (requests.History != 0 && requests.History != cluster.History)
+            {
+                requests.Requests.ToList().ForEach(request => Say(Refuse(RejectionReason.OtherHistory), request.Id));
+                return;
+            }
+
             cluster.AskedFor.Add(requests.ClusterId);
             foreach (var request in requests.Requests)
             {

@@ -30,6 +30,14 @@ public sealed class SplitBrainSpec
         ActorSystem[] nodes = [.. systems.Systems];
         await AkkaClusterSystems.JoinAsync(nodes);
 
+        // Forming the Raft cluster needs all three servers.
+        foreach (var node in nodes[..2])
+        {
+            await Hosting.HostedNode.EventuallyAsync("the server to join its cluster", async () =>
+                (await node.ActorSelection("/user/raft").Ask<Raft.StatusReply>(new Raft.Status(), TimeSpan.FromSeconds(30))).Status
+                    is { Membership: Core.MembershipStatus.Voter, CommitIndex.Value: > 0 });
+        }
+
         await AkkaClusterSystems.CutAsync(nodes[..2], nodes[2..]);
 
         await AkkaClusterSystems.EventuallyAsync("three nodes to end", () => Ended(nodes).Count == 3);

@@ -1,5 +1,6 @@
 using AkkaRaft.Client;
 using AkkaRaft.Core;
+using AkkaRaft.Core.Identity;
 
 namespace AkkaRaft.Specs.Links;
 
@@ -46,7 +47,7 @@ public sealed class KnownLeaderSpec
 
     private static KnownLeader Disconnected()
     {
-        var known = new KnownLeader();
+        var known = new KnownLeader(new HistoryChoice(TimeSpan.FromSeconds(1)));
         known.Learn(Leader, new Term(3), Leader, Address, []);
         known.Disconnect();
         return known;

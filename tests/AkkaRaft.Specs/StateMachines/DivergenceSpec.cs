@@ -31,7 +31,22 @@ public sealed class DivergenceSpec : DivergingKit
             Assert.InRange(divergence.LastEqual.Value, 1, changed.Value - 1);
             Assert.True(divergence.FirstDifferent > changed);
         });
-        Assert.Equal(3, await BalanceOn(Members[2]));
+        Assert.Equal(RejectionReason.Unfit, (await Assert.ThrowsAsync<QueryFailedException>(() => BalanceOn(Members[2]))).Reason);
+    }
+
+    [Fact]
+    public async Task A_leader_that_has_diverged_hands_over_so_that_reads_are_right_again()
+    {
+        var odd = Members[0];
+        await Upgrade(odd, () => new Ledger(bonus: 1));
+        await Elect(odd);
+        await Deposit(1);
+        await CompactLogs();
+        await Await(() => Status(odd).Divergence is not null, "the comparison after a snapshot");
+
+        Assert.Equal(1, await Await(Client.QueryAsync(new Balance("a"))));
+        Assert.NotEqual(odd, await AwaitLeader());
+        Assert.Equal(ProblemKind.Diverged, Assert.Single(Status(odd).Problems).Kind);
     }
 }
 

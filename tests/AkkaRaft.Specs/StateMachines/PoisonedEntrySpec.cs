@@ -44,13 +44,17 @@ public sealed class PoisonedEntrySpec : LedgerKit
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task A_skip_holds_after_a_transfer_and_restarts_and_for_a_member_that_joins_later(bool withSnapshots)
+    public async Task A_skip_holds_after_an_election_and_restarts_and_for_a_member_that_joins_later(bool withSnapshots)
     {
         await Deposit(2);
         await (withSnapshots ? CompactLogs() : Task.CompletedTask);
         var (_, index) = await ProposePoison();
 
-        await Await(Client.TransferLeadershipAsync());
+        var former = await AwaitLeader();
+        await Crash(former);
+        await AwaitLeader();
+        await Restart(former);
+        await Await(() => Status(former).StateMachineFailure is not null, "the former leader to fail again");
         await Await(Client.SkipEntryAsync(index));
         Assert.Equal(8, await Deposit(1));
         await RestartAll();

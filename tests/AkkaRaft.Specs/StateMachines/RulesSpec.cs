@@ -26,7 +26,7 @@ public sealed class RulesSpec : LedgerKit
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task Old_code_refuses_to_start_or_to_join_after_the_activation(bool withSnapshots)
+    public async Task Old_code_can_neither_join_nor_start_after_the_activation(bool withSnapshots)
     {
         const string advice = "Deploy a program that supports version 2.";
         await Deposit(1);
@@ -38,9 +38,10 @@ public sealed class RulesSpec : LedgerKit
         await Await(() => Members.All(server => Status(server).Rules == 2), "the activation");
         await (withSnapshots ? CompactLogs() : Task.CompletedTask);
 
-        await AddNewcomer();
-        await Await(() => Status(Newcomer).Down?.EndsWith(advice) == true, "the newcomer to refuse");
+        var refusal = await Assert.ThrowsAsync<AdministrationRejectedException>(AddNewcomer);
+        Assert.Contains("uses version 2 of the state machine's rules, but node4 supports only version 1", refusal.Message);
         await Upgrade(Newcomer, () => new Ledger(latestRules: 2));
+        await AddNewcomer();
         await Await(() => Status(Newcomer).Membership == MembershipStatus.Voter, "the newcomer to vote");
         await Await(Client.TransferLeadershipAsync(Newcomer));
         Assert.Equal(1 + 2, await Deposit(1));

@@ -9,6 +9,8 @@ internal sealed record ClusterSummary(string? ClusterId, ServerId? Leader, Term 
     /// <summary>A broken link: the candidate cannot reach the member, although both answer this client.</summary>
     public (ServerId Candidate, ServerId Member)? CutOff { get; private init; }
 
+    public bool HasMovedMembers { get; private init; }
+
     public int Majority => (Voters / 2) + 1;
 
     public bool HasQuorum => Voters > 0 && Answering >= Majority;
@@ -29,6 +31,7 @@ internal sealed record ClusterSummary(string? ClusterId, ServerId? Leader, Term 
         {
             IsForming = up.TrueForAll(status => status.History == 0),
             CutOff = CutOffOf(up),
+            HasMovedMembers = up.Exists(status => status.Problems.Any(problem => problem.Kind == ProblemKind.AddressChanged)),
         };
     }
 
@@ -42,6 +45,7 @@ internal sealed record ClusterSummary(string? ClusterId, ServerId? Leader, Term 
             { IsForming: true } => "not formed yet. All members have to start first.",
             { HasQuorum: false } => $"no quorum. {answer}, and {Majority} are needed: writes wait.",
             { Leader: { } leader } => $"{leader} leads in term {Term}, {answer}.{rate}",
+            { HasMovedMembers: true } => $"no leader in term {Term}. {answer}, but the log has outdated addresses for them.",
             { CutOff: var (candidate, member) } =>
                 $"no leader in term {Term}. {answer}, but {candidate} cannot reach {member}: check the address of"
                 + $" {member} in akka-raft.members on {candidate}, and the network between them.",

@@ -55,7 +55,7 @@ internal sealed class ClusterView(RaftClient client, IReadOnlyList<string> conta
 
     public async Task<RaftStatus> UntilVoterAsync(ServerId member, WorkProgress shown, CancellationToken cancellation = default)
     {
-        var previous = "";
+        var best = (Index: LogIndex.Zero, Bytes: 0L);
         var sinceChange = Stopwatch.StartNew();
         while (true)
         {
@@ -70,10 +70,12 @@ internal sealed class ClusterView(RaftClient client, IReadOnlyList<string> conta
                 return status;
             }
 
+            // Only the member's own progress counts. The end of the leader's log moves even if the member is down.
             var words = ShowProgress(member, status, shown);
-            if (words != previous)
+            var progress = status.Progress.FirstOrDefault(other => other.Id == member);
+            if (progress is not null && (progress.MatchIndex > best.Index || progress.InstalledBytes != best.Bytes))
             {
-                previous = words;
+                best = (LogIndex.Max(best.Index, progress.MatchIndex), progress.InstalledBytes);
                 sinceChange.Restart();
             }
 

@@ -33,11 +33,12 @@ internal static class EndpointCommand
 
     private static async Task<string?> WhyUnhealthyAsync(ClientCall call, string contact, RaftStatus status)
     {
+        var unfit = status.Problems.LastOrDefault(problem => problem.MakesUnfit) is { } gravest ? $"It is unfit: {gravest.Description}." : null;
         try
         {
             // No login is needed, because even an authentication error shows that the node can serve reads.
             await call.Store.Connection.QueryAsync(new CheckToken(), CancellationToken.None, Consistency.LinearizableLocal, contact);
-            return status.IsDiskFull ? "Its disk is full: it accepts no entries." : null;
+            return unfit;
         }
         catch (QueryFailedException failure)
         {
@@ -45,7 +46,7 @@ internal static class EndpointCommand
             {
                 { Down: { } down } => $"It is down: {down}.",
                 { Membership: Core.MembershipStatus.None } => "It is waiting to be added to a cluster.",
-                _ => failure.Message,
+                _ => unfit ?? failure.Message,
             };
         }
     }

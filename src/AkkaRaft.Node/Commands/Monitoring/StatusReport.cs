@@ -129,6 +129,7 @@ internal static class StatusReport
             diskFull = report.Status?.IsDiskFull,
             freeDiskBytes = report.Status?.FreeDiskBytes,
             note = NotesOn(report, all) is { Length: > 0 } note ? note : null,
+            problems = report.Status?.Problems.Select(problem => JsonNamingPolicy.SnakeCaseLower.ConvertName(problem.Kind.ToString())),
             rules = report.Status?.Rules,
             latestRules = report.Status?.LatestRules,
             failedAt = report.Status?.StateMachineFailure?.Index.Value,
@@ -181,12 +182,19 @@ internal static class StatusReport
             .. lost.Select(member => $"{member} has not responded for a minute. If it is gone for good:"
                 + $" akkaraft member remove {member} --contact {ContactPoint.OptionFor(leader!.Contact)}"),
             leader is null ? AdviceOnLostMajority(all.RunningServers().FindAll(status => status.History != 0)) : null,
-            .. all.Select(report => report.Status?.StateMachineFailure is { } failure ? $"Error: {failure}" : null),
-            .. all.Select(report => report.Status?.Divergence is { } divergence ? $"Error: {divergence}" : null),
+            .. all.RunningServers().SelectMany(status => status.Problems).Select(AdviceOn),
             all.Any(report => report.Status is { OtherHistories.Count: > 0 }) ? FormationText.OtherHistoryAdvice : null,
         ];
         return advice.OfType<string>().Distinct();
     }
+
+    private static string? AdviceOn(ServerProblem problem) => problem switch
+    {
+        // These have their own advice, with the commands to run.
+        { Kind: ProblemKind.MemberLost or ProblemKind.OtherHistory } => null,
+        { MakesUnfit: true } or { Kind: ProblemKind.StatesDisagree } => $"Error: {problem.Description}",
+        _ => $"Warning: {problem.Description}",
+    };
 
     private static string? AdviceOnLostMajority(List<RaftStatus> survivors)
     {
@@ -214,6 +222,7 @@ internal static class StatusReport
         [
             status is { Formation: { } formation } ? FormationText.Of(status.Server, formation) : null,
             status is { OtherHistories.Count: > 0 } ? $"its cluster history ({status.History:x}) differs from that of {refused}" : null,
+            status is { Down: null } && status.Problems.Any(problem => problem.MakesUnfit) ? "not fit to serve" : null,
             status is { LastFailure: { } failure } ? $"has failed: {failure}" : null,
             status is { LatestRules: > 1 } ? $"uses rules version {status.Rules}{newerRules}" : null,
             report.LastOutput,

@@ -1,0 +1,43 @@
+namespace AkkaRaft.Core;
+
+/// <summary>How well a follower would do as the leader. It tells the leader in each reply to <see cref="AppendEntries"/>.</summary>
+public enum Fitness
+{
+    /// <summary>Nothing is wrong with it.</summary>
+    Fit,
+
+    /// <summary>It may lead, but its journal or its state machine is slow, or was a moment ago. It does not relieve a slow leader.</summary>
+    Strained,
+
+    /// <summary>It declines leadership, for one of the reasons in <see cref="Unfitness"/>.</summary>
+    Unfit,
+}
+
+/// <summary>The reasons why a server is not fit to lead, and not ready to serve.</summary>
+[Flags]
+public enum Unfitness
+{
+    /// <summary>The server is fit.</summary>
+    None = 0,
+
+    /// <summary>The journal has confirmed no write for <see cref="RaftOptions.MaxWriteStall"/>.</summary>
+    JournalStalled = 1,
+
+    /// <summary>The disk is full.</summary>
+    DiskFull = 2,
+
+    /// <summary>A committed entry has waited for the state machine for <see cref="RaftOptions.MaxApplyDelay"/>.</summary>
+    ApplyLagging = 4,
+
+    /// <summary>The state machine cannot apply an entry.</summary>
+    StateMachineFailed = 8,
+
+    /// <summary>The state differs from that of a majority.</summary>
+    Diverged = 16,
+
+    /// <summary>The server was removed from the cluster.</summary>
+    Removed = 32,
+
+    /// <summary>The server's cluster was formed while an older one with the same members was unreachable.</summary>
+    SecondCluster = 64,
+}

@@ -1,0 +1,96 @@
+namespace AkkaRaft.Client;
+
+/// <summary>The history that a client uses, and its leader.</summary>
+internal sealed class KnownLeader(HistoryChoice histories)
+{
+    private (ServerId Leader, Term Term)? _disconnected;
+    private long _history;
+
+    /// <summary>The chosen <c>RaftStatus.History</c>, or 0. Any thread may read it.</summary>
+    public long History => Volatile.Read(ref _history);
+
+    /// <summary>Whether a server has reported another history, and the client has yet to find out which one works.</summary>
+    public bool IsInDoubt => histories.IsInDoubt;
+
+    public Term Term { get; private set; }
+
+    public ServerId? Id { get; private set; }
+
+    public string? Path { get; private set; }
+
+    /// <summary>Whether the leader itself has confirmed its leadership.</summary>
+    public bool IsConfirmed { get; private set; }
+
+    public ServerId? LastAnswer { get; set; }
+
+    public LogIndex MembersAsOf { get; set; }
+
+    public IReadOnlyList<ServerId> UnresponsiveMembers { get; private set; } = [];
+
+    public void Forget() => Path = null;
+
+    /// <summary>Stops using the leader until the term changes or the leader itself confirms its leadership.</summary>
+    public void Disconnect()
+    {
+        _disconnected = Id is { } leader ? (leader, Term) : null;
+        Path = null;
+    }
+
+    /// <summary>Whether a server with this history may be used. The first history that the client sees becomes its own.</summary>
+    public bool AcceptHistory(long history)
+    {
+        var isAccepted = histories.Accepts(history);
+        Volatile.Write(ref _history, histories.Current);
+        return isAccepted;
+    }
+
+    /// <summary>Records what a server says about its history. Moving to another history resets the known term and leader.</summary>
+    public void Observe(RaftStatus status, TimeSpan now)
+    {
+        if (status.Down is not null)
+        {
+            return;
+        }
+
+        ServerId[] voters = [.. status.Members.Select(member => member.Id).Except(status.Learners)];
+        var report = new HistoryReport(status.Server, status.History, voters, status.CommitIndex)
+        {
+            HasLeader = status.Leader is not null,
+            IsRestored = status.IsRestored,
+            IsSecondCluster = status.Problems.Any(problem => problem.Kind == ProblemKind.SecondCluster),
+        };
+        histories.Observe(report, now);
+        var former = Interlocked.Exchange(ref _history, histories.Current);
+        if (former != 0 && former != histories.Current)
+        {
+            Term = Term.Zero;
+            Id = null;
+            Path = null;
+            MembersAsOf = LogIndex.Zero;
+            _disconnected = null;
+        }
+    }
+
+    public void Learn(ServerId server, Term term, ServerId? leader, string? address, IReadOnlyList<ServerId> unresponsiveMembers)
+    {
+        LastAnswer = server;
+        UnresponsiveMembers = unresponsiveMembers;
+        if (term < Term)
+        {
+            return;
+        }
+
+        if (term > Term)
+        {
+            (Term, Id, Path) = (term, null, null);
+        }
+
+        _disconnected = leader == server ? null : _disconnected;
+        if (leader is { } id && address is not null && _disconnected != (id, term))
+        {
+            var path = new RaftMember(id, address).ContactPath;
+            IsConfirmed = id == server || (IsConfirmed && path == Path);
+            (Id, Path) = (id, path);
+        }
+    }
+}

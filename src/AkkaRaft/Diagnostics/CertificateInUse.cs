@@ -1,0 +1,63 @@
+using System.Globalization;
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+using Akka.Actor;
+using Akka.Event;
+using Akka.Remote.Transport.DotNetty;
+
+namespace AkkaRaft.Diagnostics;
+
+/// <summary>The validity of a TLS certificate that the process has loaded. <c>Role</c> says what it is for: "the CA certificate".</summary>
+internal sealed record CertificateInUse(string Role, DateTimeOffset NotBefore, DateTimeOffset NotAfter)
+{
+    private const string TlsKey = "akka.remote.dot-netty.tcp.enable-ssl";
+    private const string Section = "akka.remote.dot-netty.tcp.ssl.certificate";
+    private static readonly TimeSpan LongestNotice = TimeSpan.FromDays(30);
+
+    public static CertificateInUse Of(string role, X509Certificate2 certificate) => new(role, certificate.NotBefore, certificate.NotAfter);
+
+    /// <summary>Returns Akka.Remote's certificate, unless TLS is off or the certificate is in the machine's store.</summary>
+    public static IEnumerable<CertificateInUse> OfRemoting(ActorSystem system)
+    {
+        const string role = "the node's certificate";
+        var config = system.Settings.Config;
+        if (!config.GetBoolean(TlsKey))
+        {
+            return [];
+        }
+
+        if (system.Settings.Setup.Get<DotNettySslSetup>() is { HasValue: true } setup)
+        {
+            return [Of(role, setup.Value.Certificate)];
+        }
+
+        if (config.GetString($"{Section}.path") is not { Length: > 0 } path)
+        {
+            return [];
+        }
+
+        try
+        {
+            using var certificate = X509CertificateLoader.LoadPkcs12FromFile(path, config.GetString($"{Section}.password"));
+            return [Of(role, certificate)];
+        }
+        catch (CryptographicException failure)
+        {
+            system.Log.Warning("AkkaRaft cannot read {0}, and will not warn before it expires: {1}", path, failure.Message);
+            return [];
+        }
+    }
+
+    /// <summary>Returns a warning, or null. A short-lived certificate gets a short notice, because its renewal is routine.</summary>
+    public string? Warning(DateTimeOffset now)
+    {
+        var left = NotAfter - now;
+        if (left > LongestNotice || left > (NotAfter - NotBefore) / 5)
+        {
+            return null;
+        }
+
+        var date = NotAfter.UtcDateTime.ToString("yyyy-MM-dd HH:mm 'UTC'", CultureInfo.InvariantCulture);
+        return $"{Role} {(left > TimeSpan.Zero ? "expires" : "expired")} on {date}";
+    }
+}

@@ -1,0 +1,80 @@
+namespace AkkaRaft;
+
+/// <summary>
+/// A lasting problem of a server. Each one appears in <see cref="RaftStatus.Problems"/>, in the health checks, in the metric
+/// <c>raft.server.problem</c> and in the log.
+/// </summary>
+/// <param name="Kind">What is wrong.</param>
+/// <param name="Description">The details and the remedy, in lower case and without a final period.</param>
+public sealed record ServerProblem(ProblemKind Kind, string Description)
+{
+    /// <summary>Whether the server is neither fit to lead nor ready to serve. Other problems are warnings.</summary>
+    public bool MakesUnfit => Kind <= ProblemKind.Halted;
+
+    /// <summary>Whether restarting the process can help. Only such a problem fails the liveness check.</summary>
+    public bool RestartHelps => Kind is ProblemKind.StateMachineHangs or ProblemKind.Halted;
+}
+
+/// <summary>The kinds of <see cref="ServerProblem"/>. Those up to <see cref="Halted"/> make a server unfit.</summary>
+public enum ProblemKind
+{
+    /// <summary>The journal has confirmed no write for several seconds.</summary>
+    JournalStalled,
+
+    /// <summary>The free disk space is below <c>akka-raft.min-free-disk</c>.</summary>
+    DiskFull,
+
+    /// <summary>A committed entry has waited for the state machine for <c>akka-raft.max-apply-delay</c>.</summary>
+    ApplyLagging,
+
+    /// <summary>The state machine has applied nothing for ten times that long, while another member has moved on.</summary>
+    StateMachineHangs,
+
+    /// <summary>The state machine cannot apply an entry. See <see cref="RaftStatus.StateMachineFailure"/>.</summary>
+    StateMachineFailed,
+
+    /// <summary>The state differs from that of a majority. See <see cref="RaftStatus.Divergence"/>.</summary>
+    Diverged,
+
+    /// <summary>The server was removed from the cluster.</summary>
+    Removed,
+
+    /// <summary>The server formed a new cluster while an older one was unreachable, and has stopped serving.</summary>
+    SecondCluster,
+
+    /// <summary>A violated invariant or damaged data has stopped a running server. It stays down until its process restarts.</summary>
+    Halted,
+
+    /// <summary>Other members have diverged, or no majority agrees on the state.</summary>
+    StatesDisagree = 32,
+
+    /// <summary>The state cannot be compared with that of other members, or cannot be replaced with theirs.</summary>
+    ComparisonFails,
+
+    /// <summary>The state would not come back from a snapshot as it is.</summary>
+    StateNotRestorable,
+
+    /// <summary>The last snapshot could not be taken or stored, so the log keeps growing.</summary>
+    SnapshotsFail,
+
+    /// <summary>Snapshots that are no longer needed could not be deleted.</summary>
+    SnapshotsNotDeleted,
+
+    /// <summary>Journal records that a snapshot covers could not be deleted.</summary>
+    JournalNotTrimmed,
+
+    /// <summary>A TLS certificate has expired, or has less than 30 days and less than a fifth of its lifetime left.</summary>
+    CertificateExpires,
+
+    /// <summary><c>akka-raft.members</c> lacks a voter, so the server could form a second cluster if it lost its data.</summary>
+    StaleMemberList,
+
+    /// <summary>The server listens at another address than the one in the log.</summary>
+    AddressChanged,
+
+    /// <summary>A server with the same cluster id belongs to another history. See <see cref="RaftStatus.OtherHistories"/>.</summary>
+    OtherHistory,
+
+    /// <summary>A member has been silent for a minute. Only the leader reports it. See <see cref="RaftStatus.LostMembers"/>.</summary>
+    MemberLost,
+}

@@ -1,0 +1,118 @@
+using AkkaRaft.Core.Tests.Harness;
+using static AkkaRaft.Core.Tests.Harness.Story;
+
+namespace AkkaRaft.Core.Tests;
+
+/// <summary>An unfit leader hands over, an unfit follower declines, and both send their clients elsewhere.</summary>
+public class FitnessTests
+{
+    private static readonly RaftOptions Impatient = Settings with { MaxApplyDelay = TimeSpan.FromMilliseconds(400) };
+
+    [Fact]
+    public void A_leader_whose_entries_wait_hands_over_to_the_follower_that_is_fit()
+    {
+        var sent = BeatWhileAnEntryWaits(s2: Fitness.Strained, s3: Fitness.Fit);
+
+        Assert.Equal(S3, sent[0].To);
+    }
+
+    [Fact]
+    public void A_slow_leader_stays_if_its_followers_are_slow_too() => Assert.Empty(BeatWhileAnEntryWaits(Fitness.Strained, Fitness.Unfit));
+
+    [Fact]
+    public void A_diverged_leader_hands_over_even_to_a_slow_follower()
+    {
+        var scene = Scene.ReadyLeader();
+        Report(scene, S2, Fitness.Unfit);
+        Report(scene, S3, Fitness.Strained);
+
+        scene.Step(new StateMachineChanged(scene.Now, HasFailed: false, HasDiverged: true)).ShouldBe("to s3: campaign now, term 2");
+    }
+
+    [Fact]
+    public void A_diverged_leader_without_a_successor_refuses_commands_and_reads()
+    {
+        var scene = Scene.ReadyLeader();
+        Report(scene, S2, Fitness.Unfit);
+        Report(scene, S3, Fitness.Unfit);
+        scene.Step(new StateMachineChanged(scene.Now, HasFailed: false, HasDiverged: true));
+
+        scene.Propose(1).ShouldBe("reject #1: Unfit, leader s1");
+        scene.Read(2).ShouldBe("reject #2: Unfit, leader s1");
+    }
+
+    [Fact]
+    public void A_follower_whose_entries_wait_declines_and_recovers_once_they_are_applied()
+    {
+        var scene = Scene.FollowerOf(S2, log: [1], options: Impatient);
+        scene.Receive(scene.Append(S2, 1, 1, Nothing, commit: 1));
+        scene.Pass(400);
+
+        var reply = Assert.Single(scene.Receive(scene.Append(S2, 1, 1, Nothing, commit: 1)).Sent<AppendEntriesReply>());
+        Assert.Equal((Fitness.Unfit, Unfitness.ApplyLagging, false), (reply.Fitness, scene.Server.Unfitness, scene.Server.Serves));
+        scene.Receive(new TimeoutNow(S2, S1, T(1))).ShouldBe();
+
+        scene.Apply();
+        Assert.Equal((Unfitness.None, true), (scene.Server.Unfitness, scene.Server.Serves));
+    }
+
+    [Fact]
+    public void An_unfit_follower_campaigns_one_timeout_later_than_a_fit_one()
+    {
+        var scene = Scene.ReadyFollower(log: [1]);
+        scene.DiskIsFull();
+
+        Assert.Empty(scene.ElectionTimeout().Sent<PreVote>());
+        Assert.NotEmpty(scene.ElectionTimeout().Sent<PreVote>());
+    }
+
+    [Fact]
+    public void A_follower_bounds_its_unapplied_entries_unless_it_needs_the_entry_that_skips_a_poisoned_one()
+    {
+        var scene = Scene.FollowerOf(S2, log: [1, 1, 1, 1], options: Settings with { MaxUnappliedEntries = 2 });
+        scene.Receive(scene.Append(S2, 4, 1, Nothing, commit: 4));
+
+        scene.Receive(scene.Append(S2, 4, 1, LogFrom(5, 1), commit: 4)).ShouldBe();
+
+        scene.Step(new StateMachineChanged(scene.Now, HasFailed: true, HasDiverged: false));
+        Assert.Single(scene.Receive(scene.Append(S2, 4, 1, LogFrom(5, 1), commit: 4)).Written<EntriesAppended>());
+    }
+
+    [Fact]
+    public void A_server_that_was_removed_while_it_was_down_learns_so_when_it_campaigns()
+    {
+        var cluster = new ScriptedCluster(3);
+        cluster.Elect(S1);
+        cluster.Crash(S3);
+        cluster.Change(S1, 1, new RemoveMember(S3));
+        cluster.RunFor(TimeSpan.FromSeconds(5));
+
+        cluster.Restart(S3);
+        cluster.RunFor(TimeSpan.FromSeconds(5));
+
+        Assert.Equal((Unfitness.Removed, false), (cluster[S3].Unfitness, cluster[S3].Serves));
+    }
+
+    private static List<TimeoutNow> BeatWhileAnEntryWaits(Fitness s2, Fitness s3)
+    {
+        var scene = Scene.ReadyLeader(options: Impatient);
+        scene.Propose(1);
+        scene.DiskCatchesUp();
+        List<TimeoutNow> sent = [];
+        for (var end = scene.Now + (2 * Impatient.MaxApplyDelay); scene.Now < end;)
+        {
+            Report(scene, S2, s2);
+            Report(scene, S3, s3);
+            sent.AddRange(scene.HeartbeatTimeout().Sent<TimeoutNow>());
+        }
+
+        Assert.Equal((RaftRole.Leader, Unfitness.ApplyLagging), (scene.Server.Role, scene.Server.Unfitness));
+        return sent;
+    }
+
+    private static void Report(Scene scene, ServerId follower, Fitness fitness) => scene.Receive(
+        new AppendEntriesReply(follower, S1, scene.Server.CurrentTerm, 1, true, scene.Server.LastLogIndex, I(0), I(0), T(0))
+        {
+            Fitness = fitness,
+        });
+}

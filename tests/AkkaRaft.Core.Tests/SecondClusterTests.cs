@@ -1,0 +1,60 @@
+using AkkaRaft.Core.Tests.Harness;
+using static AkkaRaft.Core.Tests.Harness.Story;
+
+namespace AkkaRaft.Core.Tests;
+
+/// <summary>s1 has lost its disk, and its member list names only itself. The cluster has grown since that list was written.</summary>
+public class SecondClusterTests
+{
+    private const long Older = 400;
+    private const long New = 500;
+
+    private readonly Scene _scene = new(
+        new PersistentState(), Settings with { ListenBeforeForming = TimeSpan.FromMilliseconds(500) }, Members(1), incarnation: 10, New);
+
+    [Fact]
+    public void A_founder_listens_before_it_forms()
+    {
+        _scene.ElectionTimeout();
+        _scene.ElectionTimeout();
+        Assert.Equal(0, _scene.Server.History);
+
+        _scene.ElectionTimeout();
+        Assert.Equal(New, _scene.Server.History);
+    }
+
+    [Fact]
+    public void A_message_with_a_history_blocks_forming_even_if_its_sender_falls_silent()
+    {
+        _scene.Receive(new PreVote(S2, S1, T(3), I(9), T(3)), incarnation: 20, Older);
+
+        PassTimeouts(20);
+
+        Assert.Equal(0, _scene.Server.History);
+        Assert.Equal(S2, Assert.Single(_scene.Server.Formation!.Found).Member);
+    }
+
+    [Theory]
+    [InlineData(Older, Unfitness.SecondCluster)]
+    [InlineData(New + 1, Unfitness.None)]
+    public void A_cluster_stops_when_an_older_history_addresses_its_member(long history, Unfitness expected)
+    {
+        PassTimeouts(6);
+        Assert.Equal(RaftRole.Leader, _scene.Server.Role);
+
+        _scene.Receive(_scene.Append(S2, 9, 3, Nothing, term: 3), incarnation: 20, history);
+        PassTimeouts(6);
+
+        Assert.Equal(expected, _scene.Server.Unfitness & Unfitness.SecondCluster);
+        Assert.Equal(expected == Unfitness.None, _scene.Server.Role == RaftRole.Leader);
+    }
+
+    private void PassTimeouts(int count)
+    {
+        for (var i = 0; i < count; i++)
+        {
+            _scene.ElectionTimeout();
+            _scene.DiskCatchesUp();
+        }
+    }
+}

@@ -1,0 +1,67 @@
+using AkkaRaft.Core;
+
+namespace AkkaRaft.Simulation;
+
+/// <summary>
+/// Chooses a client's history with the real client's rule, from what the running servers report. It also checks that the client never
+/// leaves a working history.
+/// </summary>
+internal sealed class HistoryFinder(World world, string client, SimulationRandom random)
+{
+    private readonly HistoryChoice _choice = new(world.Servers[0].Options.ElectionTimeoutMax) { Rules = FaultyRules.Of(world.CoreFaults) };
+
+    /// <summary>Asks the servers in a random order. Some do not answer, and now and then only the founders do.</summary>
+    public ClusterHistory Choose()
+    {
+        var servers = world.Servers;
+        var first = random.Below(servers.Count);
+        var count = world.Histories.All.Count == 1 ? 1 : servers.Count;
+        var reachesOnlyFounders = world.Network.CutsOffLaterMembers;
+        for (var i = 0; i < count; i++)
+        {
+            var server = servers[(first + i) % servers.Count];
+            var isReached = !reachesOnlyFounders || server.Index < world.InitialServers;
+            if (isReached && server is { Process: ProcessState.Running, Core: { } core } && !random.Chance(world.Network.ClientLoss))
+            {
+                Observe(core);
+            }
+        }
+
+        return world.Histories.Named(_choice.Current) ?? world.Histories.Latest;
+    }
+
+    private void Observe(RaftServer server)
+    {
+        var before = world.Histories.Named(_choice.Current);
+        var report = new HistoryReport(server.Id, server.History, server.Configuration.Voters, server.CommitIndex)
+        {
+            HasLeader = server.Leader is not null,
+            IsRestored = server.IsRestored,
+            IsSecondCluster = server.OlderHistory is not null,
+        };
+        _choice.Observe(report, TimeSpan.FromTicks(world.Now));
+        if (before is not null && world.Histories.Named(_choice.Current) is { } after && after != before)
+        {
+            OnMoved(before, after);
+        }
+    }
+
+    private void OnMoved(ClusterHistory before, ClusterHistory after)
+    {
+        world.Statistics.ClientMoves++;
+        world.Trace?.Note($"{client} moves from history {before.Number} to history {after.Number}");
+
+        // A client that cannot reach the leader has only its list of voters to go by, and that list may be outdated too.
+        var canSeeLeader = world.Network is { ClientLoss: 0, CutsOffLaterMembers: false };
+        if (after.IsSecond && canSeeLeader && HasWorkedFor(before, Duration.Second))
+        {
+            throw new InvariantBrokenException("ClientsKeepTheirHistory", $"{client} leaves history {before.Number}, which has a leader");
+        }
+    }
+
+    private bool HasWorkedFor(ClusterHistory history, long time) =>
+        world.LeaderOf(history) is { Process: ProcessState.Running } leader
+        && history.Ledger.LastIndexAt(world.Now - time) is > 0 and var earlier
+        && earlier < history.Ledger.LastIndex
+        && history.Ledger.EntryAt(earlier).Term == leader.Core!.CurrentTerm;
+}

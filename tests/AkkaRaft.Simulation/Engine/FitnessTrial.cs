@@ -1,0 +1,72 @@
+namespace AkkaRaft.Simulation;
+
+/// <summary>
+/// Tries a healed cluster with slow state machines. If all are equally slow, the leader must stay. If only the leader's hangs, another
+/// server must take over and serve the clients.
+/// </summary>
+internal sealed class FitnessTrial(World world, IReadOnlyList<SimulatedServer> healed, SimulationRandom random)
+{
+    /// <summary>Enough for several attempts to transfer leadership, and for clients to find the new leader.</summary>
+    private const long Bound = 15 * Duration.Second;
+
+    public void Run()
+    {
+        var leader = world.Leader!;
+        var hasSuccessor = healed.Any(server => server != leader && server.CanJoin && leader.Log.Configuration.IsVoter(server.Id));
+        if (hasSuccessor && random.Chance(0.5))
+        {
+            RequireStableLeader(leader);
+            RequireHandover(leader);
+        }
+    }
+
+    private void RequireStableLeader(SimulatedServer leader)
+    {
+        var term = leader.Core!.CurrentTerm;
+        var limit = leader.Options.MaxApplyDelay.Ticks;
+
+        // A follower that has applied an entry for which the leader still waits would really be faster.
+        world.RunUntil(() => leader.EntriesWaitSince is null, world.Now + Bound);
+        foreach (var server in healed)
+        {
+            server.HangStateMachine();
+        }
+
+        // The leader is the last to finish, a little after the limit.
+        world.RunUntil(() => leader.EntriesWaitSince is not null, world.Now + Bound);
+        world.RunUntil(world.Now + (limit * 11 / 10));
+        foreach (var follower in healed.Where(server => server != leader))
+        {
+            follower.ReleaseStateMachine();
+        }
+
+        world.RunUntil(world.Now + (limit * 4 / 10));
+        leader.ReleaseStateMachine();
+        world.RunUntil(world.Now + limit);
+        if (world.Leader != leader || leader.Core.CurrentTerm != term)
+        {
+            throw new InvariantBrokenException("Liveness", $"all state machines were about equally slow, and {leader.Id} lost its leadership");
+        }
+    }
+
+    private void RequireHandover(SimulatedServer leader)
+    {
+        leader.HangStateMachine();
+        var before = world.Ledger.LastIndex;
+        if (!world.RunUntil(() => leader.EntriesWaitSince is not null, world.Now + Bound))
+        {
+            throw new InvariantBrokenException("Liveness", $"{leader.Id} has committed nothing after entry {before}");
+        }
+
+        var completed = world.Clients.Select(client => client.Completed).ToList();
+        if (!world.RunUntil(HasRecovered, world.Now + leader.Options.MaxApplyDelay.Ticks + Bound))
+        {
+            throw new InvariantBrokenException("Liveness", $"the state machine of {leader.Id} hangs, and no other server has taken over");
+        }
+
+        leader.ReleaseStateMachine();
+
+        bool HasRecovered() =>
+            world.Leader is { } next && next != leader && world.Clients.All(client => client.Completed > completed[client.Number]);
+    }
+}
