@@ -33,6 +33,7 @@ public static class EtcdExtensions
         // GrpcBinding enforces the real limit, with etcd's error text.
         services.AddGrpc().AddServiceOptions<EtcdServer>(
             grpc => (grpc.MaxReceiveMessageSize, grpc.IgnoreUnknownServices) = (4 * options.MaxMessageBytes, true));
+        services.AddSingleton<ConnectionLimit>();
         return services.AddSingleton(options).AddSingleton<EtcdServer>().AddSingleton<IServiceMethodProvider<EtcdServer>, GrpcBinding>()
             .AddHostedService(provider => provider.GetRequiredService<EtcdServer>());
     }
@@ -51,7 +52,19 @@ public static class EtcdExtensions
         kestrel.AllowAlternateSchemes = true;
         var (authority, others) = (new AuthorityDecoding(), kestrel.RequestHeaderEncodingSelector);
         kestrel.RequestHeaderEncodingSelector = name => name == ":authority" ? authority : others(name);
-        kestrel.Listen(endpoint, listen => _ = https is null ? listen.Use(ChooseProtocolAsync) : listen.UseHttps(https));
+        var limit = Required<ConnectionLimit>(kestrel.ApplicationServices);
+        kestrel.Listen(endpoint, listen =>
+        {
+            listen.Use((ConnectionContext _, Func<Task> next) => limit.ServeAsync(next));
+            if (https is null)
+            {
+                listen.Use(ChooseProtocolAsync);
+            }
+            else
+            {
+                listen.UseHttps(https);
+            }
+        });
     }
 
     /// <summary>

@@ -17,6 +17,13 @@ public sealed record EtcdOptions
     [Range(1, Transaction.MaxOperations)]
     public int MaxTxnOperations { get; init; } = 128;
 
+    /// <summary>
+    /// The maximum number of open connections; further ones are closed. On Linux, the limit is at most half of the file descriptors that
+    /// the process has free when it starts to listen.
+    /// </summary>
+    [Range(1, int.MaxValue)]
+    public int MaxConnections { get; init; } = 10_000;
+
     /// <summary>The maximum number of concurrent calls on an HTTP/2 connection. Clients queue further calls.</summary>
     [Range(1, int.MaxValue)]
     public int MaxStreamsPerConnection { get; init; } = 10_000;

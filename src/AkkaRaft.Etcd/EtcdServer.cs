@@ -187,9 +187,9 @@ internal sealed class EtcdServer(IServiceProvider services, EtcdOptions options,
             throw EtcdErrors.NoLeader;
         }
 
-        // Accept only user tokens. The length check excludes the server token, which lets members act as root.
+        // Accept only user tokens. This excludes the tokens of members, and passwords.
         var token = (string?)http.Request.Headers["token"] ?? (string?)http.Request.Headers.Authorization ?? "";
-        token = token.Length is 0 or Passwords.TokenLength && System.Text.Ascii.IsValid(token) ? token : "malformed";
+        token = token.Length == 0 || Passwords.IsToken(token) ? token : "malformed";
         return new EtcdCall(member, options, needsUser && token.Length == 0 ? AuthTable.Anonymous : token);
     }
 
@@ -204,8 +204,13 @@ internal sealed class EtcdServer(IServiceProvider services, EtcdOptions options,
         try
         {
             await member.CatchUpAsync();
-            var (isKnown, token) = member.Peek(store => (store.Metadata.Members.Values.Contains(own), store.Auth.ServerToken));
-            return isKnown || (await member.WriteAsync(own, token)).Body is Ok;
+            if (member.Peek(store => store.Metadata.Members.Values.Contains(own)))
+            {
+                return true;
+            }
+
+            var token = member.Peek(store => store.Auth.IsEnabled) ? member.Local.Server.MemberTokens.OfLeader : "";
+            return (await member.Client.ProposeAsync<StoreResponse>(new StoreRequest(own, token))).Result.Body is Ok;
         }
         catch (Exception failure) when (failure is RaftRequestException or RpcException or ObjectDisposedException)
         {

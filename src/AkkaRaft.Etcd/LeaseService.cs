@@ -30,7 +30,7 @@ internal static class LeaseService
                 return read with { Body = found };
             default:
                 var (leases, now, revision) = await call.Member.ReadAsync(
-                    new CheckToken(), call.Token, isSerializable: false,
+                    new ListLeases(), call.Token, isSerializable: false,
                     store => (store.Leases.ById, store.Metadata.Now, store.Keys.Revision));
                 var byExpiry = leases.Where(each => each.Value.ExpiresAt > now)
                     .OrderBy(each => Math.Min(each.Value.TimeToLive, each.Value.ExpiresAt - now));

@@ -84,17 +84,18 @@ internal sealed class LocalMember : IDisposable
     /// </summary>
     public async ValueTask<T> ReadAsync<T>(IMessage request, string token, bool isSerializable, Func<KeyValueStore, T> read)
     {
+        var tokenId = Passwords.IdOf(token);
         for (; ; isSerializable = false)
         {
             await (isSerializable ? Task.CompletedTask : CatchUpAsync());
             using var scope = Local.Enter(out var store);
-            var refusal = store.Auth.Check(new StoreRequest(request, token));
+            var refusal = store.Auth.Check(request, tokenId);
 
             // Catch up before refusing a read, because this member may not have applied a new token or permission yet.
             if (store == _caughtUp
                 && !(isSerializable && (refusal is not null || store.AppliedIndex < Volatile.Read(ref _lastWrittenIndex))))
             {
-                KeepAlive(store, token);
+                KeepAlive(store, token, tokenId);
                 return refusal is null ? read(store) : throw EtcdErrors.Of(refusal);
             }
         }
@@ -103,11 +104,14 @@ internal sealed class LocalMember : IDisposable
     public ValueTask<StoreResponse> ReadAsync(IMessage query, string token) =>
         ReadAsync(query, token, isSerializable: false, store => new StoreResponse(store.Read(query), store.Keys.Revision));
 
-    /// <summary>Checks that the caller is root, and lets <see cref="Client"/> act as root.</summary>
-    public async Task RequireRootAsync(string token) =>
-        Client.Token = await ReadAsync(new CheckToken { NeedsRoot = true }, token, isSerializable: false, store => store.Auth.ServerToken);
+    /// <summary>Checks that the caller is root, and lets <see cref="Client"/> administer with the caller's token.</summary>
+    public async Task RequireRootAsync(string token)
+    {
+        await ReadAsync(new CheckToken { NeedsRoot = true }, token);
+        Client.Token = token;
+    }
 
-    public void KeepAlive(KeyValueStore store, string token) => _ = store.Auth.IsOld(token) ? _connection.RenewAsync(token) : null;
+    public void KeepAlive(KeyValueStore store, string token) => KeepAlive(store, token, Passwords.IdOf(token));
 
     /// <summary>Waits until the store has every write committed before this call. Concurrent callers share one ReadIndex request.</summary>
     public Task CatchUpAsync()
@@ -149,6 +153,14 @@ internal sealed class LocalMember : IDisposable
     }
 
     public void Dispose() => Client.Dispose();
+
+    private void KeepAlive(KeyValueStore store, string token, string tokenId)
+    {
+        if (store.Auth.IsOld(tokenId))
+        {
+            _ = _connection.RenewAsync(token);
+        }
+    }
 
     private async Task RunBarriersAsync(TaskCompletionSource? barrier)
     {

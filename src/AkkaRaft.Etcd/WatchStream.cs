@@ -97,7 +97,8 @@ internal sealed class WatchStream(EtcdCall call, WatchConnection connection, Sen
         try
         {
             var (user, revision) = await call.Member.ReadAsync(
-                permission, call.Token, isSerializable: true, store => (store.Auth.UserOf(call.Token) ?? "", store.Keys.Revision));
+                permission, call.Token, isSerializable: true,
+                store => (store.Auth.UserOf(Passwords.IdOf(call.Token)) ?? "", store.Keys.Revision));
             while (create.WatchId == 0 && _watches.ContainsKey(_nextId))
             {
                 _nextId++;

@@ -38,8 +38,14 @@ internal sealed class HostedServer(RaftServerOptions options, Func<IServiceProvi
                 + " the server needs a new, empty instance each time it starts. Do not register it as a singleton.");
         }
 
+        var stateFormat = (first as StateMachine.IAttachedStateMachine)?.StateFormat ?? 0;
         try
         {
+            if (options.DataDirectory is { } data && DirectoryIdentity.WhyRefused(data, stateFormat) is { } why)
+            {
+                throw new RaftConfigurationException("The data directory", $"'{data}'", $"it {why}");
+            }
+
             RequireSnapshots(settings, first);
             StopWithSystem(system, settings);
             if (options is { Journal: { } journal, DataDirectory: { } directory })
@@ -62,7 +68,8 @@ internal sealed class HostedServer(RaftServerOptions options, Func<IServiceProvi
 
             if (started.IsCompletedSuccessfully && options.DataDirectory is { } own)
             {
-                new DirectoryIdentity(DirectoryIdentity.LatestFormat, settings.ClusterId, settings.ServerId.Value).WriteIfMissing(own);
+                var identity = new DirectoryIdentity(DirectoryIdentity.LatestFormat, settings.ClusterId, settings.ServerId.Value);
+                (identity with { StateFormat = stateFormat }).WriteIfMissing(own);
             }
 
             _ = FailHostAsync(host, started, failure.Task);

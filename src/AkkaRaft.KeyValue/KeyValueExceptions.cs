@@ -57,7 +57,7 @@ public sealed class KeyValueRefusedException : KeyValueException
     private static string AdviceFor(StoreError error) =>
         error.Equals(StoreErrors.NoUser) ? " Authentication is on, so specify a user and a password."
         : error.Equals(StoreErrors.Denied) ? " Grant the permission to one of the user's roles."
-        : error.Equals(StoreErrors.NoSpace) ? " Delete keys or raise the quota. Then clear the alarm."
+        : error.Equals(StoreErrors.NoSpace) ? " Delete keys, or raise the quota or the memory limit. Then clear the alarm."
         : "";
 }
 

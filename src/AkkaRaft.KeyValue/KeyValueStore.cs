@@ -11,14 +11,23 @@ namespace AkkaRaft.KeyValue;
 /// </summary>
 public sealed class KeyValueStore : ISnapshotStateMachine, ITimedStateMachine, IHistoryStateMachine, IStateDigest, IAttachedStateMachine
 {
-    /// <summary>The revision bump after a restore, as etcd recommends. It must exceed the number of writes since the backup.</summary>
-    private const long RevisionsBetweenHistories = 1_000_000_000;
     private const int TrimBytesPerCommand = 4096;
-    private const int TrimBytesPerTimeEntry = 1 << 20;
+    private const int MinTrimBytesPerTimeEntry = 1 << 20;
+    private const int MaxTrimBytesPerTimeEntry = 64 << 20;
     private const int CheckpointsPerHistoryAge = 10;
 
+    /// <summary>The memory of a key in addition to its record: the array's header and a slot in the tree.</summary>
+    private const int OverheadBytesPerKey = 48;
+
+    /// <summary>How long watchers have to read a delete that would push itself out of the history.</summary>
+    private const long LargeDeleteLife = 5 * TimeSpan.TicksPerSecond;
+
+    /// <summary>The server's actor checks permissions too, and must not wait for a long command.</summary>
+    private static readonly TimeSpan LockPatience = TimeSpan.FromMilliseconds(10);
+
+    private readonly PasswordChecks _passwordChecks = new();
     private long _nextRevision;
-    private bool _isFormatOne;
+    private bool _isMemoryFull;
 
     /// <summary>Creates an empty store.</summary>
     public KeyValueStore() => Reset(new StoreMetadata { Limits = new KeyValueLimits().ToMessage(), Auth = new() }, new VersionedKeys());
@@ -29,9 +38,9 @@ public sealed class KeyValueStore : ISnapshotStateMachine, ITimedStateMachine, I
 
     /// <inheritdoc />
     public bool NeedsTime => Leases.Count > 0 || Metadata.Auth.Tokens.Count > 0 || Keys.NeedsTrim(Metadata.Limits.HistoryBytes)
-        || (Metadata.Limits.HistoryAge > 0 && Keys.CompactedRevision < Keys.Revision);
+        || Metadata.LargeDeletes.Count > 0 || (Metadata.Limits.HistoryAge > 0 && Keys.CompactedRevision < Keys.Revision);
 
-    string IAttachedStateMachine.ServerToken => Auth.ServerToken;
+    int IAttachedStateMachine.StateFormat => StoreSnapshot.Format;
 
     /// <summary>Held during each change, because other threads read the store through <see cref="LocalStore"/>.</summary>
     internal Lock Gate { get; } = new();
@@ -49,15 +58,30 @@ public sealed class KeyValueStore : ISnapshotStateMachine, ITimedStateMachine, I
     /// <summary>Limits the keys that expire in one step. Removing a million at once would delay heartbeats and cause an election.</summary>
     internal int KeysExpiredAtOnce { get; init; } = 20_000;
 
+    /// <summary>The memory that the process may use: its heap limit, or that of its container or machine.</summary>
+    internal long MemoryLimitBytes { get; init; } = GC.GetGCMemoryInfo().TotalAvailableMemoryBytes;
+
     /// <summary>The log index of the last command that this instance applied. It is not part of the state.</summary>
     internal long AppliedIndex { get; private set; }
 
     /// <summary>The size that counts toward the quota. Old versions have their own limit.</summary>
     internal long SizeBytes => Keys.LiveBytes + ((long)Leases.Count * LeaseTable.LeaseBytes);
 
+    /// <summary>
+    /// The other half of the memory is for the log, requests and garbage. This reads without the lock, because an estimate is enough.
+    /// </summary>
+    private bool IsShortOfMemory => SizeBytes + Keys.HistoryBytes + ((long)Keys.Tree.Count * OverheadBytesPerKey) > MemoryLimitBytes / 2;
+
+    /// <summary>The history's limit, with room for recent large deletes.</summary>
+    private long MaxHistoryBytes => Metadata.LargeDeletes.Count == 0
+        ? Metadata.Limits.HistoryBytes
+        : long.CreateSaturating((Int128)Metadata.Limits.HistoryBytes + Metadata.LargeDeletes.Sum(delete => delete.Bytes));
+
     /// <inheritdoc />
     public Acceptance Accepts(object command) => command switch
     {
+        StoreRequest request when request.IsMemoryFull || Passwords.IsId(request.Token) =>
+            Acceptance.No("the command has the form of a log entry. Log in, and send the token itself"),
         StoreRequest
         {
             Body: PutRequest or TxnRequest or CompactionRequest or GrantLease or KeepLeaseAlive or RevokeLease or StoreLimits or SetAlarm
@@ -65,7 +89,6 @@ public sealed class KeyValueStore : ISnapshotStateMachine, ITimedStateMachine, I
                 or AuthUserDeleteRequest or AuthUserGrantRoleRequest or AuthUserRevokeRoleRequest or AuthRoleAddRequest
                 or AuthRoleDeleteRequest or AuthRoleGrantPermissionRequest or AuthRoleRevokePermissionRequest,
         } => Acceptance.Yes,
-        FormatOne.Command => Acceptance.No("the client uses an older version of the key-value store. Upgrade the client"),
         StoreRequest { Body: RangeRequest } => Acceptance.No("a read is a query, not a command. Send it with Raft.Query or QueryAsync"),
         _ => Acceptance.No(
             $"the key-value store has no command {((command as StoreRequest)?.Body ?? command).GetType().Name}. "
@@ -77,27 +100,25 @@ public sealed class KeyValueStore : ISnapshotStateMachine, ITimedStateMachine, I
     {
         using var scope = Gate.EnterScope();
         AppliedIndex = index.Value;
-        BeginRevision(index, isFormatOne: command is FormatOne.Command);
-        if (command is FormatOne.Command old)
-        {
-            FormatOne.Apply(this, old.Body);
-            return null;
-        }
+        BeginRevision();
 
-        var request = command as StoreRequest ?? throw new ArgumentException(Accepts(command).Reason, nameof(command));
-        Metadata.HasFormatOneRevisions = false;
+        // The leader has already hashed the secrets, unless this store runs inside another state machine.
+        var request = Hashed(command as StoreRequest ?? throw new ArgumentException(Accepts(command).Reason, nameof(command)));
+        _isMemoryFull = request.IsMemoryFull;
         if (Auth.IsEnabled || request.Token.Length > 0)
         {
             Auth.Renew(request.Token);
-            if (Auth.Check(request) is { } refusal)
+            if (Auth.Check(request.Body, request.Token) is { } refusal)
             {
                 return new StoreResponse(refusal, Keys.Revision);
             }
         }
 
         var historyBytes = Keys.HistoryBytes;
+        var liveBytes = Keys.LiveBytes;
         var result = Execute(request.Body);
-        Keys.Trim(Metadata.Limits.HistoryBytes, TrimBytesPerCommand + Keys.HistoryBytes - historyBytes);
+        KeepIfLargeDelete(historyBytes, liveBytes);
+        Keys.Trim(MaxHistoryBytes, TrimBytesPerCommand + Keys.HistoryBytes - historyBytes);
         return new StoreResponse(result, Keys.Revision);
     }
 
@@ -106,7 +127,9 @@ public sealed class KeyValueStore : ISnapshotStateMachine, ITimedStateMachine, I
     {
         using var scope = Gate.EnterScope();
         var request = query as StoreRequest ?? throw NoQuery(query);
-        var (refusal, tokenIsOld) = (Auth.Check(request), Auth.IsOld(request.Token));
+        var tokenId = Passwords.IdOf(request.Token);
+        var refusal = Auth.Check(request.Body, tokenId);
+        var tokenIsOld = Auth.IsOld(tokenId);
         if (refusal is null && request.Body is WatchKeys watch)
         {
             var waiting = new WaitingWatch(this, watch, request.Token) { TokenIsOld = tokenIsOld };
@@ -121,27 +144,35 @@ public sealed class KeyValueStore : ISnapshotStateMachine, ITimedStateMachine, I
     {
         using var scope = Gate.EnterScope();
         Metadata.Now = now.Ticks;
+        var historyBytes = Keys.HistoryBytes;
+        var liveBytes = Keys.LiveBytes;
         for (var keys = KeysExpiredAtOnce; keys > 0 && Leases.NextExpired(now.Ticks) is { } expired;)
         {
             // Leases without keys count toward the limit too.
-            BeginRevision(index, Metadata.HasFormatOneRevisions);
+            BeginRevision();
             keys -= Math.Max(1, RemoveKeys(expired, keys));
         }
 
+        KeepIfLargeDelete(historyBytes, liveBytes);
         Leases.SetDeadlines(now.Ticks);
         Auth.ExpireTokens();
         CompactByAge();
-        Keys.Trim(Metadata.Limits.HistoryBytes, TrimBytesPerTimeEntry);
+        while (Metadata.LargeDeletes is [var oldest, ..] && oldest.Until <= now.Ticks)
+        {
+            Metadata.LargeDeletes.RemoveAt(0);
+        }
+
+        var excessBytes = Keys.HistoryBytes - MaxHistoryBytes;
+        Keys.Trim(MaxHistoryBytes, Math.Clamp(excessBytes, MinTrimBytesPerTimeEntry, MaxTrimBytesPerTimeEntry));
     }
 
     /// <summary>Skips the revisions that clients may have seen before a restore or recovery. Older watches fail as compacted.</summary>
-    public void BeginHistory(LogIndex index)
+    public void BeginHistory(LogIndex index, HistoryStart history)
     {
         using var scope = Gate.EnterScope();
-        Metadata.RevisionOffset += RevisionsBetweenHistories;
         Watchers.WakeAll(Keys.Revision + 1);
-        Keys.Revision = Keys.CompactedRevision =
-            Metadata.HasFormatOneRevisions ? index.Value + Metadata.RevisionOffset + 1 : Keys.Revision + RevisionsBetweenHistories;
+        Keys.Revision = history.ContinueAfter(Keys.Revision);
+        Keys.CompactedRevision = Keys.Revision;
     }
 
     /// <inheritdoc />
@@ -157,10 +188,33 @@ public sealed class KeyValueStore : ISnapshotStateMachine, ITimedStateMachine, I
 
     void IAttachedStateMachine.Attach(LocalServer server) => LocalStore.Of(server.System).Attach(this, server);
 
-    bool IAttachedStateMachine.MayAdminister(string token)
+    bool? IAttachedStateMachine.MayAdminister(string token)
     {
-        using var scope = Gate.EnterScope();
-        return !Auth.IsEnabled || Auth.Check(new StoreRequest(new CheckToken { NeedsRoot = true }, token)) is null;
+        if (!Gate.TryEnter(LockPatience))
+        {
+            return null;
+        }
+
+        try
+        {
+            return MayAdminister(token);
+        }
+        finally
+        {
+            Gate.Exit();
+        }
+    }
+
+    object IAttachedStateMachine.ForLog(object command, MemberTokens members)
+    {
+        var request = (StoreRequest)command;
+        if (members.IsOwn(request.Token))
+        {
+            request = request with { Token = Passwords.MemberId };
+        }
+
+        request = Hashed(request);
+        return IsShortOfMemory ? request with { IsMemoryFull = true } : request;
     }
 
     internal static StoreError? Validate(PutRequest put) => put switch
@@ -173,7 +227,14 @@ public sealed class KeyValueStore : ISnapshotStateMachine, ITimedStateMachine, I
 
     internal void Reset(StoreMetadata metadata, VersionedKeys keys)
     {
-        (Metadata, Keys, Leases) = (metadata, keys, new LeaseTable());
+        Keys = keys;
+        Leases = new LeaseTable();
+        Use(metadata);
+    }
+
+    internal void Use(StoreMetadata metadata)
+    {
+        Metadata = metadata;
         Auth = new AuthTable(metadata, Leases);
     }
 
@@ -202,7 +263,8 @@ public sealed class KeyValueStore : ISnapshotStateMachine, ITimedStateMachine, I
             case CompactionRequest compaction:
                 Keys.CompactedRevision = compaction.Revision;
                 break;
-            case StoreLimits and not { HistoryBytes: >= 0, HistoryAge: >= 0, QuotaBytes: > 0 }:
+            case StoreLimits and not { HistoryBytes: >= 0, HistoryAge: >= 0, QuotaBytes: > 0 }
+                or StoreLimits and not { MaxKeysPerWrite: > 0, MaxTokens: > 0, MaxAuthEntries: > 0 }:
                 return StoreErrors.InvalidLimits;
             case StoreLimits limits:
                 Metadata.Limits = limits;
@@ -239,13 +301,15 @@ public sealed class KeyValueStore : ISnapshotStateMachine, ITimedStateMachine, I
     /// <summary>Raises the alarm if a write would exceed the quota. As in etcd, it stays raised until an operator clears it.</summary>
     internal StoreError? CheckSpace(int addedBytes)
     {
-        Metadata.IsOutOfSpace |= SizeBytes + addedBytes > Metadata.Limits.QuotaBytes;
+        Metadata.IsOutOfSpace |= _isMemoryFull || SizeBytes + addedBytes > Metadata.Limits.QuotaBytes;
         return Metadata.IsOutOfSpace ? StoreErrors.NoSpace : null;
     }
 
     internal PutResult Put(PutRequest put)
     {
-        var previous = put.PrevKv || put.IgnoreValue || put.IgnoreLease ? Keys.Find(put.Key.Span)?.ToMessage() : null;
+        var previous = put.PrevKv || put.IgnoreValue || put.IgnoreLease
+            ? Keys.Find(put.Key.Span)?.ToMessage(keyOnly: !put.PrevKv && !put.IgnoreValue)
+            : null;
         var value = put.IgnoreValue ? previous!.Value : put.Value;
         var existed = Write(put.Key.Span, value.Span, put.IgnoreLease ? previous!.Lease : put.Lease, KeyEventKind.Set);
         return new PutResult { Existed = existed, Previous = put.PrevKv ? previous : null };
@@ -255,9 +319,7 @@ public sealed class KeyValueStore : ISnapshotStateMachine, ITimedStateMachine, I
     internal bool Write(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long lease, KeyEventKind kind)
     {
         Keys.Revision = _nextRevision;
-        var before = _isFormatOne
-            ? FormatOne.Write(this, _nextRevision, key, value, kind == KeyEventKind.Set ? lease : null)
-            : Keys.Write(key, value, lease, kind);
+        var before = Keys.Write(key, value, lease, kind);
         if (before.Lease != lease)
         {
             Leases.Move(key, before.Lease, lease);
@@ -274,8 +336,61 @@ public sealed class KeyValueStore : ISnapshotStateMachine, ITimedStateMachine, I
     private static ArgumentException NoQuery(object query) =>
         new($"The key-value store has no query {query.GetType()}. Its queries include GetKey and GetRange.", nameof(query));
 
-    private void BeginRevision(LogIndex index, bool isFormatOne) =>
-        (_isFormatOne, _nextRevision) = (isFormatOne, isFormatOne ? index.Value + Metadata.RevisionOffset : Keys.Revision + 1);
+    /// <summary>Replaces secrets with their hashes. Returns the same instance if there are none.</summary>
+    private static StoreRequest Hashed(StoreRequest request)
+    {
+        if (request.Body is Login login)
+        {
+            var tokenId = Passwords.IsToken(login.Token) ? Passwords.IdOf(login.Token) : "";
+            return new StoreRequest(new HashedLogin { Name = login.Name, TokenId = tokenId, Verifier = Passwords.VerifierOf(login.Key) });
+        }
+
+        var hasNoSecret = request.Token.Length == 0 || Passwords.IsId(request.Token);
+        return hasNoSecret ? request : request with { Token = Passwords.IdOf(request.Token) };
+    }
+
+    private bool? MayAdminister(string token)
+    {
+        if (!Auth.IsEnabled)
+        {
+            return true;
+        }
+
+        var needsRoot = new CheckToken { NeedsRoot = true };
+        if (PasswordChecks.TryParse(token, out var name, out var password))
+        {
+            return Auth.Allows(name, needsRoot) && Auth.PasswordOf(name) is { } stored
+                ? _passwordChecks.Matches(name, password, stored)
+                : false;
+        }
+
+        return Auth.Check(needsRoot, Passwords.IdOf(token)) is null;
+    }
+
+    private void BeginRevision() => _nextRevision = Keys.Revision + 1;
+
+    /// <summary>
+    /// Lets the history exceed its limit for a few seconds after a large delete, because even watchers that are up to date need time to
+    /// read it. The deleted values were in memory before, so this needs no more.
+    /// </summary>
+    private void KeepIfLargeDelete(long historyBytesBefore, long liveBytesBefore)
+    {
+        var addedBytes = Keys.HistoryBytes - historyBytesBefore;
+        if (Keys.LiveBytes >= liveBytesBefore || addedBytes <= Metadata.Limits.HistoryBytes / 2)
+        {
+            return;
+        }
+
+        var until = Metadata.Now + LargeDeleteLife;
+        if (Metadata.LargeDeletes is [.., var last] && last.Until == until)
+        {
+            last.Bytes += addedBytes;
+        }
+        else
+        {
+            Metadata.LargeDeletes.Add(new LargeDelete { Until = until, Bytes = addedBytes });
+        }
+    }
 
     /// <summary>Ends a lease and removes its keys. If there are too many for one step, <c>AdvanceTime</c> removes the rest.</summary>
     private IMessage Revoke(long id)

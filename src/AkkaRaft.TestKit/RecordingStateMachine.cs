@@ -77,7 +77,8 @@ internal class RecordingStateMachine(IStateMachine inner, StateMachineRecord rec
         }
     }
 
-    public void BeginHistory(LogIndex index) => Run(machine => (machine as IHistoryStateMachine)?.BeginHistory(index));
+    public void BeginHistory(LogIndex index, HistoryStart history) =>
+        Run(machine => (machine as IHistoryStateMachine)?.BeginHistory(index, history));
 
     public void UseRules(int version) => Run(machine => (machine as IVersionedStateMachine)?.UseRules(version), version);
 

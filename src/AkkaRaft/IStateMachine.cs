@@ -156,7 +156,9 @@ public interface ITimedStateMachine : IStateMachine
 public interface IHistoryStateMachine : IStateMachine
 {
     /// <summary>Called at the log index where a new history begins, before any command of that history.</summary>
-    void BeginHistory(LogIndex index);
+    /// <param name="index">The log index.</param>
+    /// <param name="history">The new history. Pass your counters to <see cref="HistoryStart.ContinueAfter"/>.</param>
+    void BeginHistory(LogIndex index, HistoryStart history);
 }
 
 /// <summary>

@@ -199,9 +199,15 @@ public sealed class RaftClient : IDisposable
     /// <param name="cancellationToken">Cancels the wait. The snapshot may still be taken.</param>
     /// <returns>The server's status, once a snapshot covers everything applied before the call.</returns>
     /// <exception cref="ContactUnreachableException">The server did not answer in time.</exception>
-    /// <exception cref="InvalidOperationException">The server is down, or has no folder for snapshots.</exception>
+    /// <exception cref="InvalidOperationException">The server is down, has no folder for snapshots, or denies permission.</exception>
     public async Task<RaftStatus> TakeSnapshotAsync(string contactPoint, CancellationToken cancellationToken = default)
     {
+        if (Token.Length > 0)
+        {
+            // A follower must apply the login before it can accept the token.
+            await CallAsync(new QueryRequest(null, Consistency.LinearizableLocal), cancellationToken, contactPoint).ConfigureAwait(false);
+        }
+
         var first = await StatusAsync(new GetStatus(), contactPoint, cancellationToken).ConfigureAwait(false);
         for (var status = first; ; await Task.Delay(SnapshotPollInterval, cancellationToken).ConfigureAwait(false))
         {
@@ -257,7 +263,12 @@ public sealed class RaftClient : IDisposable
 
     internal Task<CallResult> CallAsync(ClientRequest request, CancellationToken cancellationToken, string? contactPoint = null)
     {
-        request = Token.Length == 0 || request is ProposeRequest or GetStatus ? request : request with { Token = Token };
+        // A command carries its own token, if the state machine has users.
+        if (Token.Length > 0 && request.Token.Length == 0 && request is not ProposeRequest { Entry: Command })
+        {
+            request = request with { Token = Token };
+        }
+
         return CallAsync(new Call(request, contactPoint is null ? null : PathOf(contactPoint)), cancellationToken);
     }
 

@@ -63,6 +63,12 @@ public sealed record RaftSettings
     /// <summary>The maximum size of an answer in bytes, limited by the frame size.</summary>
     public required int MaxAnswerBytes { get; init; }
 
+    /// <summary>How many blocking queries, such as watches, may wait on this server.</summary>
+    public int MaxWaitingQueries { get; init; } = 100_000;
+
+    /// <summary>How many backups this server serves at once.</summary>
+    public int MaxBackups { get; init; } = 4;
+
     /// <summary>How long a peer may be silent before the server reconnects. Akka.Remote can keep a dead association for minutes.</summary>
     internal TimeSpan ReconnectAfter { get; init; } = TimeSpan.FromSeconds(1);
 
@@ -76,8 +82,6 @@ public sealed record RaftSettings
     internal TimeSpan TimeEntryInterval { get; init; } = TimeSpan.FromMilliseconds(500);
 
     internal TimeSpan QueryWaitMax { get; init; } = TimeSpan.FromSeconds(30);
-
-    internal int MaxWaitingQueries { get; init; } = 4096;
 
     /// <summary>The timeout for requests that actors send directly to the server.</summary>
     internal TimeSpan RequestTimeout { get; init; } = TimeSpan.FromSeconds(5);
@@ -128,6 +132,8 @@ public sealed record RaftSettings
             StateMachineDispatcher = PluginChecks.ReadDispatcher(reader, "akka-raft.state-machine-dispatcher"),
             RequestTimeout = reader.Time("akka-raft.client.timeout"),
             MaxPendingRequests = reader.Number("akka-raft.client.max-pending-requests"),
+            MaxWaitingQueries = reader.Number("akka-raft.max-waiting-queries"),
+            MaxBackups = reader.Number("akka-raft.max-backups"),
             MaxAnswerBytes = SettingsChecks.PayloadBytes(reader),
         };
         SettingsChecks.Check(reader, settings);
@@ -144,6 +150,7 @@ public sealed record RaftSettings
         ForwardToLeader = reader.Switch("akka-raft.forward-to-leader"),
         MaxBatchBytes = SettingsChecks.BatchBytes(reader),
         MaxCommandBytes = SettingsChecks.CommandBytes(reader),
+        MaxPendingReads = reader.Number("akka-raft.max-pending-reads"),
         MaxUncommittedBytes = BacklogBytes(reader),
         MaxUnappliedBytes = 4 * BacklogBytes(reader),
         SnapshotEntries = reader.Number("akka-raft.snapshot-entries", min: 0),

@@ -16,7 +16,7 @@ public interface IReturns<TResult>;
 /// <typeparam name="TCommand">The base type of the commands. It must list its subtypes with <c>[JsonDerivedType]</c>.</typeparam>
 /// <typeparam name="TQuery">The base type of the queries. It must list its subtypes with <c>[JsonDerivedType]</c>.</typeparam>
 public abstract class StateMachine<TState, TCommand, TQuery>
-    : IStateMachine<TCommand, TQuery>, ISnapshotStateMachine, IVersionedStateMachine
+    : IStateMachine<TCommand, TQuery>, ISnapshotStateMachine, IVersionedStateMachine, IHistoryStateMachine
 {
     private TState _state;
 
@@ -38,7 +38,10 @@ public abstract class StateMachine<TState, TCommand, TQuery>
     /// <summary>The version of the rules that is active. In a replay it is the version that was active at the time.</summary>
     protected int Rules { get; private set; } = 1;
 
-    /// <summary>The log index of the command that is being applied. It is unique and increases, so it can serve as an id.</summary>
+    /// <summary>
+    /// The log index of the command that is being applied. It is unique and increases, so it can serve as an id. A restored or recovered
+    /// cluster reuses indexes; see <see cref="BeginHistory"/>.
+    /// </summary>
     protected LogIndex Index { get; private set; }
 
     /// <summary>Applies a committed command. Report expected failures in the result: an exception halts the state machine.</summary>
@@ -58,6 +61,14 @@ public abstract class StateMachine<TState, TCommand, TQuery>
 
     /// <inheritdoc cref="IVersionedStateMachine.RulesFor" />
     public virtual int RulesFor(TCommand command) => 1;
+
+    /// <summary>Called when a restored or recovered cluster begins. Override it if the state issues unique numbers.</summary>
+    /// <param name="state">The restored state.</param>
+    /// <param name="history">The new history. Pass your counters to <see cref="HistoryStart.ContinueAfter"/>.</param>
+    /// <returns>The next state.</returns>
+    public virtual TState BeginHistory(TState state, HistoryStart history) => state;
+
+    void IHistoryStateMachine.BeginHistory(LogIndex index, HistoryStart history) => _state = BeginHistory(_state, history);
 
     object? IStateMachine<TCommand, TQuery>.Apply(LogIndex index, TCommand command)
     {

@@ -1,16 +1,15 @@
 using System.Security.Cryptography;
-using System.Text;
 using Access = AkkaRaft.KeyValue.Proto.Permission.Types.Type;
 
 namespace AkkaRaft.KeyValue.Store;
 
-/// <summary>Users, roles and tokens. Callers hash passwords themselves (<see cref="Passwords"/>), so nothing here is slow.</summary>
+/// <summary>
+/// Users, roles and tokens, and the permission that each request needs. Callers hash passwords and tokens (<see cref="Passwords"/>), so
+/// nothing here is slow or secret: every token in this class is a token's id.
+/// </summary>
 internal sealed class AuthTable(StoreMetadata metadata, LeaseTable leases)
 {
     public const string Root = "root";
-    public const string ServerTokenPrefix = "server.";
-    public const int MaxTokens = 65_536;
-    public const int MaxEntries = 10_000;
     public const int MaxRequestBytes = 4096;
 
     /// <summary>A placeholder token that permits only a login, even if authentication is turned off during the call.</summary>
@@ -21,25 +20,39 @@ internal sealed class AuthTable(StoreMetadata metadata, LeaseTable leases)
     private const long RenewBelow = 5 * TimeSpan.TicksPerMinute;
 
     private readonly AuthState _state = metadata.Auth;
-    private readonly Dictionary<string, Permission[]> _sortedPermissions = [];
+    private readonly Dictionary<(string User, Access Access), PermittedKeys> _permitted = [];
     private readonly Dictionary<string, int> _tokenCounts = metadata.Auth.Tokens.Values.CountBy(token => token.User).ToDictionary();
 
     public bool IsEnabled => _state.Secret.Length > 0;
 
-    /// <summary>Lets members act as root. Empty while authentication is off.</summary>
-    public string ServerToken => IsEnabled ? ServerTokenPrefix + _state.Secret : "";
-
     /// <summary>Returns null for an invalid token.</summary>
-    public string? UserOf(string token) => _state.Tokens.TryGetValue(token, out var stored) ? stored.User
-        : IsEnabled && CryptographicOperations.FixedTimeEquals(Encoding.UTF8.GetBytes(token), Encoding.UTF8.GetBytes(ServerToken)) ? Root
-        : null;
+    public string? UserOf(string tokenId) => _state.Tokens.TryGetValue(tokenId, out var stored) ? stored.User : null;
 
-    public StoreError? Check(StoreRequest request) => request switch
+    /// <summary>Every command, query and direct read passes this check. Returns null if the request is allowed.</summary>
+    public StoreError? Check(IMessage request, string tokenId)
     {
-        { Body: Login or GetSalt } => IsEnabled ? null : StoreErrors.AuthIsOff,
-        { Token: "" or Anonymous } => IsEnabled || request.Token is Anonymous ? StoreErrors.NoUser : null,
-        _ => UserOf(request.Token) is not { } user ? StoreErrors.InvalidToken : Allows(user, request.Body) ? null : StoreErrors.Denied,
-    };
+        if (request is HashedLogin or GetSalt)
+        {
+            return IsEnabled ? null : StoreErrors.AuthIsOff;
+        }
+
+        if (tokenId is Passwords.MemberId || (tokenId is "" && !IsEnabled))
+        {
+            return null;
+        }
+
+        if (tokenId is "" or Anonymous)
+        {
+            return StoreErrors.NoUser;
+        }
+
+        if (UserOf(tokenId) is not { } user)
+        {
+            return StoreErrors.InvalidToken;
+        }
+
+        return Allows(user, request) ? null : StoreErrors.Denied;
+    }
 
     public bool Allows(string name, IMessage? request) => _state.Users.TryGetValue(name, out var user) && request switch
     {
@@ -53,12 +66,16 @@ internal sealed class AuthTable(StoreMetadata metadata, LeaseTable leases)
                 ? MayWrite(name, KeyRange.Of(put.Key), put.PrevKv)
                 : part is null or TxnRequest || Allows(name, part))
             && Transaction.PartsOf(txn).OfType<PutRequest>().DistinctBy(put => put.Lease).All(put => Allows(name, put)),
+        KeepLeaseAlive keep => user.Roles.Count > 0 && CoversLease(name, Access.Write, keep.Id),
+        ListLeases => user.Roles.Count > 0,
         RevokeLease revoke => CoversLease(name, Access.Write, revoke.Id),
         GetLease get => !get.WithKeys || CoversLease(name, Access.Read, get.Id),
         AuthUserGetRequest get => get.Name == name,
         AuthRoleGetRequest get => user.Roles.Contains(get.Role),
-        _ => request is GrantLease or KeepLeaseAlive or GetLimits or AuthStatusRequest or CheckToken { NeedsRoot: false },
+        _ => request is GrantLease or GetLimits or AuthStatusRequest or CheckToken { NeedsRoot: false },
     };
+
+    public PasswordHash? PasswordOf(string name) => _state.Users.TryGetValue(name, out var user) ? user.Password : null;
 
     public bool IsOld(string token) => _state.Tokens.TryGetValue(token, out var stored) && stored.ExpiresAt - metadata.Now < RenewBelow;
 
@@ -90,10 +107,10 @@ internal sealed class AuthTable(StoreMetadata metadata, LeaseTable leases)
     public IMessage Apply(IMessage command)
     {
         var result = command.CalculateSize() > MaxRequestBytes ? StoreErrors.TooLarge : Change(command);
-        if (result is Ok && command is not Login)
+        if (result is Ok && command is not HashedLogin)
         {
             _state.Revision++;
-            _sortedPermissions.Clear();
+            _permitted.Clear();
         }
 
         return result;
@@ -117,8 +134,8 @@ internal sealed class AuthTable(StoreMetadata metadata, LeaseTable leases)
 
     private IMessage Change(IMessage command) => command switch
     {
-        Login when !IsEnabled => StoreErrors.AuthIsOff,
-        Login login => IsProven(login) ? Do(() => Issue(login.Token, login.Name)) : StoreErrors.WrongPassword,
+        HashedLogin when !IsEnabled => StoreErrors.AuthIsOff,
+        HashedLogin login => IsProven(login) ? Do(() => Issue(login.TokenId, login.Name)) : StoreErrors.WrongPassword,
         EnableAuth when !_state.Users.ContainsKey(Root) => StoreErrors.NoRootUser,
         EnableAuth when !_state.Users[Root].Roles.Contains(Root) => StoreErrors.NoRootRole,
         EnableAuth when PasswordOf(Root) is null => StoreErrors.NoRootPassword,
@@ -127,7 +144,8 @@ internal sealed class AuthTable(StoreMetadata metadata, LeaseTable leases)
         AuthUserDeleteRequest { Name: Root } or AuthRoleDeleteRequest { Role: Root } or AuthUserRevokeRoleRequest { Name: Root, Role: Root }
             when IsEnabled => StoreErrors.RootIsNeeded,
         AddUser or AuthRoleAddRequest or AuthRoleGrantPermissionRequest
-            when _state.Users.Count + _state.Roles.Values.Sum(role => 1 + role.Permissions.Count) >= MaxEntries => StoreErrors.AuthIsFull,
+            when _state.Users.Count + _state.Roles.Values.Sum(role => 1 + role.Permissions.Count) >= metadata.Limits.MaxAuthEntries =>
+            StoreErrors.AuthIsFull,
         AddUser { Name: "" } => StoreErrors.NoUser,
         AddUser add => _state.Users.TryAdd(add.Name, new StoredUser { Password = add.Password }) ? new Ok() : StoreErrors.UserExists,
         ChangePassword change => WithUser(change.Name, user => Do(() => user.Password = change.Password, () => LogOut(change.Name))),
@@ -156,10 +174,8 @@ internal sealed class AuthTable(StoreMetadata metadata, LeaseTable leases)
     private IMessage WithRole(string name, Func<StoredRole, IMessage> use) =>
         _state.Roles.TryGetValue(name, out var role) ? use(role) : StoreErrors.RoleNotFound;
 
-    private PasswordHash? PasswordOf(string name) => _state.Users.TryGetValue(name, out var user) ? user.Password : null;
-
-    private bool IsProven(Login login) => login.Token.Length == Passwords.TokenLength && PasswordOf(login.Name) is { Hash: var hash }
-        && CryptographicOperations.FixedTimeEquals(Passwords.Sign(hash, login.Token).Span, login.Proof.Span);
+    private bool IsProven(HashedLogin login) => Passwords.IsId(login.TokenId) && PasswordOf(login.Name) is { } password
+        && CryptographicOperations.FixedTimeEquals(password.Verifier.Span, login.Verifier.Span);
 
     /// <summary>If the table is full, the user with the most tokens loses the oldest, so that one user cannot log out the others.</summary>
     private void Issue(string token, string user)
@@ -167,7 +183,7 @@ internal sealed class AuthTable(StoreMetadata metadata, LeaseTable leases)
         EndToken(token);
         _state.Tokens.Add(token, new StoredToken { User = user, ExpiresAt = metadata.Now + TokenLife });
         _tokenCounts[user] = _tokenCounts.GetValueOrDefault(user) + 1;
-        if (_state.Tokens.Count > MaxTokens && _tokenCounts.Values.Max() is var most)
+        if (_state.Tokens.Count > metadata.Limits.MaxTokens && _tokenCounts.Values.Max() is var most)
         {
             EndToken(_state.Tokens.First(each => _tokenCounts[each.Value.User] == most).Key);
         }
@@ -188,32 +204,24 @@ internal sealed class AuthTable(StoreMetadata metadata, LeaseTable leases)
     private bool MayWrite(string user, KeyRange range, bool alsoReads) =>
         Covers(user, Access.Write, range) && (!alsoReads || Covers(user, Access.Read, range));
 
-    private bool CoversLease(string user, Access access, long lease) =>
-        leases.KeysOf(lease).All(key => Covers(user, access, KeyRange.Of(key)));
+    private bool CoversLease(string user, Access access, long lease) => PermittedTo(user, access).Covers(leases.KeysOf(lease));
 
-    /// <summary>Whether the permissions of all the user's roles together cover a range. Adjacent ranges combine.</summary>
-    private bool Covers(string user, Access access, KeyRange range)
+    private bool Covers(string user, Access access, KeyRange range) => PermittedTo(user, access).Covers(range);
+
+    /// <summary>Combines the permissions of all the user's roles.</summary>
+    private PermittedKeys PermittedTo(string user, Access access)
     {
-        if (!_sortedPermissions.TryGetValue(user, out var permissions))
+        if (!_permitted.TryGetValue((user, access), out var keys))
         {
-            _sortedPermissions[user] =
-                permissions = [.. Sorted(_state.Users[user].Roles.SelectMany(role => _state.Roles[role].Permissions))];
+            keys = Combine(_state.Users[user], access);
+            _permitted.Add((user, access), keys);
         }
 
-        var uncovered = range.Key;
-        foreach (var permission in permissions)
-        {
-            var granted = new KeyRange(permission.Key, permission.RangeEnd);
-            if ((permission.PermType == access || permission.PermType == Access.Readwrite) && granted.Contains(uncovered.Span))
-            {
-                uncovered = granted.Limit;
-                if (uncovered is null || !range.Contains(uncovered.Span))
-                {
-                    return true;
-                }
-            }
-        }
-
-        return false;
+        return keys;
     }
+
+    private PermittedKeys Combine(StoredUser user, Access access) => new(user.Roles
+        .SelectMany(role => _state.Roles[role].Permissions)
+        .Where(permission => permission.PermType == access || permission.PermType == Access.Readwrite)
+        .Select(permission => new KeyRange(permission.Key, permission.RangeEnd)));
 }

@@ -12,11 +12,6 @@ internal readonly record struct KeyRange(ByteString Key, ByteString End)
     /// <summary>The first key after the range, or null if the range has no end.</summary>
     public ByteString? Limit => IsEndless ? null : End.IsEmpty ? After(Key) : End;
 
-    /// <summary>A prefix of every key in the range.</summary>
-    public ByteString SharedPrefix => End.IsEmpty || End == OfPrefix(Key).End
-        ? Key
-        : ByteString.CopyFrom(Key.Span[..(IsEndless ? 0 : Key.Span.CommonPrefixLength(End.Span))]);
-
     public static KeyRange Of(ByteString key) => new(key, ByteString.Empty);
 
     public static KeyRange OfPrefix(ByteString prefix) => new(
@@ -34,20 +29,22 @@ internal readonly record struct KeyRange(ByteString Key, ByteString End)
 }
 
 /// <summary>Compares keys as unsigned bytes.</summary>
-internal sealed class KeyComparer
-    : IComparer<ByteString>, IEqualityComparer<ByteString>, IAlternateEqualityComparer<ReadOnlySpan<byte>, ByteString>
+internal sealed class KeyComparer : IComparer<ByteString>, IEqualityComparer<ByteString>
 {
     public static readonly KeyComparer Instance = new();
+
+    /// <summary>Compares keys or ends of ranges. Null means no end, and comes after every key.</summary>
+    public static int CompareLimits(ByteString? x, ByteString? y) => (x, y) switch
+    {
+        (null, null) => 0,
+        (null, _) => 1,
+        (_, null) => -1,
+        _ => x.Span.SequenceCompareTo(y.Span),
+    };
 
     public int Compare(ByteString? x, ByteString? y) => x!.Span.SequenceCompareTo(y!.Span);
 
     public bool Equals(ByteString? x, ByteString? y) => x == y;
 
-    public bool Equals(ReadOnlySpan<byte> alternate, ByteString other) => alternate.SequenceEqual(other.Span);
-
-    public int GetHashCode(ByteString obj) => GetHashCode(obj.Span);
-
-    public int GetHashCode(ReadOnlySpan<byte> alternate) => (int)System.IO.Hashing.XxHash3.HashToUInt64(alternate);
-
-    public ByteString Create(ReadOnlySpan<byte> alternate) => ByteString.CopyFrom(alternate);
+    public int GetHashCode(ByteString obj) => (int)System.IO.Hashing.XxHash3.HashToUInt64(obj.Span);
 }

@@ -20,6 +20,8 @@ internal sealed class LeaseTable
     /// <summary>How much a lease counts toward the quota.</summary>
     public const int LeaseBytes = 128;
 
+    private static readonly SortedSet<ByteString> NoKeys = new(KeyComparer.Instance);
+
     private readonly SortedSet<(long At, long Id)> _deadlines = [];
     private readonly Dictionary<long, SortedSet<ByteString>> _keys = [];
 
@@ -32,7 +34,8 @@ internal sealed class LeaseTable
     /// <summary>Ignores expired leases, whose keys may not all be removed yet.</summary>
     public StoredLease? Find(long id, long now) => ById.TryGetValue(id, out var lease) && lease.ExpiresAt > now ? lease : null;
 
-    public IReadOnlyCollection<ByteString> KeysOf(long id) => _keys.TryGetValue(id, out var keys) ? keys : [];
+    /// <summary>The caller must not change the result.</summary>
+    public SortedSet<ByteString> KeysOf(long id) => _keys.GetValueOrDefault(id, NoKeys);
 
     public IMessage Describe(long id, long now, bool withKeys = false) => Find(id, now) is { } lease
         ? new LeaseState

@@ -18,12 +18,15 @@ internal static class StoreErrors
     public static StoreError WrongPassword => Of(InvalidArgument, "authentication failed, invalid user ID or password");
     public static StoreError NoPermission => Of(InvalidArgument, "permission not given");
     public static StoreError RootIsNeeded => Of(InvalidArgument, "invalid auth management");
-    public static StoreError InvalidLimits => Of(InvalidArgument, "the quota must be positive, and no limit may be negative");
+    public static StoreError InvalidLimits =>
+        Of(InvalidArgument, "the quota and the counts must be positive, and no limit may be negative");
     public static StoreError WriteAsQuery => Of(InvalidArgument, "a write is a command; send it with Raft.Propose or ProposeAsync");
     public static StoreError LeaseNotFound => Of(NotFound, "requested lease not found");
     public static StoreError Denied => Of(PermissionDenied, "permission denied");
     public static StoreError NoSpace => Of(ResourceExhausted, "mvcc: database space exceeded");
     public static StoreError ResponseTooLarge => Of(ResourceExhausted, "response is too large; read the keys separately");
+    public static StoreError TooManyKeys =>
+        Of(ResourceExhausted, "too many keys for one request; delete smaller ranges, or raise the limit on keys per write");
     public static StoreError AuthIsFull => Of(ResourceExhausted, "too many users, roles or permissions");
     public static StoreError LeaseExists => Of(FailedPrecondition, "lease already exists");
     public static StoreError NoRootUser => Of(FailedPrecondition, "root user does not exist");

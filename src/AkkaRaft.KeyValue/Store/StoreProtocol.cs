@@ -11,9 +11,13 @@ namespace AkkaRaft.KeyValue.Store;
 
 internal interface IKeyValueMessage;
 
-/// <summary>A command or a query. The token is empty without authentication.</summary>
+/// <summary>A command or a query. The token is empty without authentication. In the log, it is replaced by its id.</summary>
 [RequiresSerializer(KeyValueConfiguration.Advice)]
-internal sealed record StoreRequest(IMessage Body, string Token = "") : IKeyValueMessage;
+internal sealed record StoreRequest(IMessage Body, string Token = "") : IKeyValueMessage
+{
+    /// <summary>Set by a leader that is short of memory. It is in the log, so that all servers treat the quota as exceeded.</summary>
+    public bool IsMemoryFull { get; init; }
+}
 
 /// <summary>A result with the store's current revision. <c>TokenIsOld</c> tells the client to renew its token.</summary>
 internal sealed record StoreResponse(IMessage Body, long Revision, bool TokenIsOld = false) : IKeyValueMessage
@@ -35,6 +39,9 @@ internal sealed class StoreConnection(RaftClient client, (string Name, string Pa
     private volatile string _token = "";
 
     public LogIndex LastWriteIndex { get; private set; }
+
+    /// <summary>The user's name and password as the token of an administrative request; empty without a user.</summary>
+    public string PasswordToken => user is var (name, password) ? PasswordChecks.TokenOf(name, password) : "";
 
     public async Task<StoreResponse> ProposeAsync(IMessage command, CancellationToken cancellationToken)
     {
@@ -136,10 +143,14 @@ internal sealed class StoreConnection(RaftClient client, (string Name, string Pa
 
 /// <summary>
 /// A request is a token followed by a Protobuf message. A response is a revision, a flag and a message. The manifest is the
-/// message's name, with the prefix "=" for a response. Journals keep commands for years, so none of this may change.
+/// message's name, with the prefix "=" for a response, and "!" for <see cref="StoreRequest.IsMemoryFull"/>. Journals keep commands for
+/// years, so none of this may change.
 /// </summary>
 internal sealed class KeyValueSerializer(ExtendedActorSystem system) : SerializerWithStringManifest(system)
 {
+    public const int Id = 151;
+
+    private const string MemoryFull = "!";
     private const int ResponseHeadBytes = sizeof(long) + 1;
 
     private static readonly Dictionary<Type, (string Request, string Response)> Manifests = typeof(Ok).Assembly.GetTypes()
@@ -148,10 +159,14 @@ internal sealed class KeyValueSerializer(ExtendedActorSystem system) : Serialize
     private static readonly Dictionary<string, Type> Types = Manifests
         .SelectMany(pair => new[] { (pair.Value.Request, pair.Key), (pair.Value.Response, pair.Key) }).ToDictionary();
 
-    public override int Identifier => 151;
+    public override int Identifier => Id;
 
-    public override string Manifest(object o) =>
-        o is StoreResponse response ? Manifests[response.Body.GetType()].Response : Manifests[RequestOf(o).Body.GetType()].Request;
+    public override string Manifest(object o) => o switch
+    {
+        StoreResponse response => Manifests[response.Body.GetType()].Response,
+        StoreRequest { IsMemoryFull: true } request => MemoryFull + Manifests[request.Body.GetType()].Request,
+        _ => Manifests[RequestOf(o).Body.GetType()].Request,
+    };
 
     public override byte[] ToBinary(object obj)
     {
@@ -192,9 +207,10 @@ internal sealed class KeyValueSerializer(ExtendedActorSystem system) : Serialize
 
     private static object Read(byte[] bytes, string manifest)
     {
-        if (!Types.TryGetValue(manifest, out var type))
+        var isMemoryFull = manifest.StartsWith(MemoryFull, StringComparison.Ordinal);
+        if (!Types.TryGetValue(isMemoryFull ? manifest[MemoryFull.Length..] : manifest, out var type))
         {
-            return FormatOne.ReadCommand(bytes, manifest) ?? throw new SerializationException(
+            throw new SerializationException(
                 $"The key-value store has no message with the manifest '{manifest}'. It may come from another version of the program.");
         }
 
@@ -202,7 +218,7 @@ internal sealed class KeyValueSerializer(ExtendedActorSystem system) : Serialize
         body.MergeFrom(bytes.AsSpan(isResponse ? ResponseHeadBytes : 1 + bytes[0]));
         return isResponse
             ? new StoreResponse(body, BinaryPrimitives.ReadInt64LittleEndian(bytes), bytes[sizeof(long)] != 0)
-            : new StoreRequest(body, Encoding.ASCII.GetString(bytes, 1, bytes[0]));
+            : new StoreRequest(body, Encoding.ASCII.GetString(bytes, 1, bytes[0])) { IsMemoryFull = isMemoryFull };
     }
 
     private static byte[] WriteAfter(int headBytes, IMessage body)

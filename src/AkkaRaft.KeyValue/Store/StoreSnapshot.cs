@@ -10,7 +10,11 @@ internal sealed record StoreSnapshot(
     byte[] Metadata, VersionedKeys Keys, ImmutableSortedDictionary<long, StoredLease> Leases, string Digest)
     : IStateCapture
 {
-    private const byte Format = 2;
+    /// <summary>The format of snapshots, and of the rules by which the store applies entries.</summary>
+    public const byte Format = 3;
+
+    /// <summary>It has the same layout, but holds tokens and the keys of passwords.</summary>
+    private const byte FormatWithSecrets = 2;
     private const int BufferBytes = 64 * 1024;
 
     public static UInt128 HashOf(params ReadOnlySpan<long> numbers) => XxHash128.HashToUInt128(MemoryMarshal.AsBytes(numbers));
@@ -65,14 +69,21 @@ internal sealed record StoreSnapshot(
         using var reader = new BinaryReader(new BufferedStream(source, BufferBytes), Encoding.UTF8, leaveOpen: true);
         try
         {
-            Action<BinaryReader, KeyValueStore> read = reader.ReadByte() switch
+            var format = reader.ReadByte();
+            if (format is not (Format or FormatWithSecrets))
             {
-                1 => FormatOne.ReadSnapshot,
-                Format => Read,
-                var other => throw new InvalidDataException(
-                    $"The state has format {other}, and this program reads format {Format}. A newer version may have written it."),
-            };
-            read(reader, store);
+                var advice = format > Format
+                    ? "A newer version may have written it."
+                    : $"Restore it with a version that writes format {FormatWithSecrets}, and take a backup there.";
+                throw new InvalidDataException(
+                    $"The state has format {format}, and this program reads formats {FormatWithSecrets} and {Format}. {advice}");
+            }
+
+            Read(reader, store);
+            if (format == FormatWithSecrets)
+            {
+                Upgrade(store);
+            }
         }
         catch (Exception cause) when (cause
             is EndOfStreamException or FormatException or ArgumentException or InvalidProtocolBufferException or IndexOutOfRangeException)
@@ -92,6 +103,23 @@ internal sealed record StoreSnapshot(
         }
 
         return bytes;
+    }
+
+    /// <summary>Ends all logins, replaces the keys of passwords with verifiers, and adds the limits that format 2 lacks.</summary>
+    private static void Upgrade(KeyValueStore store)
+    {
+        var metadata = StoreMetadata.Parser.WithDiscardUnknownFields(true).ParseFrom(store.Metadata.ToByteArray());
+        metadata.Auth.Tokens.Clear();
+        foreach (var password in metadata.Auth.Users.Values.Select(user => user.Password).OfType<PasswordHash>())
+        {
+            password.Verifier = Passwords.VerifierOf(password.Verifier);
+        }
+
+        var defaults = new KeyValueLimits();
+        metadata.Limits.MaxKeysPerWrite = defaults.MaxKeysPerWrite;
+        metadata.Limits.MaxTokens = defaults.MaxTokens;
+        metadata.Limits.MaxAuthEntries = defaults.MaxAuthEntries;
+        store.Use(metadata);
     }
 
     private static void Read(BinaryReader reader, KeyValueStore store)

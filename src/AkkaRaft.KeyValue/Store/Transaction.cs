@@ -17,13 +17,25 @@ internal sealed class Transaction(VersionedKeys keys, KeyValueStore? store)
     /// <summary>Protobuf cannot parse the response of a much deeper transaction.</summary>
     private const int MaxDepth = 32;
 
+    /// <summary>Reading a key takes about a fifth of the time of deleting it.</summary>
+    private const long VisitsPerDelete = 5;
+
+    /// <summary>Puts with <c>ignore_value</c> copy values that are not in the request, so its size does not limit them.</summary>
+    private const int MaxCopiedBytes = 16 << 20;
+
     private readonly Queue<bool> _outcomes = new();
     private readonly List<PutRequest> _puts = [];
     private bool _hasDeleted;
 
     // These budgets keep a small request from reading the whole store thousands of times.
     private long _bytesLeft = store is null ? Math.Clamp(2 * (keys.LiveBytes + keys.HistoryBytes), 64 << 20, 1 << 30) : MaxResponseBytes;
-    private long _visitsLeft = 1_000_000 + (2L * keys.Tree.Count) + keys.Changes.Next - keys.Changes.First;
+    private long _copiedBytes;
+    private long _deletesLeft = store?.Metadata.Limits.MaxKeysPerWrite ?? 0;
+
+    // Other writes wait for a command, so its budget does not grow with the store. A read on a capture delays nobody.
+    private long _visitsLeft = store is null
+        ? 1_000_000 + (2L * keys.Tree.Count) + keys.Changes.Next - keys.Changes.First
+        : VisitsPerDelete * store.Metadata.Limits.MaxKeysPerWrite;
 
     /// <summary>The compares and operations of all branches, at any depth. An operation without content is null.</summary>
     public static IEnumerable<IMessage?> PartsOf(TxnRequest txn) => txn.Success.Concat(txn.Failure)
@@ -126,14 +138,33 @@ internal sealed class Transaction(VersionedKeys keys, KeyValueStore? store)
                 return RangeReader.CheckRevision(keys, range.Revision) ?? Plan(range);
             case DeleteRangeRequest delete:
                 _hasDeleted = true;
+                _deletesLeft -= CountUpTo(new(delete.Key, delete.RangeEnd), _deletesLeft + 1);
+                if (_deletesLeft < 0)
+                {
+                    return StoreErrors.TooManyKeys;
+                }
+
                 return Plan(new RangeRequest { Key = delete.Key, RangeEnd = delete.RangeEnd, CountOnly = !delete.PrevKv });
             case PutRequest put:
-                var error = store!.Check(put) ?? (put.PrevKv ? Plan(new RangeRequest { Key = put.Key }) : null);
+                var error = store!.Check(put) ?? PlanCopy(put) ?? (put.PrevKv ? Plan(new RangeRequest { Key = put.Key }) : null);
                 _puts.Add(put);
                 return error;
             default:
                 return null;
         }
+    }
+
+    /// <summary>The first copy is always allowed, because it is no larger than the request that wrote the value.</summary>
+    private StoreError? PlanCopy(PutRequest put)
+    {
+        if (!put.IgnoreValue)
+        {
+            return null;
+        }
+
+        var isFirst = _copiedBytes == 0;
+        _copiedBytes += keys.Find(put.Key.Span)!.Value.Bytes.Length;
+        return isFirst || _copiedBytes <= MaxCopiedBytes ? null : StoreErrors.TooLarge;
     }
 
     /// <summary>Charges a read to the budgets. If earlier writes may change its result, assumes the largest possible result.</summary>
@@ -161,8 +192,12 @@ internal sealed class Transaction(VersionedKeys keys, KeyValueStore? store)
     {
         var laterChanges = revision > 0 && store is not null ? keys.Changes.Next - keys.FirstChangeFrom(revision) : 0;
         var tombstones = revision > 0 && !range.End.IsEmpty ? keys.Tombstones.Count : 0;
-        return (_visitsLeft -= keys.In(range).Count() + Math.Max(laterChanges, tombstones)) >= 0;
+        _visitsLeft -= CountUpTo(range, _visitsLeft + 1) + Math.Max(laterChanges, tombstones);
+        return _visitsLeft >= 0;
     }
+
+    /// <summary>Stops at the limit, so that refusing a huge range costs no more than accepting the largest one.</summary>
+    private int CountUpTo(KeyRange range, long limit) => keys.In(range).Take((int)Math.Clamp(limit, 0, int.MaxValue)).Count();
 
     private TxnResponse Execute(TxnRequest txn)
     {

@@ -10,6 +10,15 @@ namespace AkkaRaft.KeyValue.Store;
 /// </summary>
 internal sealed class VersionedKeys(long firstChange = 0) : IDisposable
 {
+    /// <summary>A deleted record of this size is not copied into the undo log, because one command can delete the whole store.</summary>
+    private const int RetireDeletedBytes = 128;
+
+    /// <summary>The same for an overwritten record. Copying smaller ones into reused chunks is cheaper for the garbage collector.</summary>
+    private const int RetireOverwrittenBytes = 16 * 1024;
+
+    /// <summary>Limits one trim, because each change costs time even if it is small.</summary>
+    private const int MaxChangesPerTrim = 50_000;
+
     /// <summary>Records are overwritten in place only while no capture is open. Other threads decrement this count.</summary>
     private int _openCaptures;
     private VersionedKeys? _capturedFrom;
@@ -33,6 +42,8 @@ internal sealed class VersionedKeys(long firstChange = 0) : IDisposable
     /// <summary>The sum of the hashes of all versions. It ignores order, so a write updates it in constant time.</summary>
     public UInt128 Hash { get; private set; }
 
+    private RetiredRecords Retired { get; init; } = new();
+
     private bool IsCaptured => Volatile.Read(ref _openCaptures) > 0;
 
     public KeyRecord? Find(ReadOnlySpan<byte> key) => Tree[key] is { } newest ? new KeyRecord(newest) : null;
@@ -50,12 +61,14 @@ internal sealed class VersionedKeys(long firstChange = 0) : IDisposable
         var (previous, length) = (slot ?? other.Remove(key), KeyRecord.SizeOf(key, value));
         var before = previous is null ? default : new KeyRecord(previous).Head;
         var head = kind == KeyEventKind.Set ? before.Next(Revision, lease, Changes.Next) : new KeyHead(0, Revision, 0, 0, Changes.Next);
+        var isReused = previous?.Length == length && !IsCaptured;
         if (previous is not null)
         {
-            AddChange(Revision, kind, new KeyRecord(previous));
+            var isRetired = !isReused && previous.Length >= (kind == KeyEventKind.Set ? RetireOverwrittenBytes : RetireDeletedBytes);
+            AddChange(Revision, kind, new KeyRecord(previous), isRetired ? Retired.Add(previous) : null);
         }
 
-        slot = KeyRecord.Fill(previous?.Length == length && !IsCaptured ? previous : new byte[length], key, head, value);
+        slot = KeyRecord.Fill(isReused ? previous! : new byte[length], key, head, value);
         if (previous is null)
         {
             AddChange(Revision, kind, new KeyRecord(new KeyRecord(slot).KeyOnly));
@@ -74,15 +87,6 @@ internal sealed class VersionedKeys(long firstChange = 0) : IDisposable
         (LiveBytes, Hash) = (LiveBytes + (isLive ? record.Length : 0), Hash + XxHash128.HashToUInt128(record));
     }
 
-    /// <summary>Removes a key without recording a change.</summary>
-    public void Unload(ReadOnlySpan<byte> key)
-    {
-        if (Tree.Remove(key) is { } record)
-        {
-            (LiveBytes, Hash) = (LiveBytes - record.Length, Hash - XxHash128.HashToUInt128(record));
-        }
-    }
-
     public void LoadChange(long revision, KeyEventKind kind, KeyRecord previous)
     {
         AddChange(revision, kind, previous);
@@ -95,7 +99,7 @@ internal sealed class VersionedKeys(long firstChange = 0) : IDisposable
     /// <summary>Frees compacted changes, and compacts further while the history is too large. The budget limits the pause.</summary>
     public void Trim(long maxHistoryBytes, long budgetBytes)
     {
-        while (budgetBytes > 0 && NeedsTrim(maxHistoryBytes))
+        for (var left = MaxChangesPerTrim; left > 0 && budgetBytes > 0 && NeedsTrim(maxHistoryBytes); left--)
         {
             var oldest = ChangeAt(Changes.First);
             if (oldest is { Kind: not KeyEventKind.Set, NextChange: 0 })
@@ -105,13 +109,18 @@ internal sealed class VersionedKeys(long firstChange = 0) : IDisposable
 
             CompactedRevision = Math.Max(CompactedRevision, oldest.Revision + 1);
             Hash -= oldest.Previous.Hash + HashOf(oldest.Revision, oldest.Kind, oldest.Previous);
-            HistoryBytes -= oldest.Bytes.Length;
-            budgetBytes -= oldest.Bytes.Length;
+            HistoryBytes -= oldest.SizeBytes;
+            budgetBytes -= oldest.SizeBytes;
+            if (oldest.RetiredNumber is { } number)
+            {
+                Retired.RemoveOldest(number, IsCaptured);
+            }
+
             Changes.RemoveBefore(Changes.First + 1, reuseChunks: !IsCaptured);
         }
     }
 
-    public KeyChange ChangeAt(long number) => new(Changes[number]);
+    public KeyChange ChangeAt(long number) => new(Changes[number], Retired);
 
     /// <summary>The version that a change wrote. Do not call this on a capture, whose links may point to later changes.</summary>
     public KeyRecord WrittenBy(KeyChange change) => change.NextChange == 0
@@ -141,6 +150,7 @@ internal sealed class VersionedKeys(long firstChange = 0) : IDisposable
         {
             Tree = Tree.Capture(), Changes = Changes.Capture(), Revision = Revision, CompactedRevision = CompactedRevision,
             Tombstones = Tombstones.Capture(), LiveBytes = LiveBytes, HistoryBytes = HistoryBytes, _capturedFrom = this,
+            Retired = Retired.Capture(),
         };
     }
 
@@ -181,16 +191,16 @@ internal sealed class VersionedKeys(long firstChange = 0) : IDisposable
         return record;
     }
 
-    private void AddChange(long revision, KeyEventKind kind, KeyRecord previous)
+    private void AddChange(long revision, KeyEventKind kind, KeyRecord previous, long? retiredNumber = null)
     {
         if (previous.HasHead && previous.Head.Change >= Changes.First)
         {
             ChangeAt(previous.Head.Change).Link(Changes.Next);
         }
 
-        var bytes = Changes.Append(KeyChange.HeadBytes + previous.Bytes.Length);
-        KeyChange.Fill(bytes, revision, kind, previous);
-        HistoryBytes += bytes.Length;
+        var bytes = Changes.Append(KeyChange.HeadBytes + (retiredNumber is null ? previous.Bytes.Length : sizeof(long)));
+        KeyChange.Fill(bytes, revision, kind, previous, retiredNumber);
+        HistoryBytes += KeyChange.HeadBytes + previous.Bytes.Length;
         Hash += HashOf(revision, kind, previous);
     }
 }
@@ -245,27 +255,43 @@ internal readonly record struct KeyRecord(ReadOnlyMemory<byte> Bytes)
     }
 }
 
-/// <summary>A view of an entry in the undo log.</summary>
-internal readonly record struct KeyChange(ReadOnlyMemory<byte> Bytes)
+/// <summary>A view of an entry in the undo log. Its head is followed by the replaced version, or by its number in <c>Retired</c>.</summary>
+internal readonly record struct KeyChange(ReadOnlyMemory<byte> Bytes, RetiredRecords Retired)
 {
     public const int HeadBytes = (2 * sizeof(long)) + 1;
+
+    /// <summary>This bit shares a byte with the kind.</summary>
+    private const int IsRetired = 0x80;
 
     /// <summary>The position of the next change of the same key, or 0 if there is none yet.</summary>
     public long NextChange => MemoryMarshal.Read<long>(Bytes.Span);
 
     public long Revision => MemoryMarshal.Read<long>(Bytes.Span[sizeof(long)..]);
 
-    public KeyEventKind Kind => (KeyEventKind)Bytes.Span[HeadBytes - 1];
+    public KeyEventKind Kind => (KeyEventKind)(Bytes.Span[HeadBytes - 1] & ~IsRetired);
+
+    public long? RetiredNumber => (Bytes.Span[HeadBytes - 1] & IsRetired) != 0 ? MemoryMarshal.Read<long>(Bytes.Span[HeadBytes..]) : null;
+
+    /// <summary>The size that counts toward the history's limit. It is the same on all servers, wherever they keep the version.</summary>
+    public int SizeBytes => HeadBytes + Previous.Bytes.Length;
 
     /// <summary>The replaced version, or only the key if there was none.</summary>
-    public KeyRecord Previous => new(Bytes[HeadBytes..]);
+    public KeyRecord Previous => new(RetiredNumber is { } number ? Retired[number] : Bytes[HeadBytes..]);
 
-    public static void Fill(Span<byte> bytes, long revision, KeyEventKind kind, KeyRecord previous)
+    public static void Fill(Span<byte> bytes, long revision, KeyEventKind kind, KeyRecord previous, long? retiredNumber)
     {
         MemoryMarshal.Write(bytes, 0L);
         MemoryMarshal.Write(bytes[sizeof(long)..], revision);
         bytes[HeadBytes - 1] = (byte)kind;
-        previous.Bytes.Span.CopyTo(bytes[HeadBytes..]);
+        if (retiredNumber is { } number)
+        {
+            bytes[HeadBytes - 1] |= IsRetired;
+            MemoryMarshal.Write(bytes[HeadBytes..], number);
+        }
+        else
+        {
+            previous.Bytes.Span.CopyTo(bytes[HeadBytes..]);
+        }
     }
 
     public void Link(long nextChange) => MemoryMarshal.Write(MemoryMarshal.AsMemory(Bytes).Span, nextChange);

@@ -1,61 +1,98 @@
 namespace AkkaRaft.KeyValue.Store;
 
-/// <summary>Finds the watchers of a key by the prefixes of their ranges, so that a write does not visit the others.</summary>
+/// <summary>Finds the watchers of a key, so that a write does not visit the others.</summary>
 internal sealed class WatcherIndex
 {
-    private readonly Dictionary<ByteString, HashSet<Watcher>> _byPrefix = new(KeyComparer.Instance);
+    private readonly RangeTree<HashSet<Watcher>> _ranges = new();
 
-    /// <summary>How many prefixes there are of each length.</summary>
-    private readonly SortedList<int, int> _lengths = [];
+    /// <summary>Watchers of a revision that has not come yet, by that revision. They stay out of the tree until it does.</summary>
+    private readonly SortedDictionary<long, HashSet<Watcher>> _future = [];
+    private readonly HashSet<Watcher> _all = [];
+    private long _firstFutureRevision = long.MaxValue;
 
-    public bool IsEmpty => _byPrefix.Count == 0;
+    public bool IsEmpty => _all.Count == 0;
 
     public void Add(Watcher watcher)
     {
-        if (!_byPrefix.TryGetValue(watcher.Prefix, out var watchers))
+        if (_all.Add(watcher))
         {
-            _byPrefix.Add(watcher.Prefix, watchers = []);
-            _lengths[watcher.Prefix.Length] = _lengths.GetValueOrDefault(watcher.Prefix.Length) + 1;
+            _ranges.GetOrAdd(watcher.Range).Add(watcher);
         }
-
-        watchers.Add(watcher);
     }
 
     public void Remove(Watcher watcher)
     {
-        if (_byPrefix.TryGetValue(watcher.Prefix, out var watchers) && watchers.Remove(watcher) && watchers.Count == 0
-            && _byPrefix.Remove(watcher.Prefix) && --_lengths[watcher.Prefix.Length] == 0)
+        if (!_all.Remove(watcher))
         {
-            _lengths.Remove(watcher.Prefix.Length);
+            return;
+        }
+
+        if (_future.TryGetValue(watcher.NextRevision, out var later) && later.Remove(watcher))
+        {
+            if (later.Count == 0)
+            {
+                _future.Remove(watcher.NextRevision);
+            }
+
+            return;
+        }
+
+        var watchers = _ranges.GetOrAdd(watcher.Range);
+        watchers.Remove(watcher);
+        if (watchers.Count == 0)
+        {
+            _ranges.Remove(watcher.Range);
         }
     }
 
     public void Wake(ReadOnlySpan<byte> key, long revision)
     {
-        // Iterates backwards, because removing a watcher may remove its length.
-        var prefixes = _byPrefix.GetAlternateLookup<ReadOnlySpan<byte>>();
-        for (var i = _lengths.Count - 1; i >= 0; i--)
+        AdmitUpTo(revision);
+        while (_ranges.RemoveOneContaining(key) is { } watchers)
         {
-            if (_lengths.GetKeyAtIndex(i) is var length && length <= key.Length && prefixes.TryGetValue(key[..length], out var watchers))
+            foreach (var watcher in watchers)
             {
-                foreach (var watcher in watchers)
+                if (watcher.NextRevision > revision)
                 {
-                    if (watcher.Range.Contains(key) && watcher.NextRevision <= revision)
-                    {
-                        Remove(watcher);
-                        watcher.Continue(revision);
-                    }
+                    Postpone(watcher);
+                    continue;
                 }
+
+                _all.Remove(watcher);
+                watcher.Continue(revision);
             }
         }
     }
 
     public void WakeAll(long revision)
     {
-        foreach (var watcher in _byPrefix.Values.SelectMany(watchers => watchers).ToList())
+        foreach (var watcher in _all.ToList())
         {
             Remove(watcher);
             watcher.Continue(revision);
+        }
+    }
+
+    private void Postpone(Watcher watcher)
+    {
+        _future.TryAdd(watcher.NextRevision, []);
+        _future[watcher.NextRevision].Add(watcher);
+        _firstFutureRevision = Math.Min(_firstFutureRevision, watcher.NextRevision);
+    }
+
+    private void AdmitUpTo(long revision)
+    {
+        while (_firstFutureRevision <= revision)
+        {
+            if (_future.Remove(_firstFutureRevision, out var due))
+            {
+                foreach (var watcher in due)
+                {
+                    _ranges.GetOrAdd(watcher.Range).Add(watcher);
+                }
+            }
+
+            _firstFutureRevision = _future.Keys.FirstOrDefault(long.MaxValue);
         }
     }
 }
@@ -69,8 +106,6 @@ internal sealed class Watcher(KeyRange range, long fromRevision, Action wake)
     private const int ChangesPerRead = 512;
 
     public KeyRange Range => range;
-
-    public ByteString Prefix { get; } = range.SharedPrefix;
 
     public long NextRevision { get; private set; } = fromRevision;
 
@@ -99,7 +134,7 @@ internal sealed class Watcher(KeyRange range, long fromRevision, Action wake)
                 break;
             }
 
-            sizeBytes += written.Bytes.Length + (hasPrevious ? change.Bytes.Length : 0) + RangeReader.OverheadBytes;
+            sizeBytes += written.Bytes.Length + (hasPrevious ? change.SizeBytes : 0) + RangeReader.OverheadBytes;
             events.Add(new Event
             {
                 Type = change.Kind == KeyEventKind.Set ? Event.Types.EventType.Put : Event.Types.EventType.Delete,

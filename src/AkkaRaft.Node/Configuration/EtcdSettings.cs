@@ -19,6 +19,7 @@ internal sealed record EtcdSettings(
         akkaraft.etcd {
           port = 0, hostname = "127.0.0.1", advertise-url = "", cert-file = "", key-file = "", trusted-ca-file = ""
           max-request-size = 1536KiB, max-txn-ops = 128, max-streams = 10000, max-watches = 100000, progress-interval = 10m
+          max-connections = 10000
         }
         """;
 
@@ -44,6 +45,7 @@ internal sealed record EtcdSettings(
             AdvertiseUrl = url.Length > 0 ? url : null,
             MaxRequestBytes = (int)reader.Size($"{Section}.max-request-size", max: 64 << 20),
             MaxTxnOperations = reader.Number($"{Section}.max-txn-ops"),
+            MaxConnections = reader.Number($"{Section}.max-connections"),
             MaxStreamsPerConnection = reader.Number($"{Section}.max-streams"),
             MaxWatchesPerConnection = reader.Number($"{Section}.max-watches"),
             ProgressInterval = reader.Time($"{Section}.progress-interval"),

@@ -161,7 +161,7 @@ internal sealed class ClusterControls : IAsyncDisposable
             throw new ControlException($"{Nodes[node].Name} is not running.");
         }
 
-        _channels[node].Send(_channels[node].State with { Propose = proposed, ProposalToken = Access.TokenFor(user) });
+        _channels[node].Send(_channels[node].State with { Propose = proposed, ProposesAsRoot = Access.IsRoot(user) });
     }
 
     private static (int, int) LinkOf(int one, int other) => (Math.Min(one, other), Math.Max(one, other));

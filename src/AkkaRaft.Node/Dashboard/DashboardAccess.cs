@@ -15,9 +15,9 @@ internal sealed class DashboardAccess
     public bool IsKnown => _state is not null;
 
     /// <summary>Whether the user may use the dashboard. A null user is a visitor who has not logged in.</summary>
-    public bool Allows(RootUser? user) => _state is { } state && (state.Token.Length == 0 || state.Roots.Contains(user));
+    public bool Allows(RootUser? user) => _state is { } state && (!state.IsEnabled || state.Roots.Contains(user));
 
-    public string TokenFor(RootUser? user) => _state is { } state && state.Roots.Contains(user) ? state.Token : "";
+    public bool IsRoot(RootUser? user) => _state is { IsEnabled: true } state && state.Roots.Contains(user);
 
     /// <summary>Keeps the newest state. Waits for a caught-up node first, because a stale node may report authentication as off.</summary>
     public void Learn(AccessView? view) => _state =
@@ -27,7 +27,7 @@ internal sealed class DashboardAccess
     public async Task<RootUser?> LoginAsync(string header, CancellationToken cancellation)
     {
         var bytes = new byte[header.Length];
-        if (_state is not { Token.Length: > 0, Roots: var roots } || !header.StartsWith("Basic ", StringComparison.OrdinalIgnoreCase)
+        if (_state is not { IsEnabled: true, Roots: var roots } || !header.StartsWith("Basic ", StringComparison.OrdinalIgnoreCase)
             || !Convert.TryFromBase64String(header["Basic ".Length..], bytes, out var length)
             || Encoding.UTF8.GetString(bytes, 0, length).Split(':', 2) is not [var name, var password])
         {
@@ -42,14 +42,14 @@ internal sealed class DashboardAccess
         }
 
         // Hash the password even for an unknown user, so that the response time does not reveal which users exist.
-        var hash = (await Passwords.HashAsync(password, cancellation, ByteString.FromBase64(user?.Salt ?? ""))).Hash;
-        var matches = CryptographicOperations.FixedTimeEquals(hash.Span, Convert.FromBase64String(user?.Hash ?? ""));
+        var hash = (await Passwords.HashAsync(password, cancellation, ByteString.FromBase64(user?.Salt ?? ""))).Verifier;
+        var matches = CryptographicOperations.FixedTimeEquals(hash.Span, Convert.FromBase64String(user?.Verifier ?? ""));
         return matches ? _verified[key] = user! : null;
     }
 }
 
-/// <summary>A node's authentication state. It is secret, so pages never get it. <c>Token</c> is empty if authentication is off.</summary>
-internal sealed record AccessView(long History, ulong Revision, bool HasCaughtUp, string Token, IReadOnlyList<RootUser> Roots)
+/// <summary>A node's authentication state. It is secret, so pages never get it.</summary>
+internal sealed record AccessView(long History, ulong Revision, bool HasCaughtUp, bool IsEnabled, IReadOnlyList<RootUser> Roots)
 {
     /// <summary>Returns null if nothing has changed since <paramref name="last"/>, or if the node has no state yet.</summary>
     public static AccessView? Read(LocalStore local, bool hasCaughtUp, AccessView? last)
@@ -57,11 +57,11 @@ internal sealed record AccessView(long History, ulong Revision, bool HasCaughtUp
         using var scope = local.Enter(out var store);
         var (history, auth) = (local.Server.Position().History, store.Metadata.Auth);
         var roots = auth.Users.Where(user => user.Value.Password is not null && user.Value.Roles.Contains(AuthTable.Root))
-            .Select(user => new RootUser(user.Key, user.Value.Password.Salt.ToBase64(), user.Value.Password.Hash.ToBase64()));
+            .Select(user => new RootUser(user.Key, user.Value.Password.Salt.ToBase64(), user.Value.Password.Verifier.ToBase64()));
         return history == 0 || (history, auth.Revision, hasCaughtUp) == (last?.History, last?.Revision, last?.HasCaughtUp)
             ? null
-            : new AccessView(history, auth.Revision, hasCaughtUp, store.Auth.ServerToken, [.. roots]);
+            : new AccessView(history, auth.Revision, hasCaughtUp, store.Auth.IsEnabled, [.. roots]);
     }
 }
 
-internal sealed record RootUser(string Name, string Salt, string Hash);
+internal sealed record RootUser(string Name, string Salt, string Verifier);

@@ -106,7 +106,7 @@ internal sealed class NodeChannel : IAsyncDisposable
 /// clock that drives Raft's timers: 1 is real time, 0 is paused.
 /// </summary>
 internal sealed record NodeOrder(
-    bool Watched, List<string> CutOff, double Speed, bool Steps = false, ProposedValue? Propose = null, string ProposalToken = "")
+    bool Watched, List<string> CutOff, double Speed, bool Steps = false, ProposedValue? Propose = null, bool ProposesAsRoot = false)
 {
     /// <summary>How far a step advances protocol time: about the transit time of one message.</summary>
     public const double StepMilliseconds = 40;

@@ -96,16 +96,17 @@ internal sealed class NodeObserver(ActorSystem system, RaftSettings settings) : 
         _network.Obey(order);
         if (order.Propose is { } proposed)
         {
-            _ = ProposeAsync(proposed, order.ProposalToken);
+            _ = ProposeAsync(proposed, order.ProposesAsRoot);
         }
 
         _wake.Release();
     }
 
     /// <summary>Proposes a write and reports the outcome. No timeout is needed, because the server always replies.</summary>
-    private async Task ProposeAsync(ProposedValue proposed, string token)
+    private async Task ProposeAsync(ProposedValue proposed, bool asRoot)
     {
-        await _started.Task;
+        await Task.WhenAll(_started.Task, _store.WhenAttached);
+        var token = asRoot ? _store.Server.MemberTokens.OfLeader : "";
         var put = new PutRequest { Key = ByteString.CopyFromUtf8(proposed.Key), Value = ByteString.CopyFromUtf8(proposed.Value) };
         var reply = await _raft.Ask<Raft.Reply>(new Raft.Propose(new StoreRequest(put, token)), Timeout.InfiniteTimeSpan);
         var outcome = reply switch

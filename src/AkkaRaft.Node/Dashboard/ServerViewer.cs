@@ -88,12 +88,11 @@ internal sealed class ServerViewer(ActorSystem system, RaftSettings settings)
     private static string Describe(object command) => command switch
     {
         StoreRequest request => Describe(request.Body),
-        FormatOne.Command old => Describe(old.Body),
         PutRequest put => $"{ValueBytes.Of(put.Key)} = {ValueBytes.Of(put.Value)}",
         DeleteRangeRequest delete => $"delete {ValueBytes.Of(delete.Key)}{(delete.RangeEnd.IsEmpty ? "" : "…")}",
         TxnRequest { Success: [var only] } txn when ((object?)only.RequestPut ?? only.RequestDeleteRange) is { } write =>
             Describe(write) + (txn.Compare.Count > 0 ? "?" : ""),
-        TxnRequest or FormatOneCompare => "transaction",
+        TxnRequest => "transaction",
         GrantLease or KeepLeaseAlive or RevokeLease => "lease",
         PublishMember => "address",
         _ => command.GetType().Name,

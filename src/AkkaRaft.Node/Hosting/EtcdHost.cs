@@ -32,9 +32,9 @@ internal static class EtcdHost
         {
             builder.Services.AddSingleton(system).AddEtcd(settings.Options);
 
-            // Log only unexpected exceptions. Suppress gRPC's own log, which reports every malformed message as an error.
+            // Log only unexpected exceptions and refused connections. gRPC's own log reports every malformed message as an error.
             builder.Logging.AddSimpleConsole()
-                .AddFilter((category, level) => level >= LogLevel.Error && category is "AkkaRaft.Etcd.EtcdServer");
+                .AddFilter((category, level) => level >= LogLevel.Warning && category is "AkkaRaft.Etcd.EtcdServer");
             builder.WebHost.UseKestrelHttpsConfiguration()
                 .ConfigureKestrel(kestrel => kestrel.ListenEtcd(settings.Endpoint, HttpsOf(settings)))
                 .UseSockets(sockets => sockets.CreateBoundListenSocket = _ => Bind(settings, node));

@@ -1,6 +1,7 @@
 using System.Text;
 using System.Text.Json;
 using AkkaRaft.Journal;
+using AkkaRaft.KeyValue.Store;
 using static System.IO.Path;
 
 namespace AkkaRaft.Node.Storage;
@@ -21,6 +22,7 @@ internal sealed class DataDirectory(string path, FileStream lockFile) : IDisposa
         FileStream? file = null;
         try
         {
+            RefuseOtherFormat(path, clusterId, serverId);
             Directory.CreateDirectory(path);
 
             // The operating system releases the lock when the process exits, so a killed node needs no cleanup.
@@ -39,7 +41,8 @@ internal sealed class DataDirectory(string path, FileStream lockFile) : IDisposa
 
             // Create the journal first, because an identity file without a journal is treated as data loss.
             prepareJournal?.Invoke(path, owner is null);
-            new DirectoryIdentity(DirectoryIdentity.LatestFormat, clusterId, serverId).WriteIfMissing(path);
+            new DirectoryIdentity(DirectoryIdentity.LatestFormat, clusterId, serverId) { StateFormat = StoreSnapshot.Format }
+                .WriteIfMissing(path);
             return new DataDirectory(path, file);
         }
         catch (Exception failure)
@@ -108,4 +111,15 @@ internal sealed class DataDirectory(string path, FileStream lockFile) : IDisposa
     }
 
     public void Dispose() => lockFile.Dispose();
+
+    /// <summary>Runs before the lock is written, so that the directory stays untouched. A wrong owner is reported later.</summary>
+    private static void RefuseOtherFormat(string path, string clusterId, string serverId)
+    {
+        var owner = File.Exists(IdentityFileIn(path)) ? IdentityOf(path) : null;
+        if (owner?.Cluster == clusterId && owner.Server == serverId
+            && StateFormats.WhyRefused(owner.StateFormat, StoreSnapshot.Format) is { } why)
+        {
+            throw new NodeException($"The data directory {path} {why}.", ExitCodes.Failure);
+        }
+    }
 }

@@ -6,6 +6,8 @@ using AkkaRaft.Core.Membership;
 using AkkaRaft.Core.Sessions;
 using AkkaRaft.Core.Snapshots;
 using AkkaRaft.Journal;
+using AkkaRaft.KeyValue;
+using AkkaRaft.KeyValue.Store;
 using AkkaRaft.Requests;
 using AkkaRaft.Snapshots;
 
@@ -20,8 +22,10 @@ internal sealed class DataRecovery(Config config, RaftSettings settings, WorkPro
     private const int EntriesPerRecord = 256;
     private const int RecordsPerBatch = 16;
 
-    private readonly JournalOwner _owner =
-        new(settings.ClusterId, settings.ServerId) { Incarnation = Random.Shared.NextInt64(1, long.MaxValue / 2) };
+    private readonly JournalOwner _owner = new(settings.ClusterId, settings.ServerId)
+    {
+        Incarnation = Random.Shared.NextInt64(1, long.MaxValue / 2), StateFormat = StoreSnapshot.Format,
+    };
 
     private string DataPath => Path.GetFullPath(config.GetString("akkaraft.data-directory"));
 
@@ -38,7 +42,18 @@ internal sealed class DataRecovery(Config config, RaftSettings settings, WorkPro
             throw new NodeException(
                 $"{survivor.Path} is damaged: {survivor.Faults[0]}. Use another survivor's data or a backup.", ExitCodes.Failure);
         }
+
+        // The log of another state machine has no format, and is copied as it is.
+        var isStore = survivor.UsableSnapshot is not null || survivor.Journal.State.Entries.Any(IsStoreCommand);
+        if (isStore && StateFormats.WhyRefused(survivor.Journal.Owner!.StateFormat, StoreSnapshot.Format) is { } why)
+        {
+            throw new NodeException(
+                $"{survivor.Path} {why}. If its cluster has no quorum, first recover with that version.", ExitCodes.Failure);
+        }
     }
+
+    private static bool IsStoreCommand(LogEntry entry) =>
+        ((entry.Payload as SessionCommand)?.Command ?? entry.Payload as Command)?.SerializerId == KeyValueSerializer.Id;
 
     /// <summary>Fills the node's empty journal, and returns the path of its data directory.</summary>
     private async Task<string> WriteAsync(IEnumerable<object> records)
@@ -132,8 +147,13 @@ internal sealed class DataRecovery(Config config, RaftSettings settings, WorkPro
         var reader = new SnapshotFileReader(progress.Watch(file, "writing the state"));
         var header = reader.Header with { ClusterId = settings.ClusterId };
         var sessions = keepSessions ? reader.Sessions : new SessionsCapture<Answer>(reader.Sessions.ReplicatedTime, []);
+
+        // Do not copy the bytes: an older backup has secrets that the store removes when it reads them.
+        var store = new KeyValueStore();
+        reader.ReadState(store.Restore);
+        using var state = store.Capture();
         using var target = folder.BeginOwn(header.LastIncludedIndex);
-        SnapshotFileWriter.Write(target, header, sessions, state => reader.ReadState(bytes => bytes.CopyTo(state)));
+        SnapshotFileWriter.Write(target, header, sessions, state.WriteTo);
         var snapshot = new SnapshotMetadata(
             header.LastIncludedIndex, header.LastIncludedTerm, header.Configuration, target.SizeBytes, target.Checksum());
         target.Keep(folder.PathOf(snapshot));

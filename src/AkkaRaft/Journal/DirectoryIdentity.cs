@@ -8,6 +8,30 @@ internal sealed record DirectoryIdentity(int Format, string Cluster, string Serv
     public const int LatestFormat = 1;
     public const string FileName = "identity.json";
 
+    /// <summary>A copy from the journal's owner record. It can be checked without opening the journal, which changes files.</summary>
+    public int StateFormat { get; init; }
+
+    /// <summary>Returns why a state machine with the given format cannot use a directory, or null. It changes nothing.</summary>
+    public static string? WhyRefused(string directory, int stateFormat)
+    {
+        var file = Path.Combine(directory, FileName);
+        if (stateFormat == 0 || !File.Exists(file))
+        {
+            return null;
+        }
+
+        try
+        {
+            var identity = JsonSerializer.Deserialize<DirectoryIdentity>(File.ReadAllBytes(file));
+            return identity is null ? null : StateFormats.WhyRefused(identity.StateFormat, stateFormat);
+        }
+        catch (JsonException)
+        {
+            // The file cannot tell. The server also checks the journal's owner record.
+            return null;
+        }
+    }
+
     public void WriteIfMissing(string directory)
     {
         var file = Path.Combine(directory, FileName);

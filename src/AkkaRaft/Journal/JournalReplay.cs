@@ -34,6 +34,11 @@ internal sealed class JournalReplay(RaftSettings settings, Eventsourced actor, S
         {
             server.Refuse("akka-raft.server-id", $"'{settings.ServerId}'", $"the journal belongs to the server '{owner.ServerId}'");
         }
+
+        if (StateFormats.WhyRefused(owner.StateFormat, journal.StateFormat) is { } why)
+        {
+            server.Refuse("akka-raft.server-id", $"'{settings.ServerId}'", $"the journal of that server {why}");
+        }
     }
 
     public void Replay(RaftEvent raftEvent)

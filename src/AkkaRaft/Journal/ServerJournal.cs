@@ -11,6 +11,9 @@ internal sealed record JournalOwner(string ClusterId, ServerId ServerId) : IRaft
 
     /// <summary>Records up to this sequence number may be missing. A later gap means data loss.</summary>
     public long TrimmedUpTo { get; init; }
+
+    /// <summary>See <see cref="IAttachedStateMachine.StateFormat"/>.</summary>
+    public int StateFormat { get; init; }
 }
 
 /// <summary>Writes records, and deletes those that a snapshot covers. It deletes in small batches: deletions block writes.</summary>
@@ -26,6 +29,9 @@ internal sealed class ServerJournal(Eventsourced journal, RaftSettings settings,
 
     /// <summary>The data directory's random id. It must be durable before the server sends it to any peer.</summary>
     public long Incarnation { get; set; } = Random.Shared.NextInt64(1, long.MaxValue / 2);
+
+    /// <summary>See <see cref="IAttachedStateMachine.StateFormat"/>.</summary>
+    public int StateFormat { get; init; }
 
     public JournalExtent Extent { get; } = new();
 
@@ -68,7 +74,10 @@ internal sealed class ServerJournal(Eventsourced journal, RaftSettings settings,
     public void WriteOwner(long trimmedUpTo, Action written)
     {
         PendingWrites++;
-        var owner = new JournalOwner(settings.ClusterId, settings.ServerId) { Incarnation = Incarnation, TrimmedUpTo = trimmedUpTo };
+        var owner = new JournalOwner(settings.ClusterId, settings.ServerId)
+        {
+            Incarnation = Incarnation, TrimmedUpTo = trimmedUpTo, StateFormat = StateFormat,
+        };
         journal.PersistAsync(owner, record =>
         {
             PendingWrites--;

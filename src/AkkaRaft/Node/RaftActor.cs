@@ -28,14 +28,14 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
         (JournalPluginId, SnapshotPluginId) = (RaftJournal.WriterOf(Context.System, settings), settings.SnapshotPluginId);
         _options = settings.Protocol;
         _core = new ServerCore(Context, settings, this, leadership);
-        _journal = new ServerJournal(this, settings, _core, confirmed: ReportIfFinished);
+        _journal = new ServerJournal(this, settings, _core, confirmed: ReportIfFinished) { StateFormat = stateMachines.StateFormat };
         _peers = new PeerTransport(settings, _core, new PeerDirectory(Context, settings, _core, discovery), _journal);
         var reports = new StateReports(settings, _core, _peers, stateMachines);
         _requests = new ClientRequestHandler(Context, settings, _core, _peers, stateMachines, reports);
         var machine = Context.ActorOf(StateMachineActor.PropsOf(settings, stateMachines, _core.Diagnostics), "state-machine");
         _stateMachine = new StateMachineDriver(Context.Watch(machine), settings, _core, _peers.Directory, reports, _requests);
         _snapshots = SnapshotCoordinator.Start(Context, settings, _core, _peers, machine);
-        _status = new StatusReporter(settings, _core, _journal, _peers, _stateMachine, _snapshots, lastFailure);
+        _status = new StatusReporter(settings, _core, _journal, _peers, _stateMachine, _snapshots, _requests.Access, lastFailure);
         var replay = new JournalReplay(settings, this, _journal, _core);
         _start = new ServerStart(Context, settings, _core, _journal, replay, _peers, stateMachines, machine, _snapshots.StoreActor, Enter);
 
@@ -74,7 +74,7 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
                 _stateMachine.Queue.Tell(new ApplyEntries(_core.CurrentTerm, _core.Now, apply.Entries, _requests.Pending.Commit(apply)));
                 break;
             case Serve serve:
-                _stateMachine.Queue.Tell(new ServeQueries(_core.CurrentTerm, serve.ReadIndex, _requests.Pending.Serve(serve.Request)));
+                _stateMachine.Queue.Tell(new ServeQueries(_core.CurrentTerm, serve.ReadIndex, _requests.Serve(serve.Request)));
                 break;
             case Reply reply:
                 _requests.Pending.Fail(reply.Request, reply.Failure);

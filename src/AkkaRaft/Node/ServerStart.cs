@@ -18,7 +18,7 @@ internal sealed class ServerStart(
     IActorRef? snapshots,
     Action<StartPhase> enter)
 {
-    private const int RandomBits = 20;
+    private const int RandomBits = HistoryStart.RandomBits;
 
     private IEnumerable<ServerId> OtherVoters =>
         core.Configuration.Voters.Union(core.Configuration.OutgoingVoters).Where(voter => voter != settings.ServerId);

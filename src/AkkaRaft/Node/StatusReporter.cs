@@ -9,18 +9,21 @@ internal sealed class StatusReporter(
     PeerTransport peers,
     StateMachineDriver stateMachine,
     SnapshotCoordinator snapshots,
+    AccessControl access,
     string? lastFailure)
 {
     private readonly TimeSpan _startedAt = server.Now;
 
     public void OnGetStatus(GetStatus getStatus, IActorRef client)
     {
-        if (getStatus.WantedSnapshot > SnapshotIndexOf(server.Protocol) && snapshots.TakesSnapshots)
+        // A denial without a detail is temporary, and the client asks again.
+        var denial = access.WhyDenied(getStatus);
+        if (denial is null && getStatus.WantedSnapshot > SnapshotIndexOf(server.Protocol) && snapshots.TakesSnapshots)
         {
             server.Step(new SnapshotWanted(server.Now));
         }
 
-        var refusal = getStatus.FormWithout.Count > 0 ? FormWithout(getStatus.FormWithout) : null;
+        var refusal = getStatus.FormWithout.Count > 0 ? FormWithout(getStatus.FormWithout) : denial?.Detail;
         var answer = new StatusAnswer(getStatus.Id, stateMachine.AddTo(Collect())) { Refusal = refusal };
         if (getStatus.WithDigest)
         {

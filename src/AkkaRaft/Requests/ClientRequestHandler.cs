@@ -19,6 +19,8 @@ internal sealed class ClientRequestHandler(
 
     public StateMachineDecisions Decisions => field ??= new(settings, server, reports, Pending);
 
+    public AccessControl Access => field ??= new(server, stateMachines, reports, Pending);
+
     public bool IsClosed { get; private set; }
 
     /// <summary>Batches the requests that are in the mailbox, so that they share one write and one round of replication.</summary>
@@ -44,7 +46,15 @@ internal sealed class ClientRequestHandler(
     }
 
     public void TransferTo(ServerId target) =>
-        Add(new TransferRequest(target) { Token = stateMachines.Attached?.ServerToken ?? "" }, settings.ClusterId);
+        Add(new TransferRequest(target) { Token = stateMachines.MemberTokens.Own }, settings.ClusterId);
+
+    /// <summary>Returns the queries of a read that the state machine may now serve.</summary>
+    public List<QueryRequest> Serve(RequestId read)
+    {
+        var queries = Pending.Serve(read);
+        Access.OnServed(queries[0].Consistency);
+        return queries;
+    }
 
     /// <summary>Submits the current batch, and rejects all later requests.</summary>
     public void Close()
@@ -70,6 +80,9 @@ internal sealed class ClientRequestHandler(
             case ProposeRequest { Entry: OpenSession open } proposal:
                 _proposals.Add(proposal with { Entry = open with { Id = new SessionId(settings.NewId()) } });
                 break;
+            case not null when Access.WhyDenied(request) is var (reason, detail):
+                Pending.Refuse(request, reason, detail);
+                break;
             case ProposeRequest { Entry: SkipEntry or ActivateRules or CompareStates } decision:
                 Decisions.Submit(decision);
                 break;
@@ -77,10 +90,7 @@ internal sealed class ClientRequestHandler(
                 Pending.Refuse(request, RejectionReason.Overloaded);
                 break;
             case QueryRequest query:
-                _queries.Add(query);
-                break;
-            case TransferRequest or ChangeMembersRequest when WhyDenied(request) is var (reason, detail):
-                Pending.Refuse(request, reason, detail);
+                _queries.Add(Access.Guard(query));
                 break;
             case TransferRequest transfer:
                 server.Step(new TransferLeadership(server.Now, Pending.Add(transfer), transfer.Target, transfer.IsForwarded));
@@ -93,15 +103,6 @@ internal sealed class ClientRequestHandler(
                 break;
         }
     }
-
-    /// <summary>
-    /// Returns why a request is denied, or null. Only the leader checks permissions, and only after it has applied the entries of earlier
-    /// terms.
-    /// </summary>
-    private (RejectionReason Reason, string? Detail)? WhyDenied(ClientRequest request) =>
-        server.Role != RaftRole.Leader || stateMachines.Attached is not { } machine ? null
-        : !reports.IsCurrent && reports.Failure is null ? (RejectionReason.LeaderNotReady, null)
-        : machine.MayAdminister(request.Token) ? null : (RejectionReason.InvalidChange, IAttachedStateMachine.Denied);
 
     private void Submit()
     {
@@ -146,7 +147,7 @@ internal sealed class ClientRequestHandler(
             }
 
             request.SubmittedAt = now;
-            proposals.Add(new Proposal(Pending.Add(request), request.Entry, request.IsForwarded));
+            proposals.Add(new Proposal(Pending.Add(request), Access.EntryFor(request), request.IsForwarded));
         }
 
         _proposals.Clear();

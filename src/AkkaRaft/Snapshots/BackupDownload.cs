@@ -23,7 +23,8 @@ internal sealed class BackupDownload(RaftClient client, string contactPoint)
     /// <summary>Downloads a backup. Calls <paramref name="write"/> with each part and the total size.</summary>
     public async Task<BackupSummary> ReadAsync(Func<ReadOnlyMemory<byte>, long, Task> write, CancellationToken cancellationToken)
     {
-        var token = Random.Shared.NextInt64();
+        // Only taking a backup needs permission. Reading it needs this number, so it must be impossible to guess.
+        var token = BitConverter.ToInt64(RandomNumberGenerator.GetBytes(sizeof(long)));
         try
         {
             return await ReadAsync(token, write, cancellationToken).ConfigureAwait(false);

@@ -5,9 +5,6 @@ namespace AkkaRaft.Snapshots;
 /// <summary>Serves backups. Backup requests are sent as queries, so a backup is as consistent as any other read.</summary>
 internal sealed class BackupService(RaftSettings settings, ReplicatedState state, Action written)
 {
-    /// <summary>Limits concurrent backups, because each one writes a full copy of the state to disk.</summary>
-    public const int MaxBackups = 4;
-
     /// <summary>A backup that gets no requests for this long is abandoned. Its file is deleted when the next backup starts.</summary>
     private static readonly TimeSpan AbandonedAfter = TimeSpan.FromMinutes(1);
 
@@ -49,9 +46,10 @@ internal sealed class BackupService(RaftSettings settings, ReplicatedState state
         }
 
         Drop(each => each.Taken.IsFaulted || (each.Taken.IsCompleted && each.Idle.Elapsed > AbandonedAfter));
-        if (_backups.Count >= MaxBackups)
+        if (_backups.Count >= settings.MaxBackups)
         {
-            throw new InvalidOperationException($"this server is already serving {MaxBackups} backups; try again in a minute");
+            throw new InvalidOperationException(
+                $"this server is already serving {settings.MaxBackups} backups; try again in a minute, or raise akka-raft.max-backups");
         }
 
         var path = Path.Combine(Path.GetFullPath(settings.SnapshotDirectory), $"backup-{token:x16}.part");

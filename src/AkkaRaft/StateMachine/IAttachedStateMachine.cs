@@ -7,16 +7,32 @@ internal interface IAttachedStateMachine
 {
     const string Denied = "permission denied. Authentication is on, so specify a user with the role root";
 
-    /// <summary>The token that a member uses to copy another member's state.</summary>
-    string ServerToken { get; }
+    /// <summary>
+    /// Changes whenever old entries would no longer replay as they were written. A server refuses a journal with another format.
+    /// </summary>
+    int StateFormat { get; }
 
     /// <summary>Called when this instance becomes the server's state.</summary>
     void Attach(LocalServer server);
 
-    /// <summary>Whether a client may take backups, change members and transfer leadership. Any thread can call this.</summary>
-    bool MayAdminister(string token);
+    /// <summary>
+    /// Whether a client may send administrative requests, or null if that is not known yet. Any thread can call this, and it never waits
+    /// for long.
+    /// </summary>
+    bool? MayAdminister(string token);
+
+    /// <summary>
+    /// Returns an accepted command as it must enter the log: without secrets. Returns the same instance if nothing changes. The leader
+    /// calls this on another thread.
+    /// </summary>
+    /// <param name="command">The client's command.</param>
+    /// <param name="members">Recognizes the commands of members.</param>
+    object ForLog(object command, MemberTokens members);
 }
 
 /// <summary>The server that hosts a state machine. Any thread can call <c>Position</c> for the last reply's term and history.</summary>
 internal sealed record LocalServer(
-    ActorSystem System, RaftSettings Settings, ActorPath Supervisor, Func<(Term Term, long History)> Position);
+    ActorSystem System, RaftSettings Settings, ActorPath Supervisor, Func<(Term Term, long History)> Position)
+{
+    public required MemberTokens MemberTokens { get; init; }
+}

@@ -11,8 +11,8 @@ internal sealed class QueryRunner(
     RaftSettings settings, StateMachineFactory stateMachines, ReplicatedState state, BackupService backups, ReplyBatcher replies,
     List<WaitingQuery> due, ITimeProvider clock, IWithTimers actor)
 {
-    /// <summary>The blocking queries that have no answer yet, ordered by deadline.</summary>
-    private readonly List<WaitingQuery> _waiting = [];
+    /// <summary>The blocking queries that have no answer yet, ordered by deadline. Removing one does not visit the others.</summary>
+    private readonly LinkedList<WaitingQuery> _waiting = [];
 
     private TimeSpan Now => clock.HighResMonotonicClock;
 
@@ -25,8 +25,7 @@ internal sealed class QueryRunner(
             var result = decoded switch
             {
                 null => new ResultAnswer(0, state.LastApplied, null),
-                TakeBackup when stateMachines.Attached?.MayAdminister(query.Token) == false =>
-                    new NoResultAnswer(0, state.LastApplied, IAttachedStateMachine.Denied),
+                TakeBackup when WhyNoBackup(query) is { } refusal => refusal,
                 _ => Run(decoded),
             };
             replies.Add(query, result as Answer ?? Hold(query, decoded!, (BlockingQuery)result));
@@ -58,23 +57,31 @@ internal sealed class QueryRunner(
     {
         RunDue();
         var now = Now;
-        foreach (var waiting in _waiting.TakeWhile(waiting => waiting.Until <= now))
+        while (_waiting.First?.Value is { } waiting && waiting.Until <= now)
         {
+            _waiting.RemoveFirst();
             replies.Add(waiting.Query, waiting.Blocking?.End() is { } result
                 ? state.Encode(state.LastApplied, result, waiting.Decoded)
                 : TimedOut($"the awaited change did not happen within {SettingsReader.ToText(settings.QueryWaitMax)}"));
         }
 
-        _waiting.RemoveAll(waiting => waiting.Until <= now);
         due.RemoveAll(waiting => waiting.Until <= now);
         replies.Flush();
-        if (_waiting is [var next, ..])
+        if (_waiting.First?.Value is { } next)
         {
             actor.Timers.StartSingleTimer(nameof(WaitIsOver), new WaitIsOver(), next.Until - now);
         }
     }
 
     public void Stop() => backups.Stop();
+
+    /// <summary>The client retries if its permission is not known yet.</summary>
+    private Answer? WhyNoBackup(QueryRequest query) => AccessControl.MayAdminister(stateMachines, query.Token) switch
+    {
+        true => null,
+        false => new NoResultAnswer(0, state.LastApplied, IAttachedStateMachine.Denied),
+        null => TimedOut("the permission is still being checked"),
+    };
 
     /// <summary>Returns an <see cref="Answer"/>, or a <see cref="BlockingQuery"/> if the query has to wait.</summary>
     private object Run(object query)
@@ -98,11 +105,13 @@ internal sealed class QueryRunner(
         if (_waiting.Count >= settings.MaxWaitingQueries)
         {
             blocking.End();
-            return FailureAnswer.Refusal(replies.Term, RejectionReason.Overloaded);
+            var detail = $"{settings.MaxWaitingQueries} queries are already waiting; raise akka-raft.max-waiting-queries";
+            return new FailureAnswer(0, new Rejection(replies.Term, null, RejectionReason.Overloaded) { Detail = detail }, null, []);
         }
 
-        _waiting.Add(new WaitingQuery(query, Now + settings.QueryWaitMax) { Decoded = decoded });
-        Wait(_waiting[^1], blocking);
+        var waiting = new WaitingQuery(query, Now + settings.QueryWaitMax) { Decoded = decoded };
+        waiting.Place = _waiting.AddLast(waiting);
+        Wait(waiting, blocking);
         if (!actor.Timers.IsTimerActive(nameof(WaitIsOver)))
         {
             actor.Timers.StartSingleTimer(nameof(WaitIsOver), new WaitIsOver(), settings.QueryWaitMax);
@@ -116,6 +125,12 @@ internal sealed class QueryRunner(
         due.Clear();
         foreach (var waiting in queries)
         {
+            // A state machine may still wake a query that has timed out.
+            if (waiting.Place?.List is null)
+            {
+                continue;
+            }
+
             switch (Run(waiting.Decoded))
             {
                 case BlockingQuery blocking:
@@ -123,14 +138,10 @@ internal sealed class QueryRunner(
                     break;
                 case Answer answer:
                     waiting.Blocking = null;
+                    _waiting.Remove(waiting.Place);
                     replies.Add(waiting.Query, answer);
                     break;
             }
-        }
-
-        if (Array.Exists(queries, waiting => waiting.Blocking is null))
-        {
-            _waiting.RemoveAll(waiting => waiting.Blocking is null);
         }
 
         replies.Flush();
@@ -155,8 +166,14 @@ internal sealed class QueryRunner(
     private NoResultAnswer TimedOut(string why) => new(0, state.LastApplied, why) { TimedOut = true };
 }
 
-internal sealed record WaitingQuery(QueryRequest Query, TimeSpan Until)
+internal sealed class WaitingQuery(QueryRequest query, TimeSpan until)
 {
+    public QueryRequest Query => query;
+
+    public TimeSpan Until => until;
+
+    public LinkedListNode<WaitingQuery>? Place { get; set; }
+
     public required object Decoded { get; set; }
 
     /// <summary>What the query is waiting on; null once the query is answered.</summary>

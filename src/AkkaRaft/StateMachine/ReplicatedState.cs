@@ -43,6 +43,12 @@ internal sealed class ReplicatedState(RaftSettings settings, StateMachineFactory
             (LastApplied, _lastTerm) = (entry.Index, entry.Term);
             return answer;
         }
+        catch (Exception cause) when (IsOutOfMemory(cause))
+        {
+            // Skipping the entry would lose a valid write. The server restarts instead, and replays it.
+            throw new InsufficientMemoryException(
+                $"the process ran out of memory while applying entry {entry.Index}. Give it more memory; do not skip the entry", cause);
+        }
         catch (Exception cause) when (cause is not (InvariantViolationException or RulesUnsupportedException))
         {
             throw new ApplyFailedException(entry.Index, TextFor(entry.Payload), cause);
@@ -71,6 +77,10 @@ internal sealed class ReplicatedState(RaftSettings settings, StateMachineFactory
         Configuration = snapshot.Configuration;
     }
 
+    /// <summary>Serializers and other libraries wrap the exception in their own.</summary>
+    private static bool IsOutOfMemory(Exception? cause) =>
+        cause is OutOfMemoryException || (cause is not null && IsOutOfMemory(cause.InnerException));
+
     private Answer? ApplyPayload(LogEntry entry, ClientRequest? proposal, Term term)
     {
         switch (entry.Payload)
@@ -95,7 +105,7 @@ internal sealed class ReplicatedState(RaftSettings settings, StateMachineFactory
                 (var former, Configuration) = (Configuration.History, change.Configuration);
                 if (former != 0 && History > 0 && History != former)
                 {
-                    (Machine as IHistoryStateMachine)?.BeginHistory(entry.Index);
+                    (Machine as IHistoryStateMachine)?.BeginHistory(entry.Index, new HistoryStart(History));
                 }
 
                 break;
@@ -175,6 +185,7 @@ internal sealed class StateMachineFactory
     {
         (_create, Codec) = (create, codec);
         _first = _latest = create();
+        Attached = _first as IAttachedStateMachine;
         (_commands, _queries) = (TypeSet.Of(_first.CommandType), TypeSet.Of(_first.QueryType));
         LatestRules = (_first as IVersionedStateMachine)?.LatestRules ?? 1;
         foreach (var (name, type) in _commands.ByName.Concat(_queries.ByName))
@@ -192,7 +203,13 @@ internal sealed class StateMachineFactory
 
     public int LatestRules { get; }
 
+    /// <summary>The instance that holds the server's state, or the first instance until one is attached.</summary>
     public IAttachedStateMachine? Attached { get; set; }
+
+    /// <summary>See <see cref="IAttachedStateMachine.StateFormat"/>. It is 0 for other state machines.</summary>
+    public int StateFormat => Attached?.StateFormat ?? 0;
+
+    public MemberTokens MemberTokens { get; } = new();
 
     public IStateMachine Create() => _latest = Interlocked.Exchange(ref _first, null) ?? _create();
 

@@ -13,11 +13,11 @@ internal sealed class SnapshotRestorer(RaftSettings settings, StateMachineFactor
         return InBackground(() => Restore(snapshot));
     }
 
-    public async Task<StateRestored> DownloadAsync(ActorSystem system, string member)
+    public async Task<StateRestored> DownloadAsync(ActorSystem system, ServerId id, string member)
     {
         var ofCluster = RaftClientSettings.From(system.Settings.Config) with { ClusterId = settings.ClusterId };
         using var client = RaftClient.Create(system, ofCluster, [member]);
-        client.Token = stateMachines.Attached?.ServerToken ?? "";
+        client.Token = stateMachines.MemberTokens.Of(id);
         using var file = File.Create(Path.Combine(settings.SnapshotDirectory, "reinstall.part"), 1 << 16, FileOptions.DeleteOnClose);
         await client.BackupAsync(new StoppableStream(file, _stopped), member).ConfigureAwait(false);
         file.Position = 0;

@@ -124,7 +124,7 @@ internal sealed class StateComparison(
         }
         else if (directory.AddressOf(source) is { } address)
         {
-            queue.Tell(new ReinstallState(address, differedAt));
+            queue.Tell(new ReinstallState(source, address, differedAt));
         }
     }
 

@@ -30,7 +30,10 @@ internal sealed class StateMachineActor : ReceiveActor, IWithTimers, IWithUnboun
         var backups = new BackupService(settings, _state, () => self.Tell(new RunDueQueries(), self));
         _queries = new QueryRunner(settings, stateMachines, _state, backups, _replies, _dueQueries, Context.System.Scheduler, this);
         _restorer = new SnapshotRestorer(settings, stateMachines);
-        _server = new LocalServer(Context.System, settings, Context.Parent.Path.Parent, () => (_replies.Term, _replies.History));
+        _server = new LocalServer(Context.System, settings, Context.Parent.Path.Parent, () => (_replies.Term, _replies.History))
+        {
+            MemberTokens = stateMachines.MemberTokens,
+        };
         _state.Attach(_server);
         Receive<ApplyEntries>(OnApply);
         Receive<ServeQueries>(OnServe);
@@ -207,7 +210,7 @@ internal sealed class StateMachineActor : ReceiveActor, IWithTimers, IWithUnboun
             return;
         }
 
-        PauseUntil(_restorer.DownloadAsync(Context.System, request.Source), download =>
+        PauseUntil(_restorer.DownloadAsync(Context.System, request.Member, request.Source), download =>
         {
             _state.Replacement = download.IsCompletedSuccessfully ? download.Result : null;
             if (download.Exception is { } cause)
@@ -273,6 +276,6 @@ internal sealed record StateNotCaptured : ISnapshotOutcome;
 
 internal sealed record RestoreState(SnapshotMetadata Snapshot);
 
-internal sealed record ReinstallState(string Source, LogIndex DifferedAt);
+internal sealed record ReinstallState(ServerId Member, string Source, LogIndex DifferedAt);
 
 internal sealed record WaitIsOver;

@@ -1,4 +1,5 @@
 using Akka.Actor;
+using Akka.Event;
 
 namespace AkkaRaft.StateMachine;
 
@@ -15,6 +16,7 @@ internal sealed class StateMachineDriver
     private readonly PoisonedEntry _poisoned;
     private readonly StateComparison _comparison;
     private readonly ReplicatedTime _time;
+    private readonly AccessControl _access;
 
     public StateMachineDriver(
         IActorRef actor, RaftSettings settings, ServerCore server, PeerDirectory directory, StateReports reports,
@@ -24,6 +26,7 @@ internal sealed class StateMachineDriver
         Queue = new StateMachineQueue(actor, 4L * settings.Protocol.MaxBatchEntries);
         _poisoned = new PoisonedEntry(server, reports, Queue, requests);
         _comparison = new StateComparison(settings, server, reports, Queue, requests, directory);
+        _access = requests.Access;
         _time = new ReplicatedTime(settings, server, requests.Pending);
     }
 
@@ -42,6 +45,7 @@ internal sealed class StateMachineDriver
     public void OnRoleChanged()
     {
         _time.OnRoleChanged();
+        _reports.AskForLeaderToken();
         _reports.InheritedUpTo = _server.LastLogIndex;
     }
 
@@ -97,6 +101,8 @@ internal sealed class StateMachineDriver
                 break;
             case Tick:
                 Start();
+                _access.OnTick();
+                _reports.AskForLeaderToken();
                 _poisoned.OnTick();
                 _decisions.OnTick();
                 _comparison.OnTick();
@@ -179,11 +185,18 @@ internal sealed class StateMachineQueue(IActorRef stateMachine, long maxEntries)
 internal sealed record StateReport(
     Forwarding Route, long History, LogIndex LastApplied, LogIndex FailedAt, int LatestRules, IReadOnlyList<StateDigest> Digests,
     bool WantsReply)
-    : IRaftWireMessage, IMonitorMessage;
+    : IRaftWireMessage, IMonitorMessage, IDeadLetterSuppression
+{
+    /// <summary>The sender's token; see <see cref="MemberTokens"/>. Empty if the state machine has no users. Never log it.</summary>
+    public string Token { get; init; } = "";
+}
 
 internal sealed class StateReports(RaftSettings settings, ServerCore server, PeerTransport peers, StateMachineFactory stateMachines)
 {
     private readonly Dictionary<ServerId, (StateReport Report, long Round)> _received = [];
+
+    /// <summary>The last term whose leader has sent its token. A leader that restarts has a new token, and a new term.</summary>
+    private Term _leaderTokenTerm;
 
     public long Round { get; private set; }
 
@@ -226,6 +239,23 @@ internal sealed class StateReports(RaftSettings settings, ServerCore server, Pee
         }
     }
 
+    public void AskForLeaderToken()
+    {
+        if (stateMachines.Attached is null || server.Leader is not { } leader || _leaderTokenTerm == server.CurrentTerm)
+        {
+            return;
+        }
+
+        if (leader == Self)
+        {
+            stateMachines.MemberTokens.OfLeader = stateMachines.MemberTokens.Own;
+        }
+        else
+        {
+            Send(leader, wantsReply: true);
+        }
+    }
+
     public bool Accept(StateReport report)
     {
         if (report.History != server.History || !server.Configuration.IsMember(report.Route.From) || !peers.Filter.Accepts(report.Route))
@@ -234,6 +264,13 @@ internal sealed class StateReports(RaftSettings settings, ServerCore server, Pee
         }
 
         _received[report.Route.From] = (report, Round);
+        stateMachines.MemberTokens.Remember(report.Route.From, report.Token);
+        if (report.Route.From == server.Leader)
+        {
+            stateMachines.MemberTokens.OfLeader = report.Token;
+            _leaderTokenTerm = server.CurrentTerm;
+        }
+
         if (report.WantsReply)
         {
             Send(report.Route.From, wantsReply: false);
@@ -246,7 +283,10 @@ internal sealed class StateReports(RaftSettings settings, ServerCore server, Pee
 
     private StateReport ReportTo(ServerId member, bool wantsReply) => new(
         new Forwarding(settings.ClusterId, Self, member), server.History, Applied.UpTo, FailedAt, stateMachines.LatestRules, [.. Digests],
-        wantsReply);
+        wantsReply)
+    {
+        Token = stateMachines.Attached is null ? "" : stateMachines.MemberTokens.Own,
+    };
 }
 
 /// <summary>

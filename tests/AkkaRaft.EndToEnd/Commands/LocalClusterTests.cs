@@ -65,7 +65,8 @@ public sealed class LocalClusterTests
         (await cluster.RunAsync("set", "k", "v")).AssertRefused(ExitCodes.Failure, "space exceeded");
 
         Assert.Equal(
-            """{"historyBytes":2048,"historyAgeSeconds":3600,"quotaBytes":1048576}""",
+            """{"historyBytes":2048,"historyAgeSeconds":3600,"quotaBytes":1048576,"""
+                + "\"keysPerWrite\":100000,\"tokens\":65536,\"authEntries\":10000}",
             await cluster.OutputAsync("limits", "--quota", "1MiB", "--json"));
         (await cluster.RunAsync("set", "k", "v")).AssertRefused(ExitCodes.Failure, "clear the alarm");
 

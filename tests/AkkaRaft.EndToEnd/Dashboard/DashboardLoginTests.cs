@@ -76,11 +76,11 @@ public sealed class DashboardLoginTests
     public void The_state_of_a_lagging_node_does_not_open_the_dashboard()
     {
         var access = new DashboardAccess();
-        var off = new AccessView(History: 7, Revision: 1, HasCaughtUp: false, Token: "", Roots: []);
+        var off = new AccessView(History: 7, Revision: 1, HasCaughtUp: false, IsEnabled: false, Roots: []);
 
         access.Learn(off);
         Assert.False(access.Allows(null));
-        access.Learn(off with { Revision = 2, HasCaughtUp = true, Token = "on" });
+        access.Learn(off with { Revision = 2, HasCaughtUp = true, IsEnabled = true });
         access.Learn(off with { HasCaughtUp = true });
         Assert.False(access.Allows(null));
         access.Learn(off with { Revision = 3 });

@@ -85,12 +85,12 @@ public sealed class SnapshotSpec
     {
         var store = new TestStore();
         store.Set("k", "v");
-        const string metadata = "0F" + "120B" + "0880808010" + "188080808008" + "2A00";
+        const string metadata = "1A" + "1216" + "0880808010" + "188080808008" + "20A08D06" + "28808004" + "30904E" + "2A00";
         const string key = "01000000" + "6B";
         const string head = "0200000000000000" + "0200000000000000" + "0100000000000000" + "0000000000000000" + "0000000000000000";
         const string data = "00" + "02" + "FFFFFFFFFFFFFFFFFF01" + "00" + "01" + "2E" + key + head + "76" + "01" + "0201" + "05" + key;
         var digest = "20" + Convert.ToHexString("08d221647e13bdea7e622948cf6eb1b0"u8);
-        Assert.Equal("02" + metadata + data + digest, Convert.ToHexString(store.Snapshot()));
+        Assert.Equal("03" + metadata + data + digest, Convert.ToHexString(store.Snapshot()));
     }
 
     [Fact]
@@ -109,6 +109,7 @@ public sealed class SnapshotSpec
 
         Assert.Throws<InvalidDataException>(() => Restored(bytes[..^1]));
         Assert.Contains("newer", Assert.Throws<InvalidDataException>(() => Restored([99, .. bytes[1..]])).Message);
+        Assert.Contains("take a backup there", Assert.Throws<InvalidDataException>(() => Restored([1, .. bytes[1..]])).Message);
     }
 
     private static bool IsRefused(byte[] bytes)

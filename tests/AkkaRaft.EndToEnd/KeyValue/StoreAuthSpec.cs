@@ -73,6 +73,42 @@ public sealed class StoreAuthSpec
     }
 
     [Fact]
+    public void Renewing_a_lease_needs_a_role_and_the_right_to_write_its_keys()
+    {
+        var lease = _store.Grant(10);
+        var empty = _store.Grant(10);
+        _store.Set("c", "v", lease);
+        _store.Set("f", "v", lease);
+        _store.Apply(new KeepLeaseAlive { Id = lease }).OrThrow();
+
+        AsRoot(Put("g", "v", lease));
+        _store.AssertRefused(StoreErrors.Denied, new KeepLeaseAlive { Id = lease });
+
+        AsRoot(new AddUser { Name = "bob", Password = Hash("secret") });
+        LogIn("bob");
+        _store.AssertRefused(StoreErrors.Denied, new KeepLeaseAlive { Id = empty });
+    }
+
+    [Fact]
+    public void A_put_does_not_check_each_other_key_of_its_lease()
+    {
+        var counted = new CountedBytes();
+        var permit = Permit("one", Access.Write, "", "n");
+        permit.Perm.Key = counted.Of("m");
+        AsRoot(permit);
+        var lease = _store.Grant(10);
+        for (var i = 0; i < 1_000; i++)
+        {
+            AsRoot(Put($"m{i}", "v", lease));
+        }
+
+        counted.Reads = 0;
+        _store.Set("m", "v", lease);
+
+        Assert.InRange(counted.Reads, 1, 50);
+    }
+
+    [Fact]
     public void Only_root_and_members_may_administer()
     {
         IMessage[] commands =
@@ -85,8 +121,29 @@ public sealed class StoreAuthSpec
         AssertAllowed(false, _store.Query(new AuthUserGetRequest { Name = "root" }));
         AssertAllowed(true, _store.Query(new AuthUserGetRequest { Name = "alice" }));
         IAttachedStateMachine machine = _store.Machine;
-        string[] tokens = ["", "server.", _store.Token, _root, machine.ServerToken];
-        Assert.Equal([_root, machine.ServerToken], tokens.Where(machine.MayAdminister));
+        string[] tokens = ["", "server.shared", _store.Token, _root, Passwords.IdOf(_root), Passwords.MemberId];
+        Assert.Equal([_root], tokens.Where(token => machine.MayAdminister(token) != false));
+
+        var members = new MemberTokens();
+        StoreResponse ApplyWith(string token) =>
+            (StoreResponse)_store.Machine.Apply(default, machine.ForLog(new StoreRequest(new SetAlarm(), token), members))!;
+        Assert.IsType<Ok>(ApplyWith(members.Own).Body);
+        Assert.Equal(StoreErrors.InvalidToken, ApplyWith(new MemberTokens().Own).Body);
+    }
+
+    [Fact]
+    public void The_hashes_in_the_log_and_in_the_state_are_not_accepted_in_place_of_the_secrets()
+    {
+        IAttachedStateMachine machine = _store.Machine;
+        foreach (var request in new[] { new StoreRequest(LoginOf("root", "secret")), new StoreRequest(Put("k", "v"), _root) })
+        {
+            Assert.Null(_store.Machine.Accepts(request).Reason);
+            Assert.NotNull(_store.Machine.Accepts(machine.ForLog(request, new MemberTokens())).Reason);
+        }
+
+        _store.AssertRefused(StoreErrors.WrongPassword, new Login(LoginOf("root", "")) { Key = Hash("secret").Verifier });
+        _store.Token = Passwords.IdOf(_root);
+        Assert.Equal(StoreErrors.InvalidToken, _store.Query(Prefix("k")).Body);
     }
 
     [Fact]
@@ -142,7 +199,7 @@ public sealed class StoreAuthSpec
         {
             store.Token = _root;
             store.AdvanceTime(459);
-            Assert.Equal([_root], store.Machine.Metadata.Auth.Tokens.Keys);
+            Assert.Equal([Passwords.IdOf(_root)], store.Machine.Metadata.Auth.Tokens.Keys);
             Assert.NotNull(store.Get("c"));
             Assert.True(store.Machine.NeedsTime);
             store.AdvanceTime(460);
@@ -170,12 +227,13 @@ public sealed class StoreAuthSpec
     [Fact]
     public void One_token_too_many_ends_the_oldest_of_the_user_who_has_the_most()
     {
-        List<string> alice = [_store.Token, .. Enumerable.Range(0, AuthTable.MaxTokens - _logins).Select(_ => LogIn("alice"))];
+        List<string> alice = [_store.Token, .. Enumerable.Range(0, new KeyValueLimits().MaxTokens - _logins).Select(_ => LogIn("alice"))];
 
         var newest = LogIn("root");
 
-        Assert.Equal([null, "alice", "root", "root"], new[] { alice[0], alice[1], _root, newest }.Select(_store.Machine.Auth.UserOf));
-        Assert.Equal(AuthTable.MaxTokens, _store.Machine.Metadata.Auth.Tokens.Count);
+        var ids = new[] { alice[0], alice[1], _root, newest }.Select(Passwords.IdOf);
+        Assert.Equal([null, "alice", "root", "root"], ids.Select(_store.Machine.Auth.UserOf));
+        Assert.Equal(new KeyValueLimits().MaxTokens, _store.Machine.Metadata.Auth.Tokens.Count);
     }
 
     [Fact]
@@ -184,7 +242,7 @@ public sealed class StoreAuthSpec
         const int entriesOfSetup = 8;
         _store.Token = _root;
         _store.AssertRefused(StoreErrors.TooLarge, new AddUser { Name = new string('x', 5_000) });
-        for (var i = entriesOfSetup; i < AuthTable.MaxEntries; i++)
+        for (var i = entriesOfSetup; i < new KeyValueLimits().MaxAuthEntries; i++)
         {
             AsRoot(new AddUser { Name = $"user{i}" });
         }
@@ -194,7 +252,7 @@ public sealed class StoreAuthSpec
         _store.AssertRefused(StoreErrors.AuthIsFull, Permit("one", Access.Read, "more", ""));
     }
 
-    private static PasswordHash Hash(string password) => new() { Hash = Bytes(password) };
+    private static PasswordHash Hash(string password) => new() { Verifier = Passwords.VerifierOf(Bytes(password)) };
 
     private static AuthRoleGrantPermissionRequest Permit(string role, Access access, string key, string end) =>
         new() { Name = role, Perm = new() { PermType = access, Key = Bytes(key), RangeEnd = Bytes(end) } };
@@ -205,7 +263,7 @@ public sealed class StoreAuthSpec
     private Login LoginOf(string user, string password)
     {
         var token = $"{++_logins:x32}";
-        return new Login { Name = user, Token = token, Proof = Passwords.Sign(Bytes(password), token) };
+        return new Login { Name = user, Token = token, Key = Bytes(password) };
     }
 
     private string LogIn(string user)

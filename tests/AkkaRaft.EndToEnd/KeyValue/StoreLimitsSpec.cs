@@ -51,7 +51,8 @@ public sealed class StoreLimitsSpec
     [InlineData(0, -1, 1)]
     [InlineData(0, 0, 0)]
     public void Invalid_limits_are_refused(long bytes, long age, long quota) =>
-        _store.AssertRefused(StoreErrors.InvalidLimits, new StoreLimits { HistoryBytes = bytes, HistoryAge = age, QuotaBytes = quota });
+        _store.AssertRefused(
+            StoreErrors.InvalidLimits, new KeyValueLimits { HistoryBytes = bytes, HistoryAge = new(age), QuotaBytes = quota }.ToMessage());
 
     [Fact]
     public void Revisions_are_compacted_after_their_age_and_at_most_a_tenth_later()

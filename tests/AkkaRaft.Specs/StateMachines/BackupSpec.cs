@@ -21,7 +21,7 @@ public sealed class BackupSpec : LedgerKit
     public async Task A_backup_over_the_limit_is_refused_until_another_ends()
     {
         await Deposit(1);
-        for (var token = 1; token <= BackupService.MaxBackups; token++)
+        for (var token = 1; token <= Raft.DefaultConfig.GetInt("akka-raft.max-backups"); token++)
         {
             await Take(token);
         }

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using AkkaRaft.Core;
+using AkkaRaft.KeyValue;
 
 namespace AkkaRaft.Node.Commands.Administration;
 
@@ -23,7 +24,7 @@ internal static class AdministrationCommands
         var entry = Parameters.PositiveNumber<long>("ENTRY", "The entry's index, from akkaraft status.");
         return ClientCall.Define("skip", "Permanently skips an entry that the state machine cannot apply.", [entry], async call =>
         {
-            await call.Client.SkipEntryAsync(new LogIndex(call.Get(entry)));
+            await call.Store.SkipEntryAsync(new LogIndex(call.Get(entry)));
             call.Print($"Entry {call.Get(entry)} is skipped.", new { skipped = call.Get(entry) });
         });
     }
@@ -33,6 +34,7 @@ internal static class AdministrationCommands
         var version = Parameters.PositiveNumber<int>("VERSION", "The version; the software on every member must support it.");
         return ClientCall.Define("activate", "Activates a version of the state machine's rules on all servers.", [version], async call =>
         {
+            await call.LoginAsync();
             await call.Client.ActivateRulesAsync(call.Get(version));
             call.Print($"Version {call.Get(version)} of the rules is active.", new { activated = call.Get(version) });
         });

@@ -54,6 +54,8 @@ internal static class SnapshotCommands
 
     private static async Task TakeAllAsync(ClientCall call)
     {
+        await call.LoginAsync();
+
         // Handle nodes in the order they respond, so that a dead node does not delay the others.
         var asked = call.Contacts.ToDictionary(contact => call.Client.StatusAsync(contact));
         var failures = new List<string>();
@@ -66,7 +68,7 @@ internal static class SnapshotCommands
                 var json = new { node = status.Server.Value, snapshot = status.SnapshotIndex.Value };
                 call.Print($"{status.Server} has a snapshot of all entries up to {status.SnapshotIndex}.", json);
             }
-            catch (Exception failure) when (failure is ContactUnreachableException or InvalidOperationException)
+            catch (Exception failure) when (failure is ContactUnreachableException or QueryFailedException or InvalidOperationException)
             {
                 failures.Add(failure.Message);
             }

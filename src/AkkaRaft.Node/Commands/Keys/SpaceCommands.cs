@@ -21,18 +21,50 @@ internal static class SpaceCommands
         var age = Parameters.DurationOption("--history-age", "Compact revisions older than this, like 1h; 0 for no limit.", orZero: true);
         var quota = Parameters.SizeOption("--quota", "Raise an alarm and refuse writes when the store exceeds this size, like 2GiB.");
         var clear = Parameters.Flag("--clear-alarm", "Accept writes again after the store has exceeded its quota.");
-        return ClientCall.Define("limits", "Shows or changes the store's limits for all nodes.", [size, age, quota, clear], async call =>
+        var keys = CountOption("--keys-per-write", "Refuse a request that deletes more keys than this, because other writes wait for it.");
+        var tokens = CountOption("--tokens", "Keep at most this many logins.");
+        var entries = CountOption("--auth-entries", "Allow at most this many users, roles and permissions in total.");
+        Symbol[] options = [size, age, quota, keys, tokens, entries, clear];
+        return ClientCall.Define("limits", "Shows or changes the store's limits for all nodes.", options, async call =>
         {
             var old = await call.Store.GetLimitsAsync();
             var (historyBytes, quotaBytes) = (call.Get(size) ?? old.HistoryBytes, call.Get(quota) ?? old.QuotaBytes);
-            var limits = old with { HistoryBytes = historyBytes, HistoryAge = call.Get(age) ?? old.HistoryAge, QuotaBytes = quotaBytes };
+            var limits = new KeyValueLimits
+            {
+                HistoryBytes = historyBytes,
+                HistoryAge = call.Get(age) ?? old.HistoryAge,
+                QuotaBytes = quotaBytes,
+                MaxKeysPerWrite = call.Get(keys) ?? old.MaxKeysPerWrite,
+                MaxTokens = call.Get(tokens) ?? old.MaxTokens,
+                MaxAuthEntries = call.Get(entries) ?? old.MaxAuthEntries,
+            };
             await (limits == old ? Task.CompletedTask : call.Store.SetLimitsAsync(limits));
             await (call.Get(clear) ? call.Store.ClearAlarmAsync() : Task.CompletedTask);
             var seconds = limits.HistoryAge.TotalSeconds;
             call.Print(
                 $"History size: {historyBytes} bytes. History age: {(seconds > 0 ? $"{seconds} s" : "no limit")}."
-                    + $" Quota: {quotaBytes} bytes.{(call.Get(clear) ? " The alarm is cleared." : "")}",
-                new { historyBytes, historyAgeSeconds = seconds, quotaBytes });
+                    + $" Quota: {quotaBytes} bytes. Keys per write: {limits.MaxKeysPerWrite}. Tokens: {limits.MaxTokens}."
+                    + $" Users, roles and permissions: {limits.MaxAuthEntries}.{(call.Get(clear) ? " The alarm is cleared." : "")}",
+                new
+                {
+                    historyBytes, historyAgeSeconds = seconds, quotaBytes,
+                    keysPerWrite = limits.MaxKeysPerWrite, tokens = limits.MaxTokens, authEntries = limits.MaxAuthEntries,
+                });
         });
     }
+
+    private static Option<int?> CountOption(string name, string description) => new(name)
+    {
+        Description = description,
+        CustomParser = result =>
+        {
+            if (int.TryParse(result.Tokens[0].Value, out var count) && count > 0)
+            {
+                return count;
+            }
+
+            result.AddError($"{name} needs a positive number, not '{result.Tokens[0].Value}'.");
+            return null;
+        },
+    };
 }

@@ -1,0 +1,43 @@
+namespace AkkaRaft.KeyValue.Store;
+
+/// <summary>A queue of numbered records that have left the tree. The history refers to them here instead of copying them.</summary>
+internal sealed class RetiredRecords
+{
+    private const int ChunkLength = 256;
+
+    private List<byte[]?[]> _chunks = [];
+    private long _firstChunk;
+    private long _next;
+
+    public byte[] this[long number] => _chunks[(int)((number / ChunkLength) - _firstChunk)][number % ChunkLength]!;
+
+    /// <summary>Returns the record's number.</summary>
+    public long Add(byte[] record)
+    {
+        if (_next % ChunkLength == 0)
+        {
+            _chunks.Add(new byte[ChunkLength][]);
+        }
+
+        _chunks[^1][_next % ChunkLength] = record;
+        return _next++;
+    }
+
+    /// <summary>Removes the oldest record. Captures share the chunks, so while one is open, only whole chunks are released.</summary>
+    public void RemoveOldest(long number, bool isCaptured)
+    {
+        var position = (int)(number % ChunkLength);
+        if (position == ChunkLength - 1)
+        {
+            _chunks.RemoveAt(0);
+            _firstChunk++;
+        }
+        else if (!isCaptured)
+        {
+            Array.Clear(_chunks[0], 0, position + 1);
+        }
+    }
+
+    /// <summary>A copy that another thread may read while this queue changes.</summary>
+    public RetiredRecords Capture() => new() { _chunks = [.. _chunks], _firstChunk = _firstChunk, _next = _next };
+}
