@@ -58,7 +58,7 @@ public sealed class JournalEndTests(NodeData data) : IClassFixture<NodeData>
     {
         using var folder = new TemporaryFolder();
         NodeData.Copy(data.Killed, folder.Path);
-        folder.File("identity.json", """{"Format":1,"Cluster":"end-to-end","Server":"node2"}""");
+        folder.File("identity.json", """{"Format":1,"Cluster":"end-to-end","Server":"node2","StateFormat":3}""");
 
         var faults = (await DataDirectoryInspection.OfAsync(folder.Path)).Faults;
         Assert.Contains(faults, fault => fault.Contains("'node1'", StringComparison.Ordinal));

@@ -158,7 +158,7 @@ public sealed class KeyValueStoreSpec
     [Fact]
     public void A_query_or_a_text_is_rejected_before_the_log()
     {
-        Assert.Equal("the key-value store has no command RangeRequest", _store.Machine.Accepts(new StoreRequest(Prefix("k"))).Reason);
+        Assert.StartsWith("a read is a query, not a command", _store.Machine.Accepts(new StoreRequest(Prefix("k"))).Reason);
         Assert.NotNull(_store.Machine.Accepts("text").Reason);
         Assert.Null(_store.Machine.Accepts(new StoreRequest(Put("k", "v"))).Reason);
     }

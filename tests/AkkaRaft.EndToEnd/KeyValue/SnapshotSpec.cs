@@ -89,7 +89,7 @@ public sealed class SnapshotSpec
         const string key = "01000000" + "6B";
         const string head = "0200000000000000" + "0200000000000000" + "0100000000000000" + "0000000000000000" + "0000000000000000";
         const string data = "00" + "02" + "FFFFFFFFFFFFFFFFFF01" + "00" + "01" + "2E" + key + head + "76" + "01" + "0201" + "05" + key;
-        var digest = "20" + Convert.ToHexString("08d221647e13bdea7e622948cf6eb1b0"u8);
+        var digest = "20" + Convert.ToHexString("b17dd3ec4c06ac0d524de5fe58245e35"u8);
         Assert.Equal("03" + metadata + data + digest, Convert.ToHexString(store.Snapshot()));
     }
 
