@@ -154,7 +154,7 @@ public sealed record RaftSettings
         MaxUncommittedBytes = BacklogBytes(reader),
         MaxUnappliedBytes = 4 * BacklogBytes(reader),
         SnapshotEntries = reader.Number("akka-raft.snapshot-entries", min: 0),
-        SnapshotBytes = reader.Size("akka-raft.snapshot-size", min: 0),
+        SnapshotBytes = SnapshotBytes(reader),
         SnapshotGrowth = SnapshotGrowthOf(reader.Number("akka-raft.snapshot-entries", min: 0)),
         SnapshotChunkBytes = SettingsChecks.BatchBytes(reader),
         MaxWriteStall = SettingsChecks.AtLeastElectionTimeout(reader, TimeSpan.FromSeconds(3)),
@@ -162,6 +162,11 @@ public sealed record RaftSettings
         MaxClockDrift = reader.Fraction("akka-raft.max-clock-drift", max: 0.5),
         Priority = reader.Number("akka-raft.priority", min: int.MinValue),
     };
+
+    /// <summary>The log in memory reaches back to the previous snapshot, so it could fill a small process.</summary>
+    private static long SnapshotBytes(SettingsReader reader) => reader.Text("akka-raft.snapshot-size") == "auto"
+        ? Math.Min(64L << 20, GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 16)
+        : reader.Size("akka-raft.snapshot-size", min: 0, what: "auto or a size");
 
     /// <summary>The limit on uncommitted bytes. It must exceed the largest command, or that command would always be rejected.</summary>
     private static long BacklogBytes(SettingsReader reader) => Math.Max(16L << 20, 2L * SettingsChecks.CommandBytes(reader));

@@ -183,6 +183,10 @@ internal sealed class ClientRequestHandler(
                 ? (RejectionReason.InvalidCommand, FailureText.Shortened(reason))
                 : WhyRulesForbid(request.Decoded);
         }
+        catch (Exception cause) when (ReplicatedState.IsOutOfMemory(cause))
+        {
+            return (RejectionReason.Overloaded, "the leader ran out of memory while reading the command");
+        }
         catch (SerializationException cause)
         {
             return (cause is UnknownTypeException ? RejectionReason.InvalidCommand : RejectionReason.Unreadable, FailureText.Of(cause));

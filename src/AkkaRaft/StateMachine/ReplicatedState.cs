@@ -29,6 +29,10 @@ internal sealed class ReplicatedState(RaftSettings settings, StateMachineFactory
         LastApplied, NeedsTime: _sessions.Count > 0 || Machine is ITimedStateMachine { NeedsTime: true }, _sessions.Count, _marks.Rules,
         _marks.LastCommand, _marks.LastCompared, HasDigest: Machine is IStateDigest or ISnapshotStateMachine);
 
+    /// <summary>Serializers and other libraries wrap the exception in their own.</summary>
+    public static bool IsOutOfMemory(Exception? cause) =>
+        cause is OutOfMemoryException || (cause is not null && IsOutOfMemory(cause.InnerException));
+
     public Answer? Apply(LogEntry entry, ClientRequest? proposal, Term term)
     {
         if (entry.Index != LastApplied.Next)
@@ -76,10 +80,6 @@ internal sealed class ReplicatedState(RaftSettings settings, StateMachineFactory
         _lastTerm = snapshot.LastIncludedTerm;
         Configuration = snapshot.Configuration;
     }
-
-    /// <summary>Serializers and other libraries wrap the exception in their own.</summary>
-    private static bool IsOutOfMemory(Exception? cause) =>
-        cause is OutOfMemoryException || (cause is not null && IsOutOfMemory(cause.InnerException));
 
     private Answer? ApplyPayload(LogEntry entry, ClientRequest? proposal, Term term)
     {
