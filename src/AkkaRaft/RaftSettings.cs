@@ -66,6 +66,12 @@ public sealed record RaftSettings
     /// <summary>The maximum size of an answer in bytes, limited by the frame size.</summary>
     public required int MaxAnswerBytes { get; init; }
 
+    /// <summary>How many blocking queries, such as watches, may wait on this server.</summary>
+    public int MaxWaitingQueries { get; init; } = 100_000;
+
+    /// <summary>How many backups this server serves at once.</summary>
+    public int MaxBackups { get; init; } = 4;
+
     /// <summary>How long a peer may be silent before the server reconnects. Akka.Remote can keep a dead association for minutes.</summary>
     internal TimeSpan ReconnectAfter { get; init; } = TimeSpan.FromSeconds(1);
 
@@ -79,8 +85,6 @@ public sealed record RaftSettings
     internal TimeSpan TimeEntryInterval { get; init; } = TimeSpan.FromMilliseconds(500);
 
     internal TimeSpan QueryWaitMax { get; init; } = TimeSpan.FromSeconds(30);
-
-    internal int MaxWaitingQueries { get; init; } = 4096;
 
     /// <summary>The timeout for requests that actors send directly to the server.</summary>
     internal TimeSpan RequestTimeout { get; init; } = TimeSpan.FromSeconds(5);
@@ -135,6 +139,8 @@ public sealed record RaftSettings
             StateMachineDispatcher = PluginChecks.ReadDispatcher(reader, "akka-raft.state-machine-dispatcher"),
             RequestTimeout = reader.Time("akka-raft.client.timeout"),
             MaxPendingRequests = reader.Number("akka-raft.client.max-pending-requests"),
+            MaxWaitingQueries = reader.Number("akka-raft.max-waiting-queries"),
+            MaxBackups = reader.Number("akka-raft.max-backups"),
             MaxAnswerBytes = SettingsChecks.PayloadBytes(reader),
         };
         SettingsChecks.Check(reader, settings);
@@ -151,10 +157,11 @@ public sealed record RaftSettings
         ForwardToLeader = reader.Switch("akka-raft.forward-to-leader"),
         MaxBatchBytes = SettingsChecks.BatchBytes(reader),
         MaxCommandBytes = SettingsChecks.CommandBytes(reader),
+        MaxPendingReads = reader.Number("akka-raft.max-pending-reads"),
         MaxUncommittedBytes = BacklogBytes(reader),
         MaxUnappliedBytes = 4 * BacklogBytes(reader),
         SnapshotEntries = reader.Number("akka-raft.snapshot-entries", min: 0),
-        SnapshotBytes = reader.Size("akka-raft.snapshot-size", min: 0),
+        SnapshotBytes = SnapshotBytes(reader),
         SnapshotGrowth = SnapshotGrowthOf(reader.Number("akka-raft.snapshot-entries", min: 0)),
         SnapshotChunkBytes = SettingsChecks.BatchBytes(reader),
         MaxWriteStall = SettingsChecks.AtLeastElectionTimeout(reader, TimeSpan.FromSeconds(3)),
@@ -178,6 +185,11 @@ public sealed record RaftSettings
             ? reader.Time("akka-raft.election-timeout-max") + TimeSpan.FromMilliseconds(500)
             : TimeSpan.Zero;
     }
+
+    /// <summary>The log in memory reaches back to the previous snapshot, so it could fill a small process.</summary>
+    private static long SnapshotBytes(SettingsReader reader) => reader.Text("akka-raft.snapshot-size") == "auto"
+        ? Math.Min(64L << 20, GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 16)
+        : reader.Size("akka-raft.snapshot-size", min: 0, what: "auto or a size");
 
     /// <summary>The limit on uncommitted bytes. It must exceed the largest command, or that command would always be rejected.</summary>
     private static long BacklogBytes(SettingsReader reader) => Math.Max(16L << 20, 2L * SettingsChecks.CommandBytes(reader));

@@ -18,8 +18,6 @@ internal sealed class ServerStart(
     IActorRef? snapshots,
     Action<StartPhase> enter)
 {
-    private const int RandomBits = 20;
-
     private IEnumerable<ServerId> OtherVoters =>
         core.Configuration.Voters.Union(core.Configuration.OutgoingVoters).Where(voter => voter != settings.ServerId);
 
@@ -182,7 +180,8 @@ internal sealed class ServerStart(
     }
 
     /// <summary>Creates a history id from a timestamp and random bits, so that clients can tell which history is newer.</summary>
-    private long NewHistory() => (UnixMilliseconds() << RandomBits) | (settings.NewId() & ((1 << RandomBits) - 1));
+    private long NewHistory() =>
+        (UnixMilliseconds() << HistoryStart.RandomBits) | (settings.NewId() & ((1 << HistoryStart.RandomBits) - 1));
 
     private long UnixMilliseconds() => context.System.Scheduler.Now.ToUnixTimeMilliseconds();
 }

@@ -19,6 +19,8 @@ internal sealed class ClientRequestHandler(
 
     public StateMachineDecisions Decisions => field ??= new(settings, server, reports, Pending);
 
+    public AccessControl Access => field ??= new(server, stateMachines, reports, Pending);
+
     public bool IsClosed { get; private set; }
 
     /// <summary>Batches the requests that are in the mailbox, so that they share one write and one round of replication.</summary>
@@ -41,6 +43,14 @@ internal sealed class ClientRequestHandler(
         }
 
         Pending.Flush();
+    }
+
+    /// <summary>Returns the queries of a read that the state machine may now serve.</summary>
+    public List<QueryRequest> Serve(RequestId read)
+    {
+        var queries = Pending.Serve(read);
+        Access.OnServed(queries[0].Consistency);
+        return queries;
     }
 
     /// <summary>Submits the current batch, and rejects all later requests.</summary>
@@ -72,6 +82,9 @@ internal sealed class ClientRequestHandler(
             case ProposeRequest { Entry: OpenSession open } proposal:
                 _proposals.Add(proposal with { Entry = open with { Id = new SessionId(settings.NewId()) } });
                 break;
+            case not null when Access.WhyDenied(request) is var (reason, detail):
+                Pending.Refuse(request, reason, detail);
+                break;
             case ProposeRequest { Entry: SkipEntry or ActivateRules or CompareStates } decision:
                 Decisions.Submit(decision);
                 break;
@@ -79,10 +92,7 @@ internal sealed class ClientRequestHandler(
                 Pending.Refuse(request, RejectionReason.Overloaded);
                 break;
             case QueryRequest query:
-                _queries.Add(query);
-                break;
-            case TransferRequest or ChangeMembersRequest when WhyDenied(request) is var (reason, detail):
-                Pending.Refuse(request, reason, detail);
+                _queries.Add(Access.Guard(query));
                 break;
             case TransferRequest transfer:
                 server.Step(new TransferLeadership(server.Now, Pending.Add(transfer), transfer.Target, transfer.IsForwarded));
@@ -95,15 +105,6 @@ internal sealed class ClientRequestHandler(
                 break;
         }
     }
-
-    /// <summary>
-    /// Returns why a request is denied, or null. Only the leader checks permissions, and only after it has applied the entries of earlier
-    /// terms.
-    /// </summary>
-    private (RejectionReason Reason, string? Detail)? WhyDenied(ClientRequest request) =>
-        server.Role != RaftRole.Leader || stateMachines.Attached is not { } machine ? null
-        : !reports.IsCurrent && reports.Failure is null ? (RejectionReason.LeaderNotReady, null)
-        : machine.MayAdminister(request.Token) ? null : (RejectionReason.InvalidChange, IAttachedStateMachine.Denied);
 
     private void Submit()
     {
@@ -148,7 +149,7 @@ internal sealed class ClientRequestHandler(
             }
 
             request.SubmittedAt = now;
-            proposals.Add(new Proposal(Pending.Add(request), request.Entry, request.IsForwarded));
+            proposals.Add(new Proposal(Pending.Add(request), Access.EntryFor(request), request.IsForwarded));
         }
 
         _proposals.Clear();
@@ -183,6 +184,10 @@ internal sealed class ClientRequestHandler(
             return stateMachines.Accepts(request.Decoded).Reason is { } reason
                 ? (RejectionReason.InvalidCommand, FailureText.Shortened(reason))
                 : WhyRulesForbid(request.Decoded);
+        }
+        catch (Exception cause) when (ReplicatedState.IsOutOfMemory(cause))
+        {
+            return (RejectionReason.Overloaded, "the leader ran out of memory while reading the command");
         }
         catch (SerializationException cause)
         {

@@ -123,7 +123,7 @@ internal sealed class StateComparison(
         if (server.Role != RaftRole.Leader && directory.AddressOf(source) is { } address)
         {
             _nextReinstall = server.Now + Interval;
-            queue.Tell(new ReinstallState(address, differedAt));
+            queue.Tell(new ReinstallState(source, address, differedAt));
         }
     }
 

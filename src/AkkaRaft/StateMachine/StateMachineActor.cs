@@ -34,6 +34,7 @@ internal sealed class StateMachineActor : ReceiveActor, IWithTimers, IWithUnboun
         _server = new LocalServer(Context.System, settings, Context.Parent.Path.Parent, () => (_replies.Term, _replies.History))
         {
             Availability = availability,
+            MemberTokens = stateMachines.MemberTokens,
         };
         _state.Attach(_server);
         Receive<ApplyEntries>(OnApply);
@@ -219,7 +220,7 @@ internal sealed class StateMachineActor : ReceiveActor, IWithTimers, IWithUnboun
             return;
         }
 
-        PauseUntil(_restorer.DownloadAsync(Context.System, request.Source), download =>
+        PauseUntil(_restorer.DownloadAsync(Context.System, request.Member, request.Source), download =>
         {
             _state.Replacement = download.IsCompletedSuccessfully ? download.Result : null;
             if (download.Exception is { } cause)
@@ -285,7 +286,7 @@ internal sealed record StateNotCaptured : ISnapshotOutcome;
 
 internal sealed record RestoreState(SnapshotMetadata Snapshot);
 
-internal sealed record ReinstallState(string Source, LogIndex DifferedAt);
+internal sealed record ReinstallState(ServerId Member, string Source, LogIndex DifferedAt);
 
 /// <summary>The server no longer serves. Blocking queries time out, so that their clients ask again and are sent elsewhere.</summary>
 internal sealed record EndWaitingQueries(string Why);
