@@ -170,6 +170,7 @@ internal static class NodeHost
                     "akka-raft.discovery", $"'{discovery}'", "static is expected: akkaraft reads member addresses from the node's file");
             }
 
+            config = SystemConfig.WithFullAddresses(config, ContactPoint.SystemName);
             var settings = RaftSettings.From(config);
             if (config.GetString(DataPath) is not { Length: > 0 })
             {

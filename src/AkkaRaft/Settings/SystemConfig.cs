@@ -12,11 +12,6 @@ internal static class SystemConfig
     public static Config Of(ActorSystem system)
     {
         var reader = new SettingsReader(system.Settings.Config.WithFallback(Raft.DefaultConfig));
-        var members = reader.Members(MembersKey);
-        var protocol = SettingsChecks.ProtocolOf(reader.Config);
-        var completed = members
-            .Select(member => IsShort(member.Address) ? new RaftMember(member.Id, $"{protocol}://{system.Name}@{member.Address}") : member)
-            .ToList();
 
         // Only a server uses the system's name as its default cluster id. A client's system can have any name.
         var needsClusterId = reader.Text(ClusterKey).Length == 0 && reader.Text("akka-raft.server-id").Length > 0;
@@ -25,8 +20,22 @@ internal static class SystemConfig
         return new HoconLines()
             .Add("akka.actor.provider", system.Settings.ProviderClass)
             .Add(ClusterKey, needsClusterId ? system.Name : null)
-            .Add(MembersKey, completed.SequenceEqual(members) ? null : completed)
-            .ToConfig().WithFallback(system.Settings.Config);
+            .ToConfig().WithFallback(WithFullAddresses(system.Settings.Config, system.Name));
+    }
+
+    /// <summary>Completes each member address of the form <c>host:port</c> with the protocol and the system's name.</summary>
+    public static Config WithFullAddresses(Config config, string systemName)
+    {
+        var reader = new SettingsReader(config.WithFallback(Raft.DefaultConfig));
+        var members = reader.Members(MembersKey);
+        if (!members.Any(member => IsShort(member.Address)))
+        {
+            return config;
+        }
+
+        var prefix = $"{SettingsChecks.ProtocolOf(reader.Config)}://{systemName}@";
+        var completed = members.Select(member => IsShort(member.Address) ? member with { Address = prefix + member.Address } : member);
+        return new HoconLines().Add(MembersKey, completed).ToConfig().WithFallback(config);
     }
 
     /// <summary>Whether an address has the form <c>host:port</c>.</summary>

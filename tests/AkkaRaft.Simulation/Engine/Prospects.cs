@@ -45,7 +45,8 @@ internal sealed class Prospects(World world)
 
         if (servers.FirstOrDefault(server => Forms(server.Members, servers)) is not { } founder)
         {
-            return Prospect.Stops;
+            // An empty member that is not among these servers may have confirmed the founder already.
+            return servers.Any(server => Forms(server.Members, [.. world.Servers])) ? Prospect.Open : Prospect.Stops;
         }
 
         // A server with data that is not on the list stops the forming if it reaches a member in time, or has done so.
