@@ -26,8 +26,9 @@ internal sealed class SegmentPool(string folder, int segmentSize) : IDisposable
         var spare = _spares.Count > 0 ? _spares.Dequeue() : NextPath();
         var length = Math.Max(header.Length + frames.Length + (long)room, Math.Min(segmentSize, Math.Max(MinLength, FreeBytes / 2)));
         CrashPoint.Reached(CrashPoint.BeforeWrite);
-        using (var file = File.OpenHandle(spare, FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.Read))
+        using (var stream = PrivateFiles.Open(spare, FileMode.OpenOrCreate, FileShare.Read))
         {
+            var file = stream.SafeFileHandle;
             Fill(file, length);
             RandomAccess.Write(file, (header with { FileLength = length }).ToBytes(), 0);
             Segment.WriteAndSync(file, frames, header.Length);
@@ -50,8 +51,8 @@ internal sealed class SegmentPool(string folder, int segmentSize) : IDisposable
         _spares.Enqueue(path);
         _filling = Task.Run(() =>
         {
-            using var file = File.OpenHandle(path, FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.Read);
-            Fill(file, segmentSize);
+            using var file = PrivateFiles.Open(path, FileMode.OpenOrCreate, FileShare.Read);
+            Fill(file.SafeFileHandle, segmentSize);
         });
     }
 

@@ -43,7 +43,8 @@ internal sealed class JournalInspection(DirectoryIdentity identity)
         try
         {
             temporary = Directory.CreateTempSubdirectory("akkaraft-inspect-");
-            var copyFolder = Directory.CreateDirectory(LogFolder.Of(temporary.FullName, identity.Server)).FullName;
+            var copyFolder = LogFolder.Of(temporary.FullName, identity.Server);
+            PrivateFiles.CreateDirectory(copyFolder);
             var source = JournalSource.Open(location, identity.Server, copyFolder, isInUse);
             var inspection = new JournalInspection(identity) { Facts = source.Facts };
             inspection.Faults.AddRange(source.Faults.Select(fault => $"{source.Name}: {fault}"));

@@ -21,10 +21,10 @@ internal sealed class DataDirectory(string path, FileStream lockFile) : IDisposa
         FileStream? file = null;
         try
         {
-            Directory.CreateDirectory(path);
+            PrivateFiles.CreateDirectory(path);
 
             // The operating system releases the lock when the process exits, so a killed node needs no cleanup.
-            file = new FileStream(Combine(path, LockFileName), FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None, bufferSize: 0);
+            file = PrivateFiles.Open(Combine(path, LockFileName), FileMode.OpenOrCreate, FileShare.None);
             file.Write(Encoding.ASCII.GetBytes($"{Environment.ProcessId}\n"));
             file.SetLength(file.Position);
             var owner = File.Exists(IdentityFileIn(path)) ? IdentityOf(path) : null;
@@ -40,6 +40,11 @@ internal sealed class DataDirectory(string path, FileStream lockFile) : IDisposa
             // Create the journal first, because an identity file without a journal is treated as data loss.
             prepareJournal?.Invoke(path, owner is null);
             new DirectoryIdentity(DirectoryIdentity.LatestFormat, clusterId, serverId).WriteIfMissing(path);
+            if (PrivateFiles.RestrictDataDirectory(path) is { } warning)
+            {
+                Console.Error.WriteLine($"{serverId}: {warning}");
+            }
+
             return new DataDirectory(path, file);
         }
         catch (Exception failure)

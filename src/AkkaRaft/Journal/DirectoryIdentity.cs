@@ -20,7 +20,7 @@ internal sealed record DirectoryIdentity(int Format, string Cluster, string Serv
         DirectorySync.Flush(directory);
         DirectorySync.Flush(Path.GetDirectoryName(directory) ?? directory);
         CrashPoint.Reached(CrashPoint.BeforeWrite);
-        using (var stream = new FileStream(file + ".tmp", FileMode.Create, FileAccess.Write))
+        using (var stream = PrivateFiles.Open(file + ".tmp", FileMode.Create, FileShare.Read))
         {
             stream.Write(JsonSerializer.SerializeToUtf8Bytes(this));
             stream.Flush(flushToDisk: true);

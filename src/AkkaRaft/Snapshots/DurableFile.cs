@@ -21,7 +21,10 @@ internal sealed class DurableFile : ForwardStream
     {
         _temporaryPath = temporaryPath;
         CrashPoint.Reached(CrashPoint.BeforeSnapshotWrite);
-        _file = new FileStream(temporaryPath, FileMode.Create, FileAccess.Write, FileShare.Read, bufferSize: 0);
+        _file = PrivateFiles.Open(temporaryPath, FileMode.Create, FileShare.Read);
+
+        // A file that was left under this name keeps its mode.
+        PrivateFiles.Restrict([temporaryPath]);
     }
 
     public long SizeBytes { get; private set; }

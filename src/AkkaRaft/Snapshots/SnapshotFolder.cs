@@ -15,10 +15,11 @@ internal sealed class SnapshotFolder(string directory, FileStream lockFile) : ID
     public static SnapshotFolder Open(string path)
     {
         var fullPath = Path.GetFullPath(path);
-        Directory.CreateDirectory(fullPath);
+        PrivateFiles.CreateDirectory(fullPath);
+        PrivateFiles.Restrict([fullPath, .. Directory.GetFiles(fullPath, $"*{Ending}")]);
         try
         {
-            var locked = new FileStream(Path.Combine(fullPath, LockName), FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None);
+            var locked = PrivateFiles.Open(Path.Combine(fullPath, LockName), FileMode.OpenOrCreate, FileShare.None);
             return new SnapshotFolder(fullPath, locked);
         }
         catch (IOException cause)

@@ -18,7 +18,8 @@ internal sealed class SnapshotRestorer(RaftSettings settings, StateMachineFactor
         var ofCluster = RaftClientSettings.From(system.Settings.Config) with { ClusterId = settings.ClusterId };
         using var client = RaftClient.Create(system, ofCluster, [member]);
         client.Token = stateMachines.Attached?.ServerToken ?? "";
-        using var file = File.Create(Path.Combine(settings.SnapshotDirectory, "reinstall.part"), 1 << 16, FileOptions.DeleteOnClose);
+        var path = Path.Combine(settings.SnapshotDirectory, "reinstall.part");
+        using var file = PrivateFiles.Open(path, FileMode.Create, FileShare.None, FileOptions.DeleteOnClose);
         await client.BackupAsync(new StoppableStream(file, _stopped), member).ConfigureAwait(false);
         file.Position = 0;
         return await InBackground(() => Read(file)).ConfigureAwait(false);
