@@ -1,3 +1,4 @@
+using System.Data.Common;
 using Akka;
 using Akka.Actor;
 using Akka.Actor.Setup;
@@ -14,7 +15,9 @@ internal sealed class HostedServer(RaftServerOptions options, Func<IServiceProvi
 {
     private const string StopPhase = CoordinatedShutdown.PhaseBeforeActorSystemTerminate;
 
-    private IActorRef? _raft;
+    private static readonly TimeSpan OutageInterval = TimeSpan.FromSeconds(1);
+
+    private volatile IActorRef? _raft;
 
     /// <summary>Starts the server, and waits until it has read its journal.</summary>
     public async Task StartAsync(ActorSystem system, IActorRegistry registry, IDependencyResolver resolver)
@@ -42,12 +45,23 @@ internal sealed class HostedServer(RaftServerOptions options, Func<IServiceProvi
         {
             RequireSnapshots(settings, first);
             StopWithSystem(system, settings);
-            if (options is { Journal: { } journal, DataDirectory: { } directory })
+            if (PrepareJournal(system, settings) is { } outage)
             {
-                Directory.CreateDirectory(directory);
-                journal.Prepare(system, settings.ServerId);
+                // Let the host start meanwhile, so that its health checks are served.
+                LogOf(system).Warning("The Raft server is waiting for its database. {Why}", outage.Message);
+                _ = StartAfterOutageAsync(system, settings, host, StartServerAsync);
+                return;
             }
 
+            await StartServerAsync().ConfigureAwait(false);
+        }
+        catch (Exception cause) when (IsRefusal(cause))
+        {
+            throw CannotStart(system, cause);
+        }
+
+        async Task StartServerAsync()
+        {
             _raft = Raft.Start(system, () => Interlocked.Exchange<IStateMachine?>(ref first, null) ?? stateMachine(services), settings);
             RaftHealth.Of(system).Watch(_raft);
             var started = Raft.WhenStarted(_raft);
@@ -66,15 +80,8 @@ internal sealed class HostedServer(RaftServerOptions options, Func<IServiceProvi
             }
 
             _ = FailHostAsync(host, started, failure.Task);
+            registry.Register<Raft>(_raft);
         }
-        catch (Exception cause) when (cause
-            is RaftConfigurationException or RaftJournalException or DataDamagedException or RulesUnsupportedException
-            or IOException or UnauthorizedAccessException)
-        {
-            throw CannotStart(system, cause);
-        }
-
-        registry.Register<Raft>(_raft);
     }
 
     public RaftSettings SettingsOf(ActorSystem system)
@@ -90,6 +97,61 @@ internal sealed class HostedServer(RaftServerOptions options, Func<IServiceProvi
     }
 
     private static ILoggingAdapter LogOf(ActorSystem system) => Logging.GetLogger(system, typeof(HostedServer));
+
+    private static bool IsRefusal(Exception cause) => cause
+        is RaftConfigurationException or RaftJournalException or DataDamagedException or RulesUnsupportedException
+        or IOException or UnauthorizedAccessException;
+
+    /// <summary>Checks the data directory and the journal. Returns the failure if the database is only down for now, or null.</summary>
+    private RaftJournalException? PrepareJournal(ActorSystem system, RaftSettings settings)
+    {
+        if (options is not { Journal: { } journal, DataDirectory: { } directory })
+        {
+            return null;
+        }
+
+        PrivateFiles.CreateDirectory(directory);
+        try
+        {
+            journal.Prepare(system, settings.ServerId);
+        }
+        catch (RaftJournalException outage) when (outage.InnerException is DbException { IsTransient: true })
+        {
+            return outage;
+        }
+
+        if (PrivateFiles.RestrictDataDirectory(directory) is { } warning)
+        {
+            LogOf(system).Warning("{Warning}", warning);
+        }
+
+        return null;
+    }
+
+    private async Task StartAfterOutageAsync(ActorSystem system, RaftSettings settings, HostFailures host, Func<Task> startServer)
+    {
+        try
+        {
+            do
+            {
+                await Task.Delay(OutageInterval, host.Stopping).ConfigureAwait(false);
+            }
+            while (PrepareJournal(system, settings) is not null && !system.WhenTerminated.IsCompleted);
+
+            host.Stopping.ThrowIfCancellationRequested();
+            await startServer().ConfigureAwait(false);
+        }
+        catch (OperationCanceledException) when (host.Stopping.IsCancellationRequested)
+        {
+            LogOf(system).Info("The host stopped while the Raft server was waiting for its database.");
+        }
+        catch (Exception cause)
+        {
+            // The host has started already, so there is no caller to throw to. CannotStart logs the cause.
+            CannotStart(system, cause);
+            host.Fail(stopsHost: true);
+        }
+    }
 
     private RaftStartException CannotStart(ActorSystem system, Exception cause)
     {

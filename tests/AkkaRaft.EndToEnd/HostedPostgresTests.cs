@@ -30,6 +30,79 @@ public sealed class HostedPostgresTests
         await second.StopAsync();
     }
 
+    [FactWith(SystemPackage.PostgreSql)]
+    public async Task Commits_are_synchronous_whatever_the_database_says_and_a_host_waits_for_its_database()
+    {
+        await using var database = await PostgresServer.StartNewAsync();
+        await database.ExecuteAsync("CREATE DATABASE akkaraft_only");
+        await database.ExecuteAsync("CREATE DATABASE akkaraft_node1");
+        await database.ExecuteAsync("ALTER SYSTEM SET synchronous_commit = off");
+        await database.ExecuteAsync("SELECT pg_reload_conf()");
+        using var folder = new TemporaryFolder();
+        await using (var cluster = TestCluster.Start(nodes: 1, database.Overrides))
+        {
+            await AssertSynchronousAsync(database, "akkaraft_node1", () => cluster.SetAsync("colour", "blue"));
+        }
+
+        using (var first = HostOf(database, folder))
+        {
+            await first.StartAsync();
+            var client = first.Services.GetRequiredService<RaftClient>();
+            await AssertSynchronousAsync(database, "akkaraft_only", () => client.ProposeAsync<long>(5L));
+            await first.StopAsync();
+        }
+
+        await database.KillAsync();
+        Npgsql.NpgsqlConnection.ClearAllPools();
+        using var second = HostOf(database, folder);
+        await second.StartAsync();
+        await database.StartAsync();
+
+        await second.Services.GetRequiredService<IRequiredActor<Raft>>().GetAsync().WaitAsync(TimeSpan.FromMinutes(1));
+        Assert.Equal(10, await second.Services.GetRequiredService<RaftClient>().QueryAsync<long>("sum"));
+        await second.StopAsync();
+    }
+
+    [FactWith(SystemPackage.PostgreSql)]
+    public async Task A_database_that_would_lose_writes_is_refused()
+    {
+        await using var database = await PostgresServer.StartNewAsync();
+        await database.ExecuteAsync("CREATE DATABASE akkaraft_only");
+        using var folder = new TemporaryFolder();
+
+        await database.ExecuteAsync("CREATE UNLOGGED TABLE journal (ordering bigint)", "akkaraft_only");
+        await AssertRefusedAsync("unlogged");
+        await database.ExecuteAsync("DROP TABLE journal", "akkaraft_only");
+
+        await database.ExecuteAsync("ALTER SYSTEM SET fsync = off");
+        await database.KillAsync();
+        await database.StartAsync();
+        await AssertRefusedAsync("fsync = off");
+
+        await database.KillAsync();
+        database.MakeStandby();
+        await database.StartAsync();
+        await AssertRefusedAsync("standby");
+
+        async Task AssertRefusedAsync(string why)
+        {
+            using var host = HostOf(database, folder);
+            Assert.Contains(why, (await Assert.ThrowsAsync<RaftStartException>(() => host.StartAsync())).Message);
+        }
+    }
+
+    /// <summary>Lets the database record the setting that a write ran with. The first write only waits for the table.</summary>
+    private static async Task AssertSynchronousAsync(PostgresServer server, string database, Func<Task> write)
+    {
+        await write();
+        await server.ExecuteAsync(
+            "ALTER TABLE journal ADD mode text; ALTER TABLE journal ALTER mode SET DEFAULT current_setting('synchronous_commit')",
+            database);
+        await write();
+        await server.ExecuteAsync(
+            "DO $$ BEGIN ASSERT (SELECT bool_and(mode = 'on') FROM journal), 'asynchronous commit'; END $$", database);
+    }
+
     private IHost HostOf(PostgresServer database, TemporaryFolder folder)
     {
         var builder = Host.CreateEmptyApplicationBuilder(null);

@@ -158,7 +158,7 @@ internal static class NodeHost
                 _ = RaftLogStorage.SettingsOf(config);
             }
 
-            return (config, settings);
+            return (NodeStorage.WithDurableCommits(config), settings);
         }
         catch (Exception failure) when (failure is ConfigurationException or RaftConfigurationException)
         {

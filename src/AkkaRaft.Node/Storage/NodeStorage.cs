@@ -2,6 +2,7 @@ using Akka.Configuration;
 using AkkaRaft.Journal;
 using AkkaRaft.Journal.PostgreSql;
 using AkkaRaft.Journal.Sqlite;
+using AkkaRaft.Settings;
 
 namespace AkkaRaft.Node.Storage;
 
@@ -22,6 +23,18 @@ internal static class NodeStorage
             ? own
             : config.GetString("akka.persistence.journal.plugin");
 
+    /// <summary>Overrides journal settings that could lose acknowledged writes.</summary>
+    public static Config WithDurableCommits(Config config)
+    {
+        const string key = $"{SqlPlugin}.connection-string";
+        return PluginOf(config) == SqlPlugin && IsPostgreSql(config)
+            ? new HoconLines().Add(key, PostgreSqlRaftJournal.WithSynchronousCommit(config.GetString(key))).ToConfig().WithFallback(config)
+            : config;
+    }
+
+    private static bool IsPostgreSql(Config config) =>
+        config.GetString($"{SqlPlugin}.provider-name")?.StartsWith("PostgreSQL", StringComparison.Ordinal) == true;
+
     private static void PrepareJournal(Config config, string serverId, string path, bool isNew)
     {
         var plugin = PluginOf(config);
@@ -40,7 +53,7 @@ internal static class NodeStorage
             {
                 SqliteJournal.Open(config, serverId, isNew);
             }
-            else if (provider.StartsWith("PostgreSQL", StringComparison.Ordinal))
+            else if (IsPostgreSql(config))
             {
                 PostgreSqlRaftJournal.CheckConnection(config.GetString($"{SqlPlugin}.connection-string"));
             }

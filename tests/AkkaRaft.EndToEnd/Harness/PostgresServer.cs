@@ -98,6 +98,9 @@ internal sealed class PostgresServer : IAsyncDisposable
         await command.ExecuteNonQueryAsync();
     }
 
+    /// <summary>Makes the stopped server start as a standby.</summary>
+    public void MakeStandby() => File.WriteAllText(Path.Combine(Data, "standby.signal"), "");
+
     /// <summary>Kills all the server's processes with SIGKILL and waits for them to exit.</summary>
     public async Task KillAsync()
     {
