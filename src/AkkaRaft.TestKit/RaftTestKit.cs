@@ -232,6 +232,11 @@ public abstract class RaftTestKit : VirtualTimeTestKit
             Directory.Delete(root, recursive: true);
         }
 
+        if (_servers.Values.Select(server => server.Record.StateProblem).OfType<string>().FirstOrDefault() is { } problem)
+        {
+            throw new RaftTestException(problem);
+        }
+
         foreach (var check in _servers.Values.SelectMany(server => server.Record.Checks).Where(check => check.Steps > 0))
         {
             check.Run();

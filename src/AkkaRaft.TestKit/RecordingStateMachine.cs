@@ -19,6 +19,9 @@ internal sealed class StateMachineRecord
 
     public ConcurrentQueue<DeterminismCheck> Checks { get; } = [];
 
+    /// <summary>The first state that would not have come back from a snapshot as it was. It is kept across restarts.</summary>
+    public string? StateProblem { get; set; }
+
     public bool IsHeld => Volatile.Read(ref _hold) is not null;
 
     public IReadOnlyList<AppliedCommand> Applied => _applied.ToArray();
@@ -47,7 +50,7 @@ internal sealed class StateMachineRecord
 }
 
 internal class RecordingStateMachine(IStateMachine inner, StateMachineRecord record, DeterminismCheck? check)
-    : ITimedStateMachine, IHistoryStateMachine, IVersionedStateMachine, IStateDigest
+    : ITimedStateMachine, IHistoryStateMachine, IVersionedStateMachine, IStateDigest, ICheckedStateMachine
 {
     private string? _digest;
 
@@ -89,8 +92,15 @@ internal class RecordingStateMachine(IStateMachine inner, StateMachineRecord rec
         _digest = null;
         var result = inner.Apply(index, command);
         check?.Add(index, command);
+        if (check is not null && record.StateProblem is null && BeginCheck()() is { } problem)
+        {
+            record.StateProblem = $"After {command.GetType().Name} at entry {index}, the state would not survive a snapshot: {problem}";
+        }
+
         return result;
     }
+
+    public Func<string?> BeginCheck() => (inner as ICheckedStateMachine)?.BeginCheck() ?? (() => null);
 
     public Acceptance Accepts(object command) => inner.Accepts(command);
 

@@ -37,7 +37,7 @@ internal sealed class SpecClient
         var id = Interlocked.Increment(ref _lastId);
         var completion = new TaskCompletionSource<RaftStatus>(TaskCreationOptions.RunContinuationsAsynchronously);
         _statusRequests[id] = completion;
-        server.Tell(new GetStatus(withDigest) { Id = id }, _actor);
+        server.Tell(new GetStatus { Id = id, AfterApplying = withDigest }, _actor);
         return completion.Task;
     }
 

@@ -248,7 +248,7 @@ public sealed class Raft
     /// <summary>Requests the server's status. The reply is <see cref="StatusReply"/> or <see cref="Rejected"/>.</summary>
     public sealed record Status : Request
     {
-        /// <summary>Whether to include the state digest, which is computed after the queued entries are applied.</summary>
+        /// <summary>Whether to include the last state digest that the server compared with the others.</summary>
         public bool WithDigest { get; init; }
     }
 

@@ -87,4 +87,8 @@ public static class RaftAdministration
         ArgumentOutOfRangeException.ThrowIfNegativeOrZero(version);
         return client.CallAsync(new ProposeRequest(new ActivateRules(version)), cancellationToken);
     }
+
+    /// <summary>Makes all servers compute a digest at one entry, and returns its index. Their status shows the digest soon after.</summary>
+    internal static async Task<LogIndex> CompareStatesAsync(this RaftClient client, CancellationToken cancellationToken = default) =>
+        (await client.CallAsync(new ProposeRequest(CompareStates.Instance), cancellationToken).ConfigureAwait(false)).Index;
 }

@@ -188,7 +188,7 @@ public sealed class RaftClient : IDisposable
 
     /// <summary>Gets one server's status.</summary>
     /// <param name="contactPoint">The server: <c>akka.tcp://system@host:port/user/raft</c>, or the address without the path.</param>
-    /// <param name="withDigest">Whether to include the state digest, which is computed after the queued entries are applied.</param>
+    /// <param name="withDigest">Whether to include the last state digest that the server compared with the others.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
     /// <exception cref="ContactUnreachableException">The server did not answer in time.</exception>
     public Task<RaftStatus> StatusAsync(string contactPoint, bool withDigest = false, CancellationToken cancellationToken = default) =>

@@ -22,11 +22,18 @@ public static class RaftJson
         TypeInfoResolver = new Resolver(),
     };
 
-    /// <summary>The options for states. They allow nulls anywhere, so that an unexpected null cannot prevent snapshots.</summary>
-    internal static JsonSerializerOptions States { get; } = new(Commands) { RespectNullableAnnotations = false };
+    /// <summary>
+    /// The options for states. A command can be refused, but a state cannot, so they accept nulls anywhere and any string or number. Use
+    /// them only through <see cref="DeepStack"/>.
+    /// </summary>
+    internal static JsonSerializerOptions States { get; } = CreateStateOptions();
 
     /// <summary>The options for results. They ignore unknown properties, so that older clients can read newer results.</summary>
-    internal static JsonSerializerOptions Results { get; } = new(States) { UnmappedMemberHandling = JsonUnmappedMemberHandling.Skip };
+    internal static JsonSerializerOptions Results { get; } = new(States)
+    {
+        UnmappedMemberHandling = JsonUnmappedMemberHandling.Skip,
+        MaxDepth = Commands.MaxDepth,
+    };
 
     /// <summary>Uses generated metadata instead of reflection. Call it before the process starts a server or a client.</summary>
     /// <param name="context">A context with your commands, queries, results and state. Its own options are not used.</param>
@@ -34,6 +41,39 @@ public static class RaftJson
     {
         ArgumentNullException.ThrowIfNull(context);
         ImmutableInterlocked.Update(ref _resolvers, resolvers => resolvers.Contains(context) ? resolvers : resolvers.Insert(0, context));
+    }
+
+    private static JsonSerializerOptions CreateStateOptions()
+    {
+        var options = new JsonSerializerOptions(Commands)
+        {
+            RespectNullableAnnotations = false,
+            MaxDepth = DeepStack.MaxDepth,
+            TypeInfoResolver = new Resolver().WithAddedModifier(WriteUnsetArraysAsEmpty),
+        };
+
+        // The first converter for a type wins.
+        options.Converters.Insert(0, new AnyStringConverter());
+        options.Converters.Add(new AnyCharConverter());
+        options.Converters.Add(new AnyFloatConverter<double>(JsonMetadataServices.DoubleConverter));
+        options.Converters.Add(new AnyFloatConverter<float>(JsonMetadataServices.SingleConverter));
+        options.Converters.Add(new AnyFloatConverter<Half>(JsonMetadataServices.HalfConverter));
+        return options;
+    }
+
+    /// <summary>System.Text.Json throws for an <see cref="ImmutableArray{T}"/> that was never set.</summary>
+    private static void WriteUnsetArraysAsEmpty(JsonTypeInfo info)
+    {
+        foreach (var property in info.Properties)
+        {
+            if (property is { Get: { } get, ShouldSerialize: null, PropertyType: { IsGenericType: true } type }
+                && type.GetGenericTypeDefinition() == typeof(ImmutableArray<>))
+            {
+                var unset = Activator.CreateInstance(type)!;
+                var empty = type.GetField(nameof(ImmutableArray<>.Empty))!.GetValue(null);
+                property.Get = owner => get(owner) is var array && unset.Equals(array) ? empty : array;
+            }
+        }
     }
 
     private sealed class Resolver : IJsonTypeInfoResolver

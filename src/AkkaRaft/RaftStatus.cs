@@ -131,7 +131,7 @@ public sealed record RaftStatus
     /// <summary>The replication progress of the other members. Only the leader reports it.</summary>
     public IReadOnlyList<MemberStatus> Progress { get; init; } = [];
 
-    /// <summary>The state machine's digest, if it was asked for and the state machine has one (<see cref="IStateDigest"/>).</summary>
+    /// <summary>The last digest that was compared (<see cref="IStateDigest"/>), if it was asked for. Null before the first one.</summary>
     public string? Digest { get; init; }
 
     /// <summary>The applied index at which <see cref="Digest"/> was computed.</summary>

@@ -1,3 +1,4 @@
+using System.Runtime.Serialization;
 using System.Text.Json;
 
 namespace AkkaRaft;
@@ -16,20 +17,22 @@ public interface IReturns<TResult>;
 /// <typeparam name="TCommand">The base type of the commands. It must list its subtypes with <c>[JsonDerivedType]</c>.</typeparam>
 /// <typeparam name="TQuery">The base type of the queries. It must list its subtypes with <c>[JsonDerivedType]</c>.</typeparam>
 public abstract class StateMachine<TState, TCommand, TQuery>
-    : IStateMachine<TCommand, TQuery>, ISnapshotStateMachine, IVersionedStateMachine
+    : IStateMachine<TCommand, TQuery>, ISnapshotStateMachine, IVersionedStateMachine, ICheckedStateMachine
 {
     private TState _state;
 
     /// <summary>Creates the state machine in its initial state.</summary>
     /// <param name="initial">The initial state. It is copied.</param>
-    /// <exception cref="System.Runtime.Serialization.SerializationException">The state would not survive a JSON round trip.</exception>
+    /// <exception cref="SerializationException">The state would not survive a JSON round trip.</exception>
     protected StateMachine(TState initial)
     {
         JsonShape.Check(typeof(TState));
+        if (StateCheck.ProblemOf(initial, typeof(TState)) is { } problem)
+        {
+            throw new SerializationException($"The initial state cannot be stored as JSON: {problem}");
+        }
 
-        // Throws if a collection has a comparer that the JSON copy would lose.
-        ValueDigest.Of(initial, typeof(TState));
-        _state = Read(JsonSerializer.SerializeToUtf8Bytes(initial, RaftJson.States));
+        _state = Read(Write(initial));
     }
 
     /// <inheritdoc />
@@ -73,18 +76,33 @@ public abstract class StateMachine<TState, TCommand, TQuery>
     void IVersionedStateMachine.UseRules(int version) => Rules = version;
 
     IStateCapture ISnapshotStateMachine.Capture() => JsonShape.Check(typeof(TState)).IsMutable
-        ? new Copied(JsonSerializer.SerializeToUtf8Bytes(_state, RaftJson.States))
+        ? new Copied(Write(_state))
         : new Shared(_state);
 
-    void ISnapshotStateMachine.Restore(Stream source) => _state = JsonSerializer.Deserialize<TState>(source, RaftJson.States)!;
+    void ISnapshotStateMachine.Restore(Stream source) =>
+        _state = DeepStack.Run(() => JsonSerializer.Deserialize<TState>(source, RaftJson.States)!);
 
-    private static TState Read(byte[] json) => JsonSerializer.Deserialize<TState>(json, RaftJson.States)!;
+    Func<string?> ICheckedStateMachine.BeginCheck()
+    {
+        var state = _state;
+        if (!JsonShape.Check(typeof(TState)).IsMutable)
+        {
+            return () => StateCheck.ProblemOf(state, typeof(TState));
+        }
+
+        var problem = StateCheck.ProblemOf(state, typeof(TState));
+        return () => problem;
+    }
+
+    private static byte[] Write(TState state) => DeepStack.Run(() => JsonSerializer.SerializeToUtf8Bytes(state, RaftJson.States));
+
+    private static TState Read(byte[] json) => DeepStack.Run(() => JsonSerializer.Deserialize<TState>(json, RaftJson.States)!);
 
     private sealed class Shared(TState state) : IStateCapture, IStateDigest
     {
         public string Digest => $"{ValueDigest.Of(state, typeof(TState)):x32}";
 
-        public void WriteTo(Stream target) => JsonSerializer.Serialize(target, state, RaftJson.States);
+        public void WriteTo(Stream target) => DeepStack.Run(() => JsonSerializer.Serialize(target, state, RaftJson.States));
     }
 
     private sealed class Copied(byte[] json) : IStateCapture, IStateDigest

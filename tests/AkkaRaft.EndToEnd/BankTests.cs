@@ -159,9 +159,7 @@ public sealed class BankTests(ITestOutputHelper output) : IAsyncLifetime, IDispo
 
     private async Task AssertEqualStatesAsync(int rules)
     {
-        var statuses = await Eventually.GetAsync("digests at the same index", async () =>
-            await Task.WhenAll(Contacts.Select(contact => Client.StatusAsync(contact, withDigest: true))) is var all
-            && all.All(status => status.Digest is not null && status.LastApplied == all[0].LastApplied) ? all : null);
+        var statuses = await ClusterChecks.CompareStatesAsync(Client, Contacts);
         Assert.All(statuses, status => Assert.Equal(
             (statuses[0].Digest, rules, null, null, null),
             (status.Digest, status.Rules, status.Divergence, status.StateMachineFailure, status.LastFailure)));

@@ -37,6 +37,7 @@ public sealed class EmbeddingSpec : IAsyncLifetime
         using var client = RaftClient.Create(_system);
 
         var committed = await client.ProposeAsync<long>(5L);
+        await client.CompareStatesAsync();
         var read = await client.QueryAsync<long>("value");
         var status = await client.StatusAsync("akka://app", withDigest: true);
 

@@ -75,6 +75,11 @@ internal sealed record ChangeMembersRequest(IReadOnlyList<MemberChange> Changes,
 /// <summary>Requests a server's status. It is sent outside any batch, so that a server can answer it during startup.</summary>
 internal sealed record GetStatus(bool WithDigest = false) : ClientRequest, IRaftWireMessage, IDeadLetterSuppression
 {
+    /// <summary>
+    /// For the TestKit: answer after the queued entries are applied, with a fresh digest. It is not serialized, so clients cannot set it.
+    /// </summary>
+    public bool AfterApplying { get; init; }
+
     /// <summary>Whether the sender has asked several times and received nothing.</summary>
     public bool IsUnheard { get; init; }
 

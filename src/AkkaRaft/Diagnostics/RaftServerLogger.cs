@@ -131,6 +131,9 @@ internal sealed class RaftServerLogger(ILoggingAdapter log, string clusterId, Se
     public void ComparisonFailed(Term term, string what, Exception cause) =>
         _log.Error(cause, "{Server} term {Term}: {What}: {Why}", _server, term.Value, what, FailureText.Of(cause));
 
+    public void StateWouldChange(Term term, string problem) =>
+        _log.Warning("{Server} term {Term}: the state would not survive a snapshot: {Problem}", _server, term.Value, problem);
+
     public void UsesRules(Term term, int version) => Info(term, "version {Rules} of the state machine's rules is active", version);
 
     public void RestartsIn(TimeSpan backoff, string why) => _log.Warning(

@@ -22,9 +22,13 @@ internal sealed class StatusReporter(
 
         var refusal = getStatus.FormWithout.Count > 0 ? FormWithout(getStatus.FormWithout) : null;
         var answer = new StatusAnswer(getStatus.Id, stateMachine.AddTo(Collect())) { Refusal = refusal };
-        if (getStatus.WithDigest)
+        if (getStatus.AfterApplying)
         {
             stateMachine.Queue.Tell(new AddDigest(client, answer));
+        }
+        else if (getStatus.WithDigest)
+        {
+            client.Tell(answer with { Status = stateMachine.AddDigestTo(answer.Status) });
         }
         else
         {

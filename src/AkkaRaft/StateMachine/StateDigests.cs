@@ -1,3 +1,4 @@
+using System.Text;
 using Akka.Actor;
 
 namespace AkkaRaft.StateMachine;
@@ -7,6 +8,8 @@ internal sealed record StateDigest(LogIndex Index, string Value) : IMonitorMessa
 /// <summary>Computes state digests. Captured states are hashed in the background, one at a time.</summary>
 internal sealed class StateDigests(IActorRef server)
 {
+    private const int MaxDigestLength = 64;
+
     private Task _running = Task.CompletedTask;
     private Task _queued = Task.CompletedTask;
 
@@ -21,8 +24,7 @@ internal sealed class StateDigests(IActorRef server)
     {
         if (machine is IStateDigest own)
         {
-            // The user's digest can have any length, so hash it to a fixed size.
-            server.Tell(new StateDigest(index, $"{ValueDigest.Of(own.Digest):x32}"), ActorRefs.NoSender);
+            server.Tell(new StateDigest(index, Shorten(own.Digest)), ActorRefs.NoSender);
         }
         else if (machine is ISnapshotStateMachine snapshots && _running.IsCompleted)
         {
@@ -30,7 +32,7 @@ internal sealed class StateDigests(IActorRef server)
             var capture = snapshots.Capture();
             _running = _queued;
             _queued = _queued.ContinueWith(
-                _ => Guarded(() => server.Tell(new StateDigest(index, Consume(capture)), ActorRefs.NoSender)),
+                _ => Guarded(() => server.Tell(new StateDigest(index, Shorten(Consume(capture))), ActorRefs.NoSender)),
                 CancellationToken.None,
                 TaskContinuationOptions.LongRunning,
                 TaskScheduler.Default);
@@ -43,6 +45,10 @@ internal sealed class StateDigests(IActorRef server)
         Guarded(() => digest = Of(machine));
         return digest;
     }
+
+    /// <summary>The user's digest can be any string. A short, plain one is kept, so that the user recognizes it in the status.</summary>
+    private static string Shorten(string digest) =>
+        digest.Length <= MaxDigestLength && Ascii.IsValid(digest) ? digest : $"{ValueDigest.Of(digest):x32}";
 
     private static string Consume(IStateCapture capture)
     {

@@ -11,6 +11,7 @@ internal sealed class StateMachineActor : ReceiveActor, IWithTimers, IWithUnboun
     private readonly ServerDiagnostics _diagnostics;
     private readonly LocalServer _server;
     private readonly StateDigests _digests = new(Context.Parent);
+    private readonly StateChecks _checks = new(Context.Parent);
     private readonly ReplicatedState _state;
     private readonly ReplyBatcher _replies;
     private readonly QueryRunner _queries;
@@ -184,6 +185,7 @@ internal sealed class StateMachineActor : ReceiveActor, IWithTimers, IWithUnboun
 
         try
         {
+            _checks.Begin(_state.Machine);
             request.Store.Tell(_state.Capture(), Context.Parent);
         }
         catch (Exception cause)
@@ -262,6 +264,7 @@ internal sealed record ApplyEntries(Term Term, TimeSpan CommittedAt, IReadOnlyLi
 
 internal sealed record ServeQueries(Term Term, LogIndex ReadIndex, IReadOnlyList<QueryRequest> Queries);
 
+/// <summary>Only the TestKit causes this message: see <see cref="GetStatus.AfterApplying"/>.</summary>
 internal sealed record AddDigest(IActorRef Client, StatusAnswer Answer);
 
 internal sealed record StateBegins(ClusterConfiguration Configuration);

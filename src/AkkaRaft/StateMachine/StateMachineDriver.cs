@@ -15,6 +15,7 @@ internal sealed class StateMachineDriver
     private readonly PoisonedEntry _poisoned;
     private readonly StateComparison _comparison;
     private readonly ReplicatedTime _time;
+    private string? _stateProblem;
 
     public StateMachineDriver(
         IActorRef actor, RaftSettings settings, ServerCore server, PeerDirectory directory, StateReports reports,
@@ -38,6 +39,10 @@ internal sealed class StateMachineDriver
         Rules = _reports.Applied.Rules,
         LatestRules = _reports.LatestRules,
     };
+
+    /// <summary>Adds the last digest that was computed for a comparison. Computing one here would hold up commands.</summary>
+    public RaftStatus AddDigestTo(RaftStatus status) =>
+        _reports.Digests is [.., var last] ? status with { Digest = last.Value, DigestIndex = last.Index } : status;
 
     public void OnRoleChanged()
     {
@@ -84,6 +89,9 @@ internal sealed class StateMachineDriver
             case StateDigest digest:
                 _comparison.OnDigest(digest);
                 break;
+            case StateChecked check:
+                OnStateChecked(check.Problem);
+                break;
             case ComparisonFailed failed:
                 _comparison.OnFailed(failed);
                 break;
@@ -105,6 +113,16 @@ internal sealed class StateMachineDriver
 
         _server.Diagnostics.StateMachine =
             _server.Diagnostics.StateMachine with { FailedAt = _reports.FailedAt, DivergedAt = _comparison.Divergence?.FirstDifferent };
+    }
+
+    private void OnStateChecked(string? problem)
+    {
+        if (problem is not null && problem != _stateProblem)
+        {
+            _server.Log.StateWouldChange(_server.CurrentTerm, problem);
+        }
+
+        _stateProblem = problem;
     }
 
     private sealed record Tick : IMonitorMessage;

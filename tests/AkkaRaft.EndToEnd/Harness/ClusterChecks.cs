@@ -5,20 +5,40 @@ namespace AkkaRaft.EndToEnd.Harness;
 /// <summary>Checks on a cluster after its faults have ended.</summary>
 internal static class ClusterChecks
 {
-    /// <summary>Waits until all nodes have applied the same index, and asserts that their states are equal there.</summary>
-    public static async Task AssertNodesAgreeAsync(TestCluster cluster) =>
-        await Eventually.IsTrueAsync("all nodes at the same applied index with one digest", async () =>
-        {
-            var statuses = await Task.WhenAll(cluster.Present.Select(node => TryStatusAsync(cluster, node.Contact)));
-            if (statuses.Any(status => status is null) || statuses.Select(status => status!.DigestIndex).Distinct().Count() > 1)
-            {
-                return false;
-            }
+    /// <summary>Makes all nodes compute a digest at one new entry, and asserts that the digests are equal.</summary>
+    public static async Task AssertNodesAgreeAsync(TestCluster cluster)
+    {
+        var statuses = await CompareStatesAsync(cluster.Client, [.. cluster.Present.Select(node => node.Contact)]);
+        var digests = statuses.Select(status => status.Digest).Distinct().ToList();
+        Assert.True(digests.Count == 1, $"At index {statuses[0].DigestIndex} the digests differ: {string.Join(", ", digests)}.");
+    }
 
-            var digests = statuses.Select(status => status!.Digest).Distinct().ToList();
-            Assert.True(digests.Count == 1, $"At index {statuses[0]!.DigestIndex} the digests differ: {string.Join(", ", digests)}.");
-            return true;
+    /// <summary>Asks for a comparison, and returns the servers' statuses once all show a digest of the same entry.</summary>
+    public static Task<RaftStatus[]> CompareStatesAsync(RaftClient client, IReadOnlyList<string> contacts)
+    {
+        Core.LogIndex? asked = null;
+        return Eventually.GetAsync("all nodes to have a digest of the same entry", async () =>
+        {
+            using var deadline = new CancellationTokenSource(TimeSpan.FromSeconds(5));
+            try
+            {
+                asked ??= await client.CompareStatesAsync(deadline.Token);
+                var statuses = await Task.WhenAll(contacts.Select(each => client.StatusAsync(each, withDigest: true, deadline.Token)));
+                if (statuses.All(status => status.DigestIndex >= asked && status.DigestIndex == statuses[0].DigestIndex))
+                {
+                    return statuses;
+                }
+
+                // A node that received the entry as part of a snapshot has no digest for it, so ask again.
+                asked = statuses.All(status => status.LastApplied >= asked) ? null : asked;
+                return null;
+            }
+            catch (Exception failure) when (failure is RaftRequestException or ContactUnreachableException or OperationCanceledException)
+            {
+                return null;
+            }
         });
+    }
 
     /// <summary>Asserts that what was acknowledged is there and that nothing is there that nobody wrote.</summary>
     public static async Task AssertNothingLostAndNothingInventedAsync(TestCluster cluster, Writers writers)

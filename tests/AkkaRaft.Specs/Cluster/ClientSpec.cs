@@ -148,16 +148,18 @@ public sealed class ClientSpec() : RaftTestKit(stateMachine: () => new Counter()
     }
 
     [Fact]
-    public async Task A_status_tells_the_digest_at_the_applied_index()
+    public async Task A_status_tells_the_last_digest_compared_and_its_index()
     {
         using var client = CreateClient();
         await Await(client.ProposeAsync<long>(42L));
+        var compared = await Await(client.CompareStatesAsync());
+        await Await(client.ProposeAsync<long>(1L));
         await AwaitConvergence();
 
         foreach (var contact in ContactPoints)
         {
             var status = await Await(client.StatusAsync(contact, withDigest: true));
-            Assert.Equal(("42", status.LastApplied), (status.Digest, status.DigestIndex));
+            Assert.Equal(("42", compared), (status.Digest, status.DigestIndex));
         }
     }
 

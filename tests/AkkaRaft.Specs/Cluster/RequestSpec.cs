@@ -75,6 +75,9 @@ public sealed class RequestSpec() : RaftTestKit(stateMachine: () => new TypeTell
     public async Task A_status_tells_how_the_server_is()
     {
         var leader = await AwaitLeader();
+        using var client = CreateClient();
+        await Await(client.CompareStatesAsync());
+        await AwaitConvergence();
 
         var reply = await Reply<Raft.StatusReply>(leader, new Raft.Status { WithDigest = true });
 

@@ -38,7 +38,7 @@ public sealed partial class JsonSpec
         Assert.Equal([1, 2], Copy(ImmutableQueue.Create(1, 2)));
         Assert.Equal(DateTimeKind.Utc, Copy(new Dictionary<DateTime, int> { [DateTime.Now] = 1 }).Keys.Single().Kind);
         Assert.Equal("\"Monday\"", JsonSerializer.Serialize(DayOfWeek.Monday, RaftJson.Commands));
-        Assert.Throws<EncoderFallbackException>(() => Copy("\ud800"));
+        Assert.Throws<EncoderFallbackException>(() => JsonSerializer.Serialize("\ud800", RaftJson.Commands));
         Assert.Throws<JsonException>(() => Copy<Box<int>>(new LargerBox(1, 2)));
     }
 
@@ -49,8 +49,8 @@ public sealed partial class JsonSpec
 
         Assert.Equal((StringComparer.Ordinal, 2), (map.KeyComparer, map["B"].Value));
         Assert.Same(StringComparer.Ordinal, Copy(new SortedSet<string>(["a"], StringComparer.Ordinal)).Comparer);
-        Assert.Throws<SerializationException>(() => Digest(new SortedSet<string>()));
-        Assert.Throws<SerializationException>(() => Digest(new Dictionary<string, int>(StringComparer.OrdinalIgnoreCase)));
+        Assert.Contains("comparer", ProblemOf(new SortedSet<string>()));
+        Assert.Contains("comparer", ProblemOf(new Dictionary<string, int>(StringComparer.OrdinalIgnoreCase)));
     }
 
     [Fact]
@@ -108,6 +108,8 @@ public sealed partial class JsonSpec
         Assert.Same(Context.Default, RaftJson.Commands.GetTypeInfo(typeof(Generated)).OriginatingResolver);
         Assert.Throws<JsonException>(() => ReadAs<Generated>(new Box<int>(1)));
     }
+
+    private static string? ProblemOf<T>(T value) => StateCheck.ProblemOf(value, typeof(T));
 
     private static UInt128 Digest<T>(T value) => ValueDigest.Of(value, typeof(T));
 

@@ -32,11 +32,9 @@ internal static class StatusCommand
         }
     });
 
-    /// <summary>Gets each node's status. Omits the state digest if the node does not compute it in time.</summary>
     private static Task<NodeReport[]> AskAsync(RaftClient client, IEnumerable<string> paths) => Task.WhenAll(paths.Select(async contact =>
     {
-        var plain = StatusReport.AskAsync(client, contact);
-        var status = await StatusReport.AskAsync(client, contact, withDigest: true) ?? await plain;
+        var status = await StatusReport.AskAsync(client, contact, withDigest: true);
         return new NodeReport(contact, ContactPoint.ShortName(contact), status);
     }));
 }

@@ -134,6 +134,7 @@ internal static class StatusReport
             failedAt = report.Status?.StateMachineFailure?.Index.Value,
             divergedAt = report.Status?.Divergence?.FirstDifferent.Value,
             digest = report.Status?.Digest,
+            digestIndex = report.Status is { Digest: not null } compared ? compared.DigestIndex.Value : (long?)null,
         }),
         advice = AdviceOn(all),
     });

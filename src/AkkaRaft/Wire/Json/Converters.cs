@@ -48,6 +48,9 @@ internal sealed class ExactStringConverter : JsonConverter<string>
 /// <summary>Reads sorted collections of strings in ordinal order. Otherwise each server would sort them by its own culture.</summary>
 internal sealed class OrdinalOrderConverter : JsonConverterFactory
 {
+    /// <summary>Each level calls the serializer again. That takes much more stack, above all when an exception passes through.</summary>
+    private const int MaxMapDepth = 2000;
+
     private static readonly Type[] Sorted =
     [
         typeof(SortedDictionary<,>), typeof(SortedList<,>), typeof(ImmutableSortedDictionary<,>), typeof(SortedSet<>),
@@ -62,15 +65,20 @@ internal sealed class OrdinalOrderConverter : JsonConverterFactory
     public override JsonConverter CreateConverter(Type type, JsonSerializerOptions options) => (JsonConverter)Activator.CreateInstance(
         type.GenericTypeArguments is [_, var value] ? typeof(Map<,>).MakeGenericType(type, value) : typeof(Set<>).MakeGenericType(type))!;
 
+    private static JsonConverter<string> StringsOf(JsonSerializerOptions options) =>
+        (JsonConverter<string>)options.GetConverter(typeof(string));
+
     private sealed class Map<T, TValue> : JsonConverter<T>
         where T : IReadOnlyDictionary<string, TValue>
     {
         public override T Read(ref Utf8JsonReader reader, Type type, JsonSerializerOptions options)
         {
+            var keys = StringsOf(options);
             var items = new Dictionary<string, TValue>();
             while (reader.Read() && reader.TokenType != JsonTokenType.EndObject)
             {
-                items.Add(reader.GetString()!, JsonSerializer.Deserialize<TValue>(ref reader, options)!);
+                var key = keys.ReadAsPropertyName(ref reader, typeof(string), options);
+                items.Add(key, JsonSerializer.Deserialize<TValue>(ref reader, options)!);
             }
 
             return (T)(type == typeof(ImmutableSortedDictionary<string, TValue>)
@@ -80,7 +88,12 @@ internal sealed class OrdinalOrderConverter : JsonConverterFactory
 
         public override void Write(Utf8JsonWriter writer, T items, JsonSerializerOptions options)
         {
-            var keys = new ExactStringConverter();
+            if (writer.CurrentDepth > MaxMapDepth)
+            {
+                throw new JsonException($"A {JsonShape.NameOf(typeof(T))} is nested more than {MaxMapDepth} levels deep.");
+            }
+
+            var keys = StringsOf(options);
             writer.WriteStartObject();
             foreach (var (key, value) in items)
             {
@@ -100,7 +113,7 @@ internal sealed class OrdinalOrderConverter : JsonConverterFactory
             var items = new SortedSet<string>(StringComparer.Ordinal);
             while (reader.Read() && reader.TokenType != JsonTokenType.EndArray)
             {
-                items.Add(reader.GetString()!);
+                items.Add(StringsOf(options).Read(ref reader, typeof(string), options)!);
             }
 
             return items is T mutable ? mutable : (T)(object)items.ToImmutableSortedSet(StringComparer.Ordinal);

@@ -60,6 +60,9 @@ internal sealed class JsonShape
                 Visit(property.PropertyType, $"{path}.{property.Name}");
             }
 
+            // What a converter reads is unknown, so assume that it can change.
+            IsMutable |= info.Properties.Any(property => property.CustomConverter is not null && HasReferences(property.PropertyType));
+            IsMutable |= IsUsers(info.Converter) && HasReferences(type);
             foreach (var derived in info.PolymorphismOptions?.DerivedTypes ?? [])
             {
                 Visit(derived.DerivedType, NameOf(derived.DerivedType));
@@ -99,9 +102,18 @@ internal sealed class JsonShape
         };
     }
 
-    private static bool CanChange(JsonTypeInfo info) => info.Kind == JsonTypeInfoKind.Object
+    /// <summary>Whether a value itself can be changed in place, whatever its members are.</summary>
+    public static bool CanChange(JsonTypeInfo info) => info.Kind == JsonTypeInfoKind.Object
         ? !info.Type.IsValueType && FieldsOf(info.Type).Any(field => !field.IsInitOnly)
         : !info.Type.IsValueType && info.Type != typeof(string) && info.Type.Namespace != "System.Collections.Immutable";
+
+    private static bool IsUsers(JsonConverter converter) =>
+        converter.GetType().Assembly != typeof(JsonConverter).Assembly && converter.GetType().Assembly != typeof(JsonShape).Assembly;
+
+    /// <summary>Whether a value is or contains an object other than a string.</summary>
+    private static bool HasReferences(Type type) => type.IsValueType
+        ? !type.IsPrimitive && FieldsOf(type).Any(field => HasReferences(field.FieldType))
+        : type != typeof(string);
 
     private static IEnumerable<FieldInfo> FieldsOf(Type? type) =>
         type is null ? [] : [.. type.GetFields(Declared), .. FieldsOf(type.BaseType)];

@@ -1,7 +1,6 @@
 using System.Collections;
 using System.Collections.Concurrent;
 using System.IO.Hashing;
-using System.Reflection;
 using System.Runtime.InteropServices;
 using System.Runtime.Serialization;
 using System.Text.Json;
@@ -15,12 +14,9 @@ namespace AkkaRaft.Wire.Json;
 /// </summary>
 internal static class ValueDigest
 {
-    private const int MaxDepth = 64;
+    private static readonly ConcurrentDictionary<Type, bool> Sets = new();
 
-    private static readonly ConcurrentDictionary<Type, (bool IsUnordered, PropertyInfo? Comparer, object? ReadBack)> Collections = new();
-
-    /// <exception cref="SerializationException">A collection has a comparer that a snapshot would lose.</exception>
-    public static UInt128 Of(object? value, Type declared) => Of(value, declared, 0);
+    public static UInt128 Of(object? value, Type declared) => DeepStack.Run(() => Of(value, declared, 0));
 
     public static UInt128 Combine(UInt128 first, UInt128 second) => XxHash128.HashToUInt128(MemoryMarshal.AsBytes([first, second]));
 
@@ -38,8 +34,8 @@ internal static class ValueDigest
                 return Of(number.ToString("G29", System.Globalization.CultureInfo.InvariantCulture));
             case DateTimeOffset time:
                 return (ulong)time.UtcTicks;
-            case not null when depth > MaxDepth:
-                throw new SerializationException($"{JsonShape.NameOf(declared)} is nested more than {MaxDepth} levels deep.");
+            case not null when depth > DeepStack.MaxDepth:
+                throw new SerializationException($"{JsonShape.NameOf(declared)} is nested more than {DeepStack.MaxDepth} levels deep.");
         }
 
         var info = RaftJson.States.GetTypeInfo(Nullable.GetUnderlyingType(declared) ?? declared);
@@ -49,7 +45,7 @@ internal static class ValueDigest
         }
 
         var element = OrdinalOrderConverter.Handles(info.Type) ? info.Type.GenericTypeArguments[^1] : info.ElementType;
-        return element is not null && value is IEnumerable items ? OfCollection(items, info.Type, element, depth + 1) : OfJson(value, info);
+        return element is not null && value is IEnumerable items ? OfCollection(items, element, depth + 1) : OfJson(value, info);
     }
 
     private static UInt128 OfJson(object value, JsonTypeInfo info) =>
@@ -75,17 +71,9 @@ internal static class ValueDigest
         return sum;
     }
 
-    private static UInt128 OfCollection(IEnumerable items, Type declared, Type element, int depth)
+    private static UInt128 OfCollection(IEnumerable items, Type element, int depth)
     {
-        var (isUnordered, comparer, readBack) = Collections.GetOrAdd(items.GetType(), Describe);
-        if (comparer?.GetValue(items) is { } used and not IEquivalentComparer
-            && !used.Equals(readBack) && !used.Equals(StringComparer.Ordinal))
-        {
-            throw new SerializationException(
-                $"A snapshot would lose the comparer of a {JsonShape.NameOf(declared)}. Use StringComparer.Ordinal for sorted strings, and"
-                + " otherwise the default comparer.");
-        }
-
+        var isUnordered = Sets.GetOrAdd(items.GetType(), IsSet);
         UInt128 hash = 0;
         if (items is IDictionary map)
         {
@@ -105,21 +93,8 @@ internal static class ValueDigest
         return hash;
     }
 
-    private static (bool, PropertyInfo?, object?) Describe(Type type)
-    {
-        var isSet = type.GetInterfaces().Any(each => each.IsGenericType && each.GetGenericTypeDefinition() == typeof(ISet<>));
-        if ((type.GetProperty("KeyComparer") ?? type.GetProperty("Comparer")) is not { PropertyType.IsGenericType: true } comparer)
-        {
-            return (isSet, null, null);
-        }
-
-        var standard = comparer.PropertyType.GetGenericTypeDefinition() == typeof(IComparer<>)
-            ? typeof(Comparer<>)
-            : typeof(EqualityComparer<>);
-        return (isSet, comparer, OrdinalOrderConverter.Handles(type)
-            ? StringComparer.Ordinal
-            : standard.MakeGenericType(comparer.PropertyType.GenericTypeArguments).GetProperty("Default")!.GetValue(null));
-    }
+    private static bool IsSet(Type type) =>
+        type.GetInterfaces().Any(each => each.IsGenericType && each.GetGenericTypeDefinition() == typeof(ISet<>));
 }
 
 /// <summary>Marks a comparer that differs from the default only in its hash codes, which vary between processes anyway.</summary>
