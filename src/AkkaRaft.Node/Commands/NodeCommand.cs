@@ -13,8 +13,15 @@ internal static class NodeCommand
         var stopWithParent = Parameters.Flag(StopWithParent, "Stop when standard input ends.");
         var command = new Command("node", "Runs one node until Ctrl-C or SIGTERM.") { stopWithParent };
         var node = new NodeOptions().AddTo(command);
-        command.SetAction(parsed => NodeHost.RunAsync(node.Read(parsed), parsed.GetValue(stopWithParent)));
+        command.SetAction(parsed => RunAsync(node.Read(parsed), parsed.GetValue(stopWithParent)));
         return command;
+    }
+
+    private static async Task<int> RunAsync(NodeConfiguration file, bool stopWithParent)
+    {
+        using var errors = QueuedOutput.ForErrors();
+        using var output = QueuedOutput.ForOutput();
+        return await NodeHost.RunAsync(file, stopWithParent);
     }
 }
 
