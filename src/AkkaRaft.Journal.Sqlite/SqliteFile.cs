@@ -10,8 +10,11 @@ internal static class SqliteFile
     public const string Provider = "SQLite.MS";
     private const long FullSynchronous = 2;
 
-    /// <summary>SQLite's result codes for a file that is damaged, or is not a database.</summary>
-    private static readonly int[] DamageCodes = [11, 26];
+    /// <summary>SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE.</summary>
+    private const int NoCheckpointOnClose = 1006;
+
+    /// <summary>SQLite's result codes for a schema that lacks a column, a damaged file, and a file that is not a database.</summary>
+    private static readonly int[] DamageCodes = [1, 11, 26];
 
     /// <summary>Creates the plugin's tables. It omits two unused indexes, which would each cost a page write per transaction.</summary>
     private const string Tables =
@@ -39,33 +42,50 @@ internal static class SqliteFile
 
     public static string NameOf(string connectionString) => new SqliteConnectionStringBuilder(connectionString).DataSource;
 
+    /// <summary>Returns the path of a journal's <see cref="EndMark"/>, which holds the <c>ordering</c> of the last synced row.</summary>
+    public static string EndMarkOf(string file) => $"{file}-end";
+
     /// <summary>Creates the journal if necessary. Refuses one that is not durable, is damaged, or belongs to another server.</summary>
     public static void Prepare(string connectionString, string serverId)
     {
         var file = NameOf(connectionString);
+        if (file.StartsWith("file:", StringComparison.OrdinalIgnoreCase))
+        {
+            throw new RaftJournalException(
+                $"The journal {file} is a URI, whose parameters can turn off locks and syncs. Set Data Source to a plain path.");
+        }
+
         try
         {
+            if (new FileInfo(file) is { Exists: true, Length: > 0 })
+            {
+                Check(connectionString, serverId);
+            }
+            else
+            {
+                Create(file);
+            }
+
+            var log = WriteAheadLog.PathOf(file);
+            PrivateFiles.Restrict([file, log, $"{file}-shm", EndMarkOf(file)]);
             using var connection = new SqliteConnection(connectionString);
             connection.Open();
             Initialize(connection, file);
-            if (LastIndexed(connection, serverId) is null && LastRow(connection, "persistence_id") is string owner && owner != serverId)
-            {
-                throw new RaftJournalException(
-                    $"The journal {file} belongs to the server '{owner}'{OfCluster(connection)}, not to '{serverId}'."
-                    + " Check connection-string and akka-raft.server-id.");
-            }
-
-            if ((FaultOfTail(connection, serverId) ?? Scalar(connection, "PRAGMA quick_check(1)")) is var fault and not "ok")
-            {
-                throw new DataDamagedException($"The journal {file} is damaged: {fault}.");
-            }
+            WriteAheadLog.Sync(log);
         }
-        catch (SqliteException failure)
+        catch (Exception failure) when (failure is SqliteException or IOException or UnauthorizedAccessException)
         {
-            throw DamageCodes.Contains(failure.SqliteErrorCode)
-                ? new DataDamagedException($"The journal {file} is damaged: {failure.Message}.", failure)
-                : new RaftJournalException($"The journal {file} cannot be opened: {failure.Message}", failure);
+            throw new RaftJournalException($"The journal {file} cannot be opened: {failure.Message}", failure);
         }
+    }
+
+    /// <summary>Checks that the journal reaches the row that its <see cref="EndMark"/> names. Returns the problem, or null.</summary>
+    public static string? FaultOfEnd(SqliteConnection connection, string file, long synced)
+    {
+        var last = HasTable(connection) ? LastRow(connection, "ordering") as long? ?? 0 : 0;
+        return last < synced
+            ? $"it ends at row {last}, but rows up to {synced} were written: {Path.GetFileName(file)}-wal is damaged or missing"
+            : null;
     }
 
     /// <summary>Checks for a lost or damaged last row, which a replay would not notice. Returns the problem, or null.</summary>
@@ -101,6 +121,88 @@ internal static class SqliteFile
         command.Parameters.AddRange(parameters);
         return command.ExecuteScalar() is var value and not DBNull ? value : null;
     }
+
+    private static void Create(string file)
+    {
+        // SQLite would delete the write-ahead log of an empty database.
+        if (WriteAheadLog.HasFrames(WriteAheadLog.PathOf(file)) || EndMark.Read(EndMarkOf(file)) > 0)
+        {
+            throw new DataDamagedException($"The journal {file} is missing or empty, but its other files show that it had records.");
+        }
+
+        // SQLite gives the -wal and -shm files the mode of the database.
+        if (!File.Exists(file))
+        {
+            PrivateFiles.Open(file, FileMode.CreateNew, FileShare.ReadWrite).Dispose();
+        }
+    }
+
+    /// <summary>Checks an existing journal without changing the database or its write-ahead log.</summary>
+    private static void Check(string connectionString, string serverId)
+    {
+        var file = NameOf(connectionString);
+        var synced = EndMark.Read(EndMarkOf(file));
+        try
+        {
+            var fault = WriteAheadLog.FaultOf(WriteAheadLog.PathOf(file)) ?? FaultOfDatabase(connectionString, serverId, synced);
+            if (fault is not null)
+            {
+                throw new DataDamagedException($"The journal {file} is damaged: {fault}.");
+            }
+        }
+        catch (SqliteException failure) when (DamageCodes.Contains(failure.SqliteErrorCode))
+        {
+            throw new DataDamagedException($"The journal {file} is damaged: {failure.Message}.", failure);
+        }
+    }
+
+    private static string? FaultOfDatabase(string connectionString, string serverId, long synced)
+    {
+        var file = NameOf(connectionString);
+        using var connection = new SqliteConnection($"{connectionString};Pooling=False");
+        connection.Open();
+
+        // By default, closing the connection would merge the readable part of the write-ahead log and delete the rest.
+        var result = SQLitePCL.raw.sqlite3_db_config(connection.Handle, NoCheckpointOnClose, 1, out _);
+        SqliteException.ThrowExceptionForRC(result, connection.Handle);
+        if (!HasTable(connection))
+        {
+            return FaultOfEnd(connection, file, synced);
+        }
+
+        // Unlike quick_check, this also compares each row with the index, which the replay uses.
+        if (Scalar(connection, "PRAGMA integrity_check(1)") is var structure and not "ok")
+        {
+            return $"{structure}";
+        }
+
+        if (LastIndexed(connection, serverId) is null && LastRow(connection, "persistence_id") is string owner && owner != serverId)
+        {
+            throw new RaftJournalException(
+                $"The journal {file} belongs to the server '{owner}'{OfCluster(connection)}, not to '{serverId}'."
+                + " Check connection-string and akka-raft.server-id.");
+        }
+
+        return FaultOfTail(connection, serverId) ?? FaultOfEnd(connection, file, synced) ?? FaultOfColumns(connection, serverId);
+    }
+
+    /// <summary>Checks the columns that a record's checksum does not cover. A replay would blame the serializer's settings.</summary>
+    private static string? FaultOfColumns(SqliteConnection connection, string serverId)
+    {
+        // The replay reports a journal without any record of AkkaRaft, and an unknown manifest that may come from a newer version.
+        var query = $"""
+            SELECT sequence_number FROM journal NOT INDEXED
+            WHERE persistence_id = @id AND EXISTS (SELECT 1 FROM journal WHERE identifier = {Wire.RaftMessageSerializer.Id})
+              AND (identifier IS NOT {Wire.RaftMessageSerializer.Id} OR typeof(manifest) <> 'text' OR manifest NOT GLOB 'j[a-z]'
+                OR typeof(message) <> 'blob' OR typeof(created) <> 'integer' OR typeof(writer_uuid) = 'blob')
+            LIMIT 1
+            """;
+        var number = Scalar(connection, query, new SqliteParameter("@id", serverId));
+        return number is null ? null : $"record {number} has an invalid column";
+    }
+
+    private static bool HasTable(SqliteConnection connection) =>
+        Scalar(connection, "SELECT count(*) FROM sqlite_master WHERE name = 'journal'") is 1L;
 
     private static void Initialize(SqliteConnection connection, string file)
     {
@@ -144,7 +246,8 @@ internal static class SqliteFile
     }
 
     /// <summary>Makes SQLite sync the write-ahead log in each commit on this connection.</summary>
-    private static void MakeSafe(DbConnection connection) => Scalar(connection, "PRAGMA synchronous=FULL");
+    /// <remarks>On macOS, only <c>fullfsync</c> flushes the drive's cache. Other systems ignore it.</remarks>
+    public static void MakeSafe(DbConnection connection) => Scalar(connection, "PRAGMA synchronous=FULL; PRAGMA fullfsync=ON");
 
     private static object? LastRow(SqliteConnection connection, string column) =>
         Scalar(connection, $"SELECT {column} FROM journal NOT INDEXED ORDER BY ordering DESC LIMIT 1");

@@ -88,6 +88,7 @@ internal sealed class JournalTable(string connectionString) : IDisposable
 
     private readonly SqliteConnection _connection = new($"{connectionString};Pooling=False");
     private readonly Dictionary<string, sqlite3_stmt> _statements = [];
+    private EndMark? _end;
 
     public void Append(List<AtomicWrite> batch, Serialization serialization)
     {
@@ -107,6 +108,11 @@ internal sealed class JournalTable(string connectionString) : IDisposable
         }
 
         Run(Prepared("COMMIT"));
+        if (batch.Count > 0)
+        {
+            _end ??= new EndMark(SqliteFile.EndMarkOf(SqliteFile.NameOf(connectionString)));
+            _end.Write(raw.sqlite3_last_insert_rowid(_connection.Handle));
+        }
     }
 
     public void Delete(string persistenceId, long upTo)
@@ -121,6 +127,7 @@ internal sealed class JournalTable(string connectionString) : IDisposable
     {
         _statements.Values.ToList().ForEach(statement => statement.Dispose());
         _connection.Dispose();
+        _end?.Dispose();
     }
 
     private sqlite3_stmt Prepared(string sql)
@@ -128,7 +135,8 @@ internal sealed class JournalTable(string connectionString) : IDisposable
         if (_statements.Count == 0)
         {
             _connection.Open();
-            SqliteFile.Scalar(_connection, $"PRAGMA synchronous=FULL; PRAGMA busy_timeout={_connection.DefaultTimeout * 1000}");
+            SqliteFile.MakeSafe(_connection);
+            SqliteFile.Scalar(_connection, $"PRAGMA busy_timeout={_connection.DefaultTimeout * 1000}");
 
             // A checkpoint blocks writes. Keep it short, and randomize the interval so that servers rarely checkpoint at the same time.
             SqliteFile.Scalar(_connection, $"PRAGMA wal_autocheckpoint={Random.Shared.Next(400, 700)}");

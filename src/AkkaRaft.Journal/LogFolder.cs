@@ -29,6 +29,8 @@ internal static class LogFolder
 
     public static string SegmentPath(string folder, long segment) => Path.Combine(folder, $"{segment:D10}{Ending}");
 
+    public static string EndMarkPath(string folder) => Path.Combine(folder, "end");
+
     public static string[] Files(string folder) => Directory.Exists(folder) ? Directory.GetFiles(folder, "*" + Ending) : [];
 
     /// <summary>The segment files in order. Throws unless their numbers are consecutive.</summary>
@@ -56,7 +58,24 @@ internal static class LogFolder
     }
 
     /// <summary>Checks the last segment, and returns a scan positioned at the end of the log.</summary>
-    public static SegmentScan ScanTail(string folder, string persistenceId) => Scan(folder, persistenceId, long.MaxValue).Last();
+    public static SegmentScan ScanTail(string folder, string persistenceId)
+    {
+        var synced = EndMark.Read(EndMarkPath(folder));
+        var tail = Scan(folder, persistenceId, long.MaxValue).Last();
+        CheckEnd(folder, synced, tail.LastRecord);
+        return tail;
+    }
+
+    /// <summary>Throws if the log ends before the record that its <see cref="EndMark"/> names.</summary>
+    public static void CheckEnd(string folder, long synced, long lastRecord)
+    {
+        if (lastRecord < synced)
+        {
+            throw new JournalDamagedException(
+                $"The log in {folder} ends with record {lastRecord}, but records up to {synced} were written: its last segment is damaged"
+                + " or missing.");
+        }
+    }
 
     /// <summary>Reads frames, starting with the segment that holds record number <c>from</c>. May also return earlier records.</summary>
     public static IEnumerable<Frame> Frames(string folder, string persistenceId, long from) =>

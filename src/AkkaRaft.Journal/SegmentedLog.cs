@@ -13,6 +13,7 @@ internal sealed class SegmentedLog(string folder, string persistenceId, SegmentP
     private readonly List<(string Path, long PreviousRecord)> _segments = [];
     private readonly ArrayBufferWriter<byte> _buffer = new(64 * 1024);
     private Segment _segment = null!;
+    private EndMark _end = null!;
 
     /// <summary>The highest sequence number ever written, including deleted records. 0 for a new log.</summary>
     public long LastRecord { get; private set; }
@@ -27,6 +28,8 @@ internal sealed class SegmentedLog(string folder, string persistenceId, SegmentP
         try
         {
             log.Recover();
+            log._end = new EndMark(LogFolder.EndMarkPath(folder));
+            PrivateFiles.Restrict([folder, .. Directory.GetFiles(folder)]);
             return log;
         }
         catch
@@ -53,6 +56,7 @@ internal sealed class SegmentedLog(string folder, string persistenceId, SegmentP
 
         Write(new Frame(FrameKind.Records, LastRecord, last, count, writer, records));
         LastRecord = last;
+        _end.Write(last);
     }
 
     public void DeleteTo(long number)
@@ -73,6 +77,7 @@ internal sealed class SegmentedLog(string folder, string persistenceId, SegmentP
     public void Dispose()
     {
         _segment?.Dispose();
+        _end?.Dispose();
         pool.Dispose();
         lockFile.Dispose();
     }
@@ -82,7 +87,7 @@ internal sealed class SegmentedLog(string folder, string persistenceId, SegmentP
         if (!Directory.Exists(folder) && Path.GetDirectoryName(folder) is { } parent)
         {
             MakeFolder(parent);
-            Directory.CreateDirectory(folder);
+            PrivateFiles.CreateDirectory(folder);
             DirectorySync.Flush(parent);
         }
     }
@@ -95,7 +100,7 @@ internal sealed class SegmentedLog(string folder, string persistenceId, SegmentP
     {
         try
         {
-            return new FileStream(Path.Combine(folder, "lock"), FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None);
+            return PrivateFiles.Open(Path.Combine(folder, "lock"), FileMode.OpenOrCreate, FileShare.None);
         }
         catch (IOException cause) when (IsLockConflict(cause))
         {
@@ -110,6 +115,7 @@ internal sealed class SegmentedLog(string folder, string persistenceId, SegmentP
         _segments.AddRange(LogFolder.Segments(folder).Select(path => (path, SegmentScan.HeaderOf(path).PreviousRecord)));
         if (_segments.Count == 0)
         {
+            LogFolder.CheckEnd(folder, EndMark.Read(LogFolder.EndMarkPath(folder)), lastRecord: 0);
             Begin(segment: 1, room: 0);
 
             // A killed process may have created these folders without syncing them.

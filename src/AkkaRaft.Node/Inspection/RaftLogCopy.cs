@@ -12,6 +12,7 @@ internal static class RaftLogCopy
     public static JournalSource Make(string path, string serverId, string copyFolder)
     {
         var folder = new DirectoryInfo(LogFolder.Files(path).Length > 0 ? path : LogFolder.Of(path, serverId));
+        var synced = EndMark.Read(LogFolder.EndMarkPath(folder.FullName));
         var segments = LogFolder.Files(folder.FullName);
         if (segments.Length == 0)
         {
@@ -20,13 +21,18 @@ internal static class RaftLogCopy
 
         var hocon = new HoconLines().Add($"{Plugin}.directory", Path.GetDirectoryName(copyFolder)).Add($"{Plugin}.segment-size", "64KiB");
         var source = new JournalSource($"{folder.Parent?.Name}/{folder.Name}", Plugin, hocon.ToConfig()) { Folder = folder.FullName };
-        foreach (var segment in segments.Order(StringComparer.Ordinal))
+        Array.Sort(segments, StringComparer.Ordinal);
+        foreach (var segment in segments)
         {
             SegmentScan? scan = null;
             try
             {
                 scan = SegmentScan.Of(segment);
                 scan.ReadToEnd();
+                if (segment == segments[^1])
+                {
+                    LogFolder.CheckEnd(folder.FullName, synced, scan.LastRecord);
+                }
             }
             catch (Exception fault) when (fault is JournalDamagedException or IOException)
             {
@@ -35,7 +41,7 @@ internal static class RaftLogCopy
 
             if (scan is not null)
             {
-                using var copy = File.Create(Path.Combine(copyFolder, Path.GetFileName(segment)));
+                using var copy = PrivateFiles.Open(Path.Combine(copyFolder, Path.GetFileName(segment)), FileMode.Create, FileShare.None);
                 copy.Write((scan.Header with { FileLength = scan.End }).ToBytes());
                 copy.Write(scan.FrameBytes);
             }

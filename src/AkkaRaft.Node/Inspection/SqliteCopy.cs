@@ -1,3 +1,5 @@
+using AkkaRaft.Journal;
+using AkkaRaft.Journal.Sqlite;
 using Microsoft.Data.Sqlite;
 using static AkkaRaft.Journal.Sqlite.SqliteFile;
 
@@ -13,6 +15,9 @@ internal static class SqliteCopy
 
     public static JournalSource Make(string path, string serverId, string copyFolder, bool isInUse)
     {
+        var synced = EndMark.Read(EndMarkOf(path));
+        var logFault = WriteAheadLog.FaultOf(WriteAheadLog.PathOf(path));
+        PrivateFiles.Open(PathIn(copyFolder), FileMode.Create, FileShare.None).Dispose();
         using var copy = Connection(PathIn(copyFolder), SqliteOpenMode.ReadWriteCreate);
         if (isInUse)
         {
@@ -23,11 +28,12 @@ internal static class SqliteCopy
         }
         else
         {
-            foreach (var ending in Endings.Where(ending => File.Exists(path + ending)))
+            var database = File.ResolveLinkTarget(path, returnFinalTarget: true)?.FullName ?? path;
+            foreach (var ending in Endings.Where(ending => File.Exists(database + ending)))
             {
                 // Copy through streams, because File.Copy would make the copy read-only if the original is.
-                using var original = new FileStream(path + ending, FileMode.Open, FileAccess.Read, FileShare.ReadWrite);
-                using var target = File.Create(PathIn(copyFolder) + ending);
+                using var original = new FileStream(database + ending, FileMode.Open, FileAccess.Read, FileShare.ReadWrite);
+                using var target = PrivateFiles.Open(PathIn(copyFolder) + ending, FileMode.Create, FileShare.None);
                 original.CopyTo(target);
             }
         }
@@ -40,11 +46,16 @@ internal static class SqliteCopy
             (long)Scalar(copy, "PRAGMA page_size")!,
             Scalar(copy, "PRAGMA journal_mode") is "wal" ? "wal" : "rollback",
             $"{Scalar(copy, SchemaQuery)}".Split(','));
+        if (logFault is not null)
+        {
+            source.Faults.Add(logFault);
+        }
+
         try
         {
             var integrity = Scalar(copy, "SELECT group_concat(integrity_check, char(10)) FROM pragma_integrity_check");
             source.Faults.AddRange($"{integrity}".Split('\n').Where(line => line != "ok").Take(20));
-            if (FaultOfTail(copy, serverId) is { } fault)
+            if ((FaultOfTail(copy, serverId) ?? FaultOfEnd(copy, path, synced)) is { } fault)
             {
                 source.Faults.Add(fault);
             }

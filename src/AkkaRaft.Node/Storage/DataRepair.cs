@@ -93,6 +93,6 @@ internal sealed class DataRepair(Config config, RaftSettings settings, Func<TlsI
     }
 
     private string[] JournalPaths() => SqliteJournal.IsUsedBy(config) && SqliteJournal.FileOf(config) is { } file
-        ? [$"{file}-wal", $"{file}-shm", file]
+        ? [$"{file}-end", $"{file}-wal", $"{file}-shm", file]
         : [LogFolder.Of(RaftLogStorage.SettingsOf(config).Directory, settings.ServerId.Value)];
 }

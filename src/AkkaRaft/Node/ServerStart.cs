@@ -115,6 +115,10 @@ internal sealed class ServerStart(
         core.ReportFailure(why, cause switch
         {
             InvariantViolationException or DataDamagedException => new DataDamagedException($"{why}.", cause),
+
+            // Akka's replay filter found records of two writers in turn. No restart can fix that.
+            Akka.Pattern.IllegalStateException when cause.Message.StartsWith("Invalid replayed event", StringComparison.Ordinal) =>
+                new DataDamagedException($"{why}.", cause),
             SerializationException => new SerializationException($"{why}.", cause),
             _ => cause,
         });

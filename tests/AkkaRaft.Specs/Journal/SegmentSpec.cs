@@ -27,7 +27,13 @@ public sealed class SegmentSpec : JournalProbe
         {
             var torn = whole.ToArray();
             torn.AsSpan(end + kept, length - kept).Clear();
-            Reopen(() => File.WriteAllBytes(Segments(Id)[0], torn));
+            Reopen(() =>
+            {
+                // The write was torn before its sync returned, so the mark still names the write before it.
+                File.WriteAllBytes(Segments(Id)[0], torn);
+                using var mark = new EndMark(Path.Combine(LogFolder(Id), "end"));
+                mark.Write(3);
+            });
 
             // The frame's padding says nothing, so that without it all is there.
             var isWhole = torn.AsSpan().SequenceEqual(whole);

@@ -1,0 +1,145 @@
+using System.Buffers.Binary;
+using System.Runtime.InteropServices;
+
+namespace AkkaRaft.Journal.Sqlite;
+
+/// <summary>
+/// Looks for damage in SQLite's write-ahead log (https://sqlite.org/fileformat2.html#walformat). SQLite takes the first bad frame for the
+/// end of the log, and silently drops all later commits.
+/// </summary>
+/// <remarks>
+/// Bad frames are normal at the end: a power cut tears the last write, and the file is reused. But a transaction begins only after the
+/// previous one was synced. So a frame that continues the checksum of a commit proves that the log was once valid up to that commit.
+/// </remarks>
+internal static class WriteAheadLog
+{
+    private const int HeaderLength = 32;
+    private const int FrameHeaderLength = 24;
+    private const int SectorLength = 512;
+    private const int MaxPageSize = 65536;
+    private const uint LittleEndianMagic = 0x377f0682;
+    private const uint BigEndianMagic = 0x377f0683;
+
+    /// <summary>Returns the path of a database's log. SQLite keeps it next to the target of a symbolic link.</summary>
+    public static string PathOf(string database) =>
+        (File.Exists(database) ? File.ResolveLinkTarget(database, returnFinalTarget: true)?.FullName ?? database : database) + "-wal";
+
+    public static bool HasFrames(string path) => new FileInfo(path) is { Exists: true, Length: > HeaderLength };
+
+    /// <summary>Returns a description of the damage, or null. It only reads the file.</summary>
+    public static string? FaultOf(string path)
+    {
+        if (!HasFrames(path))
+        {
+            return null;
+        }
+
+        using var file = new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete);
+        var header = new byte[HeaderLength];
+        file.ReadExactly(header);
+        var magic = BinaryPrimitives.ReadUInt32BigEndian(header);
+        var pageSize = BinaryPrimitives.ReadInt32BigEndian(header.AsSpan(8));
+        var isLittleEndian = magic == LittleEndianMagic;
+        var checksum = BinaryPrimitives.ReadUInt64BigEndian(header.AsSpan(24));
+        if (magic is not (LittleEndianMagic or BigEndianMagic) || pageSize is < SectorLength or > MaxPageSize
+            || checksum != Continue(0, header.AsSpan(0, 24), isLittleEndian))
+        {
+            // SQLite syncs the header before it writes any frame.
+            return HasChainedFrames(file) ? $"the header of {Path.GetFileName(path)} is invalid, but the file contains writes" : null;
+        }
+
+        var salt = BinaryPrimitives.ReadUInt64BigEndian(header.AsSpan(16));
+        Frame? firstBad = null;
+        Frame previous = default;
+        foreach (var frame in Frames(file, pageSize, checksum, isLittleEndian))
+        {
+            var isValid = frame.IsChained && frame.Salt == salt;
+            if (isValid && firstBad is { } bad && BeginsTransaction(frame, previous))
+            {
+                return $"the frame at byte {bad.Offset} of {Path.GetFileName(path)} is invalid, but later writes follow at byte"
+                    + $" {frame.Offset}";
+            }
+
+            if (!isValid)
+            {
+                firstBad ??= frame;
+            }
+
+            previous = frame;
+        }
+
+        return null;
+    }
+
+    /// <summary>Syncs the log. A killed process may have left a commit in the page cache only, and SQLite treats it as durable.</summary>
+    public static void Sync(string path)
+    {
+        if (HasFrames(path))
+        {
+            using var file = File.OpenHandle(path, FileMode.Open, FileAccess.Write, FileShare.ReadWrite | FileShare.Delete);
+            RandomAccess.FlushToDisk(file);
+        }
+    }
+
+    private static bool BeginsTransaction(Frame frame, Frame previous)
+    {
+        // A header that spans two sectors can be torn: a commit mark from an old frame, followed by the checksum of a new one.
+        var mayBeTorn = !previous.IsChained && (previous.Offset % SectorLength) + FrameHeaderLength > SectorLength;
+
+        // On some file systems, SQLite repeats the commit frame to fill its sector.
+        var isPadding = frame.IsCommit && frame.Page == previous.Page;
+        return previous.IsCommit && !mayBeTorn && !isPadding;
+    }
+
+    /// <summary>Looks for frames without knowing the page size.</summary>
+    private static bool HasChainedFrames(FileStream file)
+    {
+        for (var pageSize = SectorLength; pageSize <= MaxPageSize; pageSize *= 2)
+        {
+            if (Frames(file, pageSize, checksum: 0, BitConverter.IsLittleEndian).Any(frame => frame.IsChained))
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
+
+    private static IEnumerable<Frame> Frames(FileStream file, int pageSize, ulong checksum, bool isLittleEndian)
+    {
+        var bytes = new byte[FrameHeaderLength + pageSize];
+        file.Position = HeaderLength;
+        while (file.ReadAtLeast(bytes, bytes.Length, throwOnEndOfStream: false) == bytes.Length)
+        {
+            var expected = Continue(checksum, bytes.AsSpan(0, 8), isLittleEndian);
+            expected = Continue(expected, bytes.AsSpan(FrameHeaderLength), isLittleEndian);
+            checksum = BinaryPrimitives.ReadUInt64BigEndian(bytes.AsSpan(16));
+            var page = BinaryPrimitives.ReadUInt32BigEndian(bytes);
+            yield return new Frame(
+                Offset: file.Position - bytes.Length,
+                page,
+                IsCommit: BinaryPrimitives.ReadUInt32BigEndian(bytes.AsSpan(4)) != 0,
+                Salt: BinaryPrimitives.ReadUInt64BigEndian(bytes.AsSpan(8)),
+                IsChained: page != 0 && checksum == expected);
+        }
+    }
+
+    /// <summary>Continues SQLite's checksum, whose two halves are kept in one number.</summary>
+    private static ulong Continue(ulong checksum, ReadOnlySpan<byte> bytes, bool isLittleEndian)
+    {
+        var first = (uint)(checksum >> 32);
+        var second = (uint)checksum;
+        var words = MemoryMarshal.Cast<byte, uint>(bytes);
+        var isNative = isLittleEndian == BitConverter.IsLittleEndian;
+        for (var i = 0; i < words.Length; i += 2)
+        {
+            first += (isNative ? words[i] : BinaryPrimitives.ReverseEndianness(words[i])) + second;
+            second += (isNative ? words[i + 1] : BinaryPrimitives.ReverseEndianness(words[i + 1])) + first;
+        }
+
+        return ((ulong)first << 32) | second;
+    }
+
+    /// <summary>A frame is chained if its checksum continues the one that is stored in the frame before it.</summary>
+    private readonly record struct Frame(long Offset, uint Page, bool IsCommit, ulong Salt, bool IsChained);
+}

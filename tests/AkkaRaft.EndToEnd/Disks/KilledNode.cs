@@ -1,0 +1,111 @@
+using Akka.Actor;
+using Akka.Configuration;
+using AkkaRaft.Core;
+using AkkaRaft.EndToEnd.Harness;
+using AkkaRaft.KeyValue;
+using AkkaRaft.Node.Commands;
+using AkkaRaft.Node.Configuration;
+using AkkaRaft.Node.Hosting;
+using AkkaRaft.Node.Storage;
+using AkkaRaft.Node.Tls;
+using Microsoft.Data.Sqlite;
+
+namespace AkkaRaft.EndToEnd.Disks;
+
+/// <summary>The files of a node that was killed, and a way to start a server on a copy of them in this process.</summary>
+/// <remarks>The node is one of two. Alone it cannot win an election, so its log stays as the replay found it.</remarks>
+internal sealed class KilledNode(TestCluster cluster, LogIndex acknowledged) : IAsyncDisposable
+{
+    private readonly (Config Config, RaftSettings Settings) _node = NodeHost.Load(NodeConfiguration.Load(
+        cluster.Nodes[0].ConfigFile,
+        [
+            "akka.loglevel=OFF", "akka.stdout-loglevel=OFF", "akka-raft.heartbeat-interval=2ms", "akka-raft.election-timeout-min=10ms",
+            "akka.scheduler.tick-duration=1ms",
+        ]));
+
+    /// <summary>The last entry that the node had on disk.</summary>
+    public LogIndex Acknowledged => acknowledged;
+
+    /// <summary>The data directory that <see cref="StartAsync"/> uses.</summary>
+    public string Folder => cluster.DataFolder(0);
+
+    private string Original => Path.Combine(cluster.Folder, "original");
+
+    /// <summary>Writes until the journal has been trimmed, SQLite has reused its log, and the raft-log has a second segment.</summary>
+    public static async Task<KilledNode> CreateAsync(JournalKind journal)
+    {
+        var cluster = TestCluster.Start(new TestClusterOptions
+        {
+            Nodes = 2,
+            Journal = journal,
+            Overrides = "akka-raft.snapshot-entries = 100\nakka.persistence.journal.raft-log.segment-size = 64KiB",
+        });
+        try
+        {
+            for (var i = 0; i < 250; i++)
+            {
+                await cluster.SetAsync($"key {i % 10}", new string('v', i < 240 ? 400 : 10));
+            }
+
+            var status = await Eventually.GetAsync("the node to finish its writes", async () =>
+                await cluster.Client.StatusAsync(cluster.Contacts[0]) is { SnapshotWork: 0, PendingWrites: 0 } idle ? idle : null);
+            await cluster.KillAllAsync();
+            var node = new KilledNode(cluster, status.LastLogIndex);
+            NodeData.Copy(node.Folder, node.Original);
+            return node;
+        }
+        catch
+        {
+            await cluster.DisposeAsync();
+            throw;
+        }
+    }
+
+    /// <summary>Puts the files back as the node left them.</summary>
+    public void Reset()
+    {
+        Directory.Delete(Folder, recursive: true);
+        NodeData.Copy(Original, Folder);
+    }
+
+    /// <summary>Opens the data directory and starts the server as the program does. Returns the last index of its log.</summary>
+    /// <exception cref="DataDamagedException">The server found damage.</exception>
+    public async Task<LogIndex> StartAsync()
+    {
+        try
+        {
+            using var storage = NodeStorage.Open(_node.Config, _node.Settings);
+            var (config, setups) = SqliteJournal.SystemOf(_node.Config);
+            var system = TlsSetup.Start(ContactPoint.SystemName, config, identity: null, mutual: false, setups);
+            try
+            {
+                return await LastIndexAsync(system);
+            }
+            finally
+            {
+                await system.Terminate();
+            }
+        }
+        finally
+        {
+            // A pooled connection would keep using the files of this start.
+            if (SqliteJournal.IsUsedBy(_node.Config))
+            {
+                using var pooled = new SqliteConnection(_node.Config.GetString($"{NodeStorage.SqlPlugin}.connection-string"));
+                SqliteConnection.ClearPool(pooled);
+            }
+        }
+    }
+
+    public ValueTask DisposeAsync() => cluster.DisposeAsync();
+
+    private async Task<LogIndex> LastIndexAsync(ActorSystem system)
+    {
+        var patience = TimeSpan.FromSeconds(30);
+        var raft = Raft.Start(system, () => new KeyValueStore(), _node.Settings with { OnFatalFailure = () => { } });
+        await Raft.WhenStarted(raft).WaitAsync(patience);
+        var status = await Eventually.GetAsync("the server's status", async () =>
+            (await raft.Ask<Raft.StatusReply>(new Raft.Status(), patience)).Status is { Down: null } up ? up : null);
+        return status.LastLogIndex;
+    }
+}

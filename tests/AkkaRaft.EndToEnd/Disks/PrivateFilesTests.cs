@@ -1,0 +1,57 @@
+using System.Runtime.Versioning;
+using AkkaRaft.EndToEnd.Harness;
+using AkkaRaft.Node.Storage;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace AkkaRaft.EndToEnd.Disks;
+
+/// <summary>Only the owner can read a server's data.</summary>
+[Trait("Lane", "process")]
+[UnsupportedOSPlatform("windows")]
+public sealed class PrivateFilesTests
+{
+    private const UnixFileMode OwnerFile = UnixFileMode.UserRead | UnixFileMode.UserWrite;
+
+    [Theory]
+    [InlineData("sqlite")]
+    [InlineData("raft-log")]
+    public async Task A_node_creates_private_files_and_backups_and_tightens_old_ones(string journal)
+    {
+        await using var cluster = TestCluster.Start(new TestClusterOptions { Nodes = 1, Journal = JournalKinds.Parse(journal) });
+        await cluster.SetAsync("secret", "value");
+        await cluster.Client.TakeSnapshotAsync(cluster.Contacts[0]);
+        var backup = Path.Combine(cluster.Folder, "backup");
+        (await CommandLineRun.RunAsync("backup", backup, "--contact", cluster.Contacts[0])).AssertSucceeded();
+        await cluster.KillAsync(0);
+
+        AssertPrivate(cluster.DataFolder(0));
+        Assert.Equal(OwnerFile, File.GetUnixFileMode(backup));
+
+        (await CommandLineRun.RunOtherAsync("chmod", "-R", "go+rX", cluster.DataFolder(0))).AssertSucceeded();
+        cluster.StartNode(0);
+        await cluster.SetAsync("secret", "another");
+        await cluster.KillAsync(0);
+        AssertPrivate(cluster.DataFolder(0));
+    }
+
+    [Fact]
+    public async Task A_host_creates_private_files_and_leaves_other_files_alone()
+    {
+        using var folder = new TemporaryFolder();
+        var data = Directory.CreateDirectory(Path.Combine(folder.Path, "data")).FullName;
+        var other = folder.File("data/notes.txt", "not a file of the server");
+        File.SetUnixFileMode(other, OwnerFile | UnixFileMode.OtherRead);
+        using var host = SqliteHost.In(data);
+        await host.StartAsync();
+        await host.Services.GetRequiredService<RaftClient>().ActivateRulesAsync(1);
+        await host.StopAsync();
+
+        Assert.Equal(OwnerFile | UnixFileMode.OtherRead, File.GetUnixFileMode(other));
+        File.Delete(other);
+        AssertPrivate(data);
+    }
+
+    private static void AssertPrivate(string directory) => Assert.All(
+        Directory.GetFileSystemEntries(directory, "*", SearchOption.AllDirectories).Append(directory),
+        path => Assert.Equal(Directory.Exists(path) ? OwnerFile | UnixFileMode.UserExecute : OwnerFile, File.GetUnixFileMode(path)));
+}
