@@ -23,10 +23,10 @@ internal sealed class DataDirectory(string path, FileStream lockFile) : IDisposa
         try
         {
             RefuseOtherFormat(path, clusterId, serverId);
-            Directory.CreateDirectory(path);
+            PrivateFiles.CreateDirectory(path);
 
             // The operating system releases the lock when the process exits, so a killed node needs no cleanup.
-            file = new FileStream(Combine(path, LockFileName), FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None, bufferSize: 0);
+            file = PrivateFiles.Open(Combine(path, LockFileName), FileMode.OpenOrCreate, FileShare.None);
             file.Write(Encoding.ASCII.GetBytes($"{Environment.ProcessId}\n"));
             file.SetLength(file.Position);
             var owner = File.Exists(IdentityFileIn(path)) ? IdentityOf(path) : null;
@@ -43,6 +43,11 @@ internal sealed class DataDirectory(string path, FileStream lockFile) : IDisposa
             prepareJournal?.Invoke(path, owner is null);
             new DirectoryIdentity(DirectoryIdentity.LatestFormat, clusterId, serverId) { StateFormat = StoreSnapshot.Format }
                 .WriteIfMissing(path);
+            if (PrivateFiles.RestrictDataDirectory(path) is { } warning)
+            {
+                Console.Error.WriteLine($"{serverId}: {warning}");
+            }
+
             return new DataDirectory(path, file);
         }
         catch (Exception failure)

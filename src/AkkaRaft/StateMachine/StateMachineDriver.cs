@@ -18,6 +18,7 @@ internal sealed class StateMachineDriver
     private readonly ReplicatedTime _time;
     private readonly HangDetector _hangs;
     private readonly AccessControl _access;
+    private string? _stateProblem;
 
     public StateMachineDriver(
         IActorRef actor, RaftSettings settings, ServerCore server, PeerDirectory directory, StateReports reports,
@@ -49,6 +50,10 @@ internal sealed class StateMachineDriver
         Rules = _reports.Applied.Rules,
         LatestRules = _reports.LatestRules,
     };
+
+    /// <summary>Adds the last digest that was computed for a comparison. Computing one here would hold up commands.</summary>
+    public RaftStatus AddDigestTo(RaftStatus status) =>
+        _reports.Digests is [.., var last] ? status with { Digest = last.Value, DigestIndex = last.Index } : status;
 
     public void OnRoleChanged()
     {
@@ -97,6 +102,9 @@ internal sealed class StateMachineDriver
             case StateDigest digest:
                 _comparison.OnDigest(digest);
                 break;
+            case StateChecked check:
+                OnStateChecked(check.Problem);
+                break;
             case ComparisonFailed failed:
                 _comparison.OnFailed(failed);
                 break;
@@ -135,6 +143,21 @@ internal sealed class StateMachineDriver
         {
             _server.Step(new StateMachineChanged(_server.Now, hasFailed, hasDiverged));
         }
+    }
+
+    private void OnStateChecked(string? problem)
+    {
+        if (problem is null)
+        {
+            _server.Problems.Clear(ProblemKind.StateNotRestorable);
+        }
+        else if (problem != _stateProblem)
+        {
+            _server.Log.StateWouldChange(_server.CurrentTerm, problem);
+            _server.Problems.Report(ProblemKind.StateNotRestorable, $"the state would not survive a snapshot: {problem}");
+        }
+
+        _stateProblem = problem;
     }
 
     private sealed record Tick : IMonitorMessage;
