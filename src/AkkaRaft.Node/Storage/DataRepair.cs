@@ -127,9 +127,9 @@ internal sealed class DataRepair(Config config, RaftSettings settings, Func<TlsI
             var journal = await JournalInspection.OfAsync(location, owner, isInUse: true);
             return journal.Configuration?.Addresses.Select(pair => new RaftMember(pair.Key, pair.Value)) ?? [];
         }
-        catch (NodeException unreadable)
+        catch (NodeException)
         {
-            Console.Error.WriteLine($"{settings.ServerId}: only the members in its file are known. {unreadable.Message}");
+            // This is the damage that the repair is about, and it is reported with the repair's outcome.
             return [];
         }
     }

@@ -127,7 +127,7 @@ internal sealed partial class SimulatedServer
         History.Invariants.SecondClusters.OnBegun(this);
         if (HoldsRestoredData)
         {
-            _world.Histories.BeginRestored(name, History, Log);
+            _world.Histories.BeginRestored(name, History, Log, Members);
         }
         else
         {

@@ -18,7 +18,7 @@ internal sealed class ClusterHistory
     public int Number { get; }
 
     /// <summary>Whether it was formed by mistake: a server that its founders did not ask had data of the latest history.</summary>
-    public bool IsSecond { get; init; }
+    public bool IsSecond { get; set; }
 
     public Ledger Ledger { get; }
 

@@ -1,3 +1,5 @@
+using AkkaRaft.Core;
+
 namespace AkkaRaft.Simulation;
 
 /// <summary>The histories of the cluster. The administrator uses the latest one that was not formed by mistake.</summary>
@@ -39,8 +41,14 @@ internal sealed class Histories
     }
 
     /// <summary>A history begins with restored data. All that they have is committed by that, and what came later is lost.</summary>
-    public void BeginRestored(long name, ClusterHistory former, SimulatedLog restored)
+    public void BeginRestored(long name, ClusterHistory former, SimulatedLog restored, IEnumerable<ServerId> members)
     {
+        // Empty founders may have just formed a cluster of their own. If the restored server lists none of them, neither side can know.
+        if (Latest != former && !members.Any(Latest.Ledger.Configuration.IsMember))
+        {
+            Latest.IsSecond = true;
+        }
+
         Add(new ClusterHistory(_world, _all.Count, new Ledger(former.Ledger, restored, _world.Now)));
         _byName.Add(name, Latest);
         _world.Statistics.Restorations++;

@@ -7,11 +7,11 @@ internal static class DecisionScenarios
 {
     public static IEnumerable<Scenario> All =>
     [
-        new("decisions-hold-in-replays", script => DecisionsHoldAfterTransferJoinAndRestore(script, snapshotEntries: 0)),
-        new("decisions-hold-in-snapshots", script => DecisionsHoldAfterTransferJoinAndRestore(script, snapshotEntries: 2)),
+        new("decisions-hold-in-replays", script => DecisionsHoldAfterElectionJoinAndRestore(script, snapshotEntries: 0)),
+        new("decisions-hold-in-snapshots", script => DecisionsHoldAfterElectionJoinAndRestore(script, snapshotEntries: 2)),
     ];
 
-    private static void DecisionsHoldAfterTransferJoinAndRestore(Script script, int snapshotEntries)
+    private static void DecisionsHoldAfterElectionJoinAndRestore(Script script, int snapshotEntries)
     {
         var options = new RaftOptions { SnapshotEntries = snapshotEntries, SnapshotCatchUpEntries = 0, MaxBatchEntries = 1 };
         var stage = script.Stage(3, options, spares: 1);
@@ -21,9 +21,10 @@ internal static class DecisionScenarios
         world.Developer.Propose(first, new ActivateRules(2));
         stage.Await(() => world.Running.All(server => server.StateMachine.FailedAt > 0), Duration.Second, "all state machines fail");
 
-        var next = stage.Others(first).First();
-        world.Administrator.Transfer(first, next.Id);
-        stage.Await(() => next.IsLeader, Duration.Second, "leadership is transferred");
+        // An unfit follower declines a transfer, so only an election can move the leadership now.
+        first.Stop("it is restarted", restartAfter: 2 * Duration.Second);
+        var next = stage.AwaitLeader();
+        stage.Await(() => first.StateMachine.FailedAt > 0 && first.Core?.Leader == next.Id, 5 * Duration.Second, "it fails again");
         world.Developer.Propose(next, new SkipEntry(new LogIndex(next.StateMachine.FailedAt)));
         stage.Write(next, "x", "2");
         FixCode(stage);
