@@ -5,7 +5,7 @@ using Akka.Cluster;
 using Akka.Configuration;
 using AkkaRaft;
 using AkkaRaft.Coordination;
-using AkkaRaft.Journal;
+using AkkaRaft.Journal.Files;
 using AkkaRaft.KeyValue;
 
 if (args is not ["1" or "2" or "3"])

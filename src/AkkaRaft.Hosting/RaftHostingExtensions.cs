@@ -8,7 +8,7 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace AkkaRaft.Hosting;
 
-/// <summary>Adds Raft servers, clients and leases to Akka.Hosting.</summary>
+/// <summary>Adds Raft servers and clients to Akka.Hosting.</summary>
 public static class RaftHostingExtensions
 {
     private static readonly Lazy<Config> Reference = new(() =>
@@ -69,13 +69,6 @@ public static class RaftHostingExtensions
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(id, 100);
         return akka.WithCustomSerializer($"raft-{id}", [typeof(T)], system => new DelegateSerializer<T>(system, id, write, read));
-    }
-
-    /// <summary>Configures Raft-backed leases. Pass the same options to Akka.Cluster.Hosting as its <c>LeaseImplementation</c>.</summary>
-    public static AkkaConfigurationBuilder WithRaftLease(this AkkaConfigurationBuilder akka, RaftLeaseOptions? options = null)
-    {
-        (options ?? new RaftLeaseOptions()).Apply(akka);
-        return akka;
     }
 
     /// <summary>

@@ -17,6 +17,6 @@ public static class PostgreSqlExtensions
 
         // Time out before the circuit breaker does, so that errors name the cause. The connection string can override these defaults.
         const string defaults = "Timeout=3;Command Timeout=5;Maximum Pool Size=8;";
-        return options.Use(directory, _ => new PostgreSqlRaftJournal(defaults + connectionString));
+        return options.UseJournal(new PostgreSqlRaftJournal(defaults + connectionString), directory);
     }
 }

@@ -1,7 +1,6 @@
 using Akka.Actor;
 using Akka.Persistence.Sql;
 using AkkaRaft.Core;
-using AkkaRaft.Node;
 using Npgsql;
 
 namespace AkkaRaft.Journal.PostgreSql;
@@ -68,7 +67,17 @@ internal sealed class PostgreSqlRaftJournal(string connectionString) : RaftJourn
         catch (Exception cause) when (cause is NpgsqlException or ArgumentException or System.Net.Sockets.SocketException)
         {
             throw new RaftJournalException(
-                $"The journal's database cannot be opened: {FailureText.Of(cause)}. Check PostgreSQL and connection-string.", cause);
+                $"The journal's database cannot be opened: {Describe(cause)}. Check PostgreSQL and connection-string.", cause);
         }
     }
+
+    /// <summary>Adds the root cause, because Npgsql's own message may say only that it failed to connect.</summary>
+    private static string Describe(Exception failure)
+    {
+        var noticed = OneLine(failure);
+        var root = OneLine(failure.GetBaseException());
+        return noticed.Contains(root, StringComparison.Ordinal) ? noticed : $"{noticed}: {root}";
+    }
+
+    private static string OneLine(Exception failure) => failure.Message.ReplaceLineEndings(" ").TrimEnd('.');
 }

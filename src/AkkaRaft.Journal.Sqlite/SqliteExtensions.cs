@@ -11,6 +11,7 @@ public static class SqliteExtensions
     public static RaftServerOptions UseSqlite(this RaftServerOptions options, string directory)
     {
         ArgumentNullException.ThrowIfNull(options);
-        return options.Use(directory, SqliteRaftJournal.In);
+        ArgumentException.ThrowIfNullOrWhiteSpace(directory);
+        return options.UseJournal(SqliteRaftJournal.In(Path.GetFullPath(directory)), directory);
     }
 }

@@ -1,4 +1,5 @@
 using System.Data.Common;
+using AkkaRaft.Wire;
 using LinqToDB;
 using Microsoft.Data.Sqlite;
 
@@ -192,8 +193,8 @@ internal static class SqliteFile
         // The replay reports a journal without any record of AkkaRaft, and an unknown manifest that may come from a newer version.
         var query = $"""
             SELECT sequence_number FROM journal NOT INDEXED
-            WHERE persistence_id = @id AND EXISTS (SELECT 1 FROM journal WHERE identifier = {Wire.RaftMessageSerializer.Id})
-              AND (identifier IS NOT {Wire.RaftMessageSerializer.Id} OR typeof(manifest) <> 'text' OR manifest NOT GLOB 'j[a-z]'
+            WHERE persistence_id = @id AND EXISTS (SELECT 1 FROM journal WHERE identifier = {RaftMessageSerializer.Id})
+              AND (identifier IS NOT {RaftMessageSerializer.Id} OR typeof(manifest) <> 'text' OR manifest NOT GLOB 'j[a-z]'
                 OR typeof(message) <> 'blob' OR typeof(created) <> 'integer' OR typeof(writer_uuid) = 'blob')
             LIMIT 1
             """;
@@ -235,7 +236,7 @@ internal static class SqliteFile
         try
         {
             return Scalar(connection, "SELECT message FROM journal WHERE manifest = 'jo' LIMIT 1") is byte[] record
-                ? $" of cluster '{Wire.JournalRecord.ClusterOf(record)}'"
+                ? $" of cluster '{JournalRecord.ClusterOf(record)}'"
                 : "";
         }
         catch (Exception failure) when (failure is DataDamagedException or SqliteException)

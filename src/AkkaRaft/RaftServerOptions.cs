@@ -89,11 +89,15 @@ public sealed record RaftServerOptions
         return this;
     }
 
-    internal RaftServerOptions Use(string directory, Func<string, RaftJournal> journalIn)
+    /// <summary>Selects the server's journal. The journal packages call this method; call it yourself to use another plugin.</summary>
+    /// <param name="journal">The plugin and its settings.</param>
+    /// <param name="directory">The server's own directory, for its snapshots and its identity. It is created if it does not exist.</param>
+    public RaftServerOptions UseJournal(RaftJournal journal, string directory)
     {
+        ArgumentNullException.ThrowIfNull(journal);
         ArgumentException.ThrowIfNullOrWhiteSpace(directory);
+        Journal = journal;
         DataDirectory = Path.GetFullPath(directory);
-        Journal = journalIn(DataDirectory);
         return this;
     }
 

@@ -5,6 +5,7 @@ using AkkaRaft.EndToEnd.Harness;
 using AkkaRaft.Node.Commands;
 using AkkaRaft.Node.Hosting;
 using AkkaRaft.Node.Storage;
+using AkkaRaft.Testing;
 
 namespace AkkaRaft.EndToEnd;
 

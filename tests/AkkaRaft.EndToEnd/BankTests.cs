@@ -4,6 +4,7 @@ using System.Runtime.Serialization;
 using Akka.Actor;
 using Akka.Configuration;
 using AkkaRaft.EndToEnd.Harness;
+using AkkaRaft.Testing;
 using Xunit.Abstractions;
 
 namespace AkkaRaft.EndToEnd;

@@ -1,5 +1,6 @@
 using AkkaRaft.EndToEnd.Chaos;
 using AkkaRaft.EndToEnd.Harness;
+using AkkaRaft.Testing;
 using Xunit.Abstractions;
 
 namespace AkkaRaft.EndToEnd;

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using AkkaRaft.EndToEnd.Harness;
+using AkkaRaft.Testing;
 using Microsoft.Data.Sqlite;
 
 namespace AkkaRaft.EndToEnd;

@@ -1,5 +1,6 @@
 using AkkaRaft.EndToEnd.Harness;
 using AkkaRaft.KeyValue;
+using AkkaRaft.Testing;
 using Microsoft.Data.Sqlite;
 
 namespace AkkaRaft.EndToEnd;

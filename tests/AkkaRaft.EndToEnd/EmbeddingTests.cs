@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Text.RegularExpressions;
 using AkkaRaft.EndToEnd.Harness;
+using AkkaRaft.Testing;
 
 namespace AkkaRaft.EndToEnd;
 

@@ -3,6 +3,7 @@ using AkkaRaft.Core;
 using AkkaRaft.EndToEnd.Etcd;
 using AkkaRaft.EndToEnd.Harness;
 using AkkaRaft.Node.Commands;
+using AkkaRaft.Testing;
 using Grpc.Core;
 
 namespace AkkaRaft.EndToEnd;

@@ -3,6 +3,7 @@ using Akka.Configuration;
 using Akka.Coordination;
 using AkkaRaft.Coordination;
 using AkkaRaft.EndToEnd.Harness;
+using AkkaRaft.Testing;
 
 namespace AkkaRaft.EndToEnd;
 

@@ -4,6 +4,7 @@ using AkkaRaft.Core.Membership;
 using AkkaRaft.EndToEnd.Harness;
 using AkkaRaft.EndToEnd.Replacement;
 using AkkaRaft.Node.Commands;
+using AkkaRaft.Testing;
 
 namespace AkkaRaft.EndToEnd;
 

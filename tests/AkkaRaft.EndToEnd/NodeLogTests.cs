@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using AkkaRaft.EndToEnd.Harness;
 using AkkaRaft.Node.Commands;
+using AkkaRaft.Testing;
 
 namespace AkkaRaft.EndToEnd;
 
@@ -8,6 +9,9 @@ namespace AkkaRaft.EndToEnd;
 [Trait("Lane", "process")]
 public sealed class NodeLogTests
 {
+    /// <summary>How long the member stays dead after it is reported. Attempts to reconnect must not be logged.</summary>
+    private static readonly TimeSpan Outage = TimeSpan.FromSeconds(3);
+
     [Fact]
     public async Task A_dead_member_is_one_line_and_its_return_another_and_a_client_that_ends_is_none()
     {
@@ -26,7 +30,7 @@ public sealed class NodeLogTests
         }
 
         await LineAsync($"{name} has not responded for ");
-        await Task.Delay(TimeSpan.FromSeconds(3));
+        await Task.Delay(Outage);
         var warnings = log.Where(line => line.Line.StartsWith("[WARNING]", StringComparison.Ordinal) || line.Line.StartsWith("[ERROR]", StringComparison.Ordinal));
 
         // Late heartbeats depend on the machine's load.

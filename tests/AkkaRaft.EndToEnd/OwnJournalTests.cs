@@ -7,6 +7,7 @@ using Akka.Persistence.Sql;
 using AkkaRaft.Core;
 using AkkaRaft.Core.Log;
 using AkkaRaft.EndToEnd.Harness;
+using AkkaRaft.Testing;
 using Microsoft.Data.Sqlite;
 
 namespace AkkaRaft.EndToEnd;

@@ -2,6 +2,7 @@ using System.Diagnostics;
 using AkkaRaft.EndToEnd.Harness;
 using AkkaRaft.EndToEnd.Links;
 using AkkaRaft.EndToEnd.Network;
+using AkkaRaft.Testing;
 using Xunit.Abstractions;
 
 namespace AkkaRaft.EndToEnd;

@@ -1,5 +1,6 @@
 using AkkaRaft.EndToEnd.Harness;
 using AkkaRaft.Node.Storage;
+using AkkaRaft.Testing;
 
 namespace AkkaRaft.EndToEnd;
 

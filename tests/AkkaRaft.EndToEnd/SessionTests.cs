@@ -6,6 +6,7 @@ using AkkaRaft.EndToEnd.KeyValue;
 using AkkaRaft.KeyValue;
 using AkkaRaft.KeyValue.Store;
 using AkkaRaft.Node.Hosting;
+using AkkaRaft.Testing;
 
 namespace AkkaRaft.EndToEnd;
 

@@ -1,6 +1,7 @@
 using AkkaRaft.Core;
 using AkkaRaft.Diagnostics;
 using AkkaRaft.EndToEnd.Harness;
+using AkkaRaft.Testing;
 using Microsoft.Data.Sqlite;
 
 namespace AkkaRaft.EndToEnd;

@@ -11,6 +11,7 @@ using AkkaRaft.KeyValue.Store;
 using AkkaRaft.Node.Configuration;
 using AkkaRaft.Node.Hosting;
 using AkkaRaft.Node.Storage;
+using AkkaRaft.Testing;
 
 namespace AkkaRaft.EndToEnd;
 

@@ -3,6 +3,7 @@ using AkkaRaft.EndToEnd.Harness;
 using AkkaRaft.KeyValue;
 using AkkaRaft.Node.Commands;
 using AkkaRaft.Node.Storage;
+using AkkaRaft.Testing;
 
 namespace AkkaRaft.EndToEnd;
 

@@ -3,6 +3,7 @@ using AkkaRaft.Node.Configuration;
 using AkkaRaft.Node.Hosting;
 using AkkaRaft.Node.Storage;
 using AkkaRaft.Node.Tls;
+using AkkaRaft.Testing;
 
 namespace AkkaRaft.EndToEnd;
 

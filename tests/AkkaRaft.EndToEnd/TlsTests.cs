@@ -9,6 +9,7 @@ using AkkaRaft.Core.Membership;
 using AkkaRaft.EndToEnd.Harness;
 using AkkaRaft.Node.Commands;
 using AkkaRaft.Node.Hosting;
+using AkkaRaft.Testing;
 
 namespace AkkaRaft.EndToEnd;
 

@@ -5,6 +5,7 @@ using AkkaRaft.EndToEnd.Etcd;
 using AkkaRaft.EndToEnd.Harness;
 using AkkaRaft.Node.Commands;
 using AkkaRaft.Node.Hosting;
+using AkkaRaft.Testing;
 using Etcdserverpb;
 using Grpc.Core;
 

@@ -11,7 +11,7 @@ public class PublicApiTests
 {
     public static TheoryData<string> Packages =>
     [
-        "AkkaRaft.Core", "AkkaRaft", "AkkaRaft.Coordination", "AkkaRaft.Etcd", "AkkaRaft.Hosting", "AkkaRaft.Journal",
+        "AkkaRaft.Core", "AkkaRaft", "AkkaRaft.Coordination", "AkkaRaft.Etcd", "AkkaRaft.Hosting", "AkkaRaft.Journal.Files",
         "AkkaRaft.Journal.PostgreSql",
         "AkkaRaft.Journal.Sqlite", "AkkaRaft.KeyValue", "AkkaRaft.Remote", "AkkaRaft.TestKit",
     ];

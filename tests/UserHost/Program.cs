@@ -1,6 +1,7 @@
 // An application with the library's defaults, for PackagesTests and load.sh. Arguments: SERVER MEMBERS [fail].
 using Akka.Hosting;
 using AkkaRaft;
+using AkkaRaft.Coordination;
 using AkkaRaft.Hosting;
 using AkkaRaft.KeyValue;
 using Microsoft.Extensions.DependencyInjection;

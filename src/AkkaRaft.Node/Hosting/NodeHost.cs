@@ -4,7 +4,7 @@ using Akka.Actor;
 using Akka.Configuration;
 using Akka.Persistence.Sql;
 using AkkaRaft.Diagnostics;
-using AkkaRaft.Journal;
+using AkkaRaft.Journal.Files;
 using AkkaRaft.KeyValue;
 using AkkaRaft.Settings;
 

@@ -5,6 +5,7 @@ using AkkaRaft.Core;
 using AkkaRaft.Core.Log;
 using AkkaRaft.Core.Membership;
 using AkkaRaft.Journal;
+using AkkaRaft.Journal.Files;
 
 namespace AkkaRaft.Node.Inspection;
 

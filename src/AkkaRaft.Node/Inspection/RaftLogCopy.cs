@@ -1,4 +1,5 @@
 using AkkaRaft.Journal;
+using AkkaRaft.Journal.Files;
 using AkkaRaft.Settings;
 using static AkkaRaft.Node.Inspection.JournalSource;
 

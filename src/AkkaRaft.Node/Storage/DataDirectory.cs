@@ -1,6 +1,7 @@
 using System.Text;
 using System.Text.Json;
 using AkkaRaft.Journal;
+using AkkaRaft.Journal.Files;
 using AkkaRaft.KeyValue.Store;
 using static System.IO.Path;
 

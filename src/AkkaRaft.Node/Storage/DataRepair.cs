@@ -1,6 +1,7 @@
 using Akka.Configuration;
 using AkkaRaft.Core;
 using AkkaRaft.Journal;
+using AkkaRaft.Journal.Files;
 using AkkaRaft.Peers;
 using AkkaRaft.Settings;
 using Microsoft.Data.Sqlite;

@@ -1,5 +1,5 @@
 using Akka.Configuration;
-using AkkaRaft.Journal;
+using AkkaRaft.Journal.Files;
 using AkkaRaft.Journal.PostgreSql;
 using AkkaRaft.Journal.Sqlite;
 using AkkaRaft.Settings;

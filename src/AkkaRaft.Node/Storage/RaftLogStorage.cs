@@ -1,5 +1,5 @@
 using Akka.Configuration;
-using AkkaRaft.Journal;
+using AkkaRaft.Journal.Files;
 
 namespace AkkaRaft.Node.Storage;
 

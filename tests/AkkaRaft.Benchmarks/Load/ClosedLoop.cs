@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
+using HdrHistogram;
 
 namespace AkkaRaft.Benchmarks.Load;
 
@@ -11,9 +12,9 @@ internal sealed class ClosedLoop(IStoreClient client, KeySpace keys, LoadOrder o
     private const int KeptErrors = 5;
     private const double ShareOfSets = 0.1;
     private static readonly TimeSpan PauseAfterError = TimeSpan.FromMilliseconds(20);
-    private readonly LatencyHistogram _sets = new();
-    private readonly LatencyHistogram _gets = new();
-    private readonly LatencyHistogram _all = new();
+    private readonly HistogramBase _sets = Latencies.NewHistogram();
+    private readonly HistogramBase _gets = Latencies.NewHistogram();
+    private readonly HistogramBase _all = Latencies.NewHistogram();
     private readonly ConcurrentQueue<string> _firstErrors = new();
     private PauseMeter _pauses = new();
     private long _started;
@@ -64,13 +65,13 @@ internal sealed class ClosedLoop(IStoreClient client, KeySpace keys, LoadOrder o
     private LoadResult ResultOf(double seconds) => new()
     {
         Seconds = seconds,
-        Operations = _all.Count,
+        Operations = _all.TotalCount,
         Errors = Interlocked.Read(ref _errors),
         FirstErrors = [.. _firstErrors],
         LongestPause = _pauses.Longest.TotalMilliseconds,
-        Latency = _all.Summary(),
-        SetLatency = _sets.Count > 0 ? _sets.Summary() : null,
-        GetLatency = _gets.Count > 0 ? _gets.Summary() : null,
+        Latency = Latencies.Of(_all),
+        SetLatency = _sets.TotalCount > 0 ? Latencies.Of(_sets) : null,
+        GetLatency = _gets.TotalCount > 0 ? Latencies.Of(_gets) : null,
     };
 
     private async Task WorkAsync()
@@ -100,8 +101,8 @@ internal sealed class ClosedLoop(IStoreClient client, KeySpace keys, LoadOrder o
             if (_isMeasured)
             {
                 var took = Stopwatch.GetTimestamp() - begun;
-                (isSet ? _sets : _gets).Record(took);
-                _all.Record(took);
+                (isSet ? _sets : _gets).RecordValue(took);
+                _all.RecordValue(took);
                 _pauses.Mark();
             }
         }

@@ -1,6 +1,6 @@
 using System.Diagnostics;
 using AkkaRaft.EndToEnd.Harness;
-using AkkaRaft.TestKit.Linearizability;
+using AkkaRaft.Testing.Linearizability;
 
 namespace AkkaRaft.EndToEnd.Chaos;
 

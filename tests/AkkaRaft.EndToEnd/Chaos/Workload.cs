@@ -1,6 +1,6 @@
 using AkkaRaft.KeyValue;
 using AkkaRaft.Node.Commands;
-using AkkaRaft.TestKit.Linearizability;
+using AkkaRaft.Testing.Linearizability;
 
 namespace AkkaRaft.EndToEnd.Chaos;
 

@@ -3,6 +3,7 @@ using System.Diagnostics;
 using System.Net.Http.Json;
 using System.Text.Json;
 using AkkaRaft.EndToEnd.Harness;
+using AkkaRaft.Testing;
 
 namespace AkkaRaft.EndToEnd.Commands;
 

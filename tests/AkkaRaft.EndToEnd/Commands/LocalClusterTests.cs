@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Sockets;
 using AkkaRaft.Node.Commands;
 using AkkaRaft.Node.Hosting;
+using AkkaRaft.Testing;
 
 namespace AkkaRaft.EndToEnd.Commands;
 
@@ -12,7 +13,7 @@ public sealed class LocalClusterTests
     public async Task The_default_etcd_ports_are_2379_2381_and_2383()
     {
         // The command writes the files, but a taken dashboard port keeps it from starting the nodes.
-        using var folder = new Harness.TemporaryFolder();
+        using var folder = new TemporaryFolder();
         using var taken = new TcpListener(IPAddress.Loopback, 0);
         taken.Start();
         var port = ((IPEndPoint)taken.LocalEndpoint).Port;

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Diagnostics;
 using AkkaRaft.EndToEnd.Harness;
 using AkkaRaft.Node.Hosting;
+using AkkaRaft.Testing;
 
 namespace AkkaRaft.EndToEnd.Commands;
 

@@ -1,6 +1,7 @@
 using AkkaRaft.EndToEnd.Harness;
 using AkkaRaft.Node.Dashboard;
 using AkkaRaft.Node.Hosting;
+using AkkaRaft.Testing;
 using Microsoft.Playwright;
 
 namespace AkkaRaft.EndToEnd.Dashboard;

@@ -3,6 +3,7 @@ using System.Net.Sockets;
 using System.Text.RegularExpressions;
 using AkkaRaft.EndToEnd.Harness;
 using AkkaRaft.Node.Hosting;
+using AkkaRaft.Testing;
 using Deque.AxeCore.Playwright;
 using Microsoft.Playwright;
 using static Microsoft.Playwright.Assertions;

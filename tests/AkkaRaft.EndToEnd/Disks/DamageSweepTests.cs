@@ -3,6 +3,7 @@ using AkkaRaft.Hosting;
 using AkkaRaft.Node.Hosting;
 using AkkaRaft.Node.Inspection;
 using AkkaRaft.Node.Storage;
+using AkkaRaft.Testing;
 using Microsoft.Extensions.DependencyInjection;
 using Xunit.Abstractions;
 

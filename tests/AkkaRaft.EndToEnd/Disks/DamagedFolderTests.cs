@@ -2,6 +2,7 @@ using AkkaRaft.EndToEnd.Harness;
 using AkkaRaft.Node.Hosting;
 using AkkaRaft.Node.Inspection;
 using AkkaRaft.Node.Storage;
+using AkkaRaft.Testing;
 
 namespace AkkaRaft.EndToEnd.Disks;
 

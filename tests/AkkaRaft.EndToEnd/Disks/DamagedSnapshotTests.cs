@@ -1,5 +1,6 @@
 using AkkaRaft.EndToEnd.Harness;
 using AkkaRaft.EndToEnd.Replacement;
+using AkkaRaft.Testing;
 
 namespace AkkaRaft.EndToEnd.Disks;
 

@@ -2,6 +2,7 @@ using AkkaRaft.EndToEnd.Harness;
 using AkkaRaft.Journal.Sqlite;
 using AkkaRaft.Node.Hosting;
 using AkkaRaft.Node.Inspection;
+using AkkaRaft.Testing;
 
 namespace AkkaRaft.EndToEnd.Disks;
 

@@ -1,6 +1,7 @@
 using AkkaRaft.EndToEnd.Harness;
 using AkkaRaft.Node.Hosting;
 using AkkaRaft.Node.Inspection;
+using AkkaRaft.Testing;
 
 namespace AkkaRaft.EndToEnd.Disks;
 

@@ -8,6 +8,7 @@ using AkkaRaft.Node.Configuration;
 using AkkaRaft.Node.Hosting;
 using AkkaRaft.Node.Storage;
 using AkkaRaft.Node.Tls;
+using AkkaRaft.Testing;
 using Microsoft.Data.Sqlite;
 
 namespace AkkaRaft.EndToEnd.Disks;

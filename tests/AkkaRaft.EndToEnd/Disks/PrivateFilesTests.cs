@@ -1,6 +1,7 @@
 using System.Runtime.Versioning;
 using AkkaRaft.EndToEnd.Harness;
 using AkkaRaft.Node.Storage;
+using AkkaRaft.Testing;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace AkkaRaft.EndToEnd.Disks;

@@ -1,8 +1,9 @@
 using AkkaRaft.EndToEnd.Harness;
-using AkkaRaft.Journal;
+using AkkaRaft.Journal.Files;
 using AkkaRaft.Node.Configuration;
 using AkkaRaft.Node.Hosting;
 using AkkaRaft.Node.Storage;
+using AkkaRaft.Testing;
 
 namespace AkkaRaft.EndToEnd.Disks;
 

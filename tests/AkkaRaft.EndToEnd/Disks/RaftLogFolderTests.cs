@@ -1,9 +1,10 @@
 using AkkaRaft.EndToEnd.Harness;
-using AkkaRaft.Journal;
+using AkkaRaft.Journal.Files;
 using AkkaRaft.Journal.Sqlite;
 using AkkaRaft.Node.Hosting;
 using AkkaRaft.Node.Inspection;
 using AkkaRaft.Node.Storage;
+using AkkaRaft.Testing;
 
 namespace AkkaRaft.EndToEnd.Disks;
 

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using AkkaRaft.EndToEnd.Harness;
+using AkkaRaft.Testing;
 
 namespace AkkaRaft.EndToEnd.Etcd;
 

@@ -1,7 +1,8 @@
 using System.Diagnostics;
 using AkkaRaft.EndToEnd.Chaos;
 using AkkaRaft.EndToEnd.Harness;
-using AkkaRaft.TestKit.Linearizability;
+using AkkaRaft.Testing;
+using AkkaRaft.Testing.Linearizability;
 using Etcdserverpb;
 using Grpc.Core;
 using Mvccpb;

@@ -1,6 +1,7 @@
 using System.Net;
 using AkkaRaft.EndToEnd.Harness;
 using AkkaRaft.KeyValue;
+using AkkaRaft.Testing;
 using Etcdserverpb;
 using Grpc.Core;
 using static AkkaRaft.EndToEnd.Etcd.Stubs;

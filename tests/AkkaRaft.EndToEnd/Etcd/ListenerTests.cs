@@ -3,6 +3,7 @@ using System.Net;
 using System.Net.Sockets;
 using System.Text.RegularExpressions;
 using AkkaRaft.EndToEnd.Harness;
+using AkkaRaft.Testing;
 using Grpc.Core;
 using static AkkaRaft.EndToEnd.Etcd.Stubs;
 

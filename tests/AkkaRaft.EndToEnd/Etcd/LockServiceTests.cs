@@ -1,5 +1,6 @@
 using AkkaRaft.EndToEnd.Harness;
 using AkkaRaft.KeyValue;
+using AkkaRaft.Testing;
 using Grpc.Core;
 using V3Electionpb;
 using V3Lockpb;

@@ -1,9 +1,11 @@
 using System.Net;
 using Akka.Hosting;
+using AkkaRaft.Coordination;
 using AkkaRaft.EndToEnd.Harness;
 using AkkaRaft.Etcd;
 using AkkaRaft.Hosting;
 using AkkaRaft.KeyValue;
+using AkkaRaft.Testing;
 using Grpc.Core;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;

@@ -1,4 +1,5 @@
 using AkkaRaft.EndToEnd.Harness;
+using AkkaRaft.Testing;
 using Etcdserverpb;
 using Google.Protobuf;
 using Grpc.Core;

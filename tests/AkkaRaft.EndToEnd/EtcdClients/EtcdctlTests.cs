@@ -1,4 +1,5 @@
 using AkkaRaft.EndToEnd.Harness;
+using AkkaRaft.Testing;
 using Xunit.Abstractions;
 using static AkkaRaft.EndToEnd.EtcdClients.EtcdTools;
 

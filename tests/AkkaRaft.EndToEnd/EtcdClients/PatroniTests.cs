@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using AkkaRaft.EndToEnd.Harness;
+using AkkaRaft.Testing;
 using Xunit.Abstractions;
 using static AkkaRaft.EndToEnd.EtcdClients.PostgresClients;
 
@@ -8,6 +9,9 @@ namespace AkkaRaft.EndToEnd.EtcdClients;
 [Trait("Lane", "process")]
 public sealed class PatroniTests(ITestOutputHelper output)
 {
+    /// <summary>The length of the injected outage. It spans several of Patroni's leases, and no member may take over meanwhile.</summary>
+    private static readonly TimeSpan TimeWithoutQuorum = TimeSpan.FromMinutes(2);
+
     // Both variants run at once, so that they share the two minutes without quorum.
     [FactWith(SystemPackage.Patroni)]
     public Task Failovers_never_leave_two_writable_servers_or_lose_a_row_with_and_without_a_password() =>
@@ -77,7 +81,7 @@ public sealed class PatroniTests(ITestOutputHelper output)
         {
             var follower = Enumerable.Range(0, 3).Except([dead, await ClusterChecks.LeaderAsync(store)]).Single();
             await store.KillAsync(follower);
-            await Task.Delay(TimeSpan.FromMinutes(2));
+            await Task.Delay(TimeWithoutQuorum);
             foreach (var member in members)
             {
                 Assert.False(await TryQueryAsync(member, "SELECT pg_is_in_recovery()") is false, $"{member.Name} is still writable.");

@@ -1,4 +1,5 @@
 using AkkaRaft.KeyValue;
+using AkkaRaft.Testing;
 
 namespace AkkaRaft.EndToEnd.Harness;
 

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Text;
 using AkkaRaft.Node.Hosting;
+using AkkaRaft.Testing;
 
 namespace AkkaRaft.EndToEnd.Harness;
 

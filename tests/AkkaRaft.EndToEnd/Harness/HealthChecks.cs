@@ -1,4 +1,5 @@
 using System.Net;
+using AkkaRaft.Testing;
 
 namespace AkkaRaft.EndToEnd.Harness;
 

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using AkkaRaft.Testing;
 using Npgsql;
 
 namespace AkkaRaft.EndToEnd.Harness;

@@ -4,6 +4,7 @@ using Akka.Configuration;
 using AkkaRaft.Client;
 using AkkaRaft.Core.Log;
 using AkkaRaft.KeyValue;
+using AkkaRaft.Testing;
 using AkkaRaft.Wire;
 
 namespace AkkaRaft.EndToEnd.Harness;

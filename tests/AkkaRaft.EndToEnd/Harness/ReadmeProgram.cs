@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Text.RegularExpressions;
+using AkkaRaft.Testing;
 
 namespace AkkaRaft.EndToEnd.Harness;
 
@@ -82,16 +83,7 @@ internal static partial class ReadmeProgram
 
     private static string Text => Read("docs/guide/getting-started.md") + Read("docs/guide/without-hosting.md");
 
-    public static string RepositoryRoot()
-    {
-        var folder = new DirectoryInfo(AppContext.BaseDirectory);
-        while (!File.Exists(Path.Combine(folder.FullName, "AkkaRaft.sln")))
-        {
-            folder = folder.Parent ?? throw new DirectoryNotFoundException($"No folder above {AppContext.BaseDirectory} has AkkaRaft.sln.");
-        }
-
-        return folder.FullName;
-    }
+    public static string RepositoryRoot() => Testing.Checkout.Root;
 
     [GeneratedRegex("^```([a-z]+)\r?\n(.*?)^```", RegexOptions.Multiline | RegexOptions.Singleline)]
     private static partial Regex Block();

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using AkkaRaft.Testing;
 
 namespace AkkaRaft.EndToEnd.Harness;
 

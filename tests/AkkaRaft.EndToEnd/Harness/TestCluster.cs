@@ -1,8 +1,10 @@
 using AkkaRaft.EndToEnd.Network;
+using AkkaRaft.Journal.Files;
 using AkkaRaft.KeyValue;
 using AkkaRaft.Node.Commands;
 using AkkaRaft.Node.Hosting;
 using AkkaRaft.Node.Storage;
+using AkkaRaft.Testing;
 
 namespace AkkaRaft.EndToEnd.Harness;
 
@@ -299,7 +301,7 @@ internal sealed class TestCluster : IAsyncDisposable
 
     /// <summary>The segments of a node's journal, in order.</summary>
     public IReadOnlyList<string> Segments(int node) =>
-        AkkaRaft.Journal.LogFolder.Segments(Path.Combine(DataFolder(node), "raft-log", Nodes[node].Name));
+        AkkaRaft.Journal.Files.LogFolder.Segments(Path.Combine(DataFolder(node), "raft-log", Nodes[node].Name));
 
     /// <summary>The file of a node's journal.</summary>
     public string JournalFile(int node) => Path.Combine(Folder, Nodes[node].Name, "raft.db");

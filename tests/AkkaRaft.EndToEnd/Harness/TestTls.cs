@@ -1,5 +1,6 @@
 using System.Security.Cryptography.X509Certificates;
 using AkkaRaft.Node.Tls;
+using AkkaRaft.Testing;
 
 namespace AkkaRaft.EndToEnd.Harness;
 

@@ -4,6 +4,7 @@ using System.Text.RegularExpressions;
 using AkkaRaft.EndToEnd.Harness;
 using AkkaRaft.Node.Hosting;
 using AkkaRaft.Node.Storage;
+using AkkaRaft.Testing;
 using static AkkaRaft.EndToEnd.Harness.HealthChecks;
 
 namespace AkkaRaft.EndToEnd.Http;

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using AkkaRaft.EndToEnd.Harness;
+using AkkaRaft.Testing;
 
 namespace AkkaRaft.EndToEnd.Http;
 

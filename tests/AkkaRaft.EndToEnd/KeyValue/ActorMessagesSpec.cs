@@ -9,6 +9,7 @@ using AkkaRaft.EndToEnd.Harness;
 using AkkaRaft.KeyValue;
 using AkkaRaft.KeyValue.Proto;
 using AkkaRaft.KeyValue.Store;
+using AkkaRaft.Testing;
 using AkkaRaft.Wire;
 
 namespace AkkaRaft.EndToEnd.KeyValue;

@@ -2,6 +2,7 @@ using System.Text.Json;
 using AkkaRaft.EndToEnd.Harness;
 using AkkaRaft.Node.Commands;
 using AkkaRaft.Node.Hosting;
+using AkkaRaft.Testing;
 
 namespace AkkaRaft.EndToEnd.KeyValue;
 

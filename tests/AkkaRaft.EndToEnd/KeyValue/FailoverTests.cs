@@ -2,6 +2,7 @@ using System.Diagnostics;
 using AkkaRaft.EndToEnd.Harness;
 using AkkaRaft.KeyValue;
 using AkkaRaft.Node.Commands;
+using AkkaRaft.Testing;
 
 namespace AkkaRaft.EndToEnd.KeyValue;
 

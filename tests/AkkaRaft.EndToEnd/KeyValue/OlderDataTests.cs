@@ -1,9 +1,11 @@
 using System.IO.Compression;
 using System.Text;
 using Akka.Hosting;
+using AkkaRaft.Coordination;
 using AkkaRaft.EndToEnd.Harness;
 using AkkaRaft.Hosting;
 using AkkaRaft.KeyValue;
+using AkkaRaft.Testing;
 using Microsoft.Extensions.Hosting;
 
 namespace AkkaRaft.EndToEnd.KeyValue;

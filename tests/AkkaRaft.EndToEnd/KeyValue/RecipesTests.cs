@@ -5,6 +5,7 @@ using Akka.Actor;
 using Akka.Configuration;
 using AkkaRaft.EndToEnd.Harness;
 using AkkaRaft.KeyValue;
+using AkkaRaft.Testing;
 
 namespace AkkaRaft.EndToEnd.KeyValue;
 

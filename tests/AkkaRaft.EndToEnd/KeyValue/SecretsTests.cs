@@ -7,6 +7,7 @@ using AkkaRaft.EndToEnd.Harness;
 using AkkaRaft.KeyValue;
 using AkkaRaft.KeyValue.Proto;
 using AkkaRaft.KeyValue.Store;
+using AkkaRaft.Testing;
 using Grpc.Core;
 
 namespace AkkaRaft.EndToEnd.KeyValue;

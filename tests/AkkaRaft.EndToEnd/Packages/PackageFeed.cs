@@ -1,5 +1,6 @@
 using System.Xml.Linq;
 using AkkaRaft.EndToEnd.Harness;
+using AkkaRaft.Testing;
 
 namespace AkkaRaft.EndToEnd.Packages;
 

@@ -5,6 +5,7 @@ using System.Xml.Linq;
 using AkkaRaft.EndToEnd.Harness;
 using AkkaRaft.KeyValue;
 using AkkaRaft.Node.Commands;
+using AkkaRaft.Testing;
 
 namespace AkkaRaft.EndToEnd.Packages;
 
@@ -22,7 +23,16 @@ public sealed partial class PackagesTests(PackageFeed feed) : IClassFixture<Pack
         var files = Directory.GetFiles(Path.GetDirectoryName(UserHost)!).Select(Path.GetFileName).ToList();
 
         Assert.Contains("Microsoft.Data.Sqlite.dll", files);
-        Assert.Empty(files.Intersect(["Npgsql.dll", "AkkaRaft.Journal.PostgreSql.dll", "AkkaRaft.Journal.dll"]));
+        Assert.Empty(files.Intersect(["Npgsql.dll", "AkkaRaft.Journal.PostgreSql.dll", "AkkaRaft.Journal.Files.dll"]));
+    }
+
+    [Fact]
+    public void A_host_of_its_own_state_machine_ships_no_store()
+    {
+        var files = Directory.GetFiles(Path.GetDirectoryName(feed.Sample("Counter"))!).Select(Path.GetFileName).ToList();
+
+        Assert.Contains("AkkaRaft.Hosting.dll", files);
+        Assert.Empty(files.Intersect(["AkkaRaft.KeyValue.dll", "AkkaRaft.Coordination.dll"]));
     }
 
     [Fact]

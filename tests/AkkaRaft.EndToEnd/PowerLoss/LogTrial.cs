@@ -1,10 +1,11 @@
 using Akka.Configuration;
 using AkkaRaft.EndToEnd.Harness;
-using AkkaRaft.Journal;
+using AkkaRaft.Journal.Files;
 using AkkaRaft.Node.Configuration;
 using AkkaRaft.Node.Hosting;
 using AkkaRaft.Node.Inspection;
 using AkkaRaft.Node.Storage;
+using AkkaRaft.Testing;
 
 namespace AkkaRaft.EndToEnd.PowerLoss;
 

@@ -4,6 +4,7 @@ using AkkaRaft.Core.Membership;
 using AkkaRaft.EndToEnd.Harness;
 using AkkaRaft.Node.Commands;
 using AkkaRaft.Node.Commands.Monitoring;
+using AkkaRaft.Testing;
 
 namespace AkkaRaft.EndToEnd.Replacement;
 

@@ -1,6 +1,6 @@
 using System.Buffers.Binary;
 using AkkaRaft.Core;
-using AkkaRaft.TestKit.Linearizability;
+using AkkaRaft.Testing.Linearizability;
 
 namespace AkkaRaft.Simulation;
 

@@ -1,5 +1,5 @@
 using AkkaRaft.Core;
-using AkkaRaft.TestKit.Linearizability;
+using AkkaRaft.Testing.Linearizability;
 
 namespace AkkaRaft.Simulation;
 

@@ -3,6 +3,7 @@ using Akka.Actor;
 using Akka.Configuration;
 using Akka.Coordination;
 using Akka.Hosting;
+using AkkaRaft.Coordination;
 using AkkaRaft.Core;
 using AkkaRaft.Hosting;
 using AkkaRaft.Journal;

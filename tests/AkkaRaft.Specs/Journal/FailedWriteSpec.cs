@@ -1,4 +1,5 @@
-using AkkaRaft.Journal;
+using AkkaRaft.Journal.Files;
+
 
 namespace AkkaRaft.Specs.Journal;
 

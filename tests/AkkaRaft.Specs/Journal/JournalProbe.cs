@@ -2,7 +2,7 @@ using Akka.Actor;
 using Akka.Configuration;
 using Akka.Persistence;
 using Akka.TestKit;
-using AkkaRaft.Journal;
+using AkkaRaft.Journal.Files;
 
 namespace AkkaRaft.Specs.Journal;
 
@@ -37,9 +37,9 @@ public abstract class JournalProbe : Akka.TestKit.Xunit2.TestKit
     /// <summary>Stands for the persistent actor.</summary>
     protected TestProbe Writer { get; }
 
-    protected string LogFolder(string persistenceId) => AkkaRaft.Journal.LogFolder.Of(_folder, persistenceId);
+    protected string LogFolder(string persistenceId) => AkkaRaft.Journal.Files.LogFolder.Of(_folder, persistenceId);
 
-    protected IReadOnlyList<string> Segments(string persistenceId) => AkkaRaft.Journal.LogFolder.Segments(LogFolder(persistenceId));
+    protected IReadOnlyList<string> Segments(string persistenceId) => AkkaRaft.Journal.Files.LogFolder.Segments(LogFolder(persistenceId));
 
     /// <summary>Sends one batch, in which each group of events is atomic.</summary>
     protected void Send(string persistenceId, long first, params object[][] groups)

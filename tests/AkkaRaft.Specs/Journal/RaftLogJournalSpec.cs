@@ -1,6 +1,7 @@
 using Akka.Actor;
 using Akka.Persistence;
 using Akka.Persistence.Journal;
+using AkkaRaft.Journal.Files;
 
 namespace AkkaRaft.Specs.Journal;
 

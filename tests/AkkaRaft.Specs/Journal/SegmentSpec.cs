@@ -1,5 +1,6 @@
 using Akka.Configuration;
 using AkkaRaft.Journal;
+using AkkaRaft.Journal.Files;
 
 namespace AkkaRaft.Specs.Journal;
 

@@ -1,4 +1,4 @@
-using AkkaRaft.TestKit.Linearizability;
+using AkkaRaft.Testing.Linearizability;
 
 namespace AkkaRaft.Specs.Linearizability;
 

@@ -1,5 +1,5 @@
 using System.Collections.Immutable;
-using AkkaRaft.TestKit.Linearizability;
+using AkkaRaft.Testing.Linearizability;
 
 namespace AkkaRaft.Specs.Linearizability;
 

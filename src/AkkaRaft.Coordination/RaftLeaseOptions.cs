@@ -1,0 +1,60 @@
+using System.Globalization;
+using Akka.Actor.Setup;
+using Akka.Hosting;
+using Akka.Hosting.Coordination;
+
+namespace AkkaRaft.Coordination;
+
+/// <summary>A Raft-backed <c>LeaseImplementation</c> for Akka.Cluster.Hosting. These options take precedence over HOCON.</summary>
+public sealed class RaftLeaseOptions : LeaseOptionBase
+{
+    /// <summary><c>contact-points</c>: server addresses. Defaults to <c>akka-raft.members</c>.</summary>
+    public IList<string> ContactPoints { get; } = [];
+
+    /// <summary><c>heartbeat-timeout</c>: how long another owner waits for a lease whose holder has crashed.</summary>
+    public TimeSpan? TimeToLive { get; set; }
+
+    /// <summary><c>heartbeat-interval</c>: how often the holder renews the lease.</summary>
+    public TimeSpan? RenewalInterval { get; set; }
+
+    /// <summary><c>lease-operation-timeout</c>: how long an acquire or a release is retried.</summary>
+    public TimeSpan? OperationTimeout { get; set; }
+
+    /// <summary><c>max-clock-drift</c>: how much slower than real time this node's clock may run; 0.1 stands for 10%.</summary>
+    public double? MaxClockDrift { get; set; }
+
+    /// <inheritdoc />
+    public override string ConfigPath => RaftLease.ConfigPath;
+
+    /// <inheritdoc />
+    public override Type Class => typeof(RaftLease);
+
+    /// <inheritdoc />
+    public override void Apply(AkkaConfigurationBuilder builder, Setup? setup = null)
+    {
+        ArgumentNullException.ThrowIfNull(builder);
+        if (ContactPoints.Count > 0)
+        {
+            Set(builder, "contact-points", $"[{string.Join(", ", ContactPoints.Select(Quoted))}]");
+        }
+
+        Set(builder, "heartbeat-timeout", TextOf(TimeToLive));
+        Set(builder, "heartbeat-interval", TextOf(RenewalInterval));
+        Set(builder, "lease-operation-timeout", TextOf(OperationTimeout));
+        Set(builder, "max-clock-drift", MaxClockDrift?.ToString(CultureInfo.InvariantCulture));
+        builder.AddHocon(RaftLeaseConfiguration.DefaultConfig, HoconAddMode.Append);
+    }
+
+    private static string Quoted(string text) => $"\"{text.Replace("\\", "\\\\").Replace("\"", "\\\"")}\"";
+
+    private static string? TextOf(TimeSpan? duration) =>
+        duration is { } known ? string.Create(CultureInfo.InvariantCulture, $"{known.TotalMilliseconds}ms") : null;
+
+    private void Set(AkkaConfigurationBuilder builder, string key, string? value)
+    {
+        if (value is not null)
+        {
+            builder.AddHocon($"{ConfigPath}.{key} = {value}", HoconAddMode.Prepend);
+        }
+    }
+}

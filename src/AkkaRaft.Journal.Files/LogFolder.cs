@@ -1,0 +1,122 @@
+using System.Globalization;
+using System.Text;
+
+namespace AkkaRaft.Journal.Files;
+
+internal static class LogFolder
+{
+    private const string Ending = ".segment";
+    private const int MaxNameLength = 200;
+
+    /// <summary>A strict encoding. It rejects unpaired surrogates, which would map different persistence ids to one folder.</summary>
+    private static readonly UTF8Encoding Utf8 = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
+
+    public static string Of(string directory, string persistenceId)
+    {
+        var name = new StringBuilder();
+        foreach (var part in Utf8.GetBytes(persistenceId))
+        {
+            var isPlain = char.IsAsciiLetterOrDigit((char)part) || part is (byte)'-' or (byte)'_' || (part == '.' && name.Length > 0);
+            name.Append(isPlain ? ((char)part).ToString() : $"%{part:X2}");
+        }
+
+        return name.Length is > 0 and <= MaxNameLength
+            ? Path.Combine(directory, name.ToString())
+            : throw new ArgumentException(
+                $"The persistence id '{persistenceId}' needs {name.Length} characters for its folder name;"
+                + $" 1 to {MaxNameLength} are allowed.");
+    }
+
+    public static string SegmentPath(string folder, long segment) => Path.Combine(folder, $"{segment:D10}{Ending}");
+
+    public static string EndMarkPath(string folder) => Path.Combine(folder, "end");
+
+    public static string[] Files(string folder) => Directory.Exists(folder) ? Directory.GetFiles(folder, "*" + Ending) : [];
+
+    /// <summary>The segment files in order. Throws unless their numbers are consecutive.</summary>
+    public static IReadOnlyList<string> Segments(string folder)
+    {
+        var paths = Files(folder).Order(StringComparer.Ordinal).ToList();
+        long? next = null;
+        foreach (var path in paths)
+        {
+            if (!long.TryParse(Path.GetFileNameWithoutExtension(path), NumberStyles.None, CultureInfo.InvariantCulture, out var number)
+                || SegmentPath(folder, number) != path)
+            {
+                throw new JournalDamagedException($"{path} is not a valid segment name: a ten-digit number is expected.");
+            }
+
+            if (next < number)
+            {
+                throw new JournalDamagedException($"{SegmentPath(folder, next.Value)} is missing, but a later segment exists.");
+            }
+
+            next = number + 1;
+        }
+
+        return paths;
+    }
+
+    /// <summary>Checks the last segment, and returns a scan positioned at the end of the log.</summary>
+    public static SegmentScan ScanTail(string folder, string persistenceId)
+    {
+        var synced = EndMark.Read(EndMarkPath(folder));
+        var tail = Scan(folder, persistenceId, long.MaxValue).Last();
+        CheckEnd(folder, synced, tail.LastRecord);
+        return tail;
+    }
+
+    /// <summary>Throws if the log ends before the record that its <see cref="EndMark"/> names.</summary>
+    public static void CheckEnd(string folder, long synced, long lastRecord)
+    {
+        if (lastRecord < synced)
+        {
+            throw new JournalDamagedException(
+                $"The log in {folder} ends with record {lastRecord}, but records up to {synced} were written: its last segment is damaged"
+                + " or missing.");
+        }
+    }
+
+    /// <summary>Reads frames, starting with the segment that holds record number <c>from</c>. May also return earlier records.</summary>
+    public static IEnumerable<Frame> Frames(string folder, string persistenceId, long from) =>
+        Scan(folder, persistenceId, from).SelectMany(scan => scan.Frames());
+
+    /// <summary>Opens the segments in order and checks for gaps. The caller must read all frames of each one before moving on.</summary>
+    private static IEnumerable<SegmentScan> Scan(string folder, string persistenceId, long from)
+    {
+        var paths = Segments(folder);
+        var starts = paths.Select(path => SegmentScan.HeaderOf(path).PreviousRecord).ToList();
+        SegmentScan? previous = null;
+        foreach (var scan in paths.Skip(starts.FindLastIndex(start => start < from)).Select(SegmentScan.Of))
+        {
+            var (path, header) = (scan.Path, scan.Header);
+            if (header.PersistenceId != persistenceId)
+            {
+                throw new IOException($"{path} belongs to the persistence id '{header.PersistenceId}', not to '{persistenceId}'.");
+            }
+
+            if (previous is not null && header.PreviousRecord != previous.LastRecord)
+            {
+                throw new JournalDamagedException(
+                    $"{previous.Path} is damaged at byte {previous.End}: its last record is {previous.LastRecord}, but the next segment,"
+                    + $" {path}, starts after record {header.PreviousRecord}.");
+            }
+
+            if (SegmentPath(folder, header.Segment) != path)
+            {
+                throw new JournalDamagedException($"{path} has the header of segment {header.Segment}, so it was renamed.");
+            }
+
+            yield return scan;
+            previous = scan;
+        }
+
+        previous?.ReadToEnd();
+        if (previous is not null && starts[0] > previous.DeletedUpTo)
+        {
+            throw new JournalDamagedException(
+                $"The log in {folder} starts after record {starts[0]}, but only records up to {previous.DeletedUpTo} were deleted:"
+                + " segments are missing.");
+        }
+    }
+}

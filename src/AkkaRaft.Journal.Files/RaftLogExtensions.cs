@@ -1,0 +1,21 @@
+using AkkaRaft.Journal.Files;
+using AkkaRaft.Settings;
+
+namespace AkkaRaft;
+
+/// <summary>Selects AkkaRaft's own log as a server's journal.</summary>
+public static class RaftLogExtensions
+{
+    /// <summary>Keeps the journal in <c>log</c> and the snapshots in <c>snapshots</c>, both in one directory.</summary>
+    /// <param name="options">The server's options.</param>
+    /// <param name="directory">The server's own directory. It is created if it does not exist.</param>
+    public static RaftServerOptions UseRaftLog(this RaftServerOptions options, string directory)
+    {
+        ArgumentNullException.ThrowIfNull(options);
+        ArgumentException.ThrowIfNullOrWhiteSpace(directory);
+        const string plugin = RaftLogJournalSettings.Plugin;
+        var folder = Path.Combine(Path.GetFullPath(directory), "log");
+        var settings = new HoconLines().Add($"{plugin}.directory", folder).ToConfig();
+        return options.UseJournal(new RaftJournal(plugin, settings, RaftLogJournal.DefaultConfig), directory);
+    }
+}

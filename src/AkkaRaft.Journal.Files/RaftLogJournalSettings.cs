@@ -1,0 +1,36 @@
+using Akka.Configuration;
+
+namespace AkkaRaft.Journal.Files;
+
+internal sealed record RaftLogJournalSettings(string Directory, int SegmentSize)
+{
+    public const string Plugin = "akka.persistence.journal.raft-log";
+    private const long MinSegmentSize = 64 * 1024;
+    private const long MaxSegmentSize = 1024 * 1024 * 1024;
+
+    public static RaftLogJournalSettings Of(Config section)
+    {
+        var directory = section.GetString("directory", "") ?? "";
+        if (directory.Trim().Length == 0)
+        {
+            throw new ConfigurationException($"{Plugin}.directory is empty: the path of the journal's folder is expected.");
+        }
+
+        return SizeOf(section) is >= MinSegmentSize and <= MaxSegmentSize and var size
+            ? new RaftLogJournalSettings(Path.GetFullPath(directory), (int)size)
+            : throw new ConfigurationException(
+                $"{Plugin}.segment-size is {section.GetString("segment-size", "")}: a size from 64 KiB to 1 GiB is expected.");
+    }
+
+    private static long? SizeOf(Config section)
+    {
+        try
+        {
+            return section.GetByteSize("segment-size", null);
+        }
+        catch (Exception failure) when (failure is FormatException or OverflowException)
+        {
+            return null;
+        }
+    }
+}

@@ -1,0 +1,113 @@
+using AkkaRaft.Diagnostics;
+using AkkaRaft.Snapshots;
+using Microsoft.Win32.SafeHandles;
+
+namespace AkkaRaft.Journal.Files;
+
+/// <summary>Recycles or preallocates segment files, so that a sync does not have to write file system metadata.</summary>
+internal sealed class SegmentPool(string folder, int segmentSize) : IDisposable
+{
+    private const int MinLength = 64 * 1024;
+    public const int MaxSpares = 4;
+    private const string Ending = ".spare";
+    private const int FillAtATime = 256 * 1024;
+
+    private readonly Queue<string> _spares = [];
+    private Task _filling = Task.CompletedTask;
+    private long _made;
+    private bool _isDisposed;
+
+    public void Clear() => Array.ForEach(Directory.GetFiles(folder, "*" + Ending), File.Delete);
+
+    /// <summary>Creates or replaces a segment atomically and durably, with at least <c>room</c> bytes free.</summary>
+    public void Make(SegmentHeader header, string path, ReadOnlySpan<byte> frames, int room)
+    {
+        EndFilling();
+        var spare = _spares.Count > 0 ? _spares.Dequeue() : NextPath();
+        var length = Math.Max(header.Length + frames.Length + (long)room, Math.Min(segmentSize, Math.Max(MinLength, FreeBytes / 2)));
+        CrashPoint.Reached(CrashPoint.BeforeWrite);
+        using (var stream = PrivateFiles.Open(spare, FileMode.OpenOrCreate, FileShare.Read))
+        {
+            var file = stream.SafeFileHandle;
+            Fill(file, length);
+            RandomAccess.Write(file, (header with { FileLength = length }).ToBytes(), 0);
+            Segment.WriteAndSync(file, frames, header.Length);
+        }
+
+        CrashPoint.Reached(CrashPoint.AfterWrite);
+        File.Move(spare, path, overwrite: true);
+        CrashPoint.Reached(CrashPoint.AfterRename);
+        DirectorySync.Flush(folder);
+    }
+
+    public void Prepare()
+    {
+        if (_spares.Count > 0 || segmentSize > FreeBytes / 2)
+        {
+            return;
+        }
+
+        var path = NextPath();
+        _spares.Enqueue(path);
+        _filling = Task.Run(() =>
+        {
+            using var file = PrivateFiles.Open(path, FileMode.OpenOrCreate, FileShare.Read);
+            Fill(file.SafeFileHandle, segmentSize);
+        });
+    }
+
+    /// <summary>
+    /// Renames old segments for reuse, and syncs the folder. Without the sync, a crash could restore the old name of a file that has since
+    /// been overwritten, and the log would look damaged.
+    /// </summary>
+    public void Recycle(IReadOnlyList<string> paths)
+    {
+        foreach (var path in paths)
+        {
+            if (_spares.Count < MaxSpares && new FileInfo(path).Length == segmentSize)
+            {
+                var spare = NextPath();
+                File.Move(path, spare);
+                _spares.Enqueue(spare);
+            }
+            else
+            {
+                File.Delete(path);
+            }
+
+            CrashPoint.Reached(CrashPoint.AfterRename);
+        }
+
+        if (paths.Count > 0)
+        {
+            DirectorySync.Flush(folder);
+        }
+    }
+
+    public void Dispose()
+    {
+        Volatile.Write(ref _isDisposed, true);
+        EndFilling();
+    }
+
+    /// <summary>
+    /// The free space on the disk. A new segment takes at most half of it, so that a server with a nearly full disk can still start and
+    /// record its term and vote.
+    /// </summary>
+    private long FreeBytes => new DriveInfo(OperatingSystem.IsWindows() ? Path.GetPathRoot(folder)! : folder).AvailableFreeSpace;
+
+    private string NextPath() => Path.Combine(folder, $"{++_made}{Ending}");
+
+    /// <summary>Waits for preallocation to end. Errors are ignored here, because they recur when the file is used.</summary>
+    private void EndFilling() => ((IAsyncResult)_filling).AsyncWaitHandle.WaitOne();
+
+    /// <summary>Extends a file with zeros. It syncs in small steps, so that concurrent appends do not wait long.</summary>
+    private void Fill(SafeFileHandle file, long length)
+    {
+        var zeros = new byte[FillAtATime];
+        for (var at = RandomAccess.GetLength(file); at < length && !Volatile.Read(ref _isDisposed); at += FillAtATime)
+        {
+            Segment.WriteAndSync(file, zeros.AsSpan(0, (int)Math.Min(length - at, FillAtATime)), at);
+        }
+    }
+}

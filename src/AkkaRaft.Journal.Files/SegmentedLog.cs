@@ -1,0 +1,171 @@
+using System.Buffers;
+using System.Security.Cryptography;
+using AkkaRaft.Snapshots;
+
+namespace AkkaRaft.Journal.Files;
+
+/// <summary>The log of one persistence id. Only one process can open it at a time.</summary>
+internal sealed class SegmentedLog(string folder, string persistenceId, SegmentPool pool, FileStream lockFile) : IDisposable
+{
+    /// <summary>The maximum size of one write. Limited because a segment must fit in one byte array.</summary>
+    public const int MaxRecordsLength = 1024 * 1024 * 1024;
+
+    private readonly List<(string Path, long PreviousRecord)> _segments = [];
+    private readonly ArrayBufferWriter<byte> _buffer = new(64 * 1024);
+    private Segment _segment = null!;
+    private EndMark _end = null!;
+
+    /// <summary>The highest sequence number ever written, including deleted records. 0 for a new log.</summary>
+    public long LastRecord { get; private set; }
+
+    public long DeletedUpTo { get; private set; }
+
+    public static SegmentedLog Open(RaftLogJournalSettings settings, string persistenceId)
+    {
+        var folder = LogFolder.Of(settings.Directory, persistenceId);
+        MakeFolder(folder);
+        var log = new SegmentedLog(folder, persistenceId, new SegmentPool(folder, settings.SegmentSize), Lock(folder));
+        try
+        {
+            log.Recover();
+            log._end = new EndMark(LogFolder.EndMarkPath(folder));
+            PrivateFiles.Restrict([folder, .. Directory.GetFiles(folder)]);
+            return log;
+        }
+        catch
+        {
+            log.Dispose();
+            throw;
+        }
+    }
+
+    /// <summary>Appends records and returns once they are durable. After an I/O error the log must be reopened.</summary>
+    public void Append(long first, long last, int count, string writer, ReadOnlyMemory<byte> records)
+    {
+        if (first <= LastRecord)
+        {
+            throw new RecordsRefusedException(
+                $"Cannot write record {first} of '{persistenceId}' after record {LastRecord}. Do two actors share this persistence id?");
+        }
+
+        if (records.Length > MaxRecordsLength)
+        {
+            throw new RecordsRefusedException(
+                $"A batch for '{persistenceId}' is too large for one write: {records.Length} bytes, but the limit is {MaxRecordsLength}.");
+        }
+
+        Write(new Frame(FrameKind.Records, LastRecord, last, count, writer, records));
+        LastRecord = last;
+        _end.Write(last);
+    }
+
+    public void DeleteTo(long number)
+    {
+        var upTo = Math.Min(number, LastRecord);
+        if (upTo <= DeletedUpTo)
+        {
+            return;
+        }
+
+        Write(new Frame(FrameKind.Deletion, LastRecord, upTo, 0, "", default));
+        DeletedUpTo = upTo;
+        RemoveSegments();
+    }
+
+    public IEnumerable<Frame> Read(long from) => LogFolder.Frames(folder, persistenceId, from);
+
+    public void Dispose()
+    {
+        _segment?.Dispose();
+        _end?.Dispose();
+        pool.Dispose();
+        lockFile.Dispose();
+    }
+
+    private static void MakeFolder(string folder)
+    {
+        if (!Directory.Exists(folder) && Path.GetDirectoryName(folder) is { } parent)
+        {
+            MakeFolder(parent);
+            PrivateFiles.CreateDirectory(folder);
+            DirectorySync.Flush(parent);
+        }
+    }
+
+    // .NET has no exception type for a locked file. It reports ERROR_SHARING_VIOLATION or the platform's EWOULDBLOCK.
+    public static bool IsLockConflict(IOException failure) => failure.HResult is 11 or 35 or unchecked((int)0x80070020);
+
+    // Locks the folder against other processes. The operating system releases the lock even if the process crashes.
+    public static FileStream Lock(string folder)
+    {
+        try
+        {
+            return PrivateFiles.Open(Path.Combine(folder, "lock"), FileMode.OpenOrCreate, FileShare.None);
+        }
+        catch (IOException cause) when (IsLockConflict(cause))
+        {
+            throw new IOException($"The log in {folder} is in use by another process. Stop that process, or use another directory.", cause);
+        }
+    }
+
+    /// <summary>Rewrites the last segment, to drop a torn frame and to persist any data left in the page cache by a failed sync.</summary>
+    private void Recover()
+    {
+        pool.Clear();
+        _segments.AddRange(LogFolder.Segments(folder).Select(path => (path, SegmentScan.HeaderOf(path).PreviousRecord)));
+        if (_segments.Count == 0)
+        {
+            LogFolder.CheckEnd(folder, EndMark.Read(LogFolder.EndMarkPath(folder)), lastRecord: 0);
+            Begin(segment: 1, room: 0);
+
+            // A killed process may have created these folders without syncing them.
+            DirectorySync.Flush(Path.GetFullPath(Path.Combine(folder, "..")));
+            DirectorySync.Flush(Path.GetFullPath(Path.Combine(folder, "..", "..")));
+            return;
+        }
+
+        var last = LogFolder.ScanTail(folder, persistenceId);
+        (LastRecord, DeletedUpTo) = (last.LastRecord, last.DeletedUpTo);
+        pool.Make(last.Header, last.Path, last.FrameBytes, room: 0);
+        _segment = new Segment(last.Path, last.Header, last.End);
+        RemoveSegments();
+    }
+
+    private void Begin(long segment, int room)
+    {
+        var salt = BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(sizeof(ulong)));
+        var header = new SegmentHeader(salt, segment, LastRecord, DeletedUpTo, persistenceId);
+        var path = LogFolder.SegmentPath(folder, segment);
+        pool.Make(header, path, [], room);
+        _segments.Add((path, LastRecord));
+        _segment?.Dispose();
+        _segment = new Segment(path, header, header.Length);
+    }
+
+    private void Write(Frame frame)
+    {
+        var bytes = _buffer.GetSpan(frame.Length)[..frame.Length];
+        if (!_segment.HasRoom(bytes.Length))
+        {
+            Begin(_segment.Header.Segment + 1, room: bytes.Length);
+        }
+
+        frame.Write(bytes, _segment.Header.Salt);
+        _segment.Append(bytes);
+        if (_segment.IsHalfFull)
+        {
+            pool.Prepare();
+        }
+    }
+
+    /// <summary>Removes the segments that hold only deleted records. It starts with the oldest, so that a crash leaves no gap.</summary>
+    private void RemoveSegments()
+    {
+        var removed = _segments.Skip(1).TakeWhile(next => next.PreviousRecord <= DeletedUpTo).Count();
+        pool.Recycle([.. _segments.Take(removed).Select(segment => segment.Path)]);
+        _segments.RemoveRange(0, removed);
+    }
+}
+
+/// <summary>The log refused a write. Nothing was written, and the log remains usable.</summary>
+internal sealed class RecordsRefusedException(string message) : InvalidOperationException(message);

@@ -1,4 +1,0 @@
-namespace AkkaRaft.Journal;
-
-/// <summary>A log cannot be used because durable records were lost: a file is missing or corrupt.</summary>
-public sealed class JournalDamagedException(string message) : DataDamagedException(message);

@@ -1,0 +1,67 @@
+using Akka.Actor;
+using Akka.Actor.Setup;
+using Akka.Configuration;
+
+namespace AkkaRaft;
+
+/// <summary>
+/// Describes the Akka.Persistence plugin that stores a server's log. Pass it to <see cref="RaftServerOptions.UseJournal"/>. Derive from it
+/// to check the storage before the server starts.
+/// </summary>
+/// <remarks>
+/// The plugin must confirm a write only when it would survive a power cut. It must replay all confirmed records in order, or fail. It must
+/// remember the highest sequence number after a deletion. Its section needs <c>replay-filter.mode = fail</c>.
+/// </remarks>
+/// <param name="plugin">The path of the plugin's HOCON section. Other persistent actors should not use that section.</param>
+/// <param name="settings">Settings that override the application's HOCON, such as a connection string.</param>
+/// <param name="defaults">Settings that the application's HOCON can override.</param>
+public class RaftJournal(string plugin, Config settings, Config defaults)
+{
+    /// <summary>The section of <see cref="SqlDefaults"/> and <see cref="SqlSettings"/>.</summary>
+    public const string SqlPlugin = "akka.persistence.journal.raft-sql";
+
+    /// <summary>Defaults for a journal on Akka.Persistence.Sql. Add that package's own defaults as a fallback.</summary>
+    public static Config SqlDefaults => ConfigurationFactory.FromResource("AkkaRaft.sql-journal.conf", typeof(RaftJournal).Assembly);
+
+    /// <summary>The path of the plugin's HOCON section.</summary>
+    public string Plugin { get; } = plugin ?? throw new ArgumentNullException(nameof(plugin));
+
+    /// <summary>Settings that override the application's HOCON.</summary>
+    public Config Settings { get; } = settings ?? throw new ArgumentNullException(nameof(settings));
+
+    /// <summary>Settings that the application's HOCON can override.</summary>
+    public Config Defaults { get; } = defaults ?? throw new ArgumentNullException(nameof(defaults));
+
+    /// <summary>Returns the settings for a journal on Akka.Persistence.Sql.</summary>
+    /// <param name="provider">The name of a linq2db provider, such as <c>SqlServer.2022</c>.</param>
+    /// <param name="connectionString">The connection string. Servers should not share a database.</param>
+    /// <param name="createsTables">Whether the plugin creates missing tables.</param>
+    public static Config SqlSettings(string provider, string connectionString, bool createsTables = false) => new HoconLines()
+        .Add($"{SqlPlugin}.provider-name", provider)
+        .Add($"{SqlPlugin}.connection-string", connectionString)
+        .Add($"{SqlPlugin}.auto-initialize", createsTables)
+        .ToConfig();
+
+    /// <summary>Returns an additional actor system setup that the plugin needs, or null.</summary>
+    /// <param name="existing">The setups that the application has added so far.</param>
+    public virtual Setup? SetupFor(IEnumerable<Setup> existing) => null;
+
+    /// <summary>Checks the storage before the server starts. The server's directory already exists.</summary>
+    /// <exception cref="RaftJournalException">
+    /// The storage cannot be used, and the host fails to start. If the inner exception is a transient <c>DbException</c>, the host starts
+    /// and calls this method again each second.
+    /// </exception>
+    /// <exception cref="DataDamagedException">The storage has lost records.</exception>
+    public virtual void Prepare(ActorSystem system, ServerId server)
+    {
+    }
+
+    /// <summary>Returns the id of the journal plugin, or of its <c>direct</c> subsection if <c>direct-writes</c> is on.</summary>
+    internal static string WriterOf(ActorSystem system, RaftSettings server)
+    {
+        var config = system.Settings.Config;
+        var id = server.JournalPluginId.Length > 0 ? server.JournalPluginId : config.GetString("akka.persistence.journal.plugin");
+        var writesDirectly = config.HasPath($"{id}.direct") && config.GetBoolean($"{id}.direct-writes");
+        return writesDirectly ? $"{id}.direct" : server.JournalPluginId;
+    }
+}

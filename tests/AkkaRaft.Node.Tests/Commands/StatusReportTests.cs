@@ -1,0 +1,149 @@
+using System.Text.Json;
+using AkkaRaft.Core;
+using AkkaRaft.Core.Leader;
+using AkkaRaft.Node.Commands.Monitoring;
+using Spectre.Console;
+
+namespace AkkaRaft.Node.Tests.Commands;
+
+/// <summary>What a status says beyond the table.</summary>
+public sealed class StatusReportTests
+{
+    [Fact]
+    public void A_member_that_is_lost_is_named_with_the_command_that_removes_it()
+    {
+        var leader = Report("node1", RaftRole.Leader, term: 3, lost: ["node3"]);
+        var former = Report("node2", RaftRole.Leader, term: 2, lost: ["node1"]);
+
+        var advice = JsonDocument.Parse(StatusReport.ToJson([former, leader])).RootElement.GetProperty("advice");
+
+        Assert.EndsWith("akkaraft member remove node3 --contact 127.0.0.1:1", Assert.Single(advice.EnumerateArray()).GetString());
+    }
+
+    [Fact]
+    public void A_cluster_with_a_leader_shows_the_leader_and_how_much_is_committed()
+    {
+        NodeReport[] reports = [Report("node1", RaftRole.Leader, term: 3), Report("node2", RaftRole.Follower, term: 3), Silent("node3")];
+
+        Assert.Equal(
+            "Cluster test: node1 leads in term 3, 2 of 3 voters answer. Entries committed per second: 120.",
+            ClusterSummary.Of(reports).ToText(120.4));
+        var cluster = JsonDocument.Parse(StatusReport.ToJson(reports)).RootElement.GetProperty("cluster");
+        Assert.True(cluster.GetProperty("quorum").GetBoolean());
+        Assert.Equal("node1", cluster.GetProperty("leader").GetString());
+    }
+
+    [Fact]
+    public void A_cluster_without_a_quorum_says_so_though_a_node_still_leads()
+    {
+        var summary = ClusterSummary.Of([Report("node1", RaftRole.Leader, term: 3), Silent("node2"), Silent("node3")]);
+
+        Assert.False(summary.HasQuorum);
+        Assert.Equal("Cluster test: no quorum. 1 of 3 voters answers, and 2 are needed: writes wait.", summary.ToText());
+    }
+
+    [Fact]
+    public void A_cluster_without_a_leader_says_so()
+    {
+        var summary = ClusterSummary.Of([Report("node1", RaftRole.Candidate, term: 4), Report("node2", RaftRole.Follower, term: 3)]);
+
+        Assert.Equal("Cluster test: no leader in term 4. 2 of 3 voters answer: an election will follow.", summary.ToText());
+    }
+
+    [Fact]
+    public void A_member_that_a_candidate_cannot_reach_is_named()
+    {
+        var candidate = Report("node1", RaftRole.PreCandidate, term: 4);
+        candidate = candidate with { Status = candidate.Status! with { UnresponsiveMembers = [new ServerId("node2"), new ServerId("node3")] } };
+
+        var summary = ClusterSummary.Of([candidate, Report("node2", RaftRole.Follower, term: 4), Silent("node3")]);
+
+        Assert.StartsWith("Cluster test: no leader in term 4. 2 of 3 voters answer, but node1 cannot reach node2: ", summary.ToText());
+    }
+
+    [Fact]
+    public void A_cluster_of_which_no_node_answers_has_no_name() =>
+        Assert.Equal("No node answers.", ClusterSummary.Of([Silent("node1")]).ToText());
+
+    [Fact]
+    public void A_followers_lag_is_what_the_leader_has_and_the_follower_has_not_confirmed()
+    {
+        var leader = Report("node1", RaftRole.Leader, term: 3);
+        leader = leader with
+        {
+            Status = leader.Status! with
+            {
+                LastLogIndex = new LogIndex(20), Progress = [new MemberStatus(new ServerId("node2"), new LogIndex(13), default, default)],
+            },
+        };
+
+        var nodes = JsonDocument.Parse(StatusReport.ToJson([leader, Silent("node2"), Silent("node3")])).RootElement.GetProperty("nodes");
+
+        Assert.Equal([null, 7, null], nodes.EnumerateArray().Select(node =>
+            node.GetProperty("lag").ValueKind == JsonValueKind.Null ? null : (long?)node.GetProperty("lag").GetInt64()));
+    }
+
+    [Fact]
+    public void The_table_has_the_free_disk_and_the_error_that_a_process_ended_with()
+    {
+        var (roomy, full) = (Report("node1", RaftRole.Leader, term: 3), Report("node2", RaftRole.Follower, term: 3));
+        roomy = roomy with { Status = roomy.Status! with { FreeDiskBytes = 12_345_678_901 } };
+        full = full with { Status = full.Status! with { FreeDiskBytes = 1000, IsDiskFull = true, LastFailure = "the journal was locked" } };
+        var ended = Silent("node3") with { Ended = "ended with 2", LastOutput = "akkaraft: there is no file node3.conf" };
+
+        var rows = Rendered(StatusReport.ToTable([roomy, full, ended])).Split('\n');
+
+        Assert.Contains(" 11.5 GiB ", RowOf("node1"));
+        Assert.Matches(" full .* has failed: the journal was locked ", RowOf("node2"));
+        Assert.Matches(" ended with 2 .* akkaraft: there is no file node3.conf ", RowOf("node3"));
+
+        string RowOf(string node) => Assert.Single(rows, row => row.StartsWith($"│ {node} ", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public void The_rate_is_over_the_last_seconds()
+    {
+        var rate = new CommitRate();
+        var second = System.Diagnostics.Stopwatch.Frequency;
+
+        Assert.Null(rate.Next(new LogIndex(100), 0));
+        Assert.Equal(50, rate.Next(new LogIndex(150), second));
+        Assert.Equal(150, rate.Next(new LogIndex(400), 2 * second));
+        Assert.Equal(0, rate.Next(new LogIndex(400), 9 * second));
+        Assert.Equal(0, rate.Next(new LogIndex(3), 10 * second));
+    }
+
+    private static string Rendered(Table table)
+    {
+        using var text = new StringWriter();
+        var console = AnsiConsole.Create(new AnsiConsoleSettings { Ansi = AnsiSupport.No, Out = new AnsiConsoleOutput(text) });
+        console.Profile.Width = 200;
+        console.Write(table);
+        return text.ToString();
+    }
+
+    private static NodeReport Silent(string name) => new($"akka.tcp://akkaraft@127.0.0.1:{name[^1]}/user/raft", name, null);
+
+    private static NodeReport Report(string name, RaftRole role, long term, params string[] lost) => new(
+        $"akka.tcp://akkaraft@127.0.0.1:{name[^1]}/user/raft",
+        name,
+        new RaftStatus
+        {
+            ClusterId = "test",
+            Server = new ServerId(name),
+            History = 1,
+            Membership = MembershipStatus.Voter,
+            Role = role,
+            Term = new Term(term),
+            LastLogIndex = LogIndex.Zero,
+            CommitIndex = LogIndex.Zero,
+            LastApplied = LogIndex.Zero,
+            PendingWrites = 0,
+            Leader = null,
+            Members = [.. Enumerable.Range(1, 3).Select(node =>
+                new RaftMember(new ServerId($"node{node}"), $"akka.tcp://akkaraft@127.0.0.1:{node}/user/raft"))],
+            UnresponsiveMembers = [],
+            LostMembers = [.. lost.Select(member => new ServerId(member))],
+            DroppedMessages = 0,
+        });
+}

@@ -1,0 +1,84 @@
+using AkkaRaft.Node.Configuration;
+using AkkaRaft.Node.Hosting;
+
+namespace AkkaRaft.Node.Tests.Configuration;
+
+/// <summary>The keys of the program itself, <c>akkaraft</c>, with values that cannot work.</summary>
+public sealed class NodeSettingsTests
+{
+    [Theory]
+    [InlineData("akkaraft.data-directory=", "akkaraft.data-directory is empty", "the path of a folder is expected")]
+    [InlineData("akkaraft.data-directry=data", "akkaraft.data-directry is not a setting", "akkaraft.data-directory")]
+    [InlineData("akkaraft.event-loop=perhaps", "akkaraft.event-loop is 'perhaps'", "on or off is expected")]
+    [InlineData("akkaraft.event-lop=off", "akkaraft.event-lop is not a setting", "akkaraft.event-loop")]
+    [InlineData("akkaraft.http=on", "akkaraft.http is 'on'", "a section with port, hostname is expected")]
+    [InlineData("akkaraft.http.prt=8080", "akkaraft.http.prt is not a setting", "port, hostname")]
+    [InlineData("akkaraft.http.port=many", "akkaraft.http.port is 'many'", "a port from 1 to 65535")]
+    [InlineData("akkaraft.http.port=65536", "akkaraft.http.port is '65536'", "a port from 1 to 65535")]
+    [InlineData("akkaraft.otlp.endpoint=collector", "akkaraft.otlp.endpoint is 'collector'", "\"http://127.0.0.1:4317\"")]
+    [InlineData("akkaraft.otlp.endpont=x", "akkaraft.otlp.endpont is not a setting", "endpoint")]
+    [InlineData("akkaraft.htp.port=1", "akkaraft.htp is not a setting", "akkaraft.http")]
+    [InlineData("akkaraft.tls=ca.pem", "akkaraft.tls is 'ca.pem'", "a section with ca, certificate, key, validate-host-name is expected")]
+    [InlineData("akkaraft.tls.certficate=a.pem", "akkaraft.tls.certficate is not a setting", "certificate")]
+    [InlineData("akkaraft.tls.ca=ca.pem", "akka.remote.dot-netty.tcp.enable-ssl is off", "it must be on")]
+    [InlineData("akka-raft.discovery=cluster", "akka-raft.discovery is 'cluster'", "static is expected")]
+    [InlineData("akka-raft.max-command-size=16B", "akka-raft.max-command-size is '16B'", "a size from 1KiB to 2147483647B")]
+    [InlineData("akka.persistence.journal.sql.connection-string=Data Source=:memory:", "string is 'Data Source=:memory:'", "a file")]
+    public void A_value_that_cannot_work_is_refused_with_the_key_the_value_and_what_would_be_right(
+        string setting, string found, string expected)
+    {
+        var message = Assert.Throws<NodeConfigurationException>(() => NodeHost.Load(File(setting))).Message;
+
+        Assert.Contains(found, message);
+        Assert.Contains(expected, message);
+    }
+
+    [Theory]
+    [InlineData("akkaraft.event-loop=on", true)]
+    [InlineData("akkaraft.event-loop=off", false)]
+    [InlineData("akka.remote.dot-netty.tcp.enable-ssl=on", false)]
+    public void A_node_has_an_event_loop_unless_it_is_told_not_to_or_has_TLS(string setting, bool expected)
+    {
+        var config = NodeRemoting.AddTo(File(setting).Config);
+
+        Assert.Equal(expected, config.HasPath("akka.remote.dot-netty.tcp.transport-class"));
+        Assert.Equal(expected, config.HasPath("akka-raft.state-machine-dispatcher"));
+    }
+
+    [Fact]
+    public void A_node_serves_HTTP_on_loopback_alone()
+    {
+        Assert.Null(HttpSettings.In(File("akkaraft.http.hostname=::1").Config));
+        Assert.Null(HttpSettings.In(File("akkaraft.http.port=0").Config));
+        Assert.Equal("127.0.0.1", HttpSettings.In(File("akkaraft.http.port=8080").Config)!.Address.ToString());
+        var message = Assert.Throws<NodeConfigurationException>(
+            () => NodeHost.Load(File("akkaraft.http.port=8080", "akkaraft.http.hostname=0.0.0.0"))).Message;
+        Assert.Contains("akkaraft.http.hostname is '0.0.0.0', but a loopback address is expected", message);
+    }
+
+    [Theory]
+    [InlineData("directory=", "raft-log.directory is empty", "the path of the journal's folder is expected")]
+    [InlineData("segment-size=1KiB", "raft-log.segment-size is 1KiB", "a size from 64 KiB to 1 GiB is expected")]
+    [InlineData("segment-size=256MiB", "raft-log.segment-size is 256MiB", "at most akka-raft.min-free-disk (65536 KiB) is expected")]
+    [InlineData("segment-size=many", "raft-log.segment-size is many", "a size from 64 KiB to 1 GiB is expected")]
+    [InlineData("segmentsize=1MiB", "raft-log.segmentsize is not a setting", "akka.persistence.journal.raft-log.segment-size")]
+    [InlineData("directry=elsewhere", "raft-log.directry is not a setting", "akka.persistence.journal.raft-log.directory")]
+    public void A_setting_of_the_raft_log_that_cannot_work_is_refused_in_the_same_way(string setting, string found, string expected)
+    {
+        string[] settings = ["akka-raft.server-id=node1", $"akka.persistence.journal.raft-log.{setting}"];
+        var file = NodeConfiguration.Load(Path.Combine(ClusterFiles.HoconFolder, "raft-log.conf"), settings);
+
+        var message = Assert.Throws<NodeConfigurationException>(() => NodeHost.Load(file)).Message;
+
+        Assert.Contains(found, message);
+        Assert.Contains(expected, message);
+        Assert.Contains("--set", message);
+    }
+
+    [Fact]
+    public void A_files_own_keys_are_its_own_business() =>
+        NodeHost.Load(File("akkaraft.postgres=Host=db", "akkaraft.ttl=5s", "akkaraft.data-directory=elsewhere"));
+
+    private static NodeConfiguration File(params string[] settings) =>
+        NodeConfiguration.Load(Path.Combine(ClusterFiles.HoconFolder, "node1.conf"), settings);
+}

@@ -1,0 +1,26 @@
+using AkkaRaft.Node.Hosting;
+using AkkaRaft.Node.Storage;
+using AkkaRaft.Testing;
+
+namespace AkkaRaft.Node.Tests.Hosting;
+
+/// <summary>The node files that <c>akkaraft cluster</c> writes.</summary>
+public sealed class ClusterFilesTests
+{
+    [Fact]
+    public void A_cluster_on_other_ports_keeps_its_files_with_its_data_and_no_other_cluster_starts_on_that_data()
+    {
+        using var folder = new TemporaryFolder();
+        var data = Path.Combine(folder.Path, "node1");
+        ClusterFiles.For(3, 5101, folder.Path, JournalKind.RaftLog);
+        DataDirectory.Open(data, "local-5101", "node1").Dispose();
+
+        ClusterFiles.For(3, 5101, folder.Path, JournalKind.RaftLog);
+        var ofCluster = Assert.Throws<NodeException>(() => ClusterFiles.For(3, ClusterFiles.FirstPort, folder.Path, JournalKind.RaftLog));
+        var ofNode = Assert.Throws<NodeException>(() => DataDirectory.Open(data, "local", "node1"));
+
+        Assert.Contains("port = 5101", File.ReadAllText(Path.Combine(folder.Path, "hocon", "node1.conf")));
+        Assert.Contains("has the data of the cluster 'local-5101', not of 'local'", ofCluster.Message);
+        Assert.Contains("'local-5101'", ofNode.Message);
+    }
+}

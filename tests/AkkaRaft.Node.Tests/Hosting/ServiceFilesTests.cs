@@ -1,0 +1,49 @@
+using System.Text.Json;
+using System.Text.RegularExpressions;
+using AkkaRaft.Node.Commands;
+using AkkaRaft.Node.Configuration;
+using AkkaRaft.Node.Hosting;
+using AkkaRaft.Testing;
+
+namespace AkkaRaft.Node.Tests.Hosting;
+
+/// <summary>The files by which a node becomes a service, and the node's own file on their page.</summary>
+public sealed partial class ServiceFilesTests
+{
+    [Fact]
+    public void The_unit_and_the_image_start_the_program_as_its_command_line_has_it()
+    {
+        var unit = Command().Match(Read("deploy/akkaraft.service")).Groups[1].Value;
+        var image = JsonSerializer.Deserialize<string[]>(Arguments().Match(Read("deploy/Dockerfile")).Groups[1].Value)!;
+
+        Assert.All([unit.Split(' '), image], arguments =>
+        {
+            Assert.Empty(CommandLine.Parse(arguments).Errors);
+            Assert.Equal(["node", "--config", "/etc/akkaraft/node.conf"], arguments);
+        });
+    }
+
+    [Fact]
+    public void The_nodes_file_on_the_page_is_whole()
+    {
+        using var folder = new TemporaryFolder();
+        var file = folder.File("node.conf", NodeFile().Match(Read("docs/guide/operations.md")).Groups[1].Value);
+
+        var (_, settings) = NodeHost.Load(NodeConfiguration.Load(file));
+
+        Assert.Equal("shop", settings.ClusterId);
+        Assert.Equal(["node1", "node2", "node3"], settings.Members.Select(member => member.Id.Value));
+        Assert.All(settings.Members, member => Assert.EndsWith(".example.com:4051", member.Address));
+    }
+
+    private static string Read(string name) => File.ReadAllText(Path.Combine(Checkout.Root, name));
+
+    [GeneratedRegex("^ExecStart=/opt/akkaraft/akkaraft (.*)$", RegexOptions.Multiline)]
+    private static partial Regex Command();
+
+    [GeneratedRegex(@"^CMD (\[.*\])$", RegexOptions.Multiline)]
+    private static partial Regex Arguments();
+
+    [GeneratedRegex("^```hocon\n(include \"tls.conf\".*?)^```", RegexOptions.Multiline | RegexOptions.Singleline)]
+    private static partial Regex NodeFile();
+}

@@ -1,0 +1,52 @@
+// The example of docs/guide/testing.md. A test checks that the two are the same.
+using AkkaRaft.Core;
+using AkkaRaft.Core.Messages;
+using AkkaRaft.TestKit;
+
+namespace AkkaRaft.Samples.Tests;
+
+public sealed class BankTests() : RaftTestKit(stateMachine: () => new Bank(latestRules: 1))
+{
+    [Fact]
+    public async Task Each_deposit_applies_once_on_a_bad_network()
+    {
+        Network.Drop<AppendEntries>(probability: 0.3);
+        Network.Delay<AppendEntriesReply>(by: TimeSpan.FromMilliseconds(40), from: Servers[1]);
+        Network.Duplicate<AppendEntries>(after: TimeSpan.FromMilliseconds(10));
+        Network.Reorder<RaftMessage>(within: TimeSpan.FromMilliseconds(20));
+
+        var client = CreateClient();
+        await Await(Task.WhenAll(Enumerable.Range(0, 10).Select(_ => client.ProposeAsync(new Deposit("ann", 1)))));
+
+        Assert.Equal(10, await Await(client.QueryAsync(new Total())));
+    }
+
+    [Fact]
+    public async Task An_isolated_leader_cannot_commit()
+    {
+        var leader = await AwaitLeader();
+        Network.CutOff(leader);
+        var lost = Propose(leader, new Deposit("ann", 1));
+        await AwaitLeader(except: leader);
+
+        Network.Heal();
+        await AwaitConvergence();
+        Assert.NotNull(lost.Failure);
+        Assert.Empty(Applied(leader));
+    }
+
+    [Fact]
+    public async Task Fees_begin_when_all_servers_are_upgraded()
+    {
+        var client = CreateClient();
+        await Await(client.ProposeAsync(new Deposit("ann", 500)));
+        foreach (var server in Servers)
+        {
+            await Await(client.ProposeAsync(new Transfer("ann", "bob", 100)));
+            await Upgrade(server, () => new Bank(latestRules: 2));
+        }
+        await Await(() => Servers.All(server => Status(server).Rules == 2), "the activation");
+        await Await(client.ProposeAsync(new Transfer("ann", "bob", 100)));
+        Assert.Equal(1, await Await(client.QueryAsync(new Balance("fees"))));
+    }
+}

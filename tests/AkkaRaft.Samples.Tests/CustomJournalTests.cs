@@ -1,0 +1,99 @@
+using Akka.Actor;
+using Akka.Hosting;
+using Akka.Persistence.Sql;
+using AkkaRaft.Core;
+using AkkaRaft.Hosting;
+using AkkaRaft.Testing;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+
+namespace AkkaRaft.Samples.Tests;
+
+/// <summary>An application can bring its own journal.</summary>
+public sealed class CustomJournalTests : IDisposable
+{
+    private readonly TemporaryFolder _folder = new();
+    private readonly int _port = Ports.Free(1)[0];
+
+    public void Dispose() => _folder.Dispose();
+
+    [Fact]
+    public async Task A_server_keeps_its_log_in_the_journal_of_the_application()
+    {
+        var journal = new CustomJournal(Path.Combine(_folder.Path, "custom.db"));
+
+        Assert.Equal(5L, await StartAndAddAsync(journal, 5));
+        Assert.Equal(7L, await StartAndAddAsync(journal, 2));
+
+        Assert.Equal([new ServerId("a"), new ServerId("a")], journal.PreparedFor);
+        Assert.True(File.Exists(Path.Combine(_folder.Path, "custom.db")));
+    }
+
+    [Fact]
+    public async Task A_journal_can_refuse_to_start()
+    {
+        var journal = new CustomJournal(Path.Combine(_folder.Path, "custom.db")) { Refusal = new("The database could lose writes.") };
+
+        var failure = await Assert.ThrowsAsync<RaftStartException>(() => StartAndAddAsync(journal, 1));
+
+        Assert.Same(journal.Refusal, failure.InnerException);
+    }
+
+    private async Task<long> StartAndAddAsync(RaftJournal journal, long amount)
+    {
+        var builder = Host.CreateEmptyApplicationBuilder(null);
+        builder.Services.AddRaftClient().AddAkka("app", akka => akka
+            .AddHocon("akka.loglevel = OFF, akka-raft.min-free-disk = 0", HoconAddMode.Prepend)
+            .WithRaft<Sum>(raft =>
+            {
+                raft.ServerId = "a";
+                // Without snapshots, the sum can come back only from the journal.
+                raft.KeepWholeLog = true;
+                raft.AddMembers($"a=127.0.0.1:{_port}").UseJournal(journal, _folder.Path);
+            }));
+        using var host = builder.Build();
+        try
+        {
+            await host.StartAsync();
+            var client = host.Services.GetRequiredService<RaftClient>();
+            await client.WhenReadyAsync().WaitAsync(TimeSpan.FromMinutes(1));
+            return (await client.ProposeAsync<long>(amount)).Result;
+        }
+        finally
+        {
+            await host.StopAsync();
+        }
+    }
+
+    private sealed class CustomJournal(string file) : RaftJournal(
+        SqlPlugin,
+        SqlSettings("SQLite.MS", $"Data Source={file};Pooling=False", createsTables: true),
+        SqlDefaults.WithFallback(SqlPersistence.DefaultConfiguration))
+    {
+        public List<ServerId> PreparedFor { get; } = [];
+
+        public RaftJournalException? Refusal { get; init; }
+
+        public override void Prepare(ActorSystem system, ServerId server)
+        {
+            PreparedFor.Add(server);
+            if (Refusal is not null)
+            {
+                throw Refusal;
+            }
+        }
+    }
+
+    private sealed class Sum : IStateMachine
+    {
+        private long _sum;
+
+        public object? Apply(LogIndex index, object command)
+        {
+            _sum += (long)command;
+            return _sum;
+        }
+
+        public object? Query(object query) => _sum;
+    }
+}
