@@ -1,0 +1,53 @@
+name: CI
+
+on:
+  push:
+    branches: [main]
+  pull_request:
+
+permissions:
+  contents: read
+
+concurrency:
+  group: ${{ github.workflow }}-${{ github.ref }}
+  cancel-in-progress: true
+
+jobs:
+  test:
+    runs-on: ubuntu-latest
+    timeout-minutes: 90
+    # .ci/run installs Debian packages, and needs root for that. Some tests trace processes or mount a small disk.
+    container:
+      image: debian:trixie
+      options: --init --privileged
+    steps:
+      - run: apt-get update -q && apt-get install -y -q --no-install-recommends ca-certificates curl git libicu-dev
+      - uses: actions/checkout@v4
+        with:
+          # MinVer needs the tags and the history.
+          fetch-depth: 0
+      - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      - uses: actions/setup-dotnet@v4
+        with:
+          global-json-file: global.json
+      - run: .ci/run
+
+  build:
+    strategy:
+      fail-fast: false
+      matrix:
+        os: [windows-latest, macos-latest]
+    runs-on: ${{ matrix.os }}
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          fetch-depth: 0
+      - uses: actions/setup-dotnet@v4
+        with:
+          global-json-file: global.json
+      - run: dotnet build AkkaRaft.sln
+      - run: dotnet test tests/AkkaRaft.Core.Tests --no-build
+      # This builds the program in Release and starts it.
+      - run: ./run-cluster.ps1 --help
+        shell: pwsh
