@@ -10,7 +10,7 @@ namespace AkkaRaft.Analyzers;
 public sealed class DeterminismAnalyzer : DiagnosticAnalyzer
 {
     /// <inheritdoc />
-    public override ImmutableArray<DiagnosticDescriptor> SupportedDiagnostics => Rules.All;
+    public override ImmutableArray<DiagnosticDescriptor> SupportedDiagnostics => DeterminismHazards.All;
 
     /// <inheritdoc />
     public override void Initialize(AnalysisContext context)
@@ -22,24 +22,24 @@ public sealed class DeterminismAnalyzer : DiagnosticAnalyzer
             if (start.Compilation.GetTypeByMetadataName("AkkaRaft.IStateMachine") is { } stateMachine)
             {
                 var graph = new CallGraph(stateMachine);
-                start.RegisterOperationAction(graph.Add, Rules.Operations);
+                start.RegisterOperationAction(graph.Add, DeterminismHazards.Operations);
                 start.RegisterCompilationEndAction(graph.ReportReachable);
             }
         });
     }
 
+    /// <summary>Records which members use which, to report only the code that a state machine can reach.</summary>
     private sealed class CallGraph(INamedTypeSymbol stateMachine)
     {
         private readonly ConcurrentDictionary<ISymbol, Node> _nodes = new(SymbolEqualityComparer.Default);
 
         public void Add(OperationAnalysisContext context)
         {
-            var (operation, owner) = (context.Operation, context.ContainingSymbol);
+            var operation = context.Operation;
+            var owner = context.ContainingSymbol;
             var isEntry = IsEntry(owner);
-
-            // An instance initializer runs when the object is created, so record it under its type rather than under its member.
-            var node = NodeOf(isEntry ? stateMachine : owner is IMethodSymbol || owner.IsStatic ? owner : owner.ContainingType ?? owner);
-            var used = Rules.MemberOf(operation);
+            var node = NodeOf(isEntry ? stateMachine : RunnerOf(owner));
+            var used = DeterminismHazards.MemberOf(operation);
             if (used is not null && SymbolEqualityComparer.Default.Equals(used.ContainingAssembly, owner.ContainingAssembly))
             {
                 node.Calls.Enqueue(NodeOf(used));
@@ -49,12 +49,22 @@ public sealed class DeterminismAnalyzer : DiagnosticAnalyzer
                 }
             }
 
-            if (Rules.BrokenBy(operation) is { } rule)
+            if (DeterminismHazards.HazardOf(operation) is { } hazard)
             {
+                var keyword = operation.Syntax.GetFirstToken();
+                var warning = used is null
+                    ? Diagnostic.Create(hazard, keyword.GetLocation(), keyword.Text)
+                    : Diagnostic.Create(hazard, operation.Syntax.GetLocation(), NameOf(used));
+
                 // Report entry points immediately, so that editors show the warning. Warnings found via the call graph need a build.
-                Action<Diagnostic> report = isEntry ? context.ReportDiagnostic : node.Warnings.Enqueue;
-                var location = used is null ? operation.Syntax.GetFirstToken().GetLocation() : operation.Syntax.GetLocation();
-                report(Diagnostic.Create(rule, location, NameOf(used) ?? operation.Syntax.GetFirstToken().Text));
+                if (isEntry)
+                {
+                    context.ReportDiagnostic(warning);
+                }
+                else
+                {
+                    node.Warnings.Enqueue(warning);
+                }
             }
         }
 
@@ -65,13 +75,26 @@ public sealed class DeterminismAnalyzer : DiagnosticAnalyzer
             while (pending.Count > 0)
             {
                 var node = pending.Pop();
-                node.Warnings.ToList().ForEach(context.ReportDiagnostic);
-                node.Calls.Where(seen.Add).ToList().ForEach(pending.Push);
+                foreach (var warning in node.Warnings)
+                {
+                    context.ReportDiagnostic(warning);
+                }
+
+                foreach (var called in node.Calls)
+                {
+                    if (seen.Add(called))
+                    {
+                        pending.Push(called);
+                    }
+                }
             }
         }
 
-        private static string? NameOf(ISymbol? member) =>
-            member is null ? null : member.Name == ".ctor" ? member.ContainingType.Name : $"{member.ContainingType?.Name}.{member.Name}";
+        /// <summary>An instance initializer runs when the object is created, so it counts as code of its type, not of its member.</summary>
+        private static ISymbol RunnerOf(ISymbol owner) => owner is IMethodSymbol || owner.IsStatic ? owner : owner.ContainingType ?? owner;
+
+        private static string NameOf(ISymbol member) =>
+            member.Name == ".ctor" ? member.ContainingType.Name : $"{member.ContainingType?.Name}.{member.Name}";
 
         /// <summary>Whether the analysis starts at this member. Query, Accepts and Capture are exempt: they change no state.</summary>
         private bool IsEntry(ISymbol member) =>
@@ -89,6 +112,7 @@ public sealed class DeterminismAnalyzer : DiagnosticAnalyzer
         };
     }
 
+    /// <summary>A member or a type: what it uses, and the warnings to report if it turns out to be reachable.</summary>
     private sealed class Node
     {
         public ConcurrentQueue<Node> Calls { get; } = new();

@@ -20,8 +20,7 @@ internal sealed class HostFailures
     {
         _services = DependencyResolver.For(system).Resolver.GetService<IServiceProvider>();
         _lifetime = _services.GetService<IHostApplicationLifetime>();
-        _setExitCode = _services.GetService<SetExitCode>()
-            ?? (code => Environment.ExitCode = Environment.ExitCode == 0 ? code : Environment.ExitCode);
+        _setExitCode = _services.GetService<SetExitCode>() ?? SetFirstExitCode;
     }
 
     public CancellationToken Stopping => _lifetime?.ApplicationStopping ?? CancellationToken.None;
@@ -56,5 +55,14 @@ internal sealed class HostFailures
         var log = _services.GetService<ILoggerFactory>()?.CreateLogger(RaftLogger.Category);
         log?.LogCritical("Raft cannot start: {Why}", why);
         return new RaftStartException(why, cause, isLogged: log?.IsEnabled(LogLevel.Critical) == true);
+    }
+
+    /// <summary>Keeps an exit code that the application has already set.</summary>
+    private static void SetFirstExitCode(int code)
+    {
+        if (Environment.ExitCode == 0)
+        {
+            Environment.ExitCode = code;
+        }
     }
 }

@@ -4,6 +4,7 @@ using AkkaRaft.Settings;
 
 namespace AkkaRaft.Hosting;
 
+/// <summary>Puts a server's options into the configuration of Akka.Hosting.</summary>
 internal static class HostSettings
 {
     public static void PutInto(this HoconLines lines, AkkaConfigurationBuilder akka) =>
@@ -28,6 +29,7 @@ internal static class HostSettings
         ListenAtOwnAddress(options, akka);
     }
 
+    /// <summary>Sets a key unless the application has set it in HOCON.</summary>
     private static void ReplaceDefault(AkkaConfigurationBuilder akka, string key, object? value)
     {
         if (HoconLines.HasDefault(akka.Configuration.GetOrElse(Config.Empty), key))
@@ -36,16 +38,27 @@ internal static class HostSettings
         }
     }
 
+    /// <summary>Adds remoting at the server's own <c>host:port</c>, as a fallback for applications that configure none.</summary>
     private static void ListenAtOwnAddress(RaftServerOptions options, AkkaConfigurationBuilder akka)
     {
-        if (options.Members.TryGetValue(options.ServerId ?? "", out var own) && SystemConfig.IsShort(own ?? "")
-            && Uri.TryCreate($"tcp://{own}", UriKind.Absolute, out var address) && address.Port > 0)
+        if (!options.Members.TryGetValue(options.ServerId ?? "", out var own) || !SystemConfig.IsShort(own ?? ""))
         {
-            // With Akka's default for tcp-reuse-addr, a second process could listen on the same port.
-            const string tcp = "akka.remote.dot-netty.tcp";
-            var remoting = new HoconLines().Add("akka.actor.provider", "remote")
-                .Add($"{tcp}.hostname", address.Host).Add($"{tcp}.port", address.Port).Add($"{tcp}.tcp-reuse-addr", false);
-            akka.AddHocon(remoting.ToConfig(), HoconAddMode.Append);
+            return;
         }
+
+        // The check of the settings reports a malformed address.
+        if (!Uri.TryCreate($"tcp://{own}", UriKind.Absolute, out var address) || address.Port <= 0)
+        {
+            return;
+        }
+
+        const string tcp = "akka.remote.dot-netty.tcp";
+        var remoting = new HoconLines()
+            .Add("akka.actor.provider", "remote")
+            .Add($"{tcp}.hostname", address.Host)
+            .Add($"{tcp}.port", address.Port)
+            // With Akka's default, a second process could listen on the same port.
+            .Add($"{tcp}.tcp-reuse-addr", false);
+        akka.AddHocon(remoting.ToConfig(), HoconAddMode.Append);
     }
 }

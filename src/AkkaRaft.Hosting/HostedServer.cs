@@ -7,6 +7,7 @@ using Akka.Event;
 using Akka.Hosting;
 using AkkaRaft.Journal;
 using AkkaRaft.Settings;
+using AkkaRaft.StateMachine;
 
 namespace AkkaRaft.Hosting;
 
@@ -41,7 +42,7 @@ internal sealed class HostedServer(RaftServerOptions options, Func<IServiceProvi
                 + " the server needs a new, empty instance each time it starts. Do not register it as a singleton.");
         }
 
-        var stateFormat = (first as StateMachine.IAttachedStateMachine)?.StateFormat ?? 0;
+        var stateFormat = (first as IAttachedStateMachine)?.StateFormat ?? 0;
         try
         {
             if (options.DataDirectory is { } data && DirectoryIdentity.WhyRefused(data, stateFormat) is { } why)
@@ -66,9 +67,12 @@ internal sealed class HostedServer(RaftServerOptions options, Func<IServiceProvi
             throw CannotStart(system, cause);
         }
 
+        // The instance that was created for the checks serves the first start. Each restart gets a new one.
+        IStateMachine NextStateMachine() => Interlocked.Exchange<IStateMachine?>(ref first, null) ?? stateMachine(services);
+
         async Task StartServerAsync()
         {
-            _raft = Raft.Start(system, () => Interlocked.Exchange<IStateMachine?>(ref first, null) ?? stateMachine(services), settings);
+            _raft = Raft.Start(system, NextStateMachine, settings);
             RaftHealth.Of(system).Watch(_raft);
             var started = Raft.WhenStarted(_raft);
             try
@@ -82,8 +86,11 @@ internal sealed class HostedServer(RaftServerOptions options, Func<IServiceProvi
 
             if (started.IsCompletedSuccessfully && options.DataDirectory is { } own)
             {
-                var identity = new DirectoryIdentity(DirectoryIdentity.LatestFormat, settings.ClusterId, settings.ServerId.Value);
-                (identity with { StateFormat = stateFormat }).WriteIfMissing(own);
+                var identity = new DirectoryIdentity(DirectoryIdentity.LatestFormat, settings.ClusterId, settings.ServerId.Value)
+                {
+                    StateFormat = stateFormat,
+                };
+                identity.WriteIfMissing(own);
             }
 
             _ = FailHostAsync(host, started, failure.Task);
@@ -163,7 +170,9 @@ internal sealed class HostedServer(RaftServerOptions options, Func<IServiceProvi
     private RaftStartException CannotStart(ActorSystem system, Exception cause)
     {
         var config = system.Settings.Config;
-        var why = cause is RaftConfigurationException { Key: "akka-raft.journal-plugin-id" and var key } && config.GetString(key) is ""
+        const string pluginKey = "akka-raft.journal-plugin-id";
+        var hasNoJournal = cause is RaftConfigurationException { Key: pluginKey } && config.GetString(pluginKey) is "";
+        var why = hasNoJournal
             ? "The server has no durable journal. Add the package AkkaRaft.Journal.Sqlite, and call raft.UseSqlite(directory) in WithRaft."
             : options.ToHocon().NameProperties(cause.Message, config);
         return new HostFailures(system).CannotStart(why, cause);
@@ -188,8 +197,11 @@ internal sealed class HostedServer(RaftServerOptions options, Func<IServiceProvi
     private void StopWithSystem(ActorSystem system, RaftSettings settings)
     {
         var shutdown = CoordinatedShutdown.Get(system);
+        var timeout = shutdown.Timeout(StopPhase);
+
+        // A stop transfers leadership and then finishes its writes. Each step may take twice its own limit.
         var longest = 2 * (settings.Protocol.ElectionTimeoutMax + settings.Protocol.MaxWriteStall);
-        if (shutdown.Timeout(StopPhase) is var timeout && timeout < longest)
+        if (timeout < longest)
         {
             LogOf(system).Warning(
                 "{Setting} is {Timeout}, but the Raft server may need {Longest} to transfer leadership and to finish its writes",
@@ -218,7 +230,7 @@ internal sealed class HostedServer(RaftServerOptions options, Func<IServiceProvi
     private async Task FailHostAsync(HostFailures host, Task started, Task failure)
     {
         await failure.ConfigureAwait(false);
-        await Task.WhenAny(started).ConfigureAwait(false);
+        await started.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         host.Fail(stopsHost: started.Exception is not null || options.StopHostOnFailure);
     }
 }

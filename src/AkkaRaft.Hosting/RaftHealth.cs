@@ -18,7 +18,9 @@ internal sealed class RaftHealth(string tag, ActorSystem? system = null) : IAkka
 
     private async Task<HealthCheckResult> CheckAsync(ActorSystem asked, HealthCheckRegistration registration)
     {
-        var checks = await (tag == "live" ? Of(asked).LiveAsync() : Of(asked).ReadyAsync()).ConfigureAwait(false);
+        var health = Of(asked);
+        var checking = tag == "live" ? health.LiveAsync() : health.ReadyAsync();
+        var checks = await checking.ConfigureAwait(false);
         var failures = string.Join("; ", from check in checks where check.Failure != null select $"{check.Name}: {check.Failure}");
         if (failures.Length > 0)
         {

@@ -11,6 +11,9 @@ namespace AkkaRaft.Hosting;
 /// <summary>Adds Raft servers and clients to Akka.Hosting.</summary>
 public static class RaftHostingExtensions
 {
+    /// <summary>Akka.NET reserves the lower ids for its own serializers.</summary>
+    private const int FirstUserSerializerId = 100;
+
     private static readonly Lazy<Config> Reference = new(() =>
         ConfigurationFactory.FromResource("AkkaRaft.Hosting.reference.conf", typeof(RaftHostingExtensions).Assembly)
             .WithFallback(Raft.DefaultConfig));
@@ -23,11 +26,13 @@ public static class RaftHostingExtensions
     /// Created from the host's services each time the server starts. Those services must not influence the state, which has to be the same
     /// on all servers.
     /// </typeparam>
+    /// <remarks>If a setting is invalid or the journal is unusable, starting the host throws <see cref="RaftStartException"/>.</remarks>
     public static AkkaConfigurationBuilder WithRaft<TStateMachine>(this AkkaConfigurationBuilder akka, Action<RaftServerOptions> configure)
         where TStateMachine : IStateMachine =>
         akka.WithRaft(services => ActivatorUtilities.CreateInstance<TStateMachine>(services), configure);
 
     /// <summary>Runs a Raft server in the host. The factory must return a new, empty state machine each time.</summary>
+    /// <remarks>If a setting is invalid or the journal is unusable, starting the host throws <see cref="RaftStartException"/>.</remarks>
     public static AkkaConfigurationBuilder WithRaft(
         this AkkaConfigurationBuilder akka, Func<IServiceProvider, IStateMachine> stateMachine, Action<RaftServerOptions> configure)
     {
@@ -67,7 +72,7 @@ public static class RaftHostingExtensions
         this AkkaConfigurationBuilder akka, int id, Func<T, byte[]> write, Func<byte[], T> read)
         where T : notnull
     {
-        ArgumentOutOfRangeException.ThrowIfLessThan(id, 100);
+        ArgumentOutOfRangeException.ThrowIfLessThan(id, FirstUserSerializerId);
         return akka.WithCustomSerializer($"raft-{id}", [typeof(T)], system => new DelegateSerializer<T>(system, id, write, read));
     }
 
@@ -87,17 +92,4 @@ public static class RaftHostingExtensions
         static AkkaHealthCheckRegistration Check(string tag) =>
             new($"raft-{tag}", new RaftHealth(tag), HealthStatus.Unhealthy, ["raft", tag]);
     }
-}
-
-internal sealed class DelegateSerializer<T>(ExtendedActorSystem system, int id, Func<T, byte[]> write, Func<byte[], T> read)
-    : SerializerWithStringManifest(system)
-    where T : notnull
-{
-    public override int Identifier => id;
-
-    public override string Manifest(object value) => "v";
-
-    public override byte[] ToBinary(object value) => write((T)value);
-
-    public override object FromBinary(byte[] bytes, string manifest) => read(bytes);
 }

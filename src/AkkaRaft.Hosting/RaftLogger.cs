@@ -16,26 +16,30 @@ internal sealed class RaftLogger : LoggerFactoryLogger
     /// <summary>Messages to throttle. Akka.Remote logs them on every attempt to reach a node that is down, twice a second.</summary>
     private static readonly string[] Repeated = ["AssociationError", "Tried to associate with unreachable", "Removing receive buffers"];
 
+    private static readonly TimeSpan RepeatInterval = TimeSpan.FromMinutes(1);
+
     private readonly HashSet<string> _recent = [];
     private readonly ILogger _raft = Context.System.Settings.Setup.Get<LoggerFactorySetup>().Value.LoggerFactory.CreateLogger(Category);
     private DateTime _recentSince;
 
     protected override void Log(LogEvent log, ActorPath path)
     {
-        if (log.LogClass.Namespace?.StartsWith(Category, StringComparison.Ordinal) != true)
+        if (log.LogClass.Namespace is { } source && source.StartsWith(Category, StringComparison.Ordinal))
         {
-            if (IsRoutine(log))
-            {
-                _raft.LogDebug(log.Cause, "{Remoting}", log.Message);
-            }
-            else if (!IsRepetition(log))
-            {
-                base.Log(log, path);
-            }
-
-            return;
+            LogWithFields(log);
         }
+        else if (IsRoutine(log))
+        {
+            _raft.LogDebug(log.Cause, "{Remoting}", log.Message);
+        }
+        else if (!IsRepetition(log))
+        {
+            base.Log(log, path);
+        }
+    }
 
+    private void LogWithFields(LogEvent log)
+    {
         var fields = log.TryGetProperties(out var named) && named is not null ? named : new Dictionary<string, object>();
         KeyValuePair<string, object?>[] state =
         [
@@ -57,7 +61,7 @@ internal sealed class RaftLogger : LoggerFactoryLogger
             return false;
         }
 
-        if (log.Timestamp - _recentSince > TimeSpan.FromMinutes(1) || _recent.Count >= MaxRecentLines)
+        if (log.Timestamp - _recentSince > RepeatInterval || _recent.Count >= MaxRecentLines)
         {
             _recent.Clear();
             _recentSince = log.Timestamp;

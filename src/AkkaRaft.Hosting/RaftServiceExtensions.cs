@@ -49,10 +49,9 @@ public static class RaftServiceExtensions
     }
 
     private static T? SetupOf<T>(ActorSystem system)
-        where T : Setup => system.Settings.Setup.Get<T>() is { HasValue: true } setup ? setup.Value : null;
-}
-
-internal sealed class HostedClient(RaftClientOptions options) : Setup
-{
-    public RaftClientOptions Options => options;
+        where T : Setup
+    {
+        var setup = system.Settings.Setup.Get<T>();
+        return setup.HasValue ? setup.Value : null;
+    }
 }

@@ -4,6 +4,7 @@ using AkkaRaft.Wire;
 
 namespace AkkaRaft.Journal.Files;
 
+/// <summary>What a frame holds. The numbers are stored on disk.</summary>
 internal enum FrameKind : ushort
 {
     Records = 1,
@@ -31,8 +32,8 @@ internal enum FrameKind : ushort
 internal readonly record struct Frame(FrameKind Kind, long Previous, long Last, int Count, string Writer, ReadOnlyMemory<byte> Records)
 {
     public const int Alignment = 8;
-    private const int HeaderLength = 8;
-    private const int FixedBodyLength = 24;
+    public const int HeaderLength = 8;
+    public const int FixedBodyLength = 24;
 
     /// <summary>The length on disk, with padding.</summary>
     public int Length => PaddedLength(HeaderLength + BodyLength);

@@ -3,14 +3,18 @@ using System.Text;
 
 namespace AkkaRaft.Journal.Files;
 
+/// <summary>Names the files in a log's folder, and reads its segments as one sequence without changing them.</summary>
 internal static class LogFolder
 {
     private const string Ending = ".segment";
+
+    /// <summary>Most file systems allow 255 characters. This leaves room for the suffix of a folder that a repair sets aside.</summary>
     private const int MaxNameLength = 200;
 
     /// <summary>A strict encoding. It rejects unpaired surrogates, which would map different persistence ids to one folder.</summary>
     private static readonly UTF8Encoding Utf8 = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
 
+    /// <summary>Returns a log's folder. Unusual characters and a leading dot are escaped, so that no id can leave the directory.</summary>
     public static string Of(string directory, string persistenceId)
     {
         var name = new StringBuilder();
@@ -46,7 +50,7 @@ internal static class LogFolder
                 throw new JournalDamagedException($"{path} is not a valid segment name: a ten-digit number is expected.");
             }
 
-            if (next < number)
+            if (next is not null && number > next)
             {
                 throw new JournalDamagedException($"{SegmentPath(folder, next.Value)} is missing, but a later segment exists.");
             }
@@ -87,9 +91,11 @@ internal static class LogFolder
         var paths = Segments(folder);
         var starts = paths.Select(path => SegmentScan.HeaderOf(path).PreviousRecord).ToList();
         SegmentScan? previous = null;
-        foreach (var scan in paths.Skip(starts.FindLastIndex(start => start < from)).Select(SegmentScan.Of))
+        var first = starts.FindLastIndex(start => start < from);
+        foreach (var scan in paths.Skip(first).Select(SegmentScan.Of))
         {
-            var (path, header) = (scan.Path, scan.Header);
+            var path = scan.Path;
+            var header = scan.Header;
             if (header.PersistenceId != persistenceId)
             {
                 throw new IOException($"{path} belongs to the persistence id '{header.PersistenceId}', not to '{persistenceId}'.");
@@ -111,8 +117,13 @@ internal static class LogFolder
             previous = scan;
         }
 
-        previous?.ReadToEnd();
-        if (previous is not null && starts[0] > previous.DeletedUpTo)
+        if (previous is null)
+        {
+            yield break;
+        }
+
+        previous.ReadToEnd();
+        if (starts[0] > previous.DeletedUpTo)
         {
             throw new JournalDamagedException(
                 $"The log in {folder} starts after record {starts[0]}, but only records up to {previous.DeletedUpTo} were deleted:"

@@ -24,7 +24,7 @@ public sealed class RaftLogJournal(Config config) : WriteJournalBase
 
     /// <summary>Persistence ids whose last write failed. To avoid a gap in the log, their writes fail until the next replay.</summary>
     private readonly Dictionary<string, Exception> _failed = [];
-    private readonly ArrayBufferWriter<byte> _records = new(64 * 1024);
+    private readonly ArrayBufferWriter<byte> _records = new(SegmentedLog.UsualBatchBytes);
 
     /// <summary>The plugin's defaults. Add them as a fallback to the system's configuration.</summary>
     public static Config DefaultConfig { get; } =
@@ -65,6 +65,8 @@ public sealed class RaftLogJournal(Config config) : WriteJournalBase
         var envelopes = write.Messages.ToList();
         Exception? failure = null;
         var rejections = new Dictionary<AtomicWrite, Exception>(ReferenceEqualityComparer.Instance);
+
+        // If an event adapter throws, the replies name the original events.
         var batch = envelopes.OfType<AtomicWrite>().ToList();
         try
         {
@@ -177,8 +179,16 @@ public sealed class RaftLogJournal(Config config) : WriteJournalBase
         }
     }
 
-    private SegmentedLog LogOf(string persistenceId) =>
-        _logs.GetValueOrDefault(persistenceId) ?? (_logs[persistenceId] = SegmentedLog.Open(_settings, persistenceId));
+    private SegmentedLog LogOf(string persistenceId)
+    {
+        if (!_logs.TryGetValue(persistenceId, out var log))
+        {
+            log = SegmentedLog.Open(_settings, persistenceId);
+            _logs.Add(persistenceId, log);
+        }
+
+        return log;
+    }
 
     /// <summary>Closes a log. The next request reopens it and recovers its state from disk.</summary>
     private void Close(string persistenceId)

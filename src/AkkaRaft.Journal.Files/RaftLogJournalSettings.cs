@@ -2,6 +2,7 @@ using Akka.Configuration;
 
 namespace AkkaRaft.Journal.Files;
 
+/// <summary>The checked settings of the journal plugin.</summary>
 internal sealed record RaftLogJournalSettings(string Directory, int SegmentSize)
 {
     public const string Plugin = "akka.persistence.journal.raft-log";
@@ -16,10 +17,13 @@ internal sealed record RaftLogJournalSettings(string Directory, int SegmentSize)
             throw new ConfigurationException($"{Plugin}.directory is empty: the path of the journal's folder is expected.");
         }
 
-        return SizeOf(section) is >= MinSegmentSize and <= MaxSegmentSize and var size
-            ? new RaftLogJournalSettings(Path.GetFullPath(directory), (int)size)
-            : throw new ConfigurationException(
+        if (SizeOf(section) is not { } size || size is < MinSegmentSize or > MaxSegmentSize)
+        {
+            throw new ConfigurationException(
                 $"{Plugin}.segment-size is {section.GetString("segment-size", "")}: a size from 64 KiB to 1 GiB is expected.");
+        }
+
+        return new RaftLogJournalSettings(Path.GetFullPath(directory), (int)size);
     }
 
     private static long? SizeOf(Config section)

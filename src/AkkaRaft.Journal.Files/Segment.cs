@@ -6,6 +6,7 @@ namespace AkkaRaft.Journal.Files;
 /// <summary>The last segment of a log, open for appending at <c>end</c>.</summary>
 internal sealed class Segment(string path, SegmentHeader header, long end) : IDisposable
 {
+    /// <summary>EINTR: a signal arrived, and the call must be repeated.</summary>
     private const int Interrupted = 4;
     private readonly long _sizeBytes = new FileInfo(path).Length;
     private readonly SafeFileHandle _file = File.OpenHandle(path, FileMode.Open, FileAccess.Write, FileShare.Read);
@@ -37,7 +38,8 @@ internal sealed class Segment(string path, SegmentHeader header, long end) : IDi
 
         while (Sync(file) != 0)
         {
-            if (Marshal.GetLastPInvokeError() is var error and not Interrupted)
+            var error = Marshal.GetLastPInvokeError();
+            if (error != Interrupted)
             {
                 throw new IOException($"fdatasync failed: {Marshal.GetPInvokeErrorMessage(error)}");
             }

@@ -7,24 +7,37 @@ namespace AkkaRaft.Journal.Files;
 /// <summary>Recycles or preallocates segment files, so that a sync does not have to write file system metadata.</summary>
 internal sealed class SegmentPool(string folder, int segmentSize) : IDisposable
 {
-    private const int MinLength = 64 * 1024;
+    /// <summary>Limits the space that deleted segments keep.</summary>
     public const int MaxSpares = 4;
-    private const string Ending = ".spare";
+
+    /// <summary>The size of a segment on a nearly full disk. It is the smallest <c>segment-size</c> too.</summary>
+    private const int MinLength = 64 * 1024;
+
     private const int FillAtATime = 256 * 1024;
+    private const string Ending = ".spare";
 
     private readonly Queue<string> _spares = [];
     private Task _filling = Task.CompletedTask;
     private long _made;
     private bool _isDisposed;
 
-    public void Clear() => Array.ForEach(Directory.GetFiles(folder, "*" + Ending), File.Delete);
+    /// <summary>Deletes the spare files of an earlier process, which may have left them half written.</summary>
+    public void Clear()
+    {
+        foreach (var spare in Directory.GetFiles(folder, "*" + Ending))
+        {
+            File.Delete(spare);
+        }
+    }
 
     /// <summary>Creates or replaces a segment atomically and durably, with at least <c>room</c> bytes free.</summary>
     public void Make(SegmentHeader header, string path, ReadOnlySpan<byte> frames, int room)
     {
         EndFilling();
         var spare = _spares.Count > 0 ? _spares.Dequeue() : NextPath();
-        var length = Math.Max(header.Length + frames.Length + (long)room, Math.Min(segmentSize, Math.Max(MinLength, FreeBytes / 2)));
+        var needed = header.Length + frames.Length + (long)room;
+        var affordable = Math.Min(segmentSize, Math.Max(MinLength, FreeBytes / 2));
+        var length = Math.Max(needed, affordable);
         CrashPoint.Reached(CrashPoint.BeforeWrite);
         using (var stream = PrivateFiles.Open(spare, FileMode.OpenOrCreate, FileShare.Read))
         {
@@ -40,6 +53,7 @@ internal sealed class SegmentPool(string folder, int segmentSize) : IDisposable
         DirectorySync.Flush(folder);
     }
 
+    /// <summary>Starts to fill a spare file in the background, unless there is one or the disk is nearly full.</summary>
     public void Prepare()
     {
         if (_spares.Count > 0 || segmentSize > FreeBytes / 2)
@@ -96,10 +110,14 @@ internal sealed class SegmentPool(string folder, int segmentSize) : IDisposable
     /// </summary>
     private long FreeBytes => new DriveInfo(OperatingSystem.IsWindows() ? Path.GetPathRoot(folder)! : folder).AvailableFreeSpace;
 
-    private string NextPath() => Path.Combine(folder, $"{++_made}{Ending}");
+    private string NextPath()
+    {
+        _made++;
+        return Path.Combine(folder, $"{_made}{Ending}");
+    }
 
     /// <summary>Waits for preallocation to end. Errors are ignored here, because they recur when the file is used.</summary>
-    private void EndFilling() => ((IAsyncResult)_filling).AsyncWaitHandle.WaitOne();
+    private void EndFilling() => _filling.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing).GetAwaiter().GetResult();
 
     /// <summary>Extends a file with zeros. It syncs in small steps, so that concurrent appends do not wait long.</summary>
     private void Fill(SafeFileHandle file, long length)

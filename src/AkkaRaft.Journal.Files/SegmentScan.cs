@@ -58,12 +58,17 @@ internal sealed class SegmentScan(string path, byte[] bytes, SegmentHeader heade
     /// </summary>
     public void ReadToEnd()
     {
-        _ = Frames().Count();
-        for (var at = End + Frame.Alignment; at < bytes.Length - 24; at += Frame.Alignment)
+        foreach (var _ in Frames())
+        {
+            // Reading a frame checks it and advances End.
+        }
+
+        for (var at = End + Frame.Alignment; at < bytes.Length - Frame.FixedBodyLength; at += Frame.Alignment)
         {
             // Compare record numbers first, to avoid computing checksums for the stale frames in a recycled file.
-            var previous = BinaryPrimitives.ReadInt64LittleEndian(bytes.AsSpan(at + 8));
-            if (previous >= LastRecord && previous <= LastRecord + bytes.Length && Frame.LengthAt(bytes.AsSpan(at), Header.Salt) > 0)
+            var previous = BinaryPrimitives.ReadInt64LittleEndian(bytes.AsSpan(at + Frame.HeaderLength));
+            var isPlausible = previous >= LastRecord && previous <= LastRecord + bytes.Length;
+            if (isPlausible && Frame.LengthAt(bytes.AsSpan(at), Header.Salt) > 0)
             {
                 throw new JournalDamagedException(
                     $"{Path} is damaged at byte {End}: the record after {LastRecord} cannot be read, but valid data follows at byte {at}.");

@@ -10,8 +10,16 @@ internal sealed class SegmentedLog(string folder, string persistenceId, SegmentP
     /// <summary>The maximum size of one write. Limited because a segment must fit in one byte array.</summary>
     public const int MaxRecordsLength = 1024 * 1024 * 1024;
 
-    private readonly List<(string Path, long PreviousRecord)> _segments = [];
-    private readonly ArrayBufferWriter<byte> _buffer = new(64 * 1024);
+    /// <summary>The initial size of write buffers. They grow if a batch is larger.</summary>
+    public const int UsualBatchBytes = 64 * 1024;
+
+    // .NET has no exception type for a locked file. It reports one of these codes instead.
+    private const int WouldBlockOnLinux = 11;
+    private const int WouldBlockOnMacOS = 35;
+    private const int SharingViolation = unchecked((int)0x80070020);
+
+    private readonly List<SegmentFile> _segments = [];
+    private readonly ArrayBufferWriter<byte> _buffer = new(UsualBatchBytes);
     private Segment _segment = null!;
     private EndMark _end = null!;
 
@@ -82,6 +90,7 @@ internal sealed class SegmentedLog(string folder, string persistenceId, SegmentP
         lockFile.Dispose();
     }
 
+    /// <summary>Creates missing folders one by one. A new folder survives a power cut only after its parent is synced.</summary>
     private static void MakeFolder(string folder)
     {
         if (!Directory.Exists(folder) && Path.GetDirectoryName(folder) is { } parent)
@@ -92,10 +101,9 @@ internal sealed class SegmentedLog(string folder, string persistenceId, SegmentP
         }
     }
 
-    // .NET has no exception type for a locked file. It reports ERROR_SHARING_VIOLATION or the platform's EWOULDBLOCK.
-    public static bool IsLockConflict(IOException failure) => failure.HResult is 11 or 35 or unchecked((int)0x80070020);
+    public static bool IsLockConflict(IOException failure) => failure.HResult is WouldBlockOnLinux or WouldBlockOnMacOS or SharingViolation;
 
-    // Locks the folder against other processes. The operating system releases the lock even if the process crashes.
+    /// <summary>Locks the folder against other processes. The operating system releases the lock even if the process crashes.</summary>
     public static FileStream Lock(string folder)
     {
         try
@@ -112,7 +120,11 @@ internal sealed class SegmentedLog(string folder, string persistenceId, SegmentP
     private void Recover()
     {
         pool.Clear();
-        _segments.AddRange(LogFolder.Segments(folder).Select(path => (path, SegmentScan.HeaderOf(path).PreviousRecord)));
+        foreach (var path in LogFolder.Segments(folder))
+        {
+            _segments.Add(new SegmentFile(path, SegmentScan.HeaderOf(path).PreviousRecord));
+        }
+
         if (_segments.Count == 0)
         {
             LogFolder.CheckEnd(folder, EndMark.Read(LogFolder.EndMarkPath(folder)), lastRecord: 0);
@@ -125,7 +137,8 @@ internal sealed class SegmentedLog(string folder, string persistenceId, SegmentP
         }
 
         var last = LogFolder.ScanTail(folder, persistenceId);
-        (LastRecord, DeletedUpTo) = (last.LastRecord, last.DeletedUpTo);
+        LastRecord = last.LastRecord;
+        DeletedUpTo = last.DeletedUpTo;
         pool.Make(last.Header, last.Path, last.FrameBytes, room: 0);
         _segment = new Segment(last.Path, last.Header, last.End);
         RemoveSegments();
@@ -137,7 +150,7 @@ internal sealed class SegmentedLog(string folder, string persistenceId, SegmentP
         var header = new SegmentHeader(salt, segment, LastRecord, DeletedUpTo, persistenceId);
         var path = LogFolder.SegmentPath(folder, segment);
         pool.Make(header, path, [], room);
-        _segments.Add((path, LastRecord));
+        _segments.Add(new SegmentFile(path, LastRecord));
         _segment?.Dispose();
         _segment = new Segment(path, header, header.Length);
     }
@@ -161,11 +174,11 @@ internal sealed class SegmentedLog(string folder, string persistenceId, SegmentP
     /// <summary>Removes the segments that hold only deleted records. It starts with the oldest, so that a crash leaves no gap.</summary>
     private void RemoveSegments()
     {
+        // A segment ends where the next one starts. The last segment always stays, because it knows the highest sequence number.
         var removed = _segments.Skip(1).TakeWhile(next => next.PreviousRecord <= DeletedUpTo).Count();
         pool.Recycle([.. _segments.Take(removed).Select(segment => segment.Path)]);
         _segments.RemoveRange(0, removed);
     }
-}
 
-/// <summary>The log refused a write. Nothing was written, and the log remains usable.</summary>
-internal sealed class RecordsRefusedException(string message) : InvalidOperationException(message);
+    private readonly record struct SegmentFile(string Path, long PreviousRecord);
+}

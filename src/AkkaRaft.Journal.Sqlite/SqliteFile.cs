@@ -96,16 +96,28 @@ internal static class SqliteFile
         var number = LastRow(connection, "sequence_number");
         var owner = LastRow(connection, "persistence_id");
         var indexed = LastIndexed(connection, serverId);
-        return LastRow(connection, "ordering") switch
+        var row = LastRow(connection, "ordering");
+        if (row is null)
         {
-            null => written is > 0L ? $"{written} rows were written to it, but it has none" : null,
-            _ when !Equals(owner, serverId) => $"its last row is record {number} of '{owner}', not of '{serverId}'",
-            var row when written is long && !Equals(written, row) =>
-                $"{written} rows were written to it, but it ends at row {row} (record {number})",
-            _ when number is null || !number.Equals(indexed) =>
-                $"its last row is record {number}, but its index ends with record {indexed ?? "none"}",
-            _ => LastRow(connection, "deleted") is 0L ? null : $"its last record, {number}, is marked as deleted",
-        };
+            return written is > 0L ? $"{written} rows were written to it, but it has none" : null;
+        }
+
+        if (!Equals(owner, serverId))
+        {
+            return $"its last row is record {number} of '{owner}', not of '{serverId}'";
+        }
+
+        if (written is long && !Equals(written, row))
+        {
+            return $"{written} rows were written to it, but it ends at row {row} (record {number})";
+        }
+
+        if (number is null || !number.Equals(indexed))
+        {
+            return $"its last row is record {number}, but its index ends with record {indexed ?? "none"}";
+        }
+
+        return LastRow(connection, "deleted") is 0L ? null : $"its last record, {number}, is marked as deleted";
     }
 
     public static DataOptions OptionsOf(string provider, string connectionString) =>
@@ -120,7 +132,8 @@ internal static class SqliteFile
         using var command = connection.CreateCommand();
         command.CommandText = statement;
         command.Parameters.AddRange(parameters);
-        return command.ExecuteScalar() is var value and not DBNull ? value : null;
+        var value = command.ExecuteScalar();
+        return value is DBNull ? null : value;
     }
 
     private static void Create(string file)
@@ -172,7 +185,8 @@ internal static class SqliteFile
         }
 
         // Unlike quick_check, this also compares each row with the index, which the replay uses.
-        if (Scalar(connection, "PRAGMA integrity_check(1)") is var structure and not "ok")
+        var structure = Scalar(connection, "PRAGMA integrity_check(1)");
+        if (structure is not "ok")
         {
             return $"{structure}";
         }

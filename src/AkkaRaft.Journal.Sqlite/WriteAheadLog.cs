@@ -21,8 +21,11 @@ internal static class WriteAheadLog
     private const uint BigEndianMagic = 0x377f0683;
 
     /// <summary>Returns the path of a database's log. SQLite keeps it next to the target of a symbolic link.</summary>
-    public static string PathOf(string database) =>
-        (File.Exists(database) ? File.ResolveLinkTarget(database, returnFinalTarget: true)?.FullName ?? database : database) + "-wal";
+    public static string PathOf(string database)
+    {
+        var target = File.Exists(database) ? File.ResolveLinkTarget(database, returnFinalTarget: true) : null;
+        return $"{target?.FullName ?? database}-wal";
+    }
 
     public static bool HasFrames(string path) => new FileInfo(path) is { Exists: true, Length: > HeaderLength };
 
@@ -37,6 +40,8 @@ internal static class WriteAheadLog
         using var file = new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete);
         var header = new byte[HeaderLength];
         file.ReadExactly(header);
+
+        // The header has the magic number at byte 0, the page size at 8, the salt at 16, and the checksum of all that at 24.
         var magic = BinaryPrimitives.ReadUInt32BigEndian(header);
         var pageSize = BinaryPrimitives.ReadInt32BigEndian(header.AsSpan(8));
         var isLittleEndian = magic == LittleEndianMagic;
@@ -111,6 +116,8 @@ internal static class WriteAheadLog
         file.Position = HeaderLength;
         while (file.ReadAtLeast(bytes, bytes.Length, throwOnEndOfStream: false) == bytes.Length)
         {
+            // A frame's header has the page number at byte 0, the commit mark at 4, the salt at 8 and the checksum at 16. The checksum
+            // covers the first two fields and the page.
             var expected = Continue(checksum, bytes.AsSpan(0, 8), isLittleEndian);
             expected = Continue(expected, bytes.AsSpan(FrameHeaderLength), isLittleEndian);
             checksum = BinaryPrimitives.ReadUInt64BigEndian(bytes.AsSpan(16));

@@ -19,7 +19,7 @@ internal sealed class DeadlineScheduler : SchedulerBase, IDateTimeOffsetNowTimeP
     /// <summary>Guards the fields below. Pulsed when the thread must wake early.</summary>
     private readonly object _gate = new();
 
-    private readonly PriorityQueue<ScheduledWork, (TimeSpan Deadline, long Number)> _queue = new();
+    private readonly PriorityQueue<ScheduledWork, DueTime> _queue = new();
 
     private readonly Thread _thread;
     private long _lastNumber;
@@ -119,8 +119,10 @@ internal sealed class DeadlineScheduler : SchedulerBase, IDateTimeOffsetNowTimeP
             _sweepAtCount = int.MaxValue;
         }
 
+        // The threshold follows the queue down, but rises only after a sweep.
         _sweepAtCount = Math.Clamp(2 * _queue.Count, MinSweepCount, _sweepAtCount);
-        _queue.Enqueue(work, (deadline, ++_lastNumber));
+        _lastNumber++;
+        _queue.Enqueue(work, new DueTime(deadline, _lastNumber));
     }
 
     private void Run()
@@ -137,6 +139,7 @@ internal sealed class DeadlineScheduler : SchedulerBase, IDateTimeOffsetNowTimeP
         }
     }
 
+    /// <summary>Sleeps until a timer is due or cancelled, and returns it. Returns null once the scheduler has stopped.</summary>
     private ScheduledWork? AwaitDue()
     {
         lock (_gate)
@@ -183,6 +186,13 @@ internal sealed class DeadlineScheduler : SchedulerBase, IDateTimeOffsetNowTimeP
             Log.Error(cause, "The scheduled {0} failed, and will not run again.", work.Action);
             return false;
         }
+    }
+
+    /// <summary>Orders timers by deadline, and those with the same deadline in the order that they were scheduled.</summary>
+    private readonly record struct DueTime(TimeSpan Deadline, long Number) : IComparable<DueTime>
+    {
+        public int CompareTo(DueTime other) =>
+            Deadline == other.Deadline ? Number.CompareTo(other.Number) : Deadline.CompareTo(other.Deadline);
     }
 
     private sealed record ScheduledWork(IRunnable Action, TimeSpan Interval, ICancelable? Cancelable)

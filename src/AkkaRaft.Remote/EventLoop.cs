@@ -12,6 +12,9 @@ internal sealed class EventLoop : ExecutorService
     /// <summary>The maximum number of work items between two polls, so that queued work cannot starve the connections.</summary>
     private const int MaxRuns = 64;
 
+    /// <summary>Large enough for a frame of Akka's default maximum size, so that most frames need no reassembly.</summary>
+    private const int ReadBufferBytes = 128 * 1024;
+
     private readonly ConcurrentQueue<IRunnable> _work = new();
     private readonly Epoll _epoll = new();
     private readonly Dictionary<int, TcpConnection> _connections = [];
@@ -34,7 +37,7 @@ internal sealed class EventLoop : ExecutorService
     public bool IsCurrent => Thread.CurrentThread == _thread;
 
     /// <summary>The receive buffer that all connections share. Use it only on the loop's thread.</summary>
-    public byte[] ReadBuffer { get; } = GC.AllocateUninitializedArray<byte>(128 * 1024);
+    public byte[] ReadBuffer { get; } = GC.AllocateUninitializedArray<byte>(ReadBufferBytes);
 
     public override void Execute(IRunnable run)
     {
@@ -64,7 +67,8 @@ internal sealed class EventLoop : ExecutorService
 
     public void Add(TcpConnection connection)
     {
-        connection.Number = ++_lastNumber;
+        _lastNumber++;
+        connection.Number = _lastNumber;
         _epoll.Watch(connection.Descriptor, connection.Number);
         _connections.Add(connection.Number, connection);
     }
@@ -101,13 +105,22 @@ internal sealed class EventLoop : ExecutorService
                 run.Run();
             }
 
-            _unflushed.ForEach(connection => connection.Flush());
+            foreach (var connection in _unflushed)
+            {
+                connection.Flush();
+            }
+
             _unflushed.Clear();
             Poll();
         }
 
         _hasEnded = true;
-        _connections.Values.ToList().ForEach(connection => connection.Close());
+
+        // Closing a connection removes it, so iterate over a copy.
+        foreach (var connection in _connections.Values.ToList())
+        {
+            connection.Close();
+        }
     }
 
     private void Poll()
@@ -124,124 +137,19 @@ internal sealed class EventLoop : ExecutorService
         Volatile.Write(ref _isAsleep, 0);
         for (var place = 0; place < count; place++)
         {
-            var (number, events) = _epoll[place];
-            if (_connections.TryGetValue(number, out var connection))
+            if (_connections.TryGetValue(_epoll.NumberAt(place), out var connection))
             {
-                connection.OnReady(events);
+                connection.OnReady(_epoll.EventsAt(place));
             }
         }
     }
 }
 
+/// <summary>The event flags of epoll(7).</summary>
 [Flags]
 internal enum EpollEvents : uint
 {
     Readable = 0x001,
     Writable = 0x004,
     EdgeTriggered = 1u << 31,
-}
-
-/// <summary>
-/// Wraps epoll(7) and an eventfd(2). One thread waits, and any thread can wake it. The descriptors stay open until finalization, so that a
-/// late Wake() cannot write to a descriptor number that has been reused.
-/// </summary>
-internal sealed class Epoll
-{
-    private const int AddOperation = 1;
-    private const int RemoveOperation = 2;
-    private const int ChangeOperation = 3;
-    private const int CloseOnExec = 0x80000;
-    private const int NonBlocking = 0x800;
-    private const int Interrupted = 4;
-    private const int MaxEvents = 64;
-
-    /// <summary>The largest size of struct epoll_event. It takes 12 bytes on x64, where it is packed, and 16 elsewhere.</summary>
-    private const int MaxEventSize = 16;
-
-    /// <summary>Identifies the eventfd. Connections are numbered from 1.</summary>
-    private const int WakeNumber = 0;
-
-    private static readonly int EventSize = X86Base.IsSupported ? 12 : MaxEventSize;
-    private static readonly int NumberOffset = EventSize - sizeof(long);
-
-    private readonly byte[] _events = GC.AllocateArray<byte>(MaxEvents * MaxEventSize, pinned: true);
-    private readonly int _epoll = -1;
-    private readonly int _wake = -1;
-
-    public Epoll()
-    {
-        if (!OperatingSystem.IsLinux())
-        {
-            throw new PlatformNotSupportedException(
-                "The event loop requires Linux. Leave akka.remote.default-remote-dispatcher and akka.remote.dot-netty.tcp.transport-class"
-                + " at their defaults.");
-        }
-
-        _epoll = Checked(Create(CloseOnExec), "epoll_create1");
-        _wake = Checked(CreateCounter(0, CloseOnExec | NonBlocking), "eventfd");
-
-        // In edge-triggered mode, every write to the eventfd raises an event, so its counter never has to be read.
-        Control(AddOperation, _wake, WakeNumber, EpollEvents.Readable | EpollEvents.EdgeTriggered);
-    }
-
-    ~Epoll()
-    {
-        // If the constructor failed, a descriptor may still be -1. Closing it is harmless.
-        Close(_wake);
-        Close(_epoll);
-    }
-
-    /// <summary>An event from the last wait.</summary>
-    public (int Number, EpollEvents Events) this[int place] => (
-        (int)MemoryMarshal.Read<long>(_events.AsSpan((place * EventSize) + NumberOffset)),
-        MemoryMarshal.Read<EpollEvents>(_events.AsSpan(place * EventSize)));
-
-    public void Watch(nint descriptor, int number) => Control(AddOperation, (int)descriptor, number, EpollEvents.Readable);
-
-    public void Change(nint descriptor, int number, bool awaitsRoom) => Control(
-        ChangeOperation, (int)descriptor, number, awaitsRoom ? EpollEvents.Readable | EpollEvents.Writable : EpollEvents.Readable);
-
-    public void Forget(nint descriptor) => Control(RemoveOperation, (int)descriptor, WakeNumber, default);
-
-    public void Wake()
-    {
-        Write(_wake, 1, sizeof(long));
-        GC.KeepAlive(this);
-    }
-
-    public int Wait(bool waits)
-    {
-        var count = Wait(_epoll, ref _events[0], MaxEvents, waits ? -1 : 0);
-        return count < 0 && Marshal.GetLastPInvokeError() == Interrupted ? 0 : Checked(count, "epoll_wait");
-    }
-
-    private void Control(int operation, int descriptor, int number, EpollEvents events)
-    {
-        Span<byte> settings = stackalloc byte[MaxEventSize];
-        MemoryMarshal.Write(settings, (uint)events);
-        MemoryMarshal.Write(settings[NumberOffset..], (long)number);
-        Checked(Control(_epoll, operation, descriptor, ref settings[0]), "epoll_ctl");
-    }
-
-    private static int Checked(int result, string call) => result >= 0
-        ? result
-        : throw new Win32Exception(Marshal.GetLastPInvokeError(), $"{call} failed: {Marshal.GetLastPInvokeErrorMessage()}");
-
-    [DllImport("libc", EntryPoint = "epoll_create1", SetLastError = true)]
-    private static extern int Create(int flags);
-
-    [DllImport("libc", EntryPoint = "eventfd", SetLastError = true)]
-    private static extern int CreateCounter(uint count, int flags);
-
-    [DllImport("libc", EntryPoint = "epoll_ctl", SetLastError = true)]
-    private static extern int Control(int epoll, int operation, int descriptor, ref byte settings);
-
-    [DllImport("libc", EntryPoint = "epoll_wait", SetLastError = true)]
-    private static extern int Wait(int epoll, ref byte events, int maxEvents, int timeout);
-
-    [DllImport("libc", EntryPoint = "write")]
-    private static extern nint Write(int descriptor, in long count, nint size);
-
-    [DllImport("libc", EntryPoint = "close")]
-    private static extern int Close(int descriptor);
 }

@@ -12,11 +12,16 @@ namespace AkkaRaft.Remote;
 internal sealed class EventLoopTransport : Transport
 {
     private const string Section = "akka.remote.dot-netty.tcp";
+
+    // The defaults of Akka's own transport.
+    private const int DefaultPort = 2552;
+    private const int DefaultBacklog = 4096;
+
     private static readonly TimeSpan PauseAfterFailedAccept = TimeSpan.FromMilliseconds(100);
 
     private readonly EventLoop _loop;
     private readonly TimeSpan _connectTimeout;
-    private readonly (bool NoDelay, bool KeepAlive, long? SendBuffer, long? ReceiveBuffer) _options;
+    private readonly SocketSettings _options;
     private readonly ILoggingAdapter _log;
     private readonly TaskCompletionSource<IAssociationEventListener> _listener = new(TaskCreationOptions.RunContinuationsAsynchronously);
     // Compare by reference, because Akka treats two connections between the same addresses as equal.
@@ -37,11 +42,16 @@ internal sealed class EventLoopTransport : Transport
             throw Refused("byte-order", order, "the event loop supports only little-endian");
         }
 
-        (System, Config, SchemeIdentifier) = (system, config, "tcp");
+        System = system;
+        Config = config;
+        SchemeIdentifier = "tcp";
         MaximumPayloadBytes = config.GetByteSize("maximum-frame-size", null)!.Value;
         _connectTimeout = config.GetTimeSpan("connection-timeout");
-        _options = (config.GetBoolean("tcp-nodelay", true), config.GetBoolean("tcp-keepalive", true),
-            config.GetByteSize("send-buffer-size", null), config.GetByteSize("receive-buffer-size", null));
+        _options = new SocketSettings(
+            NoDelay: config.GetBoolean("tcp-nodelay", true),
+            KeepAlive: config.GetBoolean("tcp-keepalive", true),
+            SendBuffer: config.GetByteSize("send-buffer-size", null),
+            ReceiveBuffer: config.GetByteSize("receive-buffer-size", null));
         _log = Logging.GetLogger(system, typeof(EventLoopTransport));
         _loop = EventLoopDispatcher.LoopOf(system);
     }
@@ -50,14 +60,14 @@ internal sealed class EventLoopTransport : Transport
     {
         var host = HostSetting("hostname");
         var address = host is null ? IPAddress.Any : await ResolveAsync(host).ConfigureAwait(false);
-        var endpoint = new IPEndPoint(address, Config.GetInt("port", 2552));
+        var endpoint = new IPEndPoint(address, Config.GetInt("port", DefaultPort));
         var reuse = Config.GetString("tcp-reuse-addr", "off-for-windows") is "on" or "true" or "yes" or "off-for-windows";
         var server = new Socket(endpoint.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
         server.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.ReuseAddress, reuse);
         try
         {
             server.Bind(endpoint);
-            server.Listen(Config.GetInt("backlog", 4096));
+            server.Listen(Config.GetInt("backlog", DefaultBacklog));
         }
         catch (SocketException cause)
         {
@@ -66,7 +76,8 @@ internal sealed class EventLoopTransport : Transport
         }
 
         _server = server;
-        var port = Config.GetInt("public-port") is > 0 and var publicPort ? publicPort : ((IPEndPoint)server.LocalEndPoint!).Port;
+        var publicPort = Config.GetInt("public-port");
+        var port = publicPort > 0 ? publicPort : ((IPEndPoint)server.LocalEndPoint!).Port;
         _address = AddressOf(HostSetting("public-hostname") ?? host ?? address.ToString(), port);
         _ = AcceptAsync(server);
         return (_address, _listener);
@@ -105,7 +116,11 @@ internal sealed class EventLoopTransport : Transport
         }
 
         _server?.Dispose();
-        Array.ForEach(open, connection => connection.Disassociate("the transport is shut down", _log));
+        foreach (var connection in open)
+        {
+            connection.Disassociate("the transport is shut down", _log);
+        }
+
         return Task.FromResult(true);
     }
 
@@ -158,7 +173,7 @@ internal sealed class EventLoopTransport : Transport
                 return null;
             }
 
-            var connection = new TcpConnection(socket, _loop, (int)MaximumPayloadBytes, (_address!, remote), _log, Forget);
+            var connection = new TcpConnection(socket, _loop, (int)MaximumPayloadBytes, _address!, remote, _log, Forget);
             _connections.Add(connection);
             return connection;
         }
@@ -188,15 +203,28 @@ internal sealed class EventLoopTransport : Transport
     {
         socket.NoDelay = _options.NoDelay;
         socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, _options.KeepAlive);
-        socket.SendBufferSize = (int?)_options.SendBuffer ?? socket.SendBufferSize;
-        socket.ReceiveBufferSize = (int?)_options.ReceiveBuffer ?? socket.ReceiveBufferSize;
+        if (_options.SendBuffer is { } sendBytes)
+        {
+            socket.SendBufferSize = (int)sendBytes;
+        }
+
+        if (_options.ReceiveBuffer is { } receiveBytes)
+        {
+            socket.ReceiveBufferSize = (int)receiveBytes;
+        }
     }
 
-    private string? HostSetting(string key) => Config.GetString(key) is var host && string.IsNullOrWhiteSpace(host) ? null : host;
+    private string? HostSetting(string key)
+    {
+        var host = Config.GetString(key);
+        return string.IsNullOrWhiteSpace(host) ? null : host;
+    }
 
     private Address AddressOf(string host, int port) =>
         new("tcp", System.Name, host.Contains(':') && !host.StartsWith('[') ? $"[{host}]" : host, port);
 
     private static ConfigurationException Refused(string key, string value, string why) =>
         new($"{Section}.{key} = {value}: {why}. Leave {Section}.transport-class at its default.");
+
+    private sealed record SocketSettings(bool NoDelay, bool KeepAlive, long? SendBuffer, long? ReceiveBuffer);
 }

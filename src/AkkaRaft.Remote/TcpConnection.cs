@@ -42,11 +42,17 @@ internal sealed class TcpConnection : AssociationHandle
     private IHandleEventListener? _listener;
 
     public TcpConnection(
-        Socket socket, EventLoop loop, int maxFrameBytes, (Address Local, Address Remote) addresses, ILoggingAdapter log,
+        Socket socket, EventLoop loop, int maxFrameBytes, Address local, Address remote, ILoggingAdapter log,
         Action<TcpConnection> onClosed)
-        : base(addresses.Local, addresses.Remote)
+        : base(local, remote)
     {
-        (_socket, _loop, _maxFrameBytes, _log, _onClosed) = (socket, loop, maxFrameBytes, log, onClosed);
+        _socket = socket;
+        _loop = loop;
+        _maxFrameBytes = maxFrameBytes;
+        _log = log;
+        _onClosed = onClosed;
+
+        // Read only once Akka has registered its listener, so that no frame is lost.
         ReadHandlerSource.Task.ContinueWith(
             listener => OnLoop(() => Start(listener.Result)),
             CancellationToken.None,
@@ -121,9 +127,15 @@ internal sealed class TcpConnection : AssociationHandle
                 return;
             }
 
-            // Send returns 0 if the socket's buffer is full or the connection is broken. Read() detects a broken connection.
-            while (_unsent.Count > 0 && _socket.Send(_unsent.Bytes, SocketFlags.None, out _) is > 0 and var sent)
+            while (_unsent.Count > 0)
             {
+                var sent = _socket.Send(_unsent.Bytes, SocketFlags.None, out _);
+                if (sent <= 0)
+                {
+                    // The socket's buffer is full or the connection is broken. Read() detects a broken connection.
+                    break;
+                }
+
                 _unsent.Discard(sent);
             }
 
@@ -161,7 +173,8 @@ internal sealed class TcpConnection : AssociationHandle
 
     private void OnLoop(Action action)
     {
-        if (!_loop.TryExecute(new ActionRunnable(action)) && Number == 0)
+        var isQueued = _loop.TryExecute(new ActionRunnable(action));
+        if (!isQueued && Number == 0)
         {
             // The loop is stopping. It closes only the connections that it watches, so close this one here.
             Close();
@@ -219,8 +232,11 @@ internal sealed class TcpConnection : AssociationHandle
             bytes.CopyTo(_incomplete.Append(bytes.Length));
             var left = DeliverFrames(_incomplete.Bytes).Length;
             _incomplete.Discard(_incomplete.Count - left);
+        return;
         }
-        else if (DeliverFrames(bytes) is { IsEmpty: false } rest)
+
+        var rest = DeliverFrames(bytes);
+        if (!rest.IsEmpty)
         {
             rest.CopyTo(_incomplete.Append(rest.Length));
         }
@@ -261,52 +277,5 @@ internal sealed class TcpConnection : AssociationHandle
     {
         Close();
         _listener!.Notify(new Disassociated(why));
-    }
-}
-
-/// <summary>A byte queue that returns its array to the pool whenever it is empty.</summary>
-internal sealed class ByteQueue
-{
-    private const int SmallestArray = 16 * 1024;
-
-    private byte[] _array = [];
-    private int _start;
-    private int _end;
-
-    public int Count => _end - _start;
-
-    /// <summary>The queued bytes, valid until the queue changes.</summary>
-    public Span<byte> Bytes => _array.AsSpan(_start, Count);
-
-    public Span<byte> Append(int count)
-    {
-        if (_array.Length - _end < count)
-        {
-            var needed = Math.Max(SmallestArray, Count + Math.Max(count, Count));
-            MoveTo(needed <= _array.Length ? _array : ArrayPool<byte>.Shared.Rent(needed));
-        }
-
-        _end += count;
-        return _array.AsSpan(_end - count, count);
-    }
-
-    public void Discard(int count)
-    {
-        _start += count;
-        if (Count == 0)
-        {
-            MoveTo([]);
-        }
-    }
-
-    private void MoveTo(byte[] target)
-    {
-        Bytes.CopyTo(target);
-        if (target != _array && _array.Length > 0)
-        {
-            ArrayPool<byte>.Shared.Return(_array);
-        }
-
-        (_array, _start, _end) = (target, 0, Count);
     }
 }

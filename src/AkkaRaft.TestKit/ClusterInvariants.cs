@@ -7,10 +7,10 @@ namespace AkkaRaft.TestKit;
 internal sealed class ClusterInvariants
 {
     private readonly Dictionary<Term, ServerId> _leaders = [];
-    private readonly Dictionary<LogIndex, (LogEntry Entry, ServerId Server)> _committed = [];
-    private readonly Dictionary<LogIndex, (object Command, ServerId Server)> _applied = [];
+    private readonly Dictionary<LogIndex, Seen<LogEntry>> _committed = [];
+    private readonly Dictionary<LogIndex, Seen<object>> _applied = [];
     private readonly Dictionary<ServerId, RaftStatus> _last = [];
-    private readonly Dictionary<(long History, LogIndex Index), RaftStatus> _digests = [];
+    private readonly Dictionary<StatePosition, RaftStatus> _digests = [];
 
     public string? Divergence { get; private set; }
 
@@ -61,19 +61,30 @@ internal sealed class ClusterInvariants
 
     private void CompareStates(RaftStatus status)
     {
-        var key = (status.History, status.DigestIndex);
-        if (status.Digest is not null && !_digests.TryAdd(key, status) && _digests[key].Digest != status.Digest)
+        if (status.Digest is null)
         {
-            Divergence ??= $"The state of {status.Server} at entry {status.DigestIndex} differs from the state that {_digests[key].Server}"
+            return;
+        }
+
+        var first = KeepFirst(_digests, new StatePosition(status.History, status.DigestIndex), status);
+        if (first.Digest != status.Digest)
+        {
+            Divergence ??= $"The state of {status.Server} at entry {status.DigestIndex} differs from the state that {first.Server}"
                 + $" had at that entry. {StateDivergence.LikelyCauses}.";
         }
     }
 
     private void CheckElectionSafety(RaftStatus status)
     {
-        if (status.Role == RaftRole.Leader && !_leaders.TryAdd(status.Term, status.Server) && _leaders[status.Term] != status.Server)
+        if (status.Role != RaftRole.Leader)
         {
-            throw Broken("election safety", $"{_leaders[status.Term]} and {status.Server} are both leaders in term {status.Term}");
+            return;
+        }
+
+        var first = KeepFirst(_leaders, status.Term, status.Server);
+        if (first != status.Server)
+        {
+            throw Broken("election safety", $"{first} and {status.Server} are both leaders in term {status.Term}");
         }
     }
 
@@ -95,9 +106,10 @@ internal sealed class ClusterInvariants
     {
         foreach (var entry in journal.Entries.TakeWhile(each => each.Index <= status.CommitIndex))
         {
-            if (!_committed.TryAdd(entry.Index, (entry, status.Server)) && _committed[entry.Index] is var other && other.Entry != entry)
+            var other = KeepFirst(_committed, entry.Index, new Seen<LogEntry>(entry, status.Server));
+            if (other.Value != entry)
             {
-                throw Broken("leader completeness", $"{other.Server} committed {other.Entry}, but {status.Server} committed {entry}");
+                throw Broken("leader completeness", $"{other.Server} committed {other.Value}, but {status.Server} committed {entry}");
             }
         }
     }
@@ -108,12 +120,26 @@ internal sealed class ClusterInvariants
         // cover all other commands.
         foreach (var (index, command) in applied.Where(each => each.Command is IConvertible))
         {
-            if (!_applied.TryAdd(index, (command, server)) && _applied[index] is var other && !Equals(other.Command, command))
+            var other = KeepFirst(_applied, index, new Seen<object>(command, server));
+            if (!Equals(other.Value, command))
             {
-                throw Broken("state machine safety", $"at {index} {other.Server} applied {other.Command} but {server} applied {command}");
+                throw Broken("state machine safety", $"at {index} {other.Server} applied {other.Value} but {server} applied {command}");
             }
         }
     }
 
     private static RaftTestException Broken(string invariant, string facts) => new($"Invariant violated: {invariant}. {facts}.");
+
+    /// <summary>Stores a value unless the key already has one. Returns the value that came first.</summary>
+    private static TValue KeepFirst<TKey, TValue>(Dictionary<TKey, TValue> seen, TKey key, TValue value)
+        where TKey : notnull
+    {
+        seen.TryAdd(key, value);
+        return seen[key];
+    }
+
+    /// <summary>A value and the first server that had it.</summary>
+    private readonly record struct Seen<T>(T Value, ServerId Server);
+
+    private readonly record struct StatePosition(long History, LogIndex Index);
 }

@@ -14,58 +14,71 @@ namespace AkkaRaft.TestKit;
 /// </summary>
 internal sealed class DeterminismCheck(Func<IStateMachine> code, PayloadCodec codec)
 {
+    /// <summary>Each step copies the whole state, so only the start of a long test is checked.</summary>
     private const int MaxSteps = 200;
 
-    private readonly List<(string? Command, Func<IStateMachine, object?> Run)> _steps = [];
+    private readonly List<Step> _steps = [];
 
     public int Steps => _steps.Count;
 
     /// <summary>Adds a step that is not a command. <paramref name="rules"/> is the rules version that the step activates, if any.</summary>
-    public void Add(Action<IStateMachine> step, int? rules) => Add(null, machine =>
-    {
-        step(machine);
-        return rules;
-    });
+    public void Add(Action<IStateMachine> step, int? rules) => Add(new OtherStep(step, rules));
 
-    public void Add(LogIndex index, object command) =>
-        Add($"{command.GetType().Name} at entry {index}", machine => DigestOf(machine.Apply(index, command), command));
+    public void Add(LogIndex index, object command) => Add(new CommandStep(index, command));
 
     /// <exception cref="RaftTestException">The state machine is not deterministic.</exception>
     public void Run()
     {
-        var (replayed, copy, rules) = (code(), code(), 1);
-        foreach (var (command, run) in _steps)
+        var replayed = code();
+        var copy = code();
+        var rules = 1;
+        foreach (var step in _steps)
         {
-            if (command is null)
+            switch (step)
             {
-                rules = run(replayed) as int? ?? rules;
-                run(copy);
-                continue;
-            }
+                case OtherStep other:
+                    other.Run(replayed);
+                    other.Run(copy);
+                    rules = other.ActivatedRules ?? rules;
+                    break;
+                case CommandStep command:
+                    if (replayed is ISnapshotStateMachine original)
+                    {
+                        copy = CopyOf(original);
+                        (copy as IVersionedStateMachine)?.UseRules(rules);
+                    }
 
-            if (replayed is ISnapshotStateMachine original)
-            {
-                copy = CopyOf(original);
-                (copy as IVersionedStateMachine)?.UseRules(rules);
-            }
-
-            HashOrder.Reverse(copy);
-            var difference = !Equals(run(replayed), run(copy)) ? "result"
-                : StateDigests.Of(replayed) != StateDigests.Of(copy) ? "state" : null;
-            if (difference is not null)
-            {
-                throw new RaftTestException(
-                    $"{replayed.GetType().Name} is not deterministic: {command} led to a different {difference} when it was applied"
-                    + $" to a copy of the same state. {StateDivergence.LikelyCauses}.");
+                    HashOrder.Reverse(copy);
+                    ApplyToBoth(command, replayed, copy);
+                    break;
             }
         }
     }
 
-    private void Add(string? command, Func<IStateMachine, object?> run)
+    private void ApplyToBoth(CommandStep step, IStateMachine replayed, IStateMachine copy)
+    {
+        var result = DigestOf(replayed.Apply(step.Index, step.Command), step.Command);
+        var resultOfCopy = DigestOf(copy.Apply(step.Index, step.Command), step.Command);
+        if (!Equals(result, resultOfCopy))
+        {
+            throw Different("result");
+        }
+
+        if (StateDigests.Of(replayed) != StateDigests.Of(copy))
+        {
+            throw Different("state");
+        }
+
+        RaftTestException Different(string what) => new(
+            $"{replayed.GetType().Name} is not deterministic: {step.Command.GetType().Name} at entry {step.Index} led to a different {what}"
+            + $" when it was applied to a copy of the same state. {StateDivergence.LikelyCauses}.");
+    }
+
+    private void Add(Step step)
     {
         if (_steps.Count < MaxSteps)
         {
-            _steps.Add((command, run));
+            _steps.Add(step);
         }
     }
 
@@ -79,18 +92,28 @@ internal sealed class DeterminismCheck(Func<IStateMachine> code, PayloadCodec co
         return copy;
     }
 
+    /// <summary>Returns a value that is equal for equal results, even if the result's own type has no value equality.</summary>
     private object? DigestOf(object? result, object command)
     {
         try
         {
             var payload = result is null or string ? null : codec.EncodeResult(result, command);
-            return payload is null ? result
-                : payload.SerializerId == PayloadCodec.TypedJsonId ? ValueDigest.Of(result, result!.GetType())
-                : BytesDigest.Of(digest => digest.Write(payload.Data.Span));
+            return payload switch
+            {
+                null => result,
+                { SerializerId: PayloadCodec.TypedJsonId } => ValueDigest.Of(result, result!.GetType()),
+                _ => BytesDigest.Of(digest => digest.Write(payload.Data.Span)),
+            };
         }
         catch (SerializationException cause)
         {
             return cause.Message;
         }
     }
+
+    private abstract record Step;
+
+    private sealed record CommandStep(LogIndex Index, object Command) : Step;
+
+    private sealed record OtherStep(Action<IStateMachine> Run, int? ActivatedRules) : Step;
 }

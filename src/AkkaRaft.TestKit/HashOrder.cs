@@ -29,6 +29,8 @@ internal sealed class HashOrder
         }
 
         var type = value.GetType();
+
+        // Visit the fields of the user's own types, but not those that they inherit from a library.
         for (var level = type; !Libraries.Contains(level!.Namespace?.Split('.')[0]); level = level.BaseType)
         {
             foreach (var field in level.GetFields(Declared))
@@ -42,11 +44,7 @@ internal sealed class HashOrder
             return reverser.MakeGenericMethod(type.GenericTypeArguments).Invoke(null, [value, (object? item) => Visit(item, depth + 1)]);
         }
 
-        // An ImmutableArray that was never set throws when it is enumerated.
-        var isUnset = type.IsValueType && value is ICollection && value.Equals(Activator.CreateInstance(type));
-        foreach (var item in isUnset
-            ? Array.Empty<object>()
-            : (value as IDictionary)?.Values ?? value as ICollection ?? Array.Empty<object>())
+        foreach (var item in ItemsOf(value))
         {
             Visit(item, depth + 1);
         }
@@ -54,12 +52,25 @@ internal sealed class HashOrder
         return value;
     }
 
+    private static ICollection ItemsOf(object value) => value switch
+    {
+        // An ImmutableArray that was never set throws when it is enumerated.
+        ValueType and ICollection when value.Equals(Activator.CreateInstance(value.GetType())) => Array.Empty<object>(),
+        IDictionary map => map.Values,
+        ICollection items => items,
+        _ => Array.Empty<object>(),
+    };
+
     private static Dictionary<TKey, TValue> Reversed<TKey, TValue>(Dictionary<TKey, TValue> map, Func<object?, object?> visit)
         where TKey : notnull
     {
         var entries = map.Reverse().ToList();
         map.Clear();
-        entries.ForEach(entry => map.Add(entry.Key, (TValue)visit(entry.Value)!));
+        foreach (var (key, value) in entries)
+        {
+            map.Add(key, (TValue)visit(value)!);
+        }
+
         return map;
     }
 
@@ -79,6 +90,7 @@ internal sealed class HashOrder
     private static ImmutableHashSet<T> Reversed<T>(ImmutableHashSet<T> set, Func<object?, object?> _) =>
         set.WithComparer(new Inverted<T>(set.KeyComparer));
 
+    /// <summary>Immutable collections enumerate by hash code, so inverted hash codes reverse their order.</summary>
     private sealed class Inverted<T>(IEqualityComparer<T> inner) : IEqualityComparer<T>, IEquivalentComparer
     {
         public bool Equals(T? left, T? right) => inner.Equals(left, right);

@@ -20,10 +20,15 @@ public sealed class JournalStore
     private bool _stalled;
     private int _delayed;
     private TimeSpan _delay;
-    private (int Failures, int Rejections) _broken;
+    private int _writesToFail;
+    private int _writesToReject;
     private long _writes;
 
-    internal JournalStore(ActorSystem system, string persistenceId) => (_system, _persistenceId) = (system, persistenceId);
+    internal JournalStore(ActorSystem system, string persistenceId)
+    {
+        _system = system;
+        _persistenceId = persistenceId;
+    }
 
     /// <summary>The durable log entries.</summary>
     public IReadOnlyList<LogEntry> Entries => _lock.Run(() => _state.Entries.ToList());
@@ -64,10 +69,10 @@ public sealed class JournalStore
     }
 
     /// <summary>Fails the next writes without storing them, like a broken disk.</summary>
-    public void FailNext(int writes = 1) => _lock.Run(() => _broken.Failures = writes);
+    public void FailNext(int writes = 1) => _lock.Run(() => _writesToFail = writes);
 
     /// <summary>Rejects the next writes without storing them, like a failing serializer.</summary>
-    public void RejectNext(int writes = 1) => _lock.Run(() => _broken.Rejections = writes);
+    public void RejectNext(int writes = 1) => _lock.Run(() => _writesToReject = writes);
 
     internal void Trim(long toSequenceNr)
     {
@@ -134,16 +139,17 @@ public sealed class JournalStore
         }
 
         Interlocked.Increment(ref _writes);
-        var (writes, writer) = (request.Messages.OfType<AtomicWrite>().ToList(), request.ActorInstanceId);
-        if (_broken.Failures > 0)
+        var writes = request.Messages.OfType<AtomicWrite>().ToList();
+        var writer = request.ActorInstanceId;
+        if (_writesToFail > 0)
         {
-            _broken.Failures--;
+            _writesToFail--;
             var cause = new IOException("The simulated disk is broken.");
             Reply(request, new WriteMessagesFailed(cause, writes.Count), record => new WriteMessageFailure(record, cause, writer));
         }
-        else if (_broken.Rejections > 0)
+        else if (_writesToReject > 0)
         {
-            _broken.Rejections--;
+            _writesToReject--;
             var cause = new IOException("The simulated disk rejected the write.");
             Reply(request, WriteMessagesSuccessful.Instance, record => new WriteMessageRejected(record, cause, writer));
         }

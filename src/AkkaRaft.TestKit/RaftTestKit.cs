@@ -167,7 +167,11 @@ public abstract class RaftTestKit : VirtualTimeTestKit
     protected async Task Upgrade(ServerId server, Func<IStateMachine> stateMachine)
     {
         await Settle().ConfigureAwait(false);
-        await (_servers[server].Raft is null ? Task.CompletedTask : Stop(server)).ConfigureAwait(false);
+        if (_servers[server].Raft is not null)
+        {
+            await Stop(server).ConfigureAwait(false);
+        }
+
         _servers[server].Record.Code = stateMachine;
         await Restart(server).ConfigureAwait(false);
     }
@@ -196,9 +200,8 @@ public abstract class RaftTestKit : VirtualTimeTestKit
     /// <param name="except">Servers to ignore, such as a partitioned former leader.</param>
     protected async Task<ServerId> AwaitLeader(params ServerId[] except)
     {
-        ServerId? leader = null;
-        await Await(() => (leader = LeaderOfMajority(except)) is not null, "a leader that a majority follows").ConfigureAwait(false);
-        return leader!.Value;
+        await Await(() => LeaderOfMajority(except) is not null, "a leader that a majority follows").ConfigureAwait(false);
+        return LeaderOfMajority(except)!.Value;
     }
 
     /// <summary>Makes a server the leader by dropping the others' vote requests until it wins.</summary>
@@ -220,7 +223,11 @@ public abstract class RaftTestKit : VirtualTimeTestKit
     /// <inheritdoc />
     protected override void AfterAll()
     {
-        _clients.ForEach(client => client.Dispose());
+        foreach (var client in _clients)
+        {
+            client.Dispose();
+        }
+
         foreach (var server in _servers.Values)
         {
             server.Record.OnStopped();
@@ -300,6 +307,7 @@ public abstract class RaftTestKit : VirtualTimeTestKit
             StartServer(server);
         }
 
+        // A round can miss a message that is on its way between two actors, so the cluster is idle only after two quiet rounds.
         var quietRounds = 0;
         while (quietRounds < 2)
         {
@@ -312,7 +320,8 @@ public abstract class RaftTestKit : VirtualTimeTestKit
             await DrainMailboxes(_others).ConfigureAwait(false);
             await DrainMailboxes(_servers.Values.SelectMany(server => server.Relays)).ConfigureAwait(false);
 
-            quietRounds = Activity() == before && _servers.Values.All(server => server.IsAtRest) ? quietRounds + 1 : 0;
+            var wasQuiet = Activity() == before && _servers.Values.All(server => server.IsAtRest);
+            quietRounds = wasQuiet ? quietRounds + 1 : 0;
         }
 
         CheckInvariants();

@@ -8,47 +8,7 @@ namespace AkkaRaft.TestKit;
 /// <summary>A command that a server has applied.</summary>
 public sealed record AppliedCommand(LogIndex Index, object Command);
 
-/// <summary>The commands applied since the server last started, and a gate that can block the next one.</summary>
-internal sealed class StateMachineRecord
-{
-    private readonly ConcurrentQueue<AppliedCommand> _applied = new();
-    private TaskCompletionSource? _hold;
-    private volatile bool _isStopped;
-
-    public Func<IStateMachine>? Code { get; set; }
-
-    public ConcurrentQueue<DeterminismCheck> Checks { get; } = [];
-
-    /// <summary>The first state that would not have come back from a snapshot as it was. It is kept across restarts.</summary>
-    public string? StateProblem { get; set; }
-
-    public bool IsHeld => Volatile.Read(ref _hold) is not null;
-
-    public IReadOnlyList<AppliedCommand> Applied => _applied.ToArray();
-
-    public void Hold() => Interlocked.CompareExchange(ref _hold, new TaskCompletionSource(), null);
-
-    public void Release() => Interlocked.Exchange(ref _hold, null)?.SetResult();
-
-    public void OnStarted()
-    {
-        _applied.Clear();
-        _isStopped = false;
-    }
-
-    public void OnStopped()
-    {
-        _isStopped = true;
-        Release();
-    }
-
-    public void Add(AppliedCommand command)
-    {
-        Volatile.Read(ref _hold)?.Task.Wait();
-        _applied.Enqueue(_isStopped ? throw new OperationCanceledException("The server has crashed.") : command);
-    }
-}
-
+/// <summary>Wraps a test's state machine to record its commands, and forwards each optional interface that it implements.</summary>
 internal class RecordingStateMachine(IStateMachine inner, StateMachineRecord record, DeterminismCheck? check)
     : ITimedStateMachine, IHistoryStateMachine, IVersionedStateMachine, IStateDigest, ICheckedStateMachine
 {
@@ -92,10 +52,10 @@ internal class RecordingStateMachine(IStateMachine inner, StateMachineRecord rec
         record.Add(new AppliedCommand(index, command));
         _digest = null;
         var result = inner.Apply(index, command);
-        check?.Add(index, command);
-        if (check is not null && record.StateProblem is null && BeginCheck()() is { } problem)
+        if (check is not null)
         {
-            record.StateProblem = $"After {command.GetType().Name} at entry {index}, the state would not survive a snapshot: {problem}";
+            check.Add(index, command);
+            record.StateProblem ??= SnapshotProblemAfter(index, command);
         }
 
         return result;
@@ -106,6 +66,14 @@ internal class RecordingStateMachine(IStateMachine inner, StateMachineRecord rec
     public Acceptance Accepts(object command) => inner.Accepts(command);
 
     public object? Query(object query) => inner.Query(query);
+
+    private string? SnapshotProblemAfter(LogIndex index, object command)
+    {
+        var findProblem = BeginCheck();
+        return findProblem() is { } problem
+            ? $"After {command.GetType().Name} at entry {index}, the state would not survive a snapshot: {problem}"
+            : null;
+    }
 
     private void Run(Action<IStateMachine> step, int? rules = null)
     {
@@ -125,29 +93,5 @@ internal class RecordingStateMachine(IStateMachine inner, StateMachineRecord rec
             source.CopyTo(snapshot);
             Run(machine => ((ISnapshotStateMachine)machine).Restore(new MemoryStream(snapshot.ToArray())));
         }
-    }
-}
-
-internal sealed class EchoStateMachine : ISnapshotStateMachine, IStateDigest
-{
-    private int _commands;
-
-    public string Digest => $"{_commands} commands";
-
-    public object? Apply(LogIndex index, object command)
-    {
-        _commands++;
-        return command;
-    }
-
-    public object? Query(object query) => _commands;
-
-    public IStateCapture Capture() => new Captured(_commands);
-
-    public void Restore(Stream source) => _commands = new BinaryReader(source).ReadInt32();
-
-    private sealed class Captured(int commands) : IStateCapture
-    {
-        public void WriteTo(Stream target) => new BinaryWriter(target).Write(commands);
     }
 }

@@ -7,6 +7,7 @@ using AkkaRaft.Wire;
 
 namespace AkkaRaft.TestKit;
 
+/// <summary>Sends a test's requests to single servers, without retries or sessions, and collects the replies.</summary>
 internal sealed class SpecClient
 {
     private readonly ConcurrentDictionary<long, TestRequest> _requests = new();

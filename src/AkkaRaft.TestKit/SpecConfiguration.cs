@@ -3,6 +3,7 @@ using AkkaRaft.Core;
 
 namespace AkkaRaft.TestKit;
 
+/// <summary>Builds the HOCON of a test cluster: its members, their journals and the virtual clock.</summary>
 internal static class SpecConfiguration
 {
     public const string ClusterId = "spec";

@@ -15,7 +15,7 @@ public sealed class TestNetwork : IInterceptor
     private const int MaxCaptured = 100_000;
     private readonly Lock _lock = new();
     private readonly List<NetworkRule> _rules = [];
-    private readonly HashSet<(ServerId From, ServerId To)> _cuts = [];
+    private readonly HashSet<Link> _cuts = [];
     private readonly Queue<RaftMessage> _captured = new();
     private readonly Random _random;
     private readonly IScheduler _scheduler;
@@ -23,8 +23,12 @@ public sealed class TestNetwork : IInterceptor
 
     private long _passed;
 
-    internal TestNetwork(IScheduler scheduler, IReadOnlyList<ServerId> servers, int seed) =>
-        (_scheduler, _servers, _random) = (scheduler, servers, new Random(seed));
+    internal TestNetwork(IScheduler scheduler, IReadOnlyList<ServerId> servers, int seed)
+    {
+        _scheduler = scheduler;
+        _servers = servers;
+        _random = new Random(seed);
+    }
 
     IScheduler IInterceptor.Scheduler => _scheduler;
 
@@ -64,7 +68,7 @@ public sealed class TestNetwork : IInterceptor
         where T : RaftMessage => Add(from, to, when, probability, first, sent => Later(within * _random.NextDouble(), sent));
 
     /// <summary>Cuts the link from one server to another, in this direction only.</summary>
-    public void Cut(ServerId from, ServerId to) => _lock.Run(() => _cuts.Add((from, to)));
+    public void Cut(ServerId from, ServerId to) => _lock.Run(() => _cuts.Add(new Link(from, to)));
 
     /// <summary>Partitions these servers from the rest. They stay connected to each other.</summary>
     public void CutOff(params ServerId[] servers)
@@ -112,9 +116,9 @@ public sealed class TestNetwork : IInterceptor
                 _captured.Dequeue();
             }
 
-            if (!_cuts.Contains((transmission.From, transmission.To)) && !_rules.Any(rule => rule.TryApply(message, transmission)))
+            if (!_cuts.Contains(new Link(transmission.From, transmission.To)))
             {
-                transmission.Deliver();
+                Route(message, transmission);
             }
         }
 
@@ -122,6 +126,20 @@ public sealed class TestNetwork : IInterceptor
     }
 
     internal void CountMessage() => Interlocked.Increment(ref _passed);
+
+    /// <summary>Passes a message to the first rule that matches it, or delivers it.</summary>
+    private void Route(RaftMessage? message, Transmission transmission)
+    {
+        foreach (var rule in _rules)
+        {
+            if (rule.TryApply(message, transmission))
+            {
+                return;
+            }
+        }
+
+        transmission.Deliver();
+    }
 
     private void Later(TimeSpan delay, Transmission sent) => _scheduler.Advanced.ScheduleOnce(delay, () => sent.Deliver());
 
@@ -140,30 +158,6 @@ public sealed class TestNetwork : IInterceptor
             message is T typed && (from is null || typed.From == from) && (to is null || typed.To == to)
             && (when is null || when(typed)) && (probability >= 1 || _random.NextDouble() < probability);
     }
-}
 
-/// <summary>A fault that a <see cref="TestNetwork"/> applies to matching messages until <c>Heal</c> removes the rule.</summary>
-public sealed class NetworkRule
-{
-    private readonly Func<RaftMessage?, bool> _matches;
-    private readonly int _maxHits;
-    private readonly Action<Transmission> _fault;
-
-    internal NetworkRule(Func<RaftMessage?, bool> matches, int maxHits, Action<Transmission> fault) =>
-        (_matches, _maxHits, _fault) = (matches, maxHits, fault);
-
-    /// <summary>The number of messages affected so far.</summary>
-    public int Hits { get; private set; }
-
-    internal bool TryApply(RaftMessage? message, Transmission transmission)
-    {
-        if (Hits >= _maxHits || !_matches(message))
-        {
-            return false;
-        }
-
-        Hits++;
-        _fault(transmission);
-        return true;
-    }
+    private readonly record struct Link(ServerId From, ServerId To);
 }

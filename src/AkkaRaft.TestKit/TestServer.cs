@@ -5,6 +5,7 @@ using AkkaRaft.Wire;
 
 namespace AkkaRaft.TestKit;
 
+/// <summary>One server of a test cluster, across its crashes and restarts.</summary>
 internal sealed class TestServer
 {
     public static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
@@ -17,7 +18,9 @@ internal sealed class TestServer
 
     public TestServer(ServerId id, ActorSystem system, TestNetwork network, int seed)
     {
-        (Id, _seed, Journal) = (id, seed, TestJournal.StoreOf(system, id.Value));
+        Id = id;
+        _seed = seed;
+        Journal = TestJournal.StoreOf(system, id.Value);
         var relay = system.ActorOf(Props.Create(() => new Relay(this, network, "")), SpecConfiguration.RelayName(id));
         Relays = [relay, system.ActorSelection(Address + "/server")];
     }
@@ -48,6 +51,8 @@ internal sealed class TestServer
     public void Start(ActorSystem system, RaftSettings settings, Func<IStateMachine> stateMachine, bool comparesStates)
     {
         Starts++;
+
+        // Each server and each start needs its own random numbers. The two primes keep the seeds of different tests and starts apart.
         var seedOfStart = (ulong)((_seed * 1_000_003) + (Starts * 7919));
         var seed = seedOfStart + (ulong)Id.Value.Sum(character => character);
         var ids = new Random((int)seed);
@@ -66,7 +71,8 @@ internal sealed class TestServer
     public async Task Crash(ActorSystem system)
     {
         var raft = Raft ?? throw new RaftTestException($"{Id} is not running.");
-        (Raft, Status) = (null, null);
+        Raft = null;
+        Status = null;
         system.Stop(raft);
         Record.OnStopped();
         Journal.LoseHeldWrites();
@@ -90,7 +96,9 @@ internal sealed class TestServer
 
             if (_stopped is { IsCompletedSuccessfully: true })
             {
-                (_stopped, Raft, Status) = (null, null, null);
+                _stopped = null;
+                Raft = null;
+                Status = null;
                 Record.OnStopped();
                 return;
             }

@@ -67,7 +67,7 @@ public sealed class StrangerTests
     {
         using var folder = new TemporaryFolder();
         var node = ClusterFiles.Write(folder.Path, Ports.Free(1), folder.Path, "strangers")[0];
-        var (config, _) = NodeHost.Load(NodeConfiguration.Load(node.ConfigFile));
+        var (config, _) = NodeSettings.Load(NodeConfiguration.Load(node.ConfigFile));
         using var system = ActorSystem.Create(
             "strangers", ConfigurationFactory.ParseString("akka.actor.provider = local").WithFallback(config));
 

@@ -80,7 +80,7 @@ public sealed class TlsFilesTests : IDisposable
     public void A_section_that_makes_no_sense_is_refused(string setting, string refusal)
     {
         var file = NodeConfiguration.Load(Write($"{_tls.Overrides}\n{setting}").ConfigFile);
-        Assert.Contains(refusal, Assert.ThrowsAny<Exception>(() => NodeHost.Load(file)).Message);
+        Assert.Contains(refusal, Assert.ThrowsAny<Exception>(() => NodeSettings.Load(file)).Message);
     }
 
     [Trait("Lane", "process")]
@@ -97,7 +97,7 @@ public sealed class TlsFilesTests : IDisposable
     public void The_shipped_file_is_of_three_nodes_with_TLS()
     {
         var file = NodeConfiguration.Load(Path.Combine(ClusterFiles.HoconFolder, "tls.conf"), "akka-raft.server-id=node2");
-        var (config, settings) = NodeHost.Load(file);
+        var (config, settings) = NodeSettings.Load(file);
         Assert.All(settings.Members, member => Assert.StartsWith("akka.ssl.tcp://akkaraft@127.0.0.1:405", member.Address));
         Assert.Equal("certificates/node2.key", NodeTls.FilesIn(config)!.Key!.Path);
         Assert.True(NodeTls.IsMutual(config));

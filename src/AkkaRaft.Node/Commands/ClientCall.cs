@@ -21,7 +21,7 @@ internal sealed class ClientCall(ParseResult parsed)
     private const string TlsKey = "--tls-key";
     private const string TlsHostName = "--tls-validate-host-name";
 
-    private readonly (string Name, string Password)? _user = ReadUser(parsed);
+    private readonly Credentials? _user = ReadUser(parsed);
     private TlsIdentity? _identity;
     private ClusterConnection? _connection;
 
@@ -47,11 +47,20 @@ internal sealed class ClientCall(ParseResult parsed)
         ? ActorPath.Parse(ContactPoint.Parse(named)).Address.System
         : ContactPoint.SystemName;
 
+    /// <summary>Creates a command with its own parameters and the shared options.</summary>
     public static Command Define(string name, string description, Symbol[] parameters, Func<ClientCall, Task> run)
     {
         var command = new Command(name, description);
-        parameters.OfType<Argument>().ToList().ForEach(command.Arguments.Add);
-        parameters.OfType<Option>().Concat(SharedOptions()).ToList().ForEach(command.Options.Add);
+        foreach (var argument in parameters.OfType<Argument>())
+        {
+            command.Arguments.Add(argument);
+        }
+
+        foreach (var option in parameters.OfType<Option>().Concat(SharedOptions()))
+        {
+            command.Options.Add(option);
+        }
+
         command.SetAction((result, _) => new ClientCall(result).RunAsync(run));
         return command;
     }
@@ -71,10 +80,18 @@ internal sealed class ClientCall(ParseResult parsed)
 
     public ClusterConnection Connect(bool isForOneCommand = true)
     {
+        if (_connection is not null)
+        {
+            return _connection;
+        }
+
         try
         {
-            return _connection ??= ClusterConnection.Start(
-                Contacts, Timeout, _identity = LoadIdentity(), parsed.GetValue<string?>(ClusterOption) ?? "", isForOneCommand, _user);
+            var contacts = Contacts;
+            var clusterId = parsed.GetValue<string?>(ClusterOption) ?? "";
+            _identity = LoadIdentity();
+            _connection = ClusterConnection.Start(contacts, Timeout, _identity, clusterId, isForOneCommand, _user);
+            return _connection;
         }
         catch (ArgumentException failure)
         {
@@ -85,10 +102,15 @@ internal sealed class ClientCall(ParseResult parsed)
     public string PathOf(string contact)
     {
         var path = ContactPoint.Parse(contact, UsesTls, SystemName);
+        if (ContactPoint.IsTls(path) == UsesTls)
+        {
+            return path;
+        }
+
         var mismatch = UsesTls
             ? $"'{contact}' is an address without TLS, but {TlsCa} is set. Use akka.ssl.tcp:// or host:port."
             : $"'{contact}' is an address with TLS. Pass {TlsCa}, {TlsCertificate} and {TlsKey}.";
-        return ContactPoint.IsTls(path) == UsesTls ? path : throw new NodeException(mismatch, ExitCodes.WrongUse);
+        throw new NodeException(mismatch, ExitCodes.WrongUse);
     }
 
     /// <summary>Guesses why a node is silent. Akka.Remote does not tell the sender about a wrong system name or a TLS mismatch.</summary>
@@ -126,12 +148,12 @@ internal sealed class ClientCall(ParseResult parsed)
         Parameters.Flag(TlsHostName, "Require a node's certificate to match the host in its address."),
     ];
 
-    private static (string, string)? ReadUser(ParseResult arguments) =>
+    private static Credentials? ReadUser(ParseResult arguments) =>
         (arguments.GetValue<string?>(UserOption) ?? Environment.GetEnvironmentVariable(UserVariable))?.Split(':', 2) switch
         {
             null or [""] => null,
-            [var name, var password] => (name, password),
-            [var name] when !Console.IsInputRedirected => (name, AskForPassword(name)),
+            [var name, var password] => new Credentials(name, password),
+            [var name] when !Console.IsInputRedirected => new Credentials(name, AskForPassword(name)),
             _ => throw new NodeException("The password is missing. Without a terminal, pass NAME:PASSWORD.", ExitCodes.WrongUse),
         };
 
@@ -177,7 +199,8 @@ internal sealed class ClientCall(ParseResult parsed)
     private NodeException Explain(Exception failure, int exitCode, IReadOnlyList<string>? unresponsive)
     {
         var noneAnswered = Contacts.All(contact => unresponsive?.Any(name => name.Contains(ContactPoint.ShortName(contact))) == true);
-        return new NodeException(noneAnswered ? $"{failure.Message} {LikelyCauses(Contacts[0])}" : failure.Message, exitCode, failure);
+        var message = noneAnswered ? $"{failure.Message} {LikelyCauses(Contacts[0])}" : failure.Message;
+        return new NodeException(message, exitCode, failure);
     }
 
     private TlsIdentity? LoadIdentity()

@@ -1,9 +1,11 @@
 using System.CommandLine;
+using System.Net;
 using AkkaRaft.Diagnostics;
 using Spectre.Console;
 
 namespace AkkaRaft.Node.Commands;
 
+/// <summary>The command <c>cluster</c>, which runs several nodes on this machine and shows their status.</summary>
 internal static class ClusterCommand
 {
     private const int UsualNodes = 3;
@@ -16,10 +18,11 @@ internal static class ClusterCommand
     {
         var nodes = Parameters.NumberOption("--nodes", $"Number of nodes (default: {UsualNodes}).", 1, MostNodes, "-n");
         var port = Parameters.NumberOption(
-            "--port", $"The first node's port (default: {ClusterFiles.FirstPort}); the others use the next ports.", 1, 65535 - MostNodes);
+            "--port", $"The first node's port (default: {ClusterFiles.FirstPort}); the others use the next ports.",
+            1, IPEndPoint.MaxPort - MostNodes);
         var etcdPort = Parameters.NumberOption(
             "--etcd-port", $"The first node's etcd port (default: {ClusterFiles.FirstEtcdPort}; 0 for none). Ports increase by 2 per node.",
-            0, 65535 - (2 * MostNodes));
+            0, IPEndPoint.MaxPort - (2 * MostNodes));
         var data = Parameters.TextOption("--data", "The folder for the nodes' data (default: data).");
         var journal = new Option<string>("--journal")
         {
@@ -28,7 +31,7 @@ internal static class ClusterCommand
         }.AcceptOnlyFromAmong([.. JournalKinds.Names]);
         var output = new Option<bool>("--output") { Description = "Show each node's output, prefixed with the node's name." };
         var dashboardPort = Parameters.NumberOption(
-            "--dashboard-port", $"The dashboard's port (default: {ClusterDashboard.UsualPort}, or a free port).", 1, 65535);
+            "--dashboard-port", $"The dashboard's port (default: {ClusterDashboard.UsualPort}, or a free port).", 1, IPEndPoint.MaxPort);
         var noDashboard = new Option<bool>("--no-dashboard") { Description = "Do not start the dashboard." };
         var command = new Command("cluster", "Runs a cluster of processes on this machine until Ctrl-C.")
         {
@@ -52,9 +55,9 @@ internal static class ClusterCommand
     {
         using var stop = new Interrupts();
         await using var dashboard = hasDashboard ? await ClusterDashboard.StartAsync(nodes, dashboardPort) : null;
-        using var cluster = LocalCluster.Start(
-            dashboard?.Nodes ?? nodes, passOutput ? (name, line) => Console.WriteLine($"{name} | {line}") : (_, _) => { });
-        var hint = $"{(dashboard is null ? "" : $"Dashboard: {dashboard.Address}\n")}Ctrl-C stops the nodes.";
+        using var cluster = LocalCluster.Start(dashboard?.Nodes ?? nodes, OnOutput);
+        var address = dashboard is null ? "" : $"Dashboard: {dashboard.Address}\n";
+        var hint = $"{address}Ctrl-C stops the nodes.";
         await using var session = ClusterConnection.Start([.. nodes.Select(node => node.Contact)], ClientPatience);
         try
         {
@@ -63,13 +66,29 @@ internal static class ClusterCommand
         }
         finally
         {
-            await (dashboard?.ReleaseAsync() ?? Task.CompletedTask);
+            if (dashboard is not null)
+            {
+                await dashboard.ReleaseAsync();
+            }
+
             await cluster.StopAsync(StopPatience);
         }
 
-        return stop.Token.IsCancellationRequested
-            ? ExitCodes.Success
-            : throw new NodeException(string.Join("; ", cluster.Processes.Select(EndOf)), ExitCodes.Failure);
+        if (!stop.Token.IsCancellationRequested)
+        {
+            // All nodes have ended by themselves.
+            throw new NodeException(string.Join("; ", cluster.Processes.Select(EndOf)), ExitCodes.Failure);
+        }
+
+        return ExitCodes.Success;
+
+        void OnOutput(string node, string line)
+        {
+            if (passOutput)
+            {
+                Console.WriteLine($"{node} | {line}");
+            }
+        }
     }
 
     /// <summary>Shows the same table as <c>akkaraft status</c>. Without a live display, prints a new table on each change.</summary>
@@ -80,7 +99,8 @@ internal static class ClusterCommand
 
         async Task WatchAsync(LiveDisplayContext? live)
         {
-            var (rate, printed) = (new CommitRate(), "");
+            var rate = new CommitRate();
+            var printed = "";
             while (!stop.IsCancellationRequested && cluster.IsAlive)
             {
                 var reports = await Task.WhenAll(cluster.Processes.Select(async process =>

@@ -5,6 +5,7 @@ using AkkaRaft.Remote;
 
 namespace AkkaRaft.Node.Commands;
 
+/// <summary>A client of a cluster, with an actor system of its own.</summary>
 internal sealed class ClusterConnection(ActorSystem system, TlsIdentity? identity, KeyValueClient keyValue) : IAsyncDisposable
 {
     public RaftClient Client => keyValue.RaftClient;
@@ -16,7 +17,7 @@ internal sealed class ClusterConnection(ActorSystem system, TlsIdentity? identit
     /// <summary>Takes ownership of the TLS identity. Opens no client session if <paramref name="isForOneCommand"/> is set.</summary>
     public static ClusterConnection Start(
         IReadOnlyList<string> contacts, TimeSpan timeout, TlsIdentity? identity = null, string clusterId = "", bool isForOneCommand = false,
-        (string Name, string Password)? user = null)
+        Credentials? user = null)
     {
         var config = ConfigurationFactory.ParseString(
             $$"""
@@ -44,7 +45,7 @@ internal sealed class ClusterConnection(ActorSystem system, TlsIdentity? identit
         try
         {
             var client = KeyValueClient.Create(system, settings, contacts);
-            return new ClusterConnection(system, identity, user is var (name, password) ? client.WithUser(name, password) : client);
+            return new ClusterConnection(system, identity, user is null ? client : client.WithUser(user.Name, user.Password));
         }
         catch
         {
@@ -60,4 +61,10 @@ internal sealed class ClusterConnection(ActorSystem system, TlsIdentity? identit
         await system.Terminate();
         identity?.Dispose();
     }
+}
+
+/// <summary>A user of the store. The text form leaves out the password.</summary>
+internal sealed record Credentials(string Name, string Password)
+{
+    public override string ToString() => Name;
 }

@@ -1,8 +1,10 @@
 using System.Globalization;
+using System.Net;
 using Akka.Actor;
 
 namespace AkkaRaft.Node.Commands;
 
+/// <summary>Converts between the addresses that users type and the actor paths of servers.</summary>
 internal static class ContactPoint
 {
     public const string SystemName = "akkaraft";
@@ -16,8 +18,11 @@ internal static class ContactPoint
     }
 
     /// <summary>The shortest value of <c>--contact</c> that reaches a node.</summary>
-    public static string OptionFor(string path) =>
-        ActorPath.Parse(path).Address.System is not SystemName and var system ? $"{system}@{ShortName(path)}" : ShortName(path);
+    public static string OptionFor(string path)
+    {
+        var system = ActorPath.Parse(path).Address.System;
+        return system == SystemName ? ShortName(path) : $"{system}@{ShortName(path)}";
+    }
 
     public static bool IsTls(string path) => path.StartsWith("akka.ssl.", StringComparison.Ordinal);
 
@@ -29,29 +34,60 @@ internal static class ContactPoint
     {
         if (text.StartsWith("akka.tcp://", StringComparison.Ordinal) || text.StartsWith("akka.ssl.tcp://", StringComparison.Ordinal))
         {
-            if (ActorPath.TryParse(text, out var path) && path.Address is { Host: { } at, Port: > 0 and <= 65535 } && IsHost(at))
-            {
-                return path.Elements.Count > 0 && path.Elements[0].Length > 0 ? path.ToString() : $"{path.Address}/user/raft";
-            }
-        }
-        else if (text.Split('@') is [{ Length: > 0 } name, var place] && name.All(c => char.IsAsciiLetterOrDigit(c) || c is '-' or '_'))
-        {
-            return Parse(place, tls, name);
-        }
-        else if (text.LastIndexOf(':') is var colon and > 0
-            && int.TryParse(text.AsSpan(colon + 1), NumberStyles.None, CultureInfo.InvariantCulture, out var port)
-            && port is > 0 and <= 65535 && IsHost(text[..colon]))
-        {
-            var host = text[..colon].Contains(':') ? $"[{text[..colon].Trim('[', ']')}]" : text[..colon];
-            return $"{AddressAt(host, port, tls, system)}/user/raft";
+            return ParseAddress(text);
         }
 
-        var hint = (text.Contains(',') ? " Separate contact points with spaces, not commas." : "")
-            + (text.Contains("://") ? " Remove the scheme before the host." : "");
-        throw new NodeException(
-            $"'{text}' is not a contact point. Use host:port, like 127.0.0.1:4051, or akka.tcp://system@host:port/user/raft.{hint}",
+        if (text.Split('@') is [var name, var hostAndPort] && IsSystemName(name))
+        {
+            return Parse(hostAndPort, tls, name);
+        }
+
+        return ParseHostAndPort(text, tls, system);
+    }
+
+    private static string ParseAddress(string text)
+    {
+        if (!ActorPath.TryParse(text, out var path) || path.Address is not { Host: { } host, Port: { } port } || !IsValid(host, port))
+        {
+            throw Malformed(text);
+        }
+
+        var namesActor = path.Elements.Count > 0 && path.Elements[0].Length > 0;
+        return namesActor ? path.ToString() : $"{path.Address}/user/raft";
+    }
+
+    private static string ParseHostAndPort(string text, bool tls, string system)
+    {
+        // An IPv6 address has colons too, so the port follows the last one.
+        var colon = text.LastIndexOf(':');
+        if (colon <= 0 || !int.TryParse(text.AsSpan(colon + 1), NumberStyles.None, CultureInfo.InvariantCulture, out var port))
+        {
+            throw Malformed(text);
+        }
+
+        var host = text[..colon];
+        if (!IsValid(host, port))
+        {
+            throw Malformed(text);
+        }
+
+        var bracketed = host.Contains(':') ? $"[{host.Trim('[', ']')}]" : host;
+        return $"{AddressAt(bracketed, port, tls, system)}/user/raft";
+    }
+
+    private static NodeException Malformed(string text)
+    {
+        var commaHint = text.Contains(',') ? " Separate contact points with spaces, not commas." : "";
+        var schemeHint = text.Contains("://") ? " Remove the scheme before the host." : "";
+        return new NodeException(
+            $"'{text}' is not a contact point. Use host:port, like 127.0.0.1:4051, or akka.tcp://system@host:port/user/raft."
+                + commaHint + schemeHint,
             ExitCodes.WrongUse);
     }
+
+    private static bool IsSystemName(string name) => name.Length > 0 && name.All(c => char.IsAsciiLetterOrDigit(c) || c is '-' or '_');
+
+    private static bool IsValid(string host, int port) => port is > 0 and <= IPEndPoint.MaxPort && IsHost(host);
 
     private static bool IsHost(string host) =>
         Uri.CheckHostName(host) is UriHostNameType.Dns or UriHostNameType.IPv4 or UriHostNameType.IPv6;

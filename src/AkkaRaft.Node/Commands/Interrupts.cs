@@ -2,6 +2,7 @@ using System.Runtime.InteropServices;
 
 namespace AkkaRaft.Node.Commands;
 
+/// <summary>Turns Ctrl-C and SIGTERM into a cancellation, so that a command can end in order.</summary>
 internal sealed class Interrupts : IDisposable
 {
     // Never disposed, because a second signal may arrive while the command ends.
@@ -23,12 +24,19 @@ internal sealed class Interrupts : IDisposable
         }
         catch (OperationCanceledException) when (interrupts.Token.IsCancellationRequested)
         {
+            // The user ended the command.
         }
     }
 
     public void Cancel() => _stop.Cancel();
 
-    public void Dispose() => Array.ForEach(_signals, signal => signal.Dispose());
+    public void Dispose()
+    {
+        foreach (var signal in _signals)
+        {
+            signal.Dispose();
+        }
+    }
 
     private void Stop(PosixSignalContext context)
     {

@@ -5,8 +5,12 @@ using System.Numerics;
 
 namespace AkkaRaft.Node.Commands;
 
+/// <summary>Creates command-line options and arguments whose errors say what would be valid.</summary>
 internal static class Parameters
 {
+    /// <summary>About 30 years, which is far from overflowing a <see cref="TimeSpan"/>.</summary>
+    private const double MaxDurationSeconds = 1e9;
+
     public static Option<bool> Flag(string name, string description) => new(name) { Description = description };
 
     public static Option<string?> TextOption(string name, string description) =>
@@ -86,14 +90,20 @@ internal static class Parameters
         var unit = text.TrimStart("0123456789.".ToCharArray());
         var isNumber = double.TryParse(text[..^unit.Length], NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out var number);
         var seconds = number * unit switch { "ms" => 0.001, "s" => 1, "m" => 60, "h" => 3_600, "d" => 86_400, _ => double.NaN };
-        return isNumber && seconds is >= 0.001 and < 1e9 ? TimeSpan.FromSeconds(seconds) : null;
+        return isNumber && seconds is >= 0.001 and < MaxDurationSeconds ? TimeSpan.FromSeconds(seconds) : null;
     }
 
     private static long? ToSize(string text)
     {
         var unit = text.TrimStart("0123456789".ToCharArray());
         var shift = unit switch { "" or "B" => 0, "KiB" => 10, "MiB" => 20, "GiB" => 30, "TiB" => 40, _ => -1 };
-        return shift >= 0 && long.TryParse(text[..^unit.Length], out var count) && count <= long.MaxValue >> shift ? count << shift : null;
+        if (shift < 0 || !long.TryParse(text[..^unit.Length], out var count))
+        {
+            return null;
+        }
+
+        var fits = count <= long.MaxValue >> shift;
+        return fits ? count << shift : null;
     }
 
     private static TimeSpan? ParseDuration(string name, ArgumentResult result) =>
@@ -102,8 +112,10 @@ internal static class Parameters
     private static T? ParseNumber<T>(string name, ArgumentResult result, T least, T most)
         where T : struct, INumber<T>, IMinMaxValue<T>
     {
-        var (kind, styles) = least is double ? ("number", NumberStyles.AllowDecimalPoint) : ("whole number", NumberStyles.None);
-        return Parse<T>(name, result, ToNumber, most == T.MaxValue ? $"a {kind} of at least {least}" : $"a {kind} from {least} to {most}");
+        var kind = least is double ? "number" : "whole number";
+        var styles = least is double ? NumberStyles.AllowDecimalPoint : NumberStyles.None;
+        var expected = most == T.MaxValue ? $"a {kind} of at least {least}" : $"a {kind} from {least} to {most}";
+        return Parse<T>(name, result, ToNumber, expected);
 
         T? ToNumber(string text) =>
             T.TryParse(text, styles, CultureInfo.InvariantCulture, out var number) && number >= least && number <= most ? number : null;

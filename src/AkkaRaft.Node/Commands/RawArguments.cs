@@ -16,7 +16,9 @@ internal static class RawArguments
     {
         for (var at = 0; at < arguments.Count; at++)
         {
-            if (HasHalfAPair(arguments[at]) || (!isUtf16 && arguments[at].Contains(Replacement) && !IsUtf8(raw())))
+            // The user may have passed U+FFFD on purpose. Only the raw bytes show whether .NET put it there.
+            var wasReplaced = !isUtf16 && arguments[at].Contains(Replacement) && !IsUtf8(raw());
+            if (wasReplaced || HasHalfAPair(arguments[at]))
             {
                 return $"Argument {at + 1} is not text: it is not valid UTF-8. Keys, names and options must be text. To pass a"
                     + " binary value, use --file PATH, or use - as VALUE to read standard input.";

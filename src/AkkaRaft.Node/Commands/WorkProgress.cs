@@ -5,6 +5,7 @@ using Spectre.Console.Rendering;
 
 namespace AkkaRaft.Node.Commands;
 
+/// <summary>What a progress bar counts.</summary>
 internal enum ProgressUnit
 {
     Bytes,
@@ -75,20 +76,4 @@ internal sealed class WorkProgress(ProgressContext? lines)
                 ({ } speed, _) => $"{speed:0} entries/s",
             });
     }
-}
-
-internal sealed class WatchedFile(FileStream file, Action<long> onRead) : ForwardStream
-{
-    public override bool CanRead => true;
-
-    public override bool CanWrite => false;
-
-    public override int Read(Span<byte> buffer)
-    {
-        var read = file.Read(buffer);
-        onRead(file.Position);
-        return read;
-    }
-
-    public override void Write(ReadOnlySpan<byte> buffer) => throw new NotSupportedException();
 }

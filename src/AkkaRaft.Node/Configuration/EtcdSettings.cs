@@ -15,6 +15,9 @@ internal sealed record EtcdSettings(
     public const string Key = "etcd";
     public const string Section = "akkaraft." + Key;
 
+    /// <summary>A request is held in memory as a whole, so its limit has an upper bound too.</summary>
+    private const int LargestRequestBytes = 64 * 1024 * 1024;
+
     private static readonly Config Defaults = """
         akkaraft.etcd {
           port = 0, hostname = "127.0.0.1", advertise-url = "", cert-file = "", key-file = "", trusted-ca-file = ""
@@ -23,6 +26,7 @@ internal sealed record EtcdSettings(
         }
         """;
 
+    /// <summary>Reads and checks the settings. Returns null if the etcd API is off.</summary>
     public static EtcdSettings? In(Config config)
     {
         NodeSection.Check(config, Section, [.. Defaults.GetValue(Section).GetObject().Items.Keys]);
@@ -34,16 +38,21 @@ internal sealed record EtcdSettings(
 
     private static EtcdSettings Read(SettingsReader reader, int port)
     {
-        var (host, url) = (reader.Text($"{Section}.hostname"), reader.Text($"{Section}.advertise-url"));
+        var host = reader.Text($"{Section}.hostname");
+        var url = reader.Text($"{Section}.advertise-url");
         var isAddress = IPAddress.TryParse(host == "localhost" ? "127.0.0.1" : host, out var address);
         reader.Require(isAddress, $"{Section}.hostname", "an IP address is expected");
+
+        // Without a URL, the node advertises its address. Clients cannot connect to 0.0.0.0 or ::.
+        var isReachable = url.Length == 0
+            ? address!.GetAddressBytes().Any(part => part != 0)
+            : url.StartsWith("http://") || url.StartsWith("https://");
         reader.Require(
-            url.Length == 0 ? address!.GetAddressBytes().Any(part => part != 0) : url.StartsWith("http://") || url.StartsWith("https://"),
-            $"{Section}.advertise-url", "it must be a URL that clients can reach, such as \"https://10.0.0.1:2379\"");
+            isReachable, $"{Section}.advertise-url", "it must be a URL that clients can reach, such as \"https://10.0.0.1:2379\"");
         var options = new EtcdOptions
         {
             AdvertiseUrl = url.Length > 0 ? url : null,
-            MaxRequestBytes = (int)reader.Size($"{Section}.max-request-size", max: 64 << 20),
+            MaxRequestBytes = (int)reader.Size($"{Section}.max-request-size", max: LargestRequestBytes),
             MaxTxnOperations = reader.Number($"{Section}.max-txn-ops"),
             MaxConnections = reader.Number($"{Section}.max-connections"),
             MaxStreamsPerConnection = reader.Number($"{Section}.max-streams"),
@@ -52,7 +61,8 @@ internal sealed record EtcdSettings(
         };
         const int maxOperations = Transaction.MaxOperations;
         reader.Require(options.MaxTxnOperations <= maxOperations, $"{Section}.max-txn-ops", $"at most {maxOperations} is expected");
-        var (chain, clientCas) = (Certificates(reader, $"{Section}.cert-file"), Certificates(reader, $"{Section}.trusted-ca-file"));
+        var chain = Certificates(reader, $"{Section}.cert-file");
+        var clientCas = Certificates(reader, $"{Section}.trusted-ca-file");
         var keyFile = reader.Text($"{Section}.key-file");
         if (chain.Count > 0 || clientCas.Count > 0 || keyFile.Length > 0)
         {

@@ -5,6 +5,7 @@ namespace AkkaRaft.Node.Configuration;
 /// <summary>Checks HOCON syntax. Akka's parser silently misreads a missing brace, an open quote or a key without a value.</summary>
 internal sealed partial class HoconShape
 {
+    /// <summary>Keeps this parser and Akka's from overflowing the stack.</summary>
     private const int MaxDepth = 32;
     private readonly string _file;
     private readonly string _text;
@@ -13,21 +14,28 @@ internal sealed partial class HoconShape
 
     public HoconShape(string file, string text)
     {
-        (_file, _text) = (file, text);
+        _file = file;
+        _text = text;
         _tokens = [.. Token().Matches(text).Where(token => !token.Groups["blank"].Success)];
         ReadFields("", depth: 0);
         Expect(Kind is "end", "a key");
     }
 
-    public List<(string Path, string Place)> Keys { get; } = [];
+    public List<PlacedPath> Keys { get; } = [];
 
-    public List<(string Path, string Place)> Substitutions { get; } = [];
+    public List<PlacedPath> Substitutions { get; } = [];
 
-    public List<(Range Statement, string Place, string Name)> Includes { get; } = [];
+    public List<Include> Includes { get; } = [];
 
     /// <summary>The next token's regex group name, or the token itself if it is punctuation.</summary>
-    private string Kind =>
-        _tokens[_at].Groups.Values.Last(group => group.Success).Name is var name && name is "mark" ? _tokens[_at].Value : name;
+    private string Kind
+    {
+        get
+        {
+            var group = _tokens[_at].Groups.Values.Last(each => each.Success).Name;
+            return group == "mark" ? _tokens[_at].Value : group;
+        }
+    }
 
     private string Here => PlaceOf(_tokens[_at].Index);
 
@@ -35,44 +43,59 @@ internal sealed partial class HoconShape
     {
         for (SkipSeparators(); Kind is "word" or "quoted"; SkipSeparators())
         {
-            var (place, start) = (Here, _tokens[_at].Index);
+            var place = Here;
+            var start = _tokens[_at].Index;
             if (_tokens[_at].Value == "include" && _tokens[_at + 1].Groups["quoted"].Success && path.Length == 0)
             {
                 _at++;
-                Includes.Add((start..(_tokens[_at].Index + _tokens[_at].Length), place, _tokens[_at].Value.Trim('"')));
+                Includes.Add(new Include(start..EndOf(_tokens[_at]), place, _tokens[_at].Value.Trim('"')));
                 _at++;
                 continue;
             }
 
             var key = (path.Length > 0 ? path + "." : "") + ReadKey();
-            Keys.Add((key, place));
+            Keys.Add(new PlacedPath(key, place));
             Expect(Kind is "assign" or "{", $"'=' or '{{' after the key {key}");
-            _at += Kind is "assign" ? 1 : 0;
+            if (Kind is "assign")
+            {
+                _at++;
+            }
+
             ReadValue(key, depth);
-            Expect(
-                Kind is "newline" or "}" or "end" || (Kind is "," && _tokens[_at - 1].Value != "}"),
-                $"a new line after the value of {key}");
+
+            // Akka's parser refuses a comma after an object's closing brace.
+            var hasComma = Kind is "," && _tokens[_at - 1].Value != "}";
+            Expect(hasComma || Kind is "newline" or "}" or "end", $"a new line after the value of {key}");
         }
     }
 
     private string ReadKey()
     {
         var start = _at;
-        while (Kind is "word" or "quoted" && (_at == start || _tokens[_at - 1].Index + _tokens[_at - 1].Length == _tokens[_at].Index))
+
+        // A key may consist of several tokens without blanks between them, such as a."b.c".
+        while (Kind is "word" or "quoted" && (_at == start || EndOf(_tokens[_at - 1]) == _tokens[_at].Index))
         {
             _at++;
         }
 
         var key = string.Concat(_tokens.Take(start.._at).Select(token => token.Value));
+
+        // Dots inside quotes do not separate parts.
         var parts = Quoted().Replace(key, "q").Split('.');
-        _at -= parts.Contains("") ? _at - start : 0;
-        Expect(!parts.Contains(""), "a key without empty parts");
+        if (parts.Contains(""))
+        {
+            _at = start;
+            throw Unexpected("a key without empty parts");
+        }
+
         return key;
     }
 
     private void ReadValue(string key, int depth)
     {
-        var (opening, place) = (Kind, Here);
+        var opening = Kind;
+        var place = Here;
         Expect(depth < MaxDepth, $"a nesting depth of at most {MaxDepth}");
         if (opening is "{")
         {
@@ -107,7 +130,7 @@ internal sealed partial class HoconShape
             if (_tokens[_at].Groups["path"] is { Success: true, Value: var path })
             {
                 Expect(path[0] != '?', $"optional substitutions are not supported (use --set {key}=VALUE), so ${{{path[1..]}}}");
-                Substitutions.Add((path, Here));
+                Substitutions.Add(new PlacedPath(path, Here));
             }
         }
     }
@@ -124,11 +147,22 @@ internal sealed partial class HoconShape
     {
         if (!isSo)
         {
-            var found = Kind is "end" ? "the end of the text"
-                : Kind is "newline" ? "the end of the line" : _tokens[_at].Value.Split('\n')[0];
-            throw new NodeConfigurationException($"{Here}: {expected} is expected, not {found}");
+            throw Unexpected(expected);
         }
     }
+
+    private NodeConfigurationException Unexpected(string expected)
+    {
+        var found = Kind switch
+        {
+            "end" => "the end of the text",
+            "newline" => "the end of the line",
+            _ => _tokens[_at].Value.Split('\n')[0],
+        };
+        return new NodeConfigurationException($"{Here}: {expected} is expected, not {found}");
+    }
+
+    private static int EndOf(Match token) => token.Index + token.Length;
 
     private string PlaceOf(int index)
     {
@@ -149,4 +183,10 @@ internal sealed partial class HoconShape
 
     [GeneratedRegex("\"[^\"]*\"")]
     private static partial Regex Quoted();
+
+    /// <summary>A key or a substitution, with its file, line and column.</summary>
+    public sealed record PlacedPath(string Path, string Place);
+
+    /// <summary>An include statement: its characters in the text, its place for error messages, and the file that it names.</summary>
+    public sealed record Include(Range Statement, string Place, string Name);
 }

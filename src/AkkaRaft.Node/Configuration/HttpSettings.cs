@@ -3,6 +3,7 @@ using Akka.Configuration;
 
 namespace AkkaRaft.Node.Configuration;
 
+/// <summary>The address for metrics and health checks. <c>In</c> returns null if HTTP is off.</summary>
 internal sealed record HttpSettings(IPAddress Address, int Port)
 {
     public const string Key = "http";
@@ -14,7 +15,7 @@ internal sealed record HttpSettings(IPAddress Address, int Port)
     {
         NodeSection.Check(config, "akkaraft.http", "port", "hostname");
         var text = config.HasPath(PortKey) ? config.GetString(PortKey) : "0";
-        if (!int.TryParse(text, out var port) || port is < 0 or > 65535)
+        if (!int.TryParse(text, out var port) || port is < 0 or > IPEndPoint.MaxPort)
         {
             throw new RaftConfigurationException(PortKey, $"'{text}'", "a port from 1 to 65535 is expected, or 0 for no HTTP");
         }

@@ -10,14 +10,22 @@ namespace AkkaRaft.Node.Configuration;
 internal sealed class NodeConfiguration
 {
     private readonly Dictionary<string, string> _places = new(StringComparer.Ordinal);
-    private readonly List<(string Path, string Place)> _substitutions = [];
+    private readonly List<HoconShape.PlacedPath> _substitutions = [];
+
+    /// <summary>The chain of files that are being included, to detect a cycle.</summary>
     private readonly List<string> _open = [];
     private readonly string _file;
 
     private NodeConfiguration(string file, IEnumerable<string> overrides)
     {
         _file = file;
-        Config = Parse(TextOf(file, from: null) + string.Concat(overrides.Select(setting => Checked($"--set {setting}", Quoted(setting)))));
+        var text = new StringBuilder(TextOf(file, from: null));
+        foreach (var setting in overrides)
+        {
+            text.Append(Checked($"--set {setting}", Quoted(setting)));
+        }
+
+        Config = Parse(text.ToString());
     }
 
     public static string ShippedFolder => Path.Combine(AppContext.BaseDirectory, "hocon");
@@ -53,6 +61,7 @@ internal sealed class NodeConfiguration
         return text;
     }
 
+    /// <summary>Checks a text's syntax, remembers where its keys are, and returns it with its includes inlined.</summary>
     private string Checked(string path, string text)
     {
         var shape = new HoconShape(path, text);
@@ -62,11 +71,16 @@ internal sealed class NodeConfiguration
         {
             var included = Path.GetFullPath(Path.Combine(Path.GetDirectoryName(path) ?? "", name));
             var local = Path.IsPathRooted(path) ? included : Path.GetRelativePath(".", included);
-            whole.Append(text, copied, statement.Start.Value - copied).Append(TextOf(OrShipped(local, name), place));
+            whole.Append(text, copied, statement.Start.Value - copied);
+            whole.Append(TextOf(OrShipped(local, name), place));
             copied = statement.End.Value;
         }
 
-        shape.Keys.ForEach(key => _places[key.Path] = key.Place);
+        foreach (var key in shape.Keys)
+        {
+            _places[key.Path] = key.Place;
+        }
+
         _substitutions.AddRange(shape.Substitutions);
         return whole.Append(text, copied, text.Length - copied).Append('\n').ToString();
     }
@@ -82,7 +96,7 @@ internal sealed class NodeConfiguration
             // Akka's parser has no specific exception type and reports no line number.
             var unresolved = _substitutions.FirstOrDefault(
                 substitution => e.Message.EndsWith(": " + substitution.Path, StringComparison.Ordinal));
-            throw new NodeConfigurationException($"{unresolved.Place ?? _file}: {e.Message.ReplaceLineEndings(" ")}", e);
+            throw new NodeConfigurationException($"{unresolved?.Place ?? _file}: {e.Message.ReplaceLineEndings(" ")}", e);
         }
     }
 
@@ -94,11 +108,14 @@ internal sealed class NodeConfiguration
 
     private static string Read(string path, string prefix)
     {
+        if (Directory.Exists(path))
+        {
+            throw new NodeConfigurationException($"{prefix}{path} is a folder, not a HOCON file");
+        }
+
         try
         {
-            return Directory.Exists(path)
-                ? throw new NodeConfigurationException($"{prefix}{path} is a folder, not a HOCON file")
-                : File.ReadAllText(path).ReplaceLineEndings("\n");
+            return File.ReadAllText(path).ReplaceLineEndings("\n");
         }
         catch (Exception e) when (e is FileNotFoundException or DirectoryNotFoundException)
         {
@@ -110,5 +127,3 @@ internal sealed class NodeConfiguration
         }
     }
 }
-
-internal sealed class NodeConfigurationException(string message, Exception? cause = null) : Exception(message, cause);

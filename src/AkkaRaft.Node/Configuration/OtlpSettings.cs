@@ -2,6 +2,7 @@ using Akka.Configuration;
 
 namespace AkkaRaft.Node.Configuration;
 
+/// <summary>The collector that receives metrics and traces. <c>In</c> returns null if there is none.</summary>
 internal sealed record OtlpSettings(Uri Endpoint)
 {
     public const string Key = "otlp";

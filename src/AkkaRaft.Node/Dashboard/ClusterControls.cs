@@ -15,7 +15,7 @@ internal sealed class ClusterControls : IAsyncDisposable
     private readonly Dictionary<Channel<string>, RootUser?> _pages = [];
     private readonly NodeChannel[] _channels;
     private readonly SortedDictionary<int, NodeView> _views = [];
-    private readonly HashSet<(int One, int Other)> _cut = [];
+    private readonly HashSet<Link> _cut = [];
     private double _speed = 1;
     private string _publishedCluster = "";
 
@@ -38,7 +38,7 @@ internal sealed class ClusterControls : IAsyncDisposable
         {
             foreach (var text in _views.Select(view => NodeEvent(view.Key, view.Value)).Prepend(ClusterEvent()))
             {
-                _ = Access.Allows(user) ? page.Writer.TryWrite(text) : page.Writer.TryComplete();
+                Send(page, user, text);
             }
 
             _pages.Add(page, user);
@@ -53,17 +53,16 @@ internal sealed class ClusterControls : IAsyncDisposable
         SendOrders();
     });
 
-    public void Execute(string[] path, string body, RootUser? user) => Update(path switch
+    public void Execute(string[] path, string body, RootUser? user)
     {
         // Check access again, because it may have been revoked while the client was sending the request body.
-        _ when !Access.Allows(user) => throw new ControlException("Log in again.", StatusCodes.Status403Forbidden),
-        ["nodes", var name, "proposals"] => () => Propose(IndexOf(name), Parse<ProposedValue>(body), user),
-        ["nodes", var name, var action] => () => ChangeProcess(name, action),
-        ["links", var one, var other, "cut" or "mend"] => () => ChangeLink(IndexOf(one), IndexOf(other), isCut: path[3] == "cut"),
-        ["time"] => () => SetSpeed(Parse<Speed>(body).Value),
-        ["time", "step"] => Step,
-        _ => throw new ControlException($"There is no action '{string.Join('/', path)}'.", StatusCodes.Status404NotFound),
-    });
+        if (!Access.Allows(user))
+        {
+            throw new ControlException("Log in again.", StatusCodes.Status403Forbidden);
+        }
+
+        Update(() => Act(path, body, user));
+    }
 
     public void Restore() => Update(() =>
     {
@@ -71,12 +70,14 @@ internal sealed class ClusterControls : IAsyncDisposable
         SetSpeed(1);
     });
 
+    /// <summary>Makes a change under the lock, and sends the cluster's state to the pages if it differs from the last one sent.</summary>
     public void Update(Action? change = null)
     {
         lock (_lock)
         {
             change?.Invoke();
-            if (ClusterEvent() is var current && current != _publishedCluster)
+            var current = ClusterEvent();
+            if (current != _publishedCluster)
             {
                 _publishedCluster = current;
                 Publish(current);
@@ -99,6 +100,30 @@ internal sealed class ClusterControls : IAsyncDisposable
         }
     }
 
+    private void Act(string[] path, string body, RootUser? user)
+    {
+        switch (path)
+        {
+            case ["nodes", var name, "proposals"]:
+                Propose(IndexOf(name), Parse<ProposedValue>(body), user);
+                break;
+            case ["nodes", var name, var action]:
+                ChangeProcess(name, action);
+                break;
+            case ["links", var one, var other, var action and ("cut" or "mend")]:
+                ChangeLink(IndexOf(one), IndexOf(other), isCut: action == "cut");
+                break;
+            case ["time"]:
+                SetSpeed(Parse<Speed>(body).Value);
+                break;
+            case ["time", "step"]:
+                Step();
+                break;
+            default:
+                throw new ControlException($"There is no action '{string.Join('/', path)}'.", StatusCodes.Status404NotFound);
+        }
+    }
+
     private void ChangeProcess(string name, string action)
     {
         var node = IndexOf(name);
@@ -115,7 +140,7 @@ internal sealed class ClusterControls : IAsyncDisposable
             case "kill":
                 process.Kill();
                 break;
-            case "pause" when !ProcessSignals.AreThere:
+            case "pause" when !ProcessSignals.AreSupported:
                 throw new ControlException("Windows cannot pause a process.");
             case "pause":
                 process.Pause();
@@ -130,14 +155,31 @@ internal sealed class ClusterControls : IAsyncDisposable
 
     private void ChangeLink(int one, int other, bool isCut)
     {
-        var link = one != other ? LinkOf(one, other) : throw new ControlException($"{Nodes[one].Name} has no link to itself.");
-        _ = isCut ? _cut.Add(link) : _cut.Remove(link);
+        if (one == other)
+        {
+            throw new ControlException($"{Nodes[one].Name} has no link to itself.");
+        }
+
+        if (isCut)
+        {
+            _cut.Add(LinkOf(one, other));
+        }
+        else
+        {
+            _cut.Remove(LinkOf(one, other));
+        }
+
         SendOrders();
     }
 
     private void SetSpeed(double speed)
     {
-        _speed = speed is >= 0 and <= 1 ? speed : throw new ControlException("The speed must be from 0 (paused) to 1 (real time).");
+        if (speed is not (>= 0 and <= 1))
+        {
+            throw new ControlException("The speed must be from 0 (paused) to 1 (real time).");
+        }
+
+        _speed = speed;
         SendOrders();
     }
 
@@ -164,12 +206,15 @@ internal sealed class ClusterControls : IAsyncDisposable
         _channels[node].Send(_channels[node].State with { Propose = proposed, ProposesAsRoot = Access.IsRoot(user) });
     }
 
-    private static (int, int) LinkOf(int one, int other) => (Math.Min(one, other), Math.Max(one, other));
+    private static Link LinkOf(int one, int other) => new(Math.Min(one, other), Math.Max(one, other));
 
     private NodeProcess ProcessOf(int node) => Cluster?.Processes[node] ?? throw new ControlException("The cluster is still starting.");
 
-    private int IndexOf(string name) =>
-        Nodes.FindIndex(node => node.Name == name) is >= 0 and var i ? i : throw new ControlException($"There is no node '{name}'.");
+    private int IndexOf(string name)
+    {
+        var index = Nodes.FindIndex(node => node.Name == name);
+        return index >= 0 ? index : throw new ControlException($"There is no node '{name}'.");
+    }
 
     private void SendOrders(bool steps = false)
     {
@@ -196,10 +241,17 @@ internal sealed class ClusterControls : IAsyncDisposable
     {
         foreach (var (page, user) in _pages)
         {
-            if (!Access.Allows(user) || !page.Writer.TryWrite(text))
-            {
-                page.Writer.TryComplete();
-            }
+            Send(page, user, text);
+        }
+    }
+
+    /// <summary>Sends an event to a page. Disconnects the page if its user has lost access, or if it lags too far.</summary>
+    private void Send(Channel<string> page, RootUser? user, string text)
+    {
+        var isSent = Access.Allows(user) && page.Writer.TryWrite(text);
+        if (!isSent)
+        {
+            page.Writer.TryComplete();
         }
     }
 
@@ -225,13 +277,11 @@ internal sealed class ClusterControls : IAsyncDisposable
         }),
         cut = _cut.Select(link => new[] { Nodes[link.One].Name, Nodes[link.Other].Name }),
         speed = _speed,
-        canPause = ProcessSignals.AreThere,
+        canPause = ProcessSignals.AreSupported,
     });
 
     private sealed record Speed(double Value);
-}
 
-internal sealed class ControlException(string message, int status = StatusCodes.Status409Conflict) : Exception(message)
-{
-    public int Status => status;
+    /// <summary>The link between two nodes in both directions. <c>One</c> is the lower index.</summary>
+    private readonly record struct Link(int One, int Other);
 }

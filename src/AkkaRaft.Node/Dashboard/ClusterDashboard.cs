@@ -4,6 +4,7 @@ using Microsoft.AspNetCore.Http;
 
 namespace AkkaRaft.Node.Dashboard;
 
+/// <summary>The web server of a local cluster's dashboard: its pages, its event stream and its actions.</summary>
 internal sealed class ClusterDashboard : IAsyncDisposable
 {
     public const int UsualPort = 4050;
@@ -53,20 +54,28 @@ internal sealed class ClusterDashboard : IAsyncDisposable
     /// <summary>Restores links and normal speed, so that the nodes can shut down.</summary>
     public async Task ReleaseAsync()
     {
-        await (_poll?.DisposeAsync() ?? ValueTask.CompletedTask);
+        if (_poll is not null)
+        {
+            await _poll.DisposeAsync();
+        }
+
         _controls.Restore();
     }
 
     public async ValueTask DisposeAsync()
     {
         await _stop.CancelAsync();
-        await (_http?.DisposeAsync() ?? ValueTask.CompletedTask);
+        if (_http is not null)
+        {
+            await _http.DisposeAsync();
+        }
+
         await _controls.DisposeAsync();
         _stop.Dispose();
     }
 
     private Task<HttpHost> ListenAsync(int port) =>
-        HttpHost.StartAsync(IPAddress.Loopback, port, ("--dashboard-port", "--dashboard-port"), Map);
+        HttpHost.StartAsync(IPAddress.Loopback, port, new ListenKeys("--dashboard-port", "--dashboard-port"), Map);
 
     private void Map(WebApplication application)
     {
@@ -79,7 +88,8 @@ internal sealed class ClusterDashboard : IAsyncDisposable
     /// <summary>Blocks cross-site requests (by <c>Origin</c>) and DNS rebinding (by <c>Host</c>).</summary>
     private static Task GuardAsync(HttpContext context, RequestDelegate next)
     {
-        var (request, headers) = (context.Request, context.Response.Headers);
+        var request = context.Request;
+        var headers = context.Response.Headers;
         headers.CacheControl = "no-store";
         headers.XContentTypeOptions = "nosniff";
         headers.ContentSecurityPolicy =
@@ -90,7 +100,8 @@ internal sealed class ClusterDashboard : IAsyncDisposable
             return RefuseAsync(context, $"The dashboard is at 127.0.0.1 and localhost, not at '{request.Host.Host}'.");
         }
 
-        var (origin, site) = (request.Headers.Origin.ToString(), request.Headers["Sec-Fetch-Site"].ToString());
+        var origin = request.Headers.Origin.ToString();
+        var site = request.Headers["Sec-Fetch-Site"].ToString();
         var isOwn = (origin.Length == 0 || origin == $"http://{request.Host}") && site is "" or "same-origin" or "none";
         return HttpMethods.IsGet(request.Method) || isOwn
             ? next(context)

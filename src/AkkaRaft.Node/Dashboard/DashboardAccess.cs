@@ -9,6 +9,7 @@ namespace AkkaRaft.Node.Dashboard;
 /// <summary>Checks logins against the newest authentication state that any node has reported, so it needs no quorum.</summary>
 internal sealed class DashboardAccess
 {
+    /// <summary>Valid credentials, by their hash. A browser sends them with each request, and checking a password is slow.</summary>
     private readonly ConcurrentDictionary<string, RootUser> _verified = new();
     private volatile AccessView? _state;
 
@@ -20,15 +21,31 @@ internal sealed class DashboardAccess
     public bool IsRoot(RootUser? user) => _state is { IsEnabled: true } state && state.Roots.Contains(user);
 
     /// <summary>Keeps the newest state. Waits for a caught-up node first, because a stale node may report authentication as off.</summary>
-    public void Learn(AccessView? view) => _state =
-        view is not null && (view.History == _state?.History ? view.Revision > _state.Revision : view.HasCaughtUp) ? view : _state;
+    public void Learn(AccessView? view)
+    {
+        if (view is null)
+        {
+            return;
+        }
+
+        var isNewer = view.History == _state?.History ? view.Revision > _state.Revision : view.HasCaughtUp;
+        if (isNewer)
+        {
+            _state = view;
+        }
+    }
 
     /// <summary>Returns null unless the HTTP Basic header has the name and password of a root user.</summary>
     public async Task<RootUser?> LoginAsync(string header, CancellationToken cancellation)
     {
+        const string scheme = "Basic ";
+        if (_state is not { IsEnabled: true, Roots: var roots } || !header.StartsWith(scheme, StringComparison.OrdinalIgnoreCase))
+        {
+            return null;
+        }
+
         var bytes = new byte[header.Length];
-        if (_state is not { IsEnabled: true, Roots: var roots } || !header.StartsWith("Basic ", StringComparison.OrdinalIgnoreCase)
-            || !Convert.TryFromBase64String(header["Basic ".Length..], bytes, out var length)
+        if (!Convert.TryFromBase64String(header[scheme.Length..], bytes, out var length)
             || Encoding.UTF8.GetString(bytes, 0, length).Split(':', 2) is not [var name, var password])
         {
             return null;
@@ -44,7 +61,13 @@ internal sealed class DashboardAccess
         // Hash the password even for an unknown user, so that the response time does not reveal which users exist.
         var hash = (await Passwords.HashAsync(password, cancellation, ByteString.FromBase64(user?.Salt ?? ""))).Verifier;
         var matches = CryptographicOperations.FixedTimeEquals(hash.Span, Convert.FromBase64String(user?.Verifier ?? ""));
-        return matches ? _verified[key] = user! : null;
+        if (user is null || !matches)
+        {
+            return null;
+        }
+
+        _verified[key] = user;
+        return user;
     }
 }
 
@@ -55,7 +78,8 @@ internal sealed record AccessView(long History, ulong Revision, bool HasCaughtUp
     public static AccessView? Read(LocalStore local, bool hasCaughtUp, AccessView? last)
     {
         using var scope = local.Enter(out var store);
-        var (history, auth) = (local.Server.Position().History, store.Metadata.Auth);
+        var history = local.Server.Position().History;
+        var auth = store.Metadata.Auth;
         var roots = auth.Users.Where(user => user.Value.Password is not null && user.Value.Roles.Contains(AuthTable.Root))
             .Select(user => new RootUser(user.Key, user.Value.Password.Salt.ToBase64(), user.Value.Password.Verifier.ToBase64()));
         return history == 0 || (history, auth.Revision, hasCaughtUp) == (last?.History, last?.Revision, last?.HasCaughtUp)
@@ -64,4 +88,5 @@ internal sealed record AccessView(long History, ulong Revision, bool HasCaughtUp
     }
 }
 
+/// <summary>A user with the role root. The record changes with the password, which ends that user's logins.</summary>
 internal sealed record RootUser(string Name, string Salt, string Verifier);

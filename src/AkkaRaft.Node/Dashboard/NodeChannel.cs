@@ -116,4 +116,5 @@ internal sealed record NodeOrder(
     public static readonly NodeOrder Normal = new(Watched: false, CutOff: [], Speed: 1);
 }
 
+/// <summary>A write that was entered on the dashboard.</summary>
 internal sealed record ProposedValue(string Key, string Value);

@@ -28,7 +28,9 @@ internal sealed class NodeObserver(ActorSystem system, RaftSettings settings) : 
     private readonly CancellationTokenSource _stop = new();
     private readonly ActorSelection _raft = system.ActorSelection("/user/raft");
     private ImmutableList<string> _outcomes = [];
-    private (NodeOrder? Order, IReadOnlyList<EntryView> Log, AccessView? Access) _reported = (null, [], null);
+    private NodeOrder? _reportedOrder;
+    private IReadOnlyList<EntryView> _reportedLog = [];
+    private AccessView? _reportedAccess;
     private Task _running = Task.CompletedTask;
 
     public static async Task<NamedPipeClientStream?> ConnectAsync(Config config)
@@ -81,6 +83,7 @@ internal sealed class NodeObserver(ActorSystem system, RaftSettings settings) : 
         _network.Obey(NodeOrder.Normal);
     }
 
+    /// <summary>Completes after the first linearizable read. From then on, this node knows whether authentication is on.</summary>
     private async Task CatchUpAsync()
     {
         await _started.Task;
@@ -130,8 +133,8 @@ internal sealed class NodeObserver(ActorSystem system, RaftSettings settings) : 
             var view = _network.Order.Watched ? await ViewAsync(cancellation) : null;
 
             // Read the authentication state after the log, so that outdated permissions never expose new entries.
-            var access = AccessView.Read(_store, caughtUp.IsCompletedSuccessfully, _reported.Access);
-            _reported.Access = access ?? _reported.Access;
+            var access = AccessView.Read(_store, caughtUp.IsCompletedSuccessfully, _reportedAccess);
+            _reportedAccess = access ?? _reportedAccess;
             if (view is not null || access is not null)
             {
                 return (view ?? new NodeView(null, null, [], [])) with { Access = access };
@@ -145,9 +148,12 @@ internal sealed class NodeObserver(ActorSystem system, RaftSettings settings) : 
         var (server, log) = await _viewer.ViewAsync(_network, cancellation);
 
         // After a new order, the log is sent again: a page may have just connected.
-        var sendsLog = server is not null && !(ReferenceEquals(order, _reported.Order) && log.SequenceEqual(_reported.Log));
-        (_reported.Order, _reported.Log) = (order, log);
-        return new NodeView(server, sendsLog ? log : null, _network.DrainSent(), Interlocked.Exchange(ref _outcomes, _outcomes.Clear()));
+        var isReported = ReferenceEquals(order, _reportedOrder) && log.SequenceEqual(_reportedLog);
+        var sendsLog = server is not null && !isReported;
+        _reportedOrder = order;
+        _reportedLog = log;
+        var outcomes = Interlocked.Exchange(ref _outcomes, []);
+        return new NodeView(server, sendsLog ? log : null, _network.DrainSent(), outcomes);
     }
 }
 

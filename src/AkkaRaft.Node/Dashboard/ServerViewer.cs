@@ -11,6 +11,7 @@ using AkkaRaft.Wire;
 
 namespace AkkaRaft.Node.Dashboard;
 
+/// <summary>Reads the server's state and the end of its log, and describes them for the dashboard.</summary>
 internal sealed class ServerViewer(ActorSystem system, RaftSettings settings)
 {
     /// <summary>Enough entries to fill the dashboard on the widest screen.</summary>
@@ -104,4 +105,5 @@ internal sealed record ServerView(
     string Role, long Term, string? Leader, string? VotedFor, long LastIndex, long Commit, IReadOnlyList<string> Voters,
     double UntilElection, double ElectionTimeout, double Transit);
 
+/// <summary>A log entry as the dashboard shows it.</summary>
 internal sealed record EntryView(long Index, long Term, string Text);

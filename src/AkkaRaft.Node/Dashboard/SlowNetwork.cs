@@ -9,6 +9,7 @@ namespace AkkaRaft.Node.Dashboard;
 /// <summary>Records sent messages for the dashboard, cuts links, and delays messages in slow motion.</summary>
 internal sealed class SlowNetwork(ActorSystem system, RaftOptions protocol) : IInterceptor, IDisposable
 {
+    /// <summary>The most messages in one report to the dashboard. A page could not animate more.</summary>
     private const int MaxSent = 200;
 
     private readonly SlowScheduler _scheduler = new(system);
@@ -75,4 +76,5 @@ internal sealed class SlowNetwork(ActorSystem system, RaftOptions protocol) : II
     };
 }
 
+/// <summary>A message between servers as the dashboard shows it.</summary>
 internal readonly record struct SentView(string To, string Kind, bool Refuses);

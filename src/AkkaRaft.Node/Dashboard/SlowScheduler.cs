@@ -11,12 +11,14 @@ internal sealed class SlowScheduler : SchedulerBase, IDisposable
 {
     private readonly IScheduler _real;
     private readonly Lock _lock = new();
-    private readonly PriorityQueue<(Action Fire, ICancelable? Cancelable), (TimeSpan At, long Order)> _queue = new();
+    private readonly PriorityQueue<SlowTimer, DueTime> _queue = new();
     private readonly Timer _timer;
 
-    /// <summary>Protocol time and real time at the last speed change.</summary>
-    private (TimeSpan Slow, TimeSpan Real) _changed;
+    // Both clocks at the last change of speed.
+    private TimeSpan _changedAt;
+    private TimeSpan _changedAtReal;
 
+    /// <summary>The protocol time at which the clock pauses, or null if it keeps running.</summary>
     private TimeSpan? _until;
     private double _speed = 1;
     private long _order;
@@ -25,7 +27,8 @@ internal sealed class SlowScheduler : SchedulerBase, IDisposable
         : base(system.Settings.Config, system.Log)
     {
         _real = system.Scheduler;
-        _changed = (_real.HighResMonotonicClock, _real.HighResMonotonicClock);
+        _changedAtReal = _real.HighResMonotonicClock;
+        _changedAt = _changedAtReal;
         _timer = new Timer(_ => Fire());
     }
 
@@ -37,8 +40,8 @@ internal sealed class SlowScheduler : SchedulerBase, IDisposable
         {
             lock (_lock)
             {
-                var now = _changed.Slow + ((_real.HighResMonotonicClock - _changed.Real) * _speed);
-                return now > _until ? _until.Value : now;
+                var now = _changedAt + ((_real.HighResMonotonicClock - _changedAtReal) * _speed);
+                return _until is { } until && now > until ? until : now;
             }
         }
     }
@@ -51,7 +54,8 @@ internal sealed class SlowScheduler : SchedulerBase, IDisposable
         lock (_lock)
         {
             var now = MonotonicClock;
-            _changed = (now, _real.HighResMonotonicClock);
+            _changedAt = now;
+            _changedAtReal = _real.HighResMonotonicClock;
             _until = now + lasting;
             _speed = speed;
             SetTimer();
@@ -68,7 +72,8 @@ internal sealed class SlowScheduler : SchedulerBase, IDisposable
     {
         lock (_lock)
         {
-            _queue.Enqueue((action, cancelable), (MonotonicClock + delay, _order++));
+            _queue.Enqueue(new SlowTimer(action, cancelable), new DueTime(MonotonicClock + delay, _order));
+            _order++;
             SetTimer();
         }
     }
@@ -92,11 +97,10 @@ internal sealed class SlowScheduler : SchedulerBase, IDisposable
     {
         lock (_lock)
         {
-            while (_queue.TryPeek(out var due, out var key)
-                && (due.Cancelable is { IsCancellationRequested: true } || key.At <= MonotonicClock))
+            while (_queue.TryPeek(out var due, out var key) && (due.IsCancelled || key.At <= MonotonicClock))
             {
                 _queue.Dequeue();
-                if (due.Cancelable is not { IsCancellationRequested: true })
+                if (!due.IsCancelled)
                 {
                     due.Fire();
                 }
@@ -108,11 +112,29 @@ internal sealed class SlowScheduler : SchedulerBase, IDisposable
 
     private void SetTimer()
     {
-        if (_speed > 0 && _queue.TryPeek(out _, out var next) && !(next.At > _until))
+        if (_speed == 0 || !_queue.TryPeek(out _, out var next))
         {
-            // Fire() checks the time again, so a clamped or outdated wait is harmless.
-            var wait = Math.Clamp((next.At - MonotonicClock).TotalMilliseconds / _speed, 0, int.MaxValue);
-            _timer.Change((int)Math.Ceiling(wait), Timeout.Infinite);
+            return;
         }
+
+        if (_until is { } pause && next.At > pause)
+        {
+            return;
+        }
+
+        // Fire() checks the time again, so a clamped or outdated wait is harmless.
+        var wait = Math.Clamp((next.At - MonotonicClock).TotalMilliseconds / _speed, 0, int.MaxValue);
+        _timer.Change((int)Math.Ceiling(wait), Timeout.Infinite);
+    }
+
+    private readonly record struct SlowTimer(Action Fire, ICancelable? Cancelable)
+    {
+        public bool IsCancelled => Cancelable is { IsCancellationRequested: true };
+    }
+
+    /// <summary>Orders timers by time, and those with the same time in the order that they were scheduled.</summary>
+    private readonly record struct DueTime(TimeSpan At, long Order) : IComparable<DueTime>
+    {
+        public int CompareTo(DueTime other) => At == other.At ? Order.CompareTo(other.Order) : At.CompareTo(other.At);
     }
 }

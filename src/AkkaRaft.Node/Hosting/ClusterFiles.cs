@@ -2,11 +2,13 @@ using static AkkaRaft.Node.Configuration.NodeConfiguration;
 
 namespace AkkaRaft.Node.Hosting;
 
+/// <summary>A node of a local cluster. <c>Settings</c> are passed to it with <c>--set</c>.</summary>
 internal sealed record LocalNode(string Name, string ConfigFile, string Contact)
 {
     public IReadOnlyList<string> Settings { get; init; } = [];
 }
 
+/// <summary>Writes the HOCON files for the nodes of a local cluster.</summary>
 internal static class ClusterFiles
 {
     public const int FirstPort = 4051;
@@ -21,10 +23,11 @@ internal static class ClusterFiles
 
     public static IReadOnlyList<LocalNode> For(int nodes, int firstPort, string data, JournalKind journal, int etcdPort = 0)
     {
+        // Clusters on other ports get other ids, so that two on one machine never mistake each other's nodes for their own.
         var cluster = firstPort == FirstPort ? "local" : $"local-{firstPort}";
         var firstNode = Path.Combine(data, "node1");
-        if (File.Exists(DataDirectory.IdentityFileIn(firstNode))
-            && DataDirectory.IdentityOf(firstNode).Cluster is var owner && owner != cluster)
+        var owner = File.Exists(DataDirectory.IdentityFileIn(firstNode)) ? DataDirectory.IdentityOf(firstNode).Cluster : null;
+        if (owner is not null && owner != cluster)
         {
             throw new NodeException(
                 $"{Path.GetFullPath(data)} has the data of the cluster '{owner}', not of '{cluster}'. Use its original --port,"

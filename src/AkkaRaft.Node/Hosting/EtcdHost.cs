@@ -13,6 +13,7 @@ using Microsoft.Extensions.Logging;
 
 namespace AkkaRaft.Node.Hosting;
 
+/// <summary>Serves the etcd API of a node.</summary>
 internal static class EtcdHost
 {
     public const string Serves = "serves etcd clients on ";
@@ -27,7 +28,7 @@ internal static class EtcdHost
             settings = settings with { Endpoint = loopback, Options = settings.Options with { AdvertiseUrl = null } };
         }
 
-        var keys = ($"{EtcdSettings.Section}.port", $"{EtcdSettings.Section}.hostname and port");
+        var keys = new ListenKeys($"{EtcdSettings.Section}.port", $"{EtcdSettings.Section}.hostname and port");
         await using var http = await HttpHost.StartAsync(settings.Endpoint, keys, application => application.MapEtcd(), builder =>
         {
             builder.Services.AddSingleton(system).AddEtcd(settings.Options);

@@ -12,12 +12,11 @@ internal sealed class HttpHost(WebApplication application) : IAsyncDisposable
 
     public int Port => new Uri(Url).Port;
 
-    public static Task<HttpHost> StartAsync(IPAddress address, int port, (string Port, string Both) settings, Action<WebApplication> map) =>
-        StartAsync(
-            new(address, port), settings, map, builder => builder.WebHost.ConfigureKestrel(kestrel => kestrel.Listen(address, port)));
+    public static Task<HttpHost> StartAsync(IPAddress address, int port, ListenKeys keys, Action<WebApplication> map) =>
+        StartAsync(new(address, port), keys, map, builder => builder.WebHost.ConfigureKestrel(kestrel => kestrel.Listen(address, port)));
 
     public static async Task<HttpHost> StartAsync(
-        IPEndPoint endpoint, (string Port, string Both) settings, Action<WebApplication> map, Action<WebApplicationBuilder> listen)
+        IPEndPoint endpoint, ListenKeys keys, Action<WebApplication> map, Action<WebApplicationBuilder> listen)
     {
         var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
         builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel => kestrel.AddServerHeader = false);
@@ -31,7 +30,7 @@ internal sealed class HttpHost(WebApplication application) : IAsyncDisposable
             await application.StartAsync();
             return new HttpHost(application);
         }
-        catch (Exception failure) when (NodeException.CannotListen(failure, $"{endpoint.Address}:{endpoint.Port}", settings) is { } error)
+        catch (Exception failure) when (NodeException.CannotListen(failure, $"{endpoint.Address}:{endpoint.Port}", keys) is { } error)
         {
             await application.DisposeAsync();
             throw error;

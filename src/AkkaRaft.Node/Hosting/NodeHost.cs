@@ -10,14 +10,17 @@ using AkkaRaft.Settings;
 
 namespace AkkaRaft.Node.Hosting;
 
+/// <summary>Runs one node: opens or repairs its data, starts the server and its listeners, and stops them in order.</summary>
 internal static class NodeHost
 {
-    private const string DataKey = "data-directory";
-    private const string DataPath = "akkaraft." + DataKey;
+    /// <summary>A node retries its database each second, but prints the failure only once a minute.</summary>
+    private const int AttemptsPerMessage = 60;
+
+    private static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(1);
 
     public static async Task<int> RunAsync(NodeConfiguration file, bool stopWithParent)
     {
-        var (config, settings) = Load(file);
+        var (config, settings) = NodeSettings.Load(file);
         using var stop = new Interrupts();
         if (stopWithParent)
         {
@@ -52,12 +55,12 @@ internal static class NodeHost
                 catch (NodeException down) when (down.InnerException?.InnerException is DbException { IsTransient: true })
                 {
                     services.Wait($"{settings.ServerId} is waiting. {down.Message}");
-                    if (attempt % 60 == 0)
+                    if (attempt % AttemptsPerMessage == 0)
                     {
                         Console.WriteLine($"{settings.ServerId} is waiting. {down.Message}");
                     }
 
-                    await Task.Delay(TimeSpan.FromSeconds(1), stop.Token);
+                    await Task.Delay(RetryInterval, stop.Token);
                 }
             }
         }
@@ -89,7 +92,7 @@ internal static class NodeHost
         var raft = Raft.Start(system, () => new KeyValueStore(), observer?.Observe(prepared) ?? prepared);
         services.Watch(raft);
         observer?.Watch();
-        await using var stopping = stop.Register(() => _ = StopAsync(system, raft));
+        await using var stopping = stop.Register(() => StopInBackground(system, raft));
         var started = Raft.WhenStarted(raft, stop);
         Console.WriteLine(
             $"{settings.ServerId} of cluster '{settings.ClusterId}' listens on {AddressOf(system)}, data in {storage.Path}.");
@@ -134,79 +137,26 @@ internal static class NodeHost
         await Task.WhenAny(serving, system.WhenTerminated);
         await ended.CancelAsync();
         await serving.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        await (system.WhenTerminated.IsCompleted ? Task.CompletedTask : StopAsync(system, raft));
+        if (!system.WhenTerminated.IsCompleted)
+        {
+            await StopAsync(system, raft);
+        }
+
+        // Report a failure of the listener only now that the server has stopped in order.
         if (serving.IsFaulted)
         {
             await serving;
         }
     }
 
+    /// <summary>Starts the stop. The caller learns that it has ended when the system terminates.</summary>
+    private static void StopInBackground(ActorSystem system, IActorRef raft) => _ = StopAsync(system, raft);
+
     private static async Task StopAsync(ActorSystem system, IActorRef raft)
     {
         await Raft.StopAsync(raft);
         await system.Terminate();
     }
-
-    internal static (Config Config, RaftSettings Settings) Load(NodeConfiguration file)
-    {
-        var config = file.Config;
-        try
-        {
-            config = NodeRemoting.AddTo(config).WithKeyValue()
-                .WithFallback(SqlPersistence.DefaultConfiguration)
-                .WithFallback(RaftLogJournal.DefaultConfig);
-            RefuseMisspelt(
-                config, "akkaraft",
-                [DataKey, NodeRemoting.Key, HttpSettings.Key, OtlpSettings.Key, NodeObserver.Key, DataRepair.Key, EtcdSettings.Key]);
-            RefuseMisspelt(config, RaftLogJournalSettings.Plugin, KeysOf(RaftLogJournal.DefaultConfig, RaftLogJournalSettings.Plugin));
-            _ = NodeTls.FilesIn(config);
-            _ = HttpSettings.In(config);
-            _ = EtcdSettings.In(config);
-            _ = OtlpSettings.In(config);
-            NodeSection.Check(config, $"akkaraft.{NodeObserver.Key}", "pipe");
-            if (config.GetString("akka-raft.discovery") is var discovery and not "static")
-            {
-                throw new RaftConfigurationException(
-                    "akka-raft.discovery", $"'{discovery}'", "static is expected: akkaraft reads member addresses from the node's file");
-            }
-
-            config = SystemConfig.WithFullAddresses(config, ContactPoint.SystemName);
-            var settings = RaftSettings.From(config);
-            if (config.GetString(DataPath) is not { Length: > 0 })
-            {
-                var found = config.HasPath(DataPath) ? "empty" : "missing";
-                throw new RaftConfigurationException(DataPath, found, "the path of a folder is expected");
-            }
-
-            if (NodeStorage.PluginOf(config) == RaftLogJournalSettings.Plugin)
-            {
-                _ = RaftLogStorage.SettingsOf(config);
-            }
-
-            return (NodeStorage.WithDurableCommits(config), settings);
-        }
-        catch (Exception failure) when (failure is ConfigurationException or RaftConfigurationException)
-        {
-            var key = (failure as RaftConfigurationException)?.Key ?? failure.Message.Split(' ')[0];
-            throw new NodeConfigurationException($"{file.PlaceOf(key)}: {failure.Message}", failure);
-        }
-    }
-
-    /// <summary>Rejects likely typos of known keys. Other unknown keys are allowed: substitutions or plugins may use them.</summary>
-    private static void RefuseMisspelt(Config config, string section, IReadOnlyList<string> known)
-    {
-        foreach (var key in KeysOf(config, section).Except(known))
-        {
-            // Allow an edit distance of only 1 for short keys, because two edits can turn them into unrelated words.
-            if (known.FirstOrDefault(each => SettingsChecks.Distance(each, key) <= (each.Length > 4 ? 2 : 1)) is { } nearest)
-            {
-                throw new RaftConfigurationException($"{section}.{key}", $"The closest match is {section}.{nearest}.");
-            }
-        }
-    }
-
-    private static IReadOnlyList<string> KeysOf(Config config, string section) =>
-        config.GetValue(section)?.GetObject()?.Items.Keys.ToList() ?? [];
 
     private static TlsIdentity? LoadIdentity(NodeConfiguration file, Config config, RaftSettings settings)
     {
@@ -225,12 +175,13 @@ internal static class NodeHost
     {
         const string tcp = "akka.remote.dot-netty.tcp";
         var endpoint = $"{config.GetString($"{tcp}.hostname")}:{config.GetString($"{tcp}.port")}";
+        var keys = new ListenKeys($"{tcp}.port", $"{tcp}.hostname and port");
         try
         {
             var (prepared, setups) = SqliteJournal.SystemOf(config);
             return TlsSetup.Start(ContactPoint.SystemName, prepared, identity, NodeTls.IsMutual(config), setups);
         }
-        catch (Exception cause) when (NodeException.CannotListen(cause, endpoint, ($"{tcp}.port", $"{tcp}.hostname and port")) is { } error)
+        catch (Exception cause) when (NodeException.CannotListen(cause, endpoint, keys) is { } error)
         {
             throw error;
         }

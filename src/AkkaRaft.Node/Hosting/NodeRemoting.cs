@@ -3,6 +3,7 @@ using AkkaRaft.Remote;
 
 namespace AkkaRaft.Node.Hosting;
 
+/// <summary>Chooses a node's transport: the event loop, or Akka's default.</summary>
 internal static class NodeRemoting
 {
     public const string Key = "event-loop";
@@ -12,7 +13,13 @@ internal static class NodeRemoting
     /// <summary>Adds the event loop's default settings. The key-value state machine never blocks, so it runs on the loop too.</summary>
     public static Config AddTo(Config file)
     {
-        var changed = SwitchReader.Of(file, $"akkaraft.{Key}", byDefault: true) ? file.WithEventLoop() : file;
-        return ReferenceEquals(changed, file) ? file : changed.WithFallback(StateMachineOnLoop);
+        if (!SwitchReader.Of(file, $"akkaraft.{Key}", byDefault: true))
+        {
+            return file;
+        }
+
+        // With TLS, or on other systems than Linux, there is no loop and the configuration comes back unchanged.
+        var withLoop = file.WithEventLoop();
+        return ReferenceEquals(withLoop, file) ? file : withLoop.WithFallback(StateMachineOnLoop);
     }
 }

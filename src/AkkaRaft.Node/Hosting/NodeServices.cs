@@ -16,7 +16,9 @@ internal sealed class NodeServices : IAsyncDisposable
     /// <summary>Starts the configured services. Call it before starting the server, so that a port conflict is detected early.</summary>
     public static async Task<NodeServices> StartAsync(Config config, RaftSettings settings)
     {
-        var (services, http, otlp) = (new NodeServices(), HttpSettings.In(config), OtlpSettings.In(config));
+        var services = new NodeServices();
+        var http = HttpSettings.In(config);
+        var otlp = OtlpSettings.In(config);
         if (http is not null || otlp is not null)
         {
             await services.BeginAsync(http, otlp, settings);
@@ -31,12 +33,14 @@ internal sealed class NodeServices : IAsyncDisposable
 
     public ValueTask DisposeAsync() => _telemetry is null ? ValueTask.CompletedTask : EndAsync();
 
+    // This method and EndAsync are separate from their callers, because compiling them loads ASP.NET Core and OpenTelemetry.
     private async Task BeginAsync(HttpSettings? http, OtlpSettings? otlp, RaftSettings settings)
     {
         _telemetry = new NodeTelemetry(http, otlp, settings.ServerId.Value);
         if (http is not null)
         {
-            _http = await HttpHost.StartAsync(http.Address, http.Port, ("akkaraft.http.port", "akkaraft.http.hostname and port"), Map);
+            var keys = new ListenKeys("akkaraft.http.port", "akkaraft.http.hostname and port");
+            _http = await HttpHost.StartAsync(http.Address, http.Port, keys, Map);
         }
     }
 

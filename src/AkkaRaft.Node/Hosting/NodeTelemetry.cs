@@ -6,6 +6,7 @@ using OpenTelemetry.Trace;
 
 namespace AkkaRaft.Node.Hosting;
 
+/// <summary>Exports a node's metrics to Prometheus, and its metrics and traces to an OTLP collector.</summary>
 internal sealed class NodeTelemetry : IDisposable
 {
     private readonly MeterProvider _metrics;

@@ -8,11 +8,14 @@ internal static class ProcessSignals
 {
     private const int NoSuchProcess = 3;
 
-    public static bool AreThere => !OperatingSystem.IsWindows();
+    private static readonly int StopSignal = OperatingSystem.IsMacOS() ? 17 : 19;
+    private static readonly int ContinueSignal = OperatingSystem.IsMacOS() ? 19 : 18;
 
-    public static void Pause(int process) => Send(process, OperatingSystem.IsMacOS() ? 17 : 19);
+    public static bool AreSupported => !OperatingSystem.IsWindows();
 
-    public static void Resume(int process) => Send(process, OperatingSystem.IsMacOS() ? 19 : 18);
+    public static void Pause(int process) => Send(process, StopSignal);
+
+    public static void Resume(int process) => Send(process, ContinueSignal);
 
     public static void Send(int process, int signal)
     {

@@ -12,6 +12,8 @@ internal sealed class QueuedOutput : TextWriter
 {
     private const int MaxWaitingCharacters = 1024 * 1024;
     private const int Interrupted = 4;
+    private const int StandardOutput = 1;
+    private const int StandardError = 2;
 
     /// <summary>How long the process waits for the last lines before it exits.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
@@ -40,11 +42,13 @@ internal sealed class QueuedOutput : TextWriter
     public override Encoding Encoding => Encoding.UTF8;
 
     /// <summary>Queues standard output until disposed. A terminal is left alone, because its colors bypass the writer.</summary>
-    public static IDisposable? ForOutput() =>
-        Console.IsOutputRedirected && !OperatingSystem.IsWindows() ? new QueuedOutput(1, Console.Out, Console.SetOut) : null;
+    public static IDisposable? ForOutput() => Console.IsOutputRedirected && !OperatingSystem.IsWindows()
+        ? new QueuedOutput(StandardOutput, Console.Out, Console.SetOut)
+        : null;
 
-    public static IDisposable? ForErrors() =>
-        Console.IsErrorRedirected && !OperatingSystem.IsWindows() ? new QueuedOutput(2, Console.Error, Console.SetError) : null;
+    public static IDisposable? ForErrors() => Console.IsErrorRedirected && !OperatingSystem.IsWindows()
+        ? new QueuedOutput(StandardError, Console.Error, Console.SetError)
+        : null;
 
     public override void Write(char value) => Write(value.ToString());
 

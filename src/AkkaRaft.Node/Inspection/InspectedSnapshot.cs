@@ -4,6 +4,7 @@ using AkkaRaft.Snapshots;
 
 namespace AkkaRaft.Node.Inspection;
 
+/// <summary>The result of reading a whole snapshot or backup file. <c>Fault</c> is null if the file is intact.</summary>
 internal sealed record InspectedSnapshot(
     string Path, long SizeBytes, string Checksum, SnapshotHeader? Header, string? Digest, string? Fault)
 {
@@ -11,18 +12,20 @@ internal sealed record InspectedSnapshot(
 
     public static InspectedSnapshot Read(string path, WorkProgress? progress = null)
     {
+        progress ??= WorkProgress.None;
         SnapshotHeader? header = null;
-        var (sizeBytes, checksum) = (0L, "");
+        var sizeBytes = 0L;
+        var checksum = "";
         try
         {
             using (var file = SnapshotFolder.OpenToRead(path))
             {
                 sizeBytes = file.Length;
-                checksum = Convert.ToHexStringLower(SHA256.HashData((progress ?? WorkProgress.None).Watch(file, "checking the file")));
+                checksum = Convert.ToHexStringLower(SHA256.HashData(progress.Watch(file, "checking the file")));
             }
 
             using var source = SnapshotFolder.OpenToRead(path);
-            var reader = new SnapshotFileReader((progress ?? WorkProgress.None).Watch(source, "reading the state"));
+            var reader = new SnapshotFileReader(progress.Watch(source, "reading the state"));
             header = reader.Header;
             var store = new KeyValueStore();
             reader.ReadState(store.Restore);

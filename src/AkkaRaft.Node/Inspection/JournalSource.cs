@@ -17,7 +17,8 @@ internal sealed record JournalSource(string Name, string Plugin, Config Settings
 
     public static string Locate(string dataDirectory, string serverId)
     {
-        var (file, folder) = (SqliteFile.PathIn(dataDirectory), RaftLogStorage.PathIn(dataDirectory));
+        var file = SqliteFile.PathIn(dataDirectory);
+        var folder = RaftLogStorage.PathIn(dataDirectory);
         return (File.Exists(file), RaftLogStorage.Exists(folder, serverId)) switch
         {
             (true, false) => file,

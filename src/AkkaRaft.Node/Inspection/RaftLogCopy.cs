@@ -20,7 +20,10 @@ internal static class RaftLogCopy
             throw new NodeException($"There is no journal in {folder}: it has no segments.", ExitCodes.Failure);
         }
 
-        var hocon = new HoconLines().Add($"{Plugin}.directory", Path.GetDirectoryName(copyFolder)).Add($"{Plugin}.segment-size", "64KiB");
+        // The plugin rewrites the last segment of the copy. With the smallest size, that takes little time and space.
+        var hocon = new HoconLines()
+            .Add($"{Plugin}.directory", Path.GetDirectoryName(copyFolder))
+            .Add($"{Plugin}.segment-size", "64KiB");
         var source = new JournalSource($"{folder.Parent?.Name}/{folder.Name}", Plugin, hocon.ToConfig()) { Folder = folder.FullName };
         Array.Sort(segments, StringComparer.Ordinal);
         foreach (var segment in segments)
@@ -55,6 +58,7 @@ internal static class RaftLogCopy
     }
 }
 
+/// <summary>What <c>akkaraft inspect</c> shows about the files of a raft-log journal.</summary>
 internal sealed record RaftLogFacts(int Segments, long SizeBytes, int Spares, long SpareSizeBytes, int Format)
 {
     public override string ToString() =>

@@ -11,6 +11,9 @@ internal static class SqliteCopy
     private const string SchemaQuery =
         "SELECT group_concat(type || ' ' || name, ',' ORDER BY type DESC, name) FROM sqlite_master WHERE name NOT LIKE 'sqlite_%'";
 
+    /// <summary>One damaged page can make SQLite report each of its rows.</summary>
+    private const int MaxShownFaults = 20;
+
     private static readonly string[] Endings = ["", "-wal", "-journal"];
 
     public static JournalSource Make(string path, string serverId, string copyFolder, bool isInUse)
@@ -54,7 +57,7 @@ internal static class SqliteCopy
         try
         {
             var integrity = Scalar(copy, "SELECT group_concat(integrity_check, char(10)) FROM pragma_integrity_check");
-            source.Faults.AddRange($"{integrity}".Split('\n').Where(line => line != "ok").Take(20));
+            source.Faults.AddRange($"{integrity}".Split('\n').Where(line => line != "ok").Take(MaxShownFaults));
             if ((FaultOfTail(copy, serverId) ?? FaultOfEnd(copy, path, synced)) is { } fault)
             {
                 source.Faults.Add(fault);
@@ -72,6 +75,7 @@ internal static class SqliteCopy
         new(new SqliteConnectionStringBuilder { DataSource = path, Mode = mode, Pooling = false }.ConnectionString);
 }
 
+/// <summary>What <c>akkaraft inspect</c> shows about a SQLite file.</summary>
 internal sealed record SqliteFacts(long SizeBytes, long LogSizeBytes, long PageSizeBytes, string JournalMode, string[] Schema)
 {
     public override string ToString() =>

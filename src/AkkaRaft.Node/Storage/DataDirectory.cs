@@ -42,8 +42,11 @@ internal sealed class DataDirectory(string path, FileStream lockFile) : IDisposa
 
             // Create the journal first, because an identity file without a journal is treated as data loss.
             prepareJournal?.Invoke(path, owner is null);
-            new DirectoryIdentity(DirectoryIdentity.LatestFormat, clusterId, serverId) { StateFormat = StoreSnapshot.Format }
-                .WriteIfMissing(path);
+            var identity = new DirectoryIdentity(DirectoryIdentity.LatestFormat, clusterId, serverId)
+            {
+                StateFormat = StoreSnapshot.Format,
+            };
+            identity.WriteIfMissing(path);
             if (PrivateFiles.RestrictDataDirectory(path) is { } warning)
             {
                 Console.Error.WriteLine($"{serverId}: {warning}");

@@ -19,6 +19,7 @@ namespace AkkaRaft.Node.Storage;
 /// </summary>
 internal sealed class DataRecovery(Config config, RaftSettings settings, WorkProgress progress)
 {
+    // These sizes are a compromise: few syncs, but a bounded write for a log of any length.
     private const int EntriesPerRecord = 256;
     private const int RecordsPerBatch = 16;
 
@@ -52,8 +53,11 @@ internal sealed class DataRecovery(Config config, RaftSettings settings, WorkPro
         }
     }
 
-    private static bool IsStoreCommand(LogEntry entry) =>
-        ((entry.Payload as SessionCommand)?.Command ?? entry.Payload as Command)?.SerializerId == KeyValueSerializer.Id;
+    private static bool IsStoreCommand(LogEntry entry)
+    {
+        var command = entry.Payload is SessionCommand inSession ? inSession.Command : entry.Payload as Command;
+        return command?.SerializerId == KeyValueSerializer.Id;
+    }
 
     /// <summary>Fills the node's empty journal, and returns the path of its data directory.</summary>
     private async Task<string> WriteAsync(IEnumerable<object> records)
@@ -62,7 +66,8 @@ internal sealed class DataRecovery(Config config, RaftSettings settings, WorkPro
         await using var journal = new OfflineJournal(config, settings.ServerId.Value);
         try
         {
-            if (await journal.ReplayAsync((_, _) => { }) is > 0 and var count)
+            var count = await journal.ReplayAsync((_, _) => { });
+            if (count > 0)
             {
                 throw new NodeException(
                     $"The journal already holds {count} records of '{settings.ServerId}'. Choose an empty data directory or database.",
@@ -139,6 +144,7 @@ internal sealed class DataRecovery(Config config, RaftSettings settings, WorkPro
         return new EntriesAppended([new LogEntry(last.Next, term, new ConfigurationChange(members))]);
     }
 
+    /// <summary>Writes a snapshot into this node's folder, with the new cluster's id.</summary>
     private SnapshotMetadata Rewrite(string source, bool keepSessions)
     {
         using var folder = SnapshotFolder.Open(

@@ -38,6 +38,8 @@ internal sealed class DataRepair(Config config, RaftSettings settings, Func<TlsI
         }
 
         AddOthers(await LoggedMembersAsync());
+
+        // In a cluster of two, the other member alone is not a majority.
         return _others.Count >= 2;
     }
 
@@ -87,15 +89,17 @@ internal sealed class DataRepair(Config config, RaftSettings settings, Func<TlsI
         }
     }
 
+    /// <summary>Whether a majority of one history's voters is running with its data, without counting this server.</summary>
     internal static bool HaveData(ServerId self, IEnumerable<RaftStatus> statuses)
     {
         var histories = statuses.Where(status => status is { Down: null, History: not 0 } && status.Server != self)
             .ToLookup(status => status.History);
-        return histories.Any(members =>
+        return histories.Any(running =>
         {
-            var voters = members.MaxBy(status => status.CommitIndex)!;
-            var all = voters.Members.Select(member => member.Id).Except(voters.Learners).ToList();
-            return 2 * members.Count(status => status.Membership == MembershipStatus.Voter && all.Contains(status.Server)) > all.Count;
+            var latest = running.MaxBy(status => status.CommitIndex)!;
+            var voters = latest.Members.Select(member => member.Id).Except(latest.Learners).ToList();
+            var intact = running.Count(status => status.Membership == MembershipStatus.Voter && voters.Contains(status.Server));
+            return intact > voters.Count / 2;
         });
     }
 
@@ -124,7 +128,7 @@ internal sealed class DataRepair(Config config, RaftSettings settings, Func<TlsI
         try
         {
             var owner = new DirectoryIdentity(DirectoryIdentity.LatestFormat, settings.ClusterId, settings.ServerId.Value);
-            var location = SqliteJournal.IsUsedBy(config) ? JournalPaths()[^1] : RaftLogStorage.SettingsOf(config).Directory;
+            var location = SqliteJournal.IsUsedBy(config) ? SqliteJournal.FileOf(config)! : RaftLogStorage.SettingsOf(config).Directory;
             var journal = await JournalInspection.OfAsync(location, owner, isInUse: true);
             return journal.Configuration?.Addresses.Select(pair => new RaftMember(pair.Key, pair.Value)) ?? [];
         }

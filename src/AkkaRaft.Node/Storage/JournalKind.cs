@@ -1,17 +1,9 @@
 namespace AkkaRaft.Node.Storage;
 
+/// <summary>The journals that <c>akkaraft cluster</c> can use.</summary>
 internal enum JournalKind
 {
     Sqlite,
 
     RaftLog,
-}
-
-internal static class JournalKinds
-{
-    public static readonly IReadOnlyList<string> Names = ["sqlite", "raft-log"];
-
-    public static JournalKind Parse(string name) => name == Names[1] ? JournalKind.RaftLog : JournalKind.Sqlite;
-
-    public static string ConfigFile(this JournalKind kind) => kind == JournalKind.RaftLog ? "raft-log.conf" : "cluster.conf";
 }

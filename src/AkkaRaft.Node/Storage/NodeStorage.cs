@@ -6,6 +6,7 @@ using AkkaRaft.Settings;
 
 namespace AkkaRaft.Node.Storage;
 
+/// <summary>Opens the journal that a node's configuration selects.</summary>
 internal static class NodeStorage
 {
     public const string SqlPlugin = "akka.persistence.journal.sql";
@@ -26,10 +27,14 @@ internal static class NodeStorage
     /// <summary>Overrides journal settings that could lose acknowledged writes.</summary>
     public static Config WithDurableCommits(Config config)
     {
+        if (PluginOf(config) != SqlPlugin || !IsPostgreSql(config))
+        {
+            return config;
+        }
+
         const string key = $"{SqlPlugin}.connection-string";
-        return PluginOf(config) == SqlPlugin && IsPostgreSql(config)
-            ? new HoconLines().Add(key, PostgreSqlRaftJournal.WithSynchronousCommit(config.GetString(key))).ToConfig().WithFallback(config)
-            : config;
+        var durable = PostgreSqlRaftJournal.WithSynchronousCommit(config.GetString(key));
+        return new HoconLines().Add(key, durable).ToConfig().WithFallback(config);
     }
 
     private static bool IsPostgreSql(Config config) =>

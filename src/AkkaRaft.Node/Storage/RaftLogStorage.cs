@@ -3,6 +3,7 @@ using AkkaRaft.Journal.Files;
 
 namespace AkkaRaft.Node.Storage;
 
+/// <summary>Creates or checks a node's raft-log journal before the actor system starts.</summary>
 internal static class RaftLogStorage
 {
     public static RaftLogJournalSettings SettingsOf(Config config) =>
@@ -32,11 +33,14 @@ internal static class RaftLogStorage
             else
             {
                 var logs = Directory.Exists(settings.Directory) ? Directory.GetDirectories(settings.Directory) : [];
-                throw logs.FirstOrDefault(log => !DataRepair.IsSetAside(log) && LogFolder.Files(log).Length > 0) is { } other
-                    ? new RaftJournalException(
+                if (logs.FirstOrDefault(log => !DataRepair.IsSetAside(log) && LogFolder.Files(log).Length > 0) is { } other)
+                {
+                    throw new RaftJournalException(
                         $"The journal {settings.Directory} belongs to the server '{Path.GetFileName(other)}', not to '{serverId}'."
-                        + $" Check {RaftLogJournalSettings.Plugin}.directory.")
-                    : new DataDamagedException($"The journal {folder} is missing or empty, but the data directory is not new.");
+                        + $" Check {RaftLogJournalSettings.Plugin}.directory.");
+                }
+
+                throw new DataDamagedException($"The journal {folder} is missing or empty, but the data directory is not new.");
             }
         }
         catch (JournalDamagedException damage)

@@ -6,6 +6,7 @@ using AkkaRaft.Journal.Sqlite;
 
 namespace AkkaRaft.Node.Storage;
 
+/// <summary>Sets up the SQLite journal that a node's HOCON describes. <see cref="SqliteFile"/> does the work on the file.</summary>
 internal static class SqliteJournal
 {
     private const string Plugin = NodeStorage.SqlPlugin;

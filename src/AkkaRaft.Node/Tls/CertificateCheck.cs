@@ -3,6 +3,7 @@ using System.Security.Cryptography.X509Certificates;
 
 namespace AkkaRaft.Node.Tls;
 
+/// <summary>Validates certificates against the configured CAs, and says in words what is wrong.</summary>
 internal static class CertificateCheck
 {
     private const string ServerAuthentication = "1.3.6.1.5.5.7.3.1";
@@ -28,20 +29,42 @@ internal static class CertificateCheck
         chain.ChainPolicy.ExtraStore.AddRange(sent?.ChainElements.Skip(1).Select(element => element.Certificate).ToArray() ?? []);
         var isValid = chain.Build(certificate);
         var faults = chain.ChainStatus.Aggregate(X509ChainStatusFlags.NoError, (flags, status) => flags | status.Status);
-        var (name, issuer) = (OneLine(certificate.Subject), OneLine(certificate.Issuer));
-        return faults switch
+        var name = OneLine(certificate.Subject);
+        var issuer = OneLine(certificate.Issuer);
+
+        // One certificate can have several faults. Report the one that the operator has to fix first.
+        if ((faults & (X509ChainStatusFlags.UntrustedRoot | X509ChainStatusFlags.PartialChain)) != 0)
         {
-            _ when (faults & (X509ChainStatusFlags.UntrustedRoot | X509ChainStatusFlags.PartialChain)) != 0 =>
-                $"presents a certificate from another CA ({name}, signed by {issuer})",
-            _ when faults.HasFlag(X509ChainStatusFlags.NotValidForUsage) =>
-                $"presents a certificate that is not valid for TLS {(host is null ? "clients" : "servers")} ({name})",
-            _ when WhyNotToday(certificate) is { } why => $"presents a certificate that {why} ({name})",
-            X509ChainStatusFlags.NotTimeValid => $"presents a certificate from a CA that has expired ({name}, signed by {issuer})",
-            _ when !isValid => $"presents a certificate that cannot be trusted ({name}: {faults})",
-            _ when host is null || !identity.Files.ValidateHostName => null,
-            _ when certificate.MatchesHostname(host!.Trim('[', ']'), allowCommonName: false) => null,
-            _ => $"presents a certificate for another host name ({name} is valid for {HostsOf(certificate)}, not for {host})",
-        };
+            return $"presents a certificate from another CA ({name}, signed by {issuer})";
+        }
+
+        if (faults.HasFlag(X509ChainStatusFlags.NotValidForUsage))
+        {
+            return $"presents a certificate that is not valid for TLS {(host is null ? "clients" : "servers")} ({name})";
+        }
+
+        if (WhyNotToday(certificate) is { } why)
+        {
+            return $"presents a certificate that {why} ({name})";
+        }
+
+        if (faults == X509ChainStatusFlags.NotTimeValid)
+        {
+            return $"presents a certificate from a CA that has expired ({name}, signed by {issuer})";
+        }
+
+        if (!isValid)
+        {
+            return $"presents a certificate that cannot be trusted ({name}: {faults})";
+        }
+
+        if (host is not null && identity.Files.ValidateHostName
+            && !certificate.MatchesHostname(host.Trim('[', ']'), allowCommonName: false))
+        {
+            return $"presents a certificate for another host name ({name} is valid for {HostsOf(certificate)}, not for {host})";
+        }
+
+        return null;
     }
 
     public static string? WhyNotToday(X509Certificate2 certificate) => DateTime.Now switch
@@ -51,6 +74,7 @@ internal static class CertificateCheck
         _ => null,
     };
 
+    /// <summary>Makes text from a peer safe for the log: it cannot forge lines or flood the log.</summary>
     public static string OneLine(string text)
     {
         const int most = 200;

@@ -2,6 +2,7 @@ using Akka.Configuration;
 
 namespace AkkaRaft.Node.Tls;
 
+/// <summary>Reads a node's TLS settings and loads its certificate.</summary>
 internal static class NodeTls
 {
     private const string Section = "akkaraft.tls";

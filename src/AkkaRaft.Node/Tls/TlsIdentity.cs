@@ -99,9 +99,3 @@ internal sealed record TlsFiles(TlsFile Ca, TlsFile? Certificate, TlsFile? Key, 
 
 /// <summary>A path and the setting or option that it came from.</summary>
 internal sealed record TlsFile(string Name, string Path);
-
-internal sealed class TlsFileException(TlsFile file, string problem, string expected, Exception? cause = null)
-    : Exception($"{file.Name} is '{file.Path}', but {problem}. Use {expected}.", cause)
-{
-    public TlsFile File { get; } = file;
-}

@@ -19,6 +19,8 @@ internal sealed partial class TlsLog
     private static readonly TimeSpan EchoOfRefusal = TimeSpan.FromSeconds(1);
 
     private readonly ConcurrentDictionary<string, long> _writtenAt = new();
+
+    /// <summary>Starts one second in the past, so that the first event is not taken for an echo.</summary>
     private long _refusedOutgoingAt = Stopwatch.GetTimestamp() - Stopwatch.Frequency;
 
     public void Refused(ILoggingAdapter log, string peer, bool isOutgoing, string why)
@@ -74,6 +76,7 @@ internal sealed partial class TlsLog
         _ => $"failed the handshake ({CertificateCheck.OneLine(cause.Message)})",
     };
 
+    /// <summary>Reads Akka.Remote's log events, which are its only report of a failed handshake.</summary>
     private sealed class Listener(TlsLog refusals) : UntypedActor
     {
         private readonly ILoggingAdapter _log = Logging.GetLogger(Context.System, typeof(TlsLog));
@@ -86,11 +89,22 @@ internal sealed partial class TlsLog
 
         protected override void OnReceive(object message)
         {
-            if (message is LogEvent line && line.LogSource.StartsWith("Tcp", StringComparison.Ordinal)
-                && Peer().Match($"{line.Message}") is { Success: true } match
-                && (match.Groups["anonymous"].Success ? "presents no certificate" : WhyFailed((line as Error)?.Cause)) is { } why)
+            if (message is not LogEvent line || !line.LogSource.StartsWith("Tcp", StringComparison.Ordinal))
             {
-                refusals.Refused(_log, match.Groups["remote"].Value, line.LogSource.Contains("Client", StringComparison.Ordinal), why);
+                return;
+            }
+
+            var match = Peer().Match($"{line.Message}");
+            if (!match.Success)
+            {
+                return;
+            }
+
+            var why = match.Groups["anonymous"].Success ? "presents no certificate" : WhyFailed((line as Error)?.Cause);
+            if (why is not null)
+            {
+                var isOutgoing = line.LogSource.Contains("Client", StringComparison.Ordinal);
+                refusals.Refused(_log, match.Groups["remote"].Value, isOutgoing, why);
             }
         }
     }

@@ -8,6 +8,7 @@ using Akka.Remote.Transport.DotNetty;
 
 namespace AkkaRaft.Node.Tls;
 
+/// <summary>Starts an actor system, with TLS if the process has a certificate.</summary>
 internal static class TlsSetup
 {
     /// <summary>Keeps the system alive when Akka.Remote 1.5.74 runs coordinated shutdown after a failed TLS handshake.</summary>

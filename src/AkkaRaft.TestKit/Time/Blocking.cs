@@ -1,5 +1,6 @@
 namespace AkkaRaft.TestKit.Time;
 
+/// <summary>Helpers that block the calling thread, for the TestKit's synchronous methods.</summary>
 internal static class Blocking
 {
     /// <summary>Blocks until the task completes. Unlike <c>Wait</c> and <c>Result</c>, it throws the original exception.</summary>

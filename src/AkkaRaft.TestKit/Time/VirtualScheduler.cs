@@ -14,7 +14,7 @@ public sealed class VirtualScheduler(Config config, ILoggingAdapter log) : Sched
     private static readonly DateTimeOffset Origin = new(2000, 1, 1, 0, 0, 0, TimeSpan.Zero);
 
     private readonly Lock _lock = new();
-    private readonly PriorityQueue<Due, (TimeSpan At, long Order)> _queue = new();
+    private readonly PriorityQueue<Due, DueTime> _queue = new();
 
     private TimeSpan _elapsed;
     private long _order;
@@ -36,7 +36,17 @@ public sealed class VirtualScheduler(Config config, ILoggingAdapter log) : Sched
         return due is not null;
     }
 
-    internal void MoveTo(TimeSpan elapsed) => _lock.Run(() => _elapsed = elapsed > _elapsed ? elapsed : _elapsed);
+    /// <summary>Advances the clock. It never moves back, although an overdue event has an earlier time.</summary>
+    internal void MoveTo(TimeSpan elapsed)
+    {
+        lock (_lock)
+        {
+            if (elapsed > _elapsed)
+            {
+                _elapsed = elapsed;
+            }
+        }
+    }
 
     /// <inheritdoc />
     protected override void InternalScheduleTellOnce(
@@ -69,7 +79,8 @@ public sealed class VirtualScheduler(Config config, ILoggingAdapter log) : Sched
     {
         lock (_lock)
         {
-            _queue.Enqueue(new Due(fire, interval, cancelable), (_elapsed + delay, _order++));
+            _queue.Enqueue(new Due(fire, interval, cancelable), new DueTime(_elapsed + delay, _order));
+            _order++;
         }
     }
 
@@ -92,6 +103,12 @@ public sealed class VirtualScheduler(Config config, ILoggingAdapter log) : Sched
 
         MoveTo(until);
         return null;
+    }
+
+    /// <summary>Orders events by time, and those with the same time in the order that they were scheduled.</summary>
+    private readonly record struct DueTime(TimeSpan At, long Order) : IComparable<DueTime>
+    {
+        public int CompareTo(DueTime other) => At == other.At ? Order.CompareTo(other.Order) : At.CompareTo(other.At);
     }
 
     private sealed record Due(Action Fire, TimeSpan? Interval, ICancelable? Cancelable);

@@ -5,6 +5,9 @@ namespace AkkaRaft.TestKit.Time;
 /// <summary>Advances the clock while a test or probe waits. Fires one timer at a time, and lets all actors go idle in between.</summary>
 internal sealed class VirtualTime(VirtualScheduler scheduler, TestKitSettings settings, Func<Task> settle, Func<string> describe)
 {
+    /// <summary>How many of Akka's default timeouts may pass in real time while virtual time stands still.</summary>
+    private const int TimeoutsUntilStuck = 10;
+
     private static readonly TimeSpan DefaultWait = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan DefaultInterval = TimeSpan.FromMilliseconds(100);
 
@@ -12,7 +15,8 @@ internal sealed class VirtualTime(VirtualScheduler scheduler, TestKitSettings se
 
     public TimeSpan Now => scheduler.MonotonicClock;
 
-    public TimeSpan? Remaining => _deadline < Now ? TimeSpan.Zero : _deadline - Now;
+    /// <summary>The time that is left in the enclosing <c>Within</c>, or null outside of one.</summary>
+    public TimeSpan? Remaining => _deadline is { } deadline ? deadline - Min(Now, deadline) : null;
 
     private TimeSpan RealTimeout => settings.SingleExpectDefault * settings.TestTimeFactor;
 
@@ -81,16 +85,21 @@ internal sealed class VirtualTime(VirtualScheduler scheduler, TestKitSettings se
         TimeSpan min, TimeSpan max, Func<TTask> block, string? hint, TimeSpan? epsilon, CancellationToken cancellation)
         where TTask : Task
     {
-        var (from, outer) = (Now, _deadline);
-        _deadline = outer < from + max ? outer : from + max;
+        var from = Now;
+        var outer = _deadline;
+        _deadline = Min(from + max, outer ?? TimeSpan.MaxValue);
         try
         {
             var task = block();
             await Watch(task, cancellation).ConfigureAwait(false);
             await task.ConfigureAwait(false);
-            return Now - from is var took && took >= min && took <= max + epsilon.GetValueOrDefault()
-                ? task
-                : throw Failure($"The block took {took} of virtual time instead of {min} to {max} {hint}".TrimEnd());
+            var took = Now - from;
+            if (took < min || took > max + epsilon.GetValueOrDefault())
+            {
+                throw Failure($"The block took {took} of virtual time instead of {min} to {max} {hint}".TrimEnd());
+            }
+
+            return task;
         }
         finally
         {
@@ -103,10 +112,18 @@ internal sealed class VirtualTime(VirtualScheduler scheduler, TestKitSettings se
     {
         var until = Now + (duration ?? Remaining ?? settings.SingleExpectDefault);
         var pause = interval > TimeSpan.Zero ? interval.Value : DefaultInterval;
-        for (var step = TimeSpan.Zero; ; step = pause < until - Now ? pause : until - Now)
+        for (var step = TimeSpan.Zero; ; step = Min(pause, until - Now))
         {
             var advanced = Until(() => false, step, cancellation);
-            _ = blocks ? advanced.Block() : await advanced;
+            if (blocks)
+            {
+                advanced.Block();
+            }
+            else
+            {
+                await advanced;
+            }
+
             var attempt = Attempt();
             await Watch(attempt, cancellation);
             if (attempt is { Exception: null, IsCanceled: false } || Now >= until)
@@ -116,8 +133,11 @@ internal sealed class VirtualTime(VirtualScheduler scheduler, TestKitSettings se
             }
         }
 
+        // Turns an exception that the assertion throws synchronously into a failed task.
         async Task Attempt() => await assertion();
     }
+
+    private static TimeSpan Min(TimeSpan one, TimeSpan other) => one < other ? one : other;
 
     /// <summary>Waits for a block of test code. Throws instead of hanging if the block neither ends nor advances virtual time.</summary>
     private async Task Watch(Task block, CancellationToken cancellation)
@@ -125,7 +145,7 @@ internal sealed class VirtualTime(VirtualScheduler scheduler, TestKitSettings se
         while (!block.IsCompleted)
         {
             var before = Now;
-            await Task.WhenAny(block, Task.Delay(10 * RealTimeout, cancellation)).ConfigureAwait(false);
+            await Task.WhenAny(block, Task.Delay(TimeoutsUntilStuck * RealTimeout, cancellation)).ConfigureAwait(false);
             cancellation.ThrowIfCancellationRequested();
             if (!block.IsCompleted && Now == before)
             {

@@ -18,7 +18,7 @@ internal sealed class AkkaRaftNode(ActorSystem system, DataDirectory storage) : 
 
     public static async Task<IHostedNode> StartAsync(string file)
     {
-        var (config, settings) = NodeHost.Load(NodeConfiguration.Load(file));
+        var (config, settings) = NodeSettings.Load(NodeConfiguration.Load(file));
         var storage = NodeStorage.Open(config, settings);
         GCSettings.LatencyMode = GCLatencyMode.SustainedLowLatency;
         var (prepared, setups) = SqliteJournal.SystemOf(config);

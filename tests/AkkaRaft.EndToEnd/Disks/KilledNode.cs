@@ -17,7 +17,7 @@ namespace AkkaRaft.EndToEnd.Disks;
 /// <remarks>The node is one of two. Alone it cannot win an election, so its log stays as the replay found it.</remarks>
 internal sealed class KilledNode(TestCluster cluster, LogIndex acknowledged) : IAsyncDisposable
 {
-    private readonly (Config Config, RaftSettings Settings) _node = NodeHost.Load(NodeConfiguration.Load(
+    private readonly NodeSettings _node = NodeSettings.Load(NodeConfiguration.Load(
         cluster.Nodes[0].ConfigFile,
         [
             "akka.loglevel=OFF", "akka.stdout-loglevel=OFF", "akka-raft.heartbeat-interval=2ms", "akka-raft.election-timeout-min=10ms",
@@ -75,7 +75,7 @@ internal sealed class KilledNode(TestCluster cluster, LogIndex acknowledged) : I
     {
         try
         {
-            using var storage = NodeStorage.Open(_node.Config, _node.Settings);
+            using var storage = NodeStorage.Open(_node.Config, _node.Server);
             var (config, setups) = SqliteJournal.SystemOf(_node.Config);
             var system = TlsSetup.Start(ContactPoint.SystemName, config, identity: null, mutual: false, setups);
             try
@@ -103,7 +103,7 @@ internal sealed class KilledNode(TestCluster cluster, LogIndex acknowledged) : I
     private async Task<LogIndex> LastIndexAsync(ActorSystem system)
     {
         var patience = TimeSpan.FromSeconds(30);
-        var raft = Raft.Start(system, () => new KeyValueStore(), _node.Settings with { OnFatalFailure = () => { } });
+        var raft = Raft.Start(system, () => new KeyValueStore(), _node.Server with { OnFatalFailure = () => { } });
         await Raft.WhenStarted(raft).WaitAsync(patience);
         var status = await Eventually.GetAsync("the server's status", async () =>
             (await raft.Ask<Raft.StatusReply>(new Raft.Status(), patience)).Status is { Down: null } up ? up : null);

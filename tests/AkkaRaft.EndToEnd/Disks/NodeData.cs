@@ -19,7 +19,7 @@ public sealed class NodeData : IAsyncLifetime, IDisposable
     internal const string ServerId = "node1";
 
     private readonly TemporaryFolder _folder = new();
-    private (Config Config, RaftSettings Settings) _node;
+    private NodeSettings _node = null!;
 
     /// <summary>The directory as the killed node left it.</summary>
     internal string Killed => Path.Combine(_folder.Path, "killed");
@@ -43,7 +43,7 @@ public sealed class NodeData : IAsyncLifetime, IDisposable
         Execute(Settled, "PRAGMA wal_checkpoint(TRUNCATE)");
         Assert.True(File.Exists(Path.Combine(Killed, "raft.db-wal")));
         Assert.False(File.Exists(Path.Combine(Settled, "raft.db-wal")));
-        _node = NodeHost.Load(NodeConfiguration.Load(cluster.Nodes[0].ConfigFile));
+        _node = NodeSettings.Load(NodeConfiguration.Load(cluster.Nodes[0].ConfigFile));
     }
 
     public Task DisposeAsync() => Task.CompletedTask;
@@ -59,7 +59,7 @@ public sealed class NodeData : IAsyncLifetime, IDisposable
             akkaraft.data-directory = "{{directory}}"
             akka.persistence.journal.sql.connection-string = "{{connection}}"
             """).WithFallback(_node.Config);
-        var settings = _node.Settings with
+        var settings = _node.Server with
         {
             ClusterId = clusterId, ServerId = new Core.ServerId(serverId), SnapshotDirectory = Path.Combine(directory, "snapshots"),
         };

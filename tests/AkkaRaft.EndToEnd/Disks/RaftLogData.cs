@@ -61,7 +61,7 @@ public sealed class RaftLogData : IAsyncLifetime, IDisposable
     /// <summary>Does what a node does with its data directory before it listens.</summary>
     internal static void StartOn(string directory, params string[] settings)
     {
-        var (config, raft) = NodeHost.Load(NodeConfiguration.Load(
+        var (config, raft) = NodeSettings.Load(NodeConfiguration.Load(
             Path.Combine(ClusterFiles.HoconFolder, JournalKind.RaftLog.ConfigFile()),
             [
                 $"akkaraft.data-directory={directory}", $"akka-raft.server-id={ServerId}", $"akka-raft.cluster-id={NodeData.ClusterId}",

@@ -21,7 +21,7 @@ internal sealed class LogTrial(PowerLossRecording recording, int seed, SyncFault
     private const string Server = "node1";
     private readonly CrashStates _states = new(recording.Operations, fault);
 
-    private readonly (Config Config, RaftSettings Settings) _node = NodeHost.Load(NodeConfiguration.Load(
+    private readonly NodeSettings _node = NodeSettings.Load(NodeConfiguration.Load(
         Path.Combine(ClusterFiles.HoconFolder, JournalKind.RaftLog.ConfigFile()),
         $"akka-raft.server-id={Server}", $"akka-raft.cluster-id={new TestClusterOptions().ClusterId}", "akka.remote.dot-netty.tcp.port=4051"));
 
@@ -62,7 +62,7 @@ internal sealed class LogTrial(PowerLossRecording recording, int seed, SyncFault
             akkaraft.data-directory = "{{directory}}"
             akka.persistence.journal.raft-log { directory = "{{RaftLogStorage.PathIn(directory)}}", segment-size = 64KiB }
             """).WithFallback(_node.Config);
-        using (NodeStorage.Open(config, _node.Settings))
+        using (NodeStorage.Open(config, _node.Server))
         {
             SegmentedLog.Open(RaftLogStorage.SettingsOf(config), Server).Dispose();
         }

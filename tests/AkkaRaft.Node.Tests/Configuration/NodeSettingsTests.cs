@@ -27,7 +27,7 @@ public sealed class NodeSettingsTests
     public void A_value_that_cannot_work_is_refused_with_the_key_the_value_and_what_would_be_right(
         string setting, string found, string expected)
     {
-        var message = Assert.Throws<NodeConfigurationException>(() => NodeHost.Load(File(setting))).Message;
+        var message = Assert.Throws<NodeConfigurationException>(() => NodeSettings.Load(File(setting))).Message;
 
         Assert.Contains(found, message);
         Assert.Contains(expected, message);
@@ -52,7 +52,7 @@ public sealed class NodeSettingsTests
         Assert.Null(HttpSettings.In(File("akkaraft.http.port=0").Config));
         Assert.Equal("127.0.0.1", HttpSettings.In(File("akkaraft.http.port=8080").Config)!.Address.ToString());
         var message = Assert.Throws<NodeConfigurationException>(
-            () => NodeHost.Load(File("akkaraft.http.port=8080", "akkaraft.http.hostname=0.0.0.0"))).Message;
+            () => NodeSettings.Load(File("akkaraft.http.port=8080", "akkaraft.http.hostname=0.0.0.0"))).Message;
         Assert.Contains("akkaraft.http.hostname is '0.0.0.0', but a loopback address is expected", message);
     }
 
@@ -68,7 +68,7 @@ public sealed class NodeSettingsTests
         string[] settings = ["akka-raft.server-id=node1", $"akka.persistence.journal.raft-log.{setting}"];
         var file = NodeConfiguration.Load(Path.Combine(ClusterFiles.HoconFolder, "raft-log.conf"), settings);
 
-        var message = Assert.Throws<NodeConfigurationException>(() => NodeHost.Load(file)).Message;
+        var message = Assert.Throws<NodeConfigurationException>(() => NodeSettings.Load(file)).Message;
 
         Assert.Contains(found, message);
         Assert.Contains(expected, message);
@@ -77,7 +77,7 @@ public sealed class NodeSettingsTests
 
     [Fact]
     public void A_files_own_keys_are_its_own_business() =>
-        NodeHost.Load(File("akkaraft.postgres=Host=db", "akkaraft.ttl=5s", "akkaraft.data-directory=elsewhere"));
+        NodeSettings.Load(File("akkaraft.postgres=Host=db", "akkaraft.ttl=5s", "akkaraft.data-directory=elsewhere"));
 
     private static NodeConfiguration File(params string[] settings) =>
         NodeConfiguration.Load(Path.Combine(ClusterFiles.HoconFolder, "node1.conf"), settings);

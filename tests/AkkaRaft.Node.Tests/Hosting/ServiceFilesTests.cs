@@ -29,7 +29,7 @@ public sealed partial class ServiceFilesTests
         using var folder = new TemporaryFolder();
         var file = folder.File("node.conf", NodeFile().Match(Read("docs/guide/operations.md")).Groups[1].Value);
 
-        var (_, settings) = NodeHost.Load(NodeConfiguration.Load(file));
+        var (_, settings) = NodeSettings.Load(NodeConfiguration.Load(file));
 
         Assert.Equal("shop", settings.ClusterId);
         Assert.Equal(["node1", "node2", "node3"], settings.Members.Select(member => member.Id.Value));

@@ -172,7 +172,7 @@ public sealed class EventLoopSpec : IDisposable
     private TcpConnection Connected(Socket socket, IHandleEventListener listener, int maxFrameBytes = MaxFrameBytes)
     {
         var address = new Address("tcp", "spec", "127.0.0.1", 1);
-        var connection = new TcpConnection(socket, _loop, maxFrameBytes, (address, address), NoLogger.Instance, _ => { });
+        var connection = new TcpConnection(socket, _loop, maxFrameBytes, address, address, NoLogger.Instance, _ => { });
         connection.ReadHandlerSource.SetResult(listener);
         return connection;
     }

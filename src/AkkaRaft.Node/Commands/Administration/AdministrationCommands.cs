@@ -4,6 +4,7 @@ using AkkaRaft.KeyValue;
 
 namespace AkkaRaft.Node.Commands.Administration;
 
+/// <summary>The commands <c>transfer</c>, <c>skip</c>, <c>activate</c> and <c>form</c>.</summary>
 internal static class AdministrationCommands
 {
     public static Command CreateTransfer()

@@ -3,6 +3,7 @@ using System.Text.Json;
 
 namespace AkkaRaft.Node.Commands.Administration;
 
+/// <summary>The command <c>inspect</c>, which checks a node's files without changing them.</summary>
 internal static class InspectCommand
 {
     public static Command Create()
@@ -56,7 +57,8 @@ internal static class InspectCommand
     private static string ToText(DataDirectoryInspection inspection)
     {
         var journal = inspection.Journal;
-        var (state, owner) = (journal.State, journal.Owner);
+        var state = journal.State;
+        var owner = journal.Owner;
         string?[] lines =
         [
             $"{inspection.Path}: server '{inspection.Identity.Server}' of cluster '{inspection.Identity.Cluster}'.",
@@ -76,11 +78,17 @@ internal static class InspectCommand
         return string.Join(Environment.NewLine, lines.OfType<string>());
     }
 
-    private static string ToText(InspectedSnapshot snapshot) => snapshot.Header is { } header
-        ? $"{snapshot.Name}: {snapshot.SizeBytes} bytes, from cluster '{header.ClusterId}', up to entry"
-            + $" {header.LastIncludedIndex} of term {header.LastIncludedTerm}, {header.Configuration}, "
-            + (snapshot.Fault is { } fault ? $"DAMAGED: {fault}" : $"digest {snapshot.Digest}, SHA-256 {snapshot.Checksum}.")
-        : $"{snapshot.Name}: {snapshot.SizeBytes} bytes, DAMAGED: {snapshot.Fault}";
+    private static string ToText(InspectedSnapshot snapshot)
+    {
+        if (snapshot.Header is not { } header)
+        {
+            return $"{snapshot.Name}: {snapshot.SizeBytes} bytes, DAMAGED: {snapshot.Fault}";
+        }
+
+        var verdict = snapshot.Fault is { } fault ? $"DAMAGED: {fault}" : $"digest {snapshot.Digest}, SHA-256 {snapshot.Checksum}.";
+        return $"{snapshot.Name}: {snapshot.SizeBytes} bytes, from cluster '{header.ClusterId}', up to entry"
+            + $" {header.LastIncludedIndex} of term {header.LastIncludedTerm}, {header.Configuration}, {verdict}";
+    }
 
     private static object ToJson(InspectedSnapshot snapshot) => new
     {

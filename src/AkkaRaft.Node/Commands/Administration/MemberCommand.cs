@@ -8,6 +8,7 @@ using Spectre.Console;
 
 namespace AkkaRaft.Node.Commands.Administration;
 
+/// <summary>The command <c>member</c>, which lists, adds, removes, promotes and moves members.</summary>
 internal static class MemberCommand
 {
     public static Command Create()

@@ -2,6 +2,7 @@ using System.CommandLine;
 
 namespace AkkaRaft.Node.Commands.Administration;
 
+/// <summary>The commands <c>restore</c> and <c>recover</c>, which rebuild a cluster that has lost its data.</summary>
 internal static class RecoveryCommands
 {
     private const string Confirmation = "--i-accept-data-loss";
@@ -17,21 +18,7 @@ internal static class RecoveryCommands
             file,
         };
         var options = new NodeOptions().AddTo(command);
-        command.SetAction(async parsed =>
-        {
-            var (node, settings) = NodeHost.Load(options.Read(parsed));
-            var (header, path) = await WorkProgress.ShowAsync(json: false, async progress =>
-            {
-                var backup = InspectedSnapshot.Read(parsed.GetRequiredValue(file), progress);
-                return backup.Fault is null
-                    ? (backup.Header!, await new DataRecovery(node, settings, progress).RestoreAsync(backup))
-                    : throw new NodeException($"{backup.Path} cannot be restored: {backup.Fault}", ExitCodes.Failure);
-            });
-            Console.WriteLine(
-                $"{path}: {settings.ServerId} of cluster '{settings.ClusterId}', restored to entry {header.LastIncludedIndex} of"
-                + $" '{header.ClusterId}'. Client sessions were closed; leases were kept. {NextSteps(settings)}");
-            return ExitCodes.Success;
-        });
+        command.SetAction(parsed => RestoreAsync(parsed.GetRequiredValue(file), options.Read(parsed)));
         return command;
     }
 
@@ -54,9 +41,29 @@ internal static class RecoveryCommands
         return command;
     }
 
+    private static async Task<int> RestoreAsync(string backupFile, NodeConfiguration file)
+    {
+        var (node, settings) = NodeSettings.Load(file);
+        var (header, path) = await WorkProgress.ShowAsync(json: false, async progress =>
+        {
+            var backup = InspectedSnapshot.Read(backupFile, progress);
+            if (backup.Fault is not null)
+            {
+                throw new NodeException($"{backup.Path} cannot be restored: {backup.Fault}", ExitCodes.Failure);
+            }
+
+            var directory = await new DataRecovery(node, settings, progress).RestoreAsync(backup);
+            return (backup.Header!, directory);
+        });
+        Console.WriteLine(
+            $"{path}: {settings.ServerId} of cluster '{settings.ClusterId}', restored to entry {header.LastIncludedIndex} of"
+            + $" '{header.ClusterId}'. Client sessions were closed; leases were kept. {NextSteps(settings)}");
+        return ExitCodes.Success;
+    }
+
     private static async Task<int> RecoverAsync(string data, string? journal, string? snapshots, NodeConfiguration file, bool accepted)
     {
-        var (node, settings) = NodeHost.Load(file);
+        var (node, settings) = NodeSettings.Load(file);
         using var held = DataDirectory.TryHold(data, out var obstacle);
         if (obstacle is not null)
         {

@@ -3,6 +3,7 @@ using AkkaRaft.Snapshots;
 
 namespace AkkaRaft.Node.Commands.Administration;
 
+/// <summary>The commands <c>snapshot</c> and <c>backup</c>.</summary>
 internal static class SnapshotCommands
 {
     public static Command CreateSnapshot() => new("snapshot", "Manages the snapshots on the nodes' disks.")
@@ -24,7 +25,8 @@ internal static class SnapshotCommands
             await call.LoginAsync();
             var server = await call.NewView().BackupSourceAsync();
             var (summary, digest) = await WorkProgress.ShowAsync(call.Json, progress => DownloadAsync(call.Client, server, path, progress));
-            var (index, sizeBytes) = (summary.Index.Value, summary.SizeBytes);
+            var index = summary.Index.Value;
+            var sizeBytes = summary.SizeBytes;
             call.Print(
                 $"{path}: backed up to index {index}, {sizeBytes} bytes from {server.Name}, read back and checked.",
                 new { file = path, index, term = summary.Term.Value, sizeBytes, sha256 = summary.Checksum, digest });
@@ -49,7 +51,12 @@ internal static class SnapshotCommands
         }
 
         var read = InspectedSnapshot.Read(path, progress);
-        return read.Fault is null ? (summary, read.Digest) : throw new NodeException($"{path} is damaged: {read.Fault}", ExitCodes.Failure);
+        if (read.Fault is not null)
+        {
+            throw new NodeException($"{path} is damaged: {read.Fault}", ExitCodes.Failure);
+        }
+
+        return (summary, read.Digest);
     }
 
     private static async Task TakeAllAsync(ClientCall call)
@@ -100,7 +107,12 @@ internal static class SnapshotCommands
         }
 
         var result = await taken;
-        return result.SnapshotIndex.Value > 0 ? result : throw new InvalidOperationException(
-            $"{result.Server} took no snapshot because it has not applied any entries. Try again once it has a leader.");
+        if (result.SnapshotIndex.Value == 0)
+        {
+            throw new InvalidOperationException(
+                $"{result.Server} took no snapshot because it has not applied any entries. Try again once it has a leader.");
+        }
+
+        return result;
     }
 }

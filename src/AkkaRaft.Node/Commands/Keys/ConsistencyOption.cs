@@ -4,6 +4,7 @@ using AkkaRaft.Core;
 
 namespace AkkaRaft.Node.Commands.Keys;
 
+/// <summary>The option <c>--consistency</c> of reads.</summary>
 internal static class ConsistencyOption
 {
     private const string Expected =

@@ -3,6 +3,7 @@ using AkkaRaft.KeyValue;
 
 namespace AkkaRaft.Node.Commands.Keys;
 
+/// <summary>Formats keys, values and events as text or JSON. Bytes that are not text appear in base64.</summary>
 internal static class KeyOutput
 {
     public static JsonObject ToJson(KeyEntry entry) => new()
@@ -17,7 +18,8 @@ internal static class KeyOutput
 
     public static JsonObject ToJson(KeyEvent change)
     {
-        var (field, key) = (KeyFieldOf(change.Entry), TextOf(change.Entry.KeyBytes));
+        var field = KeyFieldOf(change.Entry);
+        var key = TextOf(change.Entry.KeyBytes);
         var json = new JsonObject { ["revision"] = change.Revision, ["kind"] = NameOf(change.Kind), [field] = key };
         if (change.Kind == KeyEventKind.Set)
         {

@@ -4,17 +4,26 @@ using AkkaRaft.KeyValue;
 
 namespace AkkaRaft.Node.Commands.Keys;
 
+/// <summary>The commands <c>set</c>, <c>get</c>, <c>delete</c>, <c>cas</c>, <c>list</c> and <c>watch</c>.</summary>
 internal static class KeyValueCommands
 {
     public static Command CreateSet()
     {
         const string help = "Sets a key, and returns when a majority has it on disk.";
-        var (key, value, lease) = (Key(), new ValueInput("The value."), Lease());
+        var key = Key();
+        var value = new ValueInput("The value.");
+        var lease = Lease();
         var ttl = Parameters.DurationOption("--ttl", "Attach the key to a new lease that expires after this time, like 10s.");
         return ClientCall.Define("set", help, [key, lease, ttl, .. value.Symbols], async call =>
         {
             var bytes = await value.ReadAsync(call) ?? ValueBytes.Empty;
-            var leaseId = call.Get(ttl) is { } time ? (await call.Store.GrantLeaseAsync(time)).Id : call.Get(lease) ?? 0;
+            var leaseId = call.Get(lease) ?? 0;
+            if (call.Get(ttl) is { } timeToLive)
+            {
+                var granted = await call.Store.GrantLeaseAsync(timeToLive);
+                leaseId = granted.Id;
+            }
+
             PrintWritten(call, await call.Store.SetAsync(call.Get(key), bytes, leaseId));
         })
         .Refuses(result => value.Count(result) != 1, "set needs either VALUE or --file.")
@@ -33,13 +42,16 @@ internal static class KeyValueCommands
 
     public static Command CreateGet()
     {
-        var (key, consistency) = (Key(), ConsistencyOption.Create());
+        var key = Key();
+        var consistency = ConsistencyOption.Create();
         var raw = Parameters.Flag("--raw", "Write the value's raw bytes, without a trailing newline.");
         var past = Parameters.NumberOption("--revision", "Read the value that the key had at this revision.", 1, long.MaxValue);
         return ClientCall.Define("get", "Prints a key's value; exit code 1 if it has none.", [key, raw, past, consistency], async call =>
         {
-            var read = call.Get(past) is { } revision ? await call.Store.GetAtAsync(call.Get(key), revision)
-                : await call.Store.GetAsync(call.Get(key), call.Get(consistency), call.Contacts is [var only] ? only : null);
+            var onlyContact = call.Contacts is [var only] ? only : null;
+            var read = call.Get(past) is { } revision
+                ? await call.Store.GetAtAsync(call.Get(key), revision)
+                : await call.Store.GetAsync(call.Get(key), call.Get(consistency), onlyContact);
             call.Failed = read is null;
             if (call.Get(consistency) == Consistency.Local)
             {
@@ -66,7 +78,9 @@ internal static class KeyValueCommands
     public static Command CreateCompare()
     {
         const string help = "Sets or removes a key if a condition holds; exit code 1 if it does not.";
-        var (key, value, lease) = (Key(), new ValueInput("The new value; omit it with --delete."), Lease());
+        var key = Key();
+        var value = new ValueInput("The new value; omit it with --delete.");
+        var lease = Lease();
         var expected = new Option<string?>("--if-value", "--value", "-v") { Description = "The value that the key must have." };
         var revision = Parameters.NumberOption("--if-revision", "The expected revision.", 1, long.MaxValue, "--revision", "-r");
         var absent = new Option<bool>("--if-absent", "--absent") { Description = "The key must not exist." };
@@ -75,7 +89,10 @@ internal static class KeyValueCommands
         return ClientCall.Define("cas", help, [key, .. conditions, delete, lease, .. value.Symbols], async call =>
         {
             var bytes = await value.ReadAsync(call);
-            var compared = (call.Get(absent) ? 0 : call.Get(revision)) is { } expectedRevision
+
+            // A key that does not exist has revision 0.
+            var requiredRevision = call.Get(absent) ? 0 : call.Get(revision);
+            var compared = requiredRevision is { } expectedRevision
                 ? await call.Store.CompareRevisionAndSetAsync(call.Get(key), expectedRevision, bytes, call.Get(lease) ?? 0)
                 : await call.Store.CompareAndSetAsync(call.Get(key), call.Get(expected), bytes, call.Get(lease) ?? 0);
             call.Failed = !compared.Succeeded;
@@ -131,7 +148,8 @@ internal static class KeyValueCommands
             await foreach (var change in call.Store.WatchAsync(call.Get(prefix) ?? "", call.Get(first) ?? 0, stop))
             {
                 call.Print(KeyOutput.ToLine(change), KeyOutput.ToJson(change));
-                if (--left == 0)
+                left--;
+                if (left == 0)
                 {
                     break;
                 }

@@ -4,6 +4,7 @@ using AkkaRaft.Settings;
 
 namespace AkkaRaft.Node.Commands.Keys;
 
+/// <summary>The command <c>lease</c>, which grants, renews, shows and revokes leases.</summary>
 internal static class LeaseCommand
 {
     private const int RenewalsPerTimeToLive = 3;
@@ -25,7 +26,8 @@ internal static class LeaseCommand
             ClientCall.Define("show", "Shows the remaining time of a lease, and how many keys are attached to it.", [id], async call =>
             {
                 var read = await call.Store.GetLeaseAsync(call.Get(id));
-                var (remainingSeconds, timeToLiveSeconds) = (read.Remaining.TotalSeconds, read.TimeToLive.TotalSeconds);
+                var remainingSeconds = read.Remaining.TotalSeconds;
+                var timeToLiveSeconds = read.TimeToLive.TotalSeconds;
                 call.Print(
                     $"{remainingSeconds:0.###} s of {timeToLiveSeconds:0.###} s are left; {read.Keys} keys are attached to it.",
                     new { id = call.Get(id), timeToLiveSeconds, remainingSeconds, keys = read.Keys });
@@ -33,7 +35,12 @@ internal static class LeaseCommand
             ClientCall.Define("revoke", "Ends a lease and removes its keys.", [id], async call =>
             {
                 var revoked = await call.Store.RevokeLeaseAsync(call.Get(id));
-                var removedKeys = revoked.Found ? revoked.RemovedKeys : throw new LeaseLostException(call.Get(id));
+                if (!revoked.Found)
+                {
+                    throw new LeaseLostException(call.Get(id));
+                }
+
+                var removedKeys = revoked.RemovedKeys;
                 call.Print($"Removed {removedKeys} keys.", new { id = call.Get(id), removedKeys });
             }),
         };
@@ -41,6 +48,7 @@ internal static class LeaseCommand
 
     private static Task KeepAliveAsync(ClientCall call, long id) => Interrupts.RunAsync(async stop =>
     {
+        // This command runs for a long time, so a session is worth its log entries: the client then retries after an election.
         call.Connect(isForOneCommand: false);
         while (true)
         {

@@ -3,6 +3,7 @@ using AkkaRaft.KeyValue;
 
 namespace AkkaRaft.Node.Commands.Keys;
 
+/// <summary>The commands <c>compact</c> and <c>limits</c>, which control the size of the store.</summary>
 internal static class SpaceCommands
 {
     public static Command CreateCompact()
@@ -28,7 +29,8 @@ internal static class SpaceCommands
         return ClientCall.Define("limits", "Shows or changes the store's limits for all nodes.", options, async call =>
         {
             var old = await call.Store.GetLimitsAsync();
-            var (historyBytes, quotaBytes) = (call.Get(size) ?? old.HistoryBytes, call.Get(quota) ?? old.QuotaBytes);
+            var historyBytes = call.Get(size) ?? old.HistoryBytes;
+            var quotaBytes = call.Get(quota) ?? old.QuotaBytes;
             var limits = new KeyValueLimits
             {
                 HistoryBytes = historyBytes,
@@ -38,8 +40,16 @@ internal static class SpaceCommands
                 MaxTokens = call.Get(tokens) ?? old.MaxTokens,
                 MaxAuthEntries = call.Get(entries) ?? old.MaxAuthEntries,
             };
-            await (limits == old ? Task.CompletedTask : call.Store.SetLimitsAsync(limits));
-            await (call.Get(clear) ? call.Store.ClearAlarmAsync() : Task.CompletedTask);
+            if (limits != old)
+            {
+                await call.Store.SetLimitsAsync(limits);
+            }
+
+            if (call.Get(clear))
+            {
+                await call.Store.ClearAlarmAsync();
+            }
+
             var seconds = limits.HistoryAge.TotalSeconds;
             call.Print(
                 $"History size: {historyBytes} bytes. History age: {(seconds > 0 ? $"{seconds} s" : "no limit")}."

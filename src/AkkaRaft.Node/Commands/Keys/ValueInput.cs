@@ -4,6 +4,7 @@ using AkkaRaft.KeyValue;
 
 namespace AkkaRaft.Node.Commands.Keys;
 
+/// <summary>The value of a write, which comes from an argument, a file or standard input.</summary>
 internal sealed class ValueInput(string description)
 {
     private readonly Argument<string?> _value = Parameters.OptionalText("VALUE", $"{description} Use - to read standard input.");
@@ -26,10 +27,17 @@ internal sealed class ValueInput(string description)
         try
         {
             await using var source = path is null ? Console.OpenStandardInput() : File.OpenRead(path);
+
+            // One byte more than the limit shows that the value is too large, without reading all of it.
             var bytes = new byte[limit + 1];
             var length = await source.ReadAtLeastAsync(bytes, bytes.Length, throwOnEndOfStream: false);
-            return length <= limit ? bytes[..length] : throw new NodeException(
-                $"The value in {name} has more than {limit} bytes, the request size limit. Nothing was written.", ExitCodes.Failure);
+            if (length > limit)
+            {
+                throw new NodeException(
+                    $"The value in {name} has more than {limit} bytes, the request size limit. Nothing was written.", ExitCodes.Failure);
+            }
+
+            return bytes[..length];
         }
         catch (Exception cause) when (cause is IOException or UnauthorizedAccessException or ArgumentException or NotSupportedException)
         {

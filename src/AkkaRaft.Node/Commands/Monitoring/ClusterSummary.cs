@@ -2,12 +2,13 @@ using AkkaRaft.Core;
 
 namespace AkkaRaft.Node.Commands.Monitoring;
 
+/// <summary>The state of a whole cluster in one sentence, derived from the reports of its nodes.</summary>
 internal sealed record ClusterSummary(string? ClusterId, ServerId? Leader, Term Term, int Voters, int Answering)
 {
     public bool IsForming { get; private init; }
 
     /// <summary>A broken link: the candidate cannot reach the member, although both answer this client.</summary>
-    public (ServerId Candidate, ServerId Member)? CutOff { get; private init; }
+    public BrokenLink? CutOff { get; private init; }
 
     public bool HasMovedMembers { get; private init; }
 
@@ -19,7 +20,10 @@ internal sealed record ClusterSummary(string? ClusterId, ServerId? Leader, Term 
     {
         var up = reports.RunningServers();
         var leader = reports.LatestLeader()?.Status;
-        if ((leader ?? up.MaxBy(status => (status.History != 0, status.Term))) is not { } best)
+
+        // Without a leader, trust a server that has data, and among those the one with the highest term.
+        var best = leader ?? up.MaxBy(status => (status.History != 0, status.Term));
+        if (best is null)
         {
             return new ClusterSummary(reports.Max(report => report.Status?.ClusterId), null, Term.Zero, 0, 0);
         }
@@ -55,8 +59,15 @@ internal sealed record ClusterSummary(string? ClusterId, ServerId? Leader, Term 
     }
 
     /// <summary>Finds a broken link. Checks only candidates, because followers do not contact every member.</summary>
-    private static (ServerId Candidate, ServerId Member)? CutOffOf(List<RaftStatus> up) =>
-        (from status in up.Where(each => each.Role is RaftRole.Candidate or RaftRole.PreCandidate)
-         from member in status.UnresponsiveMembers.Intersect(up.Select(other => other.Server))
-         select ((ServerId, ServerId)?)(status.Server, member)).FirstOrDefault();
+    private static BrokenLink? CutOffOf(List<RaftStatus> up)
+    {
+        var links =
+            from status in up
+            where status.Role is RaftRole.Candidate or RaftRole.PreCandidate
+            from member in status.UnresponsiveMembers.Intersect(up.Select(other => other.Server))
+            select new BrokenLink(status.Server, member);
+        return links.FirstOrDefault();
+    }
+
+    public sealed record BrokenLink(ServerId Candidate, ServerId Member);
 }

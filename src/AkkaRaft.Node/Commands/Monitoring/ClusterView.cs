@@ -55,7 +55,8 @@ internal sealed class ClusterView(RaftClient client, IReadOnlyList<string> conta
 
     public async Task<RaftStatus> UntilVoterAsync(ServerId member, WorkProgress shown, CancellationToken cancellation = default)
     {
-        var best = (Index: LogIndex.Zero, Bytes: 0L);
+        var bestIndex = LogIndex.Zero;
+        var installedBytes = 0L;
         var sinceChange = Stopwatch.StartNew();
         while (true)
         {
@@ -73,9 +74,10 @@ internal sealed class ClusterView(RaftClient client, IReadOnlyList<string> conta
             // Only the member's own progress counts. The end of the leader's log moves even if the member is down.
             var words = ShowProgress(member, status, shown);
             var progress = status.Progress.FirstOrDefault(other => other.Id == member);
-            if (progress is not null && (progress.MatchIndex > best.Index || progress.InstalledBytes != best.Bytes))
+            if (progress is not null && (progress.MatchIndex > bestIndex || progress.InstalledBytes != installedBytes))
             {
-                best = (LogIndex.Max(best.Index, progress.MatchIndex), progress.InstalledBytes);
+                bestIndex = LogIndex.Max(bestIndex, progress.MatchIndex);
+                installedBytes = progress.InstalledBytes;
                 sinceChange.Restart();
             }
 
@@ -117,11 +119,13 @@ internal sealed class ClusterView(RaftClient client, IReadOnlyList<string> conta
             return $"{member} {StatusReport.InstallText(progress)}";
         }
 
-        var (done, all) = (progress?.MatchIndex.Value ?? 0, status.LastLogIndex.Value);
+        var done = progress?.MatchIndex.Value ?? 0;
+        var all = status.LastLogIndex.Value;
         shown.Report($"{member} is receiving the log", ProgressUnit.Entries, done, all);
         return $"{member} is " + (status.Learners.Contains(member) ? $"a learner and has {done} of {all} entries" : "becoming a voter");
     }
 
+    /// <summary>Refreshes the reports until <paramref name="find"/> returns something. Returns null when time runs out.</summary>
     private async Task<T?> PollAsync<T>(Func<T?> find, Stopwatch waited, CancellationToken cancellation)
         where T : class
     {
@@ -137,27 +141,5 @@ internal sealed class ClusterView(RaftClient client, IReadOnlyList<string> conta
 
             await Task.Delay(PollInterval, cancellation);
         }
-    }
-}
-
-internal sealed class CommitRate
-{
-    private static readonly TimeSpan Window = TimeSpan.FromSeconds(2);
-    private readonly Queue<(long At, long Commit)> _seen = new();
-
-    public double? Next(IReadOnlyList<NodeReport> reports) =>
-        Next(reports.Max(report => report.Status?.CommitIndex ?? LogIndex.Zero), Stopwatch.GetTimestamp());
-
-    public double? Next(LogIndex commit, long now)
-    {
-        while (_seen.Count > 1 && Stopwatch.GetElapsedTime(_seen.Peek().At, now) > Window)
-        {
-            _seen.Dequeue();
-        }
-
-        var known = _seen.TryPeek(out var first);
-        _seen.Enqueue((now, commit.Value));
-        var seconds = Stopwatch.GetElapsedTime(first.At, now).TotalSeconds;
-        return known && seconds > 0 ? Math.Max(0, commit.Value - first.Commit) / seconds : null;
     }
 }

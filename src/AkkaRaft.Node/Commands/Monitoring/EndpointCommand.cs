@@ -4,6 +4,7 @@ using AkkaRaft.KeyValue.Proto;
 
 namespace AkkaRaft.Node.Commands.Monitoring;
 
+/// <summary>The command <c>endpoint health</c>, which checks that each contact can serve a read.</summary>
 internal static class EndpointCommand
 {
     public static Command Create() => new("endpoint", "Checks individual nodes.")
@@ -18,22 +19,29 @@ internal static class EndpointCommand
         {
             var asked = Stopwatch.GetTimestamp();
             var status = await StatusReport.AskAsync(client, path);
+
+            // The status request also opens the connection. Leave that out of the time of a node that answers.
             var start = status is null ? asked : Stopwatch.GetTimestamp();
             var why = status is null ? $"It does not answer. {call.LikelyCauses(path)}" : await WhyUnhealthyAsync(call, path, status);
             var tookMilliseconds = Math.Round(Stopwatch.GetElapsedTime(start).TotalMilliseconds, 1);
             var contact = ContactPoint.ShortName(path);
             return new { contact, node = status?.Server.Value, healthy = why is null, tookMilliseconds, why };
         }));
-        var lines = endpoints.Select(each => each.contact + (each.node is null ? "" : $" ({each.node})") + (each.healthy
-            ? $" is healthy: answered in {each.tookMilliseconds:0.0} ms."
-            : $" is not healthy (the check took {each.tookMilliseconds:0.0} ms). {each.why}"));
+        var lines = endpoints.Select(each =>
+        {
+            var name = each.node is null ? each.contact : $"{each.contact} ({each.node})";
+            return each.healthy
+                ? $"{name} is healthy: answered in {each.tookMilliseconds:0.0} ms."
+                : $"{name} is not healthy (the check took {each.tookMilliseconds:0.0} ms). {each.why}";
+        });
         call.Print(string.Join(Environment.NewLine, lines), new { endpoints });
         call.Failed = endpoints.Any(each => !each.healthy);
     }
 
     private static async Task<string?> WhyUnhealthyAsync(ClientCall call, string contact, RaftStatus status)
     {
-        var unfit = status.Problems.LastOrDefault(problem => problem.MakesUnfit) is { } gravest ? $"It is unfit: {gravest.Description}." : null;
+        var gravest = status.Problems.LastOrDefault(problem => problem.MakesUnfit);
+        var unfit = gravest is null ? null : $"It is unfit: {gravest.Description}.";
         try
         {
             // No login is needed, because even an authentication error shows that the node can serve reads.

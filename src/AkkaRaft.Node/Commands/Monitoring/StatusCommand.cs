@@ -3,6 +3,7 @@ using System.Diagnostics;
 
 namespace AkkaRaft.Node.Commands.Monitoring;
 
+/// <summary>The command <c>status</c>. It asks the contacts, and then the other members that they name.</summary>
 internal static class StatusCommand
 {
     public static Command Create() => ClientCall.Define("status", "Shows the status of each node.", [], async call =>

@@ -5,12 +5,18 @@ using Spectre.Console;
 
 namespace AkkaRaft.Node.Commands.Monitoring;
 
+/// <summary>What is known about one node. <c>Status</c> is null if it did not answer.</summary>
 internal sealed record NodeReport(
     string Contact, string Name, RaftStatus? Status, int? ProcessId = null, string? Ended = null, string? LastOutput = null,
     Uri? Etcd = null);
 
+/// <summary>Asks nodes for their status, and presents the answers as a table or as JSON, with advice.</summary>
 internal static class StatusReport
 {
+    /// <summary>The width of a table in a file or a pipe. Spectre.Console would assume 80 columns, and wrap most cells.</summary>
+    private const int RedirectedWidth = 160;
+
+    /// <summary>A busy server always has some unapplied entries. Only this many deserve a note.</summary>
     private const int NotableBacklog = 4096;
     private const double Mebibyte = 1024 * 1024;
 
@@ -50,22 +56,22 @@ internal static class StatusReport
 
     public static Table ToTable(IReadOnlyList<NodeReport> all)
     {
-        List<(string Heading, Func<NodeReport, string?> Cell)> columns =
+        List<Column> columns =
         [
-            ("node", report => Markup.Escape(report.Status?.Server.Value ?? report.Name)),
-            ("address", report => Markup.Escape(ContactPoint.ShortName(report.Contact))),
-            ("etcd", report => report.Etcd?.Port.ToString()),
-            ("role", RoleOf),
-            ("term", Figure(status => status.Term)),
-            ("last index", Figure(status => status.LastLogIndex)),
-            ("lag", report => report.Status is { Down: null } ? LagOf(report, all)?.ToString() : null),
-            ("commit", Figure(status => status.CommitIndex)),
-            ("applied", Figure(status => status.LastApplied)),
-            ("snapshot", Figure(status => status.SnapshotIndex.Value > 0 ? $"{status.SnapshotIndex}" : null)),
-            ("free disk", Figure(status => status.IsDiskFull ? "[red]full[/]" : Gibibytes(status.FreeDiskBytes))),
-            ("leader", Figure(status => Markup.Escape(status.Leader?.Value ?? "-"))),
-            ("pid", report => report.ProcessId?.ToString()),
-            ("note", report => Markup.Escape(NotesOn(report, all))),
+            new("node", report => Markup.Escape(report.Status?.Server.Value ?? report.Name)),
+            new("address", report => Markup.Escape(ContactPoint.ShortName(report.Contact))),
+            new("etcd", report => report.Etcd?.Port.ToString()),
+            new("role", RoleOf),
+            new("term", Figure(status => status.Term)),
+            new("last index", Figure(status => status.LastLogIndex)),
+            new("lag", report => report.Status is { Down: null } ? LagOf(report, all)?.ToString() : null),
+            new("commit", Figure(status => status.CommitIndex)),
+            new("applied", Figure(status => status.LastApplied)),
+            new("snapshot", Figure(status => status.SnapshotIndex.Value > 0 ? $"{status.SnapshotIndex}" : null)),
+            new("free disk", Figure(status => status.IsDiskFull ? "[red]full[/]" : Gibibytes(status.FreeDiskBytes))),
+            new("leader", Figure(status => Markup.Escape(status.Leader?.Value ?? "-"))),
+            new("pid", report => report.ProcessId?.ToString()),
+            new("note", report => Markup.Escape(NotesOn(report, all))),
         ];
         columns.RemoveAll(column => column.Heading is "etcd" or "pid" or "note" && all.Select(column.Cell).All(string.IsNullOrEmpty));
         var table = new Table().Border(TableBorder.Rounded).AddColumns(columns.Select(column => column.Heading).ToArray());
@@ -98,7 +104,7 @@ internal static class StatusReport
         if (Console.IsOutputRedirected)
         {
             console = AnsiConsole.Create(new AnsiConsoleSettings { Ansi = AnsiSupport.No, ColorSystem = ColorSystemSupport.NoColors });
-            console.Profile.Width = 160;
+            console.Profile.Width = RedirectedWidth;
         }
 
         console.Write(table);
@@ -235,4 +241,6 @@ internal static class StatusReport
         ];
         return string.Join("; ", notes.OfType<string>());
     }
+
+    private sealed record Column(string Heading, Func<NodeReport, string?> Cell);
 }

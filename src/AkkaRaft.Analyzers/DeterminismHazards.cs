@@ -5,16 +5,17 @@ using Microsoft.CodeAnalysis.Operations;
 
 namespace AkkaRaft.Analyzers;
 
-internal static class Rules
+/// <summary>The kinds of code that can make servers reach different states, and how to recognize each of them.</summary>
+internal static class DeterminismHazards
 {
     private static readonly DiagnosticDescriptor
-        Clock = Rule(1, "reads the server's clock", "Put the time into the command, or implement ITimedStateMachine"),
-        Random = Rule(2, "is random", "Put the number or a seed into the command"),
-        NewGuid = Rule(3, "creates a new GUID", "Put the id into the command, or use the log index"),
-        InputOutput = Rule(4, "does I/O or reads the environment", "Do that in the client, and put the data into the command"),
-        Concurrency = Rule(5, "depends on the timing of threads", "Apply each command synchronously"),
-        Culture = Rule(6, "depends on the server's culture", "Use StringComparer.Ordinal, or the ordinal or invariant method"),
-        HashOrder = Rule(7, "depends on hash codes or the order of a hash table", "Sort by key first, or use a sorted collection");
+        Clock = Hazard(1, "reads the server's clock", "Put the time into the command, or implement ITimedStateMachine"),
+        Random = Hazard(2, "is random", "Put the number or a seed into the command"),
+        NewGuid = Hazard(3, "creates a new GUID", "Put the id into the command, or use the log index"),
+        InputOutput = Hazard(4, "does I/O or reads the environment", "Do that in the client, and put the data into the command"),
+        Concurrency = Hazard(5, "depends on the timing of threads", "Apply each command synchronously"),
+        Culture = Hazard(6, "depends on the server's culture", "Use StringComparer.Ordinal, or the ordinal or invariant method"),
+        HashOrder = Hazard(7, "depends on hash codes or the order of a hash table", "Sort by key first, or use a sorted collection");
 
     public static ImmutableArray<DiagnosticDescriptor> All => [Clock, Random, NewGuid, InputOutput, Concurrency, Culture, HashOrder];
 
@@ -32,15 +33,15 @@ internal static class Rules
         _ => null,
     };
 
-    public static DiagnosticDescriptor? BrokenBy(IOperation operation) => operation switch
+    public static DiagnosticDescriptor? HazardOf(IOperation operation) => operation switch
     {
         IAwaitOperation or IForEachLoopOperation { IsAsynchronous: true } => Concurrency,
         IForEachLoopOperation loop when IsUnordered(loop.Collection) => HashOrder,
         ISpreadOperation spread when IsUnordered(spread.Operand) && !IsSetOrMap(spread.Parent?.Type) => HashOrder,
-        _ => MemberOf(operation) is { ContainingType: not null } member && IsOfSystem(member) ? BrokenBy(operation, member) : null,
+        _ => MemberOf(operation) is { ContainingType: not null } member && IsOfSystem(member) ? HazardOf(operation, member) : null,
     };
 
-    private static DiagnosticDescriptor? BrokenBy(IOperation use, ISymbol member) => (member.ContainingType.Name, member.Name) switch
+    private static DiagnosticDescriptor? HazardOf(IOperation use, ISymbol member) => (member.ContainingType.Name, member.Name) switch
     {
         ("DateTime" or "DateTimeOffset", "Now" or "UtcNow" or "Today" or "ToLocalTime" or "LocalDateTime") or ("TimeZoneInfo", "Local")
             or ("Stopwatch", _) or ("TimeProvider", not "System") or ("Environment", "TickCount" or "TickCount64") => Clock,
@@ -100,7 +101,7 @@ internal static class Rules
     private static bool IsOfSystem(ISymbol symbol) =>
         symbol.ContainingNamespace is { IsGlobalNamespace: false } outer ? IsOfSystem(outer) : symbol.Name == "System";
 
-    private static DiagnosticDescriptor Rule(int number, string fault, string remedy) => new(
+    private static DiagnosticDescriptor Hazard(int number, string fault, string remedy) => new(
         $"RAFT{number:000}", $"Code in a state machine {fault}", $"'{{0}}' {fault}, so servers can reach different states. {remedy}.",
         "Determinism", DiagnosticSeverity.Warning, isEnabledByDefault: true, customTags: WellKnownDiagnosticTags.CompilationEnd);
 }

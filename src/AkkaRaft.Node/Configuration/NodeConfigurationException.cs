@@ -1,0 +1,7 @@
+using System.Text;
+using Akka.Configuration;
+
+namespace AkkaRaft.Node.Configuration;
+
+/// <summary>A node's configuration is invalid. The message starts with the place of the mistake.</summary>
+internal sealed class NodeConfigurationException(string message, Exception? cause = null) : Exception(message, cause);

@@ -1,0 +1,12 @@
+using System.Text.Json;
+using System.Threading.Channels;
+using AkkaRaft.Settings;
+using Microsoft.AspNetCore.Http;
+
+namespace AkkaRaft.Node.Dashboard;
+
+/// <summary>The dashboard refuses an action. The page gets the message and the HTTP status.</summary>
+internal sealed class ControlException(string message, int status = StatusCodes.Status409Conflict) : Exception(message)
+{
+    public int Status => status;
+}

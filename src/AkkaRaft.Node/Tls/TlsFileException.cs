@@ -1,0 +1,11 @@
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+
+namespace AkkaRaft.Node.Tls;
+
+/// <summary>A PEM file cannot be used. The message names the setting or option that refers to it.</summary>
+internal sealed class TlsFileException(TlsFile file, string problem, string expected, Exception? cause = null)
+    : Exception($"{file.Name} is '{file.Path}', but {problem}. Use {expected}.", cause)
+{
+    public TlsFile File { get; } = file;
+}

@@ -1,0 +1,62 @@
+using System.Buffers;
+using System.Buffers.Binary;
+using System.ComponentModel;
+using System.Net.Sockets;
+using Akka.Actor;
+using Akka.Dispatch;
+using Akka.Event;
+using Akka.Remote.Transport;
+using Google.Protobuf;
+
+namespace AkkaRaft.Remote;
+
+/// <summary>A byte queue that returns its array to the pool whenever it is empty.</summary>
+internal sealed class ByteQueue
+{
+    private const int SmallestArray = 16 * 1024;
+
+    private byte[] _array = [];
+    private int _start;
+    private int _end;
+
+    public int Count => _end - _start;
+
+    /// <summary>The queued bytes, valid until the queue changes.</summary>
+    public Span<byte> Bytes => _array.AsSpan(_start, Count);
+
+    /// <summary>Adds room for <paramref name="count"/> bytes, and returns it for the caller to fill.</summary>
+    public Span<byte> Append(int count)
+    {
+        if (_array.Length - _end < count)
+        {
+            // Leave at least as much room as there is content, so that copying takes constant amortized time.
+            var needed = Math.Max(SmallestArray, Count + Math.Max(count, Count));
+            MoveTo(needed <= _array.Length ? _array : ArrayPool<byte>.Shared.Rent(needed));
+        }
+
+        _end += count;
+        return _array.AsSpan(_end - count, count);
+    }
+
+    public void Discard(int count)
+    {
+        _start += count;
+        if (Count == 0)
+        {
+            MoveTo([]);
+        }
+    }
+
+    private void MoveTo(byte[] target)
+    {
+        Bytes.CopyTo(target);
+        if (target != _array && _array.Length > 0)
+        {
+            ArrayPool<byte>.Shared.Return(_array);
+        }
+
+        _end = Count;
+        _start = 0;
+        _array = target;
+    }
+}

@@ -1,0 +1,58 @@
+using Akka.Configuration;
+using Akka.Dispatch;
+
+namespace AkkaRaft.Remote;
+
+/// <summary>Runs actors on the <see cref="EventLoop"/> that also serves the connections. An actor that blocks here stops all I/O.</summary>
+internal sealed class EventLoopDispatcher : MessageDispatcherConfigurator
+{
+    private readonly LoopDispatcher _dispatcher;
+
+    public EventLoopDispatcher(Config config, IDispatcherPrerequisites prerequisites)
+        : base(config, prerequisites) => _dispatcher = new LoopDispatcher(this, new Loops(config, prerequisites));
+
+    public override MessageDispatcher Dispatcher() => _dispatcher;
+
+    public static EventLoop LoopOf(Akka.Actor.ActorSystem system)
+    {
+        var id = system.Settings.Config.GetString("akka.remote.use-dispatcher");
+        return system.Dispatchers.Lookup(id) is LoopDispatcher dispatcher
+            ? dispatcher.Loop
+            : throw new ConfigurationException(
+                $"{nameof(EventLoopTransport)} needs an event loop: "
+                + $"set {id}.type = \"{typeof(EventLoopDispatcher).FullName}, AkkaRaft.Remote\".");
+    }
+
+    private sealed class LoopDispatcher(EventLoopDispatcher configurator, Loops loops) : Dispatcher(
+        configurator,
+        configurator.Config.GetString("id"),
+        configurator.Config.GetInt("throughput"),
+        configurator.Config.GetTimeSpan("throughput-deadline-time").Ticks,
+        loops,
+        configurator.Config.GetTimeSpan("shutdown-timeout"))
+    {
+        public EventLoop Loop => loops.Current(Id);
+    }
+
+    /// <summary>Provides the event loop. Akka shuts a loop down when its last actor stops, so later actors get a new one.</summary>
+    private sealed class Loops(Config config, IDispatcherPrerequisites prerequisites) : ExecutorServiceConfigurator(config, prerequisites)
+    {
+        private readonly Lock _making = new();
+        private EventLoop? _loop;
+
+        public override ExecutorService Produce(string id) => Current(id);
+
+        public EventLoop Current(string id)
+        {
+            lock (_making)
+            {
+                if (_loop is null || _loop.IsShutDown)
+                {
+                    _loop = new EventLoop(id);
+                }
+
+                return _loop;
+            }
+        }
+    }
+}
