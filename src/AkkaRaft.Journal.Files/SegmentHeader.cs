@@ -85,6 +85,10 @@ internal sealed record SegmentHeader(ulong Salt, long Segment, long PreviousReco
             BinaryPrimitives.ReadInt64LittleEndian(bytes[24..]),
             BinaryPrimitives.ReadInt64LittleEndian(bytes[32..]),
             BinaryPrimitives.ReadInt64LittleEndian(bytes[40..]),
-            Encoding.UTF8.GetString(bytes.Slice(FixedLength, idLength))) { Format = format, FileLength = fileLength };
+            Encoding.UTF8.GetString(bytes.Slice(FixedLength, idLength)))
+        {
+            Format = format,
+            FileLength = fileLength,
+        };
     }
 }

@@ -37,7 +37,8 @@ internal sealed class EventLoopTransport : Transport
             throw Refused("enable-ssl", "on", "the event loop has no TLS");
         }
 
-        if (config.GetString("byte-order", "little-endian") is var order and not "little-endian")
+        var order = config.GetString("byte-order", "little-endian");
+        if (order != "little-endian")
         {
             throw Refused("byte-order", order, "the event loop supports only little-endian");
         }

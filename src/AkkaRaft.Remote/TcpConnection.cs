@@ -232,7 +232,7 @@ internal sealed class TcpConnection : AssociationHandle
             bytes.CopyTo(_incomplete.Append(bytes.Length));
             var left = DeliverFrames(_incomplete.Bytes).Length;
             _incomplete.Discard(_incomplete.Count - left);
-        return;
+            return;
         }
 
         var rest = DeliverFrames(bytes);

@@ -127,23 +127,6 @@ public sealed class BadInputTests : IDisposable
 
     [Trait("Lane", "process")]
     [Fact]
-    public async Task A_silent_node_is_reported_in_time_with_the_likely_causes()
-    {
-        using var silent = new TcpListener(IPAddress.Loopback, 0);
-        silent.Start();
-        var (contact, error, clock) = (silent.LocalEndpoint.ToString()!, new StringWriter(), Stopwatch.StartNew());
-
-        var exitCode = await CommandLine.RunAsync(["get", "key", "--contact", contact, "--timeout", "1"], error);
-
-        // The margin is for starting and stopping an actor system on a busy machine.
-        Assert.InRange(clock.Elapsed.TotalSeconds, 0, 8);
-        Assert.Equal(ExitCodes.Failure, exitCode);
-        Assert.Contains($"--contact NAME@{contact}", error.ToString());
-        Assert.Contains("--tls-ca", error.ToString());
-    }
-
-    [Trait("Lane", "process")]
-    [Fact]
     public async Task No_quorum_tells_which_members_do_not_answer()
     {
         await using var cluster = TestCluster.Start();

@@ -110,10 +110,10 @@ public sealed class FullDiskTests
 
     private static TestCluster StartOn(SmallDisk disk, int nodes, long minFreeBytes, JournalKind journal = JournalKind.Sqlite, string overrides = "") =>
         TestCluster.Start(new TestClusterOptions
-    {
-        Journal = journal,
-        Nodes = nodes,
-        Folder = disk.Path,
-        Overrides = $"akka-raft.min-free-disk = {minFreeBytes}b\n{overrides}",
-    });
+        {
+            Journal = journal,
+            Nodes = nodes,
+            Folder = disk.Path,
+            Overrides = $"akka-raft.min-free-disk = {minFreeBytes}b\n{overrides}",
+        });
 }

@@ -47,7 +47,9 @@ public sealed class RaftLogNodeTests
     {
         await using var recovered = TestCluster.Prepare(new TestClusterOptions
         {
-            Nodes = 1, ClusterId = "recovered", Journal = JournalKind.RaftLog,
+            Nodes = 1,
+            ClusterId = "recovered",
+            Journal = JournalKind.RaftLog,
         });
         var run = await CommandLineRun.RunAsync(
             "recover", survivor, "--config", recovered.Nodes[0].ConfigFile, "--i-accept-data-loss");

@@ -59,7 +59,9 @@ public sealed class SyncTests
         var log = new ConcurrentQueue<string>();
         await using var cluster = TestCluster.Start(new TestClusterOptions
         {
-            Nodes = 1, Journal = JournalKinds.Parse(journal), Output = (_, line) => log.Enqueue(line),
+            Nodes = 1,
+            Journal = JournalKinds.Parse(journal),
+            Output = (_, line) => log.Enqueue(line),
         });
         await cluster.SetAsync("colour", "blue");
         await using (await SyscallTrace.StartAsync(cluster.ProcessId(0), "error=EIO"))

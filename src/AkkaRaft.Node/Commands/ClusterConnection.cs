@@ -40,7 +40,10 @@ internal sealed class ClusterConnection(ActorSystem system, TlsIdentity? identit
         var system = TlsSetup.Start(ContactPoint.SystemName + "-client", config, identity, mutual: identity is { IsPlaceholder: false });
         var settings = RaftClientSettings.From(system.Settings.Config) with
         {
-            ClusterId = clusterId, Timeout = timeout, Session = !isForOneCommand, AsksOneFirst = isForOneCommand,
+            ClusterId = clusterId,
+            Timeout = timeout,
+            Session = !isForOneCommand,
+            AsksOneFirst = isForOneCommand,
         };
         try
         {

@@ -82,7 +82,8 @@ internal static class EtcdHost
         {
             tls.CertificateChainPolicy = new X509ChainPolicy
             {
-                TrustMode = X509ChainTrustMode.CustomRootTrust, RevocationMode = X509RevocationMode.NoCheck,
+                TrustMode = X509ChainTrustMode.CustomRootTrust,
+                RevocationMode = X509RevocationMode.NoCheck,
                 DisableCertificateDownloads = true,
             };
             tls.CertificateChainPolicy.CustomTrustStore.AddRange(settings.ClientCas);

@@ -25,7 +25,8 @@ internal sealed class DataRecovery(Config config, RaftSettings settings, WorkPro
 
     private readonly JournalOwner _owner = new(settings.ClusterId, settings.ServerId)
     {
-        Incarnation = Random.Shared.NextInt64(1, long.MaxValue / 2), StateFormat = StoreSnapshot.Format,
+        Incarnation = Random.Shared.NextInt64(1, long.MaxValue / 2),
+        StateFormat = StoreSnapshot.Format,
     };
 
     private string DataPath => Path.GetFullPath(config.GetString("akkaraft.data-directory"));

@@ -43,7 +43,8 @@ internal static class BenchmarkCommands
         {
             return await parsed.InvokeAsync(new InvocationConfiguration
             {
-                EnableDefaultExceptionHandler = false, ProcessTerminationTimeout = TerminationPatience,
+                EnableDefaultExceptionHandler = false,
+                ProcessTerminationTimeout = TerminationPatience,
             });
         }
         catch (BenchmarkException failure)

@@ -13,7 +13,8 @@ internal static class HostCommand
         var path = new Option<string>("--path") { Description = "AkkaRaft's HOCON file, or DotNext's data directory.", Required = true };
         var ports = new Option<int[]>("--ports")
         {
-            Description = "DotNext's ports, this node's first.", AllowMultipleArgumentsPerToken = true,
+            Description = "DotNext's ports, this node's first.",
+            AllowMultipleArgumentsPerToken = true,
         };
         var memory = new Option<DotNextMemory>("--memory");
         var (keys, valueBytes) = (Measures.Keys(), Measures.ValueBytes());

@@ -23,7 +23,8 @@ internal static class MicroCommand
         var quick = new Option<bool>("--quick") { Description = "Fewer iterations: a first look." };
         var output = new Option<string>("--output", "-o")
         {
-            Description = "The folder for the figures.", DefaultValueFactory = _ => Path.Combine("artifacts", "benchmarks"),
+            Description = "The folder for the figures.",
+            DefaultValueFactory = _ => Path.Combine("artifacts", "benchmarks"),
         };
         var command = new Command("micro", "Serializer, log, core and journal, one by one.") { filter, quick, output };
         command.SetAction(parsed =>

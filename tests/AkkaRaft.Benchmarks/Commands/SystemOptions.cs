@@ -36,7 +36,8 @@ internal sealed class SystemOptions
 
     private readonly Option<string> _etcd = new("--etcd")
     {
-        Description = "The program etcd.", DefaultValueFactory = _ => "etcd",
+        Description = "The program etcd.",
+        DefaultValueFactory = _ => "etcd",
     };
 
     private readonly Option<bool> _allEndpoints = new("--all-etcd-endpoints")
@@ -52,7 +53,8 @@ internal sealed class SystemOptions
 
     private readonly Option<string> _output = new("--output", "-o")
     {
-        Description = "The folder for the figures.", DefaultValueFactory = _ => Path.Combine("artifacts", "benchmarks"),
+        Description = "The folder for the figures.",
+        DefaultValueFactory = _ => Path.Combine("artifacts", "benchmarks"),
     };
 
     public SystemOptions AddTo(Command command)
@@ -71,7 +73,8 @@ internal sealed class SystemOptions
     /// <summary>What clusters are started with.</summary>
     public ClusterSettings Settings(ParseResult parsed) => new()
     {
-        Directory = parsed.GetValue(_directory), AllEtcdEndpoints = parsed.GetValue(_allEndpoints),
+        Directory = parsed.GetValue(_directory),
+        AllEtcdEndpoints = parsed.GetValue(_allEndpoints),
     };
 
     /// <summary>The systems, etcd last.</summary>

@@ -108,7 +108,8 @@ internal sealed class ApiRun(
         // Half are keys and half are ranges. They lie between the written keys, so that no bounds check excludes them all.
         var idle = Enumerable.Range(0, IdleWatches).Select(i => new WatchCreateRequest
         {
-            Key = ByteString.CopyFromUtf8($"key-{2 * i:d8}/"), RangeEnd = ByteString.CopyFromUtf8(i % 2 == 0 ? "" : $"key-{2 * i:d8}0"),
+            Key = ByteString.CopyFromUtf8($"key-{2 * i:d8}/"),
+            RangeEnd = ByteString.CopyFromUtf8(i % 2 == 0 ? "" : $"key-{2 * i:d8}0"),
         }).ToList();
         for (var turn = 0; turn < 4; turn++)
         {

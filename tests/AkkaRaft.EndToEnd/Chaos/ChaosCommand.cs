@@ -29,7 +29,8 @@ internal static class ChaosCommand
         var clients = new Option<int>("--clients") { Description = "How many clients.", DefaultValueFactory = _ => 8 };
         var journal = new Option<string>("--journal")
         {
-            Description = "What the nodes keep their journals in.", DefaultValueFactory = _ => JournalKinds.Names[0],
+            Description = "What the nodes keep their journals in.",
+            DefaultValueFactory = _ => JournalKinds.Names[0],
         }.AcceptOnlyFromAmong([.. JournalKinds.Names]);
         var folder = new Option<string?>("--report") { Description = "The folder for the report; artifacts/chaos-SEED without it." };
         var command = new RootCommand("Runs a cluster of processes, breaks it for a while, and judges what its clients were told.")

@@ -10,21 +10,6 @@ namespace AkkaRaft.EndToEnd.Commands;
 public sealed class LocalClusterTests
 {
     [Fact]
-    public async Task The_default_etcd_ports_are_2379_2381_and_2383()
-    {
-        // The command writes the files, but a taken dashboard port keeps it from starting the nodes.
-        using var folder = new TemporaryFolder();
-        using var taken = new TcpListener(IPAddress.Loopback, 0);
-        taken.Start();
-        var port = ((IPEndPoint)taken.LocalEndpoint).Port;
-
-        await CommandLine.RunAsync(["cluster", "--data", folder.Path, "--dashboard-port", $"{port}"], TextWriter.Null);
-
-        var files = Directory.GetFiles(Path.Combine(folder.Path, "hocon")).Order();
-        Assert.Matches("(?s)etcd.port = 2379.*etcd.port = 2381.*etcd.port = 2383", string.Concat(files.Select(File.ReadAllText)));
-    }
-
-    [Fact]
     public async Task The_output_has_the_actual_etcd_ports_even_if_one_was_taken()
     {
         await using var cluster = new ClusterProcess(nodes: 2);

@@ -61,7 +61,9 @@ public sealed class NodeData : IAsyncLifetime, IDisposable
             """).WithFallback(_node.Config);
         var settings = _node.Server with
         {
-            ClusterId = clusterId, ServerId = new Core.ServerId(serverId), SnapshotDirectory = Path.Combine(directory, "snapshots"),
+            ClusterId = clusterId,
+            ServerId = new Core.ServerId(serverId),
+            SnapshotDirectory = Path.Combine(directory, "snapshots"),
         };
         NodeStorage.Open(config, settings).Dispose();
     }

@@ -15,7 +15,9 @@ internal sealed class Stubs(string url) : IDisposable
     // With an HttpClient, gRPC connects for each call if necessary, without a backoff.
     private readonly GrpcChannel _channel = GrpcChannel.ForAddress(url, new GrpcChannelOptions
     {
-        HttpClient = new HttpClient(), DisposeHttpClient = true, MaxReceiveMessageSize = null,
+        HttpClient = new HttpClient(),
+        DisposeHttpClient = true,
+        MaxReceiveMessageSize = null,
     });
 
     public KV.KVClient Kv => new(_channel);

@@ -69,7 +69,8 @@ internal static partial class FileTrace
             "openat" => null,
             "pwrite64" => Of(FileOperationKind.Write) with
             {
-                Offset = numbers.Last(), Data = texts[0][..int.Parse(call.Groups["result"].Value, CultureInfo.InvariantCulture)],
+                Offset = numbers.Last(),
+                Data = texts[0][..int.Parse(call.Groups["result"].Value, CultureInfo.InvariantCulture)],
             },
             "ftruncate" => Of(FileOperationKind.Truncate) with { Offset = numbers.Last() },
             "rename" or "renameat" or "renameat2" => Of(FileOperationKind.Rename) with

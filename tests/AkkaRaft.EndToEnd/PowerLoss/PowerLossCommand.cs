@@ -15,7 +15,8 @@ internal static class PowerLossCommand
         var recording = new Option<string?>("--recording") { Description = "A recorded folder; without it a node is run and recorded." };
         var journal = new Option<string>("--journal")
         {
-            Description = "What the node keeps its journal in.", DefaultValueFactory = _ => JournalKinds.Names[0],
+            Description = "What the node keeps its journal in.",
+            DefaultValueFactory = _ => JournalKinds.Names[0],
         }.AcceptOnlyFromAmong([.. JournalKinds.Names]);
         var fault = new Option<SyncFault>("--fault") { Description = "What is taken for wrong on purpose: states must be found then." };
         var command = new Command(

@@ -73,7 +73,8 @@ public sealed class StatusReportTests
         {
             Status = leader.Status! with
             {
-                LastLogIndex = new LogIndex(20), Progress = [new MemberStatus(new ServerId("node2"), new LogIndex(13), default, default)],
+                LastLogIndex = new LogIndex(20),
+                Progress = [new MemberStatus(new ServerId("node2"), new LogIndex(13), default, default)],
             },
         };
 

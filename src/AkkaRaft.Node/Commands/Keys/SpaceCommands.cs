@@ -57,8 +57,12 @@ internal static class SpaceCommands
                     + $" Users, roles and permissions: {limits.MaxAuthEntries}.{(call.Get(clear) ? " The alarm is cleared." : "")}",
                 new
                 {
-                    historyBytes, historyAgeSeconds = seconds, quotaBytes,
-                    keysPerWrite = limits.MaxKeysPerWrite, tokens = limits.MaxTokens, authEntries = limits.MaxAuthEntries,
+                    historyBytes,
+                    historyAgeSeconds = seconds,
+                    quotaBytes,
+                    keysPerWrite = limits.MaxKeysPerWrite,
+                    tokens = limits.MaxTokens,
+                    authEntries = limits.MaxAuthEntries,
                 });
         });
     }

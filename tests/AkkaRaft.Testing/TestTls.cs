@@ -1,11 +1,9 @@
 using System.Security.Cryptography.X509Certificates;
-using AkkaRaft.Node.Tls;
-using AkkaRaft.Testing;
 
-namespace AkkaRaft.EndToEnd.Harness;
+namespace AkkaRaft.Testing;
 
 /// <summary>The certificates of a TLS cluster: a trusted CA, a certificate for each node, and one for clients.</summary>
-internal sealed class TestTls : IDisposable
+public sealed class TestTls : IDisposable
 {
     private const string Client = "client";
     private readonly TemporaryFolder _folder = new();
@@ -45,11 +43,6 @@ internal sealed class TestTls : IDisposable
         ["--tls-ca", FileOf("ca.pem"), "--tls-cert", FileOf($"{name}.pem"), "--tls-key", FileOf($"{name}.key")];
 
     public string FileOf(string name) => Path.Combine(Folder, name);
-
-    /// <summary>Loads the client's identity. The connection that uses it disposes of it.</summary>
-    public TlsIdentity Identity() => TlsIdentity.Load(new TlsFiles(
-        new TlsFile("ca", FileOf("ca.pem")), new TlsFile("cert", FileOf("client.pem")), new TlsFile("key", FileOf("client.key")),
-        ValidateHostName: true));
 
     /// <summary>Loads a certificate with its key, for a TLS connection that the test opens itself.</summary>
     public X509Certificate2 Certificate(string name)

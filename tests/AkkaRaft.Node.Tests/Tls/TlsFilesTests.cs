@@ -1,11 +1,10 @@
-using AkkaRaft.EndToEnd.Harness;
 using AkkaRaft.Node.Configuration;
 using AkkaRaft.Node.Hosting;
 using AkkaRaft.Node.Storage;
 using AkkaRaft.Node.Tls;
 using AkkaRaft.Testing;
 
-namespace AkkaRaft.EndToEnd;
+namespace AkkaRaft.Node.Tests.Tls;
 
 /// <summary>Certificate files that cannot be used are named, with what would be right.</summary>
 public sealed class TlsFilesTests : IDisposable
@@ -50,15 +49,6 @@ public sealed class TlsFilesTests : IDisposable
         Assert.Single(refusal.Message.Split('\n'));
     }
 
-    [Trait("Lane", "process")]
-    [Fact]
-    public async Task A_node_whose_key_is_another_s_ends_with_one_line()
-    {
-        File.Copy(_tls.FileOf("node2.key"), _tls.FileOf("node1.key"), overwrite: true);
-        (await CommandLineRun.RunAsync("node", "--config", Write(_tls.Overrides).ConfigFile))
-            .AssertRefused(ExitCodes.WrongUse, "node1.conf", "akkaraft.tls.key", "node1.key", "is not the key of the certificate");
-    }
-
     [Fact]
     public void A_node_whose_own_peers_would_refuse_it_does_not_start()
     {
@@ -82,16 +72,6 @@ public sealed class TlsFilesTests : IDisposable
         var file = NodeConfiguration.Load(Write($"{_tls.Overrides}\n{setting}").ConfigFile);
         Assert.Contains(refusal, Assert.ThrowsAny<Exception>(() => NodeSettings.Load(file)).Message);
     }
-
-    [Trait("Lane", "process")]
-    [Theory]
-    [InlineData("--tls-ca is missing", "--tls-cert", "a", "--tls-key", "a")]
-    [InlineData("--tls-key is missing", "--tls-ca", "a", "--tls-cert", "a")]
-    [InlineData("--tls-ca is 'no-such.pem', but the file does not exist", "--tls-ca", "no-such.pem")]
-    [InlineData("is an address with TLS. Pass --tls-ca", "--contact", "akka.ssl.tcp://akkaraft@127.0.0.1:4051")]
-    [InlineData("is an address without TLS, but --tls-ca is set", "--contact", "akka.tcp://akkaraft@127.0.0.1:4051", "--tls-ca", "a")]
-    public async Task Options_that_do_not_go_together_are_refused(string refusal, params string[] options) =>
-        (await CommandLineRun.RunAsync(["get", "key", .. options])).AssertRefused(ExitCodes.WrongUse, refusal);
 
     [Fact]
     public void The_shipped_file_is_of_three_nodes_with_TLS()
