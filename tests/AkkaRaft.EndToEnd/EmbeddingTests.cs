@@ -52,7 +52,7 @@ public sealed partial class EmbeddingTests
     [Fact]
     public void The_guides_specs_are_the_ones_that_run()
     {
-        var source = ReadmeProgram.Read("tests/AkkaRaft.EndToEnd/BankSpec.cs");
+        var source = ReadmeProgram.Read("tests/AkkaRaft.Samples.Tests/BankTests.cs");
 
         Assert.Contains(source[source.IndexOf("public sealed", StringComparison.Ordinal)..], ReadmeProgram.Read("docs/guide/testing.md"));
     }
