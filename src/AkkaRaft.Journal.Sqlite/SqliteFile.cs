@@ -1,4 +1,5 @@
 using System.Data.Common;
+using AkkaRaft.Wire;
 using LinqToDB;
 using Microsoft.Data.Sqlite;
 
@@ -95,16 +96,28 @@ internal static class SqliteFile
         var number = LastRow(connection, "sequence_number");
         var owner = LastRow(connection, "persistence_id");
         var indexed = LastIndexed(connection, serverId);
-        return LastRow(connection, "ordering") switch
+        var row = LastRow(connection, "ordering");
+        if (row is null)
         {
-            null => written is > 0L ? $"{written} rows were written to it, but it has none" : null,
-            _ when !Equals(owner, serverId) => $"its last row is record {number} of '{owner}', not of '{serverId}'",
-            var row when written is long && !Equals(written, row) =>
-                $"{written} rows were written to it, but it ends at row {row} (record {number})",
-            _ when number is null || !number.Equals(indexed) =>
-                $"its last row is record {number}, but its index ends with record {indexed ?? "none"}",
-            _ => LastRow(connection, "deleted") is 0L ? null : $"its last record, {number}, is marked as deleted",
-        };
+            return written is > 0L ? $"{written} rows were written to it, but it has none" : null;
+        }
+
+        if (!Equals(owner, serverId))
+        {
+            return $"its last row is record {number} of '{owner}', not of '{serverId}'";
+        }
+
+        if (written is long && !Equals(written, row))
+        {
+            return $"{written} rows were written to it, but it ends at row {row} (record {number})";
+        }
+
+        if (number is null || !number.Equals(indexed))
+        {
+            return $"its last row is record {number}, but its index ends with record {indexed ?? "none"}";
+        }
+
+        return LastRow(connection, "deleted") is 0L ? null : $"its last record, {number}, is marked as deleted";
     }
 
     public static DataOptions OptionsOf(string provider, string connectionString) =>
@@ -119,7 +132,8 @@ internal static class SqliteFile
         using var command = connection.CreateCommand();
         command.CommandText = statement;
         command.Parameters.AddRange(parameters);
-        return command.ExecuteScalar() is var value and not DBNull ? value : null;
+        var value = command.ExecuteScalar();
+        return value is DBNull ? null : value;
     }
 
     private static void Create(string file)
@@ -171,7 +185,8 @@ internal static class SqliteFile
         }
 
         // Unlike quick_check, this also compares each row with the index, which the replay uses.
-        if (Scalar(connection, "PRAGMA integrity_check(1)") is var structure and not "ok")
+        var structure = Scalar(connection, "PRAGMA integrity_check(1)");
+        if (structure is not "ok")
         {
             return $"{structure}";
         }
@@ -192,8 +207,8 @@ internal static class SqliteFile
         // The replay reports a journal without any record of AkkaRaft, and an unknown manifest that may come from a newer version.
         var query = $"""
             SELECT sequence_number FROM journal NOT INDEXED
-            WHERE persistence_id = @id AND EXISTS (SELECT 1 FROM journal WHERE identifier = {Wire.RaftMessageSerializer.Id})
-              AND (identifier IS NOT {Wire.RaftMessageSerializer.Id} OR typeof(manifest) <> 'text' OR manifest NOT GLOB 'j[a-z]'
+            WHERE persistence_id = @id AND EXISTS (SELECT 1 FROM journal WHERE identifier = {RaftMessageSerializer.Id})
+              AND (identifier IS NOT {RaftMessageSerializer.Id} OR typeof(manifest) <> 'text' OR manifest NOT GLOB 'j[a-z]'
                 OR typeof(message) <> 'blob' OR typeof(created) <> 'integer' OR typeof(writer_uuid) = 'blob')
             LIMIT 1
             """;
@@ -235,7 +250,7 @@ internal static class SqliteFile
         try
         {
             return Scalar(connection, "SELECT message FROM journal WHERE manifest = 'jo' LIMIT 1") is byte[] record
-                ? $" of cluster '{Wire.JournalRecord.ClusterOf(record)}'"
+                ? $" of cluster '{JournalRecord.ClusterOf(record)}'"
                 : "";
         }
         catch (Exception failure) when (failure is DataDamagedException or SqliteException)

@@ -5,6 +5,7 @@ using AkkaRaft.KeyValue;
 using AkkaRaft.Node.Commands;
 using AkkaRaft.Node.Hosting;
 using AkkaRaft.Node.Storage;
+using AkkaRaft.Testing;
 
 namespace AkkaRaft.EndToEnd;
 
@@ -109,10 +110,10 @@ public sealed class FullDiskTests
 
     private static TestCluster StartOn(SmallDisk disk, int nodes, long minFreeBytes, JournalKind journal = JournalKind.Sqlite, string overrides = "") =>
         TestCluster.Start(new TestClusterOptions
-    {
-        Journal = journal,
-        Nodes = nodes,
-        Folder = disk.Path,
-        Overrides = $"akka-raft.min-free-disk = {minFreeBytes}b\n{overrides}",
-    });
+        {
+            Journal = journal,
+            Nodes = nodes,
+            Folder = disk.Path,
+            Overrides = $"akka-raft.min-free-disk = {minFreeBytes}b\n{overrides}",
+        });
 }

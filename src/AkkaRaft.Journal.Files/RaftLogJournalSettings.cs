@@ -1,0 +1,40 @@
+using Akka.Configuration;
+
+namespace AkkaRaft.Journal.Files;
+
+/// <summary>The checked settings of the journal plugin.</summary>
+internal sealed record RaftLogJournalSettings(string Directory, int SegmentSize)
+{
+    public const string Plugin = "akka.persistence.journal.raft-log";
+    private const long MinSegmentSize = 64 * 1024;
+    private const long MaxSegmentSize = 1024 * 1024 * 1024;
+
+    public static RaftLogJournalSettings Of(Config section)
+    {
+        var directory = section.GetString("directory", "") ?? "";
+        if (directory.Trim().Length == 0)
+        {
+            throw new ConfigurationException($"{Plugin}.directory is empty: the path of the journal's folder is expected.");
+        }
+
+        if (SizeOf(section) is not { } size || size is < MinSegmentSize or > MaxSegmentSize)
+        {
+            throw new ConfigurationException(
+                $"{Plugin}.segment-size is {section.GetString("segment-size", "")}: a size from 64 KiB to 1 GiB is expected.");
+        }
+
+        return new RaftLogJournalSettings(Path.GetFullPath(directory), (int)size);
+    }
+
+    private static long? SizeOf(Config section)
+    {
+        try
+        {
+            return section.GetByteSize("segment-size", null);
+        }
+        catch (Exception failure) when (failure is FormatException or OverflowException)
+        {
+            return null;
+        }
+    }
+}

@@ -1,0 +1,59 @@
+using System.Net;
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+
+namespace AkkaRaft.Testing;
+
+/// <summary>A self-signed certificate authority for tests.</summary>
+public sealed class TestAuthority : IDisposable
+{
+    private const string ServerAuthentication = "1.3.6.1.5.5.7.3.1";
+    private const string ClientAuthentication = "1.3.6.1.5.5.7.3.2";
+    private static readonly DateTimeOffset Begin = DateTimeOffset.UtcNow.AddDays(-30);
+    private readonly X509Certificate2 _certificate;
+
+    /// <param name="name">The CA's common name.</param>
+    public TestAuthority(string name)
+    {
+        using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+        var request = new CertificateRequest($"CN={name}", key, HashAlgorithmName.SHA256);
+        request.CertificateExtensions.Add(
+            new X509BasicConstraintsExtension(certificateAuthority: true, hasPathLengthConstraint: false, 0, critical: true));
+        request.CertificateExtensions.Add(new X509SubjectKeyIdentifierExtension(request.PublicKey, critical: false));
+        _certificate = request.CreateSelfSigned(Begin, Begin.AddDays(365));
+    }
+
+    /// <summary>The CA's certificate.</summary>
+    public string Pem => _certificate.ExportCertificatePem();
+
+    /// <summary>Signs a certificate and writes it with its key to files.</summary>
+    /// <param name="folder">The folder for <c>NAME.pem</c> and <c>NAME.key</c>. Existing files are replaced.</param>
+    /// <param name="name">The subject's common name.</param>
+    /// <param name="host">The host name or IP address that the certificate is valid for.</param>
+    /// <param name="expired">Whether to issue a certificate that expired yesterday.</param>
+    /// <param name="daysLeft">How long the certificate is valid otherwise.</param>
+    public void Issue(string folder, string name, string host = "127.0.0.1", bool expired = false, int daysLeft = 30)
+    {
+        using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+        var request = new CertificateRequest($"CN={name}", key, HashAlgorithmName.SHA256);
+        var hosts = new SubjectAlternativeNameBuilder();
+        if (IPAddress.TryParse(host, out var ip))
+        {
+            hosts.AddIpAddress(ip);
+        }
+        else
+        {
+            hosts.AddDnsName(host);
+        }
+
+        request.CertificateExtensions.Add(hosts.Build());
+        request.CertificateExtensions.Add(
+            new X509EnhancedKeyUsageExtension([new(ServerAuthentication), new(ClientAuthentication)], critical: false));
+        var until = DateTimeOffset.UtcNow.AddDays(expired ? -1 : daysLeft);
+        using var certificate = request.Create(_certificate, Begin.AddDays(1), until, RandomNumberGenerator.GetBytes(8));
+        File.WriteAllText(Path.Combine(folder, $"{name}.pem"), certificate.ExportCertificatePem());
+        File.WriteAllText(Path.Combine(folder, $"{name}.key"), key.ExportPkcs8PrivateKeyPem());
+    }
+
+    public void Dispose() => _certificate.Dispose();
+}

@@ -1,0 +1,55 @@
+using System.Security.Cryptography.X509Certificates;
+
+namespace AkkaRaft.Testing;
+
+/// <summary>The certificates of a TLS cluster: a trusted CA, a certificate for each node, and one for clients.</summary>
+public sealed class TestTls : IDisposable
+{
+    private const string Client = "client";
+    private readonly TemporaryFolder _folder = new();
+
+    /// <param name="authority">The CA that signs all certificates.</param>
+    /// <param name="alsoBelieved">Other trusted CAs, which have not issued a certificate yet.</param>
+    public TestTls(TestAuthority authority, params IEnumerable<TestAuthority> alsoBelieved)
+    {
+        Authority = authority;
+        _folder.File("ca.pem", string.Join('\n', [authority.Pem, .. alsoBelieved.Select(other => other.Pem)]));
+        foreach (var name in new[] { "node1", "node2", "node3", Client })
+        {
+            authority.Issue(Folder, name);
+        }
+    }
+
+    public TestAuthority Authority { get; }
+
+    /// <summary>The folder with <c>ca.pem</c>, and <c>NAME.pem</c> and <c>NAME.key</c> for each node and the client.</summary>
+    public string Folder => _folder.Path;
+
+    /// <summary>The HOCON that makes the nodes use these certificates.</summary>
+    public string Overrides =>
+        $$"""
+        akkaraft.tls {
+          ca = "{{Folder}}/ca.pem"
+          certificate = "{{Folder}}/"${akka-raft.server-id}".pem"
+          key = "{{Folder}}/"${akka-raft.server-id}".key"
+          validate-host-name = on
+        }
+        akka.remote.dot-netty.tcp.enable-ssl = on
+        """;
+
+    /// <summary>The command-line options for connecting with a certificate.</summary>
+    /// <param name="name">The name of the certificate's owner.</param>
+    public string[] Options(string name = Client) =>
+        ["--tls-ca", FileOf("ca.pem"), "--tls-cert", FileOf($"{name}.pem"), "--tls-key", FileOf($"{name}.key")];
+
+    public string FileOf(string name) => Path.Combine(Folder, name);
+
+    /// <summary>Loads a certificate with its key, for a TLS connection that the test opens itself.</summary>
+    public X509Certificate2 Certificate(string name)
+    {
+        using var read = X509Certificate2.CreateFromPemFile(FileOf($"{name}.pem"), FileOf($"{name}.key"));
+        return X509CertificateLoader.LoadPkcs12(read.Export(X509ContentType.Pkcs12), password: null);
+    }
+
+    public void Dispose() => _folder.Dispose();
+}
