@@ -12,7 +12,7 @@ namespace AkkaRaft.Coordination;
 internal sealed record TakenLease(long Lease, long Revision, long SentAt);
 
 /// <summary>The key that represents a lease. It holds the owner's name, and expires unless the owner renews the lease.</summary>
-internal sealed class LeaseKey(RaftLeaseSettings settings, ActorSystem system, TimeProvider clock, ILoggingAdapter log)
+internal sealed class LeaseKey(RaftLeaseSettings settings, ActorSystem system, TimeProvider clock, ILoggingAdapter logger)
 {
     private static readonly TimeSpan RetryAfter = TimeSpan.FromMilliseconds(50);
     private static readonly ConditionalWeakTable<ActorSystem, ConcurrentDictionary<string, Lazy<KeyValueClient>>> Clients = new();
@@ -20,15 +20,21 @@ internal sealed class LeaseKey(RaftLeaseSettings settings, ActorSystem system, T
     public RaftRequestException? LastFailure { get; private set; }
 
     /// <summary>The store client. Leases in one actor system share it if they have the same contact points, timeout and user.</summary>
-    public KeyValueClient Client => Clients.GetOrCreateValue(system).GetOrAdd(
-        $"{string.Join(' ', settings.ContactPoints)} {settings.Client.Timeout} {settings.User}",
-        _ => new Lazy<KeyValueClient>(() => AsUser(KeyValueClient.Create(system, settings.Client, settings.ContactPoints)))).Value;
+    public KeyValueClient Client
+    {
+        get
+        {
+            var name = $"{string.Join(' ', settings.ContactPoints)} {settings.Client.Timeout} {settings.User} {settings.Password}";
+            return Clients.GetOrCreateValue(system).GetOrAdd(name, _ => new Lazy<KeyValueClient>(CreateClient)).Value;
+        }
+    }
 
     /// <summary>Acquires the key, retrying until the outcome is known. Returns null if another owner holds it.</summary>
-    public async Task<TakenLease?> TakeAsync(CancellationToken over)
+    public async Task<TakenLease?> TakeAsync(CancellationToken deadline)
     {
         LastFailure = null;
-        var (lease, sentAt) = (0L, 0L);
+        var lease = 0L;
+        var sentAt = 0L;
         TakenLease? taken = null;
         try
         {
@@ -37,7 +43,7 @@ internal sealed class LeaseKey(RaftLeaseSettings settings, ActorSystem system, T
                 try
                 {
                     // Read before writing: if the cluster is not a key-value store, the read fails before any command reaches its log.
-                    var entry = await Client.GetAsync(settings.Key, cancellationToken: over).ConfigureAwait(false);
+                    var entry = await Client.GetAsync(settings.Key, cancellationToken: deadline).ConfigureAwait(false);
                     if (entry is not null && !IsOwn(entry))
                     {
                         return null;
@@ -46,19 +52,23 @@ internal sealed class LeaseKey(RaftLeaseSettings settings, ActorSystem system, T
                     if (entry is not null && entry.Lease == lease && lease != 0)
                     {
                         // The last attempt was committed, but its reply was lost.
-                        return taken = new TakenLease(lease, entry.Revision, sentAt);
+                        taken = new TakenLease(lease, entry.Revision, sentAt);
+                        return taken;
                     }
 
+                    // After long retries, an earlier grant would leave too little time for the first renewal.
                     if (lease == 0 || clock.GetElapsedTime(sentAt) > settings.LocalTimeToLive / 2)
                     {
                         var now = clock.GetTimestamp();
-                        lease = (await Client.GrantLeaseAsync(settings.TimeToLive, over).ConfigureAwait(false)).Id;
+                        var granted = await Client.GrantLeaseAsync(settings.TimeToLive, deadline).ConfigureAwait(false);
+                        lease = granted.Id;
                         sentAt = now;
                     }
 
-                    if (await TryTakeAsync(entry, lease, over).ConfigureAwait(false) is { } revision)
+                    if (await TryTakeAsync(entry, lease, deadline).ConfigureAwait(false) is { } revision)
                     {
-                        return taken = new TakenLease(lease, revision, sentAt);
+                        taken = new TakenLease(lease, revision, sentAt);
+                        return taken;
                     }
                 }
                 catch (LeaseLostException)
@@ -68,7 +78,7 @@ internal sealed class LeaseKey(RaftLeaseSettings settings, ActorSystem system, T
                 catch (RaftRequestException failure) when (failure is not QueryFailedException { IsFinal: true })
                 {
                     LastFailure = failure;
-                    await Task.Delay(RetryAfter, clock, over).ConfigureAwait(false);
+                    await Task.Delay(RetryAfter, clock, deadline).ConfigureAwait(false);
                 }
             }
         }
@@ -82,12 +92,13 @@ internal sealed class LeaseKey(RaftLeaseSettings settings, ActorSystem system, T
     }
 
     /// <summary>Renews the lease. Returns whether the owner still holds the key, and throws if the request fails.</summary>
-    public async Task<bool> RenewAsync(TakenLease taken, CancellationToken over)
+    public async Task<bool> RenewAsync(TakenLease taken, CancellationToken deadline)
     {
         try
         {
-            await Client.KeepLeaseAliveAsync(taken.Lease, over).ConfigureAwait(false);
-            return (await Client.GetAsync(settings.Key, cancellationToken: over).ConfigureAwait(false))?.Lease == taken.Lease;
+            await Client.KeepLeaseAliveAsync(taken.Lease, deadline).ConfigureAwait(false);
+            var entry = await Client.GetAsync(settings.Key, cancellationToken: deadline).ConfigureAwait(false);
+            return entry?.Lease == taken.Lease;
         }
         catch (LeaseLostException)
         {
@@ -98,27 +109,28 @@ internal sealed class LeaseKey(RaftLeaseSettings settings, ActorSystem system, T
     /// <summary>Revokes a lease, retrying on failure. Gives up after the time to live, because the lease then expires anyway.</summary>
     public async Task<bool> TryRevokeAsync(long lease)
     {
-        using var over = new CancellationTokenSource(settings.TimeToLive.ForTimer(), clock);
+        using var deadline = new CancellationTokenSource(settings.TimeToLive.ForTimer(), clock);
         while (true)
         {
             try
             {
-                await Client.RevokeLeaseAsync(lease, over.Token).ConfigureAwait(false);
+                await Client.RevokeLeaseAsync(lease, deadline.Token).ConfigureAwait(false);
                 return true;
             }
             catch (RaftRequestException failure)
             {
                 LastFailure = failure;
-                await Task.Delay(RetryAfter, clock, over.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                await Task.Delay(RetryAfter, clock, deadline.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
             catch (KeyValueRefusedException refused)
             {
-                log.Warning("{0} could not release {1}; the lease will expire. {2}", settings.Owner, settings.Key, refused.Message);
+                logger.Warning("{0} could not release {1}; the lease will expire. {2}", settings.Owner, settings.Key, refused.Message);
                 return false;
             }
             catch (OperationCanceledException)
             {
-                log.Warning("{0} could not release {1} within {2}; the lease expired.", settings.Owner, settings.Key, settings.TimeToLive);
+                logger.Warning(
+                    "{0} could not release {1} within {2}; the lease expired.", settings.Owner, settings.Key, settings.TimeToLive);
                 return false;
             }
             catch (InvalidOperationException) when (system.WhenTerminated.IsCompleted)
@@ -129,22 +141,25 @@ internal sealed class LeaseKey(RaftLeaseSettings settings, ActorSystem system, T
         }
     }
 
-    private async Task<long?> TryTakeAsync(KeyEntry? entry, long lease, CancellationToken over)
+    private async Task<long?> TryTakeAsync(KeyEntry? entry, long lease, CancellationToken deadline)
     {
-        var compared = await Client.CompareRevisionAndSetAsync(settings.Key, entry?.Revision ?? 0, settings.Owner, lease, over)
+        var compared = await Client.CompareRevisionAndSetAsync(settings.Key, entry?.Revision ?? 0, settings.Owner, lease, deadline)
             .ConfigureAwait(false);
         if (compared.Succeeded && entry is { Lease: not 0 })
         {
             // An earlier instance of this owner may still be running. Revoking its lease makes its next renewal fail.
-            log.Info("{0} took over the lease {1} from an earlier instance with the same name.", settings.Owner, settings.Key);
+            logger.Info("{0} took over the lease {1} from an earlier instance with the same name.", settings.Owner, settings.Key);
             _ = TryRevokeAsync(entry.Lease);
         }
 
         return compared.Succeeded ? compared.Revision : null;
     }
 
-    private KeyValueClient AsUser(KeyValueClient client) =>
-        settings.User.Name.Length > 0 ? client.WithUser(settings.User.Name, settings.User.Password) : client;
+    private KeyValueClient CreateClient()
+    {
+        var client = KeyValueClient.Create(system, settings.Client, settings.ContactPoints);
+        return settings.User.Length > 0 ? client.WithUser(settings.User, settings.Password) : client;
+    }
 
-    private bool IsOwn(KeyEntry entry) => entry.Value.Memory.Span.SequenceEqual(Encoding.UTF8.GetBytes(settings.Owner));
+    private bool IsOwn(KeyEntry entry) => entry.Value.Span.SequenceEqual(Encoding.UTF8.GetBytes(settings.Owner));
 }

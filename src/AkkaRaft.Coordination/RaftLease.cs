@@ -3,6 +3,7 @@ using Akka.Actor;
 using Akka.Coordination;
 using Akka.Event;
 using AkkaRaft.KeyValue;
+using AkkaRaft.KeyValue.Client;
 using AkkaRaft.Settings;
 using Lease = Akka.Coordination.Lease;
 
@@ -27,7 +28,7 @@ public sealed class RaftLease : Lease
 
     private readonly RaftLeaseSettings _settings;
     private readonly TimeProvider _clock;
-    private readonly ILoggingAdapter _log;
+    private readonly ILoggingAdapter _logger;
     private readonly LeaseKey _key;
 
     /// <summary>Serializes operations: Akka.NET may call Release while Acquire is still running.</summary>
@@ -50,8 +51,8 @@ public sealed class RaftLease : Lease
     {
         _settings = new RaftLeaseSettings(settings, SystemConfig.Of(system));
         _clock = clock;
-        _log = Logging.GetLogger(system, typeof(RaftLease));
-        _key = new LeaseKey(_settings, system, clock, _log);
+        _logger = Logging.GetLogger(system, typeof(RaftLease));
+        _key = new LeaseKey(_settings, system, clock, _logger);
         system.RegisterOnTermination(() => _held?.Renewal.Lose("the owner's actor system has terminated"));
     }
 
@@ -90,16 +91,17 @@ public sealed class RaftLease : Lease
     /// </exception>
     public override async Task<bool> Release()
     {
-        using var over = new CancellationTokenSource(_settings.OperationTimeout, _clock);
+        using var deadline = new CancellationTokenSource(_settings.OperationTimeout, _clock);
         EndHeld();
         try
         {
-            await _turn.WaitAsync(over.Token).ConfigureAwait(false);
+            await _turn.WaitAsync(deadline.Token).ConfigureAwait(false);
             try
             {
+                // An Acquire that had the turn may have succeeded meanwhile.
                 EndHeld();
                 var lease = Interlocked.Read(ref _unreleased);
-                if (lease != 0 && await _key.TryRevokeAsync(lease).WaitAsync(over.Token).ConfigureAwait(false))
+                if (lease != 0 && await _key.TryRevokeAsync(lease).WaitAsync(deadline.Token).ConfigureAwait(false))
                 {
                     Interlocked.CompareExchange(ref _unreleased, 0, lease);
                 }
@@ -137,29 +139,31 @@ public sealed class RaftLease : Lease
 
     private async Task AcquireAsync(Action<Exception?> lost, TaskCompletionSource<bool> answer)
     {
-        using var over = new CancellationTokenSource(_settings.OperationTimeout, _clock);
+        using var deadline = new CancellationTokenSource(_settings.OperationTimeout, _clock);
         try
         {
-            await _turn.WaitAsync(over.Token).ConfigureAwait(false);
+            await _turn.WaitAsync(deadline.Token).ConfigureAwait(false);
             try
             {
-                await TakeAsync(lost, answer, over.Token).ConfigureAwait(false);
+                await TakeAsync(lost, answer, deadline.Token).ConfigureAwait(false);
             }
             finally
             {
                 _turn.Release();
             }
         }
+        catch (OperationCanceledException)
+        {
+            answer.SetException(TimedOut("acquire", "It is unknown whether another owner holds it"));
+        }
         catch (Exception failure)
         {
             var hint = failure is QueryFailedException ? "the servers have no key-value store. " : "";
-            answer.SetException(failure is OperationCanceledException
-                ? TimedOut("acquire", "It is unknown whether another owner holds it")
-                : new LeaseException($"{this} cannot be acquired: {hint}{failure.Message}", failure));
+            answer.SetException(new LeaseException($"{this} cannot be acquired: {hint}{failure.Message}", failure));
         }
     }
 
-    private async Task TakeAsync(Action<Exception?> lost, TaskCompletionSource<bool> answer, CancellationToken over)
+    private async Task TakeAsync(Action<Exception?> lost, TaskCompletionSource<bool> answer, CancellationToken deadline)
     {
         if (_held is { } before && !before.Renewal.LoseIfOverdue())
         {
@@ -174,7 +178,7 @@ public sealed class RaftLease : Lease
             }
         }
 
-        var taken = await _key.TakeAsync(over).ConfigureAwait(false);
+        var taken = await _key.TakeAsync(deadline).ConfigureAwait(false);
         if (taken is null)
         {
             _held = null;
@@ -214,14 +218,14 @@ public sealed class RaftLease : Lease
         }
 
         var reason = new LeaseException($"The lease {_settings.Key} of {_settings.Owner} is lost: {why}.", cause);
-        _log.Warning("{0}{1}", reason.Message, cause is null ? "" : $" {cause.Message}");
+        _logger.Warning("{0}{1}", reason.Message, cause is null ? "" : $" {cause.Message}");
         try
         {
             lost(reason);
         }
         catch (Exception failure)
         {
-            _log.Error(failure, "The callback for the lost lease {0} of {1} failed.", _settings.Key, _settings.Owner);
+            _logger.Error(failure, "The callback for the lost lease {0} of {1} failed.", _settings.Key, _settings.Owner);
         }
     }
 
@@ -235,10 +239,12 @@ public sealed class RaftLease : Lease
         }
     }
 
-    private LeaseTimeoutException TimedOut(string operation, string state) => new(
-        $"{this} could not {operation} the lease within {SettingsReader.ToText(_settings.OperationTimeout)}. {state}."
-            + (_key.LastFailure is { } failure ? $" {failure.Message}" : ""),
-        _key.LastFailure);
+    private LeaseTimeoutException TimedOut(string operation, string state)
+    {
+        var cause = _key.LastFailure;
+        var message = $"{this} could not {operation} the lease within {SettingsReader.ToText(_settings.OperationTimeout)}. {state}.";
+        return new LeaseTimeoutException(cause is null ? message : $"{message} {cause.Message}", cause);
+    }
 
     /// <summary>The held lease. <c>Callback</c> doubles as a lock, so that a loss is always reported to the newest callback.</summary>
     private sealed record HeldLease(TakenLease Taken, LeaseRenewal Renewal, StrongBox<Action<Exception?>> Callback);

@@ -7,6 +7,7 @@ using AkkaRaft.Settings;
 
 namespace AkkaRaft.Coordination;
 
+/// <summary>The checked settings of one lease, from its section and from the actor system's configuration.</summary>
 internal sealed class RaftLeaseSettings
 {
     private const string Example = "such as [\"akka.tcp://app@10.0.0.1:5001\"]";
@@ -20,9 +21,12 @@ internal sealed class RaftLeaseSettings
         var lease = new SettingsReader(section, PathOf);
 
         Owner = settings.OwnerName;
-        User = (lease.Text("user"), lease.Text("password"));
-        lease.Require(User is not ("", not ""), "user", "a name is expected, because a password is set");
+        User = lease.Text("user");
+        Password = lease.Text("password");
+        lease.Require(User.Length > 0 || Password.Length == 0, "user", "a name is expected, because a password is set");
         Key = lease.Text("key-prefix") + settings.LeaseName;
+
+        // An unpaired surrogate does not survive the round trip.
         if (Encoding.UTF8.GetString(Encoding.UTF8.GetBytes(Key)) != Key)
         {
             throw new RaftConfigurationException($"{PathOf("key-prefix")} and the lease's name", $"'{Key}'", "Unicode text is expected");
@@ -47,7 +51,8 @@ internal sealed class RaftLeaseSettings
         }
 
         // With discovery, the client finds the servers by itself.
-        ContactPoints = contacts.Length > 0 || system.Choice("akka-raft.discovery") == "cluster" ? contacts : MemberPaths();
+        var usesMembers = contacts.Length == 0 && system.Choice("akka-raft.discovery") != "cluster";
+        ContactPoints = usesMembers ? MemberPaths() : contacts;
         var client = RaftClientSettings.From(config);
         Client = client with
         {
@@ -74,7 +79,10 @@ internal sealed class RaftLeaseSettings
 
     public string Owner { get; }
 
-    public (string Name, string Password) User { get; }
+    /// <summary>Empty without authentication.</summary>
+    public string User { get; }
+
+    public string Password { get; }
 
     public TimeSpan TimeToLive { get; }
 

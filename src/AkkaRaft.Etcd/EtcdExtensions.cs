@@ -1,17 +1,13 @@
-using System.Buffers;
 using System.ComponentModel.DataAnnotations;
 using System.Net;
-using System.Net.Security;
-using System.Security.Cryptography.X509Certificates;
-using System.Text;
+using AkkaRaft.Etcd.Transport;
+using AkkaRaft.KeyValue;
 using Grpc.AspNetCore.Server.Model;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Hosting;
-using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
-using Microsoft.AspNetCore.Server.Kestrel.Core.Features;
 using Microsoft.AspNetCore.Server.Kestrel.Https;
 using Microsoft.Extensions.DependencyInjection;
 
@@ -20,8 +16,8 @@ namespace AkkaRaft.Etcd;
 /// <summary>Serves the etcd v3 API from a host whose <c>ActorSystem</c> runs a server with a <see cref="KeyValueStore"/>.</summary>
 public static class EtcdExtensions
 {
-    /// <summary>How long a new connection may stay silent. Kestrel's own timeouts start only after the protocol is chosen.</summary>
-    private static readonly TimeSpan FirstBytesTimeout = TimeSpan.FromSeconds(10);
+    /// <summary>gRPC's own limit is higher than ours, so that most oversized messages get etcd's error text from GrpcBinding.</summary>
+    private const int GrpcLimitFactor = 4;
 
     /// <summary>Adds the services that <see cref="MapEtcd"/> needs. The <c>ActorSystem</c> must be registered too.</summary>
     /// <exception cref="ValidationException">An option is out of range.</exception>
@@ -30,11 +26,17 @@ public static class EtcdExtensions
         options ??= new EtcdOptions();
         Validator.ValidateObject(options, new ValidationContext(options), validateAllProperties: true);
 
-        // GrpcBinding enforces the real limit, with etcd's error text.
-        services.AddGrpc().AddServiceOptions<EtcdServer>(
-            grpc => (grpc.MaxReceiveMessageSize, grpc.IgnoreUnknownServices) = (4 * options.MaxMessageBytes, true));
-        services.AddSingleton<ConnectionLimit>();
-        return services.AddSingleton(options).AddSingleton<EtcdServer>().AddSingleton<IServiceMethodProvider<EtcdServer>, GrpcBinding>()
+        services.AddGrpc().AddServiceOptions<EtcdServer>(grpc =>
+        {
+            grpc.MaxReceiveMessageSize = GrpcLimitFactor * options.MaxMessageBytes;
+            grpc.IgnoreUnknownServices = true;
+        });
+        return services
+            .AddSingleton(options)
+            .AddSingleton(new MethodTable(EtcdMethods.All))
+            .AddSingleton<ConnectionLimit>()
+            .AddSingleton<EtcdServer>()
+            .AddSingleton<IServiceMethodProvider<EtcdServer>, GrpcBinding>()
             .AddHostedService(provider => provider.GetRequiredService<EtcdServer>());
     }
 
@@ -48,17 +50,22 @@ public static class EtcdExtensions
         kestrel.Limits.Http2.KeepAlivePingDelay = TimeSpan.FromMinutes(1);
 
         // One stalled stream would otherwise close its whole connection, with all watches.
-        kestrel.Limits.MinRequestBodyDataRate = kestrel.Limits.MinResponseDataRate = null;
+        kestrel.Limits.MinRequestBodyDataRate = null;
+        kestrel.Limits.MinResponseDataRate = null;
+
+        // Clients of etcd do not always send the scheme and the authority that Kestrel expects.
         kestrel.AllowAlternateSchemes = true;
-        var (authority, others) = (new AuthorityDecoding(), kestrel.RequestHeaderEncodingSelector);
+        var authority = new AuthorityDecoding();
+        var others = kestrel.RequestHeaderEncodingSelector;
         kestrel.RequestHeaderEncodingSelector = name => name == ":authority" ? authority : others(name);
+
         var limit = Required<ConnectionLimit>(kestrel.ApplicationServices);
         kestrel.Listen(endpoint, listen =>
         {
             listen.Use((ConnectionContext _, Func<Task> next) => limit.ServeAsync(next));
             if (https is null)
             {
-                listen.Use(ChooseProtocolAsync);
+                listen.Use(PlainHttp2.DetectAsync);
             }
             else
             {
@@ -74,70 +81,14 @@ public static class EtcdExtensions
     /// <exception cref="InvalidOperationException"><see cref="AddEtcd"/> was not called.</exception>
     public static IEndpointConventionBuilder MapEtcd(this IEndpointRouteBuilder endpoints)
     {
-        var (server, group) = (Required<EtcdServer>(endpoints.ServiceProvider), endpoints.MapGroup(""));
+        var server = Required<EtcdServer>(endpoints.ServiceProvider);
+        var table = Required<MethodTable>(endpoints.ServiceProvider);
+        var group = endpoints.MapGroup("");
         GrpcBinding.Map(group);
-        JsonGateway.Map(group, server);
+        JsonGateway.Map(group, server, table);
         return group;
     }
 
     private static T Required<T>(IServiceProvider services) =>
         services.GetService<T>() ?? throw new InvalidOperationException("The etcd services are missing. Call services.AddEtcd() first.");
-
-    /// <summary>Detects HTTP/2 by its preface and reports it as negotiated. Without TLS, Kestrel would assume HTTP/1.1.</summary>
-    private static async Task ChooseProtocolAsync(ConnectionContext connection, Func<Task> next)
-    {
-        try
-        {
-            using var timeout = new CancellationTokenSource(FirstBytesTimeout);
-            var start = (await connection.Transport.Input.ReadAtLeastAsync("PRI "u8.Length, timeout.Token)).Buffer;
-            if (new SequenceReader<byte>(start).IsNext("PRI "u8))
-            {
-                connection.Features.Set<ITlsConnectionFeature>(new PlainHttp2());
-                connection.Features.Set<ITlsApplicationProtocolFeature>(new PlainHttp2());
-            }
-
-            connection.Transport.Input.AdvanceTo(start.Start);
-        }
-        catch (Exception failure) when (failure is OperationCanceledException or IOException)
-        {
-            // The client sent nothing, so there is nothing to answer.
-            return;
-        }
-
-        await next();
-    }
-
-    /// <summary>
-    /// Strips the scheme from <c>:authority</c> before Kestrel validates the header. Version 3.4 of etcd's Go client sends a whole URL
-    /// there for maintenance calls, which would make Kestrel reset the stream.
-    /// </summary>
-    private sealed class AuthorityDecoding : Encoding
-    {
-        public override int GetCharCount(byte[] bytes, int index, int count) => HostOf(bytes.AsSpan(index, count)).Length;
-
-        public override int GetChars(byte[] bytes, int byteIndex, int byteCount, char[] chars, int charIndex) =>
-            Latin1.GetChars(HostOf(bytes.AsSpan(byteIndex, byteCount)), chars.AsSpan(charIndex));
-
-        public override int GetMaxCharCount(int byteCount) => byteCount;
-
-        public override int GetByteCount(char[] chars, int index, int count) => count;
-
-        public override int GetBytes(char[] chars, int charIndex, int charCount, byte[] bytes, int byteIndex) =>
-            Latin1.GetBytes(chars, charIndex, charCount, bytes, byteIndex);
-
-        public override int GetMaxByteCount(int charCount) => charCount;
-
-        private static ReadOnlySpan<byte> HostOf(ReadOnlySpan<byte> url) =>
-            url.StartsWith("http://"u8) || url.StartsWith("https://"u8) ? url[(url.IndexOf((byte)':') + 1)..].Trim((byte)'/') : url;
-    }
-
-    private sealed class PlainHttp2 : ITlsConnectionFeature, ITlsApplicationProtocolFeature
-    {
-        ReadOnlyMemory<byte> ITlsApplicationProtocolFeature.ApplicationProtocol => SslApplicationProtocol.Http2.Protocol;
-
-        public X509Certificate2? ClientCertificate { get; set; }
-
-        Task<X509Certificate2?> ITlsConnectionFeature.GetClientCertificateAsync(CancellationToken cancellationToken) =>
-            Task.FromResult(ClientCertificate);
-    }
 }

@@ -1,4 +1,6 @@
 using System.ComponentModel.DataAnnotations;
+using AkkaRaft.KeyValue;
+using AkkaRaft.KeyValue.Store;
 
 namespace AkkaRaft.Etcd;
 
@@ -36,5 +38,6 @@ public sealed record EtcdOptions
     [Range(typeof(TimeSpan), "00:00:00.001", "1.00:00:00")]
     public TimeSpan ProgressInterval { get; init; } = TimeSpan.FromMinutes(10);
 
+    /// <summary>Like etcd, this allows 512 KiB for the overhead of gRPC.</summary>
     internal int MaxMessageBytes => MaxRequestBytes + (512 * 1024);
 }

@@ -1,6 +1,11 @@
 using System.Runtime.CompilerServices;
 using Akka.Actor;
 using AkkaRaft.Core;
+using AkkaRaft.KeyValue.Client;
+using AkkaRaft.KeyValue.Proto;
+using AkkaRaft.KeyValue.Store;
+using AkkaRaft.KeyValue.Wire;
+using Google.Protobuf;
 
 namespace AkkaRaft.KeyValue;
 
@@ -20,8 +25,12 @@ public sealed class KeyValueClient : IDisposable
     private readonly KeySubscriptions _subscriptions = new();
 
     /// <summary>Wraps a Raft client. The caller remains responsible for disposing of it.</summary>
-    public KeyValueClient(RaftClient raftClient) =>
-        (RaftClient, Connection) = (raftClient ?? throw new ArgumentNullException(nameof(raftClient)), new StoreConnection(raftClient));
+    public KeyValueClient(RaftClient raftClient)
+    {
+        ArgumentNullException.ThrowIfNull(raftClient);
+        RaftClient = raftClient;
+        Connection = new StoreConnection(raftClient);
+    }
 
     /// <summary>The underlying Raft client.</summary>
     public RaftClient RaftClient { get; }
@@ -55,8 +64,12 @@ public sealed class KeyValueClient : IDisposable
     /// Returns a client that acts as a user, and shares this client's <see cref="RaftClient"/>. It logs in whenever the store requires it,
     /// so it also works while authentication is off. Disposing of either client has the same effect.
     /// </summary>
-    public KeyValueClient WithUser(string name, string password) =>
-        new(RaftClient) { Connection = new StoreConnection(RaftClient, (name, password)), OwnsRaftClient = OwnsRaftClient, Clock = Clock };
+    public KeyValueClient WithUser(string name, string password) => new(RaftClient)
+    {
+        Connection = new StoreConnection(RaftClient, new Credentials(name, password)),
+        OwnsRaftClient = OwnsRaftClient,
+        Clock = Clock,
+    };
 
     /// <summary>
     /// Logs in, so that <see cref="RaftClient"/> can take backups and snapshots, change members, transfer leadership and activate rules as
@@ -66,7 +79,9 @@ public sealed class KeyValueClient : IDisposable
     /// <exception cref="KeyValueRefusedException">The user or the password is missing or wrong.</exception>
     public async Task<KeyValueLogin> LoginAsync(CancellationToken cancellationToken = default)
     {
-        (await Connection.QueryAsync(new CheckToken(), cancellationToken).ConfigureAwait(false)).OrThrow();
+        // The connection logs in if the store refuses this query.
+        var response = await Connection.QueryAsync(new CheckToken(), cancellationToken).ConfigureAwait(false);
+        response.OrThrow();
         return new KeyValueLogin(Connection.ShareToken());
     }
 
@@ -148,10 +163,8 @@ public sealed class KeyValueClient : IDisposable
     public async IAsyncEnumerable<KeyEntry> ListAsync(
         ValueBytes? prefix = null, [EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
-        KeysListed? page = null;
-        while (page is not { More: false })
+        await foreach (var page in PagesAsync(prefix ?? ValueBytes.Empty, cancellationToken).ConfigureAwait(false))
         {
-            page = await ListPageAsync(prefix ?? "", page?.Items[^1].KeyBytes ?? "", PageItems, cancellationToken).ConfigureAwait(false);
             foreach (var entry in page.Items)
             {
                 yield return entry;
@@ -205,13 +218,18 @@ public sealed class KeyValueClient : IDisposable
     public async IAsyncEnumerable<KeyEvent> WatchAsync(
         ValueBytes prefix, long fromRevision = 0, [EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
-        var (key, end) = KeyRange.OfPrefix(prefix.ToByteString());
-        var query = new WatchKeys { Key = key, RangeEnd = end, FromRevision = fromRevision };
+        var range = KeyRange.OfPrefix(prefix.ToByteString());
+        var query = new WatchKeys { Key = range.Key, RangeEnd = range.End, FromRevision = fromRevision };
         var history = 0L;
         while (true)
         {
             var watched = await WatchOnceAsync(query, history, cancellationToken).ConfigureAwait(false);
-            history = history == 0 ? RaftClient.History : history;
+            if (history == 0)
+            {
+                // The watch's revisions belong to the history of the cluster that answered first.
+                history = RaftClient.History;
+            }
+
             if (watched.CompactedRevision != 0)
             {
                 throw new WatchCompactedException(prefix.ToString(), query.FromRevision, watched.CompactedRevision - 1);
@@ -219,11 +237,11 @@ public sealed class KeyValueClient : IDisposable
 
             foreach (var happened in watched.Events)
             {
-                var kind = happened.Kv.Version > 0 ? KeyEventKind.Set : happened.Expired ? KeyEventKind.Expired : KeyEventKind.Deleted;
-                yield return new KeyEvent(kind, KeyEntry.Of(happened.Kv));
+                yield return new KeyEvent(KindOf(happened), KeyEntry.Of(happened.Kv));
             }
 
-            (query.FromRevision, query.Skip) = (watched.NextRevision, watched.NextSkip);
+            query.FromRevision = watched.NextRevision;
+            query.Skip = watched.NextSkip;
         }
     }
 
@@ -235,7 +253,7 @@ public sealed class KeyValueClient : IDisposable
     /// <param name="subscriber">An actor in this process. Events wait in its mailbox if it is slow.</param>
     /// <param name="prefix">The prefix of the keys; empty for all keys.</param>
     /// <param name="fromRevision">The first revision to report, in the past or in the future; 0 for the next one.</param>
-    /// <returns>False if the actor is already subscribed to this prefix. Nothing changes then, so an actor may subscribe at each restart.</returns>
+    /// <returns>False if the actor already has this subscription. Nothing changes then, so it may subscribe at each restart.</returns>
     public bool Subscribe(IActorRef subscriber, ValueBytes prefix, long fromRevision = 0)
     {
         ArgumentNullException.ThrowIfNull(subscriber);
@@ -256,7 +274,7 @@ public sealed class KeyValueClient : IDisposable
     {
         var askedAt = Clock.GetTimestamp();
         var granted = await GrantLeaseAsync(timeToLive, cancellationToken).ConfigureAwait(false);
-        if (Clock.GetElapsedTime(askedAt) > granted.TimeToLive / 3)
+        if (Clock.GetElapsedTime(askedAt) > granted.TimeToLive / KeyValueLease.RenewalsPerTimeToLive)
         {
             // A slow grant has used up much of the local time to live. Renew to restart it.
             askedAt = Clock.GetTimestamp();
@@ -269,12 +287,17 @@ public sealed class KeyValueClient : IDisposable
     /// <summary>Grants a lease of one second to one year. It expires unless <see cref="KeepLeaseAliveAsync"/> renews it.</summary>
     public async Task<LeaseGranted> GrantLeaseAsync(TimeSpan timeToLive, CancellationToken cancellationToken = default)
     {
-        var grant =
-            new GrantLease { TimeToLive = Math.Min(timeToLive.Ticks, MaxLeaseTicks), Id = Random.Shared.NextInt64(1, long.MaxValue) };
-        var response = await Connection.ProposeAsync(grant, cancellationToken).ConfigureAwait(false);
-        return response.Is(StoreErrors.LeaseExists)
-            ? await GrantLeaseAsync(timeToLive, cancellationToken).ConfigureAwait(false)
-            : new LeaseGranted(grant.Id, new TimeSpan(response.As<LeaseState>().TimeToLive));
+        // The client draws the id, and draws again if it is taken.
+        while (true)
+        {
+            var id = Random.Shared.NextInt64(1, long.MaxValue);
+            var grant = new GrantLease { Id = id, TimeToLive = Math.Min(timeToLive.Ticks, MaxLeaseTicks) };
+            var response = await Connection.ProposeAsync(grant, cancellationToken).ConfigureAwait(false);
+            if (!response.Is(StoreErrors.LeaseExists))
+            {
+                return new LeaseGranted(id, new TimeSpan(response.As<LeaseState>().TimeToLive));
+            }
+        }
     }
 
     /// <summary>Renews a lease for its time to live.</summary>
@@ -291,7 +314,9 @@ public sealed class KeyValueClient : IDisposable
     public async Task<LeaseRevoked> RevokeLeaseAsync(long lease, CancellationToken cancellationToken = default)
     {
         var response = await Connection.ProposeAsync(new RevokeLease { Id = lease }, cancellationToken).ConfigureAwait(false);
-        return response.Is(StoreErrors.LeaseNotFound) ? new(false, 0) : new(true, response.As<LeaseState>().KeyCount);
+        return response.Is(StoreErrors.LeaseNotFound)
+            ? new LeaseRevoked(Found: false, RemovedKeys: 0)
+            : new LeaseRevoked(Found: true, response.As<LeaseState>().KeyCount);
     }
 
     /// <summary>Reads a lease.</summary>
@@ -300,7 +325,7 @@ public sealed class KeyValueClient : IDisposable
     {
         var response = await Connection.QueryAsync(new GetLease { Id = lease }, cancellationToken).ConfigureAwait(false);
         var state = WithLease(response, lease).As<LeaseState>();
-        return new LeaseRead(true, new TimeSpan(state.TimeToLive), new TimeSpan(state.Remaining), state.KeyCount);
+        return new LeaseRead(new TimeSpan(state.TimeToLive), new TimeSpan(state.Remaining), state.KeyCount);
     }
 
     /// <summary>Disposes of the underlying client if it came from <c>Create</c>.</summary>
@@ -323,6 +348,29 @@ public sealed class KeyValueClient : IDisposable
         return (await WatchOnceAsync(query, history: 0, cancellationToken).ConfigureAwait(false)).NextRevision;
     }
 
+    /// <summary>Reads the keys with a prefix page by page, each at the newest revision. There is always at least one page.</summary>
+    internal async IAsyncEnumerable<KeysListed> PagesAsync(ValueBytes prefix, [EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        var page = await ListPageAsync(prefix, ValueBytes.Empty, PageItems, cancellationToken).ConfigureAwait(false);
+        yield return page;
+        while (page.More)
+        {
+            page = await ListPageAsync(prefix, page.Items[^1].KeyBytes, PageItems, cancellationToken).ConfigureAwait(false);
+            yield return page;
+        }
+    }
+
+    private static KeyEventKind KindOf(Event change)
+    {
+        if (change.Kv.Version > 0)
+        {
+            return KeyEventKind.Set;
+        }
+
+        return change.Expired ? KeyEventKind.Expired : KeyEventKind.Deleted;
+    }
+
+    /// <summary>Throws if the lease does not exist. The type is checked first, because <see cref="StoreErrors"/> allocates.</summary>
     private static StoreResponse WithLease(StoreResponse response, long lease) =>
         response.Body is StoreError && response.Is(StoreErrors.LeaseNotFound) ? throw new LeaseLostException(lease) : response;
 

@@ -11,7 +11,7 @@ public static class KeyValueConfiguration
     private static readonly Lazy<Config> Default = new(() => ConfigurationFactory.ParseString(
         """
         akka.actor {
-          serializers.akkaraft-key-value = "AkkaRaft.KeyValue.Store.KeyValueSerializer, AkkaRaft.KeyValue"
+          serializers.akkaraft-key-value = "AkkaRaft.KeyValue.Wire.KeyValueSerializer, AkkaRaft.KeyValue"
           serialization-bindings { "AkkaRaft.KeyValue.Store.IKeyValueMessage, AkkaRaft.KeyValue" = akkaraft-key-value }
         }
         akka.remote.dot-netty.tcp.maximum-frame-size = 2097152b
@@ -21,7 +21,8 @@ public static class KeyValueConfiguration
     public static Config DefaultConfig => Default.Value;
 
     /// <summary>
-    /// The whole configuration of a client of <c>akkaraft</c> nodes: <c>ActorSystem.Create("client", KeyValueConfiguration.ClientConfig)</c>.
+    /// The whole configuration of a client of <c>akkaraft</c> nodes:
+    /// <c>ActorSystem.Create("client", KeyValueConfiguration.ClientConfig)</c>.
     /// It combines <see cref="DefaultConfig"/> and <see cref="Raft.ClientConfig"/>. Its frame size and timeouts match
     /// <c>hocon/cluster.conf</c>.
     /// </summary>

@@ -1,4 +1,5 @@
 using Akka.Event;
+using AkkaRaft.KeyValue.Client;
 using AkkaRaft.Settings;
 
 namespace AkkaRaft.KeyValue;
@@ -11,7 +12,9 @@ namespace AkkaRaft.KeyValue;
 /// </remarks>
 public sealed class KeyValueLease : IAsyncDisposable
 {
-    private const int RenewalsPerTimeToLive = 3;
+    /// <summary>If one renewal is lost, there is time for another.</summary>
+    internal const int RenewalsPerTimeToLive = 3;
+
     private readonly KeyValueClient _client;
     private readonly CancellationTokenSource _lost = new();
     private readonly LeaseRenewal _renewal;
@@ -22,8 +25,7 @@ public sealed class KeyValueLease : IAsyncDisposable
         Id = granted.Id;
         TimeToLive = granted.TimeToLive;
         var local = TimeToLive * (1 - LeaseRenewal.DefaultMaxClockDrift);
-        _renewal = new LeaseRenewal(
-            local, local / RenewalsPerTimeToLive, askedAt, RenewAsync, (_, _) => _ = CancelLostAsync(), client.Clock);
+        _renewal = new LeaseRenewal(local, local / RenewalsPerTimeToLive, askedAt, RenewAsync, OnLost, client.Clock);
         _renewal.Begin();
     }
 
@@ -71,6 +73,8 @@ public sealed class KeyValueLease : IAsyncDisposable
             return false;
         }
     }
+
+    private void OnLost(string why, Exception? cause) => _ = CancelLostAsync();
 
     private async Task CancelLostAsync()
     {

@@ -28,15 +28,21 @@ public static class KeyValueLocks
             await client.SetAsync(key, holder, lease.Id, stop.Token).ConfigureAwait(false);
             while (true)
             {
-                var (queue, revision) = await QueueAsync(client, name, stop.Token).ConfigureAwait(false);
-                var place = queue.FindIndex(entry => entry.Key == key);
-                if (place == 0)
+                var queue = await QueueAsync(client, name, stop.Token).ConfigureAwait(false);
+                var place = queue.Entries.FindIndex(entry => entry.Key == key);
+                if (place < 0)
                 {
-                    return new KeyValueLock(lease, queue[0]);
+                    throw new LeaseLostException(lease.Id);
                 }
 
-                var predecessor = place > 0 ? queue[place - 1] : throw new LeaseLostException(lease.Id);
-                await AwaitRemovalAsync(client, predecessor.Key, revision + 1, stop.Token).ConfigureAwait(false);
+                if (place == 0)
+                {
+                    return new KeyValueLock(lease, queue.Entries[0]);
+                }
+
+                // Each contender watches only its predecessor, so a release wakes one of them and not all.
+                var predecessor = queue.Entries[place - 1];
+                await AwaitRemovalAsync(client, predecessor.Key, queue.Revision + 1, stop.Token).ConfigureAwait(false);
             }
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
@@ -54,8 +60,8 @@ public static class KeyValueLocks
     /// <returns>The holder's entry in the queue, or null if nobody holds the lock.</returns>
     public static async Task<KeyEntry?> HolderAsync(this KeyValueClient client, string name, CancellationToken cancellationToken = default)
     {
-        var (queue, _) = await QueueAsync(client, name, cancellationToken).ConfigureAwait(false);
-        return queue.Count > 0 ? queue[0] : null;
+        var queue = await QueueAsync(client, name, cancellationToken).ConfigureAwait(false);
+        return queue.Entries.FirstOrDefault();
     }
 
     /// <summary>Formats a lease id the way etcd's clients do in lock keys.</summary>
@@ -64,20 +70,13 @@ public static class KeyValueLocks
     private static string KeyOf(string name, long lease) => $"{name}/{HexOf(lease)}";
 
     /// <summary>The lock's keys in creation order. Ignores other keys with the same prefix, such as those of nested locks.</summary>
-    private static async Task<(List<KeyEntry> Queue, long Revision)> QueueAsync(
-        KeyValueClient client, string name, CancellationToken cancellationToken)
+    private static async Task<LockQueue> QueueAsync(KeyValueClient client, string name, CancellationToken cancellationToken)
     {
-        List<KeysListed> pages = [];
-        while (pages is [] or [.., { More: true }])
-        {
-            var after = pages.LastOrDefault()?.Items[^1].KeyBytes ?? "";
-            pages.Add(await client.ListPageAsync($"{name}/", after, 1_000, cancellationToken).ConfigureAwait(false));
-        }
-
-        // Earlier versions wrote the lease in decimal, and such a holder may outlast an upgrade.
-        var queue = pages.SelectMany(page => page.Items)
-            .Where(entry => entry.Lease != 0 && (entry.Key == KeyOf(name, entry.Lease) || entry.Key == $"{name}/{entry.Lease}"));
-        return ([.. queue.OrderBy(entry => entry.CreateRevision)], pages.Min(page => page.Revision));
+        var pages = await client.PagesAsync($"{name}/", cancellationToken).ToListAsync(cancellationToken).ConfigureAwait(false);
+        var contenders = pages.SelectMany(page => page.Items)
+            .Where(entry => entry.Lease != 0 && entry.Key == KeyOf(name, entry.Lease))
+            .OrderBy(entry => entry.CreateRevision);
+        return new LockQueue([.. contenders], pages.Min(page => page.Revision));
     }
 
     /// <summary>Waits until a key is removed. It may return early, so the caller must check again.</summary>
@@ -93,28 +92,7 @@ public static class KeyValueLocks
             // The key may be removed already: the caller reads the queue again.
         }
     }
-}
 
-/// <summary>A lock, or leadership of an election, that is held until it is disposed of or lost.</summary>
-public sealed class KeyValueLock : IAsyncDisposable
-{
-    private readonly KeyValueLease _lease;
-
-    internal KeyValueLock(KeyValueLease lease, KeyEntry entry) => (_lease, Key, FencingToken) = (lease, entry.Key, entry.CreateRevision);
-
-    /// <summary>The holder's key in the lock's queue.</summary>
-    public string Key { get; }
-
-    /// <summary>
-    /// A token that increases with each holder. The protected resource should reject tokens lower than the highest it has seen, because a
-    /// paused holder may still act after losing the lock.
-    /// </summary>
-    public long FencingToken { get; }
-
-    /// <summary>Cancelled before the lock's lease can expire. Stop the work that the lock guards.</summary>
-    /// <remarks>If another client deletes the key or revokes the lease, only <see cref="FencingToken"/> protects the resource.</remarks>
-    public CancellationToken Lost => _lease.Lost;
-
-    /// <summary>Releases the lock to the next process in the queue.</summary>
-    public ValueTask DisposeAsync() => _lease.DisposeAsync();
+    /// <summary>The contenders of a lock, and the revision of the oldest page that was read.</summary>
+    private sealed record LockQueue(List<KeyEntry> Entries, long Revision);
 }

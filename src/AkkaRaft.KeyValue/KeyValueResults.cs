@@ -92,8 +92,7 @@ public sealed record LeaseGranted(long Id, TimeSpan TimeToLive);
 public sealed record LeaseRevoked(bool Found, int RemovedKeys);
 
 /// <summary>The state of a lease.</summary>
-/// <param name="Found">Whether the lease exists.</param>
 /// <param name="TimeToLive">The time to live that was granted.</param>
 /// <param name="Remaining">How much of the time to live is left.</param>
 /// <param name="Keys">How many keys are attached to the lease.</param>
-public sealed record LeaseRead(bool Found, TimeSpan TimeToLive, TimeSpan Remaining, int Keys);
+public sealed record LeaseRead(TimeSpan TimeToLive, TimeSpan Remaining, int Keys);

@@ -2,9 +2,7 @@ using AkkaRaft.Client;
 using AkkaRaft.Core;
 using AkkaRaft.Core.Log;
 using AkkaRaft.EndToEnd.Harness;
-using AkkaRaft.EndToEnd.KeyValue;
 using AkkaRaft.KeyValue;
-using AkkaRaft.KeyValue.Store;
 using AkkaRaft.Node.Hosting;
 
 namespace AkkaRaft.EndToEnd;
@@ -20,7 +18,7 @@ public sealed class SessionTests
         await using var raw = new RawClient();
         await ClusterChecks.LeaderAsync(cluster);
         var session = (await raw.AskAsync(cluster.Contacts, new OpenSession(TimeSpan.FromMinutes(10)))).OpenedSession!.Value;
-        SessionCommand Once(string value) => new(session, 1, 0, raw.Encode(new StoreRequest(TestStore.Put("once", value))));
+        SessionCommand Once(string value) => new(session, 1, 0, raw.Encode(new SetKey("once", value)));
         var first = await raw.AskAsync(cluster.Contacts, Once("first"));
         await Task.WhenAll(Enumerable.Range(0, 300).Select(i => cluster.SetAsync($"key{i}", "value")));
         await Eventually.IsTrueAsync("all nodes to have snapshots", () => Task.FromResult(

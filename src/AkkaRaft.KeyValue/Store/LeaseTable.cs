@@ -1,12 +1,16 @@
 using System.Collections.Immutable;
-using System.Runtime.InteropServices;
+using AkkaRaft.KeyValue.Proto;
+using Google.Protobuf;
 
 namespace AkkaRaft.KeyValue.Store;
 
-/// <summary>Times are ticks of replicated time.</summary>
+/// <summary>A lease. Its times are ticks of replicated time.</summary>
 internal sealed record StoredLease(long TimeToLive, long ExpiresAt = StoredLease.NotStarted)
 {
     public const long NotStarted = long.MaxValue;
+
+    /// <summary>A lease whose countdown has not started has its whole time to live left.</summary>
+    public long RemainingAt(long now) => Math.Min(TimeToLive, ExpiresAt - now);
 }
 
 /// <summary>
@@ -15,6 +19,7 @@ internal sealed record StoredLease(long TimeToLive, long ExpiresAt = StoredLease
 /// </summary>
 internal sealed class LeaseTable
 {
+    /// <summary>The longest lease that etcd grants.</summary>
     public const long MaxSeconds = 9_000_000_000;
 
     /// <summary>How much a lease counts toward the quota.</summary>
@@ -22,13 +27,14 @@ internal sealed class LeaseTable
 
     private static readonly SortedSet<ByteString> NoKeys = new(KeyComparer.Instance);
 
-    private readonly SortedSet<(long At, long Id)> _deadlines = [];
+    private readonly SortedSet<Deadline> _deadlines = [];
     private readonly Dictionary<long, SortedSet<ByteString>> _keys = [];
 
     public ImmutableSortedDictionary<long, StoredLease> ById { get; private set; } = ImmutableSortedDictionary<long, StoredLease>.Empty;
 
     public int Count => _deadlines.Count;
 
+    /// <summary>The sum of the hashes of all leases.</summary>
     public UInt128 Hash { get; private set; }
 
     /// <summary>Ignores expired leases, whose keys may not all be removed yet.</summary>
@@ -37,57 +43,94 @@ internal sealed class LeaseTable
     /// <summary>The caller must not change the result.</summary>
     public SortedSet<ByteString> KeysOf(long id) => _keys.GetValueOrDefault(id, NoKeys);
 
-    public IMessage Describe(long id, long now, bool withKeys = false) => Find(id, now) is { } lease
-        ? new LeaseState
+    public IMessage Describe(long id, long now, bool withKeys = false)
+    {
+        if (Find(id, now) is not { } lease)
         {
-            TimeToLive = lease.TimeToLive, Remaining = Math.Min(lease.TimeToLive, lease.ExpiresAt - now), KeyCount = KeysOf(id).Count,
-            Keys = { withKeys ? KeysOf(id) : [] },
+            return StoreErrors.LeaseNotFound;
         }
-        : StoreErrors.LeaseNotFound;
+
+        var keys = KeysOf(id);
+        return new LeaseState
+        {
+            TimeToLive = lease.TimeToLive,
+            Remaining = lease.RemainingAt(now),
+            KeyCount = keys.Count,
+            Keys = { withKeys ? keys : NoKeys },
+        };
+    }
 
     /// <summary>Grants or renews a lease. The minimum is a second, because replicated time advances in steps of half a second.</summary>
     public LeaseState Start(long id, long timeToLive)
     {
-        Put(id, new StoredLease(Math.Max(timeToLive, TimeSpan.TicksPerSecond)));
-        return new LeaseState { TimeToLive = ById[id].TimeToLive };
+        var lease = new StoredLease(Math.Max(timeToLive, TimeSpan.TicksPerSecond));
+        Put(id, lease);
+        return new LeaseState { TimeToLive = lease.TimeToLive };
     }
 
     public void Put(long id, StoredLease lease)
     {
         Remove(id);
-        (ById, Hash) = (ById.Add(id, lease), Hash + StoreSnapshot.HashOf(id, lease.TimeToLive, lease.ExpiresAt));
-        _deadlines.Add((lease.ExpiresAt, id));
+        ById = ById.Add(id, lease);
+        Hash += HashOf(id, lease);
+        _deadlines.Add(new Deadline(lease.ExpiresAt, id));
     }
 
     public void Remove(long id)
     {
         if (ById.TryGetValue(id, out var lease))
         {
-            (ById, Hash) = (ById.Remove(id), Hash - StoreSnapshot.HashOf(id, lease.TimeToLive, lease.ExpiresAt));
-            _deadlines.Remove((lease.ExpiresAt, id));
+            ById = ById.Remove(id);
+            Hash -= HashOf(id, lease);
+            _deadlines.Remove(new Deadline(lease.ExpiresAt, id));
         }
     }
 
+    /// <summary>Moves a key from one lease to another. The id 0 means no lease.</summary>
     public void Move(ReadOnlySpan<byte> key, long from, long to)
     {
-        if (_keys.TryGetValue(from, out var former) && former.Remove(ByteString.CopyFrom(key)) && former.Count == 0)
+        if (_keys.TryGetValue(from, out var former))
         {
-            _keys.Remove(from);
+            former.Remove(ByteString.CopyFrom(key));
+            if (former.Count == 0)
+            {
+                _keys.Remove(from);
+            }
         }
 
-        if (to != 0)
+        if (to == 0)
         {
-            (CollectionsMarshal.GetValueRefOrAddDefault(_keys, to, out _) ??= new(KeyComparer.Instance)).Add(ByteString.CopyFrom(key));
+            return;
+        }
+
+        if (!_keys.TryGetValue(to, out var keys))
+        {
+            keys = new SortedSet<ByteString>(KeyComparer.Instance);
+            _keys.Add(to, keys);
+        }
+
+        keys.Add(ByteString.CopyFrom(key));
+    }
+
+    /// <summary>The lease that expired first, or null if none has expired.</summary>
+    public long? NextExpired(long now) => Count > 0 && _deadlines.Min.At <= now ? _deadlines.Min.Lease : null;
+
+    /// <summary>Starts the countdown of the leases that were granted or renewed since the clock last advanced.</summary>
+    public void SetDeadlines(long now)
+    {
+        while (Count > 0 && _deadlines.Max.At == StoredLease.NotStarted)
+        {
+            var id = _deadlines.Max.Lease;
+            var lease = ById[id];
+            Put(id, lease with { ExpiresAt = now + lease.TimeToLive });
         }
     }
 
-    public long? NextExpired(long now) => Count > 0 && _deadlines.Min is var next && next.At <= now ? next.Id : null;
+    private static UInt128 HashOf(long id, StoredLease lease) => Hashes.Of(id, lease.TimeToLive, lease.ExpiresAt);
 
-    public void SetDeadlines(long now)
+    /// <summary>Ordered by time and then by id, so that all servers expire leases in the same order.</summary>
+    private readonly record struct Deadline(long At, long Lease) : IComparable<Deadline>
     {
-        while (Count > 0 && _deadlines.Max is (StoredLease.NotStarted, var id))
-        {
-            Put(id, ById[id] with { ExpiresAt = now + ById[id].TimeToLive });
-        }
+        public int CompareTo(Deadline other) => At != other.At ? At.CompareTo(other.At) : Lease.CompareTo(other.Lease);
     }
 }

@@ -1,7 +1,10 @@
+using AkkaRaft.KeyValue.Proto;
+using Google.Protobuf;
 using static AkkaRaft.KeyValue.Proto.RangeRequest.Types;
 
 namespace AkkaRaft.KeyValue.Store;
 
+/// <summary>Runs etcd's range requests on the keys, or on a capture of them.</summary>
 internal static class RangeReader
 {
     /// <summary>The size limit of a page for <see cref="KeyValueClient"/>. A page with only one key may exceed it.</summary>
@@ -10,25 +13,50 @@ internal static class RangeReader
     /// <summary>How much larger a key can be in a message than in its record.</summary>
     public const int OverheadBytes = 20;
 
-    public static StoreError? Validate(RangeRequest range) =>
-        range.Key.IsEmpty ? StoreErrors.EmptyKey
-        : Enum.IsDefined(range.SortOrder) && Enum.IsDefined(range.SortTarget) ? null : StoreErrors.InvalidSort;
+    public static StoreError? Validate(RangeRequest range)
+    {
+        if (range.Key.IsEmpty)
+        {
+            return StoreErrors.EmptyKey;
+        }
 
-    public static StoreError? CheckRevision(VersionedKeys keys, long revision) =>
-        revision > keys.Revision ? StoreErrors.FutureRevision
-        : revision > 0 && revision < keys.CompactedRevision ? StoreErrors.Compacted : null;
+        return Enum.IsDefined(range.SortOrder) && Enum.IsDefined(range.SortTarget) ? null : StoreErrors.InvalidSort;
+    }
 
+    public static StoreError? CheckRevision(VersionedKeys keys, long revision)
+    {
+        if (revision > keys.Revision)
+        {
+            return StoreErrors.FutureRevision;
+        }
+
+        return revision > 0 && revision < keys.CompactedRevision ? StoreErrors.Compacted : null;
+    }
+
+    /// <summary>Returns null if the request can be run.</summary>
+    public static StoreError? Check(VersionedKeys keys, RangeRequest range) => Validate(range) ?? CheckRevision(keys, range.Revision);
+
+    /// <summary>Runs a request that has passed <see cref="Check"/>.</summary>
     public static RangeResponse Read(VersionedKeys keys, RangeRequest range)
     {
-        var (records, count, more) = Select(keys, range);
-        var response = new RangeResponse { Header = new() { Revision = keys.Revision }, Count = count, More = more };
-        records.ForEach(record => response.Kvs.Add(record.ToMessage(range.KeysOnly)));
+        var selected = Select(keys, range);
+        var response = new RangeResponse { Header = new() { Revision = keys.Revision }, Count = selected.Count, More = selected.More };
+        foreach (var record in selected.Records)
+        {
+            response.Kvs.Add(record.ToMessage(range.KeysOnly));
+        }
+
         return response;
     }
 
     /// <summary>Reads keys in order without counting the rest, so that a page of a large range is cheap.</summary>
-    public static RangeResponse ReadPage(VersionedKeys keys, RangeRequest range)
+    public static IMessage ReadPage(VersionedKeys keys, RangeRequest range)
     {
+        if (Check(keys, range) is { } error)
+        {
+            return error;
+        }
+
         var page = new RangeResponse { Header = range.Revision > 0 ? new() { Revision = range.Revision } : null };
         var sizeBytes = 0;
         foreach (var record in keys.In(new(range.Key, range.RangeEnd), range.Revision))
@@ -47,27 +75,45 @@ internal static class RangeReader
     }
 
     /// <summary>Counts, filters, sorts and limits, in that order. Ties stay in key order.</summary>
-    public static (List<KeyRecord> Records, long Count, bool More) Select(VersionedKeys keys, RangeRequest range)
+    public static Selection Select(VersionedKeys keys, RangeRequest range)
     {
-        var limit = range.Limit is > 0 and < int.MaxValue ? (int)range.Limit : int.MaxValue;
-        var isDescending = range.SortOrder == SortOrder.Descend;
-        var needsSort = isDescending || range.SortTarget != SortTarget.Key;
-        var (records, count) = (new List<KeyRecord>(), 0L);
+        var limit = LimitOf(range);
+        var needsSort = range.SortOrder == SortOrder.Descend || range.SortTarget != SortTarget.Key;
+        var records = new List<KeyRecord>();
+        var count = 0L;
         foreach (var record in keys.In(new(range.Key, range.RangeEnd), range.Revision))
         {
             count++;
-            if (!range.CountOnly && (needsSort || records.Count <= limit)
-                && IsBetween(record.Head.ModRevision, range.MinModRevision, range.MaxModRevision)
-                && IsBetween(record.Head.CreateRevision, range.MinCreateRevision, range.MaxCreateRevision))
+
+            // Without sorting, one record beyond the limit is enough to know that there are more.
+            var isNeeded = !range.CountOnly && (needsSort || records.Count <= limit);
+            if (isNeeded && PassesFilters(record.Head, range))
             {
                 records.Add(record);
             }
         }
 
-        IEnumerable<KeyRecord> sorted = isDescending ? records.OrderDescending(OrderOf(range.SortTarget))
-            : needsSort ? records.Order(OrderOf(range.SortTarget)) : records;
-        return (records.Count > 1 ? [.. sorted.Take(limit)] : records, count, records.Count > limit);
+        if (records.Count <= 1)
+        {
+            return new Selection(records, count, More: false);
+        }
+
+        var ordered = needsSort ? Sort(records, range) : records;
+        return new Selection([.. ordered.Take(limit)], count, More: records.Count > limit);
     }
+
+    /// <summary>The most keys to return. In a request, 0 means no limit.</summary>
+    public static int LimitOf(RangeRequest range) => range.Limit is > 0 and < int.MaxValue ? (int)range.Limit : int.MaxValue;
+
+    private static IEnumerable<KeyRecord> Sort(List<KeyRecord> records, RangeRequest range)
+    {
+        var order = OrderOf(range.SortTarget);
+        return range.SortOrder == SortOrder.Descend ? records.OrderDescending(order) : records.Order(order);
+    }
+
+    private static bool PassesFilters(KeyHead head, RangeRequest range) =>
+        IsBetween(head.ModRevision, range.MinModRevision, range.MaxModRevision)
+        && IsBetween(head.CreateRevision, range.MinCreateRevision, range.MaxCreateRevision);
 
     private static bool IsBetween(long revision, long min, long max) => revision >= min && (max == 0 || revision <= max);
 
@@ -79,4 +125,7 @@ internal static class RangeReader
         SortTarget.Value => a.Value.SequenceCompareTo(b.Value),
         _ => a.Key.SequenceCompareTo(b.Key),
     });
+
+    /// <summary>The records to return. <c>Count</c> includes those that filters and the limit have left out.</summary>
+    public readonly record struct Selection(List<KeyRecord> Records, long Count, bool More);
 }

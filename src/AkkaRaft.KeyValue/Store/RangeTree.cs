@@ -1,3 +1,5 @@
+using Google.Protobuf;
+
 namespace AkkaRaft.KeyValue.Store;
 
 /// <summary>
@@ -13,18 +15,20 @@ internal sealed class RangeTree<T>
     {
         var limit = range.Limit;
         var node = _root;
-        while (node?.Locate(range.Key, limit) is { } side and not 0)
+        while (node is not null)
         {
+            var side = node.Locate(range.Key, limit);
+            if (side == 0)
+            {
+                return node.Value;
+            }
+
             node = side < 0 ? node.Left : node.Right;
         }
 
-        if (node is null)
-        {
-            node = new Node(range.Key, limit);
-            _root = Insert(_root, node);
-        }
-
-        return node.Value;
+        var added = new Node(range.Key, limit);
+        _root = Insert(_root, added);
+        return added.Value;
     }
 
     public void Remove(KeyRange range) => _root = Remove(_root, range.Key, range.Limit);
@@ -62,11 +66,25 @@ internal sealed class RangeTree<T>
         if (node.Locate(added.Start, added.Limit) < 0)
         {
             var left = Insert(node.Left, added);
-            return left.Priority > node.Priority ? left.With(left.Left, node.With(left.Right, node.Right)) : node.With(left, node.Right);
+            node.With(left, node.Right);
+            return left.Priority > node.Priority ? RotateRight(node, left) : node;
         }
 
         var right = Insert(node.Right, added);
-        return right.Priority > node.Priority ? right.With(node.With(node.Left, right.Left), right.Right) : node.With(node.Left, right);
+        node.With(node.Left, right);
+        return right.Priority > node.Priority ? RotateLeft(node, right) : node;
+    }
+
+    private static Node RotateRight(Node parent, Node left)
+    {
+        parent.With(left.Right, parent.Right);
+        return left.With(left.Left, parent);
+    }
+
+    private static Node RotateLeft(Node parent, Node right)
+    {
+        parent.With(parent.Left, right.Left);
+        return right.With(parent, right.Right);
     }
 
     private static Node? Remove(Node? node, ByteString start, ByteString? limit) => node?.Locate(start, limit) switch

@@ -6,10 +6,13 @@ namespace AkkaRaft.KeyValue.Store;
 /// </summary>
 internal sealed class RecordTree
 {
+    /// <summary>Small enough that copying a node after a capture is cheap, and large enough to keep the tree shallow.</summary>
     private const int Capacity = 32;
 
     /// <summary>A node below this size is merged with a neighbor if both fit into one node.</summary>
     private const int JoinBelow = Capacity / 4;
+
+    /// <summary>A merged node has room left, so that the next insert does not split it again.</summary>
     private const int JoinUpTo = Capacity * 3 / 4;
 
     /// <summary>Nodes with this owner are not shared with a capture. Each capture replaces the owner.</summary>
@@ -43,6 +46,7 @@ internal sealed class RecordTree
         _root = Own(_root);
         if (_root.Count == Capacity)
         {
+            // Full nodes are split on the way down, and the root needs a parent for that.
             var above = new Node(_owner, isLeaf: false);
             above.Insert(0, null, _root);
             _root = above;
@@ -97,7 +101,8 @@ internal sealed class RecordTree
         foreach (var leaf in _root.LeavesFrom(first))
         {
             var found = leaf.Find(first.Span);
-            for (var at = found < 0 ? ~found : found; at < leaf.Count; at++)
+            var start = found < 0 ? ~found : found;
+            for (var at = start; at < leaf.Count; at++)
             {
                 yield return leaf.Records[at]!;
             }
@@ -111,6 +116,7 @@ internal sealed class RecordTree
         return new(_root) { Count = Count };
     }
 
+    /// <summary>Returns a node that may be changed: the node itself, or a copy if a capture shares it.</summary>
     private Node Own(Node node) => node.Owner == _owner ? node : node.CopyFrom(0, _owner);
 
     /// <summary>Splits a full child in half. For ascending keys, the left node stays almost full instead.</summary>
@@ -134,6 +140,8 @@ internal sealed class RecordTree
         var at = node.ChildFor(key);
         children[at] = Own(children[at]);
         RemoveFrom(children[at], key);
+
+        // The first child merges with its right neighbor, and every other child with its left one.
         var left = Math.Max(at - 1, 0);
         if (children[at].Count < JoinBelow && node.Count > 1 && children[left].Count + children[left + 1].Count <= JoinUpTo)
         {
@@ -157,7 +165,8 @@ internal sealed class RecordTree
         /// <summary>The position of a key, or the complement of its insertion position.</summary>
         public int Find(ReadOnlySpan<byte> key, int low = 0)
         {
-            for (var high = Count - 1; low <= high;)
+            var high = Count - 1;
+            while (low <= high)
             {
                 var middle = (low + high) >>> 1;
                 var order = KeyRecord.KeyOf(Records[middle]).SequenceCompareTo(key);
@@ -166,7 +175,14 @@ internal sealed class RecordTree
                     return middle;
                 }
 
-                (low, high) = order < 0 ? (middle + 1, high) : (low, middle - 1);
+                if (order < 0)
+                {
+                    low = middle + 1;
+                }
+                else
+                {
+                    high = middle - 1;
+                }
             }
 
             return ~low;

@@ -1,6 +1,6 @@
 namespace AkkaRaft.KeyValue.Store;
 
-/// <summary>A queue of numbered records that have left the tree. The history refers to them here instead of copying them.</summary>
+/// <summary>A queue of numbered records that have left the tree. The undo log refers to them here instead of copying them.</summary>
 internal sealed class RetiredRecords
 {
     private const int ChunkLength = 256;

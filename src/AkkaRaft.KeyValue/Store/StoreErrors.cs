@@ -1,8 +1,9 @@
+using AkkaRaft.KeyValue.Proto;
 using static AkkaRaft.KeyValue.KeyValueError;
 
 namespace AkkaRaft.KeyValue.Store;
 
-/// <summary>etcd clients recognize errors by their exact text, so these texts must not change.</summary>
+/// <summary>The store's errors. etcd clients recognize them by their exact text, so these texts must not change.</summary>
 internal static class StoreErrors
 {
     public static StoreError EmptyKey => Of(InvalidArgument, "key is not provided");

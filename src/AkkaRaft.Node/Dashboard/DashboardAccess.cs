@@ -1,7 +1,8 @@
 using System.Collections.Concurrent;
 using System.Security.Cryptography;
 using System.Text;
-using AkkaRaft.KeyValue.Store;
+using AkkaRaft.KeyValue.Auth;
+using AkkaRaft.KeyValue.Client;
 using Google.Protobuf;
 
 namespace AkkaRaft.Node.Dashboard;
@@ -54,13 +55,16 @@ internal sealed record AccessView(long History, ulong Revision, bool HasCaughtUp
     /// <summary>Returns null if nothing has changed since <paramref name="last"/>, or if the node has no state yet.</summary>
     public static AccessView? Read(LocalStore local, bool hasCaughtUp, AccessView? last)
     {
-        using var scope = local.Enter(out var store);
-        var (history, auth) = (local.Server.Position().History, store.Metadata.Auth);
-        var roots = auth.Users.Where(user => user.Value.Password is not null && user.Value.Roles.Contains(AuthTable.Root))
-            .Select(user => new RootUser(user.Key, user.Value.Password.Salt.ToBase64(), user.Value.Password.Verifier.ToBase64()));
-        return history == 0 || (history, auth.Revision, hasCaughtUp) == (last?.History, last?.Revision, last?.HasCaughtUp)
-            ? null
-            : new AccessView(history, auth.Revision, hasCaughtUp, store.Auth.IsEnabled, [.. roots]);
+        var now = local.ReadRootUsers();
+        var isUnchanged = last is not null && last.History == now.History && last.Revision == now.Revision
+            && last.HasCaughtUp == hasCaughtUp;
+        if (now.History == 0 || isUnchanged)
+        {
+            return null;
+        }
+
+        var roots = now.Passwords.Select(user => new RootUser(user.Key, user.Value.Salt.ToBase64(), user.Value.Verifier.ToBase64()));
+        return new AccessView(now.History, now.Revision, hasCaughtUp, now.IsAuthEnabled, [.. roots]);
     }
 }
 

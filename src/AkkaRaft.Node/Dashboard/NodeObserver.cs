@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using System.IO.Pipes;
 using Akka.Actor;
 using Akka.Configuration;
+using AkkaRaft.KeyValue.Client;
 using AkkaRaft.KeyValue.Proto;
 using AkkaRaft.KeyValue.Store;
 using Google.Protobuf;

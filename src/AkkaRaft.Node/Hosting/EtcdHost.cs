@@ -3,7 +3,7 @@ using System.Net.Sockets;
 using System.Security.Cryptography.X509Certificates;
 using Akka.Actor;
 using AkkaRaft.Etcd;
-using AkkaRaft.KeyValue.Store;
+using AkkaRaft.KeyValue.Client;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Server.Kestrel.Https;
@@ -60,14 +60,11 @@ internal static class EtcdHost
 
     private static async Task<bool> HasPasswordsAsync(ActorSystem system, CancellationToken stop)
     {
-        await LocalStore.Of(system).WhenAttached.WaitAsync(stop);
-        using var member = new LocalMember(LocalStore.Of(system));
-        while (!await member.TryCatchUpAsync(LocalMember.Timeout).WaitAsync(stop))
-        {
-            await Task.Delay(TimeSpan.FromSeconds(1), stop);
-        }
-
-        return member.Peek(store => store.Auth.IsEnabled);
+        var local = LocalStore.Of(system);
+        await local.WhenAttached.WaitAsync(stop);
+        using var client = new LocalClient(local);
+        await client.WhenCaughtUpAsync(stop);
+        return local.IsAuthEnabled;
     }
 
     private static HttpsConnectionAdapterOptions? HttpsOf(EtcdSettings settings) => settings.Chain.Count == 0 ? null : new()

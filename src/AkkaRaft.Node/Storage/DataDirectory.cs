@@ -1,7 +1,7 @@
 using System.Text;
 using System.Text.Json;
 using AkkaRaft.Journal;
-using AkkaRaft.KeyValue.Store;
+using AkkaRaft.KeyValue.Wire;
 using static System.IO.Path;
 
 namespace AkkaRaft.Node.Storage;

@@ -7,7 +7,7 @@ using AkkaRaft.Core.Sessions;
 using AkkaRaft.Core.Snapshots;
 using AkkaRaft.Journal;
 using AkkaRaft.KeyValue;
-using AkkaRaft.KeyValue.Store;
+using AkkaRaft.KeyValue.Wire;
 using AkkaRaft.Requests;
 using AkkaRaft.Snapshots;
 

@@ -142,7 +142,8 @@ internal sealed class FuzzInputs(int seed)
     private byte[] Damage(byte[] bytes)
     {
         var at = _random.Next(bytes.Length + 1);
-        var (head, tail) = (bytes[..at], bytes[at..]);
+        var head = bytes[..at];
+        var tail = bytes[at..];
         byte[] damaged = _random.Next(6) switch
         {
             0 => head,

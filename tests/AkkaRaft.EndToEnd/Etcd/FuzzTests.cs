@@ -32,7 +32,9 @@ public sealed class FuzzTests(ITestOutputHelper output) : IDisposable
         await cluster.WaitForEtcdAsync(0);
         _http.BaseAddress = new Uri(cluster.EtcdUrls[0]);
         using var etcd = new Stubs(cluster.EtcdUrls[0]);
-        var (megabytes, root, guest) = (new List<long>(), new Metadata(), default(string));
+        var megabytes = new List<long>();
+        var root = new Metadata();
+        var guest = default(string);
         for (var first = 0; first < Inputs && _faults.Count < 20; first += RoundSize)
         {
             if (first == Inputs / 10 * 8)

@@ -22,7 +22,8 @@ public sealed class GrpcFaultTests(ITestOutputHelper output)
     public async Task Under_kills_and_pauses_the_history_is_linearizable_and_watches_deliver_each_event_once_and_in_order()
     {
         await using var cluster = await TestCluster.StartWithEtcdAsync(overrides: FrequentSnapshots);
-        var (clock, urls) = (Stopwatch.StartNew(), cluster.EtcdUrls);
+        var clock = Stopwatch.StartNew();
+        var urls = cluster.EtcdUrls;
         var availability = new Availability(new FaultLog(() => clock.Elapsed));
         await using var workload = new Workload(i => new GrpcRegisters(urls[i % 3]), 24, seed: 1, () => clock.Elapsed, availability);
         await ProgressAsync(workload);
@@ -87,7 +88,8 @@ public sealed class GrpcFaultTests(ITestOutputHelper output)
         await AssertFailsAsync(StatusCode.Unavailable, "etcdserver: no leader", strict.NextAsync());
         await AssertFailsAsync(StatusCode.Unavailable, "etcdserver: no leader", isolated.Kv.RangeAsync(local, requireLeader).ResponseAsync);
         await isolated.Kv.RangeAsync(local);
-        var (stuckAt, writes) = ((await cluster.Client.StatusAsync(cluster.Contacts[2])).LastLogIndex, 0);
+        var stuckAt = (await cluster.Client.StatusAsync(cluster.Contacts[2])).LastLogIndex;
+        var writes = 0;
         await Eventually.IsTrueAsync("the others to discard the entries that node3 needs", async () =>
         {
             await Task.WhenAll(Enumerable.Range(0, 10).Select(key => cluster.SetAsync($"k/{key}", $"{writes++}")));
@@ -144,7 +146,8 @@ public sealed class GrpcFaultTests(ITestOutputHelper output)
     /// <summary>Watches everything up to the key <c>end</c>. If the stream breaks, it resumes on the next member.</summary>
     private static async Task<List<Event>> FollowAsync(IReadOnlyList<string> urls)
     {
-        var (events, attempts) = (new List<Event>(), 0);
+        var events = new List<Event>();
+        var attempts = 0;
         await Eventually.IsTrueAsync("the last event", async () =>
         {
             using var etcd = new Stubs(urls[attempts++ % urls.Count]);
@@ -185,7 +188,8 @@ public sealed class GrpcFaultTests(ITestOutputHelper output)
 
         public async Task<RegisterOutput> ExecuteAsync(RegisterInput input)
         {
-            var (key, options) = (Bytes(input.Key), new CallOptions(deadline: DateTime.UtcNow.AddSeconds(1)));
+            var key = Bytes(input.Key);
+            var options = new CallOptions(deadline: DateTime.UtcNow.AddSeconds(1));
             switch (input)
             {
                 case WriteRegister { Value: { } value }:

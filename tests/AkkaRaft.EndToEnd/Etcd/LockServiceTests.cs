@@ -37,7 +37,8 @@ public sealed class LockServiceTests(LimitedNode node) : IDisposable
     public async Task A_retry_keeps_waiting_when_its_first_attempt_leaves_the_queue()
     {
         using var leaving = node.Connect();
-        var (holder, lease) = (await LockAsync(_etcd, "retried"), await _etcd.GrantAsync());
+        var holder = await LockAsync(_etcd, "retried");
+        var lease = await _etcd.GrantAsync();
         var first = LockAsync(leaving, "retried", lease);
         await AssertWaitsAsync(first, "retried/");
         var retry = LockAsync(_etcd, "retried", lease);
@@ -55,7 +56,8 @@ public sealed class LockServiceTests(LimitedNode node) : IDisposable
     [Fact]
     public async Task A_waiter_whose_lease_has_ended_never_gets_the_lock()
     {
-        var (holder, lease) = (await LockAsync(_etcd, "revoked"), await _etcd.GrantAsync());
+        var holder = await LockAsync(_etcd, "revoked");
+        var lease = await _etcd.GrantAsync();
         var waiter = LockAsync(_etcd, "revoked", lease);
         await AssertWaitsAsync(waiter, "revoked/");
 

@@ -17,7 +17,8 @@ public sealed class WatchStreamTests(LimitedNode node) : IDisposable
         var history = await PutManyAsync(2500);
         using var watch = _etcd.Watch();
         await watch.SendAsync(new() { CreateRequest = new() { Key = Bytes("progress"), StartRevision = history.Min() } });
-        var (seen, writing) = (new List<long>(), PutManyAsync(1000));
+        var seen = new List<long>();
+        var writing = PutManyAsync(1000);
         do
         {
             await watch.SendAsync(new() { ProgressRequest = new() });
@@ -53,7 +54,8 @@ public sealed class WatchStreamTests(LimitedNode node) : IDisposable
         string[] keys = [.. Enumerable.Range(0, 6).Select(i => $"large/{i}")];
         await Task.WhenAll(keys.Select(key => _etcd.PutAsync(key, 600_000)));
         using var watch = _etcd.Watch();
-        var (start, end) = (Bytes("large/"), EndOf("large/"));
+        var start = Bytes("large/");
+        var end = EndOf("large/");
         await watch.CreateAsync(new WatchCreateRequest { Key = start, RangeEnd = end, PrevKv = true, Fragment = fragment });
 
         await _etcd.Kv.DeleteRangeAsync(new() { Key = start, RangeEnd = end });

@@ -47,7 +47,9 @@ public sealed class FailoverTests
     public async Task A_lock_goes_to_the_next_in_its_queue_when_its_holder_dies()
     {
         await using var cluster = TestCluster.Start();
-        var (first, second, third) = (Session(), Session(), Session());
+        var first = Session();
+        var second = Session();
+        var third = Session();
         var timeToLive = TimeSpan.FromSeconds(4);
         var held = await first.KeyValue.LockAsync("jobs", timeToLive, "first");
         var next = second.KeyValue.LockAsync("jobs", timeToLive, "second");

@@ -22,7 +22,8 @@ public sealed class LargeValueTests
         await using var cluster = TestCluster.Start();
         var leader = await ClusterChecks.LeaderAsync(cluster);
         using var folder = new TemporaryFolder();
-        var (file, value) = (Path.Combine(folder.Path, "value"), Bytes(1));
+        var file = Path.Combine(folder.Path, "value");
+        var value = Bytes(1);
         File.WriteAllBytes(file, value);
 
         var follower = ContactPoint.ShortName(cluster.Nodes[(leader + 1) % 3].Contact);

@@ -40,9 +40,9 @@ public sealed class SecretsTests(SecretsTests.Fixture fixture) : IClassFixture<S
         var found = Regex.Matches(disk, "[0-9a-f]{32}|#[0-9A-Za-z+/]{24}").Select(match => match.Value).Distinct().ToList();
         foreach (var token in found.Concat(found.Select(each => "server." + each)).Append("#member"))
         {
-            var read = await Cluster.Client.QueryAsync<StoreResponse>(new StoreRequest(TestStore.Prefix(""), token));
+            var read = await Cluster.Client.QueryAsync<StoreResponse>(new StoreRequest(GetRange.OfPrefix("").ToMessage(), token));
             Assert.Equal(StoreErrors.InvalidToken, read.Body);
-            var write = new StoreRequest(TestStore.Put("stolen", "token"), token);
+            var write = new StoreRequest(new SetKey("stolen", "token").ToMessage(), token);
             var failure = await Record.ExceptionAsync(
                 async () => (await Cluster.Client.ProposeAsync<StoreResponse>(write)).Result.OrThrow());
             Assert.True(failure is KeyValueRefusedException or ProposalRejectedException, $"{token}: {failure}");

@@ -3,7 +3,6 @@ using System.Diagnostics;
 using System.Globalization;
 using System.Text.Json;
 using AkkaRaft.EndToEnd.Harness;
-using AkkaRaft.EndToEnd.KeyValue;
 using AkkaRaft.KeyValue;
 using AkkaRaft.KeyValue.Store;
 using AkkaRaft.Node.Hosting;
@@ -110,7 +109,7 @@ internal sealed class PowerLossRecording
                 var asked = DateTime.UtcNow;
                 try
                 {
-                    var committed = await cluster.Client.ProposeAsync<StoreResponse>(new StoreRequest(TestStore.Put(key, value)));
+                    var committed = await cluster.Client.ProposeAsync<StoreResponse>(new StoreRequest(new SetKey(key, value).ToMessage()));
                     writes.Add(new RecordedWrite(key, value, asked, DateTime.UtcNow, committed.Index.Value));
                 }
                 catch (ProposalIndeterminateException)

@@ -16,7 +16,7 @@ public abstract class LeaseTestKit() : RaftTestKit(stateMachine: () => new KeyVa
     private const string Serializer =
         """
         akka.actor {
-          serializers.akkaraft-key-value = "AkkaRaft.KeyValue.Store.KeyValueSerializer, AkkaRaft.KeyValue"
+          serializers.akkaraft-key-value = "AkkaRaft.KeyValue.Wire.KeyValueSerializer, AkkaRaft.KeyValue"
           serialization-bindings { "AkkaRaft.KeyValue.Store.IKeyValueMessage, AkkaRaft.KeyValue" = akkaraft-key-value }
         }
         """;

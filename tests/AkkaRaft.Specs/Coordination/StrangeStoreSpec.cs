@@ -8,7 +8,7 @@ namespace AkkaRaft.Specs.Coordination;
 /// <summary>Servers with a state machine of the application's own.</summary>
 public sealed class StrangeStoreSpec() : RaftTestKit(config: """
     akka.actor {
-      serializers.akkaraft-key-value = "AkkaRaft.KeyValue.Store.KeyValueSerializer, AkkaRaft.KeyValue"
+      serializers.akkaraft-key-value = "AkkaRaft.KeyValue.Wire.KeyValueSerializer, AkkaRaft.KeyValue"
       serialization-bindings { "AkkaRaft.KeyValue.Store.IKeyValueMessage, AkkaRaft.KeyValue" = akkaraft-key-value }
     }
     """)

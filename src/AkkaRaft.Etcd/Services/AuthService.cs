@@ -1,0 +1,136 @@
+using AkkaRaft.Etcd.Proto;
+using AkkaRaft.KeyValue.Auth;
+using AkkaRaft.KeyValue.Client;
+using AkkaRaft.KeyValue.Proto;
+using AkkaRaft.KeyValue.Store;
+using Grpc.Core;
+
+namespace AkkaRaft.Etcd.Services;
+
+/// <summary>etcd's service <c>Auth</c>. Passwords are hashed here, so that they never reach the log.</summary>
+internal static class AuthService
+{
+    /// <summary>Hashes wait for a free core, so they get more time than other requests.</summary>
+    private static readonly TimeSpan HashTimeout = 4 * LocalClient.Timeout;
+
+    public static async ValueTask<AuthEnableResponse> EnableAsync(EtcdCall call, AuthEnableRequest request) =>
+        new() { Header = await call.CommitAsync(new EnableAuth { Secret = Passwords.NewToken() }) };
+
+    public static async ValueTask<AuthDisableResponse> DisableAsync(EtcdCall call, AuthDisableRequest request) =>
+        new() { Header = await call.CommitAsync(request) };
+
+    public static async ValueTask<AuthStatusResponse> StatusAsync(EtcdCall call, AuthStatusRequest request)
+    {
+        var read = await call.QueryAsync(request);
+        return new AuthStatusResponse(read.As<AuthStatusResponse>()) { Header = call.Header(read.Revision) };
+    }
+
+    public static async ValueTask<AuthenticateResponse> AuthenticateAsync(EtcdCall call, AuthenticateRequest request)
+    {
+        if (request.Name.Length > AuthTable.MaxRequestBytes)
+        {
+            throw EtcdErrors.Of(StoreErrors.WrongPassword);
+        }
+
+        var client = call.Member.RaftClient;
+        var issued = await WithHashTimeoutAsync(call, timeout => Passwords.LoginAsync(client, request.Name, request.Password, timeout));
+        return new AuthenticateResponse { Header = call.Header(issued.Revision), Token = issued.Token };
+    }
+
+    public static async ValueTask<AuthUserAddResponse> AddUserAsync(EtcdCall call, AuthUserAddRequest request)
+    {
+        RefuseHashedPassword(request.HashedPassword);
+        var add = new AddUser { Name = request.Name };
+        if (request.Options is not { NoPassword: true })
+        {
+            add.Password = await HashAsync(call, request.Password);
+        }
+
+        return new AuthUserAddResponse { Header = await call.CommitAsync(add) };
+    }
+
+    public static async ValueTask<AuthUserChangePasswordResponse> ChangePasswordAsync(EtcdCall call, AuthUserChangePasswordRequest request)
+    {
+        RefuseHashedPassword(request.HashedPassword);
+        var change = new ChangePassword { Name = request.Name, Password = await HashAsync(call, request.Password) };
+        return new AuthUserChangePasswordResponse { Header = await call.CommitAsync(change) };
+    }
+
+    public static async ValueTask<AuthUserGetResponse> GetUserAsync(EtcdCall call, AuthUserGetRequest request)
+    {
+        var read = await call.QueryAsync(request);
+        return new AuthUserGetResponse(read.As<AuthUserGetResponse>()) { Header = call.Header(read.Revision) };
+    }
+
+    public static async ValueTask<AuthUserListResponse> ListUsersAsync(EtcdCall call, AuthUserListRequest request)
+    {
+        var read = await call.QueryAsync(request);
+        return new AuthUserListResponse(read.As<AuthUserListResponse>()) { Header = call.Header(read.Revision) };
+    }
+
+    public static async ValueTask<AuthUserDeleteResponse> DeleteUserAsync(EtcdCall call, AuthUserDeleteRequest request) =>
+        new() { Header = await call.CommitAsync(request) };
+
+    public static async ValueTask<AuthUserGrantRoleResponse> GrantRoleAsync(EtcdCall call, AuthUserGrantRoleRequest request) =>
+        new() { Header = await call.CommitAsync(request) };
+
+    public static async ValueTask<AuthUserRevokeRoleResponse> RevokeRoleAsync(EtcdCall call, AuthUserRevokeRoleRequest request) =>
+        new() { Header = await call.CommitAsync(request) };
+
+    public static async ValueTask<AuthRoleAddResponse> AddRoleAsync(EtcdCall call, AuthRoleAddRequest request) =>
+        new() { Header = await call.CommitAsync(request) };
+
+    public static async ValueTask<AuthRoleGetResponse> GetRoleAsync(EtcdCall call, AuthRoleGetRequest request)
+    {
+        var read = await call.QueryAsync(request);
+        return new AuthRoleGetResponse(read.As<AuthRoleGetResponse>()) { Header = call.Header(read.Revision) };
+    }
+
+    public static async ValueTask<AuthRoleListResponse> ListRolesAsync(EtcdCall call, AuthRoleListRequest request)
+    {
+        var read = await call.QueryAsync(request);
+        return new AuthRoleListResponse(read.As<AuthRoleListResponse>()) { Header = call.Header(read.Revision) };
+    }
+
+    public static async ValueTask<AuthRoleDeleteResponse> DeleteRoleAsync(EtcdCall call, AuthRoleDeleteRequest request) =>
+        new() { Header = await call.CommitAsync(request) };
+
+    public static async ValueTask<AuthRoleGrantPermissionResponse> GrantPermissionAsync(
+        EtcdCall call, AuthRoleGrantPermissionRequest request) =>
+        new() { Header = await call.CommitAsync(request) };
+
+    public static async ValueTask<AuthRoleRevokePermissionResponse> RevokePermissionAsync(
+        EtcdCall call, AuthRoleRevokePermissionRequest request) =>
+        new() { Header = await call.CommitAsync(request) };
+
+    /// <summary>etcd's hashes use bcrypt, which the store cannot check.</summary>
+    private static void RefuseHashedPassword(string hashedPassword)
+    {
+        if (hashedPassword.Length > 0)
+        {
+            throw EtcdErrors.Of(StatusCode.InvalidArgument, "hashedPassword is not supported; send the password");
+        }
+    }
+
+    private static async Task<PasswordHash> HashAsync(EtcdCall call, string password)
+    {
+        // The store would refuse other users too, but only after the hash has cost its time.
+        await call.RequireRootAsync();
+        return await WithHashTimeoutAsync(call, timeout => Passwords.HashAsync(password, timeout));
+    }
+
+    private static async Task<T> WithHashTimeoutAsync<T>(EtcdCall call, Func<CancellationToken, Task<T>> hash)
+    {
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(call.Http.RequestAborted);
+        timeout.CancelAfter(HashTimeout);
+        try
+        {
+            return await hash(timeout.Token);
+        }
+        catch (OperationCanceledException) when (timeout.IsCancellationRequested)
+        {
+            // Too many passwords are waiting to be hashed.
+            throw EtcdErrors.TooManyRequests;
+        }
+    }
+}

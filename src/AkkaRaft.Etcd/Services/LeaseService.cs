@@ -1,0 +1,82 @@
+using System.Threading.Channels;
+using AkkaRaft.Etcd.Proto;
+using AkkaRaft.KeyValue.Proto;
+using AkkaRaft.KeyValue.Store;
+
+namespace AkkaRaft.Etcd.Services;
+
+/// <summary>etcd's service <c>Lease</c>. Its times are whole seconds, and the store's are ticks.</summary>
+internal static class LeaseService
+{
+    /// <summary>The shortest lease that etcd grants with its default election timeout.</summary>
+    private const long MinSeconds = 2;
+
+    /// <summary>etcdctl prints ids in hexadecimal. Ids from here on have all 16 digits.</summary>
+    private const long MinDrawnId = 1L << 60;
+
+    /// <summary>Beyond this, a stream stops reading requests until some have been answered.</summary>
+    private const int RenewalsInFlight = 256;
+
+    /// <summary>What etcd reports as the time to live of a lease that does not exist.</summary>
+    private const long NoLease = -1;
+
+    public static async ValueTask<LeaseGrantResponse> GrantAsync(EtcdCall call, LeaseGrantRequest request)
+    {
+        var id = request.ID != 0 ? request.ID : Random.Shared.NextInt64(MinDrawnId, long.MaxValue);
+
+        // A lease that is too long stays too long, so that the store refuses it, but its ticks do not overflow.
+        var seconds = Math.Clamp(request.TTL, MinSeconds, LeaseTable.MaxSeconds + 1);
+        var header = await call.CommitAsync(new GrantLease { Id = id, TimeToLive = seconds * TimeSpan.TicksPerSecond });
+        return new LeaseGrantResponse { Header = header, ID = id, TTL = seconds };
+    }
+
+    public static async ValueTask<LeaseRevokeResponse> RevokeAsync(EtcdCall call, LeaseRevokeRequest request) =>
+        new() { Header = await call.CommitAsync(new RevokeLease { Id = request.ID }) };
+
+    public static async ValueTask<LeaseTimeToLiveResponse> TimeToLiveAsync(EtcdCall call, LeaseTimeToLiveRequest request)
+    {
+        var read = await call.QueryAsync(new GetLease { Id = request.ID, WithKeys = request.Keys });
+        var response = new LeaseTimeToLiveResponse { Header = call.Header(read.Revision), ID = request.ID, TTL = NoLease };
+        if (read.Body is LeaseState lease)
+        {
+            // Subtract a tick to match etcd, which reports 9 seconds right after granting 10.
+            response.TTL = Seconds(lease.Remaining - 1);
+            response.GrantedTTL = Seconds(lease.TimeToLive);
+            response.Keys.Add(lease.Keys);
+        }
+
+        return response;
+    }
+
+    public static async ValueTask<LeaseLeasesResponse> ListAsync(EtcdCall call, LeaseLeasesRequest request)
+    {
+        var leases = await call.Store.ListLeasesAsync(call.Token);
+        return new LeaseLeasesResponse
+        {
+            Header = call.Header(leases.Revision),
+            Leases = { leases.Ids.Select(id => new LeaseStatus { ID = id }) },
+        };
+    }
+
+    /// <summary>Runs renewals concurrently, because each waits for a commit and a client renews all its leases on one stream.</summary>
+    public static async Task KeepAliveAsync(
+        EtcdCall call, IAsyncEnumerable<LeaseKeepAliveRequest> requests, Send<LeaseKeepAliveResponse> send)
+    {
+        var renewals = Channel.CreateBounded<Task<LeaseKeepAliveResponse>>(RenewalsInFlight);
+        await using var reading = new RequestPump<LeaseKeepAliveRequest>(
+            requests, (request, stop) => renewals.Writer.WriteAsync(RenewAsync(call, request.ID), stop), ended: renewals.Writer.Complete);
+        await foreach (var renewal in renewals.Reader.ReadAllAsync(call.Ended))
+        {
+            await send(await renewal);
+        }
+    }
+
+    private static async Task<LeaseKeepAliveResponse> RenewAsync(EtcdCall call, long id)
+    {
+        var renewed = await call.WriteAsync(new KeepLeaseAlive { Id = id });
+        var seconds = renewed.Is(StoreErrors.LeaseNotFound) ? 0 : Seconds(renewed.As<LeaseState>().TimeToLive);
+        return new LeaseKeepAliveResponse { Header = call.Header(renewed.Revision), ID = id, TTL = seconds };
+    }
+
+    private static long Seconds(long ticks) => ticks / TimeSpan.TicksPerSecond;
+}

@@ -1,0 +1,223 @@
+using System.Net;
+using Akka.Actor;
+using AkkaRaft.Etcd.Proto;
+using AkkaRaft.Etcd.Services;
+using AkkaRaft.KeyValue.Auth;
+using AkkaRaft.KeyValue.Client;
+using AkkaRaft.KeyValue.Proto;
+using AkkaRaft.KeyValue.Store;
+using Google.Protobuf;
+using Grpc.Core;
+using Microsoft.AspNetCore.Connections.Features;
+using Microsoft.AspNetCore.Hosting.Server;
+using Microsoft.AspNetCore.Hosting.Server.Features;
+using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+
+namespace AkkaRaft.Etcd.Transport;
+
+/// <summary>What all calls share: admission, the lifetime of streams, and errors. It also publishes this member's URLs.</summary>
+internal sealed class EtcdServer(IServiceProvider services, EtcdOptions options, IHostApplicationLifetime lifetime, ILoggerFactory loggers)
+    : BackgroundService
+{
+    /// <summary>Hosts filter their logs by this name, so it does not follow the namespace.</summary>
+    public const string LogCategory = "AkkaRaft.Etcd.EtcdServer";
+
+    /// <summary>As in etcd, a stream that requires a leader outlasts an ordinary election.</summary>
+    private const int ElectionTimeoutsWithoutLeader = 3;
+
+    /// <summary>A token that the store will refuse as invalid.</summary>
+    private const string MalformedToken = "malformed";
+
+    /// <summary>Tokens last five minutes, so this is early enough.</summary>
+    private static readonly TimeSpan KeepAliveInterval = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan PublishRetryAfter = TimeSpan.FromSeconds(1);
+
+    private readonly ILogger _logger = loggers.CreateLogger(LogCategory);
+    private readonly TaskCompletionSource<LocalMember> _member = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    public EtcdOptions Options => options;
+
+    /// <summary>Whether the member list has this member's client URLs.</summary>
+    public bool IsPublished { get; private set; }
+
+    /// <summary>Null until the local server has started.</summary>
+    private LocalMember? Member => _member.Task.IsCompletedSuccessfully ? _member.Task.Result : null;
+
+    public Task<LocalMember> MemberAsync() => _member.Task.WaitAsync(LocalClient.Timeout);
+
+    /// <summary>Checks that this member may serve a call, and reads the caller's token.</summary>
+    public async ValueTask<EtcdCall> AdmitAsync(EtcdMethod method, HttpContext http)
+    {
+        var member = await MemberAsync();
+        if (member.Availability.Refusal is { } why && !method.ReportsHealth)
+        {
+            // Clients try another endpoint after this code.
+            throw EtcdErrors.Of(StatusCode.Unavailable, why);
+        }
+
+        var needsUser = IsRemoteWithoutTls(http);
+        if (needsUser && !member.Local.IsAuthEnabled)
+        {
+            throw EtcdErrors.Of(StatusCode.Unavailable, "only local clients are served until TLS or authentication is enabled");
+        }
+
+        if (NeedsLeader(http) && !await member.HasLeaderAsync())
+        {
+            throw EtcdErrors.NoLeader;
+        }
+
+        return new EtcdCall(member, options, TokenOf(http, needsUser), http);
+    }
+
+    /// <summary>Serves a stream. Every failure becomes an <see cref="RpcException"/>.</summary>
+    public async Task StreamAsync(StreamMethod method, IAsyncEnumerable<IMessage> requests, Send<IMessage> send, HttpContext http)
+    {
+        await using var end = new CallEnd(http);
+        try
+        {
+            var call = await AdmitAsync(method, http) with { Ended = end.Token };
+            if (!method.ReportsHealth)
+            {
+                end.CancelWhenUnfit(call.Member);
+            }
+
+            var serving = method.Handle(call, requests, send);
+            var monitoring = MonitorAsync(call, NeedsLeader(http));
+            var finished = await Task.WhenAny(serving, monitoring);
+            await end.CancelAsync();
+
+            // A send to a client that has stopped reading ends only when the request is aborted.
+            await using var abort = new Timer(_ => http.Abort(), null, LocalClient.Timeout, Timeout.InfiniteTimeSpan);
+            await Task.WhenAll(serving, monitoring).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await finished;
+        }
+        catch (Exception failure) when (failure is not RpcException)
+        {
+            throw ErrorOf(failure, http);
+        }
+    }
+
+    /// <summary>Translates a failure for the client, and logs it if it is unexpected.</summary>
+    public RpcException ErrorOf(Exception failure, HttpContext http)
+    {
+        if (failure is OperationCanceledException && lifetime.ApplicationStopping.IsCancellationRequested)
+        {
+            return EtcdErrors.Stopped;
+        }
+
+        if (http.RequestAborted.IsCancellationRequested || failure is IOException)
+        {
+            return EtcdErrors.Of(StatusCode.Cancelled, "request canceled");
+        }
+
+        if (failure is OperationCanceledException && Member is { } member)
+        {
+            // Only CallEnd.CancelWhenUnfit cancels a call otherwise. The member may have recovered since.
+            return EtcdErrors.Of(StatusCode.Unavailable, member.Availability.Refusal ?? "the member was not fit to serve");
+        }
+
+        if (EtcdErrors.Of(failure) is { } known)
+        {
+            return known;
+        }
+
+        _logger.LogError(failure, "The call {Path} failed unexpectedly.", http.Request.Path);
+        return EtcdErrors.Unknown("Exception was thrown by handler.");
+    }
+
+    public override void Dispose()
+    {
+        Member?.Dispose();
+        base.Dispose();
+    }
+
+    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    {
+        // The actor system and the listening addresses exist only once the host has started.
+        await Task.Delay(Timeout.Infinite, lifetime.ApplicationStarted).WaitAsync(stoppingToken)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        stoppingToken.ThrowIfCancellationRequested();
+        var local = LocalStore.Of(services.GetRequiredService<ActorSystem>());
+        await local.WhenAttached.WaitAsync(stoppingToken);
+        var member = new LocalMember(local);
+        _member.SetResult(member);
+        var urls = ClientUrls();
+        while (!await TryPublishAsync(member, urls).WaitAsync(stoppingToken))
+        {
+            await Task.Delay(PublishRetryAfter, stoppingToken);
+        }
+
+        IsPublished = true;
+    }
+
+    private static bool NeedsLeader(HttpContext http) =>
+        http.Request.Headers["hasleader"] == "true" || http.Request.Headers["Grpc-Metadata-Hasleader"] == "true";
+
+    private static bool IsRemoteWithoutTls(HttpContext http) =>
+        http.Connection.RemoteIpAddress is { } peer && !IPAddress.IsLoopback(peer) && http.Features.Get<ITlsHandshakeFeature>() is null;
+
+    private static string TokenOf(HttpContext http, bool needsUser)
+    {
+        var token = (string?)http.Request.Headers["token"] ?? (string?)http.Request.Headers.Authorization ?? "";
+        if (token.Length == 0)
+        {
+            return needsUser ? AuthTable.Anonymous : "";
+        }
+
+        // Accept only user tokens. This excludes the tokens of members, and passwords.
+        return Passwords.IsToken(token) ? token : MalformedToken;
+    }
+
+    /// <summary>Keeps a stream's token alive. If the client requires a leader, ends the stream when the leader is lost.</summary>
+    private static async Task MonitorAsync(EtcdCall call, bool needsLeader)
+    {
+        var interval = needsLeader ? call.Member.Local.Server.Settings.Protocol.ElectionTimeoutMax : KeepAliveInterval;
+        var misses = 0;
+        while (misses < ElectionTimeoutsWithoutLeader)
+        {
+            await Task.Delay(interval, call.Ended);
+            var lacksLeader = needsLeader && !await call.Member.HasLeaderAsync();
+            misses = lacksLeader ? misses + 1 : 0;
+            call.Store.KeepAlive(call.Token);
+        }
+
+        throw EtcdErrors.NoLeader;
+    }
+
+    private List<string> ClientUrls()
+    {
+        if (options.AdvertiseUrl is { } url)
+        {
+            return [url];
+        }
+
+        return [.. services.GetRequiredService<IServer>().Features.Get<IServerAddressesFeature>()?.Addresses ?? []];
+    }
+
+    private async Task<bool> TryPublishAsync(LocalMember member, List<string> urls)
+    {
+        try
+        {
+            await member.Store.CatchUpAsync();
+            var server = member.Local.Server;
+            var id = server.Settings.ServerId;
+            if (member.Local.ClientUrlsOf(id) is { } published && published.SequenceEqual(urls))
+            {
+                return true;
+            }
+
+            var token = member.Local.IsAuthEnabled ? server.MemberTokens.OfLeader : "";
+            var publish = new StoreRequest(new PublishMember { Name = id.Value, ClientUrls = { urls } }, token);
+            var committed = await member.RaftClient.ProposeAsync<StoreResponse>(publish);
+            return committed.Result.Body is Ok;
+        }
+        catch (Exception failure) when (failure is RaftRequestException or ObjectDisposedException)
+        {
+            _logger.LogDebug(failure, "Cannot publish this member's client URLs yet.");
+            return false;
+        }
+    }
+}

@@ -1,0 +1,181 @@
+using System.Buffers;
+using System.Text.Encodings.Web;
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using AkkaRaft.Etcd.Services;
+using Google.Protobuf;
+using Google.Protobuf.Reflection;
+using Grpc.Core;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
+using Microsoft.AspNetCore.Routing;
+using Microsoft.AspNetCore.WebUtilities;
+using static Microsoft.AspNetCore.Http.StatusCodes;
+
+namespace AkkaRaft.Etcd.Transport;
+
+/// <summary>etcd's JSON gateway. ASP.NET Core's transcoding lacks bidirectional streams and etcd's error format.</summary>
+internal static class JsonGateway
+{
+    /// <summary>A nested transaction takes three levels, so the deepest one exceeds the default of 64.</summary>
+    private const int MaxResponseDepth = 128;
+
+    /// <summary>Base64 and field names make a JSON request larger than its Protobuf message.</summary>
+    private const long JsonBytesPerMessageByte = 2;
+
+    private static readonly JsonFormatter Formatter = new(JsonFormatter.Settings.Default.WithPreserveProtoFieldNames(true));
+
+    public static void Map(IEndpointRouteBuilder endpoints, EtcdServer server, MethodTable table)
+    {
+        var byPath = new Dictionary<string, BoundMethod>();
+        foreach (var bound in table.Methods)
+        {
+            foreach (var path in bound.Method.JsonPaths)
+            {
+                byPath.Add(path, bound);
+            }
+        }
+
+        // Older clients still use the prefixes of etcd 3.2 and 3.3.
+        foreach (var prefix in (string[])["v3", "v3beta", "v3alpha"])
+        {
+            endpoints.Map($"/{prefix}/{{**path}}", http => RouteAsync(server, byPath, http));
+        }
+
+        // The higher order lets the host's own endpoints with these paths win.
+        var fallback = endpoints.MapGroup("").WithOrder(1);
+        fallback.MapGet("/version", WriteVersionAsync);
+        fallback.MapGet("/metrics", http => WriteMetricsAsync(server, http));
+        fallback.MapGet("/health", http => WriteHealthAsync(server, http));
+    }
+
+    private static Task WriteVersionAsync(HttpContext http) =>
+        WriteAsync(http, new() { ["etcdserver"] = MaintenanceService.Version, ["etcdcluster"] = MaintenanceService.ClusterVersion });
+
+    private static async Task WriteMetricsAsync(EtcdServer server, HttpContext http)
+    {
+        var metrics = await HealthService.MetricsAsync(await server.MemberAsync());
+        http.Response.ContentType = "text/plain; version=0.0.4";
+        await http.Response.WriteAsync(metrics);
+    }
+
+    private static async Task WriteHealthAsync(EtcdServer server, HttpContext http)
+    {
+        var isHealthy = server.IsPublished && await HealthService.IsHealthyAsync(await server.MemberAsync());
+        var status = isHealthy ? Status200OK : Status503ServiceUnavailable;
+        await WriteAsync(http, new() { ["health"] = isHealthy ? "true" : "false" }, status);
+    }
+
+    private static Task RouteAsync(EtcdServer server, Dictionary<string, BoundMethod> byPath, HttpContext http)
+    {
+        if (!byPath.TryGetValue($"{http.GetRouteValue("path")}", out var bound))
+        {
+            return RefuseAsync(http, Status404NotFound);
+        }
+
+        if (!HttpMethods.IsPost(http.Request.Method))
+        {
+            return RefuseAsync(http, Status405MethodNotAllowed);
+        }
+
+        // Refuse browsers, because any web page can make them post to a loopback port. Only browsers send Origin.
+        if (http.Request.Headers.Origin.Count > 0)
+        {
+            return RefuseAsync(http, Status403Forbidden);
+        }
+
+        // JsonRequests limits each document instead.
+        http.Features.Get<IHttpMaxRequestBodySizeFeature>()?.MaxRequestBodySize = null;
+        var type = bound.Descriptor.InputType;
+        var requests = JsonRequests.ReadAllAsync(http.Request.Body, type, JsonBytesPerMessageByte * server.Options.MaxMessageBytes);
+        return bound.Method is StreamMethod stream
+            ? ServeStreamAsync(server, stream, requests, http)
+            : ServeUnaryAsync(server, (UnaryMethod)bound.Method, requests, type, http);
+    }
+
+    private static Task RefuseAsync(HttpContext http, int status) =>
+        Results.Text($"{ReasonPhrases.GetReasonPhrase(status)}\n", statusCode: status).ExecuteAsync(http);
+
+    private static async Task ServeUnaryAsync(
+        EtcdServer server, UnaryMethod method, IAsyncEnumerable<IMessage> requests, MessageDescriptor type, HttpContext http)
+    {
+        try
+        {
+            // An empty body stands for an empty request.
+            var request = await requests.FirstOrDefaultAsync() ?? type.Parser.ParseFrom([]);
+            var response = await method.ServeAsync(server, ValueTask.FromResult(request), http);
+            await WriteAsync(http, ToJson(response));
+        }
+        catch (RpcException error)
+        {
+            var text = error.Status.Detail;
+            var body = new JsonObject { ["error"] = text, ["message"] = text, ["code"] = (int)error.StatusCode };
+            await WriteAsync(http, body, HttpStatusOf(error.StatusCode));
+        }
+    }
+
+    private static async Task ServeStreamAsync(
+        EtcdServer server, StreamMethod method, IAsyncEnumerable<IMessage> requests, HttpContext http)
+    {
+        try
+        {
+            await server.StreamAsync(method, requests, SendAsync, http);
+        }
+        catch (RpcException error)
+        {
+            var status = HttpStatusOf(error.StatusCode);
+            var details = new JsonObject
+            {
+                ["grpc_code"] = (int)error.StatusCode,
+                ["http_code"] = status,
+                ["message"] = error.Status.Detail,
+                ["http_status"] = ReasonPhrases.GetReasonPhrase(status),
+            };
+            await WriteAsync(http, new() { ["error"] = details }, status, isStream: true);
+        }
+
+        Task SendAsync(IMessage response, bool hasMore) => WriteAsync(http, new() { ["result"] = ToJson(response) }, isStream: true);
+    }
+
+    private static int HttpStatusOf(StatusCode code) => code switch
+    {
+        StatusCode.InvalidArgument or StatusCode.OutOfRange => Status400BadRequest,
+        StatusCode.Unauthenticated => Status401Unauthorized,
+        StatusCode.PermissionDenied => Status403Forbidden,
+        StatusCode.NotFound => Status404NotFound,
+        StatusCode.FailedPrecondition => Status412PreconditionFailed,
+        StatusCode.ResourceExhausted => Status429TooManyRequests,
+        StatusCode.Unimplemented => Status501NotImplemented,
+        StatusCode.Unavailable => Status503ServiceUnavailable,
+        _ => Status500InternalServerError,
+    };
+
+    private static JsonObject ToJson(IMessage message) =>
+        JsonNode.Parse(Formatter.Format(message), null, new() { MaxDepth = MaxResponseDepth })!.AsObject();
+
+    /// <summary>Writes a document as one chunk, because some clients parse each chunk of a stream separately.</summary>
+    private static async Task WriteAsync(HttpContext http, JsonObject document, int status = Status200OK, bool isStream = false)
+    {
+        var bytes = new ArrayBufferWriter<byte>();
+        using (var writer = new Utf8JsonWriter(bytes, new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping }))
+        {
+            document.WriteTo(writer);
+        }
+
+        if (isStream)
+        {
+            bytes.Write("\n"u8);
+        }
+
+        var response = http.Response;
+        if (!response.HasStarted)
+        {
+            response.StatusCode = status;
+            response.ContentType = "application/json";
+            response.ContentLength = isStream ? null : bytes.WrittenCount;
+        }
+
+        await response.Body.WriteAsync(bytes.WrittenMemory);
+    }
+}

@@ -1,0 +1,111 @@
+using System.Collections;
+using System.Runtime.CompilerServices;
+using System.Text.Json;
+using AkkaRaft.Etcd.Services;
+using AkkaRaft.KeyValue.Store;
+using AkkaRaft.Snapshots;
+using Google.Protobuf;
+using Google.Protobuf.Reflection;
+using Grpc.Core;
+
+namespace AkkaRaft.Etcd.Transport;
+
+/// <summary>Reads the JSON documents of a request's body as Protobuf messages.</summary>
+internal static class JsonRequests
+{
+    public static async IAsyncEnumerable<IMessage> ReadAllAsync(
+        Stream source, MessageDescriptor type, long maxDocumentBytes,
+        [EnumeratorCancellation] CancellationToken cancellationToken = default)
+    {
+        var body = new LimitedBody(source, maxDocumentBytes);
+        await using var documents = JsonSerializer
+            .DeserializeAsyncEnumerable<JsonElement>(body, topLevelValues: true, options: null, cancellationToken)
+            .GetAsyncEnumerator(cancellationToken);
+        while (await NextAsync() is { } message)
+        {
+            body.BeginDocument();
+            yield return message;
+        }
+
+        async Task<IMessage?> NextAsync()
+        {
+            try
+            {
+                return await documents.MoveNextAsync() ? ReadMessage(documents.Current, type) : null;
+            }
+            catch (Exception failure) when (failure is JsonException or FormatException or OverflowException or InvalidOperationException)
+            {
+                throw new RpcException(new(StatusCode.InvalidArgument, $"invalid {type.Name}: {failure.Message}"));
+            }
+        }
+    }
+
+    /// <summary>Replaces Protobuf's JSON parser, which rounds large lease ids and reads a misspelled enum name as 0.</summary>
+    private static IMessage ReadMessage(JsonElement json, MessageDescriptor type)
+    {
+        var message = type.Parser.ParseFrom([]);
+        foreach (var property in json.EnumerateObject().Where(property => property.Value.ValueKind != JsonValueKind.Null))
+        {
+            var field = type.Fields.InFieldNumberOrder()
+                .FirstOrDefault(each => property.NameEquals(each.Name) || property.NameEquals(each.JsonName));
+            if (field is null)
+            {
+                // Like etcd, ignore unknown fields.
+                continue;
+            }
+
+            if (field.IsRepeated)
+            {
+                var items = (IList)field.Accessor.GetValue(message);
+                foreach (var item in property.Value.EnumerateArray())
+                {
+                    items.Add(ReadValue(item, field));
+                }
+            }
+            else
+            {
+                field.Accessor.SetValue(message, ReadValue(property.Value, field));
+            }
+        }
+
+        return message;
+    }
+
+    private static object ReadValue(JsonElement json, FieldDescriptor field) => (field.FieldType, json.ValueKind) switch
+    {
+        (FieldType.Message, JsonValueKind.Object) => ReadMessage(json, field.MessageType),
+        (FieldType.String, JsonValueKind.String) => json.GetString()!,
+        (FieldType.Bytes, JsonValueKind.String) when json.TryGetBytesFromBase64(out var bytes) => UnsafeByteOperations.UnsafeWrap(bytes),
+        (FieldType.Bool, JsonValueKind.True or JsonValueKind.False) => json.GetBoolean(),
+        (FieldType.Int64, _) when long.TryParse(json.ToString(), out var number) => number,
+        (FieldType.UInt64, _) when ulong.TryParse(json.ToString(), out var number) => number,
+        (FieldType.Enum, JsonValueKind.Number) => Enum.ToObject(field.EnumType.ClrType, json.GetInt32()),
+        (FieldType.Enum, JsonValueKind.String) when field.EnumType.FindValueByName(json.GetString()) is { } known =>
+            Enum.ToObject(field.EnumType.ClrType, known.Number),
+        _ => throw new FormatException($"{field.Name} must be {ExpectationOf(field)}"),
+    };
+
+    private static string ExpectationOf(FieldDescriptor field) => field.FieldType switch
+    {
+        FieldType.Enum => $"one of {string.Join(", ", field.EnumType.Values.Select(value => value.Name))}",
+        FieldType.Bytes => "standard base64 with padding",
+        var other => $"of type {other.ToString().ToLowerInvariant()}",
+    };
+
+    /// <summary>Limits each document instead of the whole body, because a stream of lease renewals may stay open for months.</summary>
+    private sealed class LimitedBody(Stream body, long maxDocumentBytes) : ForwardStream
+    {
+        private long _documentBytes;
+
+        public override bool CanRead => true;
+
+        public void BeginDocument() => _documentBytes = 0;
+
+        public override async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
+        {
+            var count = await body.ReadAsync(buffer, cancellationToken);
+            _documentBytes += count;
+            return _documentBytes <= maxDocumentBytes ? count : throw EtcdErrors.Of(StoreErrors.TooLarge);
+        }
+    }
+}

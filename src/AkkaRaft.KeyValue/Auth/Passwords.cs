@@ -1,0 +1,93 @@
+using System.Security.Cryptography;
+using System.Text;
+using AkkaRaft.KeyValue.Proto;
+using AkkaRaft.KeyValue.Store;
+using Google.Protobuf;
+
+namespace AkkaRaft.KeyValue.Auth;
+
+/// <summary>A new token, and the store's revision at the login.</summary>
+internal sealed record IssuedToken(string Token, long Revision);
+
+/// <summary>
+/// Hashes passwords outside the state machine, so that hashing never delays commands. Clients present a token or a password's key. The log
+/// and the state hold only their SHA-256, which the store does not accept in their place.
+/// </summary>
+internal static class Passwords
+{
+    public const int TokenLength = 32;
+
+    /// <summary>The id of any member's token.</summary>
+    public const string MemberId = "#member";
+
+    /// <summary>OWASP's recommendation of 2023 for PBKDF2 with SHA-512.</summary>
+    private const int Iterations = 210_000;
+    private const int HashBytes = 32;
+
+    /// <summary>A token has 128 random bits, so a longer id would only enlarge the log.</summary>
+    private const int IdBytes = 18;
+
+    /// <summary>Limits concurrent hashing, so that a flood of logins leaves cores for other requests.</summary>
+    private static readonly SemaphoreSlim Cores = new(Math.Max(1, Environment.ProcessorCount / 4));
+
+    public static string NewToken() => RandomNumberGenerator.GetHexString(TokenLength, lowercase: true);
+
+    public static bool IsToken(string text) => text.Length == TokenLength && text.All(char.IsAsciiHexDigit);
+
+    public static bool IsId(string text) => text.StartsWith('#');
+
+    /// <summary>The name of a token in the log and in the state. Placeholders for a missing token are their own ids.</summary>
+    public static string IdOf(string token)
+    {
+        if (token is "" or AuthTable.Anonymous)
+        {
+            return token;
+        }
+
+        Span<byte> hash = stackalloc byte[SHA256.HashSizeInBytes];
+        SHA256.HashData(Encoding.UTF8.GetBytes(token), hash);
+        return "#" + Convert.ToBase64String(hash[..IdBytes]);
+    }
+
+    public static ByteString VerifierOf(ByteString key) => ByteString.CopyFrom(SHA256.HashData(key.Span));
+
+    public static ByteString Sign(ByteString key, string text) =>
+        ByteString.CopyFrom(HMACSHA256.HashData(key.Span, Encoding.UTF8.GetBytes(text)));
+
+    /// <summary>Creates a random salt unless one is given.</summary>
+    public static async Task<PasswordHash> HashAsync(string password, CancellationToken cancellationToken, ByteString? salt = null)
+    {
+        salt ??= ByteString.CopyFrom(RandomNumberGenerator.GetBytes(HashBytes));
+        var key = await KeyOfAsync(password, salt, cancellationToken).ConfigureAwait(false);
+        return new PasswordHash { Salt = salt, Verifier = VerifierOf(key) };
+    }
+
+    /// <summary>Proves the password to the store without sending it, and registers a new token.</summary>
+    public static async Task<IssuedToken> LoginAsync(
+        RaftClient client, string user, string password, CancellationToken cancellationToken)
+    {
+        var stored = await client.QueryAsync<StoreResponse>(new StoreRequest(new GetSalt { Name = user }), cancellationToken)
+            .ConfigureAwait(false);
+        var key = await KeyOfAsync(password, stored.As<PasswordHash>().Salt, cancellationToken).ConfigureAwait(false);
+        var token = NewToken();
+        var login = new StoreRequest(new Login { Name = user, Token = token, Key = key });
+        var committed = await client.ProposeAsync<StoreResponse>(login, cancellationToken).ConfigureAwait(false);
+        return new IssuedToken(token, committed.Result.OrThrow().Revision);
+    }
+
+    private static async Task<ByteString> KeyOfAsync(string password, ByteString salt, CancellationToken cancellationToken)
+    {
+        await Cores.WaitAsync(cancellationToken).ConfigureAwait(false);
+        try
+        {
+            var hash = await Task.Factory.StartNew(
+                () => Rfc2898DeriveBytes.Pbkdf2(password, salt.Span, Iterations, HashAlgorithmName.SHA512, HashBytes),
+                cancellationToken, TaskCreationOptions.LongRunning, TaskScheduler.Default).ConfigureAwait(false);
+            return ByteString.CopyFrom(hash);
+        }
+        finally
+        {
+            Cores.Release();
+        }
+    }
+}

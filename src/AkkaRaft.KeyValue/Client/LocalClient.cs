@@ -1,0 +1,276 @@
+using Akka.Actor;
+using AkkaRaft.KeyValue.Auth;
+using AkkaRaft.KeyValue.Proto;
+using AkkaRaft.KeyValue.Store;
+using Google.Protobuf;
+
+namespace AkkaRaft.KeyValue.Client;
+
+/// <summary>
+/// A client in a server's own process, which acts for many users. It reads from the local store, and sends writes to the leader in a
+/// session so that they survive a failover. A token without the permission makes a read throw <see cref="AccessRefusedException"/>.
+/// </summary>
+internal sealed class LocalClient : IDisposable
+{
+    /// <summary>The request timeout of etcd with its default settings.</summary>
+    public static readonly TimeSpan Timeout = TimeSpan.FromSeconds(7);
+
+    /// <summary>Larger reads run on a capture outside the store's lock, so that they do not delay writes.</summary>
+    private const int MaxBytesUnderLock = 64 * 1024;
+    private const int MaxRevisionsUnderLock = 1000;
+
+    private static readonly TimeSpan RetryAfter = TimeSpan.FromSeconds(1);
+
+    private readonly Lock _gate = new();
+    private readonly StoreConnection _connection;
+    private readonly ReadBarrier _barrier;
+    private long _lastWrittenIndex;
+
+    /// <summary>Wait for <see cref="LocalStore.WhenAttached"/> first.</summary>
+    public LocalClient(LocalStore local)
+    {
+        var server = local.Server;
+        Local = local;
+        Contact = server.Supervisor.ToStringWithAddress(((ExtendedActorSystem)server.System).Provider.DefaultAddress);
+        var settings = RaftClientSettings.From(server.System.Settings.Config) with
+        {
+            ClusterId = server.Settings.ClusterId,
+            Home = server.Settings.ServerId,
+            Timeout = Timeout,
+            Session = true,
+
+            // This is short, because the leader must keep advancing the replicated clock while any session is open.
+            SessionTimeout = 2 * Timeout,
+        };
+        RaftClient = RaftClient.Create(server.System, settings, [Contact]);
+        _connection = new StoreConnection(RaftClient);
+        _barrier = new ReadBarrier(local, RaftClient, Contact);
+    }
+
+    public LocalStore Local { get; }
+
+    public RaftClient RaftClient { get; }
+
+    /// <summary>The path of the local server.</summary>
+    public string Contact { get; }
+
+    public async ValueTask<StoreResponse> WriteAsync(IMessage command, string token)
+    {
+        // The store checks the token again, but unauthenticated clients must not be able to fill the log.
+        if (Local.IsAuthEnabled || token is AuthTable.Anonymous)
+        {
+            await ReadLockedAsync(new CheckToken(), token, isSerializable: true, static (_, _) => true).ConfigureAwait(false);
+        }
+
+        var committed = await RaftClient.ProposeAsync<StoreResponse>(new StoreRequest(command, token)).ConfigureAwait(false);
+        lock (_gate)
+        {
+            _lastWrittenIndex = Math.Max(_lastWrittenIndex, committed.Index.Value);
+        }
+
+        return committed.Result;
+    }
+
+    /// <summary>Runs one of the store's queries as a linearizable read.</summary>
+    public ValueTask<StoreResponse> QueryAsync(IMessage query, string token) => ReadLockedAsync(
+        query, token, isSerializable: false, static (store, query) => new StoreResponse(store.Read(query), store.State.Keys.Revision));
+
+    /// <summary>Reads a whole range, with all the options of etcd.</summary>
+    public ValueTask<StoreResponse> RangeAsync(RangeRequest range, string token)
+    {
+        // Most reads are of one key. They skip the method that can capture, because each async method in between allocates.
+        if (range is { RangeEnd.IsEmpty: true, Revision: <= 0 })
+        {
+            return ReadLockedAsync(range, token, range.Serializable, static (store, range) => ReadRange(store.State.Keys, range));
+        }
+
+        return ReadKeysAsync(range, token, range.Serializable, ReadRange);
+    }
+
+    /// <summary>Runs a transaction without writes. As in etcd, it is serializable if it has reads and all of them ask for that.</summary>
+    public ValueTask<StoreResponse> ReadTransactionAsync(TxnRequest txn, string token)
+    {
+        var reads = RequestRules.PartsOf(txn).OfType<RangeRequest>();
+        var isSerializable = reads.Any() && reads.All(range => range.Serializable);
+        return ReadKeysAsync(txn, token, isSerializable, static (keys, txn) => new(new Transaction(keys).Run(txn), keys.Revision));
+    }
+
+    /// <summary>Hashes the keys as they were at a revision; 0 means the newest. This needs the role root.</summary>
+    /// <exception cref="KeyValueRefusedException">The revision is compacted, or does not exist yet.</exception>
+    public async Task<KeysHash> HashKeysAsync(long revision, string token)
+    {
+        var needsRoot = new CheckToken { NeedsRoot = true };
+        using var keys = await ReadLockedAsync(needsRoot, token, isSerializable: true, static (store, _) => store.State.Keys.Capture())
+            .ConfigureAwait(false);
+        if (RangeReader.CheckRevision(keys, revision) is { } error)
+        {
+            throw new KeyValueRefusedException(error);
+        }
+
+        // The sum starts at 1, because JSON would omit a hash of 0 for an empty store.
+        var all = keys.In(KeyRange.OfPrefix(ByteString.Empty), revision);
+        var hash = await Task.Run(() => all.Aggregate(1u, (sum, record) => sum + (uint)record.Hash)).ConfigureAwait(false);
+        return new KeysHash(hash, keys.Revision, keys.CompactedRevision);
+    }
+
+    /// <summary>Lists the leases, starting with the one that expires first.</summary>
+    public ValueTask<LeaseList> ListLeasesAsync(string token)
+    {
+        return ReadLockedAsync(new ListLeases(), token, isSerializable: false, List);
+
+        // The table is immutable, so the query can run later, outside the lock.
+        static LeaseList List(KeyValueStore store, ListLeases request)
+        {
+            var now = store.State.Metadata.Now;
+            var ids = store.State.Leases.ById
+                .Where(lease => lease.Value.ExpiresAt > now)
+                .OrderBy(lease => lease.Value.RemainingAt(now))
+                .Select(lease => lease.Key);
+            return new LeaseList(ids, store.State.Keys.Revision);
+        }
+    }
+
+    /// <summary>Checks that a token may watch a range. The permit names the user, because a watch outlives its token.</summary>
+    public ValueTask<WatchPermit> PermitWatchAsync(KeyRange range, string token)
+    {
+        var tokenId = Passwords.IdOf(token);
+        return ReadLockedAsync(new WatchKeys { Key = range.Key, RangeEnd = range.End }, token, isSerializable: true, Permit);
+
+        WatchPermit Permit(KeyValueStore store, WatchKeys keys) =>
+            new(store.Auth.Tokens.UserOf(tokenId) ?? "", keys, store.State.Keys.Revision);
+    }
+
+    /// <summary>Checks that the caller is root, and lets <see cref="RaftClient"/> administer with the caller's token.</summary>
+    public async Task RequireRootAsync(string token)
+    {
+        await QueryAsync(new CheckToken { NeedsRoot = true }, token).ConfigureAwait(false);
+        RaftClient.Token = token;
+    }
+
+    /// <summary>Renews a token if it is old, for a stream that makes no other requests.</summary>
+    public void KeepAlive(string token)
+    {
+        var tokenId = Passwords.IdOf(token);
+        using var scope = Local.Enter(out var store);
+        KeepAlive(store, token, tokenId);
+    }
+
+    /// <summary>Waits until the local store has every write committed before this call.</summary>
+    public Task CatchUpAsync() => _barrier.PassAsync();
+
+    public async Task<bool> TryCatchUpAsync(TimeSpan timeout)
+    {
+        var passing = CatchUpAsync().WaitAsync(timeout);
+        await passing.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return passing.IsCompletedSuccessfully;
+    }
+
+    /// <summary>Catches up, retrying for as long as there is no quorum.</summary>
+    public async Task WhenCaughtUpAsync(CancellationToken cancellationToken)
+    {
+        while (!await TryCatchUpAsync(Timeout).WaitAsync(cancellationToken).ConfigureAwait(false))
+        {
+            await Task.Delay(RetryAfter, cancellationToken).ConfigureAwait(false);
+        }
+    }
+
+    public void Dispose() => RaftClient.Dispose();
+
+    private static StoreResponse ReadRange(VersionedKeys keys, RangeRequest range)
+    {
+        if (RangeReader.Check(keys, range) is { } error)
+        {
+            return new StoreResponse(error, keys.Revision);
+        }
+
+        return new StoreResponse(RangeReader.Read(keys, range), keys.Revision);
+    }
+
+    private static bool IsSmall(VersionedKeys keys, RangeRequest range)
+    {
+        if (range.Revision > 0)
+        {
+            return range.RangeEnd.IsEmpty && keys.Revision - range.Revision < MaxRevisionsUnderLock;
+        }
+
+        var sizeBytes = 0;
+        foreach (var record in keys.In(new(range.Key, range.RangeEnd)))
+        {
+            sizeBytes += record.Bytes.Length;
+            if (sizeBytes > MaxBytesUnderLock)
+            {
+                return false;
+            }
+        }
+
+        return true;
+    }
+
+    /// <summary>Runs a small read under the lock, and any other on a capture.</summary>
+    private async ValueTask<StoreResponse> ReadKeysAsync<TRequest>(
+        TRequest request, string token, bool isSerializable, Func<VersionedKeys, TRequest, StoreResponse> read)
+        where TRequest : IMessage
+    {
+        var outcome = await ReadLockedAsync(request, token, isSerializable, ReadOrCapture).ConfigureAwait(false);
+        if (outcome is StoreResponse response)
+        {
+            return response;
+        }
+
+        using var capture = (VersionedKeys)outcome;
+        return await Task.Run(() => read(capture, request)).ConfigureAwait(false);
+
+        object ReadOrCapture(KeyValueStore store, TRequest permitted)
+        {
+            var keys = store.State.Keys;
+            return permitted is RangeRequest range && IsSmall(keys, range) ? read(keys, permitted) : keys.Capture();
+        }
+    }
+
+    /// <summary>
+    /// Checks that the token permits <paramref name="request"/>, then runs <paramref name="read"/> while the store is locked. As in etcd,
+    /// even a serializable read sees the writes that this client has acknowledged.
+    /// </summary>
+    private async ValueTask<TResult> ReadLockedAsync<TRequest, TResult>(
+        TRequest request, string token, bool isSerializable, Func<KeyValueStore, TRequest, TResult> read)
+        where TRequest : IMessage
+    {
+        var tokenId = Passwords.IdOf(token);
+        var catchesUp = !isSerializable;
+        while (true)
+        {
+            if (catchesUp)
+            {
+                await _barrier.PassAsync().ConfigureAwait(false);
+            }
+
+            using var scope = Local.Enter(out var store);
+            var refusal = store.Auth.Check(request, tokenId);
+
+            // Catch up before refusing a read, because this server may not have applied a new token or permission yet.
+            var mayLag = !catchesUp && (refusal is not null || store.AppliedIndex < Volatile.Read(ref _lastWrittenIndex));
+            if (mayLag || !_barrier.HasPassed(store))
+            {
+                catchesUp = true;
+                continue;
+            }
+
+            KeepAlive(store, token, tokenId);
+            return refusal is null ? read(store, request) : throw new AccessRefusedException(refusal);
+        }
+    }
+
+    private void KeepAlive(KeyValueStore store, string token, string tokenId)
+    {
+        if (store.Auth.Tokens.IsOld(tokenId))
+        {
+            _connection.RenewInBackground(token);
+        }
+    }
+}
+
+/// <summary>A hash of the keys and values at some revision, with the store's newest and oldest revisions.</summary>
+internal sealed record KeysHash(uint Hash, long Revision, long CompactedRevision);
+
+/// <summary>The ids of the leases at a revision.</summary>
+internal sealed record LeaseList(IEnumerable<long> Ids, long Revision);

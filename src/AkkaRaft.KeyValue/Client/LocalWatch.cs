@@ -1,0 +1,109 @@
+using AkkaRaft.KeyValue.Proto;
+using AkkaRaft.KeyValue.Store;
+
+namespace AkkaRaft.KeyValue.Client;
+
+/// <summary>
+/// A watch on the store in this process. It has no queue: its owner calls <see cref="Read"/> after each call of <c>wake</c>. That call may
+/// come from the thread that applies commands, and must not block.
+/// </summary>
+internal sealed class LocalWatch : IDisposable
+{
+    private readonly LocalStore _local;
+    private readonly WatchPermit _permit;
+    private readonly Watcher _watcher;
+    private readonly Action _wake;
+
+    /// <summary>Whether the watcher is in the store's index. It changes only under the store's lock.</summary>
+    private volatile bool _isWaiting;
+
+    public LocalWatch(LocalStore local, WatchPermit permit, long fromRevision, bool withPrevious, Action wake)
+    {
+        _local = local;
+        _permit = permit;
+        _wake = wake;
+        _watcher = new Watcher(new(permit.Keys.Key, permit.Keys.RangeEnd), fromRevision, Wake) { WithPrevious = withPrevious };
+    }
+
+    /// <summary>Whether every event up to a revision has been read. The revision must be one that the store has already had.</summary>
+    public bool IsSyncedAt(long revision) => _isWaiting && _watcher.NextRevision - 1 <= revision;
+
+    /// <summary>Adds the events of whole revisions to the list. It releases the lock between the pages of a large revision.</summary>
+    public WatchProgress Read(List<Event> events)
+    {
+        var first = _watcher.NextRevision;
+        while (true)
+        {
+            using var scope = _local.Enter(out var store);
+            var keys = store.State.Keys;
+            if (_watcher.NextRevision < keys.CompactedRevision)
+            {
+                return new WatchProgress(WatchOutcome.Compacted, keys.CompactedRevision);
+            }
+
+            // The user may have lost the permission since the watch began.
+            var hasChanges = _watcher.NextRevision <= keys.Revision;
+            if (hasChanges && store.Auth.IsEnabled && !store.Auth.Permissions.Allows(_permit.User, _permit.Keys))
+            {
+                return new WatchProgress(WatchOutcome.Denied, keys.Revision);
+            }
+
+            _watcher.Read(keys, events);
+            var isWithinFirstRevision = _watcher.Skip > 0 && _watcher.NextRevision == first;
+            if (!isWithinFirstRevision)
+            {
+                UnreadPartialRevision(events);
+                WaitOrWake(store.State);
+                return new WatchProgress(WatchOutcome.Read, keys.Revision);
+            }
+        }
+    }
+
+    public void Dispose()
+    {
+        using var scope = _local.Enter(out var store);
+        store.State.Watchers.Remove(_watcher);
+    }
+
+    /// <summary>Leaves a partly read revision to the next read, because etcd never splits one across responses.</summary>
+    private void UnreadPartialRevision(List<Event> events)
+    {
+        _watcher.Skip = 0;
+        while (events.Count > 0 && events[^1].Kv.ModRevision >= _watcher.NextRevision)
+        {
+            events.RemoveAt(events.Count - 1);
+        }
+    }
+
+    private void WaitOrWake(StoreState state)
+    {
+        if (_watcher.NextRevision <= state.Keys.Revision)
+        {
+            Wake();
+            return;
+        }
+
+        _isWaiting = true;
+        state.Watchers.Add(_watcher);
+    }
+
+    private void Wake()
+    {
+        _isWaiting = false;
+        _wake();
+    }
+}
+
+/// <summary>Says that a user was allowed to watch these keys at this revision. The user is empty without authentication.</summary>
+internal sealed record WatchPermit(string User, WatchKeys Keys, long Revision);
+
+/// <summary>The result of reading a watch. <c>Revision</c> is the store's newest, or its oldest if the watch is compacted.</summary>
+internal readonly record struct WatchProgress(WatchOutcome Outcome, long Revision);
+
+/// <summary>A watch continues only after <c>Read</c>.</summary>
+internal enum WatchOutcome
+{
+    Read,
+    Compacted,
+    Denied,
+}

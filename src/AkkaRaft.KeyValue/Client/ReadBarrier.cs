@@ -1,0 +1,69 @@
+using AkkaRaft.Client;
+using AkkaRaft.Core;
+
+namespace AkkaRaft.KeyValue.Client;
+
+/// <summary>Waits until the local store has every write committed so far. Concurrent callers share one ReadIndex request.</summary>
+internal sealed class ReadBarrier(LocalStore local, RaftClient client, string contact)
+{
+    /// <summary>Each yield lets more reads share a round trip, and delays those that already wait.</summary>
+    private const int MaxYieldsBetweenRounds = 4;
+
+    private readonly Lock _gate = new();
+
+    /// <summary>For callers that came during a round. That round may have started before a write that they must see.</summary>
+    private TaskCompletionSource? _nextRound;
+    private bool _isRunning;
+    private volatile KeyValueStore? _caughtUp;
+
+    /// <summary>After a restart, the new store replays the log, and must not serve reads until it has passed the barrier once.</summary>
+    public bool HasPassed(KeyValueStore store) => store == _caughtUp;
+
+    public Task PassAsync()
+    {
+        lock (_gate)
+        {
+            if (_isRunning)
+            {
+                _nextRound ??= NewRound();
+                return _nextRound.Task;
+            }
+
+            _isRunning = true;
+            var round = NewRound();
+            _ = RunRoundsAsync(round);
+            return round.Task;
+        }
+    }
+
+    private static TaskCompletionSource NewRound() => new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    private async Task RunRoundsAsync(TaskCompletionSource? round)
+    {
+        while (round is not null)
+        {
+            var store = local.Current;
+            Task read = client.CallAsync(new Call(new QueryRequest(null, Consistency.LinearizableLocal), contact), default);
+            await read.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (read.IsCompletedSuccessfully)
+            {
+                _caughtUp = store;
+            }
+
+            round.SetFromTask(read);
+
+            // Let queued requests run first, so that more reads share the next round trip. A lone read queues only its own continuation.
+            for (var yields = 0; yields < MaxYieldsBetweenRounds && ThreadPool.PendingWorkItemCount > 1; yields++)
+            {
+                await Task.Yield();
+            }
+
+            lock (_gate)
+            {
+                round = _nextRound;
+                _nextRound = null;
+                _isRunning = round is not null;
+            }
+        }
+    }
+}

@@ -1,0 +1,94 @@
+using AkkaRaft.KeyValue.Proto;
+
+namespace AkkaRaft.KeyValue.Store;
+
+/// <summary>Compacts old versions by size and by age, in steps that are short enough not to delay other commands.</summary>
+internal sealed class Compactor(StoreMetadata metadata, VersionedKeys keys)
+{
+    /// <summary>A command frees this much more than it has added, so that a backlog shrinks under load.</summary>
+    private const int TrimBytesPerCommand = 4096;
+    private const int MinTrimBytesPerTimeEntry = 1 << 20;
+    private const int MaxTrimBytesPerTimeEntry = 64 << 20;
+
+    /// <summary>A revision is therefore compacted up to a tenth of the age late.</summary>
+    private const int CheckpointsPerAge = 10;
+
+    /// <summary>How long watchers have to read a delete that is so large that it would be compacted at once.</summary>
+    private const long LargeDeleteLife = 5 * TimeSpan.TicksPerSecond;
+
+    public bool NeedsTime =>
+        keys.NeedsTrim(metadata.Limits.HistoryBytes)
+        || metadata.LargeDeletes.Count > 0
+        || (metadata.Limits.HistoryAge > 0 && keys.CompactedRevision < keys.Revision);
+
+    /// <summary>Take this before a change, and pass it in afterwards.</summary>
+    public Sizes CurrentSizes => new(keys.LiveBytes, keys.OldVersionBytes);
+
+    /// <summary>The limit on old versions, with room for recent large deletes.</summary>
+    private long MaxOldVersionBytes => metadata.LargeDeletes.Count == 0
+        ? metadata.Limits.HistoryBytes
+        : long.CreateSaturating((Int128)metadata.Limits.HistoryBytes + metadata.LargeDeletes.Sum(delete => delete.Bytes));
+
+    public void AfterCommand(Sizes before)
+    {
+        KeepIfLargeDelete(before);
+        var addedBytes = keys.OldVersionBytes - before.OldVersionBytes;
+        keys.Trim(MaxOldVersionBytes, TrimBytesPerCommand + addedBytes);
+    }
+
+    public void AfterTimeEntry(Sizes before)
+    {
+        KeepIfLargeDelete(before);
+        CompactByAge();
+        while (metadata.LargeDeletes is [var oldest, ..] && oldest.Until <= metadata.Now)
+        {
+            metadata.LargeDeletes.RemoveAt(0);
+        }
+
+        var excessBytes = keys.OldVersionBytes - MaxOldVersionBytes;
+        keys.Trim(MaxOldVersionBytes, Math.Clamp(excessBytes, MinTrimBytesPerTimeEntry, MaxTrimBytesPerTimeEntry));
+    }
+
+    /// <summary>
+    /// Lets old versions exceed their limit for a few seconds after a large delete, because even watchers that are up to date need time to
+    /// read it. The deleted values were in memory before, so this needs no more.
+    /// </summary>
+    private void KeepIfLargeDelete(Sizes before)
+    {
+        var addedBytes = keys.OldVersionBytes - before.OldVersionBytes;
+        if (keys.LiveBytes >= before.LiveBytes || addedBytes <= metadata.Limits.HistoryBytes / 2)
+        {
+            return;
+        }
+
+        var until = metadata.Now + LargeDeleteLife;
+        if (metadata.LargeDeletes is [.., var last] && last.Until == until)
+        {
+            last.Bytes += addedBytes;
+        }
+        else
+        {
+            metadata.LargeDeletes.Add(new LargeDelete { Until = until, Bytes = addedBytes });
+        }
+    }
+
+    /// <summary>Revisions have no time, so checkpoints record which revision was the newest at some moments.</summary>
+    private void CompactByAge()
+    {
+        var age = metadata.Limits.HistoryAge;
+        var checkpoints = metadata.Checkpoints;
+        var isDue = checkpoints.Count == 0 || metadata.Now - checkpoints[^1].Time > age / CheckpointsPerAge;
+        if (age > 0 && isDue)
+        {
+            checkpoints.Add(new Checkpoint { Time = metadata.Now, Revision = keys.Revision });
+        }
+
+        while (checkpoints is [var oldest, ..] && metadata.Now - oldest.Time >= age)
+        {
+            keys.CompactedRevision = Math.Max(keys.CompactedRevision, oldest.Revision);
+            checkpoints.RemoveAt(0);
+        }
+    }
+
+    public readonly record struct Sizes(long LiveBytes, long OldVersionBytes);
+}

@@ -1,0 +1,15 @@
+using AkkaRaft.Wire;
+using Google.Protobuf;
+
+namespace AkkaRaft.KeyValue.Store;
+
+/// <summary>Marks the messages that the store's serializer writes.</summary>
+internal interface IKeyValueMessage;
+
+/// <summary>A command or a query. The token is empty without authentication. In the log, it is replaced by its id.</summary>
+[RequiresSerializer(KeyValueConfiguration.Advice)]
+internal sealed record StoreRequest(IMessage Body, string Token = "") : IKeyValueMessage
+{
+    /// <summary>Set by a leader that is short of memory. It is in the log, so that all servers treat the quota as exceeded.</summary>
+    public bool IsMemoryFull { get; init; }
+}

@@ -1,0 +1,246 @@
+using System.Diagnostics.CodeAnalysis;
+using System.IO.Hashing;
+using AkkaRaft.KeyValue.Proto;
+using Google.Protobuf;
+
+namespace AkkaRaft.KeyValue.Store;
+
+/// <summary>
+/// The keys, leases and limits, and the commands that change them. A command returns its result or a <see cref="StoreError"/>. This class
+/// is not thread-safe: <see cref="KeyValueStore"/> holds its lock around every use.
+/// </summary>
+internal sealed class StoreState
+{
+    /// <summary>The revision that the current command has if it changes any key.</summary>
+    private long _nextRevision;
+    private bool _isMemoryFull;
+
+    public StoreState() => Reset(new StoreMetadata { Limits = new KeyValueLimits().ToMessage(), Auth = new() }, new(), new());
+
+    public StoreMetadata Metadata { get; private set; }
+
+    public VersionedKeys Keys { get; private set; }
+
+    public LeaseTable Leases { get; private set; }
+
+    public Compactor Compactor { get; private set; }
+
+    /// <summary>The watchers in this process. They are not replicated.</summary>
+    public WatcherIndex Watchers { get; } = new();
+
+    /// <summary>Limits the keys that expire in one step. Removing a million at once would delay heartbeats and cause an election.</summary>
+    public int KeysExpiredAtOnce { get; set; } = 20_000;
+
+    /// <summary>The size that counts toward the quota. Old versions have their own limit.</summary>
+    public long SizeBytes => Keys.LiveBytes + ((long)Leases.Count * LeaseTable.LeaseBytes);
+
+    /// <summary>Equal on all servers that have applied the same entries.</summary>
+    public string Digest
+    {
+        get
+        {
+            var positions = Hashes.Of(Keys.Revision, Keys.CompactedRevision, Keys.Changes.First, Keys.Changes.Next);
+            var sum = XxHash128.HashToUInt128(Metadata.ToByteArray()) + Keys.Hash + Leases.Hash + positions;
+            return sum.ToString("x32");
+        }
+    }
+
+    [MemberNotNull(nameof(Metadata), nameof(Keys), nameof(Leases), nameof(Compactor))]
+    public void Reset(StoreMetadata metadata, VersionedKeys keys, LeaseTable leases)
+    {
+        Metadata = metadata;
+        Keys = keys;
+        Leases = leases;
+        Compactor = new Compactor(metadata, keys);
+    }
+
+    /// <summary>Call this before each command. All changes of the command share one revision.</summary>
+    public void BeginCommand(bool isMemoryFull)
+    {
+        _nextRevision = Keys.Revision + 1;
+        _isMemoryFull = isMemoryFull;
+    }
+
+    public IMessage Put(PutRequest put)
+    {
+        if ((RequestRules.Validate(put) ?? Check(put)) is { } error)
+        {
+            return error;
+        }
+
+        if (!TryReserve(put.Key.Length + put.Value.Length))
+        {
+            return StoreErrors.NoSpace;
+        }
+
+        return Set(put);
+    }
+
+    public IMessage Compact(long revision)
+    {
+        if (revision > Keys.Revision)
+        {
+            return StoreErrors.FutureRevision;
+        }
+
+        if (revision <= Keys.CompactedRevision)
+        {
+            return StoreErrors.Compacted;
+        }
+
+        // The compactor frees the memory in steps.
+        Keys.CompactedRevision = revision;
+        return new Ok();
+    }
+
+    public IMessage Grant(GrantLease grant)
+    {
+        if (grant.TimeToLive > LeaseTable.MaxSeconds * TimeSpan.TicksPerSecond)
+        {
+            return StoreErrors.LeaseTooLong;
+        }
+
+        // The id 0 means no lease, so it is never free.
+        if (grant.Id == 0 || Leases.ById.ContainsKey(grant.Id))
+        {
+            return StoreErrors.LeaseExists;
+        }
+
+        if (!TryReserve(LeaseTable.LeaseBytes))
+        {
+            return StoreErrors.NoSpace;
+        }
+
+        return Leases.Start(grant.Id, grant.TimeToLive);
+    }
+
+    public IMessage KeepAlive(long id) =>
+        Leases.Find(id, Metadata.Now) is { } lease ? Leases.Start(id, lease.TimeToLive) : StoreErrors.LeaseNotFound;
+
+    /// <summary>Ends a lease and removes its keys. If they are too many for one step, later time entries remove the rest.</summary>
+    public IMessage Revoke(long id)
+    {
+        var result = Leases.Describe(id, Metadata.Now);
+        if (result is LeaseState lease)
+        {
+            Leases.Put(id, new StoredLease(lease.TimeToLive, ExpiresAt: Metadata.Now));
+            RemoveKeys(id, KeysExpiredAtOnce);
+        }
+
+        return result;
+    }
+
+    public IMessage SetLimits(StoreLimits limits)
+    {
+        var areSizesValid = limits is { HistoryBytes: >= 0, HistoryAge: >= 0, QuotaBytes: > 0 };
+        var areCountsValid = limits is { MaxKeysPerWrite: > 0, MaxTokens: > 0, MaxAuthEntries: > 0 };
+        if (!areSizesValid || !areCountsValid)
+        {
+            return StoreErrors.InvalidLimits;
+        }
+
+        Metadata.Limits = limits;
+        Metadata.Checkpoints.Clear();
+        return new Ok();
+    }
+
+    public IMessage SetAlarm(bool isRaised)
+    {
+        Metadata.IsOutOfSpace = isRaised;
+        return new Ok();
+    }
+
+    public IMessage Publish(PublishMember member)
+    {
+        Metadata.Members[member.Name] = member;
+        return new Ok();
+    }
+
+    /// <summary>Expires leases and compacts old versions.</summary>
+    public void AdvanceTime(long now)
+    {
+        Metadata.Now = now;
+        var before = Compactor.CurrentSizes;
+        var keysLeft = KeysExpiredAtOnce;
+        while (keysLeft > 0 && Leases.NextExpired(now) is { } expired)
+        {
+            // Each lease gets its own revision. Leases without keys count toward the limit too.
+            _nextRevision = Keys.Revision + 1;
+            var removed = RemoveKeys(expired, keysLeft);
+            keysLeft -= Math.Max(1, removed);
+        }
+
+        Leases.SetDeadlines(now);
+        Compactor.AfterTimeEntry(before);
+    }
+
+    /// <summary>The checks of a put that depend on the state.</summary>
+    public StoreError? Check(PutRequest put)
+    {
+        if ((put.IgnoreValue || put.IgnoreLease) && Keys.Find(put.Key.Span) is null)
+        {
+            return StoreErrors.KeyNotFound;
+        }
+
+        return put.Lease != 0 && Leases.Find(put.Lease, Metadata.Now) is null ? StoreErrors.LeaseNotFound : null;
+    }
+
+    /// <summary>Raises the alarm if a write would exceed the quota. As in etcd, it stays raised until an operator clears it.</summary>
+    public bool TryReserve(int addedBytes)
+    {
+        if (_isMemoryFull || SizeBytes + addedBytes > Metadata.Limits.QuotaBytes)
+        {
+            Metadata.IsOutOfSpace = true;
+        }
+
+        return !Metadata.IsOutOfSpace;
+    }
+
+    /// <summary>Runs a put that has passed all checks.</summary>
+    public PutResult Set(PutRequest put)
+    {
+        // The previous version is copied only as far as it is needed, because its value may be large.
+        var needsValue = put.PrevKv || put.IgnoreValue;
+        var previous = needsValue || put.IgnoreLease ? Keys.Find(put.Key.Span)?.ToMessage(keyOnly: !needsValue) : null;
+        var value = put.IgnoreValue ? previous!.Value : put.Value;
+        var lease = put.IgnoreLease ? previous!.Lease : put.Lease;
+        var before = Write(put.Key.Span, value.Span, lease, KeyEventKind.Set);
+        return new PutResult { Existed = before.IsLive, Previous = put.PrevKv ? previous : null };
+    }
+
+    public void Remove(ReadOnlySpan<byte> key, KeyEventKind kind) => Write(key, value: [], lease: 0, kind);
+
+    private KeyHead Write(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long lease, KeyEventKind kind)
+    {
+        Keys.Revision = _nextRevision;
+        var before = Keys.Write(key, value, lease, kind);
+        if (before.Lease != lease)
+        {
+            Leases.Move(key, before.Lease, lease);
+        }
+
+        if (!Watchers.IsEmpty)
+        {
+            Watchers.Wake(key, _nextRevision);
+        }
+
+        return before;
+    }
+
+    /// <summary>Removes keys of an expired lease, and the lease itself with its last key. Returns how many keys it removed.</summary>
+    private int RemoveKeys(long lease, int limit)
+    {
+        var keys = Leases.KeysOf(lease).Take(limit).ToList();
+        foreach (var key in keys)
+        {
+            Remove(key.Span, KeyEventKind.Expired);
+        }
+
+        if (Leases.KeysOf(lease).Count == 0)
+        {
+            Leases.Remove(lease);
+        }
+
+        return keys.Count;
+    }
+}

@@ -1,0 +1,105 @@
+using System.Buffers.Binary;
+using System.Runtime.Serialization;
+using System.Text;
+using Akka.Actor;
+using Akka.Serialization;
+using AkkaRaft.KeyValue.Store;
+using AkkaRaft.Wire;
+using Google.Protobuf;
+
+namespace AkkaRaft.KeyValue.Wire;
+
+/// <summary>
+/// Writes the store's messages, with the manifests of <see cref="StoreMessages"/>. A request is the length of its token, the token, and a
+/// Protobuf message. A response is a revision, a flag and a message. Journals keep commands for years, so none of this may change.
+/// </summary>
+internal sealed class KeyValueSerializer(ExtendedActorSystem system) : SerializerWithStringManifest(system)
+{
+    public const int Id = 151;
+
+    private const int TokenOffset = sizeof(byte);
+    private const int FlagOffset = sizeof(long);
+    private const int ResponseHeadBytes = FlagOffset + sizeof(byte);
+
+    public override int Identifier => Id;
+
+    public override string Manifest(object o)
+    {
+        if (o is StoreResponse response)
+        {
+            return RowOf(response.Body).ResponseManifest;
+        }
+
+        var request = RequestOf(o);
+        var row = RowOf(request.Body);
+        return request.IsMemoryFull ? row.MemoryFullManifest : row.Manifest;
+    }
+
+    public override byte[] ToBinary(object obj) => obj is StoreResponse response ? Write(response) : Write(RequestOf(obj));
+
+    public override object FromBinary(byte[] bytes, string manifest)
+    {
+        var separator = manifest.IndexOf(IResultSelector.Separator);
+        if (separator < 0)
+        {
+            return Read(bytes, manifest);
+        }
+
+        var response = Read(bytes, manifest[..separator]) as StoreResponse
+            ?? throw new SerializationException($"The manifest '{manifest}' selects a result, but the message is not a response.");
+        return StoreResults.Of(response, kind: manifest[(separator + 1)..]);
+    }
+
+    private static StoreMessage RowOf(IMessage body) =>
+        StoreMessages.Find(body) ?? throw new SerializationException($"The key-value store has no message {body.GetType().Name}.");
+
+    /// <summary>A public message is written as the request that it stands for, so the log does not depend on who sent it.</summary>
+    private static StoreRequest RequestOf(object message) => message switch
+    {
+        KeyValueRequest request => new StoreRequest(request.ToMessage(), request.Login?.Token ?? ""),
+        KeyOperation operation => new StoreRequest(operation.ToTransaction()),
+        _ => (StoreRequest)message,
+    };
+
+    private static byte[] Write(StoreRequest request)
+    {
+        var bytes = WriteAfter(TokenOffset + request.Token.Length, request.Body);
+        var tokenLength = Encoding.ASCII.GetBytes(request.Token, bytes.AsSpan(TokenOffset));
+        bytes[0] = checked((byte)tokenLength);
+        return bytes;
+    }
+
+    private static byte[] Write(StoreResponse response)
+    {
+        var bytes = WriteAfter(ResponseHeadBytes, response.Body);
+        BinaryPrimitives.WriteInt64LittleEndian(bytes, response.Revision);
+        bytes[FlagOffset] = Convert.ToByte(response.TokenIsOld);
+        return bytes;
+    }
+
+    private static byte[] WriteAfter(int headBytes, IMessage body)
+    {
+        var bytes = new byte[headBytes + body.CalculateSize()];
+        body.WriteTo(bytes.AsSpan(headBytes));
+        return bytes;
+    }
+
+    private static object Read(byte[] bytes, string manifest)
+    {
+        var isResponse = manifest.StartsWith(StoreMessage.ResponsePrefix);
+        var isMemoryFull = manifest.StartsWith(StoreMessage.MemoryFullPrefix);
+        var prefixLength = isResponse || isMemoryFull ? 1 : 0;
+        var row = StoreMessages.Find(manifest.AsSpan(prefixLength)) ?? throw new SerializationException(
+            $"The key-value store has no message with the manifest '{manifest}'. It may come from another version of the program.");
+        var body = row.Create();
+        if (isResponse)
+        {
+            body.MergeFrom(bytes.AsSpan(ResponseHeadBytes));
+            return new StoreResponse(body, BinaryPrimitives.ReadInt64LittleEndian(bytes), TokenIsOld: bytes[FlagOffset] != 0);
+        }
+
+        var tokenLength = bytes[0];
+        body.MergeFrom(bytes.AsSpan(TokenOffset + tokenLength));
+        return new StoreRequest(body, Encoding.ASCII.GetString(bytes, TokenOffset, tokenLength)) { IsMemoryFull = isMemoryFull };
+    }
+}

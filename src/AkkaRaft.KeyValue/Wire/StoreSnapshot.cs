@@ -1,0 +1,165 @@
+using System.Collections.Immutable;
+using System.Text;
+using AkkaRaft.KeyValue.Auth;
+using AkkaRaft.KeyValue.Proto;
+using AkkaRaft.KeyValue.Store;
+using Google.Protobuf;
+
+namespace AkkaRaft.KeyValue.Wire;
+
+/// <summary>Streams a captured state: the format version, the data, and a digest that the reader verifies.</summary>
+internal sealed record StoreSnapshot(
+    byte[] Metadata, VersionedKeys Keys, ImmutableSortedDictionary<long, StoredLease> Leases, string Digest)
+    : IStateCapture
+{
+    /// <summary>The format of snapshots, and of the rules by which the store applies entries.</summary>
+    public const byte Format = 3;
+
+    /// <summary>It has the same layout, but holds tokens and the keys of passwords.</summary>
+    private const byte FormatWithSecrets = 2;
+    private const int BufferBytes = 64 * 1024;
+
+    public void WriteTo(Stream target)
+    {
+        using var writer = new BinaryWriter(new BufferedStream(target, BufferBytes), Encoding.UTF8, leaveOpen: true);
+        writer.Write(Format);
+        Bytes(Metadata);
+        Numbers(Keys.Changes.First, Keys.Revision, Keys.CompactedRevision, Leases.Count);
+        foreach (var (id, lease) in Leases)
+        {
+            Numbers(id, lease.TimeToLive, lease.ExpiresAt);
+        }
+
+        Numbers(Keys.Tree.Count + Keys.Tombstones.Count);
+        foreach (var record in Keys.Tree.From(default).Concat(Keys.Tombstones.From(default)))
+        {
+            Bytes(record);
+        }
+
+        Numbers(Keys.Changes.Count);
+        for (var number = Keys.Changes.First; number < Keys.Changes.Next; number++)
+        {
+            var change = Keys.Changes[number];
+            Numbers(change.Revision, (long)change.Kind);
+            Bytes(change.Previous.Bytes.Span);
+        }
+
+        writer.Write(Digest);
+        writer.Flush();
+
+        void Bytes(ReadOnlySpan<byte> bytes)
+        {
+            writer.Write7BitEncodedInt(bytes.Length);
+            writer.Write(bytes);
+        }
+
+        void Numbers(params ReadOnlySpan<long> numbers)
+        {
+            foreach (var number in numbers)
+            {
+                writer.Write7BitEncodedInt64(number);
+            }
+        }
+    }
+
+    public void Dispose() => Keys.Dispose();
+
+    public static void Read(Stream source, StoreState state)
+    {
+        using var reader = new BinaryReader(new BufferedStream(source, BufferBytes), Encoding.UTF8, leaveOpen: true);
+        try
+        {
+            var format = reader.ReadByte();
+            if (format is not (Format or FormatWithSecrets))
+            {
+                var advice = format > Format
+                    ? "A newer version may have written it."
+                    : $"Restore it with a version that writes format {FormatWithSecrets}, and take a backup there.";
+                throw new InvalidDataException(
+                    $"The state has format {format}, and this program reads formats {FormatWithSecrets} and {Format}. {advice}");
+            }
+
+            Read(reader, state);
+            if (format == FormatWithSecrets)
+            {
+                Upgrade(state);
+            }
+        }
+        catch (Exception cause) when (cause
+            is EndOfStreamException or FormatException or ArgumentException or InvalidProtocolBufferException or IndexOutOfRangeException)
+        {
+            throw new InvalidDataException($"The state cannot be read: {cause.Message}", cause);
+        }
+    }
+
+    /// <summary>Grows the buffer gradually, because a damaged length may be huge.</summary>
+    private static byte[] ReadBytes(BinaryReader reader)
+    {
+        var length = reader.Read7BitEncodedInt();
+        byte[] bytes = [];
+        while (bytes.Length < length)
+        {
+            var filled = bytes.Length;
+            Array.Resize(ref bytes, (int)Math.Min(length, Math.Max(BufferBytes, 2L * filled)));
+            reader.BaseStream.ReadExactly(bytes.AsSpan(filled));
+        }
+
+        return bytes;
+    }
+
+    /// <summary>Ends all logins, replaces the keys of passwords with verifiers, and adds the limits that format 2 lacks.</summary>
+    private static void Upgrade(StoreState state)
+    {
+        var metadata = StoreMetadata.Parser.WithDiscardUnknownFields(true).ParseFrom(state.Metadata.ToByteArray());
+        metadata.Auth.Tokens.Clear();
+        foreach (var password in metadata.Auth.Users.Values.Select(user => user.Password).OfType<PasswordHash>())
+        {
+            password.Verifier = Passwords.VerifierOf(password.Verifier);
+        }
+
+        var defaults = new KeyValueLimits();
+        metadata.Limits.MaxKeysPerWrite = defaults.MaxKeysPerWrite;
+        metadata.Limits.MaxTokens = defaults.MaxTokens;
+        metadata.Limits.MaxAuthEntries = defaults.MaxAuthEntries;
+        state.Reset(metadata, state.Keys, state.Leases);
+    }
+
+    private static void Read(BinaryReader reader, StoreState state)
+    {
+        var metadata = StoreMetadata.Parser.ParseFrom(ReadBytes(reader));
+        var keys = new VersionedKeys(firstChange: Number());
+        keys.Revision = Number();
+        keys.CompactedRevision = Number();
+        var leases = new LeaseTable();
+        for (var left = Number(); left > 0; left--)
+        {
+            var id = Number();
+            var timeToLive = Number();
+            var expiresAt = Number();
+            leases.Put(id, new StoredLease(timeToLive, expiresAt));
+        }
+
+        for (var left = Number(); left > 0; left--)
+        {
+            var record = ReadBytes(reader);
+            keys.Load(record);
+            leases.Move(KeyRecord.KeyOf(record), from: 0, to: new KeyRecord(record).Head.Lease);
+        }
+
+        for (var left = Number(); left > 0; left--)
+        {
+            var revision = Number();
+            var kind = (KeyEventKind)Number();
+            keys.LoadChange(revision, kind, new KeyRecord(ReadBytes(reader)));
+        }
+
+        state.Reset(metadata, keys, leases);
+        var digest = Encoding.ASCII.GetString(ReadBytes(reader));
+        if (digest != state.Digest)
+        {
+            throw new InvalidDataException($"The restored state has the digest {state.Digest}, but was written with {digest}.");
+        }
+
+        long Number() => reader.Read7BitEncodedInt64();
+    }
+}

@@ -1,0 +1,79 @@
+using System.IO.Compression;
+using System.Text;
+using AkkaRaft.EndToEnd.Harness;
+using AkkaRaft.KeyValue;
+using AkkaRaft.KeyValue.Wire;
+
+namespace AkkaRaft.EndToEnd.KeyValue;
+
+/// <summary>
+/// A node wrote this data directory and this backup in format 3. The directory has no snapshot, and its journal has every kind of command.
+/// Never write them again: if a test here fails, users' data has become unreadable or replays differently.
+/// </summary>
+[Trait("Lane", "process")]
+public sealed class CurrentFormatTests
+{
+    private const int KindsOfCommands = 22;
+
+    private static readonly string Data = Path.Combine(AppContext.BaseDirectory, "KeyValue", "format-three-data.zip");
+    private static readonly string Backup = Path.Combine(AppContext.BaseDirectory, "KeyValue", "format-three.backup");
+
+    [Fact]
+    public async Task A_node_replays_a_journal_with_every_kind_of_command()
+    {
+        await using var cluster = TestCluster.Prepare(new TestClusterOptions { Nodes = 1 });
+        await ZipFile.ExtractToDirectoryAsync(Data, cluster.DataFolder(0));
+        var journal = File.ReadAllText(Path.Combine(cluster.DataFolder(0), "raft.db"), Encoding.Latin1);
+        var commands = StoreMessages.All.Where(row => row.Apply is not null);
+        Assert.Equal(KindsOfCommands, commands.Count(row => journal.Contains(row.Manifest, StringComparison.Ordinal)));
+
+        cluster.StartNode(0);
+
+        var store = cluster.Session.KeyValue;
+        await AssertContentAsync(store);
+        var root = store.WithUser("root", "root-password");
+        Assert.Equal("green", (await root.GetAtAsync("app/colour", revision: 3))?.Value);
+        await AssertRefusedAsync(KeyValueError.OutOfRange, root.GetAtAsync("app/colour", revision: 2));
+    }
+
+    [Fact]
+    public async Task A_backup_is_restored()
+    {
+        await using var cluster = TestCluster.Prepare(new TestClusterOptions { Nodes = 1 });
+        var restore = await CommandLineRun.RunAsync("restore", Backup, "--config", cluster.Nodes[0].ConfigFile);
+        restore.AssertSucceeded();
+
+        cluster.StartNode(0);
+
+        await AssertContentAsync(cluster.Session.KeyValue);
+    }
+
+    private static async Task AssertContentAsync(KeyValueClient store)
+    {
+        var root = store.WithUser("root", "root-password");
+        KeyEntry[] expected =
+        [
+            new("app/colour", "blue", Revision: 4, CreateRevision: 2, Version: 3, Lease: 0),
+            new("app/last", "written", Revision: 9, CreateRevision: 9, Version: 1, Lease: 0),
+            new("app/leased", "held", Revision: 6, CreateRevision: 6, Version: 1, Lease: 7),
+            new("private", "secret", Revision: 5, CreateRevision: 5, Version: 1, Lease: 0),
+        ];
+        Assert.Equal(expected, await root.ListAsync().ToListAsync());
+        Assert.Equal(new KeyValueLimits { MaxTokens = 1000 }, await root.GetLimitsAsync());
+        Assert.Equal(TimeSpan.FromHours(1), await root.KeepLeaseAliveAsync(7));
+        await Assert.ThrowsAsync<LeaseLostException>(() => root.GetLeaseAsync(8));
+
+        // This user's password was changed. It lost a role and a permission, each of which let it read "private".
+        var app = store.WithUser("app", "app-password");
+        await app.SetAsync("app/new", "the alarm is cleared");
+        await AssertRefusedAsync(KeyValueError.PermissionDenied, app.GetAsync("private"));
+        await AssertRefusedAsync(KeyValueError.InvalidArgument, store.WithUser("gone", "x").GetAsync("private"));
+        await AssertRefusedAsync(KeyValueError.InvalidArgument, store.GetAsync("private"));
+    }
+
+    private static async Task AssertRefusedAsync(KeyValueError error, Task request)
+    {
+        var refusal = await Assert.ThrowsAsync<KeyValueRefusedException>(() => request);
+        Assert.Equal(error, refusal.Error);
+    }
+}

@@ -1,0 +1,106 @@
+using System.Text;
+using AkkaRaft.KeyValue.Store;
+using static AkkaRaft.KeyValue.Tests.TestStore;
+
+namespace AkkaRaft.KeyValue.Tests.Store;
+
+/// <summary>The tree against a sorted map of the runtime's, and captures against what it was when they were taken.</summary>
+public sealed class RecordTreeTests
+{
+    [Theory]
+    [InlineData(1, 50)]
+    [InlineData(2, 1_000)]
+    [InlineData(3, 20_000)]
+    public void Random_changes_give_what_a_sorted_dictionary_gives(int seed, int keys)
+    {
+        var random = new Random(seed);
+        var tree = new RecordTree();
+        var model = new SortedDictionary<string, string>(StringComparer.Ordinal);
+        for (var step = 0; step < 40_000; step++)
+        {
+            Change(random, keys, removes: step / 10_000 % 2 == 1 ? 7 : 3, tree, model);
+        }
+
+        AssertEqual(model, tree.Count, Pairs(tree, ""));
+        foreach (var key in model.Keys.Concat(["", "absent", "~"]))
+        {
+            Assert.Equal(model.GetValueOrDefault(key), ValueOf(tree[Bytes(key).Span]));
+        }
+
+        var from = KeyOf(random.Next(keys));
+        Assert.Equal(model.Where(pair => string.CompareOrdinal(pair.Key, from) >= 0), Pairs(tree, from));
+    }
+
+    [Fact]
+    public void A_tree_that_was_emptied_is_as_good_as_new()
+    {
+        var tree = new RecordTree();
+        var keys = Enumerable.Range(0, 5_000).Select(KeyOf).ToArray();
+        for (var round = 0; round < 3; round++)
+        {
+            foreach (var key in keys)
+            {
+                tree.Slot(Bytes(key).Span) = RecordOf(key, key);
+            }
+
+            new Random(round).Shuffle(keys);
+            Assert.All(keys, key => Assert.Equal(key, ValueOf(tree.Remove(Bytes(key).Span))));
+            Assert.Equal(0, tree.Count);
+            Assert.Empty(Pairs(tree, ""));
+            Assert.Null(tree.Remove("absent"u8));
+        }
+    }
+
+    [Fact]
+    public void A_capture_stays_what_it_was_while_the_tree_changes()
+    {
+        var random = new Random(4);
+        var tree = new RecordTree();
+        var model = new SortedDictionary<string, string>(StringComparer.Ordinal);
+        var captures = new List<(RecordTree Captured, SortedDictionary<string, string> Model)>();
+        for (var step = 0; step < 30_000; step++)
+        {
+            if (step % 1_500 == 0)
+            {
+                captures.Add((tree.Capture(), new SortedDictionary<string, string>(model, StringComparer.Ordinal)));
+            }
+
+            Change(random, 3_000, removes: 4, tree, model);
+        }
+
+        Assert.All(captures, capture => AssertEqual(capture.Model, capture.Captured.Count, Pairs(capture.Captured, "")));
+        AssertEqual(model, tree.Count, Pairs(tree, ""));
+    }
+
+    private static void Change(Random random, int keys, int removes, RecordTree tree, SortedDictionary<string, string> model)
+    {
+        var key = KeyOf(random.Next(keys));
+        if (random.Next(10) < removes)
+        {
+            Assert.Equal(model.Remove(key, out var removed) ? removed : null, ValueOf(tree.Remove(Bytes(key).Span)));
+            return;
+        }
+
+        var value = random.Next().ToString();
+        ref var slot = ref tree.Slot(Bytes(key).Span);
+        Assert.Equal(model.GetValueOrDefault(key), ValueOf(slot));
+        slot = RecordOf(key, value);
+        model[key] = value;
+    }
+
+    private static void AssertEqual(SortedDictionary<string, string> model, int count, IEnumerable<KeyValuePair<string, string>> pairs)
+    {
+        Assert.Equal(model.Count, count);
+        Assert.Equal(model, pairs);
+    }
+
+    private static byte[] RecordOf(ValueBytes key, ValueBytes value) =>
+        KeyRecord.Fill(new byte[KeyRecord.SizeOf(key.Span, value.Span)], key.Span, default, value.Span);
+
+    private static string? ValueOf(byte[]? record) => record is null ? null : Encoding.UTF8.GetString(new KeyRecord(record).Value);
+
+    private static IEnumerable<KeyValuePair<string, string>> Pairs(RecordTree tree, ValueBytes from) =>
+        tree.From(from.Memory).Select(record => KeyValuePair.Create(Encoding.UTF8.GetString(KeyRecord.KeyOf(record)), ValueOf(record)!));
+
+    private static string KeyOf(int number) => $"key-{number:000000}";
+}
