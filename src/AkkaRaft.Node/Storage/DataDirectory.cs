@@ -3,6 +3,7 @@ using System.Text.Json;
 using AkkaRaft.Journal;
 using AkkaRaft.Journal.Files;
 using AkkaRaft.KeyValue.Store;
+using AkkaRaft.KeyValue.Wire;
 using static System.IO.Path;
 
 namespace AkkaRaft.Node.Storage;
