@@ -2,7 +2,6 @@ using System.Text;
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.Coordination;
-using AkkaRaft.Peers;
 using AkkaRaft.Settings;
 
 namespace AkkaRaft.Coordination;

@@ -22,6 +22,7 @@ internal static class CoverageMark
     public static IDisposable Expect([CallerMemberName] string method = "", [CallerFilePath] string file = "") =>
         _expected = new Expectation($"{Path.GetFileNameWithoutExtension(file)}.{method}");
 
+    /// <summary>Fails its test on disposal, unless the branch was reached.</summary>
     private sealed class Expectation(string test) : IDisposable
     {
         public string Test => test;

@@ -1,3 +1,5 @@
+using AkkaRaft.Core.Messages;
+
 namespace AkkaRaft.Core;
 
 /// <summary>How well a follower would do as the leader. It tells the leader in each reply to <see cref="AppendEntries"/>.</summary>
@@ -6,7 +8,9 @@ public enum Fitness
     /// <summary>Nothing is wrong with it.</summary>
     Fit,
 
-    /// <summary>It may lead, but its journal or its state machine is slow, or was a moment ago. It does not relieve a slow leader.</summary>
+    /// <summary>
+    /// It may lead, but its journal or its state machine is slow, or was a moment ago. It does not relieve a slow leader.
+    /// </summary>
     Strained,
 
     /// <summary>It declines leadership, for one of the reasons in <see cref="Unfitness"/>.</summary>

@@ -1,3 +1,5 @@
+using AkkaRaft.Core.Snapshots;
+
 namespace AkkaRaft.Core;
 
 /// <summary>A server's membership status.</summary>

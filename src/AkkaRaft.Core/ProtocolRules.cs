@@ -1,9 +1,14 @@
+using AkkaRaft.Core.Log;
+using AkkaRaft.Core.Membership;
+
 namespace AkkaRaft.Core;
 
 /// <summary>The protocol's rules as virtual members. The simulator substitutes broken versions to prove that it finds bugs.</summary>
 internal class ProtocolRules
 {
     public static readonly ProtocolRules Correct = new();
+
+    public virtual FaultHooks Hooks => FaultHooks.None;
 
     /// <summary>Election restriction: the candidate's log must be at least as up-to-date as ours (Raft paper, section 5.4.1).</summary>
     public virtual bool IsUpToDate(RaftLog log, LogIndex lastLogIndex, Term lastLogTerm) =>
@@ -37,57 +42,25 @@ internal class ProtocolRules
     /// </summary>
     public virtual bool MayDoubtLeader(RaftOptions options) => options.PreVote && !options.LeaseReads;
 
-    // The remaining members are hooks that let the simulator inject bugs. Some take parameters that only a broken override uses.
-
-    /// <summary>Whether the core asserts its invariants. Broken rules turn this off, so that the simulator has to find the bug.</summary>
-    public virtual bool AreAsserted => true;
-
-    public virtual bool ChecksIncarnations => true;
-
-    public virtual bool ChecksHistories => true;
-
-    public virtual bool MayForm(int confirmed, int members) => confirmed == members;
-
-    public virtual bool ListensBeforeForming => true;
-
-    public virtual bool StopsSecondCluster => true;
-
-    public virtual bool KeepsWorkingHistory => true;
-
-    public virtual bool HandsOverWhenUnfit => true;
-
-    public virtual bool DeclinesWhenUnfit => true;
-
-    public virtual bool ReportsStrain => true;
-
-    public virtual bool ReadmitsAsLearner => true;
-
-    public virtual bool LeaseEndsWithTransfer => true;
-
-    /// <summary>The server to credit a vote to. This is the sender, so that each server counts once (Raft paper, section 5.2).</summary>
-    public virtual ServerId Voter(
-        ServerId from, bool granted, IReadOnlyDictionary<ServerId, bool> votes, ClusterConfiguration configuration) => from;
-
-    public virtual LogIndex Acknowledged(LogIndex covered, LogIndex durableIndex) => covered;
-
-    /// <summary>Called after a successful reply. A broken override lowers matchIndex, which the Raft paper forbids (figure 2).</summary>
-    public virtual void AfterMatch(Progress peer, LogIndex matchIndex)
-    {
-    }
-
-    public virtual bool MayAnswerAtOnce(bool hasLease) => hasLease;
-
-    public virtual LogIndex NextToApply(LogIndex lastIssued) => lastIssued.Next;
-
-    public virtual LogIndex LastToApply(SkipDecisions skips, LogIndex commitIndex, LogIndex known) => skips.LastToApply(commitIndex, known);
-
+    /// <summary>Check-quorum: whether a leader that hears from no quorum steps down (dissertation, section 6.2).</summary>
     public virtual bool StepsDownWithoutQuorum(RaftOptions options) => options.CheckQuorum;
 
-    public virtual bool IsSuperseded(LogIndex snapshotIndex, LogIndex commitIndex) => snapshotIndex <= commitIndex;
-
-    public virtual ClusterConfiguration QuorumConfiguration(ClusterConfiguration configuration) => configuration;
-
+    /// <summary>A lease ends at a fixed time on the leader's clock (dissertation, section 6.4.1).</summary>
     public virtual bool IsLeaseValid(TimeSpan now, TimeSpan until) => now < until;
 
+    /// <summary>Each entry is applied once, in log order (Raft paper, section 5.3).</summary>
+    public virtual LogIndex NextToApply(LogIndex lastIssued) => lastIssued.Next;
+
+    /// <summary>A server applies entries up to the commit index, but stops before one that it may yet have to skip.</summary>
+    public virtual LogIndex LastToApply(SkipDecisions skips, LogIndex commitIndex, LogIndex known) =>
+        skips.LastToApply(commitIndex, known);
+
+    /// <summary>A snapshot of entries that are already committed must not take the state back (Raft paper, section 7).</summary>
+    public virtual bool IsSuperseded(LogIndex snapshotIndex, LogIndex commitIndex) => snapshotIndex <= commitIndex;
+
+    /// <summary>A reply echoes a heartbeat sequence, which means nothing to the leader of a later term.</summary>
     public virtual bool MayReportSnapshot(Term askedTerm, Term currentTerm) => askedTerm == currentTerm;
+
+    /// <summary>Forming a cluster needs every member, not a majority. A silent member may hold the only copy of the data.</summary>
+    public virtual bool MayForm(int confirmed, int members) => confirmed == members;
 }

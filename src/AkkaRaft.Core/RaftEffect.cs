@@ -1,3 +1,9 @@
+using AkkaRaft.Core.Identity;
+using AkkaRaft.Core.Log;
+using AkkaRaft.Core.Membership;
+using AkkaRaft.Core.Messages;
+using AkkaRaft.Core.Snapshots;
+
 namespace AkkaRaft.Core;
 
 /// <summary>An action for the shell, the code that hosts a server. The shell runs effects in order; the core never calls it.</summary>

@@ -1,3 +1,8 @@
+using AkkaRaft.Core.Log;
+using AkkaRaft.Core.Membership;
+using AkkaRaft.Core.Messages;
+using AkkaRaft.Core.Snapshots;
+
 namespace AkkaRaft.Core;
 
 /// <summary>An event that drives a server. The server has no clock, thread or network of its own.</summary>

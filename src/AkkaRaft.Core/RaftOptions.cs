@@ -1,3 +1,5 @@
+using AkkaRaft.Core.Messages;
+
 namespace AkkaRaft.Core;
 
 /// <summary>Protocol settings. All servers in a cluster should use the same values.</summary>

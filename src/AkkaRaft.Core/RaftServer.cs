@@ -1,3 +1,11 @@
+using AkkaRaft.Core.Identity;
+using AkkaRaft.Core.Leader;
+using AkkaRaft.Core.Log;
+using AkkaRaft.Core.Membership;
+using AkkaRaft.Core.Messages;
+using AkkaRaft.Core.Roles;
+using AkkaRaft.Core.Snapshots;
+
 namespace AkkaRaft.Core;
 
 /// <summary>
@@ -19,7 +27,7 @@ public sealed class RaftServer
     private bool _started;
     private long _lastHeartbeatSequence;
     private RoleState _role;
-    private (RaftRole Role, Term Term, ServerId? Leader)? _reportedRole;
+    private RoleChanged? _reportedRole;
 
     /// <summary>Creates a server from its replayed journal. The first input must be <see cref="Started"/>.</summary>
     /// <param name="id">The server's name.</param>
@@ -37,6 +45,8 @@ public sealed class RaftServer
         options.Check();
         state.Complete();
         var random = new SeededRandom(seed);
+
+        // The shift leaves room to count up without leaving the range of numbers that messages can carry.
         var firstReadContext = (long)(random.Next() >> 2);
         _state = new ServerState(new ServerIdentity(id, incarnation, newHistory), options, state, random);
         _snapshots = new SnapshotKeeper(_state, state.Snapshots);
@@ -165,7 +175,11 @@ public sealed class RaftServer
     public IReadOnlyList<RaftEffect> Step(RaftInput input)
     {
         var before = new Before(CurrentTerm, VotedFor, CommitIndex, LastApplied);
-        _state.Now = input.Now > _state.Now ? input.Now : _state.Now;
+        if (input.Now > _state.Now)
+        {
+            _state.Now = input.Now;
+        }
+
         _state.Require(_started || input is Started, $"the first input must be Started, but was {input}");
 
         _state.Fitness.Observe();
@@ -191,7 +205,8 @@ public sealed class RaftServer
     internal RoleState BecomeFollower(Term term, ServerId? leader)
     {
         _state.Require(term >= CurrentTerm, $"cannot become a follower in the earlier term {term}");
-        (_state.Term.Role, _state.Term.Leader) = (RaftRole.Follower, leader);
+        _state.Term.Role = RaftRole.Follower;
+        _state.Term.Leader = leader;
         if (term > CurrentTerm)
         {
             _state.SetTermAndVote(term, null);
@@ -201,7 +216,8 @@ public sealed class RaftServer
         if (_role is not FollowerState)
         {
             _lastHeartbeatSequence = Followers?.Sequence ?? _lastHeartbeatSequence;
-            _role = new FollowerState(_state, this, _receiver, _localReads, _formation) { Transfer = (_role as LeaderState)?.Leave() };
+            var transfer = (_role as LeaderState)?.Leave();
+            _role = new FollowerState(_state, this, _receiver, _localReads, _formation) { Transfer = transfer };
             _snapshots.Followers = null;
             _state.Timer.Reset();
         }
@@ -223,7 +239,9 @@ public sealed class RaftServer
         _state.Require(Role == RaftRole.Candidate, $"only a candidate can become leader");
         _state.Require(VotedFor == Id && _state.Writes.TermAndVoteAreDurable, $"cannot become leader before its own vote is durable");
         var leader = new LeaderState(_state, this, _snapshots, _lastHeartbeatSequence);
-        (_role, _state.Term.Role, _state.Term.Leader) = (leader, RaftRole.Leader, Id);
+        _role = leader;
+        _state.Term.Role = RaftRole.Leader;
+        _state.Term.Leader = Id;
         _snapshots.Followers = leader.Followers;
         _state.Fitness.WasToldOfRemoval = false;
         leader.Begin();
@@ -234,7 +252,9 @@ public sealed class RaftServer
         _state.Require(Role != RaftRole.Leader, $"a leader cannot campaign");
         _state.Require(_state.MayBeNeededAsLeader, $"a non-voter cannot campaign");
         var candidate = new CandidateState(_state, this, isPreVote: role == RaftRole.PreCandidate);
-        (_role, _state.Term.Role, _state.Term.Leader) = (candidate, role, null);
+        _role = candidate;
+        _state.Term.Role = role;
+        _state.Term.Leader = null;
         return candidate;
     }
 
@@ -376,12 +396,12 @@ public sealed class RaftServer
     /// </summary>
     private bool IsAdmitted(MessageReceived received) =>
         received.Message is not (RequestVoteReply or PreVoteReply or AppendEntriesReply or InstallSnapshotReply or ReadIndexRequest)
-        || !Rules.ChecksIncarnations
+        || !_state.Hooks.ChecksIncarnations
         || _state.IncarnationOf(received.Message.From) == received.Incarnation;
 
     private void AssertInvariants(Before before)
     {
-        if (!_state.Rules.AreAsserted)
+        if (!_state.Hooks.AreAsserted)
         {
             return;
         }
@@ -401,10 +421,10 @@ public sealed class RaftServer
     private IReadOnlyList<RaftEffect> DrainEffects()
     {
         _state.Writes.Issue(CurrentTerm, VotedFor, History);
-        if (_reportedRole != (Role, CurrentTerm, Leader))
+        if (_reportedRole is not { } reported || reported.Role != Role || reported.Term != CurrentTerm || reported.Leader != Leader)
         {
-            _reportedRole = (Role, CurrentTerm, Leader);
-            _state.EmitFirst(new RoleChanged(Role, CurrentTerm, Leader));
+            _reportedRole = new RoleChanged(Role, CurrentTerm, Leader);
+            _state.EmitFirst(_reportedRole);
         }
 
         return _state.DrainEffects();

@@ -1,5 +1,9 @@
 using System.Runtime.CompilerServices;
-using System.Text;
+using AkkaRaft.Core.Identity;
+using AkkaRaft.Core.Log;
+using AkkaRaft.Core.Membership;
+using AkkaRaft.Core.Messages;
+using AkkaRaft.Core.Roles;
 
 namespace AkkaRaft.Core;
 
@@ -34,6 +38,8 @@ internal sealed class ServerState
 
     public ProtocolRules Rules { get; set; } = ProtocolRules.Correct;
 
+    public FaultHooks Hooks => Rules.Hooks;
+
     public TimeSpan Now { get; set; }
 
     public TermState Term { get; }
@@ -42,7 +48,7 @@ internal sealed class ServerState
 
     public RaftLog Log { get; }
 
-    public ConfigurationHistory Configurations { get; } = new();
+    public LoggedConfigurations Configurations { get; } = new();
 
     public SkipDecisions Skips { get; } = new();
 
@@ -58,7 +64,7 @@ internal sealed class ServerState
 
     public ClusterConfiguration Configuration => Rules.ConfigurationInForce(this);
 
-    public ClusterConfiguration QuorumConfiguration => Rules.QuorumConfiguration(Configuration);
+    public ClusterConfiguration QuorumConfiguration => Hooks.QuorumConfiguration(Configuration);
 
     public bool IsChangingMembers => Configurations.Latest.IsJoint || Configurations.LatestIndex > Commits.CommitIndex;
 
@@ -74,7 +80,7 @@ internal sealed class ServerState
 
     /// <summary>Whether this server's data directory id differs from the configuration's. If so, it cannot vote or campaign.</summary>
     public bool HasStaleIncarnation =>
-        Rules.ChecksIncarnations && Configuration.IsMember(Id) && IncarnationOf(Id) != History.Identity.Incarnation;
+        Hooks.ChecksIncarnations && Configuration.IsMember(Id) && IncarnationOf(Id) != History.Identity.Incarnation;
 
     /// <summary>
     /// Whether this server must refuse to vote because a leader may still hold a lease. Also true just after a restart, because the server
@@ -101,7 +107,7 @@ internal sealed class ServerState
     /// because the candidate may have lost its data too.
     /// </summary>
     public bool MayVoteAs(long incarnation) =>
-        !Rules.ChecksIncarnations
+        !Hooks.ChecksIncarnations
         || (!HasStaleIncarnation && !Configuration.Voters.IsEmpty && incarnation == History.Identity.Incarnation);
 
     public void Emit(RaftEffect effect) => (_effects ??= []).Add(effect);
@@ -125,7 +131,8 @@ internal sealed class ServerState
             Writes.DropHeldMessages();
         }
 
-        (Term.CurrentTerm, Term.VotedFor) = (term, vote);
+        Term.CurrentTerm = term;
+        Term.VotedFor = vote;
         Writes.WriteNewTerm();
     }
 
@@ -195,7 +202,7 @@ internal sealed class ServerState
 
     public void Require(bool condition, [InterpolatedStringHandlerArgument("condition")] InvariantFacts facts)
     {
-        if (!condition && Rules.AreAsserted)
+        if (!condition && Hooks.AreAsserted)
         {
             throw Broken(facts.ToString());
         }
@@ -215,40 +222,4 @@ internal sealed class ServerState
             Skips.Add(entry.Index, skip.Skipped);
         }
     }
-}
-
-/// <summary>The term, vote, role and leader. Set the term and vote with <see cref="ServerState.SetTermAndVote"/> to persist them.</summary>
-internal sealed class TermState
-{
-    public Term CurrentTerm { get; set; }
-
-    public ServerId? VotedFor { get; set; }
-
-    public RaftRole Role { get; set; }
-
-    public ServerId? Leader { get; set; }
-
-    /// <summary>When the leader last contacted this server. Null if it never has, or if its connection has closed since.</summary>
-    public TimeSpan? LastLeaderContact { get; set; }
-
-    public TimeSpan StartedAt { get; set; }
-}
-
-/// <summary>Builds an invariant's error message, but only if the invariant is violated.</summary>
-[InterpolatedStringHandler]
-internal readonly ref struct InvariantFacts
-{
-    private readonly StringBuilder? _text;
-
-    public InvariantFacts(int literalLength, int formattedCount, bool condition, out bool isWanted)
-    {
-        isWanted = !condition;
-        _text = isWanted ? new StringBuilder(literalLength + (formattedCount * 8)) : null;
-    }
-
-    public void AppendLiteral(string literal) => _text?.Append(literal);
-
-    public void AppendFormatted<T>(T value) => _text?.Append(value);
-
-    public override string ToString() => _text?.ToString() ?? "";
 }

@@ -5,9 +5,9 @@ using Akka.Actor.Setup;
 using Akka.DependencyInjection;
 using Akka.Event;
 using Akka.Hosting;
-using AkkaRaft.Journal;
+using AkkaRaft.Server.StateMachine;
 using AkkaRaft.Settings;
-using AkkaRaft.StateMachine;
+using AkkaRaft.Storage;
 
 namespace AkkaRaft.Hosting;
 

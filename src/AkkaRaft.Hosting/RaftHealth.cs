@@ -1,6 +1,6 @@
 using Akka.Actor;
 using Akka.Hosting;
-using AkkaRaft.Diagnostics;
+using AkkaRaft.Server.Monitoring;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace AkkaRaft.Hosting;

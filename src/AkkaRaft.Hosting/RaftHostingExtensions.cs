@@ -1,8 +1,5 @@
-using Akka.Actor;
 using Akka.Configuration;
-using Akka.DependencyInjection;
 using Akka.Hosting;
-using Akka.Serialization;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text;
+using AkkaRaft.Storage;
 
 namespace AkkaRaft.Journal.Files;
 

@@ -5,6 +5,7 @@ using Akka.Configuration;
 using Akka.Persistence;
 using Akka.Persistence.Journal;
 using Akka.Serialization;
+using AkkaRaft.Storage;
 
 namespace AkkaRaft.Journal.Files;
 

@@ -1,7 +1,3 @@
-using System.Buffers;
-using System.Security.Cryptography;
-using AkkaRaft.Snapshots;
-
 namespace AkkaRaft.Journal.Files;
 
 /// <summary>The log refused a write. Nothing was written, and the log remains usable.</summary>

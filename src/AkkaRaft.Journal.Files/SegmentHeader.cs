@@ -1,6 +1,6 @@
 using System.Buffers.Binary;
 using System.Text;
-using AkkaRaft.Wire;
+using AkkaRaft.Storage;
 
 namespace AkkaRaft.Journal.Files;
 

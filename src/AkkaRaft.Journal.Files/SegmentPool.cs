@@ -1,5 +1,5 @@
 using AkkaRaft.Diagnostics;
-using AkkaRaft.Snapshots;
+using AkkaRaft.Storage;
 using Microsoft.Win32.SafeHandles;
 
 namespace AkkaRaft.Journal.Files;

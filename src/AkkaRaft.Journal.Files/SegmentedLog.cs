@@ -1,6 +1,6 @@
 using System.Buffers;
 using System.Security.Cryptography;
-using AkkaRaft.Snapshots;
+using AkkaRaft.Storage;
 
 namespace AkkaRaft.Journal.Files;
 

@@ -1,8 +1,6 @@
-using Akka.Actor;
-using Akka.Configuration;
 using Akka.Persistence;
-using Akka.Persistence.Journal;
 using Akka.Serialization;
+using AkkaRaft.Storage;
 using Microsoft.Data.Sqlite;
 using SQLitePCL;
 

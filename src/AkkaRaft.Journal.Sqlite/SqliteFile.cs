@@ -1,4 +1,5 @@
 using System.Data.Common;
+using AkkaRaft.Storage;
 using AkkaRaft.Wire;
 using LinqToDB;
 using Microsoft.Data.Sqlite;

@@ -2,9 +2,7 @@ using Akka.Actor;
 using Akka.Configuration;
 using Akka.Persistence;
 using Akka.Persistence.Journal;
-using Akka.Serialization;
-using Microsoft.Data.Sqlite;
-using SQLitePCL;
+using AkkaRaft.Storage;
 
 namespace AkkaRaft.Journal.Sqlite;
 
@@ -30,7 +28,7 @@ internal sealed class SqliteWriter(Config config) : WriteJournalBase
             class = "{{typeof(SqliteWriter).FullName}}, AkkaRaft.Journal.Sqlite"
             plugin = "{{plugin}}"
             plugin-dispatcher = "{{plugin}}.direct.dispatcher"
-            dispatcher.type = "AkkaRaft.Node.DedicatedThreadDispatcher, AkkaRaft"
+            dispatcher.type = "AkkaRaft.Dispatch.DedicatedThreadDispatcher, AkkaRaft"
           }
         }
         """;

@@ -1,7 +1,7 @@
-using AkkaRaft.Client;
 using AkkaRaft.Core;
 using AkkaRaft.Core.Log;
 using AkkaRaft.KeyValue.Proto;
+using AkkaRaft.Messages;
 
 namespace AkkaRaft.KeyValue;
 

@@ -1,6 +1,3 @@
-using AkkaRaft.Client;
-using AkkaRaft.Core;
-using AkkaRaft.Core.Log;
 using AkkaRaft.KeyValue.Proto;
 
 namespace AkkaRaft.KeyValue;

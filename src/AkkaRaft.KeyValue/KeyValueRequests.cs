@@ -1,10 +1,6 @@
 using System.Collections.Immutable;
-using System.Runtime.Serialization;
-using Akka.Actor;
-using Akka.Util;
 using AkkaRaft.KeyValue.Proto;
 using AkkaRaft.KeyValue.Wire;
-using AkkaRaft.Wire;
 using Google.Protobuf;
 
 namespace AkkaRaft.KeyValue;

@@ -4,7 +4,7 @@ using AkkaRaft.KeyValue.Client;
 using AkkaRaft.KeyValue.Proto;
 using AkkaRaft.KeyValue.Store;
 using AkkaRaft.KeyValue.Wire;
-using AkkaRaft.StateMachine;
+using AkkaRaft.Server.StateMachine;
 using Google.Protobuf;
 
 namespace AkkaRaft.KeyValue;

@@ -1,1 +1,3 @@
+using AkkaRaft.Node.Commands;
+
 return await CommandLine.RunAsync(args);

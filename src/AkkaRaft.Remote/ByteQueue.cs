@@ -1,12 +1,4 @@
 using System.Buffers;
-using System.Buffers.Binary;
-using System.ComponentModel;
-using System.Net.Sockets;
-using Akka.Actor;
-using Akka.Dispatch;
-using Akka.Event;
-using Akka.Remote.Transport;
-using Google.Protobuf;
 
 namespace AkkaRaft.Remote;
 

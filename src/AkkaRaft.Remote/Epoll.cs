@@ -1,8 +1,6 @@
-using System.Collections.Concurrent;
 using System.ComponentModel;
 using System.Runtime.InteropServices;
 using System.Runtime.Intrinsics.X86;
-using Akka.Dispatch;
 
 namespace AkkaRaft.Remote;
 

@@ -1,7 +1,4 @@
 using System.Collections.Concurrent;
-using System.ComponentModel;
-using System.Runtime.InteropServices;
-using System.Runtime.Intrinsics.X86;
 using Akka.Dispatch;
 
 namespace AkkaRaft.Remote;

@@ -1,7 +1,6 @@
 using System.Runtime.Serialization;
 using AkkaRaft.Core;
-using AkkaRaft.Core.Log;
-using AkkaRaft.StateMachine;
+using AkkaRaft.Server.StateMachine;
 using AkkaRaft.Wire;
 using AkkaRaft.Wire.Json;
 

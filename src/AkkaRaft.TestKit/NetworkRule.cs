@@ -1,8 +1,5 @@
-using Akka.Actor;
-using AkkaRaft.Core;
 using AkkaRaft.Core.Messages;
-using AkkaRaft.Peers;
-using AkkaRaft.TestKit.Time;
+using AkkaRaft.Remoting;
 
 namespace AkkaRaft.TestKit;
 

@@ -1,10 +1,9 @@
 using Akka.Actor;
-using Akka.Configuration;
 using AkkaRaft.Core;
 using AkkaRaft.Core.Log;
 using AkkaRaft.Core.Membership;
 using AkkaRaft.Core.Messages;
-using AkkaRaft.Journal;
+using AkkaRaft.Messages;
 using AkkaRaft.TestKit.Time;
 using Xunit.Abstractions;
 

@@ -1,7 +1,5 @@
-using System.Collections.Concurrent;
 using AkkaRaft.Core;
-using AkkaRaft.Core.Log;
-using AkkaRaft.StateMachine;
+using AkkaRaft.Server.StateMachine;
 
 namespace AkkaRaft.TestKit;
 
@@ -18,7 +16,7 @@ internal class RecordingStateMachine(IStateMachine inner, StateMachineRecord rec
 
     public bool NeedsTime => inner is ITimedStateMachine { NeedsTime: true };
 
-    public int LatestRules => (inner as IVersionedStateMachine)?.LatestRules ?? 1;
+    public int LatestRulesVersion => (inner as IVersionedStateMachine)?.LatestRulesVersion ?? 1;
 
     public Type CommandType => inner.CommandType;
 

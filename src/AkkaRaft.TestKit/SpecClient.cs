@@ -1,8 +1,7 @@
 using System.Collections.Concurrent;
 using Akka.Actor;
-using AkkaRaft.Client;
-using AkkaRaft.Core;
 using AkkaRaft.Core.Membership;
+using AkkaRaft.Messages;
 using AkkaRaft.Wire;
 
 namespace AkkaRaft.TestKit;

@@ -1,7 +1,4 @@
 using System.Collections.Concurrent;
-using AkkaRaft.Core;
-using AkkaRaft.Core.Log;
-using AkkaRaft.StateMachine;
 
 namespace AkkaRaft.TestKit;
 

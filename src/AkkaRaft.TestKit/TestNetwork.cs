@@ -1,7 +1,8 @@
 using Akka.Actor;
 using AkkaRaft.Core;
 using AkkaRaft.Core.Messages;
-using AkkaRaft.Peers;
+using AkkaRaft.Messages;
+using AkkaRaft.Remoting;
 using AkkaRaft.TestKit.Time;
 
 namespace AkkaRaft.TestKit;

@@ -1,3 +1,6 @@
+using AkkaRaft.Core;
+using AkkaRaft.Settings;
+
 namespace AkkaRaft;
 
 /// <summary>

@@ -6,6 +6,18 @@ using Akka.Event;
 using Akka.Remote;
 using Akka.Remote.Serialization;
 using Akka.Util;
+using AkkaRaft.Core;
+using AkkaRaft.Core.Log;
+using AkkaRaft.Diagnostics;
+using AkkaRaft.Dispatch;
+using AkkaRaft.Messages;
+using AkkaRaft.Remoting;
+using AkkaRaft.Server;
+using AkkaRaft.Server.Peers;
+using AkkaRaft.Server.Protocol;
+using AkkaRaft.Server.StateMachine;
+using AkkaRaft.Settings;
+using AkkaRaft.Wire;
 
 namespace AkkaRaft;
 
@@ -149,7 +161,7 @@ public sealed class Raft
     /// <summary>Adds AkkaRaft's defaults and serializers to a system that was created without them.</summary>
     internal static void Prepare(ActorSystem system)
     {
-        if (!system.Settings.Config.HasPath("akka-raft.guarded-mailbox"))
+        if (!system.Settings.Config.HasPath(GuardedMailbox.Id))
         {
             system.Settings.InjectTopLevelFallback(DefaultConfig);
         }
@@ -273,7 +285,9 @@ public sealed class Raft
     /// <summary>The request was rejected and had no effect. It is safe to retry.</summary>
     public sealed record Rejected(RejectionReason Reason, string Message, RequestFacts Facts) : Reply
     {
-        /// <summary>The key-value store's error, if the store refused the command; otherwise null. Forwarding to another node drops it.</summary>
+        /// <summary>
+        /// The key-value store's error, if the store refused the command; otherwise null. Forwarding to another node drops it.
+        /// </summary>
         public Exception? Cause { get; init; }
 
         /// <summary>The leader's address, if known.</summary>
@@ -301,7 +315,9 @@ public sealed class Raft
         /// <summary>The leader's address, if known.</summary>
         public string? LeaderAddress { get; init; }
 
-        /// <summary>The key-value store's error, if the store refused the query; otherwise null. Forwarding to another node drops it.</summary>
+        /// <summary>
+        /// The key-value store's error, if the store refused the query; otherwise null. Forwarding to another node drops it.
+        /// </summary>
         public Exception? Cause { get; init; }
 
         /// <summary>Whether a blocking query timed out. Send it again to keep waiting.</summary>

@@ -1,6 +1,15 @@
 using System.Diagnostics;
 using System.Runtime.Serialization;
 using Akka.Actor;
+using AkkaRaft.Client;
+using AkkaRaft.Core;
+using AkkaRaft.Core.Identity;
+using AkkaRaft.Core.Log;
+using AkkaRaft.Diagnostics;
+using AkkaRaft.Messages;
+using AkkaRaft.Remoting;
+using AkkaRaft.Settings;
+using AkkaRaft.Wire;
 
 namespace AkkaRaft;
 
@@ -26,12 +35,13 @@ public sealed class RaftClient : IDisposable
         System = system;
         _settings = settings;
         _codec = new PayloadCodec(system, settings.AllowJsonPayloads);
+
+        // A history counts as gone only after a reconnect and several probes have had their chance.
         var patience = TimeSpan.FromTicks(Math.Max(settings.ReconnectAfter.Ticks, 3 * settings.ProbeInterval.Ticks));
         _leader = new KnownLeader(new HistoryChoice(patience, settings.Home));
-        var (leader, calls) = (_leader, _calls);
-        _actor = system.ActorOf(
-            Props.Create(() => new ClientActor(settings, contactPoints, nodes, leader, calls)).WithDispatcher(settings.Dispatcher),
-            $"raft-client-{Interlocked.Increment(ref _clients)}");
+        var props = Props.Create(() => new ClientActor(settings, contactPoints, nodes, _leader, _calls))
+            .WithDispatcher(settings.Dispatcher);
+        _actor = system.ActorOf(props, $"raft-client-{Interlocked.Increment(ref _clients)}");
     }
 
     /// <summary>
@@ -75,8 +85,12 @@ public sealed class RaftClient : IDisposable
         if (paths.Length == 0)
         {
             var known = KnownServers.Of(system);
-            (paths, nodes) = ([.. known.ContactPoints.Select(PathOf)], known.Nodes);
-            settings = settings.ClusterId.Length > 0 ? settings : settings with { ClusterId = known.ClusterId };
+            paths = [.. known.ContactPoints.Select(PathOf)];
+            nodes = known.Nodes;
+            if (settings.ClusterId.Length == 0)
+            {
+                settings = settings with { ClusterId = known.ClusterId };
+            }
         }
 
         if (paths.Length == 0 && nodes is null)
@@ -219,7 +233,8 @@ public sealed class RaftClient : IDisposable
         }
 
         var first = await StatusAsync(new GetStatus(), contactPoint, cancellationToken).ConfigureAwait(false);
-        for (var status = first; ; await Task.Delay(SnapshotPollInterval, cancellationToken).ConfigureAwait(false))
+        var status = first;
+        while (true)
         {
             if (status.Down is { } down)
             {
@@ -229,7 +244,8 @@ public sealed class RaftClient : IDisposable
             if (!status.TakesSnapshots)
             {
                 throw new InvalidOperationException(
-                    $"{status.Server} cannot take snapshots. It needs akka-raft.snapshot-directory, and an {nameof(ISnapshotStateMachine)}.");
+                    $"{status.Server} cannot take snapshots. It needs akka-raft.snapshot-directory,"
+                    + $" and an {nameof(ISnapshotStateMachine)}.");
             }
 
             if (status.SnapshotIndex >= first.LastApplied)
@@ -243,8 +259,9 @@ public sealed class RaftClient : IDisposable
                 throw new InvalidOperationException($"{failure.Description}.");
             }
 
-            var wanted = new GetStatus { WantedSnapshot = first.LastApplied };
-            status = await StatusAsync(wanted, contactPoint, cancellationToken).ConfigureAwait(false);
+            var request = new TakeSnapshotRequest(first.LastApplied);
+            status = await StatusAsync(request, contactPoint, cancellationToken).ConfigureAwait(false);
+            await Task.Delay(SnapshotPollInterval, cancellationToken).ConfigureAwait(false);
         }
     }
 
@@ -260,7 +277,7 @@ public sealed class RaftClient : IDisposable
     /// <exception cref="InvalidOperationException">Another member has data, or an absent server is running or not a member.</exception>
     public Task<RaftStatus> FormClusterWithoutAsync(
         string contactPoint, IEnumerable<ServerId> absent, CancellationToken cancellationToken = default) =>
-        StatusAsync(new GetStatus { FormWithout = [.. absent] }, contactPoint, cancellationToken);
+        StatusAsync(new FormClusterRequest([.. absent]), contactPoint, cancellationToken);
 
     /// <summary>Writes a consistent backup that includes every command committed before the call. The cluster stays available.</summary>
     /// <param name="target">Receives the backup, in the snapshot file format.</param>
@@ -305,10 +322,16 @@ public sealed class RaftClient : IDisposable
         return await call.Task.WaitAsync(cancellationToken).ConfigureAwait(false);
     }
 
-    private async Task<RaftStatus> StatusAsync(GetStatus request, string contactPoint, CancellationToken cancellationToken)
+    private async Task<RaftStatus> StatusAsync(ServerRequest request, string contactPoint, CancellationToken cancellationToken)
     {
-        var (_, status, refusal) = (await CallAsync(request, cancellationToken, contactPoint).ConfigureAwait(false)).Status!;
-        return refusal is null ? status : throw new InvalidOperationException($"{status.Server} refused: {refusal}.");
+        var outcome = await CallAsync(request, cancellationToken, contactPoint).ConfigureAwait(false);
+        var answer = outcome.Status!;
+        if (answer.Refusal is not null)
+        {
+            throw new InvalidOperationException($"{answer.Status.Server} refused: {answer.Refusal}.");
+        }
+
+        return answer.Status;
     }
 
     private string? WhyTooLarge(Command payload) => payload.Data.Length <= _settings.MaxCommandBytes

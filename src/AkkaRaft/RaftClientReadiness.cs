@@ -1,4 +1,5 @@
 using Akka.Event;
+using AkkaRaft.Messages;
 
 namespace AkkaRaft;
 
@@ -31,7 +32,8 @@ public static class RaftClientReadiness
                 var why = failure.Facts is { NoAnswerFrom: [_, ..] silent, Leader: null, OfOtherClusters: [] }
                     ? $"no leader, and no answer from {string.Join(", ", silent)}"
                     : failure.Message;
-                if (client.System.Scheduler.MonotonicClock is var now && now >= nextLine)
+                var now = client.System.Scheduler.MonotonicClock;
+                if (now >= nextLine)
                 {
                     log.Info("Waiting for the cluster: {Why}", why);
                     nextLine = now + LogInterval;

@@ -1,4 +1,6 @@
 using Akka.Configuration;
+using AkkaRaft.Core;
+using AkkaRaft.Settings;
 
 namespace AkkaRaft;
 

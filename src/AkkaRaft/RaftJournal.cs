@@ -1,6 +1,8 @@
 using Akka.Actor;
 using Akka.Actor.Setup;
 using Akka.Configuration;
+using AkkaRaft.Core;
+using AkkaRaft.Settings;
 
 namespace AkkaRaft;
 

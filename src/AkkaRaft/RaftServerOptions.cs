@@ -1,3 +1,5 @@
+using AkkaRaft.Settings;
+
 namespace AkkaRaft;
 
 /// <summary>

@@ -1,5 +1,10 @@
 using Akka.Actor;
 using Akka.Configuration;
+using AkkaRaft.Core;
+using AkkaRaft.Core.Sessions;
+using AkkaRaft.Diagnostics;
+using AkkaRaft.Remoting;
+using AkkaRaft.Settings;
 
 namespace AkkaRaft;
 
@@ -209,21 +214,4 @@ public enum MemberDiscovery
 
     /// <summary>Akka.Cluster supplies the addresses; the settings list only ids.</summary>
     Cluster,
-}
-
-/// <summary>A member of the cluster and its address.</summary>
-/// <param name="Id">Its name.</param>
-/// <param name="Address">
-/// The address of its actor system (<c>akka.tcp://system@host:port</c>), or the path of the actor that <see cref="Raft"/> started there.
-/// </param>
-public sealed record RaftMember(ServerId Id, string Address)
-{
-    private const string UsualPath = "/user/raft";
-
-    internal string ContactPath =>
-        Address.Contains("/user/", StringComparison.Ordinal) ? Address.TrimEnd('/') : Address.TrimEnd('/') + UsualPath;
-
-    internal string ServerPath => ContactPath + "/server";
-
-    internal static string AddressIn(Address system, string path) => path == UsualPath ? $"{system}" : $"{system}{path}";
 }

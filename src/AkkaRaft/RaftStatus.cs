@@ -1,3 +1,6 @@
+using AkkaRaft.Core;
+using AkkaRaft.Core.Identity;
+
 namespace AkkaRaft;
 
 /// <summary>A server's status, as reported by that server.</summary>
@@ -126,10 +129,10 @@ public sealed record RaftStatus
     public StateDivergence? Divergence { get; init; }
 
     /// <summary>The version of the state machine's rules that is active (<see cref="IVersionedStateMachine"/>).</summary>
-    public int Rules { get; init; } = 1;
+    public int RulesVersion { get; init; } = 1;
 
     /// <summary>The latest version of the rules that this server's code supports.</summary>
-    public int LatestRules { get; init; } = 1;
+    public int LatestRulesVersion { get; init; } = 1;
 
     /// <summary>Whether the server refuses entries because its disk is full.</summary>
     public bool IsDiskFull { get; init; }

@@ -1,5 +1,8 @@
 using System.Runtime.Serialization;
 using System.Text.Json;
+using AkkaRaft.Core;
+using AkkaRaft.Server.StateMachine;
+using AkkaRaft.Wire.Json;
 
 namespace AkkaRaft;
 
@@ -36,10 +39,10 @@ public abstract class StateMachine<TState, TCommand, TQuery>
     }
 
     /// <inheritdoc />
-    public virtual int LatestRules => 1;
+    public virtual int LatestRulesVersion => 1;
 
     /// <summary>The version of the rules that is active. In a replay it is the version that was active at the time.</summary>
-    protected int Rules { get; private set; } = 1;
+    protected int RulesVersion { get; private set; } = 1;
 
     /// <summary>
     /// The log index of the command that is being applied. It is unique and increases, so it can serve as an id. A restored or recovered
@@ -84,7 +87,7 @@ public abstract class StateMachine<TState, TCommand, TQuery>
 
     int IVersionedStateMachine.RulesFor(object command) => RulesFor((TCommand)command);
 
-    void IVersionedStateMachine.UseRules(int version) => Rules = version;
+    void IVersionedStateMachine.UseRules(int version) => RulesVersion = version;
 
     IStateCapture ISnapshotStateMachine.Capture() => JsonShape.Check(typeof(TState)).IsMutable
         ? new Copied(Write(_state))

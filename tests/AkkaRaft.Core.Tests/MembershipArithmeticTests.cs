@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using AkkaRaft.Core.Membership;
 using static AkkaRaft.Core.Tests.Harness.Story;
 
 namespace AkkaRaft.Core.Tests;

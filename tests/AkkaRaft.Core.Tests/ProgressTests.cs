@@ -1,3 +1,4 @@
+using AkkaRaft.Core.Leader;
 using static AkkaRaft.Core.Tests.Harness.Story;
 
 namespace AkkaRaft.Core.Tests;

@@ -1,4 +1,4 @@
-using AkkaRaft.Core.Tests.Harness;
+using AkkaRaft.Core.Membership;
 using static AkkaRaft.Core.Tests.Harness.Story;
 
 namespace AkkaRaft.Core.Tests;

@@ -1,3 +1,4 @@
+using AkkaRaft.Core.Log;
 using static AkkaRaft.Core.Tests.Harness.Story;
 
 namespace AkkaRaft.Core.Tests;

@@ -1,3 +1,5 @@
+using AkkaRaft.Core.Messages;
+using AkkaRaft.Core.Snapshots;
 using AkkaRaft.Core.Tests.Harness;
 using static AkkaRaft.Core.Tests.Harness.Story;
 

@@ -9,13 +9,12 @@ public sealed class RecordQueueTests
     [InlineData(0, 3_000)]
     [InlineData(16_376, 16_384)]
     [InlineData(32_758, 32_772)]
-    public void A_queue_and_its_capture_keep_their_records_across_appends_and_removals(int minLength, int maxLength)
+    public void A_queue_keeps_its_records_across_appends_and_removals(int minLength, int maxLength)
     {
         var (random, queue, records) = (new Random(maxLength), new RecordQueue(0), new List<byte[]>());
         for (var round = 0; round < 12; round++)
         {
-            var capture = round % 2 == 0 ? queue.Capture() : null;
-            queue.RemoveBefore(round % 3 == 0 ? queue.Next : random.NextInt64(queue.First, queue.Next), reuseChunks: capture is null);
+            queue.RemoveBefore(round % 3 == 0 ? queue.Next : random.NextInt64(queue.First, queue.Next));
             for (var bytes = 0; bytes < 100_000; bytes += records[^1].Length + sizeof(int))
             {
                 records.Add(new byte[random.Next(minLength, maxLength)]);
@@ -24,25 +23,20 @@ public sealed class RecordQueueTests
             }
 
             Assert.Equal(records.Count, queue.Next);
-            foreach (var each in new[] { queue, capture ?? queue })
+            for (var number = (int)queue.First; number < queue.Next; number++)
             {
-                for (var number = (int)each.First; number < each.Next; number++)
-                {
-                    Assert.True(each[number].Span.SequenceEqual(records[number]));
-                }
+                Assert.True(queue[number].Span.SequenceEqual(records[number]));
             }
         }
     }
 
-    [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public void Removing_past_the_end_skips_numbers_and_reuses_memory_only_on_request(bool reuse)
+    [Fact]
+    public void Removing_past_the_end_skips_numbers_and_reuses_memory()
     {
         var queue = new RecordQueue(5);
         var removed = queue.Append(10);
-        queue.RemoveBefore(9, reuse);
-        Assert.Equal(reuse, queue.Append(7).Overlaps(removed));
+        queue.RemoveBefore(9);
+        Assert.True(queue.Append(7).Overlaps(removed));
         Assert.Equal((9, 10, 7), (queue.First, queue.Next, queue[9].Length));
     }
 }

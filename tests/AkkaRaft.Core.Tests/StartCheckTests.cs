@@ -1,3 +1,6 @@
+using AkkaRaft.Core.Identity;
+using AkkaRaft.Core.Messages;
+
 namespace AkkaRaft.Core.Tests;
 
 /// <summary>What others have heard a server promise, and what its disk gives back at its next start.</summary>

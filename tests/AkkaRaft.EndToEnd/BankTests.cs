@@ -163,7 +163,7 @@ public sealed class BankTests(ITestOutputHelper output) : IAsyncLifetime, IDispo
         var statuses = await ClusterChecks.CompareStatesAsync(Client, Contacts);
         Assert.All(statuses, status => Assert.Equal(
             (statuses[0].Digest, rules, null, null, null),
-            (status.Digest, status.Rules, status.Divergence, status.StateMachineFailure, status.LastFailure)));
+            (status.Digest, status.RulesVersion, status.Divergence, status.StateMachineFailure, status.LastFailure)));
     }
 
     private async Task RunAsync(params string[] arguments)

@@ -1,5 +1,4 @@
 using AkkaRaft.EndToEnd.Chaos;
-using AkkaRaft.EndToEnd.Harness;
 using AkkaRaft.Testing;
 using Xunit.Abstractions;
 

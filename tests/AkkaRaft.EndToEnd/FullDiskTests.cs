@@ -1,7 +1,5 @@
 using AkkaRaft.Core;
-using AkkaRaft.Core.Log;
 using AkkaRaft.EndToEnd.Harness;
-using AkkaRaft.KeyValue;
 using AkkaRaft.Node.Commands;
 using AkkaRaft.Node.Hosting;
 using AkkaRaft.Node.Storage;

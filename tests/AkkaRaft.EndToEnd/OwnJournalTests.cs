@@ -5,7 +5,6 @@ using Akka.Pattern;
 using Akka.Persistence;
 using Akka.Persistence.Sql;
 using AkkaRaft.Core;
-using AkkaRaft.Core.Log;
 using AkkaRaft.EndToEnd.Harness;
 using AkkaRaft.Testing;
 using Microsoft.Data.Sqlite;

@@ -1,4 +1,3 @@
-using AkkaRaft.Client;
 using AkkaRaft.Core;
 using AkkaRaft.Core.Log;
 using AkkaRaft.EndToEnd.Harness;

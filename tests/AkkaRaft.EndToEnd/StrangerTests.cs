@@ -6,12 +6,10 @@ using System.Text;
 using Akka.Actor;
 using Akka.Configuration;
 using AkkaRaft.EndToEnd.Harness;
-using AkkaRaft.KeyValue;
 using AkkaRaft.KeyValue.Store;
 using AkkaRaft.KeyValue.Wire;
 using AkkaRaft.Node.Configuration;
 using AkkaRaft.Node.Hosting;
-using AkkaRaft.Node.Storage;
 using AkkaRaft.Testing;
 
 namespace AkkaRaft.EndToEnd;

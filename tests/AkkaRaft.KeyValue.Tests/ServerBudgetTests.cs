@@ -2,7 +2,6 @@ using Akka.Actor;
 using Akka.Configuration;
 using AkkaRaft.Core;
 using AkkaRaft.Testing;
-using AkkaRaft.Testing;
 
 namespace AkkaRaft.KeyValue.Tests;
 

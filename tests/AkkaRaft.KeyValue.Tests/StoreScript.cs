@@ -94,8 +94,11 @@ internal sealed class StoreScript(int seed)
 
     private RangeRequest Read(long revision) => new()
     {
-        Key = Key(Letter()), RangeEnd = OneIn(2) ? TestStore.Bytes("\0") : End(Letter()), Revision = OneIn(2) ? Near(revision) : 0,
-        Limit = _random.Next(3) * 4, MinModRevision = OneIn(4) ? Near(revision) : 0,
+        Key = Key(Letter()),
+        RangeEnd = OneIn(2) ? TestStore.Bytes("\0") : End(Letter()),
+        Revision = OneIn(2) ? Near(revision) : 0,
+        Limit = _random.Next(3) * 4,
+        MinModRevision = OneIn(4) ? Near(revision) : 0,
     };
 
     private Compare Condition(long revision, char letter)

@@ -1,5 +1,4 @@
 // The example of docs/guide/testing.md. A test checks that the two are the same.
-using AkkaRaft.Core;
 using AkkaRaft.Core.Messages;
 using AkkaRaft.TestKit;
 
@@ -45,7 +44,7 @@ public sealed class BankTests() : RaftTestKit(stateMachine: () => new Bank(lates
             await Await(client.ProposeAsync(new Transfer("ann", "bob", 100)));
             await Upgrade(server, () => new Bank(latestRules: 2));
         }
-        await Await(() => Servers.All(server => Status(server).Rules == 2), "the activation");
+        await Await(() => Servers.All(server => Status(server).RulesVersion == 2), "the activation");
         await Await(client.ProposeAsync(new Transfer("ann", "bob", 100)));
         Assert.Equal(1, await Await(client.QueryAsync(new Balance("fees"))));
     }

@@ -81,7 +81,7 @@ public partial class GuideCodeTests
             }
             else if (HasMembers(block.Value))
             {
-                files.Add($"{Usings}partial class PageSpec {{ {Located([unit], page, line)} }}");
+                files.Add($"{Usings}partial class PageTests {{ {Located([unit], page, line)} }}");
             }
             else
             {
@@ -90,7 +90,7 @@ public partial class GuideCodeTests
             }
         }
 
-        files.Add($"{Usings}partial class PageSpec : PageScope {{ void RunPage() {{ {Nest(statements)} }} }}");
+        files.Add($"{Usings}partial class PageTests : PageScope {{ void RunPage() {{ {Nest(statements)} }} }}");
         files.AddRange(
             from path in Repository.Sources("samples/Bank")
             let unit = SyntaxFactory.ParseCompilationUnit(Repository.Read(path))

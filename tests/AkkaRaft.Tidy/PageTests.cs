@@ -2,7 +2,7 @@ using System.Text.RegularExpressions;
 
 namespace AkkaRaft.Tidy;
 
-/// <summary>The links and excerpts of the pages are right. SettingsTableSpec checks that every setting is documented.</summary>
+/// <summary>The links and excerpts of the pages are right. SettingsTableTests checks that every setting is documented.</summary>
 public partial class PageTests
 {
     [Fact]

@@ -14,6 +14,20 @@ internal static partial class SourceRules
         where type.Modifiers.Any(SyntaxKind.PartialKeyword) && !IsGenerated(type) && !type.Members.Any(IsGenerated)
         select $"{path}:{LineOf(type)}: {type.Identifier} is partial";
 
+    /// <summary>Classes that are in a file of another name, or do not say what their job is. Records may stay with their user.</summary>
+    public static IEnumerable<string> HardToFind(string path, string text) =>
+        from type in Members<ClassDeclarationSyntax>(text)
+        where type.Parent is not TypeDeclarationSyntax
+        let isInOwnFile = Path.GetFileNameWithoutExtension(path) == type.Identifier.Text
+        where !isInOwnFile || !type.GetLeadingTrivia().ToString().Contains("<summary>")
+        select $"{path}:{LineOf(type)}: {type.Identifier} needs a file of its name, and a summary";
+
+    /// <summary>Statements such as <c>(a, b) = (x, y)</c>, which do several things at once.</summary>
+    public static IEnumerable<string> TupleAssignments(string path, string text) =>
+        from assignment in Members<AssignmentExpressionSyntax>(text)
+        where assignment is { Left: TupleExpressionSyntax or DeclarationExpressionSyntax, Right: TupleExpressionSyntax }
+        select $"{path}:{LineOf(assignment)}: write one assignment per statement";
+
     /// <summary>Notes of unfinished work.</summary>
     public static IEnumerable<string> Unfinished(string path, string text) =>
         from line in text.Split('\n').Index()

@@ -8,6 +8,30 @@ public class SourceTests
         Findings.AssertNone(Repository.Sources("src").SelectMany(path => SourceRules.Partial(path, Repository.Read(path))));
 
     [Fact]
+    public void A_class_has_its_own_file_and_a_summary() =>
+        Findings.AssertNone(Repository.Sources("src").SelectMany(path => SourceRules.HardToFind(path, Repository.Read(path))));
+
+    [Fact]
+    public void No_statement_assigns_a_tuple_to_a_tuple() =>
+        Findings.AssertNone(Repository.Sources("src").SelectMany(path => SourceRules.TupleAssignments(path, Repository.Read(path))));
+
+    [Fact]
+    public void A_class_that_is_hard_to_find_is_found()
+    {
+        const string code = "/// <summary>A job.</summary>\nclass C { }";
+        Assert.Single(SourceRules.HardToFind("Other.cs", code));
+        Assert.Single(SourceRules.HardToFind("C.cs", "class C { }"));
+        Assert.Empty(SourceRules.HardToFind("C.cs", code));
+    }
+
+    [Fact]
+    public void A_tuple_assignment_is_found()
+    {
+        Assert.Single(SourceRules.TupleAssignments("bad.cs", "var (a, b) = (1, 2);"));
+        Assert.Empty(SourceRules.TupleAssignments("good.cs", "var (a, b) = Pair();"));
+    }
+
+    [Fact]
     public void No_work_is_left_unfinished() => Findings.AssertNone(
         Repository.Sources("src").Concat(Repository.Sources("tests"))
             .Where(path => !path.StartsWith("tests/AkkaRaft.Tidy/", StringComparison.Ordinal))

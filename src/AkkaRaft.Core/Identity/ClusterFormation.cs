@@ -1,3 +1,6 @@
+using AkkaRaft.Core.Membership;
+using AkkaRaft.Core.Messages;
+
 namespace AkkaRaft.Core.Identity;
 
 /// <summary>
@@ -29,15 +32,18 @@ internal sealed class ClusterFormation(ServerState state, ServerIdentity identit
 
     /// <summary>Whether this server has listened for long enough, and has found no cluster.</summary>
     private bool KnowsOfNoCluster => _found.Count == 0
-        && (state.Now - state.Term.StartedAt >= state.Options.ListenBeforeForming || !state.Rules.ListensBeforeForming);
+        && (state.Now - state.Term.StartedAt >= state.Options.ListenBeforeForming || !state.Hooks.ListensBeforeForming);
 
     /// <summary>The members that must confirm the founder: all except the unresponsive ones that an operator has excluded.</summary>
     private IEnumerable<ServerId> Participants
     {
         get
         {
-            var absent = _confirmations.Where(pair => IsConfirmed(pair.Key)).SelectMany(pair => pair.Value.Request.Absent).Concat(_absent)
-                .Where(member => member != state.Id && !IsConfirmed(member)).ToHashSet();
+            var absent = _confirmations.Where(pair => IsConfirmed(pair.Key))
+                .SelectMany(pair => pair.Value.Request.Absent)
+                .Concat(_absent)
+                .Where(member => member != state.Id && !IsConfirmed(member))
+                .ToHashSet();
             return members.Where(member => !absent.Contains(member));
         }
     }
@@ -55,13 +61,19 @@ internal sealed class ClusterFormation(ServerState state, ServerIdentity identit
         { } founder => _confirmations.GetValueOrDefault(founder).Incarnation,
     };
 
-    public FormationStatus? Status() => !IsWaiting
-        ? null
-        : new FormationStatus(
+    public FormationStatus? Status()
+    {
+        if (!IsWaiting)
+        {
+            return null;
+        }
+
+        return new FormationStatus(
             [.. Participants.Where(member => member != state.Id && !IsConfirmed(member) && !_found.ContainsKey(member))],
             [.. Participants.Where(member => IsConfirmed(member) && !Agrees(_confirmations[member].Request))],
             [.. Restored],
             [.. _found.Values.OrderBy(found => found.Member)]);
+    }
 
     /// <summary>Polls the members. Returns false if this server is not forming a cluster.</summary>
     public bool Continue()
@@ -136,10 +148,12 @@ internal sealed class ClusterFormation(ServerState state, ServerIdentity identit
         }
     }
 
-    /// <summary>Remembers a sender that has a history, member or not. Its silence proves nothing, so only its own word clears this.</summary>
+    /// <summary>
+    /// Remembers a sender that has a history, member or not. Its silence proves nothing, so only its own word clears this.
+    /// </summary>
     private void NoteHistoryOf(ServerId sender, long history)
     {
-        if (IsWaiting && history != 0 && _found.Count < MaxFound && state.Rules.ListensBeforeForming)
+        if (IsWaiting && history != 0 && _found.Count < MaxFound && state.Hooks.ListensBeforeForming)
         {
             _confirmations.Remove(sender);
             _found.TryAdd(sender, new HistoryFound(sender, history, ClusterConfiguration.Empty));

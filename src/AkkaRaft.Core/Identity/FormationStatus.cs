@@ -1,3 +1,5 @@
+using AkkaRaft.Core.Membership;
+
 namespace AkkaRaft.Core.Identity;
 
 /// <summary>Why a server is still waiting to form or join a cluster. A member "has a history" once it has done either.</summary>

@@ -1,3 +1,5 @@
+using AkkaRaft.Core.Membership;
+
 namespace AkkaRaft.Core.Identity;
 
 /// <summary>What a server says about its history, for <see cref="HistoryChoice"/>.</summary>
@@ -39,7 +41,7 @@ public sealed class HistoryChoice(TimeSpan patience, ServerId? home = null)
     /// <summary>Whether a server has reported another history since the last report of a leader. If so, keep asking the servers.</summary>
     public bool IsInDoubt => _doubtedSince is not null;
 
-    internal ProtocolRules Rules { get; init; } = ProtocolRules.Correct;
+    internal FaultHooks Hooks { get; init; } = FaultHooks.None;
 
     /// <summary>Whether the voters that remain in the current history are too few to elect a leader.</summary>
     private bool HasLostItsMajority => _latest is null || _latest.Voters.Count - _departed.Count < Quorum.Majority(_latest.Voters.Count);
@@ -98,7 +100,7 @@ public sealed class HistoryChoice(TimeSpan patience, ServerId? home = null)
 
     private bool ShouldMoveTo(HistoryReport other, TimeSpan now)
     {
-        if (!Rules.KeepsWorkingHistory)
+        if (!Hooks.KeepsWorkingHistory)
         {
             return other.History > Current;
         }

@@ -1,3 +1,6 @@
+using AkkaRaft.Core.Log;
+using AkkaRaft.Core.Membership;
+
 namespace AkkaRaft.Core.Identity;
 
 /// <summary>
@@ -24,13 +27,15 @@ internal sealed class HistoryState(ServerState state, ServerIdentity identity, P
 
     public IEnumerable<HistoryFound> Others => _others.Values.OrderBy(other => other.Member);
 
-    /// <summary>Whether the history began with restored data. Until its first leader records that, the log still names the former one.</summary>
+    /// <summary>
+    /// Whether the history began with restored data. Until its first leader records that, the log still names the former one.
+    /// </summary>
     public bool IsRestored => Id != 0 && !IsNew && (state.Configuration.IsRestored || state.Configuration.History != Id);
 
     /// <summary>The older history that has stopped this one, or null. See <see cref="NoteRequestFrom"/>.</summary>
     public HistoryFound? OlderHistory { get; private set; }
 
-    public bool IsOther(long history) => state.Rules.ChecksHistories && history != Id && history != 0 && Id != 0;
+    public bool IsOther(long history) => state.Hooks.ChecksHistories && history != Id && history != 0 && Id != 0;
 
     public void Join(long history)
     {
@@ -78,7 +83,7 @@ internal sealed class HistoryState(ServerState state, ServerIdentity identity, P
     public void NoteRequestFrom(HistoryFound other)
     {
         NoteOther(other);
-        if (other.History < Id && !IsNew && !IsRestored && !state.Configuration.IsMember(other.Member) && state.Rules.StopsSecondCluster)
+        if (other.History < Id && !IsNew && !IsRestored && !state.Configuration.IsMember(other.Member) && state.Hooks.StopsSecondCluster)
         {
             OlderHistory ??= other;
         }

@@ -1,3 +1,5 @@
+using AkkaRaft.Core.Messages;
+
 namespace AkkaRaft.Core.Identity;
 
 /// <summary>What to do with a received message.</summary>
@@ -116,21 +118,26 @@ public sealed class StartCheck(ServerId id, long start, Promise onDisk, bool isN
                 _remembered.Remove(_remembered.MinBy(other => other.Value.ReceivedAt).Key);
             }
 
-            _remembered.Add(server, known = new Remembered(incarnation, start));
+            known = new Remembered(incarnation, start);
+            _remembered.Add(server, known);
         }
         else if (known.Incarnation != incarnation && start > known.Start)
         {
-            _remembered[server] = known = new Remembered(incarnation, start);
+            // The peer has a new data directory, which has promised nothing.
+            known = new Remembered(incarnation, start);
+            _remembered[server] = known;
         }
         else if (start > known.Start)
         {
-            (known.Start, known.Before) = (start, known.Promised);
+            known.Start = start;
+            known.Before = known.Promised;
         }
 
         known.ReceivedAt = ++_received;
         return known;
     }
 
+    /// <summary>What a peer with one data directory has promised.</summary>
     private sealed class Remembered(long incarnation, long start)
     {
         public long Incarnation => incarnation;

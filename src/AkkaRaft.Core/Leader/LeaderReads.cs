@@ -1,3 +1,5 @@
+using AkkaRaft.Core.Messages;
+
 namespace AkkaRaft.Core.Leader;
 
 /// <summary>
@@ -7,15 +9,15 @@ namespace AkkaRaft.Core.Leader;
 internal sealed class LeaderReads(ServerState state, ProgressTracker progress, Replicator replicator, ProposalTracker proposals)
 {
     private readonly Queue<PendingRead> _waiting = new();
-    private readonly Queue<(PendingRead Read, LogIndex ReadIndex, long Sequence)> _outstanding = new();
-    private readonly Queue<(long Sequence, TimeSpan SentAt)> _leaseHeartbeats = new();
+    private readonly Queue<OutstandingRead> _outstanding = new();
+    private readonly Queue<Heartbeat> _leaseHeartbeats = new();
     private TimeSpan _leaseUntil;
 
     private bool HasLease => state.Options.LeaseReads && state.Rules.IsLeaseValid(state.Now, _leaseUntil);
 
     public void OnRead(PendingRead read, bool mayUseLease)
     {
-        if (state.Rules.MayAnswerAtOnce(mayUseLease && HasLease))
+        if (state.Hooks.MayAnswerAtOnce(mayUseLease && HasLease))
         {
             Answer(read, state.Commits.CommitIndex);
         }
@@ -38,13 +40,13 @@ internal sealed class LeaderReads(ServerState state, ProgressTracker progress, R
             var sequence = progress.NextSequence();
             while (_waiting.TryDequeue(out var read))
             {
-                _outstanding.Enqueue((read, state.Commits.CommitIndex, sequence));
+                _outstanding.Enqueue(new OutstandingRead(read, state.Commits.CommitIndex, sequence));
             }
         }
 
         if (state.Options.LeaseReads)
         {
-            _leaseHeartbeats.Enqueue((progress.NextSequence(), state.Now));
+            _leaseHeartbeats.Enqueue(new Heartbeat(progress.NextSequence(), state.Now));
         }
 
         replicator.SendHeartbeats();
@@ -118,6 +120,11 @@ internal sealed class LeaderReads(ServerState state, ProgressTracker progress, R
             _leaseUntil = heartbeat.SentAt + (state.Options.ElectionTimeoutMin * ((1 - drift) / (1 + drift)));
         }
     }
+
+    /// <summary>A read that is confirmed once a quorum has answered the heartbeat with the given sequence number.</summary>
+    private readonly record struct OutstandingRead(PendingRead Read, LogIndex ReadIndex, long Sequence);
+
+    private readonly record struct Heartbeat(long Sequence, TimeSpan SentAt);
 }
 
 /// <summary>A read on the leader, from either a local client (Request) or a peer (From, ReadContext).</summary>

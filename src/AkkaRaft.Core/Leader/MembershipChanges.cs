@@ -1,3 +1,6 @@
+using AkkaRaft.Core.Log;
+using AkkaRaft.Core.Membership;
+
 namespace AkkaRaft.Core.Leader;
 
 /// <summary>Chooses the leader's next configuration: one change at a time, by joint consensus (dissertation, chapter 4).</summary>
@@ -42,6 +45,8 @@ internal sealed class MembershipChanges(
     public LogEntry EntryOf(ClusterConfiguration configuration, RequestId? request)
     {
         var entry = new LogEntry(state.Log.LastIndex.Next, state.CurrentTerm, new ConfigurationChange(configuration));
+
+        // A change of voters is complete only when C-new commits, so its request waits for that entry.
         _request = configuration.IsJoint ? request : null;
         proposals.Track(entry, configuration.IsJoint ? null : request);
         return entry;
@@ -64,7 +69,7 @@ internal sealed class MembershipChanges(
             return MembershipArithmetic.StepTowards(state.Configuration, MembershipArithmetic.Promote(state.Configuration, peer.Id));
         }
 
-        peer.CatchUp = (state.Log.LastIndex, state.Now);
+        peer.CatchUp = new CatchUpRound(state.Log.LastIndex, state.Now);
         return null;
     }
 
@@ -83,7 +88,7 @@ internal sealed class MembershipChanges(
         {
             if (progress.Of(member) is { } peer && progress.IsSilent(peer))
             {
-                var target = state.Rules.ReadmitsAsLearner
+                var target = state.Hooks.ReadmitsAsLearner
                     ? MembershipArithmetic.Readmit(state.Configuration, member, incarnation)
                     : MembershipArithmetic.WithIncarnation(state.Configuration, member, incarnation);
                 return HasQuorum(target, out _) ? MembershipArithmetic.StepTowards(state.Configuration, target) : null;

@@ -1,9 +1,11 @@
+using AkkaRaft.Core.Log;
+
 namespace AkkaRaft.Core.Leader;
 
 /// <summary>Limits a leader's pending proposals, and matches committed entries to their requests.</summary>
 internal sealed class ProposalTracker(ServerState state) : IProposers
 {
-    private readonly Queue<(LogIndex Index, RequestId Request)> _requests = new();
+    private readonly Queue<WaitingRequest> _requests = new();
     private long _uncommittedBytes;
 
     public LogIndex FirstOwnIndex { get; } = state.Log.LastIndex.Next;
@@ -56,7 +58,7 @@ internal sealed class ProposalTracker(ServerState state) : IProposers
         _uncommittedBytes += entry.SizeBytes;
         if (request is { } waiting)
         {
-            _requests.Enqueue((entry.Index, waiting));
+            _requests.Enqueue(new WaitingRequest(entry.Index, waiting));
         }
     }
 
@@ -86,4 +88,6 @@ internal sealed class ProposalTracker(ServerState state) : IProposers
     private bool StateMachineKeepsUp(LogEntry entry, long unappliedBytes) =>
         entry.Index - state.Commits.AppliedOrRestored <= state.Options.MaxUnappliedEntries
         && unappliedBytes + entry.SizeBytes <= state.Options.MaxUnappliedBytes;
+
+    private readonly record struct WaitingRequest(LogIndex Index, RequestId Request);
 }

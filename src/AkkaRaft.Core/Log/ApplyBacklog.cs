@@ -1,6 +1,8 @@
 namespace AkkaRaft.Core.Log;
 
-/// <summary>The batches that the state machine has received and not yet applied: how long they have waited, and how large they are.</summary>
+/// <summary>
+/// The batches that the state machine has received and not yet applied: how long they have waited, and how large they are.
+/// </summary>
 internal sealed class ApplyBacklog(ServerState state)
 {
     private readonly Queue<Batch> _batches = new();

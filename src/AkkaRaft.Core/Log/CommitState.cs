@@ -1,23 +1,24 @@
+using AkkaRaft.Core.Snapshots;
+
 namespace AkkaRaft.Core.Log;
 
 internal readonly record struct WaitingRead(RequestId Request, TimeSpan Since);
-
-internal interface IProposers
-{
-    RequestId? RemoveRequest(LogEntry entry);
-}
 
 /// <summary>Tracks the commit index and passes committed entries to the state machine (Raft paper, section 5.3).</summary>
 internal sealed class CommitState(ServerState state, LogIndex commitIndex)
 {
     private readonly List<SnapshotMetadata> _restoring = [];
-    private readonly List<(LogIndex Index, WaitingRead Read)> _waiting = [];
+    private readonly List<ReadAtIndex> _waiting = [];
+
+    /// <summary>The index of the snapshot that the state machine started from.</summary>
     private LogIndex _applyBase = commitIndex;
 
     /// <summary>The highest value that LastIssued has had. LastIssued moves back when the state machine restarts from a snapshot.</summary>
     private LogIndex _highestIssued = commitIndex;
 
+    /// <summary>A skipped entry that the state machine had already received when the skip was committed.</summary>
     private LogIndex? _skippedLate;
+
     private IProposers? _waitingProposers;
 
     public LogIndex CommitIndex { get; private set; } = commitIndex;
@@ -73,7 +74,8 @@ internal sealed class CommitState(ServerState state, LogIndex commitIndex)
         _skippedLate = null;
         snapshots.DropPending();
         Backlog.Clear();
-        (LastIssued, _applyBase) = (begin.LastIncludedIndex, begin.LastIncludedIndex);
+        LastIssued = begin.LastIncludedIndex;
+        _applyBase = begin.LastIncludedIndex;
         Restore(begin);
         Issue(_waitingProposers);
         _waitingProposers = null;
@@ -98,7 +100,9 @@ internal sealed class CommitState(ServerState state, LogIndex commitIndex)
     public void CommitSnapshot(SnapshotMetadata snapshot)
     {
         CommitIndex = snapshot.LastIncludedIndex;
-        (LastIssued, _applyBase, _highestIssued) = (CommitIndex, CommitIndex, CommitIndex);
+        LastIssued = CommitIndex;
+        _applyBase = CommitIndex;
+        _highestIssued = CommitIndex;
         Restore(snapshot);
         ServeReads();
     }
@@ -127,7 +131,7 @@ internal sealed class CommitState(ServerState state, LogIndex commitIndex)
         }
         else
         {
-            _waiting.Add((index, read));
+            _waiting.Add(new ReadAtIndex(index, read));
         }
     }
 
@@ -159,7 +163,8 @@ internal sealed class CommitState(ServerState state, LogIndex commitIndex)
 
     private Apply CollectCommitted(LogIndex first, LogIndex last, IProposers? proposers)
     {
-        var (entries, requests) = (new LogEntry[last - first + 1], new RequestId?[last - first + 1]);
+        var entries = new LogEntry[last - first + 1];
+        var requests = new RequestId?[entries.Length];
         for (var i = 0; i < entries.Length; i++)
         {
             var entry = state.Log[first + i];
@@ -170,4 +175,6 @@ internal sealed class CommitState(ServerState state, LogIndex commitIndex)
         _highestIssued = LogIndex.Max(_highestIssued, last);
         return new Apply(entries, requests);
     }
+
+    private readonly record struct ReadAtIndex(LogIndex Index, WaitingRead Read);
 }

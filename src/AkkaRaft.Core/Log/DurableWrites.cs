@@ -1,13 +1,15 @@
+using AkkaRaft.Core.Messages;
+
 namespace AkkaRaft.Core.Log;
 
 /// <summary>Tracks journal writes, which become durable in order, and holds the messages that depend on them.</summary>
 internal sealed class DurableWrites(ServerState state, LogIndex durableIndex)
 {
     private readonly List<RaftEvent> _events = [];
-    private readonly List<(long Sequence, RaftMessage Message)> _held = [];
+    private readonly List<HeldMessage> _held = [];
 
     /// <summary>The log writes that are not durable yet, oldest first. LastIndex never decreases along the list.</summary>
-    private readonly List<(long Sequence, LogIndex LastIndex)> _pending = [];
+    private readonly List<PendingWrite> _pending = [];
 
     private long _issuedSequence;
     private long _termSequence;
@@ -43,7 +45,7 @@ internal sealed class DurableWrites(ServerState state, LogIndex durableIndex)
     public void WriteEntries(IReadOnlyList<LogEntry> entries, LogIndex lastIndex)
     {
         _events.Add(new EntriesAppended(entries));
-        _pending.Add((NextSequence, lastIndex));
+        _pending.Add(new PendingWrite(NextSequence, lastIndex));
     }
 
     public void CutFrom(LogIndex index)
@@ -59,7 +61,7 @@ internal sealed class DurableWrites(ServerState state, LogIndex durableIndex)
     {
         DurableIndex = LogIndex.Min(DurableIndex, commitIndex);
         _pending.Clear();
-        _pending.Add((NextSequence, lastIndex));
+        _pending.Add(new PendingWrite(NextSequence, lastIndex));
     }
 
     public void NoteDurable(long upTo)
@@ -96,7 +98,8 @@ internal sealed class DurableWrites(ServerState state, LogIndex durableIndex)
             _lastProgress = state.Now;
         }
 
-        state.EmitFirst(new Persist(++_issuedSequence, events));
+        _issuedSequence++;
+        state.EmitFirst(new Persist(_issuedSequence, events));
         _events.Clear();
         _termIsDirty = false;
     }
@@ -112,7 +115,7 @@ internal sealed class DurableWrites(ServerState state, LogIndex durableIndex)
         else if (_held.Count < state.Options.MaxHeldMessages || message is RequestVote)
         {
             // Vote requests are exempt from the limit. Otherwise the same voters would be left out of every election.
-            _held.Add((needed, message));
+            _held.Add(new HeldMessage(needed, message));
         }
     }
 
@@ -154,4 +157,9 @@ internal sealed class DurableWrites(ServerState state, LogIndex durableIndex)
         && (message.Term != state.CurrentTerm
             || state.Term.Role != (message is PreVote ? RaftRole.PreCandidate : RaftRole.Candidate)
             || !state.MayBeNeededAsLeader);
+
+    /// <summary>A message that waits until the write with the given sequence number is durable.</summary>
+    private readonly record struct HeldMessage(long Sequence, RaftMessage Message);
+
+    private readonly record struct PendingWrite(long Sequence, LogIndex LastIndex);
 }

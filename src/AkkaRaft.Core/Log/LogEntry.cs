@@ -1,10 +1,15 @@
+using AkkaRaft.Core.Membership;
+
 namespace AkkaRaft.Core.Log;
 
 /// <summary>An entry of the replicated log (Raft paper, section 5.3).</summary>
 public sealed record LogEntry(LogIndex Index, Term Term, EntryPayload Payload)
 {
+    /// <summary>An estimate for the index, the term and the framing.</summary>
+    private const int OverheadBytes = 3 * sizeof(long);
+
     /// <summary>The size that counts against byte limits: the payload plus a fixed overhead.</summary>
-    public int SizeBytes => Payload.SizeBytes + 24;
+    public int SizeBytes => Payload.SizeBytes + OverheadBytes;
 }
 
 /// <summary>The content of a log entry.</summary>
@@ -35,7 +40,7 @@ public sealed record NoOp : EntryPayload
 public sealed record Command(int SerializerId, string Manifest, ReadOnlyMemory<byte> Data) : EntryPayload
 {
     /// <inheritdoc />
-    public override int SizeBytes => Data.Length + Manifest.Length + 8;
+    public override int SizeBytes => Data.Length + Manifest.Length + (2 * sizeof(int));
 
     /// <summary>Compares by content.</summary>
     public bool Equals(Command? other) =>
@@ -65,7 +70,7 @@ public sealed record ConfigurationChange(ClusterConfiguration Configuration) : E
 public sealed record OpenSession(TimeSpan Timeout, SessionId? Id = null) : EntryPayload
 {
     /// <inheritdoc />
-    public override int SizeBytes => 16;
+    public override int SizeBytes => 2 * sizeof(long);
 
     /// <summary>Returns the id of the session that this entry opens, given the entry's index.</summary>
     public SessionId IdAt(LogIndex index) => Id ?? new SessionId(index.Value);
@@ -75,7 +80,7 @@ public sealed record OpenSession(TimeSpan Timeout, SessionId? Id = null) : Entry
 public sealed record CloseSession(SessionId SessionId) : EntryPayload
 {
     /// <inheritdoc />
-    public override int SizeBytes => 8;
+    public override int SizeBytes => sizeof(long);
 }
 
 /// <summary>A command that is applied at most once, even if the log contains duplicates (dissertation, section 6.3).</summary>
@@ -86,7 +91,7 @@ public sealed record CloseSession(SessionId SessionId) : EntryPayload
 public sealed record SessionCommand(SessionId SessionId, long Sequence, long Acknowledged, Command Command) : EntryPayload
 {
     /// <inheritdoc />
-    public override int SizeBytes => Command.SizeBytes + 24;
+    public override int SizeBytes => Command.SizeBytes + (3 * sizeof(long));
 }
 
 /// <summary>
@@ -97,7 +102,7 @@ public sealed record SessionCommand(SessionId SessionId, long Sequence, long Ack
 public sealed record TimeEntry(TimeSpan Elapsed) : EntryPayload
 {
     /// <inheritdoc />
-    public override int SizeBytes => 8;
+    public override int SizeBytes => sizeof(long);
 }
 
 /// <summary>Skips an entry that the state machine cannot apply. Every server skips it, including on replay.</summary>
@@ -105,7 +110,7 @@ public sealed record TimeEntry(TimeSpan Elapsed) : EntryPayload
 public sealed record SkipEntry(LogIndex Skipped) : EntryPayload
 {
     /// <inheritdoc />
-    public override int SizeBytes => 8;
+    public override int SizeBytes => sizeof(long);
 }
 
 /// <summary>Activates a version of the state machine's rules, which applies to all later entries.</summary>
@@ -113,7 +118,7 @@ public sealed record SkipEntry(LogIndex Skipped) : EntryPayload
 public sealed record ActivateRules(int Version) : EntryPayload
 {
     /// <inheritdoc />
-    public override int SizeBytes => 4;
+    public override int SizeBytes => sizeof(int);
 }
 
 /// <summary>Makes every server compute the digest of its state at this entry, so that the digests can be compared.</summary>

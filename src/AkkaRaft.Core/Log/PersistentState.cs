@@ -1,3 +1,6 @@
+using AkkaRaft.Core.Membership;
+using AkkaRaft.Core.Snapshots;
+
 namespace AkkaRaft.Core.Log;
 
 /// <summary>A server's durable state (Raft paper, figure 2), rebuilt by replaying its journal.</summary>

@@ -1,3 +1,6 @@
+using AkkaRaft.Core.Membership;
+using AkkaRaft.Core.Snapshots;
+
 namespace AkkaRaft.Core.Log;
 
 /// <summary>A journal record. Replaying the records in order rebuilds the persistent state (Raft paper, figure 2).</summary>

@@ -6,10 +6,10 @@ namespace AkkaRaft.Core.Log;
 /// <summary>The in-memory log (Raft paper, section 5.3). Terms never decrease along it.</summary>
 internal sealed class RaftLog
 {
+    /// <summary>A larger command stays in its own array. Copying it would cost more than the garbage collector saves.</summary>
     private const int MaxPackedBytes = 4096;
 
-    /// <summary>The entries. Entry is null once it has moved to <c>_packed</c>. BytesUpTo is the running total of their sizes.</summary>
-    private readonly List<(LogEntry? Entry, Term Term, long BytesUpTo)> _entries = [];
+    private readonly List<Slot> _entries = [];
     private long _bytesDiscarded;
     private RecordQueue _packed = new(1);
 
@@ -46,23 +46,26 @@ internal sealed class RaftLog
             throw new InvariantViolationException($"Entry {entry.Index} cannot follow entry {LastIndex}.");
         }
 
-        _entries.Add((entry, entry.Term, BytesUpTo(LastIndex) + entry.SizeBytes));
+        _entries.Add(new Slot(entry, entry.Term, BytesUpTo(LastIndex) + entry.SizeBytes));
     }
 
     public void CutFrom(LogIndex index) => _entries.RemoveRange(PositionOf(index), _entries.Count - PositionOf(index));
 
     public void TrimTo(LogIndex index)
     {
-        (LastIncludedTerm, _bytesDiscarded) = (TermAt(index), BytesUpTo(index));
+        LastIncludedTerm = TermAt(index);
+        _bytesDiscarded = BytesUpTo(index);
         _entries.RemoveRange(0, (int)(index - LastIncludedIndex));
-        _packed.RemoveBefore(index.Next.Value, reuseChunks: true);
+        _packed.RemoveBefore(index.Next.Value);
         LastIncludedIndex = index;
     }
 
     public void Reset(LogIndex lastIncludedIndex, Term lastIncludedTerm)
     {
         _entries.Clear();
-        (LastIncludedIndex, LastIncludedTerm, _packed) = (lastIncludedIndex, lastIncludedTerm, new(lastIncludedIndex.Next.Value));
+        LastIncludedIndex = lastIncludedIndex;
+        LastIncludedTerm = lastIncludedTerm;
+        _packed = new RecordQueue(lastIncludedIndex.Next.Value);
     }
 
     /// <summary>Packs applied commands into byte arrays to reduce GC pressure. They are rarely read again.</summary>
@@ -70,9 +73,12 @@ internal sealed class RaftLog
     {
         while (_packed.Next <= LogIndex.Min(applied, LastIndex).Value)
         {
-            ref var entry = ref CollectionsMarshal.AsSpan(_entries)[PositionOf(new LogIndex(_packed.Next))].Entry;
-            if (entry!.Payload is not SessionCommand(var session, var sequence, var acknowledged, { SizeBytes: < MaxPackedBytes } command))
+            var position = PositionOf(new LogIndex(_packed.Next));
+            var slot = _entries[position];
+            if (slot.Entry!.Payload is not SessionCommand(var session, var sequence, var acknowledged, var command)
+                || command.SizeBytes >= MaxPackedBytes)
             {
+                // An empty record keeps the numbers of the records equal to the indexes.
                 _packed.Append(0);
                 continue;
             }
@@ -82,7 +88,7 @@ internal sealed class RaftLog
             MemoryMarshal.Write(record, new PackedHead(session, sequence, acknowledged, command.SerializerId, manifest.Length));
             manifest.CopyTo(record[PackedHead.Size..]);
             command.Data.Span.CopyTo(record[^command.Data.Length..]);
-            entry = null;
+            _entries[position] = slot with { Entry = null };
         }
     }
 
@@ -140,146 +146,11 @@ internal sealed class RaftLog
         return new LogEntry(index, TermAt(index), new SessionCommand(session, sequence, acknowledged, command));
     }
 
+    /// <summary><c>Entry</c> is null once it has been packed. <c>BytesUpTo</c> is the running total of the entries' sizes.</summary>
+    private readonly record struct Slot(LogEntry? Entry, Term Term, long BytesUpTo);
+
     private readonly record struct PackedHead(SessionId Session, long Sequence, long Acknowledged, int SerializerId, int ManifestBytes)
     {
         public static int Size => Unsafe.SizeOf<PackedHead>();
     }
-}
-
-/// <summary>Tracks each <see cref="SkipEntry"/> in the log. While a SkipEntry is uncommitted, its target entry is not applied.</summary>
-internal sealed class SkipDecisions
-{
-    private readonly List<(LogIndex At, LogIndex Skipped)> _decisions = [];
-    private LogIndex _lastSkippedInSnapshot;
-
-    public void Add(LogIndex at, LogIndex skipped)
-    {
-        // A client that retries can put the same decision into the log twice. Only the first one counts.
-        if (skipped > _lastSkippedInSnapshot && !IsSkipped(skipped, at))
-        {
-            _decisions.Add((at, skipped));
-        }
-    }
-
-    public void CutFrom(LogIndex index) => _decisions.RemoveAll(decision => decision.At >= index);
-
-    public void TrimTo(LogIndex index)
-    {
-        while (_decisions is [var (at, skipped), ..] && at <= index)
-        {
-            _lastSkippedInSnapshot = LogIndex.Max(_lastSkippedInSnapshot, skipped);
-            _decisions.RemoveAt(0);
-        }
-    }
-
-    public LogIndex LastToApply(LogIndex commitIndex, LogIndex known)
-    {
-        foreach (var (at, skipped) in _decisions)
-        {
-            if (at > known && skipped <= commitIndex)
-            {
-                commitIndex = skipped.Previous;
-            }
-        }
-
-        return commitIndex;
-    }
-
-    public bool IsSkipped(LogIndex index, LogIndex commitIndex)
-    {
-        foreach (var (at, skipped) in _decisions)
-        {
-            if (skipped == index)
-            {
-                return at <= commitIndex;
-            }
-        }
-
-        return false;
-    }
-
-    public LogIndex? FirstSkipped(LogIndex formerCommitIndex, LogIndex commitIndex, LogIndex after, LogIndex upTo)
-    {
-        LogIndex? first = null;
-        foreach (var (at, skipped) in _decisions)
-        {
-            if (at > formerCommitIndex && at <= commitIndex && skipped > after && skipped <= upTo && !(skipped >= first))
-            {
-                first = skipped;
-            }
-        }
-
-        return first;
-    }
-}
-
-/// <summary>
-/// A queue of numbered byte records in reused chunks. It avoids allocating objects that live for a few seconds: the garbage collector would
-/// copy each one twice, and then need a full collection to free it.
-/// </summary>
-internal sealed class RecordQueue(long first)
-{
-    private const int ChunkBytes = 32 * 1024;
-    private const int MaxSpareChunks = 2048;
-
-    private readonly Stack<byte[]> _spare = [];
-
-    /// <summary>The chunks, oldest first. Each starts with a table of offsets, and its records fill it backward from the end.</summary>
-    private List<(long First, byte[] Bytes)> _chunks = [];
-    private int _lastOffset;
-
-    public long First { get; private set; } = first;
-
-    public long Next { get; private set; } = first;
-
-    /// <summary>The bytes of a record, valid until the record is removed.</summary>
-    public ReadOnlyMemory<byte> this[long number]
-    {
-        get
-        {
-            var (low, high) = (0, number == First ? 0 : _chunks.Count - 1);
-            while (low < high)
-            {
-                var middle = (low + high + 1) / 2;
-                (low, high) = _chunks[middle].First <= number ? (middle, high) : (low, middle - 1);
-            }
-
-            var (bytes, position) = (_chunks[low].Bytes, (int)(number - _chunks[low].First));
-            var offsets = MemoryMarshal.Cast<byte, int>(bytes);
-            return bytes.AsMemory(offsets[position]..(position == 0 ? bytes.Length : offsets[position - 1]));
-        }
-    }
-
-    /// <summary>Adds a record and returns a buffer for the caller to fill.</summary>
-    public Span<byte> Append(int length)
-    {
-        if (_chunks.Count == 0 || _lastOffset - length < (Next - _chunks[^1].First + 1) * sizeof(int))
-        {
-            _lastOffset = Math.Max(ChunkBytes, length + sizeof(int));
-            _chunks.Add((Next, _lastOffset == ChunkBytes && _spare.TryPop(out var spare) ? spare : new byte[_lastOffset]));
-        }
-
-        var (chunkFirst, bytes) = _chunks[^1];
-        MemoryMarshal.Cast<byte, int>(bytes.AsSpan())[(int)(Next++ - chunkFirst)] = _lastOffset -= length;
-        return bytes.AsSpan(_lastOffset, length);
-    }
-
-    /// <summary>Removes the records before a number. Do not reuse chunks while a <see cref="Capture"/> is being read.</summary>
-    public void RemoveBefore(long number, bool reuseChunks)
-    {
-        (First, Next) = (number, Math.Max(Next, number));
-        var count = 0;
-        for (; count < _chunks.Count && (count + 1 < _chunks.Count ? _chunks[count + 1].First : Next) <= number; count++)
-        {
-            if (reuseChunks && _spare.Count < MaxSpareChunks && _chunks[count].Bytes.Length == ChunkBytes)
-            {
-                _spare.Push(_chunks[count].Bytes);
-            }
-        }
-
-        _chunks.RemoveRange(0, count);
-    }
-
-    /// <summary>A copy that another thread may read while records are appended to this queue.</summary>
-    public RecordQueue Capture() => new(First) { _chunks = [.. _chunks], Next = Next };
 }

@@ -9,6 +9,9 @@ namespace AkkaRaft.Core.Membership;
 /// </remarks>
 public sealed record ClusterConfiguration
 {
+    /// <summary>An estimate for a member's incarnation and framing.</summary>
+    private const int BytesPerMember = 2 * sizeof(long);
+
     /// <summary>The configuration of a server that is waiting to be added to a cluster.</summary>
     public static readonly ClusterConfiguration Empty = new([], [], [], []);
 
@@ -72,7 +75,9 @@ public sealed record ClusterConfiguration
     /// </summary>
     public long History { get; init; }
 
-    /// <summary>Whether an operator began the history with restored or recovered data. Otherwise empty servers formed it by themselves.</summary>
+    /// <summary>
+    /// Whether an operator began the history with restored or recovered data. Otherwise empty servers formed it by themselves.
+    /// </summary>
     public bool IsRestored { get; init; }
 
     /// <summary>Whether this is a joint configuration, which needs a majority of both the old and the new voters.</summary>
@@ -83,7 +88,7 @@ public sealed record ClusterConfiguration
 
     /// <summary>The size that counts against byte limits.</summary>
     public int SizeBytes =>
-        Members.Sum(member => member.Value.Length + 16 + (Addresses.TryGetValue(member, out var address) ? address.Length : 0));
+        Members.Sum(member => member.Value.Length + BytesPerMember + Addresses.GetValueOrDefault(member, "").Length);
 
     /// <summary>A configuration of voters only.</summary>
     public static ClusterConfiguration Of(params IEnumerable<ServerId> voters) => new(voters, [], [], []);

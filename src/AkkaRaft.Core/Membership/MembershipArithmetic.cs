@@ -29,8 +29,14 @@ internal static class MembershipArithmetic
             target = ApplyOne(target, change);
         }
 
-        why = target.Voters.IsEmpty ? "no voter would be left" : "";
-        return target.Voters.IsEmpty ? null : target;
+        if (target.Voters.IsEmpty)
+        {
+            why = "no voter would be left";
+            return null;
+        }
+
+        why = "";
+        return target;
     }
 
     /// <summary>Returns the next configuration: C-old,new if the voters change, otherwise the target (dissertation, section 4.3).</summary>

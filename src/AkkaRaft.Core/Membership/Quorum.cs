@@ -13,6 +13,9 @@ internal enum VoteResult
 /// <summary>Majority arithmetic. A joint configuration needs a majority of both voter sets (dissertation, section 4.3).</summary>
 internal static class Quorum
 {
+    /// <summary>This runs for every reply, so it allocates nothing for a cluster of any usual size.</summary>
+    private const int MaxVotersOnStack = 16;
+
     public static int Majority(int voters) => (voters / 2) + 1;
 
     /// <summary>The largest value that a quorum has reached, or 0 if there are no voters.</summary>
@@ -30,15 +33,19 @@ internal static class Quorum
     public static VoteResult Tally(ClusterConfiguration configuration, IReadOnlyDictionary<ServerId, bool> votes) =>
         (VoteResult)Reached(configuration, votes, static (all, voter) => (long)VoteOf(all, voter));
 
-    private static VoteResult VoteOf(IReadOnlyDictionary<ServerId, bool> votes, ServerId voter) => votes.ContainsKey(voter) switch
+    private static VoteResult VoteOf(IReadOnlyDictionary<ServerId, bool> votes, ServerId voter)
     {
-        true => votes[voter] ? VoteResult.Won : VoteResult.Lost,
-        false => VoteResult.Pending,
-    };
+        if (!votes.TryGetValue(voter, out var granted))
+        {
+            return VoteResult.Pending;
+        }
+
+        return granted ? VoteResult.Won : VoteResult.Lost;
+    }
 
     private static long ReachedByMajority<TState>(ImmutableArray<ServerId> voters, TState state, Func<TState, ServerId, long> valueOf)
     {
-        Span<long> values = voters.Length <= 16 ? stackalloc long[voters.Length] : new long[voters.Length];
+        Span<long> values = voters.Length <= MaxVotersOnStack ? stackalloc long[voters.Length] : new long[voters.Length];
         for (var i = 0; i < voters.Length; i++)
         {
             values[i] = valueOf(state, voters[i]);

@@ -1,3 +1,6 @@
+using AkkaRaft.Core.Identity;
+using AkkaRaft.Core.Membership;
+
 namespace AkkaRaft.Core.Messages;
 
 /// <summary>Asks a peer: "What did I report as durable before my restart?" Handled by <see cref="StartCheck"/>.</summary>
@@ -23,7 +26,7 @@ public sealed record StartAcknowledged(ServerId From, ServerId To, Term Term, lo
 /// <param name="Term">The sender's term; ignored.</param>
 /// <param name="Members">The sender's configured members, sorted.</param>
 /// <param name="Absent">The members that an operator has excluded from formation.</param>
-/// <param name="FounderIncarnation">The data directory id of the server that the sender accepts as founder, or 0 if it accepts none yet.</param>
+/// <param name="FounderIncarnation">The data directory id of the founder that the sender accepts; 0 if it accepts none yet.</param>
 /// <param name="LastLogIndex">The last index of the sender's restored or recovered data, or 0 if it has none.</param>
 public sealed record JoinRequest(
     ServerId From,

@@ -1,3 +1,5 @@
+using AkkaRaft.Core.Snapshots;
+
 namespace AkkaRaft.Core.Messages;
 
 /// <summary>Carries one chunk of a snapshot to a lagging follower (Raft paper, figure 13).</summary>

@@ -1,3 +1,6 @@
+using AkkaRaft.Core.Membership;
+using AkkaRaft.Core.Messages;
+
 namespace AkkaRaft.Core.Roles;
 
 /// <summary>
@@ -11,7 +14,8 @@ internal sealed class CandidateState(ServerState state, RaftServer server, bool 
     public void RequestVotes(bool isTransfer)
     {
         State.Timer.AwaitOutcome();
-        var (term, log) = (State.CurrentTerm, State.Log);
+        var term = State.CurrentTerm;
+        var log = State.Log;
         foreach (var voter in State.OtherVoters)
         {
             var incarnation = State.IncarnationOf(voter);
@@ -72,7 +76,7 @@ internal sealed class CandidateState(ServerState state, RaftServer server, bool 
     /// <summary>Counts a vote, and changes role once the result is known. A late rejection does not undo a granted vote.</summary>
     private void Count(ServerId from, bool granted)
     {
-        var voter = State.Rules.Voter(from, granted, _votes, State.Configuration);
+        var voter = State.Hooks.Voter(from, granted, _votes, State.Configuration);
         _votes[voter] = granted || _votes.GetValueOrDefault(voter);
         switch (Quorum.Tally(State.QuorumConfiguration, _votes))
         {

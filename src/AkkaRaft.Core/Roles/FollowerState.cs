@@ -1,3 +1,9 @@
+using AkkaRaft.Core.Identity;
+using AkkaRaft.Core.Leader;
+using AkkaRaft.Core.Log;
+using AkkaRaft.Core.Messages;
+using AkkaRaft.Core.Snapshots;
+
 namespace AkkaRaft.Core.Roles;
 
 /// <summary>Responds to leaders and candidates (Raft paper, section 5.2).</summary>
@@ -184,7 +190,7 @@ internal sealed class FollowerState(
     {
         var isHeartbeat = request.Entries.Count == 0;
         var covered = isHeartbeat ? LogIndex.Min(lastCovered, State.Writes.DurableIndex) : lastCovered;
-        var match = State.Rules.Acknowledged(covered, State.Writes.DurableIndex);
+        var match = State.Hooks.Acknowledged(covered, State.Writes.DurableIndex);
         var reply = new AppendEntriesReply(
             State.Id, request.From, State.CurrentTerm, request.HeartbeatSequence, true, match, LogIndex.Zero, LogIndex.Zero, Term.Zero)
         {

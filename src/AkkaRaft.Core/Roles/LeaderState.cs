@@ -1,3 +1,9 @@
+using AkkaRaft.Core.Leader;
+using AkkaRaft.Core.Log;
+using AkkaRaft.Core.Membership;
+using AkkaRaft.Core.Messages;
+using AkkaRaft.Core.Snapshots;
+
 namespace AkkaRaft.Core.Roles;
 
 /// <summary>Accepts, replicates and commits commands (Raft paper, sections 5.3 and 5.4).</summary>
@@ -145,7 +151,7 @@ internal sealed class LeaderState : RoleState
     /// arrive late and start an election while the lease is valid.
     /// </summary>
     public void OnRead(PendingRead read) => _reads.OnRead(
-        read, mayUseLease: _proposals.HasCommittedInItsTerm && !(_transfers.HasSentTimeoutNow && State.Rules.LeaseEndsWithTransfer));
+        read, mayUseLease: _proposals.HasCommittedInItsTerm && !(_transfers.HasSentTimeoutNow && State.Hooks.LeaseEndsWithTransfer));
 
     private void OnHeartbeatTimer()
     {
@@ -183,7 +189,7 @@ internal sealed class LeaderState : RoleState
             State.Require(reply.MatchIndex <= State.Log.LastIndex, $"{peer.Id} acknowledged entry {reply.MatchIndex}, beyond the log");
             var match = LogIndex.Min(reply.MatchIndex, State.Log.LastIndex);
             OnMatch(peer, reply.HeartbeatSequence, match);
-            State.Rules.AfterMatch(peer, match);
+            State.Hooks.AfterMatch(peer, match);
             return;
         }
 

@@ -1,3 +1,7 @@
+using AkkaRaft.Core.Leader;
+using AkkaRaft.Core.Log;
+using AkkaRaft.Core.Messages;
+
 namespace AkkaRaft.Core.Roles;
 
 /// <summary>
@@ -14,7 +18,7 @@ internal sealed class LocalReads(ServerState state, long firstReadContext)
     private long _readContext = firstReadContext;
     private TimeSpan _requestSentAt;
     private bool _timerIsSet;
-    private (LogIndex Index, TimeSpan AskedAt)? _lastReadIndex;
+    private KnownReadIndex? _lastReadIndex;
 
     private int Count => _unasked.Count + _asked.Count + state.Commits.WaitingReads;
 
@@ -63,7 +67,7 @@ internal sealed class LocalReads(ServerState state, long firstReadContext)
             return;
         }
 
-        _lastReadIndex = (reply.ReadIndex, _requestSentAt);
+        _lastReadIndex = new KnownReadIndex(reply.ReadIndex, _requestSentAt);
         foreach (var read in _asked)
         {
             state.Commits.ServeAfter(reply.ReadIndex, read);
@@ -153,4 +157,7 @@ internal sealed class LocalReads(ServerState state, long firstReadContext)
 
         reads.RemoveAll(read => read.Since < oldest);
     }
+
+    /// <summary>Every entry that was committed at <c>AskedAt</c> has an index of at most <c>Index</c>.</summary>
+    private readonly record struct KnownReadIndex(LogIndex Index, TimeSpan AskedAt);
 }

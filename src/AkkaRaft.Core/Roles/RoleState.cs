@@ -1,3 +1,5 @@
+using AkkaRaft.Core.Messages;
+
 namespace AkkaRaft.Core.Roles;
 
 /// <summary>Default behavior of all roles: vote, and forward client requests to the leader.</summary>
@@ -105,7 +107,8 @@ internal abstract class RoleState(ServerState state, RaftServer server)
     private bool WasRemoved(PreVote request)
     {
         var log = State.Log;
-        var hasNewerLog = request.LastLogTerm > log.LastTerm || (request.LastLogTerm == log.LastTerm && request.LastLogIndex > log.LastIndex);
+        var hasNewerLog = request.LastLogTerm > log.LastTerm
+            || (request.LastLogTerm == log.LastTerm && request.LastLogIndex > log.LastIndex);
         return HasLiveLeader && !hasNewerLog && !State.IsChangingMembers && !State.Configuration.IsMember(request.From);
     }
 

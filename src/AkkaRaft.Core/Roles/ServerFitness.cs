@@ -20,7 +20,9 @@ internal sealed class ServerFitness(ServerState state)
 
     public bool HasDiverged { get; private set; }
 
-    /// <summary>Whether a member has said that this server is not one. A server that is removed while it is down learns it only this way.</summary>
+    /// <summary>
+    /// Whether a member has said that this server is not one. A server that is removed while it is down learns it only this way.
+    /// </summary>
     public bool WasToldOfRemoval { get; set; }
 
     /// <summary>The commit index in the leader's latest request.</summary>
@@ -42,13 +44,13 @@ internal sealed class ServerFitness(ServerState state)
     {
         get
         {
-            if (!IsFit && state.Rules.DeclinesWhenUnfit)
+            if (!IsFit && state.Hooks.DeclinesWhenUnfit)
             {
                 return Fitness.Unfit;
             }
 
             var wasSlow = state.Now - _strainedAt < state.Options.MaxApplyDelay;
-            return wasSlow && state.Rules.ReportsStrain ? Fitness.Strained : Fitness.Fit;
+            return wasSlow && state.Hooks.ReportsStrain ? Fitness.Strained : Fitness.Fit;
         }
     }
 
@@ -108,7 +110,15 @@ internal sealed class ServerFitness(ServerState state)
 
     public void OnStateMachineChanged(StateMachineChanged changed)
     {
-        _failedAt = changed.HasFailed ? _failedAt ?? state.Now : null;
+        if (changed.HasFailed)
+        {
+            _failedAt ??= state.Now;
+        }
+        else
+        {
+            _failedAt = null;
+        }
+
         HasDiverged = changed.HasDiverged;
     }
 

@@ -1,3 +1,5 @@
+using AkkaRaft.Core.Messages;
+
 namespace AkkaRaft.Core.Roles;
 
 /// <summary>Raft paper, figure 2, "all servers": become a follower on a higher term, and reject messages from a lower one.</summary>
@@ -33,7 +35,8 @@ internal static class TermRule
 
     private static void ReplyToEarlierTerm(RaftMessage message, ServerState state)
     {
-        var (id, term) = (state.Id, state.CurrentTerm);
+        var id = state.Id;
+        var term = state.CurrentTerm;
         RaftMessage? reply = message switch
         {
             AppendEntries => new AppendEntriesReply(

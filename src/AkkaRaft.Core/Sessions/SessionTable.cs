@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using AkkaRaft.Core.Log;
 
 namespace AkkaRaft.Core.Sessions;
 
@@ -104,6 +105,7 @@ public sealed class SessionTable<TAnswer>
     public SessionsCapture<TAnswer> Capture() =>
         new(ReplicatedTime, [.. _sessions.Values.Select(session => session.Capture()).OrderBy(session => session.Id)]);
 
+    /// <summary>An open session, with the answers that its client may still ask for.</summary>
     private sealed class Session(SessionId id, TimeSpan timeout, Dictionary<long, TAnswer> answers, long acknowledged = 0)
     {
         private Dictionary<long, TAnswer> _answers = answers;
@@ -136,8 +138,12 @@ public sealed class SessionTable<TAnswer>
 
         public Dictionary<long, TAnswer> OwnAnswers()
         {
-            _answers = _areShared ? new Dictionary<long, TAnswer>(_answers) : _answers;
-            _areShared = false;
+            if (_areShared)
+            {
+                _answers = new Dictionary<long, TAnswer>(_answers);
+                _areShared = false;
+            }
+
             return _answers;
         }
 
@@ -166,19 +172,6 @@ public enum SessionVerdict
 
     /// <summary>Too many earlier commands are unacknowledged. Do not apply the command.</summary>
     TooFarAhead,
-}
-
-/// <summary>Session limits. They are part of the protocol, because all servers must make the same decisions.</summary>
-public static class SessionLimits
-{
-    /// <summary>The maximum distance between a command's sequence number and the last acknowledged one.</summary>
-    public const int MaxUnacknowledged = 8192;
-
-    /// <summary>The exclusive upper limit of session ids, because messages cannot carry larger numbers.</summary>
-    public const long HighestId = long.MaxValue / 2;
-
-    /// <summary>The maximum number of open sessions.</summary>
-    public const int MaxSessions = 64 * 1024;
 }
 
 /// <summary>All sessions at one log index, sorted by id.</summary>

@@ -1,5 +1,6 @@
 namespace AkkaRaft.Core.Snapshots;
 
+/// <summary>How much of a snapshot the leader has sent to a follower, and how much of that is stored.</summary>
 internal sealed class SnapshotInstall(SnapshotMetadata snapshot, TimeSpan now)
 {
     /// <summary>Whether a chunk was just resent. If so, the next reply is accepted even if it reports less progress.</summary>

@@ -1,3 +1,6 @@
+using AkkaRaft.Core.Leader;
+using AkkaRaft.Core.Log;
+
 namespace AkkaRaft.Core.Snapshots;
 
 /// <summary>
@@ -166,7 +169,8 @@ internal sealed class SnapshotKeeper(ServerState state, IEnumerable<SnapshotMeta
 
     private void RequestSnapshot()
     {
-        (_isUnderWay, _dropsPending) = (true, false);
+        _isUnderWay = true;
+        _dropsPending = false;
         _lastAttempt = state.Commits.LastApplied;
         state.Emit(new TakeSnapshot(state.Commits.LastApplied));
     }

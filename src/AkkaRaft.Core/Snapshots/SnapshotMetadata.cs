@@ -1,3 +1,5 @@
+using AkkaRaft.Core.Membership;
+
 namespace AkkaRaft.Core.Snapshots;
 
 /// <summary>Describes a snapshot and identifies its file (Raft paper, section 7).</summary>

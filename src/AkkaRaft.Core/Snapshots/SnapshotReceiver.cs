@@ -1,3 +1,5 @@
+using AkkaRaft.Core.Messages;
+
 namespace AkkaRaft.Core.Snapshots;
 
 /// <summary>Receives and installs a snapshot from the leader (Raft paper, section 7 and figure 13).</summary>
@@ -12,7 +14,11 @@ internal sealed class SnapshotReceiver(ServerState state, SnapshotKeeper keeper)
         {
             // This server already has the entries that the snapshot covers. Leave it to the next AppendEntries to commit them, because only
             // the leader knows whether a later SkipEntry skips one of them.
-            _incoming = _incoming?.Snapshot.LastIncludedIndex <= LogIndex.Max(index, state.Commits.CommitIndex) ? null : _incoming;
+            if (_incoming?.Snapshot.LastIncludedIndex <= LogIndex.Max(index, state.Commits.CommitIndex))
+            {
+                _incoming = null;
+            }
+
             ReplyInstalled(request.From, index, request.HeartbeatSequence);
             return;
         }
@@ -22,7 +28,7 @@ internal sealed class SnapshotReceiver(ServerState state, SnapshotKeeper keeper)
             _incoming = new IncomingSnapshot(request.Snapshot, state.History.Id);
         }
 
-        _incoming.Asked = (state.CurrentTerm, request.HeartbeatSequence);
+        _incoming.Asked = new LastRequest(state.CurrentTerm, request.HeartbeatSequence);
         if (request.Offset == _incoming.Accepted
             && request.Data.Length > 0
             && request.Offset + request.Data.Length <= request.Snapshot.SizeBytes
@@ -58,7 +64,11 @@ internal sealed class SnapshotReceiver(ServerState state, SnapshotKeeper keeper)
     public void OnReceived(SnapshotMetadata snapshot)
     {
         var received = _incoming?.Snapshot == snapshot ? _incoming : null;
-        _incoming = received is null ? _incoming : null;
+        if (received is not null)
+        {
+            _incoming = null;
+        }
+
         if (state.History.IsNew && received?.History != state.History.Id)
         {
             CoverageMark.Hit("FormationTests.A_server_without_data_that_has_left_a_history_does_not_install_its_snapshot");
@@ -111,11 +121,15 @@ internal sealed class SnapshotReceiver(ServerState state, SnapshotKeeper keeper)
         if (state.Term is { Leader: { } leader, Role: RaftRole.Follower }
             && state.Rules.MayReportSnapshot(incoming.Asked.Term, state.CurrentTerm))
         {
-            var (index, sequence) = (incoming.Snapshot.LastIncludedIndex, incoming.Asked.Sequence);
+            var index = incoming.Snapshot.LastIncludedIndex;
+            var sequence = incoming.Asked.Sequence;
             state.Post(new InstallSnapshotReply(state.Id, leader, state.CurrentTerm, index, incoming.Stored, Installed: false, sequence));
         }
     }
 
+    private readonly record struct LastRequest(Term Term, long Sequence);
+
+    /// <summary>A snapshot in transit. <c>Accepted</c> bytes have arrived, and <c>Stored</c> of them are written.</summary>
     private sealed class IncomingSnapshot(SnapshotMetadata snapshot, long history)
     {
         public SnapshotMetadata Snapshot { get; } = snapshot;
@@ -126,6 +140,6 @@ internal sealed class SnapshotReceiver(ServerState state, SnapshotKeeper keeper)
 
         public long Stored { get; set; }
 
-        public (Term Term, long Sequence) Asked { get; set; }
+        public LastRequest Asked { get; set; }
     }
 }

@@ -1,3 +1,5 @@
+using AkkaRaft.Core.Leader;
+
 namespace AkkaRaft.Core.Snapshots;
 
 /// <summary>Sends snapshots to followers that need discarded entries (Raft paper, section 7).</summary>

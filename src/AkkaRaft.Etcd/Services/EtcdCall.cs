@@ -1,4 +1,3 @@
-using AkkaRaft.Etcd.Proto;
 using AkkaRaft.KeyValue.Client;
 using AkkaRaft.KeyValue.Proto;
 using AkkaRaft.KeyValue.Store;

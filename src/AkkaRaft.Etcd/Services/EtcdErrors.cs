@@ -32,8 +32,11 @@ internal static class EtcdErrors
         ProposalRejectedException { Reason: RejectionReason.DiskFull } => Of(StoreErrors.NoSpace),
         ProposalRejectedException { Reason: RejectionReason.Overloaded } or QueryFailedException { Reason: RejectionReason.Overloaded } =>
             TooManyRequests,
-        ProposalRejectedException { Reason: RejectionReason.StateMachineFailed or RejectionReason.Unreadable
-            or RejectionReason.InvalidCommand }
+        ProposalRejectedException
+        {
+            Reason: RejectionReason.StateMachineFailed or RejectionReason.Unreadable
+            or RejectionReason.InvalidCommand
+        }
             or ResultUnavailableException or QueryFailedException { IsFinal: true } => Of(StatusCode.Internal, failure.Message),
         AdministrationRejectedException { Detail: { } detail } => Of(StatusCode.FailedPrecondition, detail),
         ProposalRejectedException { Reason: RejectionReason.Unfit or RejectionReason.NotAMember or RejectionReason.OtherHistory }

@@ -3,7 +3,7 @@ using System.Text;
 using AkkaRaft.Core;
 using AkkaRaft.KeyValue.Client;
 using AkkaRaft.KeyValue.Proto;
-using AkkaRaft.Node;
+using AkkaRaft.Server.Protocol;
 
 namespace AkkaRaft.Etcd.Services;
 

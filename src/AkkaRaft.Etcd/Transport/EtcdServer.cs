@@ -1,6 +1,5 @@
 using System.Net;
 using Akka.Actor;
-using AkkaRaft.Etcd.Proto;
 using AkkaRaft.Etcd.Services;
 using AkkaRaft.KeyValue.Auth;
 using AkkaRaft.KeyValue.Client;

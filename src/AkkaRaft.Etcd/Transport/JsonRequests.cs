@@ -3,7 +3,7 @@ using System.Runtime.CompilerServices;
 using System.Text.Json;
 using AkkaRaft.Etcd.Services;
 using AkkaRaft.KeyValue.Store;
-using AkkaRaft.Snapshots;
+using AkkaRaft.Storage;
 using Google.Protobuf;
 using Google.Protobuf.Reflection;
 using Grpc.Core;

@@ -1,5 +1,4 @@
 using System.Runtime.InteropServices;
-using AkkaRaft.Settings;
 
 namespace AkkaRaft.KeyValue.Client;
 

@@ -1,4 +1,3 @@
-using System.Runtime.InteropServices;
 using AkkaRaft.Settings;
 
 namespace AkkaRaft.KeyValue.Client;

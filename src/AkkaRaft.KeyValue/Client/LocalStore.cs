@@ -3,7 +3,7 @@ using AkkaRaft.Core;
 using AkkaRaft.KeyValue.Auth;
 using AkkaRaft.KeyValue.Proto;
 using AkkaRaft.KeyValue.Store;
-using AkkaRaft.StateMachine;
+using AkkaRaft.Server.StateMachine;
 
 namespace AkkaRaft.KeyValue.Client;
 

@@ -1,5 +1,5 @@
 using AkkaRaft.Client;
-using AkkaRaft.Core;
+using AkkaRaft.Messages;
 
 namespace AkkaRaft.KeyValue.Client;
 

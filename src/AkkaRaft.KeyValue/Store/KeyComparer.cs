@@ -1,4 +1,3 @@
-using AkkaRaft.KeyValue.Proto;
 using Google.Protobuf;
 
 namespace AkkaRaft.KeyValue.Store;

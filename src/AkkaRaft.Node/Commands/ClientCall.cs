@@ -3,6 +3,9 @@ using System.Text.Json;
 using Akka.Actor;
 using AkkaRaft.Core;
 using AkkaRaft.KeyValue;
+using AkkaRaft.Node.Commands.Monitoring;
+using AkkaRaft.Node.Hosting;
+using AkkaRaft.Node.Tls;
 using Spectre.Console;
 
 namespace AkkaRaft.Node.Commands;

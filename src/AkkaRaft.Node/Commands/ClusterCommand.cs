@@ -1,6 +1,10 @@
 using System.CommandLine;
 using System.Net;
 using AkkaRaft.Diagnostics;
+using AkkaRaft.Node.Commands.Monitoring;
+using AkkaRaft.Node.Dashboard;
+using AkkaRaft.Node.Hosting;
+using AkkaRaft.Node.Storage;
 using Spectre.Console;
 
 namespace AkkaRaft.Node.Commands;

@@ -1,6 +1,7 @@
 using Akka.Actor;
 using Akka.Configuration;
 using AkkaRaft.KeyValue;
+using AkkaRaft.Node.Tls;
 using AkkaRaft.Remote;
 
 namespace AkkaRaft.Node.Commands;

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Net;
 using Akka.Actor;
+using AkkaRaft.Node.Hosting;
 
 namespace AkkaRaft.Node.Commands;
 

@@ -1,6 +1,6 @@
 using System.CommandLine;
-using System.CommandLine.Parsing;
-using System.Net;
+using AkkaRaft.Node.Configuration;
+using AkkaRaft.Node.Hosting;
 
 namespace AkkaRaft.Node.Commands;
 

@@ -1,7 +1,4 @@
-using System.Runtime.InteropServices;
-using AkkaRaft.Snapshots;
-using Spectre.Console;
-using Spectre.Console.Rendering;
+using AkkaRaft.Storage;
 
 namespace AkkaRaft.Node.Commands;
 

@@ -1,5 +1,4 @@
 using System.Runtime.InteropServices;
-using AkkaRaft.Snapshots;
 using Spectre.Console;
 using Spectre.Console.Rendering;
 

@@ -4,6 +4,7 @@ using System.Security.Cryptography.X509Certificates;
 using Akka.Configuration;
 using AkkaRaft.Etcd;
 using AkkaRaft.KeyValue.Store;
+using AkkaRaft.Node.Tls;
 using AkkaRaft.Settings;
 
 namespace AkkaRaft.Node.Configuration;

@@ -1,6 +1,3 @@
-using System.Text;
-using Akka.Configuration;
-
 namespace AkkaRaft.Node.Configuration;
 
 /// <summary>A node's configuration is invalid. The message starts with the place of the mistake.</summary>

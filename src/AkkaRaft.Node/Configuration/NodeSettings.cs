@@ -1,11 +1,12 @@
-using System.Data.Common;
-using System.Runtime;
-using Akka.Actor;
 using Akka.Configuration;
 using Akka.Persistence.Sql;
-using AkkaRaft.Diagnostics;
 using AkkaRaft.Journal.Files;
 using AkkaRaft.KeyValue;
+using AkkaRaft.Node.Commands;
+using AkkaRaft.Node.Dashboard;
+using AkkaRaft.Node.Hosting;
+using AkkaRaft.Node.Storage;
+using AkkaRaft.Node.Tls;
 using AkkaRaft.Settings;
 
 namespace AkkaRaft.Node.Configuration;

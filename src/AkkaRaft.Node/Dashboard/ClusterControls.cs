@@ -1,6 +1,7 @@
 using System.Text.Json;
 using System.Threading.Channels;
-using AkkaRaft.Settings;
+using AkkaRaft.Node.Commands;
+using AkkaRaft.Node.Hosting;
 using Microsoft.AspNetCore.Http;
 
 namespace AkkaRaft.Node.Dashboard;

@@ -1,4 +1,5 @@
 using System.Net;
+using AkkaRaft.Node.Hosting;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 

@@ -1,6 +1,3 @@
-using System.Text.Json;
-using System.Threading.Channels;
-using AkkaRaft.Settings;
 using Microsoft.AspNetCore.Http;
 
 namespace AkkaRaft.Node.Dashboard;

@@ -5,6 +5,7 @@ using Akka.Configuration;
 using AkkaRaft.KeyValue.Client;
 using AkkaRaft.KeyValue.Proto;
 using AkkaRaft.KeyValue.Store;
+using AkkaRaft.Node.Hosting;
 using Google.Protobuf;
 
 namespace AkkaRaft.Node.Dashboard;

@@ -6,7 +6,7 @@ using AkkaRaft.Core.Log;
 using AkkaRaft.KeyValue;
 using AkkaRaft.KeyValue.Proto;
 using AkkaRaft.KeyValue.Store;
-using AkkaRaft.Peers;
+using AkkaRaft.Server.Protocol;
 using AkkaRaft.Wire;
 
 namespace AkkaRaft.Node.Dashboard;

@@ -2,7 +2,8 @@ using System.Collections.Immutable;
 using Akka.Actor;
 using AkkaRaft.Core;
 using AkkaRaft.Core.Messages;
-using AkkaRaft.Peers;
+using AkkaRaft.Messages;
+using AkkaRaft.Remoting;
 
 namespace AkkaRaft.Node.Dashboard;
 

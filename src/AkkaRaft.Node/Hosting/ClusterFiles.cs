@@ -1,3 +1,6 @@
+using AkkaRaft.Node.Commands;
+using AkkaRaft.Node.Configuration;
+using AkkaRaft.Node.Storage;
 using static AkkaRaft.Node.Configuration.NodeConfiguration;
 
 namespace AkkaRaft.Node.Hosting;

@@ -4,7 +4,7 @@ using System.Security.Cryptography.X509Certificates;
 using Akka.Actor;
 using AkkaRaft.Etcd;
 using AkkaRaft.KeyValue.Client;
-using Microsoft.AspNetCore.Builder;
+using AkkaRaft.Node.Configuration;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Server.Kestrel.Https;
 using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;

@@ -1,5 +1,3 @@
-using System.Net.Sockets;
-
 namespace AkkaRaft.Node.Hosting;
 
 /// <summary>The program's exit codes. Scripts depend on these numbers.</summary>

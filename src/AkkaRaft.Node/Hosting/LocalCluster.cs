@@ -1,6 +1,3 @@
-using System.Collections.Concurrent;
-using System.Diagnostics;
-
 namespace AkkaRaft.Node.Hosting;
 
 /// <summary>The child processes of a local cluster. They exit with this process, except that a paused child must resume first.</summary>

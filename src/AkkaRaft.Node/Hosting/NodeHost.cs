@@ -2,11 +2,13 @@ using System.Data.Common;
 using System.Runtime;
 using Akka.Actor;
 using Akka.Configuration;
-using Akka.Persistence.Sql;
 using AkkaRaft.Diagnostics;
-using AkkaRaft.Journal.Files;
 using AkkaRaft.KeyValue;
-using AkkaRaft.Settings;
+using AkkaRaft.Node.Commands;
+using AkkaRaft.Node.Configuration;
+using AkkaRaft.Node.Dashboard;
+using AkkaRaft.Node.Storage;
+using AkkaRaft.Node.Tls;
 
 namespace AkkaRaft.Node.Hosting;
 

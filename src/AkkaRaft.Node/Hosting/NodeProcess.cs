@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
+using AkkaRaft.Node.Commands;
 
 namespace AkkaRaft.Node.Hosting;
 

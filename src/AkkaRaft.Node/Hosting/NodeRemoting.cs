@@ -1,4 +1,5 @@
 using Akka.Configuration;
+using AkkaRaft.Node.Configuration;
 using AkkaRaft.Remote;
 
 namespace AkkaRaft.Node.Hosting;

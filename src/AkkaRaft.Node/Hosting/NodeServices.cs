@@ -1,6 +1,7 @@
 using Akka.Actor;
 using Akka.Configuration;
-using AkkaRaft.Diagnostics;
+using AkkaRaft.Node.Configuration;
+using AkkaRaft.Server.Monitoring;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 

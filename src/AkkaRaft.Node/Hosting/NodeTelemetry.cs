@@ -1,3 +1,4 @@
+using AkkaRaft.Node.Configuration;
 using Microsoft.AspNetCore.Builder;
 using OpenTelemetry;
 using OpenTelemetry.Metrics;

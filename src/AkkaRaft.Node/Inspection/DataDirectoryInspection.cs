@@ -1,5 +1,7 @@
-using AkkaRaft.Journal;
-using AkkaRaft.Snapshots;
+using AkkaRaft.Node.Commands;
+using AkkaRaft.Node.Storage;
+using AkkaRaft.Server.Snapshots;
+using AkkaRaft.Storage;
 
 namespace AkkaRaft.Node.Inspection;
 

@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using AkkaRaft.KeyValue;
-using AkkaRaft.Snapshots;
+using AkkaRaft.Node.Commands;
+using AkkaRaft.Server.Snapshots;
 
 namespace AkkaRaft.Node.Inspection;
 

@@ -4,8 +4,11 @@ using Akka.Persistence.Sql;
 using AkkaRaft.Core;
 using AkkaRaft.Core.Log;
 using AkkaRaft.Core.Membership;
-using AkkaRaft.Journal;
 using AkkaRaft.Journal.Files;
+using AkkaRaft.Messages;
+using AkkaRaft.Node.Hosting;
+using AkkaRaft.Node.Storage;
+using AkkaRaft.Storage;
 
 namespace AkkaRaft.Node.Inspection;
 

@@ -1,6 +1,7 @@
 using Akka.Configuration;
-using AkkaRaft.Journal;
 using AkkaRaft.Journal.Sqlite;
+using AkkaRaft.Node.Hosting;
+using AkkaRaft.Node.Storage;
 
 namespace AkkaRaft.Node.Inspection;
 

@@ -1,6 +1,7 @@
-using AkkaRaft.Journal;
 using AkkaRaft.Journal.Files;
+using AkkaRaft.Node.Hosting;
 using AkkaRaft.Settings;
+using AkkaRaft.Storage;
 using static AkkaRaft.Node.Inspection.JournalSource;
 
 namespace AkkaRaft.Node.Inspection;

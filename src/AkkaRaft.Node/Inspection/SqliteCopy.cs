@@ -1,5 +1,5 @@
-using AkkaRaft.Journal;
 using AkkaRaft.Journal.Sqlite;
+using AkkaRaft.Storage;
 using Microsoft.Data.Sqlite;
 using static AkkaRaft.Journal.Sqlite.SqliteFile;
 

@@ -1,9 +1,9 @@
 using System.Text;
 using System.Text.Json;
-using AkkaRaft.Journal;
 using AkkaRaft.Journal.Files;
-using AkkaRaft.KeyValue.Store;
 using AkkaRaft.KeyValue.Wire;
+using AkkaRaft.Node.Hosting;
+using AkkaRaft.Storage;
 using static System.IO.Path;
 
 namespace AkkaRaft.Node.Storage;

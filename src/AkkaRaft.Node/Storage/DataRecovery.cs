@@ -1,15 +1,17 @@
 using Akka.Configuration;
-using AkkaRaft.Client;
 using AkkaRaft.Core;
 using AkkaRaft.Core.Log;
 using AkkaRaft.Core.Membership;
 using AkkaRaft.Core.Sessions;
 using AkkaRaft.Core.Snapshots;
-using AkkaRaft.Journal;
 using AkkaRaft.KeyValue;
 using AkkaRaft.KeyValue.Wire;
-using AkkaRaft.Requests;
-using AkkaRaft.Snapshots;
+using AkkaRaft.Messages;
+using AkkaRaft.Node.Commands;
+using AkkaRaft.Node.Hosting;
+using AkkaRaft.Node.Inspection;
+using AkkaRaft.Server.Snapshots;
+using AkkaRaft.Storage;
 
 namespace AkkaRaft.Node.Storage;
 

@@ -1,9 +1,14 @@
 using Akka.Configuration;
 using AkkaRaft.Core;
-using AkkaRaft.Journal;
 using AkkaRaft.Journal.Files;
-using AkkaRaft.Peers;
+using AkkaRaft.Node.Commands;
+using AkkaRaft.Node.Commands.Monitoring;
+using AkkaRaft.Node.Configuration;
+using AkkaRaft.Node.Hosting;
+using AkkaRaft.Node.Inspection;
+using AkkaRaft.Node.Tls;
 using AkkaRaft.Settings;
+using AkkaRaft.Storage;
 using Microsoft.Data.Sqlite;
 
 namespace AkkaRaft.Node.Storage;

@@ -2,6 +2,7 @@ using Akka.Configuration;
 using AkkaRaft.Journal.Files;
 using AkkaRaft.Journal.PostgreSql;
 using AkkaRaft.Journal.Sqlite;
+using AkkaRaft.Node.Hosting;
 using AkkaRaft.Settings;
 
 namespace AkkaRaft.Node.Storage;

@@ -1,6 +1,7 @@
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.Persistence;
+using AkkaRaft.Diagnostics;
 
 namespace AkkaRaft.Node.Storage;
 

@@ -1,5 +1,6 @@
 using Akka.Configuration;
 using AkkaRaft.Journal.Files;
+using AkkaRaft.Node.Hosting;
 
 namespace AkkaRaft.Node.Storage;
 

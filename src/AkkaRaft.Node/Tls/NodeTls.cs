@@ -1,4 +1,5 @@
 using Akka.Configuration;
+using AkkaRaft.Node.Configuration;
 
 namespace AkkaRaft.Node.Tls;
 

@@ -1,6 +1,3 @@
-using System.Security.Cryptography;
-using System.Security.Cryptography.X509Certificates;
-
 namespace AkkaRaft.Node.Tls;
 
 /// <summary>A PEM file cannot be used. The message names the setting or option that refers to it.</summary>

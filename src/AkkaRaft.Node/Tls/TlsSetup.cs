@@ -5,6 +5,7 @@ using Akka.Actor.Setup;
 using Akka.Configuration;
 using Akka.Event;
 using Akka.Remote.Transport.DotNetty;
+using AkkaRaft.Node.Hosting;
 
 namespace AkkaRaft.Node.Tls;
 

@@ -1,17 +1,28 @@
-using System.Runtime.InteropServices;
-using System.Threading.Channels;
 using Akka.Actor;
+using AkkaRaft.Core;
+using AkkaRaft.Core.Log;
+using AkkaRaft.Messages;
+using AkkaRaft.Remoting;
 
 namespace AkkaRaft.Client;
 
 /// <summary>Finds the leader, and sends it the calls of a <see cref="RaftClient"/> in batches.</summary>
 internal sealed class ClientActor : ReceiveActor, IWithTimers
 {
+    /// <summary>
+    /// For this many probe intervals after the leader has disconnected, an election is likely, and the client probes faster.
+    /// </summary>
+    private const int FastProbePeriod = 10;
+    private const int FastProbeFactor = 4;
+
+    /// <summary>How often the delay before a resend doubles.</summary>
+    private const int MaxDoublings = 3;
+
     private readonly RaftClientSettings _settings;
     private readonly CallQueue _arrivals;
     private readonly Contacts _contacts;
     private readonly PendingCalls _calls;
-    private (IActorRef Server, ServerId Id, Term Term, TimeSpan At)? _lastFromLeader;
+    private LeaderAnswer? _lastFromLeader;
     private TimeSpan _lastAnswer;
     private TimeSpan? _lastProbe;
     private TimeSpan? _askedForMembers;
@@ -21,7 +32,8 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
     public ClientActor(
         RaftClientSettings settings, IReadOnlyList<string> contactPaths, IServerNodes? nodes, KnownLeader leader, CallQueue arrivals)
     {
-        (_settings, _arrivals) = (settings, arrivals);
+        _settings = settings;
+        _arrivals = arrivals;
         _contacts = new Contacts(Context, contactPaths, nodes, settings, leader);
         _calls = new PendingCalls(settings, _contacts, () => Now);
         Context.System.EventStream.Subscribe(Self, typeof(ConnectionEnded));
@@ -47,8 +59,9 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
     private bool KnowsLeader => Leader.Path is not null && (_settings.Session || Leader.IsConfirmed);
 
     /// <summary>The time between probes for the leader. It is shorter for a while after the leader disconnects.</summary>
-    private TimeSpan ProbeInterval =>
-        _settings.ProbeInterval / (!KnowsLeader && Now - _disconnectedAt < 10 * _settings.ProbeInterval ? 4 : 1);
+    private TimeSpan ProbeInterval => ExpectsElection ? _settings.ProbeInterval / FastProbeFactor : _settings.ProbeInterval;
+
+    private bool ExpectsElection => !KnowsLeader && Now - _disconnectedAt < FastProbePeriod * _settings.ProbeInterval;
 
     protected override void PostStop()
     {
@@ -103,7 +116,7 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
         }
 
         Dictionary<ICanTell, List<ClientRequest>> batches = [];
-        _calls.Waiting.RemoveAll(call => call.IsDone || ((mayAskLeader || !call.NeedsLeader) && TrySend(call, now, batches)));
+        _calls.Waiting.RemoveAll(call => call.IsDone || TrySend(call, mayAskLeader, now, batches));
         foreach (var (server, requests) in batches)
         {
             foreach (var message in ClientMessage.Split(requests, _settings.MaxBatchBytes, _contacts.ClusterId, Leader.History))
@@ -118,34 +131,45 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
         }
 
         // Refresh the member list regularly, because members can be replaced. This also keeps a connection open to any future leader.
-        if (mayAskLeader && batches.Count > 0 && !(now - _askedForMembers < _settings.MembersInterval))
+        if (mayAskLeader && batches.Count > 0 && HasPassed(_settings.MembersInterval, since: _askedForMembers))
         {
             _askedForMembers = now;
             _contacts.AskForStatus(now, only: _settings.AsksOneFirst ? Leader.Path : null);
         }
     }
 
-    private bool TrySend(Call call, TimeSpan now, Dictionary<ICanTell, List<ClientRequest>> batches)
+    private bool TrySend(Call call, bool mayAskLeader, TimeSpan now, Dictionary<ICanTell, List<ClientRequest>> batches)
     {
-        if (call.Backoff.Until > now || (call.ContactPath is null && _contacts.WhyNobody is not null) || !_calls.TryJoinSession(call))
+        var hasRecipient = (mayAskLeader || !call.NeedsLeader) && (call.ContactPath is not null || _contacts.WhyNobody is null);
+        if (!hasRecipient || call.Backoff.Until > now || !_calls.TryJoinSession(call))
         {
             return false;
         }
 
-        // Reuse the id if a late answer to an earlier attempt can still complete the call.
-        call.Id = call.Id != 0 && (call.InSession is not null || call.Request is GetStatus) ? call.Id : ++_lastId;
+        // Keep the id if a late answer to an earlier attempt can still complete the call.
+        var keepsId = call.Id != 0 && (call.InSession is not null || call.Request is ServerRequest);
+        if (!keepsId)
+        {
+            _lastId++;
+            call.Id = _lastId;
+        }
+
         var path = call.NeedsLeader ? null : call.ContactPath ?? _contacts.PathToRead(call.Attempt.Count);
         var server = path is null ? LeaderFor(call, now) : _contacts[path];
-        (call.Attempt, call.WaitsAtServer) = ((call.Attempt.Count + 1, now, path, Leader.Term, Leader.History), false);
+        call.BeginAttempt(now, path, Leader);
         _calls.Sent.Add(call.Id, call);
         var request = RequestOf(call, now);
-        if (request is GetStatus)
+        if (request is ServerRequest)
         {
             server.Tell(request, Self);
         }
+        else if (batches.TryGetValue(server, out var batch))
+        {
+            batch.Add(request);
+        }
         else
         {
-            (CollectionsMarshal.GetValueRefOrAddDefault(batches, server, out _) ??= []).Add(request);
+            batches.Add(server, [request]);
         }
 
         return true;
@@ -165,7 +189,8 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
     {
         ProposeRequest { Entry: Command command } proposal when call.InSession is var (session, sequence) => proposal with
         {
-            Id = call.Id, MaxAnswerBytes = _settings.MaxAnswerBytes,
+            Id = call.Id,
+            MaxAnswerBytes = _settings.MaxAnswerBytes,
             Entry = new SessionCommand(session.Id, sequence, session.Acknowledged, command),
         },
 
@@ -187,7 +212,7 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
             }
             else if (answers.Server == Leader.Id)
             {
-                _lastFromLeader = (Sender, answers.Server, answers.Term, _lastAnswer);
+                _lastFromLeader = new LeaderAnswer(Sender, answers.Server, answers.Term, _lastAnswer);
             }
 
             var isGathering = answers.Items.Count > 1 && _calls.Count > 0 && _arrivals.TryGather();
@@ -213,7 +238,8 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
 
     private void OnStatus(StatusAnswer answer)
     {
-        var (status, now) = (answer.Status, Now);
+        var status = answer.Status;
+        var now = Now;
         _calls.OnStatus(answer);
         if (!_contacts.IsOfCluster(status.ClusterId, Sender))
         {
@@ -223,16 +249,17 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
 
         _contacts.OnStatus(status, now);
         _contacts.RecordContact(Sender.Path.Address, now);
-        _lastAnswer = status.Role == RaftRole.Leader && status.Server == Leader.Id ? now : _lastAnswer;
+        if (status.Role == RaftRole.Leader && status.Server == Leader.Id)
+        {
+            _lastAnswer = now;
+        }
+
         if (Leader.Path is null)
         {
             return;
         }
 
-        // Abandon calls sent to a former leader. Keep leadership transfers: they cause the term change and may still be answered.
-        _calls.Abandon(call => call is { Attempt: { SentTo: null } attempt, Request: not TransferRequest }
-            && (attempt.Term < Leader.Term || (attempt.History != 0 && attempt.History != Leader.History))
-            && (now - attempt.SentAt >= _settings.ProbeInterval || IsCutOff(call)));
+        _calls.Abandon(call => IsLostWithFormerLeader(call, now));
         if (KnowsLeader)
         {
             SendWaiting();
@@ -263,7 +290,7 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
         SendWaiting();
 
         // Blocking queries cause no traffic, so a change of leader would go unnoticed without probes.
-        var isProbeOld = !(now - _lastProbe < _settings.QueryResendAfter);
+        var isProbeOld = HasPassed(_settings.QueryResendAfter, since: _lastProbe);
         if (IsLeaderUnresponsive(now) || Leader.IsInDoubt
             || _calls.Sent.Values.Any(call => (!KnowsLeader && IsCutOff(call)) || (isProbeOld && call.WaitsAtServer)))
         {
@@ -292,7 +319,7 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
 
     private void Probe()
     {
-        if (!(Now - _lastProbe < ProbeInterval))
+        if (HasPassed(ProbeInterval, since: _lastProbe))
         {
             _contacts.AskForStatus(Now, only: _settings.AsksOneFirst && _lastProbe is null ? _contacts.First : null);
             _lastProbe = Now;
@@ -302,14 +329,32 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
     private void ScheduleCheck() => Timers.StartSingleTimer(nameof(CheckDeadlines), new CheckDeadlines(), ProbeInterval);
 
     /// <summary>How long to wait before resending. The delay grows with each attempt, to avoid overloading a slow server.</summary>
-    private TimeSpan ResendAfter(Call call) => call.Request is GetStatus
-        ? _settings.ProbeInterval * (1 << Math.Min(call.Attempt.Count, 3))
-        : _settings.QueryResendAfter * (1 << Math.Min(call.Attempt.Count - 1, 3));
+    private TimeSpan ResendAfter(Call call) => call.Request is ServerRequest
+        ? _settings.ProbeInterval * (1 << Math.Min(call.Attempt.Count, MaxDoublings))
+        : _settings.QueryResendAfter * (1 << Math.Min(call.Attempt.Count - 1, MaxDoublings));
 
+    private static bool HasPassed(TimeSpan interval, TimeSpan? since) => since is not { } start || Now - start >= interval;
+
+    private bool IsLostWithFormerLeader(Call call, TimeSpan now)
+    {
+        // A leadership transfer causes the change of term, and may still be answered.
+        var attempt = call.Attempt;
+        if (attempt.SentTo is not null || call.Request is TransferRequest)
+        {
+            return false;
+        }
+
+        var isFormer = attempt.Term < Leader.Term || (attempt.History != 0 && attempt.History != Leader.History);
+        return isFormer && (now - attempt.SentAt >= _settings.ProbeInterval || IsCutOff(call));
+    }
+
+    /// <summary>Whether the call was sent to the leader before its connection ended.</summary>
     private bool IsCutOff(Call call) => call.Attempt.SentTo is null && call.Attempt.SentAt <= _disconnectedAt;
 
     private bool IsLeaderUnresponsive(TimeSpan now) => now - _lastAnswer >= _settings.ProbeInterval && _calls.Sent.Values.Any(
         call => call is { Attempt.SentTo: null, WaitsAtServer: false } && now - call.Attempt.SentAt >= _settings.ProbeInterval);
+
+    private readonly record struct LeaderAnswer(IActorRef Server, ServerId Id, Term Term, TimeSpan At);
 
     private sealed record CheckDeadlines;
 
@@ -317,36 +362,3 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
 }
 
 internal sealed record CancelCall(Call Call);
-
-/// <summary>Queues calls outside the mailbox, so that the actor can fail them when it stops instead of losing them.</summary>
-internal sealed class CallQueue : INoSerializationVerificationNeeded
-{
-    private readonly Channel<Call> _calls = Channel.CreateUnbounded<Call>();
-    private bool _isAnnounced;
-
-    /// <summary>Queues a call and wakes the actor. Calls that arrive before the actor runs share one wake-up and one batch.</summary>
-    public bool TryAdd(Call call, IActorRef actor)
-    {
-        var isOpen = _calls.Writer.TryWrite(call);
-        if (isOpen && !Interlocked.Exchange(ref _isAnnounced, true))
-        {
-            actor.Tell(this, ActorRefs.NoSender);
-        }
-
-        return isOpen;
-    }
-
-    /// <summary>Suppresses wake-up messages until the next <see cref="MoveTo"/>. Returns false if one is already pending.</summary>
-    public bool TryGather() => !Interlocked.Exchange(ref _isAnnounced, true);
-
-    public void MoveTo(PendingCalls pending)
-    {
-        Interlocked.Exchange(ref _isAnnounced, false);
-        for (var left = _calls.Reader.Count; left > 0 && _calls.Reader.TryRead(out var call); left--)
-        {
-            pending.Add(call);
-        }
-    }
-
-    public void Close() => _calls.Writer.TryComplete();
-}

@@ -1,5 +1,8 @@
 using Akka.Actor;
 using Akka.Event;
+using AkkaRaft.Messages;
+using AkkaRaft.Remoting;
+using AkkaRaft.Settings;
 
 namespace AkkaRaft.Client;
 
@@ -23,7 +26,11 @@ internal sealed class Contacts
     public Contacts(
         IActorContext context, IEnumerable<string> contactPaths, IServerNodes? nodes, RaftClientSettings settings, KnownLeader leader)
     {
-        (_context, _nodes, _reconnectAfter, ClusterId, Leader) = (context, nodes, settings.ReconnectAfter, settings.ClusterId, leader);
+        _context = context;
+        _nodes = nodes;
+        _reconnectAfter = settings.ReconnectAfter;
+        ClusterId = settings.ClusterId;
+        Leader = leader;
         _associations = Associations.Of(context.System);
         _associations.LiftsBans |= settings.LiftQuarantine;
         foreach (var path in contactPaths)
@@ -77,8 +84,9 @@ internal sealed class Contacts
     {
         Discover();
         var membersSuffice = now - _memberAnsweredAt < MembersSuffice;
-        foreach (var contact in only is not null ? [Add(only)] : _byPath.Values.Where(
-            contact => contact.IsMember || !(membersSuffice || _associations.HasAliasOf(contact.Address))))
+        var useful = _byPath.Values.Where(contact => contact.IsMember || (!membersSuffice && !_associations.HasAliasOf(contact.Address)));
+        var asked = only is null ? useful : [Add(only)];
+        foreach (var contact in asked)
         {
             contact.AskedAt = now;
             if (contact.IsMember || _memberAnsweredAt is null)
@@ -93,7 +101,11 @@ internal sealed class Contacts
     /// <summary>Whether a server belongs to the client's cluster. If no cluster id is configured, the first answer sets it.</summary>
     public bool IsOfCluster(string clusterId, IActorRef server)
     {
-        ClusterId = ClusterId.Length == 0 ? clusterId : ClusterId;
+        if (ClusterId.Length == 0)
+        {
+            ClusterId = clusterId;
+        }
+
         var isForeign = clusterId != ClusterId;
         if (!isForeign && _byPath.Values.All(contact => contact.OtherCluster is null))
         {
@@ -125,14 +137,21 @@ internal sealed class Contacts
         foreach (var contact in _byPath.Values.Where(contact => contact.Address == address))
         {
             contact.Watch.RecordContact();
-            _memberAnsweredAt = contact.IsMember ? now : _memberAnsweredAt;
+            if (contact.IsMember)
+            {
+                _memberAnsweredAt = now;
+            }
         }
     }
 
     /// <summary>Picks the server for a local read, preferring responsive ones. Each retry moves to the next server.</summary>
     public string PathToRead(int tries)
     {
-        _nextToRead += tries > 0 ? 1 : 0;
+        if (tries > 0)
+        {
+            _nextToRead++;
+        }
+
         var responsive = _byPath.Where(pair => pair.Value is { AskedAt: null, OtherCluster: null }).Select(pair => pair.Key).ToList();
         var paths = responsive.Count > 0 ? responsive : [.. _byPath.Keys];
         return paths[_nextToRead % paths.Count];
@@ -156,7 +175,12 @@ internal sealed class Contacts
             ForgetFormerMembers(members);
         }
 
-        _byPath.GetValueOrDefault(members.Find(member => member.Id == status.Server)?.ContactPath ?? "")?.AskedAt = null;
+        var sender = members.Find(member => member.Id == status.Server);
+        if (sender is not null && _byPath.TryGetValue(sender.ContactPath, out var contact))
+        {
+            contact.AskedAt = null;
+        }
+
         Leader.LastAnswer = status.Server;
         if (status.Down is null && Leader.AcceptHistory(status.History))
         {

@@ -1,9 +1,13 @@
+using AkkaRaft.Core;
+using AkkaRaft.Core.Identity;
+using AkkaRaft.Messages;
+
 namespace AkkaRaft.Client;
 
 /// <summary>The history that a client uses, and its leader.</summary>
 internal sealed class KnownLeader(HistoryChoice histories)
 {
-    private (ServerId Leader, Term Term)? _disconnected;
+    private Leadership? _disconnected;
     private long _history;
 
     /// <summary>The chosen <c>RaftStatus.History</c>, or 0. Any thread may read it.</summary>
@@ -32,7 +36,7 @@ internal sealed class KnownLeader(HistoryChoice histories)
     /// <summary>Stops using the leader until the term changes or the leader itself confirms its leadership.</summary>
     public void Disconnect()
     {
-        _disconnected = Id is { } leader ? (leader, Term) : null;
+        _disconnected = Id is { } leader ? new Leadership(leader, Term) : null;
         Path = null;
     }
 
@@ -82,15 +86,22 @@ internal sealed class KnownLeader(HistoryChoice histories)
 
         if (term > Term)
         {
-            (Term, Id, Path) = (term, null, null);
+            Term = term;
+            Id = null;
+            Path = null;
         }
 
-        _disconnected = leader == server ? null : _disconnected;
-        if (leader is { } id && address is not null && _disconnected != (id, term))
+        if (leader == server)
+        {
+            _disconnected = null;
+        }
+
+        if (leader is { } id && address is not null && _disconnected != new Leadership(id, term))
         {
             var path = new RaftMember(id, address).ContactPath;
             IsConfirmed = id == server || (IsConfirmed && path == Path);
-            (Id, Path) = (id, path);
+            Id = id;
+            Path = path;
         }
     }
 }

@@ -1,8 +1,15 @@
+using AkkaRaft.Core;
+using AkkaRaft.Core.Log;
+using AkkaRaft.Messages;
+
 namespace AkkaRaft.Client;
 
 /// <summary>Holds a client's calls until they end, and decides whether a call succeeds, fails or is sent again.</summary>
 internal sealed class PendingCalls(RaftClientSettings settings, Contacts contacts, Func<TimeSpan> clock)
 {
+    private const double MinBackoffMilliseconds = 20;
+    private const double MaxBackoffMilliseconds = 500;
+
     private ClientSession? _session;
     private Call? _opening;
     private Refusal? _openingRefusal;
@@ -19,7 +26,7 @@ internal sealed class PendingCalls(RaftClientSettings settings, Contacts contact
     {
         call.AskedAt = clock();
         call.Deadline = call.AskedAt + settings.Timeout;
-        if (Count < settings.MaxPendingRequests || call.IsOpening || call.Request is GetStatus)
+        if (Count < settings.MaxPendingRequests || call.IsOpening || call.Request is ServerRequest)
         {
             Waiting.Add(call);
             return;
@@ -43,7 +50,10 @@ internal sealed class PendingCalls(RaftClientSettings settings, Contacts contact
     {
         if (NeedsSession(call) && _session is { HasRoom: true })
         {
-            (call.InSession, call.Id) = ((_session, _session.Next()), 0);
+            call.InSession = new SessionSlot(_session, _session.Next());
+
+            // An answer to an attempt in another session must not complete this one.
+            call.Id = 0;
         }
 
         return !NeedsSession(call);
@@ -63,12 +73,15 @@ internal sealed class PendingCalls(RaftClientSettings settings, Contacts contact
                 call.Succeed(new CallResult(result.Index, result.Result, facts));
                 if (call == _opening)
                 {
-                    (_session, _opening, _openingRefusal) = (new(result.OpenedSession ?? new SessionId(result.Index.Value)), null, null);
+                    _session = new ClientSession(result.OpenedSession ?? new SessionId(result.Index.Value));
+                    _opening = null;
+                    _openingRefusal = null;
                 }
 
                 break;
             case WaitingAnswer waiting:
-                (call.WaitsAtServer, call.Deadline) = (true, now + waiting.AtMost + settings.Timeout);
+                call.WaitsAtServer = true;
+                call.Deadline = now + waiting.AtMost + settings.Timeout;
                 Sent.Add(call.Id, call);
                 break;
             case NoResultAnswer none:
@@ -102,7 +115,7 @@ internal sealed class PendingCalls(RaftClientSettings settings, Contacts contact
             }
         }
 
-        foreach (var call in Waiting.Where(call => contacts.AreAllForeign && call.Request is not GetStatus))
+        foreach (var call in Waiting.Where(call => contacts.AreAllForeign && call.Request is not ServerRequest))
         {
             Fail(call, new Refusal(RejectionReason.WrongCluster, "all contact points belong to another cluster"));
         }
@@ -132,14 +145,18 @@ internal sealed class PendingCalls(RaftClientSettings settings, Contacts contact
         {
             Sent.Remove(call.Id);
             var asked = call.Attempt.SentTo ?? contacts.Leader.Id?.Value ?? "the leader";
-            var silence = call.Request is GetStatus ? "does not answer" : "did not answer in time";
+            var silence = call.Request is ServerRequest ? "does not answer" : "did not answer in time";
             var before = call.Refusal is { } refusal ? $". An earlier attempt was rejected: {refusal.Text}" : "";
             Fail(call, $"{asked} {silence}{before}", IndeterminateReason.TimedOut);
         }
 
         foreach (var call in Waiting.Where(call => call.Deadline <= now))
         {
-            call.Refusal ??= NeedsSession(call) ? _openingRefusal : null;
+            if (NeedsSession(call))
+            {
+                call.Refusal ??= _openingRefusal;
+            }
+
             Fail(call, call.Refusal?.Text ?? contacts.WhyNobody ?? WhyNotSent(call));
         }
 
@@ -150,7 +167,7 @@ internal sealed class PendingCalls(RaftClientSettings settings, Contacts contact
     {
         foreach (var call in Waiting.Concat(Sent.Values))
         {
-            var unanswered = call.Request is GetStatus ? $"{call.ContactPath} did not answer before " : "";
+            var unanswered = call.Request is ServerRequest ? $"{call.ContactPath} did not answer before " : "";
             Fail(call, $"{unanswered}the client was stopped", Sent.ContainsKey(call.Id) ? IndeterminateReason.TimedOut : null);
         }
     }
@@ -185,7 +202,10 @@ internal sealed class PendingCalls(RaftClientSettings settings, Contacts contact
         if (call.IsOpening)
         {
             _openingRefusal = refusal;
-            Waiting.FindAll(command => refusal.IsFinal && command.IsCommand).ForEach(command => Fail(command, refusal));
+            foreach (var command in Waiting.Where(waiting => refusal.IsFinal && waiting.IsCommand))
+            {
+                Fail(command, refusal);
+            }
         }
 
         // Do not retry a change close to its deadline: a timeout would turn a definite rejection into an unknown outcome.
@@ -212,7 +232,11 @@ internal sealed class PendingCalls(RaftClientSettings settings, Contacts contact
     /// <summary>Retries the command in a new session, or fails it if an earlier attempt may have been applied.</summary>
     private void OnSessionExpired(Call call, Refusal refusal)
     {
-        _session = call.InSession?.Session == _session ? null : _session;
+        if (call.InSession?.Session == _session)
+        {
+            _session = null;
+        }
+
         if (call.MayBeInLog)
         {
             Fail(call, $"{refusal.Text}. An earlier attempt may have been applied", IndeterminateReason.SessionExpired);
@@ -225,8 +249,9 @@ internal sealed class PendingCalls(RaftClientSettings settings, Contacts contact
 
     private void RetryLater(Call call)
     {
-        var delay = TimeSpan.FromMilliseconds(Math.Clamp(2 * call.Backoff.Delay.TotalMilliseconds, 20, 500));
-        call.Backoff = (delay, clock() + delay);
+        var doubled = 2 * call.Backoff.Delay.TotalMilliseconds;
+        var delay = TimeSpan.FromMilliseconds(Math.Clamp(doubled, MinBackoffMilliseconds, MaxBackoffMilliseconds));
+        call.Backoff = new Backoff(delay, clock() + delay);
         Waiting.Add(call);
     }
 
@@ -238,13 +263,18 @@ internal sealed class PendingCalls(RaftClientSettings settings, Contacts contact
 
     private void Fail(Call call, string why, IndeterminateReason? unknown = null)
     {
-        unknown ??= call.MayBeInLog ? IndeterminateReason.TimedOut : null;
-        var (facts, rejection) = (FactsOf(call), call.Refusal?.Reason ?? RejectionReason.NoLeaderKnown);
+        if (call.MayBeInLog)
+        {
+            unknown ??= IndeterminateReason.TimedOut;
+        }
+
+        var facts = FactsOf(call);
+        var rejection = call.Refusal?.Reason ?? RejectionReason.NoLeaderKnown;
         call.Fail((call, unknown) switch
         {
             // No caller awaits the request that opens a session. The commands that need the session have their own deadlines.
             ({ IsOpening: true }, _) => null,
-            ({ Request: GetStatus }, _) => new ContactUnreachableException(why, facts),
+            ({ Request: ServerRequest }, _) => new ContactUnreachableException(why, facts),
             ({ Request: QueryRequest }, _) => new QueryFailedException(why, facts, call.Refusal?.Reason),
             ({ IsCommand: true }, { } reason) => new ProposalIndeterminateException(reason, why, facts),
             ({ IsCommand: true }, null) => new ProposalRejectedException(rejection, why, facts),
@@ -261,91 +291,4 @@ internal sealed class PendingCalls(RaftClientSettings settings, Contacts contact
         var leader when _opening is not null && call.InSession is null => $"{leader.Id} did not open a session in time",
         var leader => $"{leader.Id}, the last known leader, is not responding",
     };
-}
-
-/// <summary>A request and its attempts. Only the client's actor modifies it.</summary>
-internal sealed class Call(ClientRequest request, string? contactPath = null)
-{
-    private readonly TaskCompletionSource<CallResult> _completion = new(TaskCreationOptions.RunContinuationsAsynchronously);
-
-    public ClientRequest Request => request;
-
-    public string? ContactPath => contactPath;
-
-    public Task<CallResult> Task => _completion.Task;
-
-    public long Id { get; set; }
-
-    public TimeSpan AskedAt { get; set; }
-
-    public TimeSpan Deadline { get; set; }
-
-    /// <summary>The latest attempt. <c>SentTo</c> is null if it was sent to the leader.</summary>
-    public (int Count, TimeSpan SentAt, string? SentTo, Term Term, long History) Attempt { get; set; }
-
-    public (TimeSpan Delay, TimeSpan Until) Backoff { get; set; }
-
-    public (ClientSession Session, long Sequence)? InSession { get; set; }
-
-    public Refusal? Refusal { get; set; }
-
-    public bool WaitsAtServer { get; set; }
-
-    /// <summary>Whether an earlier attempt may be in the log. If so, a retry is safe only in the same session.</summary>
-    public bool MayBeInLog { get; set; }
-
-    public bool IsDone => Task.IsCompleted;
-
-    public bool IsCommand => request is ProposeRequest { Entry: Command };
-
-    public bool IsOpening => request is ProposeRequest { Entry: OpenSession };
-
-    public bool NeedsLeader => request is not (GetStatus or QueryRequest { Consistency.IsLocal: true });
-
-    public bool IsRepeatable => InSession is not null || request is QueryRequest or GetStatus || IsOpening;
-
-    public void Succeed(CallResult outcome)
-    {
-        _completion.TrySetResult(outcome);
-        LeaveSession();
-    }
-
-    /// <summary>Fails the call, or cancels it if the cause is null.</summary>
-    public void Fail(Exception? cause)
-    {
-        _ = cause is null ? _completion.TrySetCanceled() : _completion.TrySetException(cause);
-        LeaveSession();
-    }
-
-    public void LeaveSession()
-    {
-        InSession?.Session.Acknowledge(InSession.Value.Sequence);
-        InSession = null;
-    }
-}
-
-internal sealed record CallResult(LogIndex Index, Payload? Result, RequestFacts Facts, StatusAnswer? Status = null);
-
-internal sealed class ClientSession(SessionId id)
-{
-    private readonly HashSet<long> _answered = [];
-    private long _last;
-
-    public SessionId Id => id;
-
-    /// <summary>All commands up to this sequence number have been answered.</summary>
-    public long Acknowledged { get; private set; }
-
-    public bool HasRoom => _last - Acknowledged < SessionLimits.MaxUnacknowledged;
-
-    public long Next() => ++_last;
-
-    public void Acknowledge(long sequence)
-    {
-        _answered.Add(sequence);
-        while (_answered.Remove(Acknowledged + 1))
-        {
-            Acknowledged++;
-        }
-    }
 }

@@ -1,3 +1,5 @@
+using AkkaRaft.Core;
+
 namespace AkkaRaft.Client;
 
 /// <summary>A rejection with its cause and its remedy: the text after "The proposal was rejected: ".</summary>

@@ -1,3 +1,6 @@
+using AkkaRaft.Core;
+using AkkaRaft.Core.Identity;
+
 namespace AkkaRaft.Diagnostics;
 
 /// <summary>Describes what a server needs before it can form or join a cluster. Callers prepend the server's name.</summary>

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Diagnostics.Metrics;
+using AkkaRaft.Core;
 
 namespace AkkaRaft.Diagnostics;
 
@@ -83,7 +84,7 @@ internal static class RaftMetrics
         Gauge("raft.apply.backlog", "{entry}", "Committed entries that are not yet applied.", each => each.Status.UnappliedEntries);
         Gauge("raft.journal.writes.pending", "{write}", "Writes that the journal has not confirmed.", each => each.PendingWrites);
         Gauge("raft.sessions", "{session}", "Open client sessions.", each => each.StateMachine.Sessions);
-        Gauge("raft.state.rules", "{version}", "The active version of the state machine's rules.", each => each.StateMachine.Rules);
+        Gauge("raft.state.rules", "{version}", "The active version of the state machine's rules.", each => each.StateMachine.RulesVersion);
         Gauge("raft.state.failed_index", "{entry}", "The entry that cannot be applied, or 0.", each => each.StateMachine.FailedAt.Value);
         Gauge(
             "raft.state.diverged_index",
@@ -91,7 +92,8 @@ internal static class RaftMetrics
             "The first index at which members' states were found to differ, or 0.",
             each => each.StateMachine.DivergedAt?.Value ?? 0);
         Meter.CreateObservableGauge<int>("raft.server.role", MeasureRoles, "{server}", "1 for the server's role, 0 for the others.");
-        Meter.CreateObservableGauge<int>("raft.server.problem", MeasureProblems, "{problem}", "1 for each kind of problem that lasts, else 0.");
+        Meter.CreateObservableGauge<int>(
+            "raft.server.problem", MeasureProblems, "{problem}", "1 for each kind of problem that lasts, else 0.");
         Meter.CreateObservableGauge<double>(
             "raft.certificate.remaining", MeasureCertificates, "s", "Time until the first of the server's TLS certificates expires.");
         Meter.CreateObservableGauge<long>(
@@ -131,5 +133,6 @@ internal static class RaftMetrics
 }
 
 /// <summary>An immutable copy of a server's state, for other threads to read.</summary>
-internal sealed record ServerGauges(
-    RaftStatus Status, int PendingWrites, (int Sessions, int Rules, LogIndex FailedAt, LogIndex? DivergedAt) StateMachine);
+internal sealed record ServerGauges(RaftStatus Status, int PendingWrites, StateMachineGauges StateMachine);
+
+internal readonly record struct StateMachineGauges(int Sessions, int RulesVersion, LogIndex FailedAt, LogIndex? DivergedAt);

@@ -1,5 +1,9 @@
 using Akka.Actor;
 using Akka.Event;
+using AkkaRaft.Core;
+using AkkaRaft.Core.Identity;
+using AkkaRaft.Core.Membership;
+using AkkaRaft.Core.Snapshots;
 
 namespace AkkaRaft.Diagnostics;
 

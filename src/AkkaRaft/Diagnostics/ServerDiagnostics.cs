@@ -1,6 +1,10 @@
-using System.Diagnostics;
 using System.Diagnostics.Metrics;
 using System.Text.Json;
+using AkkaRaft.Core;
+using AkkaRaft.Core.Log;
+using AkkaRaft.Core.Messages;
+using AkkaRaft.Core.Snapshots;
+using AkkaRaft.Messages;
 
 namespace AkkaRaft.Diagnostics;
 
@@ -14,8 +18,8 @@ internal sealed class ServerDiagnostics : IDisposable
     private readonly KeyValuePair<string, object?>[][] _byDoubt;
     private readonly KeyValuePair<string, object?>[][] _byConsistency;
     private TimeSpan _publishedAt = TimeSpan.MinValue;
-    private (ServerId Leader, Term Term)? _knownLeader;
-    private (SnapshotMetadata Snapshot, TimeSpan Since)? _receiving;
+    private Leadership? _knownLeader;
+    private Download? _receiving;
     private bool _isStalled;
 
     public ServerDiagnostics(string clusterId, ServerId server, TimeSpan maxWriteStall)
@@ -43,7 +47,7 @@ internal sealed class ServerDiagnostics : IDisposable
     /// <summary>When the first of the certificates expires; null without TLS.</summary>
     public DateTimeOffset? CertificateExpiry { get; init; }
 
-    public (int Sessions, int Rules, LogIndex FailedAt, LogIndex? DivergedAt) StateMachine { get; set; } = (0, 1, LogIndex.Zero, null);
+    public StateMachineGauges StateMachine { get; set; } = new(Sessions: 0, RulesVersion: 1, FailedAt: LogIndex.Zero, DivergedAt: null);
 
     public void Dispose() => RaftMetrics.Servers.TryRemove(this, out _);
 
@@ -75,9 +79,9 @@ internal sealed class ServerDiagnostics : IDisposable
             RaftMetrics.ElectionsWon.Add(1, Attributes);
         }
 
-        if (changed.Leader is { } leader && _knownLeader != (leader, changed.Term))
+        if (changed.Leader is { } leader && _knownLeader != new Leadership(leader, changed.Term))
         {
-            _knownLeader = (leader, changed.Term);
+            _knownLeader = new Leadership(leader, changed.Term);
             RaftMetrics.LeaderChanges.Add(1, Attributes);
         }
     }
@@ -139,7 +143,7 @@ internal sealed class ServerDiagnostics : IDisposable
     {
         if (_receiving?.Snapshot != snapshot)
         {
-            _receiving = (snapshot, now);
+            _receiving = new Download(snapshot, now);
         }
     }
 
@@ -178,116 +182,6 @@ internal sealed class ServerDiagnostics : IDisposable
         Array.ForEach(series, attributes => counter.Add(0, attributes));
         return series;
     }
-}
 
-/// <summary>
-/// Spans of a sampled proposal: <c>raft.propose</c> on the client, <c>raft.replicate</c> and <c>raft.apply</c> on the leader, and
-/// <c>raft.journal.write</c> on every server. Trace data never enters the log.
-/// </summary>
-internal static class RaftTracing
-{
-    /// <summary>The length of a W3C traceparent, version 00.</summary>
-    public const int TraceParentLength = 55;
-
-    private static readonly ActivitySource Source = new(RaftDiagnostics.ActivitySourceName, RaftDiagnostics.Version);
-
-    public static Activity? StartProposal() => Source.StartActivity("raft.propose", ActivityKind.Client);
-
-    public static string? TraceParentOf(Activity? span) =>
-        (span ?? Activity.Current) is { Recorded: true, IdFormat: ActivityIdFormat.W3C } recorded ? recorded.Id : null;
-
-    public static ActivityContext? Read(string? traceParent) =>
-        traceParent is not null && Source.HasListeners()
-            && ActivityContext.TryParse(traceParent, null, isRemote: true, out var context)
-            && (context.TraceFlags & ActivityTraceFlags.Recorded) != 0
-            ? context
-            : null;
-
-    /// <summary>Starts a span without changing Activity.Current, because the actor's thread moves on to other work.</summary>
-    public static Activity? Start(
-        string name, ActivityKind kind, ActivityContext parent, ServerDiagnostics server, IEnumerable<ActivityLink>? links = null)
-    {
-        var current = Activity.Current;
-        var span = Source.StartActivity(name, kind, parent, server.Attributes, links);
-        Activity.Current = current;
-        return span;
-    }
-
-    public static void End(Activity? span, string? error = null)
-    {
-        if (span is not null)
-        {
-            var current = Activity.Current;
-            span.SetStatus(error is null ? ActivityStatusCode.Unset : ActivityStatusCode.Error, error).Stop();
-            Activity.Current = current;
-        }
-    }
-}
-
-/// <summary>Traces journal writes. A batch has one span, which belongs to its first traced proposal and links to the others.</summary>
-internal sealed class WriteTraces(ServerDiagnostics server)
-{
-    /// <summary>The maximum number of uncommitted batches whose trace context is kept for later AppendEntries messages.</summary>
-    private const int MaxBatches = 64;
-
-    private readonly List<(LogIndex First, LogIndex Last, ActivityContext Context)> _uncommitted = [];
-
-    private IReadOnlyList<ActivityContext> _current = [];
-    private LogIndex _first;
-
-    public void Begin(IReadOnlyList<ActivityContext> contexts, LogIndex first = default) => (_current, _first) = (contexts, first);
-
-    public void End(LogIndex last = default)
-    {
-        if (_current.Count > 0 && _first > LogIndex.Zero && last >= _first && _uncommitted.Count < MaxBatches)
-        {
-            _uncommitted.Add((_first, last, _current[0]));
-        }
-
-        _current = [];
-    }
-
-    public Activity? StartWrite(Persist persist)
-    {
-        var entries = _current.Count == 0 ? 0 : persist.Events.OfType<EntriesAppended>().Sum(appended => appended.Entries.Count);
-        if (entries == 0)
-        {
-            return null;
-        }
-
-        var links = _current.Skip(1).Select(context => new ActivityLink(context));
-        return RaftTracing.Start("raft.journal.write", ActivityKind.Internal, _current[0], server, links)
-            ?.SetTag("raft.journal.write.entries", entries);
-    }
-
-    public string? TraceParentOf(RaftMessage message)
-    {
-        if ((_current.Count == 0 && _uncommitted.Count == 0) || message is not AppendEntries { Entries: { Count: > 0 } entries })
-        {
-            return null;
-        }
-
-        foreach (var (first, last, context) in _uncommitted)
-        {
-            if (entries[0].Index <= last && entries[^1].Index >= first)
-            {
-                return Write(context);
-            }
-        }
-
-        return _current.Count > 0 && entries[^1].Index >= _first ? Write(_current[0]) : null;
-    }
-
-    /// <summary>Drops the traces of committed batches. A follower that receives those entries later records no span.</summary>
-    public void Committed(LogIndex upTo)
-    {
-        while (_uncommitted.Count > 0 && _uncommitted[0].Last <= upTo)
-        {
-            _uncommitted.RemoveAt(0);
-        }
-    }
-
-    public void Clear() => _uncommitted.Clear();
-
-    private static string Write(ActivityContext context) => $"00-{context.TraceId.ToHexString()}-{context.SpanId.ToHexString()}-01";
+    private sealed record Download(SnapshotMetadata Snapshot, TimeSpan Since);
 }

@@ -10,12 +10,12 @@ namespace AkkaRaft.Settings;
 internal sealed class HoconLines(string optionsClass = "")
 {
     private readonly StringBuilder _text = new();
-    private readonly Dictionary<string, (string Name, bool IsSet)> _properties = [];
+    private readonly Dictionary<string, Property> _properties = [];
 
     public HoconLines Add(string key, object? value, [CallerArgumentExpression(nameof(value))] string property = "")
     {
         var text = TextOf(value);
-        _properties[key] = ($"{optionsClass}.{property}", text is not null);
+        _properties[key] = new Property($"{optionsClass}.{property}", text is not null);
         if (text is not null)
         {
             _text.Append(key).Append(" = ").Append(text).Append('\n');
@@ -30,14 +30,17 @@ internal sealed class HoconLines(string optionsClass = "")
     public string NameProperties(string error, Config config) => Regex.Replace(error, @"(akka-raft(?:\.[a-z-]+)+)( = \w+)?", match =>
     {
         var key = match.Groups[1].Value;
-        return !_properties.TryGetValue(key, out var property) || !(property.IsSet || HasDefault(config, key))
-            ? match.Value
-            : property.Name + match.Groups[2].Value switch
-            {
-                " = on" => " = true",
-                " = cluster" => $" = {nameof(MemberDiscovery)}.{MemberDiscovery.Cluster}",
-                var other => other,
-            };
+        if (!_properties.TryGetValue(key, out var property) || (!property.IsSet && !HasDefault(config, key)))
+        {
+            return match.Value;
+        }
+
+        return property.Name + match.Groups[2].Value switch
+        {
+            " = on" => " = true",
+            " = cluster" => $" = {nameof(MemberDiscovery)}.{MemberDiscovery.Cluster}",
+            var other => other,
+        };
     });
 
     public static bool HasDefault(Config config, string key) =>
@@ -54,4 +57,6 @@ internal sealed class HoconLines(string optionsClass = "")
         IEnumerable<object> items => items.Any() ? $"[{string.Join(", ", items.Select(TextOf))}]" : null,
         _ => Convert.ToString(value, CultureInfo.InvariantCulture),
     };
+
+    private sealed record Property(string Name, bool IsSet);
 }

@@ -5,6 +5,7 @@ using Akka.Configuration;
 
 namespace AkkaRaft.Settings;
 
+/// <summary>Checks the settings of the journal and the dispatchers. Akka itself would accept a journal that forgets.</summary>
 internal static class PluginChecks
 {
     private const string JournalKey = "akka-raft.journal-plugin-id";
@@ -12,14 +13,14 @@ internal static class PluginChecks
     private static readonly string[] SqliteSources = ["Data Source", "DataSource", "Filename", "FullUri"];
 
     /// <summary>Maps a linq2db provider prefix to the driver packages that support it. Each name is also an assembly name.</summary>
-    private static readonly (string Provider, string[] Packages)[] Providers =
+    private static readonly SqlProvider[] Providers =
     [
-        ("SQLite.MS", ["Microsoft.Data.Sqlite"]),
-        ("SQLite", ["Microsoft.Data.Sqlite", "System.Data.SQLite"]),
-        ("PostgreSQL", ["Npgsql"]),
-        ("SqlServer", ["Microsoft.Data.SqlClient", "System.Data.SqlClient"]),
-        ("MySql", ["MySqlConnector", "MySql.Data"]),
-        ("MariaDB", ["MySqlConnector", "MySql.Data"]),
+        new("SQLite.MS", ["Microsoft.Data.Sqlite"]),
+        new("SQLite", ["Microsoft.Data.Sqlite", "System.Data.SQLite"]),
+        new("PostgreSQL", ["Npgsql"]),
+        new("SqlServer", ["Microsoft.Data.SqlClient", "System.Data.SqlClient"]),
+        new("MySql", ["MySqlConnector", "MySql.Data"]),
+        new("MariaDB", ["MySqlConnector", "MySql.Data"]),
     ];
 
     public static string ReadDispatcher(SettingsReader reader, string key)
@@ -73,7 +74,7 @@ internal static class PluginChecks
         var (reader, plugin) = JournalOf(system.Settings.Config, settings);
         var isSql = LoadType(reader, $"{plugin}.class").Assembly.GetName().Name == "Akka.Persistence.Sql";
         var provider = reader.Config.GetString($"{plugin}.provider-name", "") ?? "";
-        var packages = Providers.FirstOrDefault(each => provider.StartsWith(each.Provider, StringComparison.OrdinalIgnoreCase)).Packages;
+        var packages = Providers.FirstOrDefault(each => provider.StartsWith(each.Prefix, StringComparison.OrdinalIgnoreCase))?.Packages;
         if (isSql && packages is not null && !Array.Exists(packages, CanLoad))
         {
             throw reader.Wrong($"{plugin}.provider-name", $"{packages[0]} is missing: add the package {string.Join(", or ", packages)}");
@@ -162,4 +163,6 @@ internal static class PluginChecks
             return false;
         }
     }
+
+    private sealed record SqlProvider(string Prefix, string[] Packages);
 }

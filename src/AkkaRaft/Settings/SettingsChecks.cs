@@ -2,9 +2,11 @@ using System.Net;
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.Configuration.Hocon;
+using AkkaRaft.Core;
 
 namespace AkkaRaft.Settings;
 
+/// <summary>Checks that a server's settings agree with each other and with Akka.Remote's, and derives the limits on sizes.</summary>
 internal static class SettingsChecks
 {
     /// <summary>Frame space reserved for the envelopes of Akka.Remote and AkkaRaft.</summary>
@@ -27,13 +29,16 @@ internal static class SettingsChecks
     /// <summary>The upper bound for <c>max-command-size = auto</c>: a value of 1.5 MiB (etcd's request limit) plus its key.</summary>
     private const int LargestCommandBytes = 1540 * 1024;
 
+    /// <summary>A larger message would hold up the heartbeats behind it.</summary>
+    private const int LargestBatchBytes = 64 * 1024;
+
     public static int FrameBytes(SettingsReader reader) =>
         reader.Config.HasPath(FrameKey) ? (int)reader.Size(FrameKey, min: 2 * EnvelopeBytes, max: int.MaxValue) : DefaultFrameBytes;
 
     /// <summary>The room for data in a frame. Akka.Remote drops larger messages.</summary>
     public static int PayloadBytes(SettingsReader reader) => FrameBytes(reader) - EnvelopeBytes;
 
-    public static int BatchBytes(SettingsReader reader) => Math.Min(PayloadBytes(reader), 64 * 1024);
+    public static int BatchBytes(SettingsReader reader) => Math.Min(PayloadBytes(reader), LargestBatchBytes);
 
     public static int CommandBytes(SettingsReader reader)
     {

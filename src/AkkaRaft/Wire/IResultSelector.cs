@@ -1,3 +1,5 @@
+using AkkaRaft.Messages;
+
 namespace AkkaRaft.Wire;
 
 /// <summary>

@@ -5,6 +5,10 @@ using System.Runtime.Serialization;
 using System.Text.Json;
 using Akka.Actor;
 using Akka.Serialization;
+using AkkaRaft.Core;
+using AkkaRaft.Core.Log;
+using AkkaRaft.Messages;
+using AkkaRaft.Wire.Json;
 
 namespace AkkaRaft.Wire;
 
@@ -57,8 +61,7 @@ internal sealed class PayloadCodec(ActorSystem system, bool allowJson)
     {
         var declared = request is null ? null : FormatOf(request.GetType()).Result;
         var type = declared?.IsInstanceOfType(result) == true ? declared : result.GetType();
-
-        var serializer = declared is null ? BoundTo(type) ?? Fallback() : type == declared ? BoundTo(result.GetType()) : null;
+        var serializer = SerializerFor(result, declared);
         if (serializer is null)
         {
             JsonShape.Check(type);
@@ -68,7 +71,11 @@ internal sealed class PayloadCodec(ActorSystem system, bool allowJson)
         try
         {
             // Accept a result of another type if its JSON can be read as the declared type, such as an int for a decimal.
-            _ = declared is null || type == declared ? null : Read(payload.Data, declared, RaftJson.Commands);
+            if (declared is not null && type != declared)
+            {
+                Read(payload.Data, declared, RaftJson.Commands);
+            }
+
             return payload;
         }
         catch (SerializationException cause)
@@ -120,6 +127,17 @@ internal sealed class PayloadCodec(ActorSystem system, bool allowJson)
         {
             throw new SerializationException($"{JsonShape.NameOf(type)} cannot be read: {cause.Message}", cause);
         }
+    }
+
+    /// <summary>Returns null for a result that is written as JSON.</summary>
+    private Serializer? SerializerFor(object result, Type? declared)
+    {
+        if (declared is null)
+        {
+            return BoundTo(result.GetType()) ?? Fallback();
+        }
+
+        return declared.IsInstanceOfType(result) ? BoundTo(result.GetType()) : null;
     }
 
     private Payload Write(object value, Serializer? serializer, Type type, string name, JsonSerializerOptions options)

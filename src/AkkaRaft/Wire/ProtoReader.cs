@@ -1,4 +1,13 @@
 using System.Runtime.Serialization;
+using System.Security.Cryptography;
+using AkkaRaft.Core;
+using AkkaRaft.Core.Identity;
+using AkkaRaft.Core.Log;
+using AkkaRaft.Core.Membership;
+using AkkaRaft.Core.Messages;
+using AkkaRaft.Core.Snapshots;
+using AkkaRaft.Diagnostics;
+using AkkaRaft.Messages;
 using Google.Protobuf;
 using Riok.Mapperly.Abstractions;
 
@@ -67,8 +76,10 @@ internal static partial class ProtoReader
 
     public static PeerMessage Read(Proto.PeerMessage received)
     {
-        var (from, to, term) = (Server(received.From), Server(received.To), Term(received.Term));
-        return Read(received, received switch
+        var from = Server(received.From);
+        var to = Server(received.To);
+        var term = Term(received.Term);
+        RaftMessage content = received switch
         {
             { AppendEntries: { } message } => Read(message, from, to, term, Read(message.Entries, message.PrevLogIndex + 1)),
             { InstallSnapshot: { } chunk } when Number(chunk.Offset) + chunk.Data.Length > chunk.Snapshot?.SizeBytes =>
@@ -88,7 +99,16 @@ internal static partial class ProtoReader
             { StartAnnounced: not null } => new StartAnnounced(from, to, term, Number(received.Start)),
             { StartAcknowledged: { } reply } => Read(reply, from, to, term, new(Term(reply.PromisedTerm), Index(reply.PromisedIndex))),
             _ => throw Unknown("A message"),
-        });
+        };
+        return PeerMessage.Of(received.ClusterId, content) with
+        {
+            Incarnation = Number(received.Incarnation),
+            Start = Number(received.Start),
+            History = Number(received.History),
+            IsUnheard = received.IsUnheard,
+            Version = received.Version,
+            TraceParent = ReadTrace(received.TraceParent),
+        };
     }
 
     public static ClientRequest Read(Proto.ClientRequest request)
@@ -100,6 +120,8 @@ internal static partial class ProtoReader
             { Transfer: { } transfer } => new TransferRequest(transfer.Target is null ? null : Server(transfer.Target)),
             { ChangeMembers: { } change } => new ChangeMembersRequest([.. change.Changes.Select(Read)], Time(change.ProbeTime)),
             { Status: { } status } => Read(status),
+            { HasTakeSnapshot: true } => new TakeSnapshotRequest(Index(request.TakeSnapshot)),
+            { FormCluster: { } form } => new FormClusterRequest([.. form.Absent.Select(Server)]),
             _ => throw Unknown("A request"),
         };
         return result with { Id = request.Id, MaxAnswerBytes = request.MaxAnswerBytes, Token = request.Token };
@@ -144,15 +166,12 @@ internal static partial class ProtoReader
     [MapperRequiredMapping(RequiredMappingStrategy.Source)]
     private static partial GetStatus Read(Proto.GetStatus request);
 
-    [MapProperty(nameof(received.TraceParent), nameof(PeerMessage.TraceParent), Use = nameof(ReadTrace))]
-    private static partial PeerMessage Read(Proto.PeerMessage received, RaftMessage message);
-
     /// <summary>Reads a traceparent. A malformed one is ignored, because tracing must not fail a request.</summary>
     [UserMapping(Default = false)]
     private static string? ReadTrace(string traceParent) => traceParent.Length == RaftTracing.TraceParentLength ? traceParent : null;
 
-    private static LogEntry[] Read(IList<Proto.Entry> entries, long index) =>
-        [.. entries.Select(entry => new LogEntry(Index(index++), Term(entry.Term), Read(entry)))];
+    private static LogEntry[] Read(IList<Proto.Entry> entries, long firstIndex) =>
+        [.. entries.Select((entry, position) => new LogEntry(Index(firstIndex + position), Term(entry.Term), Read(entry)))];
 
     private static EntryPayload Read(Proto.Entry entry) => entry switch
     {
@@ -193,9 +212,9 @@ internal static partial class ProtoReader
 
     private static ReadOnlyMemory<byte> Read(ByteString data) => data.Memory;
 
-    private static string ReadChecksum(ByteString checksum) => checksum.Length == 32
+    private static string ReadChecksum(ByteString checksum) => checksum.Length == SHA256.HashSizeInBytes
         ? Convert.ToHexStringLower(checksum.Span)
-        : throw new SerializationException($"A snapshot's checksum has {checksum.Length} bytes instead of 32.");
+        : throw new SerializationException($"A snapshot's checksum has {checksum.Length} bytes instead of {SHA256.HashSizeInBytes}.");
 
     private static SerializationException Unknown(string what) => new($"{what} has unknown content: a newer version wrote it.");
 }

@@ -1,4 +1,9 @@
 using System.Runtime.Serialization;
+using AkkaRaft.Core;
+using AkkaRaft.Core.Log;
+using AkkaRaft.Core.Membership;
+using AkkaRaft.Core.Messages;
+using AkkaRaft.Messages;
 using Google.Protobuf;
 using Riok.Mapperly.Abstractions;
 
@@ -31,7 +36,12 @@ internal static partial class ProtoWriter
     public static Proto.TermAndVote Write(TermAndVote record, uint format)
     {
         var result = new Proto.TermAndVote { Format = format, CurrentTerm = record.CurrentTerm.Value, History = record.History };
-        return record.VotedFor is { } candidate ? new(result) { VotedFor = candidate.Value } : result;
+        if (record.VotedFor is { } candidate)
+        {
+            result.VotedFor = candidate.Value;
+        }
+
+        return result;
     }
 
     public static Proto.PeerMessage Write(PeerMessage sent)
@@ -55,9 +65,16 @@ internal static partial class ProtoWriter
             StartAnnounced => new() { StartAnnounced = new() },
             _ => throw NoSchema(sent.Message),
         };
-        (result.From, result.To, result.Term) = (sent.Message.From.Value, sent.Message.To.Value, sent.Message.Term.Value);
-        (result.ClusterId, result.History, result.Incarnation, result.Start) = (sent.ClusterId, sent.History, sent.Incarnation, sent.Start);
-        (result.Version, result.IsUnheard, result.TraceParent) = (sent.Version, sent.IsUnheard, sent.TraceParent ?? "");
+        result.From = sent.Message.From.Value;
+        result.To = sent.Message.To.Value;
+        result.Term = sent.Message.Term.Value;
+        result.ClusterId = sent.ClusterId;
+        result.History = sent.History;
+        result.Incarnation = sent.Incarnation;
+        result.Start = sent.Start;
+        result.Version = sent.Version;
+        result.IsUnheard = sent.IsUnheard;
+        result.TraceParent = sent.TraceParent ?? "";
         return result;
     }
 
@@ -70,9 +87,13 @@ internal static partial class ProtoWriter
             TransferRequest transfer => new() { Transfer = new() { Target = transfer.Target?.Value } },
             ChangeMembersRequest change => new() { ChangeMembers = ContentOf(change) },
             GetStatus status => new() { Status = ContentOf(status) },
+            TakeSnapshotRequest take => new() { TakeSnapshot = take.Covering.Value },
+            FormClusterRequest form => new() { FormCluster = new() { Absent = { form.Absent.Select(member => member.Value) } } },
             _ => throw NoSchema(request),
         };
-        (result.Id, result.MaxAnswerBytes, result.Token) = (request.Id, request.MaxAnswerBytes, request.Token);
+        result.Id = request.Id;
+        result.MaxAnswerBytes = request.MaxAnswerBytes;
+        result.Token = request.Token;
         return result;
     }
 
@@ -142,7 +163,10 @@ internal static partial class ProtoWriter
 
     private static Proto.Failure Write(RequestFailure failure) => new()
     {
-        Term = failure.Term.Value, Leader = failure.Leader?.Value, Detail = failure.Detail, IsIndeterminate = failure is UnknownOutcome,
+        Term = failure.Term.Value,
+        Leader = failure.Leader?.Value,
+        Detail = failure.Detail,
+        IsIndeterminate = failure is UnknownOutcome,
         Reason = failure is UnknownOutcome unknown ? (int)unknown.Reason : (int)((Rejection)failure).Reason,
     };
 

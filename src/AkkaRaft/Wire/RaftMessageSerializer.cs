@@ -1,9 +1,8 @@
-using System.Buffers.Binary;
-using System.Numerics;
-using System.Runtime.InteropServices;
 using System.Runtime.Serialization;
 using Akka.Actor;
 using Akka.Serialization;
+using AkkaRaft.Core.Log;
+using AkkaRaft.Messages;
 using Google.Protobuf;
 
 namespace AkkaRaft.Wire;
@@ -19,7 +18,7 @@ public sealed class RaftMessageSerializer : SerializerWithStringManifest
         Plain<PeerMessage, Proto.PeerMessage>("p", ProtoWriter.Write, ProtoReader.Read),
         Plain<ClientMessage, Proto.ClientMessage>("c", ProtoWriter.Write, ProtoReader.Read),
         Plain<Answers, Proto.Answers>("a", ProtoWriter.Write, ProtoReader.Read),
-        Plain<GetStatus, Proto.ClientRequest>("s", ProtoWriter.Write, ProtoReader.Read),
+        Plain<ServerRequest, Proto.ClientRequest>("s", ProtoWriter.Write, ProtoReader.Read),
         Plain<StatusAnswer, Proto.StatusAnswer>("sa", ProtoWriter.Write, ProtoReader.Read),
         Plain<StateReport, Proto.StateReport>("r", ProtoWriter.Write, ProtoReader.Read),
         Plain<Raft.Rejected, Proto.AskFailed>("ur", ProtoWriter.Write, ProtoReader.ReadRejected),
@@ -55,7 +54,8 @@ public sealed class RaftMessageSerializer : SerializerWithStringManifest
             Result<Raft.Committed>("uc", reply => Asks.AnswerOf(reply.Index, reply.Result, reply.NoResult), isQuery: false),
             Result<Raft.Answered>("ua", reply => Asks.AnswerOf(reply.Index, reply.Result), isQuery: true),
         ];
-        (_byType, _byManifest) = (formats.ToDictionary(format => format.Type), formats.ToDictionary(format => format.Manifest));
+        _byType = formats.ToDictionary(format => format.Type);
+        _byManifest = formats.ToDictionary(format => format.Manifest);
     }
 
     /// <inheritdoc />
@@ -104,9 +104,14 @@ public sealed class RaftMessageSerializer : SerializerWithStringManifest
         new(manifest, typeof(T), record => JournalRecord.Seal(write((T)record, JournalRecord.Format)), bytes =>
         {
             var record = Parse<TProto>(JournalRecord.Open(bytes, manifest));
-            return format(record) == JournalRecord.Format ? read(record) : throw new SerializationException(
-                $"The journal is in format {format(record)}, and this version of AkkaRaft reads format {JournalRecord.Format}. "
-                + "Start the version that wrote it.");
+            if (format(record) != JournalRecord.Format)
+            {
+                throw new SerializationException(
+                    $"The journal is in format {format(record)}, and this version of AkkaRaft reads format {JournalRecord.Format}. "
+                    + "Start the version that wrote it.");
+            }
+
+            return read(record);
         });
 
     private static TProto Parse<TProto>(ReadOnlySpan<byte> bytes)
@@ -123,71 +128,17 @@ public sealed class RaftMessageSerializer : SerializerWithStringManifest
         return new AskCodec(new PayloadCodec(system, settings.AllowJsonPayloads), settings.MaxCommandBytes, settings.MaxAnswerBytes);
     }
 
-    private Format FormatOf(object message) => _byType.GetValueOrDefault(message is Raft.Request ? typeof(Raft.Request) : message.GetType())
+    /// <summary>Some families of messages share one manifest.</summary>
+    private static Type FamilyOf(object message) => message switch
+    {
+        PeerMessage => typeof(PeerMessage),
+        ServerRequest => typeof(ServerRequest),
+        Raft.Request => typeof(Raft.Request),
+        _ => message.GetType(),
+    };
+
+    private Format FormatOf(object message) => _byType.GetValueOrDefault(FamilyOf(message))
         ?? throw new SerializationException($"{message.GetType()} is not an AkkaRaft message and cannot be written by serializer {Id}.");
 
     private sealed record Format(string Manifest, Type Type, Func<object, byte[]> Write, Func<byte[], object> Read);
-}
-
-/// <summary>Marks the messages that <see cref="RaftMessageSerializer"/> handles, so that one binding covers them all.</summary>
-internal interface IRaftWireMessage;
-
-/// <summary>
-/// A journal record: a message followed by its CRC-32C (four bytes, little-endian). The checksum is needed because few databases detect a
-/// flipped bit, and a server must not vote or lead with a corrupt log.
-/// </summary>
-internal static class JournalRecord
-{
-    public const uint Format = 1;
-
-    private const int ChecksumBytes = sizeof(uint);
-
-    public static string ClusterOf(byte[] owner) => Proto.JournalOwner.Parser.ParseFrom(Open(owner, "jo")).ClusterId;
-
-    public static byte[] Seal(IMessage message)
-    {
-        var sizeBytes = message.CalculateSize();
-        var record = new byte[sizeBytes + ChecksumBytes];
-        message.WriteTo(record.AsSpan(0, sizeBytes));
-        BinaryPrimitives.WriteUInt32LittleEndian(record.AsSpan(sizeBytes), Crc32C.Of(record.AsSpan(0, sizeBytes)));
-        return record;
-    }
-
-    public static ReadOnlySpan<byte> Open(ReadOnlySpan<byte> record, string manifest)
-    {
-        if (record.Length >= ChecksumBytes)
-        {
-            var message = record[..^ChecksumBytes];
-            if (BinaryPrimitives.ReadUInt32LittleEndian(record[^ChecksumBytes..]) == Crc32C.Of(message))
-            {
-                return message;
-            }
-        }
-
-        throw new DataDamagedException(
-            $"A record of {record.Length} bytes with the manifest '{manifest}' is damaged: its checksum does not match.");
-    }
-}
-
-internal static class Crc32C
-{
-    public static uint Of(ReadOnlySpan<byte> bytes) => ~Continue(uint.MaxValue, bytes);
-
-    public static uint Of(ReadOnlySpan<byte> first, ReadOnlySpan<byte> second) => ~Continue(Continue(uint.MaxValue, first), second);
-
-    private static uint Continue(uint crc, ReadOnlySpan<byte> bytes)
-    {
-        var words = MemoryMarshal.Cast<byte, ulong>(bytes);
-        foreach (var word in words)
-        {
-            crc = BitOperations.Crc32C(crc, word);
-        }
-
-        foreach (var value in bytes[(words.Length * sizeof(ulong))..])
-        {
-            crc = BitOperations.Crc32C(crc, value);
-        }
-
-        return crc;
-    }
 }

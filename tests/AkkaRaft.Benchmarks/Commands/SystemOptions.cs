@@ -1,5 +1,4 @@
 using System.CommandLine;
-using System.CommandLine.Parsing;
 using AkkaRaft.Benchmarks.Clusters;
 using AkkaRaft.Benchmarks.Reports;
 

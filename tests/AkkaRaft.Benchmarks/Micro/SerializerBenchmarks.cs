@@ -1,9 +1,8 @@
 using Akka.Actor;
-using AkkaRaft.Client;
 using AkkaRaft.Core;
 using AkkaRaft.Core.Log;
 using AkkaRaft.Core.Messages;
-using AkkaRaft.Peers;
+using AkkaRaft.Messages;
 using AkkaRaft.Wire;
 using BenchmarkDotNet.Attributes;
 
@@ -30,7 +29,7 @@ public class SerializerBenchmarks
     {
         _serializer = new RaftMessageSerializer((ExtendedActorSystem)_system);
         var (leader, follower) = (Samples.Servers[0], Samples.Servers[1]);
-        _append = new PeerMessage("micro", new AppendEntries(
+        _append = PeerMessage.Of("micro", new AppendEntries(
             leader, follower, new Term(3), new LogIndex(99), new Term(3), Samples.Entries(100, Entries), new LogIndex(98), 5));
         var payload = new Command(Samples.Command.SerializerId, Samples.Command.Manifest, Samples.CommandData);
         var requests = Enumerable.Range(1, Entries)

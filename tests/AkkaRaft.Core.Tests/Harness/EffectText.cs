@@ -1,3 +1,7 @@
+using AkkaRaft.Core.Log;
+using AkkaRaft.Core.Messages;
+using AkkaRaft.Core.Snapshots;
+
 namespace AkkaRaft.Core.Tests.Harness;
 
 /// <summary>Effects as lines that a person reads. Times are left out: they are drawn at random.</summary>

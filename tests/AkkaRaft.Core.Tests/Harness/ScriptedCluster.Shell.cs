@@ -1,4 +1,7 @@
-using static AkkaRaft.Core.Tests.Harness.Story;
+using AkkaRaft.Core.Log;
+using AkkaRaft.Core.Membership;
+using AkkaRaft.Core.Messages;
+using AkkaRaft.Core.Snapshots;
 
 namespace AkkaRaft.Core.Tests.Harness;
 

@@ -1,3 +1,6 @@
+using AkkaRaft.Core.Log;
+using AkkaRaft.Core.Membership;
+using AkkaRaft.Core.Messages;
 using static AkkaRaft.Core.Tests.Harness.Story;
 
 namespace AkkaRaft.Core.Tests.Harness;
@@ -35,7 +38,8 @@ internal sealed partial class ScriptedCluster
         {
             _nodes[id] = new Node(disks?.Invoke(id) ?? (isNew ? new PersistentState() : Disk(Members(members))))
             {
-                Incarnation = incarnations?.Invoke(id) ?? 0, Members = isNew ? Members(members) : ClusterConfiguration.Empty,
+                Incarnation = incarnations?.Invoke(id) ?? 0,
+                Members = isNew ? Members(members) : ClusterConfiguration.Empty,
             };
             Start(id);
         }

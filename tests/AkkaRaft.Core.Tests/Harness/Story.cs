@@ -1,3 +1,8 @@
+using AkkaRaft.Core.Log;
+using AkkaRaft.Core.Membership;
+using AkkaRaft.Core.Messages;
+using AkkaRaft.Core.Snapshots;
+
 namespace AkkaRaft.Core.Tests.Harness;
 
 /// <summary>Short words for what tests talk about: servers s1, s2, ..., terms, indexes, entries.</summary>

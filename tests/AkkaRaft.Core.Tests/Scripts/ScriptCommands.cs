@@ -1,3 +1,5 @@
+using AkkaRaft.Core.Membership;
+using AkkaRaft.Core.Messages;
 using static AkkaRaft.Core.Tests.Harness.Story;
 
 namespace AkkaRaft.Core.Tests.Scripts;

@@ -1,3 +1,5 @@
+using AkkaRaft.Core.Log;
+
 namespace AkkaRaft.Core.Tests.Scripts;
 
 /// <summary>The five properties of the paper's figure 3, checked on all servers after each step, whatever a script records.</summary>

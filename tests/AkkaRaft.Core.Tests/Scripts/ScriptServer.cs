@@ -1,4 +1,7 @@
 using System.Text;
+using AkkaRaft.Core.Log;
+using AkkaRaft.Core.Membership;
+using AkkaRaft.Core.Snapshots;
 
 namespace AkkaRaft.Core.Tests.Scripts;
 

@@ -1,4 +1,6 @@
 using System.Text;
+using AkkaRaft.Core.Log;
+using AkkaRaft.Core.Sessions;
 
 namespace AkkaRaft.Core.Tests.Sessions;
 

@@ -1,8 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
-using AkkaRaft.Node.Commands;
 using AkkaRaft.Node.Hosting;
-using AkkaRaft.Testing;
 
 namespace AkkaRaft.EndToEnd.Commands;
 

@@ -1,6 +1,5 @@
 using AkkaRaft.EndToEnd.Harness;
 using AkkaRaft.Node.Hosting;
-using AkkaRaft.Node.Storage;
 
 namespace AkkaRaft.EndToEnd.Commands;
 

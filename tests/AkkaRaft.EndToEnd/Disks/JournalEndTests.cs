@@ -1,4 +1,3 @@
-using AkkaRaft.EndToEnd.Harness;
 using AkkaRaft.Node.Hosting;
 using AkkaRaft.Node.Inspection;
 using AkkaRaft.Testing;

@@ -1,11 +1,9 @@
 using Akka.Actor;
-using Akka.Configuration;
 using AkkaRaft.Core;
 using AkkaRaft.EndToEnd.Harness;
 using AkkaRaft.KeyValue;
 using AkkaRaft.Node.Commands;
 using AkkaRaft.Node.Configuration;
-using AkkaRaft.Node.Hosting;
 using AkkaRaft.Node.Storage;
 using AkkaRaft.Node.Tls;
 using AkkaRaft.Testing;

@@ -2,7 +2,6 @@ using Akka.Configuration;
 using AkkaRaft.EndToEnd.Harness;
 using AkkaRaft.Journal.Sqlite;
 using AkkaRaft.Node.Configuration;
-using AkkaRaft.Node.Hosting;
 using AkkaRaft.Node.Inspection;
 using AkkaRaft.Node.Storage;
 using AkkaRaft.Testing;

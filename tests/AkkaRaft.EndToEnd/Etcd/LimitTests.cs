@@ -1,5 +1,4 @@
 using System.Net;
-using AkkaRaft.EndToEnd.Harness;
 using AkkaRaft.KeyValue;
 using AkkaRaft.Testing;
 using Etcdserverpb;

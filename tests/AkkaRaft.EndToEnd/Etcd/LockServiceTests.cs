@@ -1,4 +1,3 @@
-using AkkaRaft.EndToEnd.Harness;
 using AkkaRaft.KeyValue;
 using AkkaRaft.Testing;
 using Grpc.Core;

@@ -1,7 +1,6 @@
 using System.Net;
 using Akka.Hosting;
 using AkkaRaft.Coordination;
-using AkkaRaft.EndToEnd.Harness;
 using AkkaRaft.Etcd;
 using AkkaRaft.Hosting;
 using AkkaRaft.KeyValue;

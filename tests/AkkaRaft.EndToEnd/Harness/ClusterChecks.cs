@@ -1,4 +1,3 @@
-using AkkaRaft.KeyValue;
 using AkkaRaft.Testing;
 
 namespace AkkaRaft.EndToEnd.Harness;

@@ -1,9 +1,9 @@
 using System.Threading.Channels;
 using Akka.Actor;
 using Akka.Configuration;
-using AkkaRaft.Client;
 using AkkaRaft.Core.Log;
 using AkkaRaft.KeyValue;
+using AkkaRaft.Messages;
 using AkkaRaft.Testing;
 using AkkaRaft.Wire;
 

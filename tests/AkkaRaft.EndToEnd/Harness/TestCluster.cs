@@ -1,6 +1,4 @@
 using AkkaRaft.EndToEnd.Network;
-using AkkaRaft.Journal.Files;
-using AkkaRaft.KeyValue;
 using AkkaRaft.Node.Commands;
 using AkkaRaft.Node.Hosting;
 using AkkaRaft.Node.Storage;

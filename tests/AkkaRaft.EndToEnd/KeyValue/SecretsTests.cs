@@ -7,6 +7,7 @@ using AkkaRaft.EndToEnd.Harness;
 using AkkaRaft.KeyValue;
 using AkkaRaft.KeyValue.Proto;
 using AkkaRaft.KeyValue.Store;
+using AkkaRaft.Messages;
 using AkkaRaft.Testing;
 using Grpc.Core;
 
@@ -66,7 +67,7 @@ public sealed class SecretsTests(SecretsTests.Fixture fixture) : IClassFixture<S
             await Assert.ThrowsAsync<QueryFailedException>(
                 () => session.KeyValue.GetAsync("private", Consistency.Local, Cluster.Contacts[0]));
             await Assert.ThrowsAsync<QueryFailedException>(
-                () => session.Client.QueryAsync<object>(new Snapshots.TakeBackup(1), Consistency.Local, Cluster.Contacts[0]));
+                () => session.Client.QueryAsync<object>(new TakeBackup(1), Consistency.Local, Cluster.Contacts[0]));
         }
         finally
         {

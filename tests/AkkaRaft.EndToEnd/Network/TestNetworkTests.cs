@@ -1,7 +1,6 @@
 using System.Buffers.Binary;
 using System.Net;
 using System.Net.Sockets;
-using AkkaRaft.EndToEnd.Harness;
 using AkkaRaft.Testing;
 
 namespace AkkaRaft.EndToEnd.Network;

@@ -1,7 +1,7 @@
 using AkkaRaft.KeyValue.Proto;
 using AkkaRaft.KeyValue.Store;
 using AkkaRaft.KeyValue.Wire;
-using AkkaRaft.StateMachine;
+using AkkaRaft.Server.StateMachine;
 using static AkkaRaft.KeyValue.Tests.TestStore;
 
 namespace AkkaRaft.KeyValue.Tests.Store;

@@ -1,9 +1,9 @@
 using System.Runtime.Serialization;
 using Akka.Actor;
-using AkkaRaft.Client;
 using AkkaRaft.KeyValue.Proto;
 using AkkaRaft.KeyValue.Store;
 using AkkaRaft.KeyValue.Wire;
+using AkkaRaft.Messages;
 using AkkaRaft.Wire;
 using Google.Protobuf;
 using static AkkaRaft.KeyValue.Tests.TestStore;

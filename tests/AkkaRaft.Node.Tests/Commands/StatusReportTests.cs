@@ -1,6 +1,5 @@
 using System.Text.Json;
 using AkkaRaft.Core;
-using AkkaRaft.Core.Leader;
 using AkkaRaft.Node.Commands.Monitoring;
 using Spectre.Console;
 

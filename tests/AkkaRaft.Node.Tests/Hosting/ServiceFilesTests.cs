@@ -2,7 +2,6 @@ using System.Text.Json;
 using System.Text.RegularExpressions;
 using AkkaRaft.Node.Commands;
 using AkkaRaft.Node.Configuration;
-using AkkaRaft.Node.Hosting;
 using AkkaRaft.Testing;
 
 namespace AkkaRaft.Node.Tests.Hosting;

@@ -1,6 +1,5 @@
 using AkkaRaft.Node.Configuration;
 using AkkaRaft.Node.Hosting;
-using AkkaRaft.Node.Storage;
 using AkkaRaft.Node.Tls;
 using AkkaRaft.Testing;
 

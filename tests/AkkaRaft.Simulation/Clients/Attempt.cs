@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using AkkaRaft.Core;
+using AkkaRaft.Core.Log;
 using AkkaRaft.Testing.Linearizability;
 
 namespace AkkaRaft.Simulation;

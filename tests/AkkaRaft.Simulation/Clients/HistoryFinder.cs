@@ -1,4 +1,5 @@
 using AkkaRaft.Core;
+using AkkaRaft.Core.Identity;
 
 namespace AkkaRaft.Simulation;
 
@@ -8,7 +9,8 @@ namespace AkkaRaft.Simulation;
 /// </summary>
 internal sealed class HistoryFinder(World world, string client, SimulationRandom random)
 {
-    private readonly HistoryChoice _choice = new(world.Servers[0].Options.ElectionTimeoutMax) { Rules = FaultyRules.Of(world.CoreFaults) };
+    private readonly HistoryChoice _choice =
+        new(world.Servers[0].Options.ElectionTimeoutMax) { Hooks = FaultyRules.Of(world.CoreFaults).Hooks };
 
     /// <summary>Asks the servers in a random order. Some do not answer, and now and then only the founders do.</summary>
     public ClusterHistory Choose()

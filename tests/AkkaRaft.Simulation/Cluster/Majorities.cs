@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using AkkaRaft.Core;
+using AkkaRaft.Core.Membership;
 
 namespace AkkaRaft.Simulation;
 

@@ -1,5 +1,7 @@
 using AkkaRaft.Core;
-using AkkaRaft.Testing.Linearizability;
+using AkkaRaft.Core.Log;
+using AkkaRaft.Core.Messages;
+using AkkaRaft.Core.Sessions;
 
 namespace AkkaRaft.Simulation;
 

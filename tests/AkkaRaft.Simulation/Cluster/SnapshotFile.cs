@@ -1,5 +1,5 @@
 using System.Security.Cryptography;
-using AkkaRaft.Core;
+using AkkaRaft.Core.Snapshots;
 
 namespace AkkaRaft.Simulation;
 

@@ -1,4 +1,8 @@
 using AkkaRaft.Core;
+using AkkaRaft.Core.Log;
+using AkkaRaft.Core.Membership;
+using AkkaRaft.Core.Sessions;
+using AkkaRaft.Core.Snapshots;
 using AkkaRaft.Testing.Linearizability;
 
 namespace AkkaRaft.Simulation;

@@ -1,4 +1,6 @@
 using AkkaRaft.Core;
+using AkkaRaft.Core.Log;
+using AkkaRaft.Core.Membership;
 
 namespace AkkaRaft.Simulation;
 

@@ -1,5 +1,5 @@
 using AkkaRaft.Core;
-using AkkaRaft.Testing.Linearizability;
+using AkkaRaft.Core.Log;
 
 namespace AkkaRaft.Simulation;
 

@@ -1,3 +1,4 @@
+using AkkaRaft.Core.Log;
 using AkkaRaft.Testing.Linearizability;
 
 namespace AkkaRaft.Simulation;

@@ -1,3 +1,5 @@
+using AkkaRaft.Core.Log;
+
 namespace AkkaRaft.Simulation;
 
 /// <summary>No server applies an entry that the cluster has skipped, and every server applies an entry with the rules of its time.</summary>

@@ -1,6 +1,8 @@
 using System.Runtime.CompilerServices;
 using System.Text;
 using AkkaRaft.Core;
+using AkkaRaft.Core.Log;
+using AkkaRaft.Core.Messages;
 
 namespace AkkaRaft.Simulation;
 

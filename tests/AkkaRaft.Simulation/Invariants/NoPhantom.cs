@@ -1,3 +1,5 @@
+using AkkaRaft.Core.Log;
+
 namespace AkkaRaft.Simulation;
 
 /// <summary>What is committed was asked for by a client, as it is, and nobody has promised that client that it never would be.</summary>

@@ -1,5 +1,4 @@
-using AkkaRaft.Core;
-using AkkaRaft.Testing.Linearizability;
+using AkkaRaft.Core.Messages;
 
 namespace AkkaRaft.Simulation;
 

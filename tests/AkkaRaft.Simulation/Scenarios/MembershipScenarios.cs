@@ -1,4 +1,7 @@
 using AkkaRaft.Core;
+using AkkaRaft.Core.Log;
+using AkkaRaft.Core.Membership;
+using AkkaRaft.Core.Messages;
 
 namespace AkkaRaft.Simulation;
 

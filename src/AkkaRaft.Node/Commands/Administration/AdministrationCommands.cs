@@ -1,6 +1,8 @@
 using System.CommandLine;
 using AkkaRaft.Core;
 using AkkaRaft.KeyValue;
+using AkkaRaft.Node.Commands.Monitoring;
+using AkkaRaft.Node.Hosting;
 
 namespace AkkaRaft.Node.Commands.Administration;
 

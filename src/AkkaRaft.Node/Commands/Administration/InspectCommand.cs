@@ -1,5 +1,8 @@
 using System.CommandLine;
 using System.Text.Json;
+using AkkaRaft.Node.Hosting;
+using AkkaRaft.Node.Inspection;
+using AkkaRaft.Node.Storage;
 
 namespace AkkaRaft.Node.Commands.Administration;
 

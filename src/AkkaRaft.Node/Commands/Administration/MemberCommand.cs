@@ -2,8 +2,8 @@ using System.CommandLine;
 using System.Text.Json;
 using Akka.Actor;
 using AkkaRaft.Core;
-using AkkaRaft.Core.Leader;
 using AkkaRaft.Core.Membership;
+using AkkaRaft.Node.Commands.Monitoring;
 using Spectre.Console;
 
 namespace AkkaRaft.Node.Commands.Administration;

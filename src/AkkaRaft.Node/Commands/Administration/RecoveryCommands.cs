@@ -1,4 +1,8 @@
 using System.CommandLine;
+using AkkaRaft.Node.Configuration;
+using AkkaRaft.Node.Hosting;
+using AkkaRaft.Node.Inspection;
+using AkkaRaft.Node.Storage;
 
 namespace AkkaRaft.Node.Commands.Administration;
 

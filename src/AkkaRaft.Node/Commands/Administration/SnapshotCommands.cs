@@ -1,5 +1,9 @@
 using System.CommandLine;
-using AkkaRaft.Snapshots;
+using AkkaRaft.Client;
+using AkkaRaft.Node.Commands.Monitoring;
+using AkkaRaft.Node.Hosting;
+using AkkaRaft.Node.Inspection;
+using AkkaRaft.Storage;
 
 namespace AkkaRaft.Node.Commands.Administration;
 

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.CommandLine.Parsing;
 using AkkaRaft.KeyValue;
+using AkkaRaft.Node.Hosting;
 
 namespace AkkaRaft.Node.Commands.Keys;
 

@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using AkkaRaft.Core;
-using AkkaRaft.Core.Leader;
 using AkkaRaft.Core.Membership;
+using AkkaRaft.Node.Hosting;
 
 namespace AkkaRaft.Node.Commands.Monitoring;
 

@@ -1,7 +1,5 @@
 using System.Diagnostics;
 using AkkaRaft.Core;
-using AkkaRaft.Core.Leader;
-using AkkaRaft.Core.Membership;
 
 namespace AkkaRaft.Node.Commands.Monitoring;
 

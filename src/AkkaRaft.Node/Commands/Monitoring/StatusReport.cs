@@ -1,6 +1,7 @@
 using System.Text.Json;
 using AkkaRaft.Core;
 using AkkaRaft.Diagnostics;
+using AkkaRaft.Node.Hosting;
 using Spectre.Console;
 
 namespace AkkaRaft.Node.Commands.Monitoring;
@@ -136,8 +137,8 @@ internal static class StatusReport
             freeDiskBytes = report.Status?.FreeDiskBytes,
             note = NotesOn(report, all) is { Length: > 0 } note ? note : null,
             problems = report.Status?.Problems.Select(problem => JsonNamingPolicy.SnakeCaseLower.ConvertName(problem.Kind.ToString())),
-            rules = report.Status?.Rules,
-            latestRules = report.Status?.LatestRules,
+            rules = report.Status?.RulesVersion,
+            latestRules = report.Status?.LatestRulesVersion,
             failedAt = report.Status?.StateMachineFailure?.Index.Value,
             divergedAt = report.Status?.Divergence?.FirstDifferent.Value,
             digest = report.Status?.Digest,
@@ -224,14 +225,14 @@ internal static class StatusReport
     {
         var status = report.Status;
         var refused = string.Join(", ", status?.OtherHistories.Select(found => $"{found.Member} ({found.History:x})") ?? []);
-        var newerRules = status?.LatestRules > status?.Rules ? $" (supports up to {status?.LatestRules})" : "";
+        var newerRules = status?.LatestRulesVersion > status?.RulesVersion ? $" (supports up to {status?.LatestRulesVersion})" : "";
         string?[] notes =
         [
             status is { Formation: { } formation } ? FormationText.Of(status.Server, formation) : null,
             status is { OtherHistories.Count: > 0 } ? $"its cluster history ({status.History:x}) differs from that of {refused}" : null,
             status is { Down: null } && status.Problems.Any(problem => problem.MakesUnfit) ? "not fit to serve" : null,
             status is { LastFailure: { } failure } ? $"has failed: {failure}" : null,
-            status is { LatestRules: > 1 } ? $"uses rules version {status.Rules}{newerRules}" : null,
+            status is { LatestRulesVersion: > 1 } ? $"uses rules version {status.RulesVersion}{newerRules}" : null,
             report.LastOutput,
             status is { UnappliedEntries: >= NotableBacklog }
                 ? $"{status.UnappliedEntries} entries ({status.UnappliedBytes / Mebibyte:0.0} MiB) waiting to be applied"

@@ -76,7 +76,8 @@ internal sealed class JsonShape
 
     private static string? WhyChanged(JsonTypeInfo info)
     {
-        var (type, name) = (info.Type, NameOf(info.Type));
+        var type = info.Type;
+        var name = NameOf(info.Type);
         return info switch
         {
             _ when type == typeof(object) => "an object is read back as a JsonElement. Declare its type.",

@@ -96,6 +96,3 @@ internal static class ValueDigest
     private static bool IsSet(Type type) =>
         type.GetInterfaces().Any(each => each.IsGenericType && each.GetGenericTypeDefinition() == typeof(ISet<>));
 }
-
-/// <summary>Marks a comparer that differs from the default only in its hash codes, which vary between processes anyway.</summary>
-internal interface IEquivalentComparer;

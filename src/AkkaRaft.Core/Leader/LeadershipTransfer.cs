@@ -1,0 +1,61 @@
+namespace AkkaRaft.Core.Leader;
+
+/// <summary>A transfer in progress (dissertation, section 3.10). It holds new proposals back for the next leader.</summary>
+internal sealed class LeadershipTransfer(ServerState state, ServerId target, RequestId? request)
+{
+    private readonly List<Proposal> _heldBack = [];
+
+    private long _heldBackBytes;
+
+    public ServerId Target => target;
+
+    public Term Term { get; } = state.CurrentTerm;
+
+    public TimeSpan Deadline { get; } = state.Now + state.Options.ElectionTimeoutMax;
+
+    public bool IsAsked { get; set; }
+
+    public IReadOnlyList<Proposal> HeldBack => _heldBack;
+
+    public void Answer()
+    {
+        var leader = state.Term.Leader;
+        if (leader != target)
+        {
+            var why = leader is null || leader == state.Id
+                ? $"{target} has not become leader within an election timeout"
+                : $"{leader} became leader instead of {target}";
+            state.Reject(request, RejectionReason.TransferFailed, why);
+        }
+        else if (request is { } waiting)
+        {
+            state.Emit(new Done(waiting));
+        }
+    }
+
+    public void HoldBack(Propose propose)
+    {
+        foreach (var proposal in propose.Proposals)
+        {
+            var bytes = _heldBackBytes + proposal.Payload.SizeBytes;
+            if (_heldBack.Count < state.Options.MaxUncommittedEntries && bytes <= state.Options.MaxUncommittedBytes)
+            {
+                _heldBack.Add(proposal);
+                _heldBackBytes = bytes;
+            }
+            else
+            {
+                state.Reject(proposal.Request, RejectionReason.Overloaded);
+            }
+        }
+    }
+
+    public void AnswerAndForward()
+    {
+        Answer();
+        foreach (var proposal in _heldBack)
+        {
+            state.ForwardOrReject(proposal.Request, proposal.Forwarded);
+        }
+    }
+}

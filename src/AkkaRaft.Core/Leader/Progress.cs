@@ -1,0 +1,121 @@
+using AkkaRaft.Core.Snapshots;
+
+namespace AkkaRaft.Core.Leader;
+
+/// <summary>The leader's view of one follower (Raft paper, figure 2, "volatile state on leaders").</summary>
+internal sealed class Progress(ServerId id, long incarnation, LogIndex nextIndex, long firstSequence, TimeSpan now)
+{
+    private readonly Queue<SentBatch> _inFlight = new();
+    private long _inFlightBytes;
+    private long _probeSinceSequence = firstSequence;
+
+    public ServerId Id { get; } = id;
+
+    public long Incarnation { get; } = incarnation;
+
+    public FollowerContact Contact { get; } = new(now);
+
+    public ProgressState State { get; private set; } = ProgressState.Probe;
+
+    /// <summary>The last matching entry on the follower's disk. It never decreases, and stays below <see cref="NextIndex"/>.</summary>
+    public LogIndex MatchIndex { get; private set; }
+
+    public LogIndex NextIndex { get; private set; } = nextIndex;
+
+    public LogIndex SentCommit { get; private set; }
+
+    public SnapshotInstall? Install { get; private set; }
+
+    public SnapshotMetadata? Installing => Install?.Snapshot;
+
+    public CatchUpRound CatchUp { get; set; }
+
+    public bool IsIdle => State == ProgressState.Replicate && _inFlight.Count == 0;
+
+    public bool MaySendEntries(int maxInFlight, long maxInFlightBytes) => State switch
+    {
+        ProgressState.Probe => _inFlight.Count == 0,
+        ProgressState.Replicate => _inFlight.Count < maxInFlight && _inFlightBytes < maxInFlightBytes,
+        _ => false,
+    };
+
+    public void Sent(int count, long bytes, LogIndex leaderCommit)
+    {
+        var last = NextIndex.Previous + count;
+        SentCommit = LogIndex.Max(SentCommit, LogIndex.Min(leaderCommit, last));
+        if (count > 0)
+        {
+            _inFlight.Enqueue(new SentBatch(last, bytes));
+            _inFlightBytes += bytes;
+
+            // A probe may be rejected, so only its reply moves the next index.
+            if (State != ProgressState.Probe)
+            {
+                NextIndex = last.Next;
+            }
+        }
+    }
+
+    /// <summary>Records a successful reply, which may start pipelining. Returns whether the match index advanced.</summary>
+    public bool Accepted(long sequence, LogIndex matchIndex)
+    {
+        var risen = matchIndex > MatchIndex;
+        MatchIndex = LogIndex.Max(MatchIndex, matchIndex);
+        NextIndex = LogIndex.Max(NextIndex, MatchIndex.Next);
+        while (State == ProgressState.Replicate && _inFlight.TryPeek(out var oldest) && oldest.Last <= MatchIndex)
+        {
+            _inFlightBytes -= _inFlight.Dequeue().Bytes;
+        }
+
+        if ((State == ProgressState.Probe && sequence >= _probeSinceSequence) || MatchIndex >= Installing?.LastIncludedIndex)
+        {
+            Enter(ProgressState.Replicate);
+        }
+
+        return risen;
+    }
+
+    public bool IsStaleReply(long sequence, LogIndex rejectedIndex) =>
+        State == ProgressState.Snapshot
+        || rejectedIndex <= MatchIndex
+        || sequence < _probeSinceSequence
+        || (State == ProgressState.Probe && rejectedIndex != NextIndex.Previous);
+
+    public void Probe(LogIndex prevIndex, long newSequence)
+    {
+        Enter(ProgressState.Probe);
+        NextIndex = LogIndex.Max(prevIndex, MatchIndex).Next;
+        _probeSinceSequence = newSequence;
+    }
+
+    public void BeginInstall(SnapshotMetadata snapshot, TimeSpan time) => Enter(ProgressState.Snapshot, new(snapshot, time));
+
+    /// <summary>Overwrites the match index. Used only to inject a bug through <see cref="FaultHooks.AfterMatch"/>.</summary>
+    public void LetMatchFall(LogIndex matchIndex) => MatchIndex = matchIndex;
+
+    private void Enter(ProgressState next, SnapshotInstall? install = null)
+    {
+        State = next;
+        Install = install;
+        _inFlight.Clear();
+        _inFlightBytes = 0;
+    }
+
+    private readonly record struct SentBatch(LogIndex Last, long Bytes);
+}
+
+/// <summary>How the leader sends entries to a follower. The names are those of etcd.</summary>
+internal enum ProgressState
+{
+    /// <summary>The match point is unknown, so the leader sends one request at a time.</summary>
+    Probe,
+
+    /// <summary>The logs match, so the leader pipelines requests.</summary>
+    Replicate,
+
+    /// <summary>The follower needs discarded entries, so the leader sends a snapshot.</summary>
+    Snapshot,
+}
+
+/// <summary>The target index and start time of a learner's catch-up round (dissertation, section 4.2.1).</summary>
+internal readonly record struct CatchUpRound(LogIndex UpTo, TimeSpan Since);

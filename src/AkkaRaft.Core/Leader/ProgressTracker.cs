@@ -1,0 +1,98 @@
+using AkkaRaft.Core.Membership;
+
+namespace AkkaRaft.Core.Leader;
+
+/// <summary>Tracks the progress of all followers, and computes how far a quorum of them has advanced.</summary>
+internal sealed class ProgressTracker
+{
+    private readonly ServerState _state;
+    private ClusterConfiguration _configuration;
+
+    public ProgressTracker(ServerState state, long lastSequence)
+    {
+        _state = state;
+        Sequence = lastSequence + 1;
+        Peers = [.. state.OtherMembers.Select(ProgressOf)];
+        _configuration = state.Configuration;
+    }
+
+    /// <summary>The followers, sorted by name. A removed member stays here until its removal is committed.</summary>
+    public Progress[] Peers { get; private set; }
+
+    /// <summary>Numbers the leader's requests. It is not reset between terms, so replies from an earlier term never count.</summary>
+    public long Sequence { get; private set; }
+
+    public TimeSpan LastQuorumContact => TimeSpan.FromTicks(
+        Quorum.Reached(_state.QuorumConfiguration, this, static (tracker, id) => tracker.LastContactOf(id).Ticks));
+
+    public LogIndex QuorumMatch =>
+        new(Quorum.Reached(_state.QuorumConfiguration, this, static (tracker, id) => tracker.MatchOf(id).Value));
+
+    public long QuorumSequence => Quorum.Reached(_state.QuorumConfiguration, this, static (tracker, id) => tracker.SequenceOf(id));
+
+    public long NextSequence() => ++Sequence;
+
+    public Progress? Of(ServerId id)
+    {
+        foreach (var peer in Peers)
+        {
+            if (peer.Id == id)
+            {
+                return peer;
+            }
+        }
+
+        return null;
+    }
+
+    public void AssertInvariants()
+    {
+        foreach (var peer in Peers)
+        {
+            _state.Require(peer.MatchIndex < peer.NextIndex, $"{peer.Id} has matchIndex {peer.MatchIndex} >= nextIndex {peer.NextIndex}");
+            _state.Require(peer.NextIndex <= _state.Log.LastIndex.Next, $"{peer.Id} has nextIndex {peer.NextIndex}, beyond the log");
+        }
+    }
+
+    public bool IsResponsive(Progress peer) => peer.Contact.HasAnswered && !IsSilent(peer);
+
+    public bool IsSilent(Progress peer) => _state.Now - peer.Contact.Last >= 2 * _state.Options.ElectionTimeoutMax;
+
+    /// <summary>Starts tracking new members. A member with a new data directory starts over: it has lost what it acknowledged.</summary>
+    public void Update()
+    {
+        if (ReferenceEquals(_configuration, _state.Configuration))
+        {
+            return;
+        }
+
+        _configuration = _state.Configuration;
+        var added = _state.OtherMembers.Where(member => Of(member)?.Incarnation != _state.IncarnationOf(member)).ToList();
+        if (added.Count > 0)
+        {
+            NextSequence();
+            Peers = [.. Peers.Where(peer => !added.Contains(peer.Id)).Concat(added.Select(ProgressOf)).OrderBy(peer => peer.Id)];
+        }
+    }
+
+    public void Remove(Progress former) => Peers = [.. Peers.Where(peer => peer != former)];
+
+    public IReadOnlyList<MemberStatus> Statuses() =>
+    [
+        .. Peers.Select(peer => new MemberStatus(peer.Id, peer.MatchIndex, peer.NextIndex, _state.Now - peer.Contact.Last)
+        {
+            Installing = peer.Installing, InstalledBytes = peer.Install?.StoredBytes ?? 0,
+        }),
+    ];
+
+    private Progress ProgressOf(ServerId member) =>
+        new(member, _state.IncarnationOf(member), _state.Log.LastIndex.Next, Sequence, _state.Now);
+
+    private long SequenceOf(ServerId id) => id == _state.Id ? Sequence : Of(id)?.Contact.AnsweredSequence ?? 0;
+
+    private TimeSpan LastContactOf(ServerId id) => id == _state.Id ? _state.Now : Of(id)?.Contact.Last ?? TimeSpan.Zero;
+
+    private LogIndex MatchOf(ServerId id) => id == _state.Id
+        ? _state.Rules.OwnMatch(_state.Writes.DurableIndex, _state.Log.LastIndex)
+        : Of(id)?.MatchIndex ?? LogIndex.Zero;
+}

@@ -1,0 +1,7 @@
+namespace AkkaRaft.Core.Log;
+
+/// <summary>Finds the request that waits for a committed entry. Only a leader has such requests.</summary>
+internal interface IProposers
+{
+    RequestId? RemoveRequest(LogEntry entry);
+}

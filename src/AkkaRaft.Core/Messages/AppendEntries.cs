@@ -1,0 +1,30 @@
+using AkkaRaft.Core.Log;
+using AkkaRaft.Core.Membership;
+
+namespace AkkaRaft.Core.Messages;
+
+/// <summary>Replicates entries. Without entries, it is a heartbeat (Raft paper, figure 2).</summary>
+/// <param name="From">The leader.</param>
+/// <param name="To">The follower.</param>
+/// <param name="Term">The leader's term.</param>
+/// <param name="PrevLogIndex">Index of the entry before <paramref name="Entries"/>.</param>
+/// <param name="PrevLogTerm">Term of the entry at <paramref name="PrevLogIndex"/>.</param>
+/// <param name="Entries">Consecutive entries, starting at <paramref name="PrevLogIndex"/> + 1.</param>
+/// <param name="LeaderCommit">The leader's commit index.</param>
+/// <param name="HeartbeatSequence">
+/// A counter that the reply echoes. It never decreases within a term. Replies from a quorum confirm leadership for reads
+/// (dissertation, section 6.4).
+/// </param>
+public sealed record AppendEntries(
+    ServerId From,
+    ServerId To,
+    Term Term,
+    LogIndex PrevLogIndex,
+    Term PrevLogTerm,
+    IReadOnlyList<LogEntry> Entries,
+    LogIndex LeaderCommit,
+    long HeartbeatSequence) : RaftMessage(From, To, Term)
+{
+    /// <summary>The initial configuration, for a follower without data. Null unless PrevLogIndex is 0.</summary>
+    public ClusterConfiguration? Initial { get; init; }
+}

@@ -1,0 +1,8 @@
+namespace AkkaRaft.Core.Messages;
+
+/// <summary>The version of the protocol between servers. Every message carries it.</summary>
+public static class ProtocolVersion
+{
+    /// <summary>The version that this server sends, and the latest that it reads.</summary>
+    public const int Current = 1;
+}

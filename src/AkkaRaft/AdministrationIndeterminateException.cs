@@ -1,0 +1,13 @@
+using AkkaRaft.Core;
+
+namespace AkkaRaft;
+
+/// <summary>The administrative change may or may not take effect. Check the status.</summary>
+public sealed class AdministrationIndeterminateException : RaftRequestException
+{
+    internal AdministrationIndeterminateException(IndeterminateReason reason, string explanation, RequestFacts facts)
+        : base($"It is not known whether the change took effect: {explanation}", facts) => Reason = reason;
+
+    /// <summary>Why the outcome is unknown.</summary>
+    public IndeterminateReason Reason { get; }
+}

@@ -1,0 +1,16 @@
+using AkkaRaft.Core;
+
+namespace AkkaRaft;
+
+/// <summary>The administrative change was rejected and had no effect.</summary>
+public sealed class AdministrationRejectedException : RaftRequestException
+{
+    internal AdministrationRejectedException(RejectionReason reason, string explanation, RequestFacts facts)
+        : base($"The change was rejected: {explanation}", facts) => Reason = reason;
+
+    /// <summary>The reason for the last rejection.</summary>
+    public RejectionReason Reason { get; }
+
+    /// <summary>Details from the server, such as what is wrong with the change; null if there are none.</summary>
+    public string? Detail { get; internal init; }
+}

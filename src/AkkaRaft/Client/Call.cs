@@ -1,0 +1,92 @@
+using AkkaRaft.Core;
+using AkkaRaft.Core.Log;
+using AkkaRaft.Messages;
+
+namespace AkkaRaft.Client;
+
+/// <summary>A request and its attempts. Only the client's actor modifies it.</summary>
+internal sealed class Call(ClientRequest request, string? contactPath = null)
+{
+    private readonly TaskCompletionSource<CallResult> _completion = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    public ClientRequest Request => request;
+
+    public string? ContactPath => contactPath;
+
+    public Task<CallResult> Task => _completion.Task;
+
+    public long Id { get; set; }
+
+    public TimeSpan AskedAt { get; set; }
+
+    public TimeSpan Deadline { get; set; }
+
+    /// <summary>The latest attempt.</summary>
+    public Attempt Attempt { get; private set; }
+
+    public Backoff Backoff { get; set; }
+
+    public SessionSlot? InSession { get; set; }
+
+    public Refusal? Refusal { get; set; }
+
+    public bool WaitsAtServer { get; set; }
+
+    /// <summary>Whether an earlier attempt may be in the log. If so, a retry is safe only in the same session.</summary>
+    public bool MayBeInLog { get; set; }
+
+    public bool IsDone => Task.IsCompleted;
+
+    public bool IsCommand => request is ProposeRequest { Entry: Command };
+
+    public bool IsOpening => request is ProposeRequest { Entry: OpenSession };
+
+    public bool NeedsLeader => request is not (ServerRequest or QueryRequest { Consistency.IsLocal: true });
+
+    public bool IsRepeatable => InSession is not null || request is QueryRequest or ServerRequest || IsOpening;
+
+    /// <summary>Records that the call is sent to a path, or to the leader if the path is null.</summary>
+    public void BeginAttempt(TimeSpan now, string? path, KnownLeader leader)
+    {
+        Attempt = new Attempt(Attempt.Count + 1, now, path, leader.Term, leader.History);
+        WaitsAtServer = false;
+    }
+
+    public void Succeed(CallResult outcome)
+    {
+        _completion.TrySetResult(outcome);
+        LeaveSession();
+    }
+
+    /// <summary>Fails the call, or cancels it if the cause is null.</summary>
+    public void Fail(Exception? cause)
+    {
+        if (cause is null)
+        {
+            _completion.TrySetCanceled();
+        }
+        else
+        {
+            _completion.TrySetException(cause);
+        }
+
+        LeaveSession();
+    }
+
+    public void LeaveSession()
+    {
+        InSession?.Session.Acknowledge(InSession.Value.Sequence);
+        InSession = null;
+    }
+}
+
+/// <summary>One sending of a call, with the leader's term and history at that time. <c>SentTo</c> is null for the leader.</summary>
+internal readonly record struct Attempt(int Count, TimeSpan SentAt, string? SentTo, Term Term, long History);
+
+/// <summary>The pause before the next attempt, and when it ends.</summary>
+internal readonly record struct Backoff(TimeSpan Delay, TimeSpan Until);
+
+/// <summary>A command's sequence number in its session.</summary>
+internal readonly record struct SessionSlot(ClientSession Session, long Sequence);
+
+internal sealed record CallResult(LogIndex Index, Payload? Result, RequestFacts Facts, StatusAnswer? Status = null);

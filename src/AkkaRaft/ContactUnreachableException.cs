@@ -1,0 +1,10 @@
+namespace AkkaRaft;
+
+/// <summary>A server did not answer a status request.</summary>
+public sealed class ContactUnreachableException : RaftRequestException
+{
+    internal ContactUnreachableException(string message, RequestFacts facts)
+        : base(message, facts)
+    {
+    }
+}

@@ -1,0 +1,24 @@
+namespace AkkaRaft;
+
+/// <summary>
+/// A state machine with versioned rules, which are the logic that applies commands. Once every member's code supports a new version, all
+/// servers switch to it at the same log entry. A replay applies each entry with the version that was active when the entry was committed.
+/// </summary>
+public interface IVersionedStateMachine : IStateMachine
+{
+    /// <summary>
+    /// The latest version of the rules that this code supports; the first version is 1. Support all earlier versions too: they are needed
+    /// until the new version is active, and to replay older entries.
+    /// </summary>
+    int LatestRulesVersion { get; }
+
+    /// <summary>Switches to the given version of the rules for all later commands. Also called after a snapshot is restored.</summary>
+    /// <param name="version">The version; never greater than <see cref="LatestRulesVersion"/>.</param>
+    void UseRules(int version);
+
+    /// <summary>
+    /// The version of the rules that a command requires. Until that version is active, the command is rejected before it enters the log.
+    /// Any thread can call this, so the result must depend only on the command.
+    /// </summary>
+    int RulesFor(object command) => 1;
+}

@@ -1,0 +1,34 @@
+using AkkaRaft.Core;
+
+namespace AkkaRaft.Messages;
+
+/// <summary>A batch of answers. <c>History</c> is the server's <c>RaftStatus.History</c>, or 0 if unknown.</summary>
+internal sealed record Answers(ServerId Server, Term Term, IReadOnlyList<Answer> Items, string ClusterId = "", long History = 0)
+    : IRaftWireMessage;
+
+/// <summary>A server's answer to the request with this id.</summary>
+internal abstract record Answer(long Id)
+{
+    /// <summary>An upper estimate of the serialized size. A character takes up to three bytes in UTF-8.</summary>
+    public int SizeBytes => this switch
+    {
+        ResultAnswer { Result: { } result } => 32 + result.SizeBytes,
+        NoResultAnswer none => 32 + (3 * none.Why.Length),
+        FailureAnswer failed => 256 + (80 * failed.UnresponsiveMembers.Count) + (3 * (failed.Failure.Detail?.Length ?? 0)),
+        _ => 32,
+    };
+}
+
+internal sealed record ResultAnswer(long Id, LogIndex Index, Payload? Result, SessionId? OpenedSession = null) : Answer(Id);
+
+/// <summary>The request ran, but its result cannot be delivered.</summary>
+internal sealed record NoResultAnswer(long Id, LogIndex Index, string Why, bool TimedOut = false) : Answer(Id);
+
+/// <summary>Tells the client that its blocking query is waiting at the server. The final answer follows later.</summary>
+internal sealed record WaitingAnswer(long Id, TimeSpan AtMost) : Answer(Id);
+
+internal sealed record FailureAnswer(
+    long Id, RequestFailure Failure, string? LeaderAddress, IReadOnlyList<ServerId> UnresponsiveMembers) : Answer(Id)
+{
+    public static FailureAnswer Refusal(Term term, RejectionReason reason) => new(0, new Rejection(term, null, reason), null, []);
+}

@@ -1,0 +1,53 @@
+using Akka.Event;
+using AkkaRaft.Core.Messages;
+
+namespace AkkaRaft.Messages;
+
+/// <summary>A message of the protocol on its way to a peer, with the identity of its sender.</summary>
+internal abstract record PeerMessage(string ClusterId, RaftMessage Message) : IRaftWireMessage, IDeadLetterSuppression
+{
+    /// <summary>Identifies the sender's data directory.</summary>
+    public long Incarnation { get; init; }
+
+    /// <summary>Identifies the sender's current run.</summary>
+    public long Start { get; init; }
+
+    public long History { get; init; }
+
+    /// <summary>True if the sender's recent requests to this receiver got no reply.</summary>
+    public bool IsUnheard { get; init; }
+
+    public int Version { get; init; } = ProtocolVersion.Current;
+
+    public string? TraceParent { get; init; }
+
+    public static PeerMessage Of(string clusterId, RaftMessage message) => message switch
+    {
+        AppendEntries typed => new PeerMessage<AppendEntries>(clusterId, typed),
+        AppendEntriesReply typed => new PeerMessage<AppendEntriesReply>(clusterId, typed),
+        PreVote typed => new PeerMessage<PreVote>(clusterId, typed),
+        PreVoteReply typed => new PeerMessage<PreVoteReply>(clusterId, typed),
+        RequestVote typed => new PeerMessage<RequestVote>(clusterId, typed),
+        RequestVoteReply typed => new PeerMessage<RequestVoteReply>(clusterId, typed),
+        InstallSnapshot typed => new PeerMessage<InstallSnapshot>(clusterId, typed),
+        InstallSnapshotReply typed => new PeerMessage<InstallSnapshotReply>(clusterId, typed),
+        TimeoutNow typed => new PeerMessage<TimeoutNow>(clusterId, typed),
+        ReadIndexRequest typed => new PeerMessage<ReadIndexRequest>(clusterId, typed),
+        ReadIndexReply typed => new PeerMessage<ReadIndexReply>(clusterId, typed),
+        StartAnnounced typed => new PeerMessage<StartAnnounced>(clusterId, typed),
+        StartAcknowledged typed => new PeerMessage<StartAcknowledged>(clusterId, typed),
+        JoinRequest typed => new PeerMessage<JoinRequest>(clusterId, typed),
+        JoinReply typed => new PeerMessage<JoinReply>(clusterId, typed),
+        _ => new PeerMessage<RaftMessage>(clusterId, message),
+    };
+}
+
+/// <summary>Carries the message's type, so that a role can list what it handles with <c>Command&lt;T&gt;</c>.</summary>
+internal sealed record PeerMessage<TMessage> : PeerMessage
+    where TMessage : RaftMessage
+{
+    public PeerMessage(string clusterId, TMessage message)
+        : base(clusterId, message)
+    {
+    }
+}

@@ -1,0 +1,30 @@
+using Akka.Event;
+using AkkaRaft.Core;
+
+namespace AkkaRaft.Messages;
+
+/// <summary>
+/// A request for one particular server, which replies with a <see cref="StatusAnswer"/>. It is never forwarded, and is safe to repeat. It
+/// is sent outside any batch, so that a server can answer it during startup.
+/// </summary>
+internal abstract record ServerRequest : ClientRequest, IRaftWireMessage, IDeadLetterSuppression;
+
+/// <summary>Asks a server to start a snapshot, unless it has one that covers this index.</summary>
+internal sealed record TakeSnapshotRequest(LogIndex Covering) : ServerRequest;
+
+/// <summary>Asks a server to form the cluster without waiting for these members.</summary>
+internal sealed record FormClusterRequest(IReadOnlyList<ServerId> Absent) : ServerRequest;
+
+/// <summary>Requests a server's status. It changes nothing.</summary>
+internal sealed record GetStatus(bool WithDigest = false) : ServerRequest
+{
+    /// <summary>
+    /// For the TestKit: answer after the queued entries are applied, with a fresh digest. It is not serialized, so clients cannot set it.
+    /// </summary>
+    public bool AfterApplying { get; init; }
+
+    /// <summary>Whether the sender has asked several times and received nothing.</summary>
+    public bool IsUnheard { get; init; }
+}
+
+internal sealed record StatusAnswer(long Id, RaftStatus Status, string? Refusal = null) : IRaftWireMessage, IDeadLetterSuppression;

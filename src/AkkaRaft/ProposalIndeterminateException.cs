@@ -1,0 +1,13 @@
+using AkkaRaft.Core;
+
+namespace AkkaRaft;
+
+/// <summary>The command may or may not be committed, now or later.</summary>
+public sealed class ProposalIndeterminateException : RaftRequestException
+{
+    internal ProposalIndeterminateException(IndeterminateReason reason, string explanation, RequestFacts facts)
+        : base($"It is not known whether the proposal is committed: {explanation}", facts) => Reason = reason;
+
+    /// <summary>Why the outcome is unknown.</summary>
+    public IndeterminateReason Reason { get; }
+}

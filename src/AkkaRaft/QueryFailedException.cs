@@ -1,0 +1,19 @@
+using AkkaRaft.Core;
+
+namespace AkkaRaft;
+
+/// <summary>The query failed. It is safe to retry.</summary>
+public sealed class QueryFailedException : RaftRequestException
+{
+    internal QueryFailedException(string explanation, RequestFacts facts, RejectionReason? reason = null, Exception? cause = null)
+        : base($"The query failed: {explanation}", facts, cause) => Reason = reason;
+
+    /// <summary>The reason for the last rejection; null if no server rejected the query.</summary>
+    public RejectionReason? Reason { get; }
+
+    /// <summary>Whether a blocking query timed out. Send it again to keep waiting.</summary>
+    public bool TimedOut { get; internal init; }
+
+    /// <summary>Whether a retry would fail too, because the state machine cannot answer or the result cannot be delivered.</summary>
+    public bool IsFinal { get; internal init; }
+}

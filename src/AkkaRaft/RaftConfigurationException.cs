@@ -1,0 +1,15 @@
+namespace AkkaRaft;
+
+/// <summary>The configuration is invalid.</summary>
+public sealed class RaftConfigurationException : Exception
+{
+    /// <summary>Creates an exception with the message "{key} is {value}, but {expected}."</summary>
+    public RaftConfigurationException(string key, string value, string expected, Exception? cause = null)
+        : base($"{key} is {value}, but {expected}.", cause) => Key = key;
+
+    internal RaftConfigurationException(string unknownKey, string hint)
+        : base($"{unknownKey} is not a setting. {hint}") => Key = unknownKey;
+
+    /// <summary>The full path of the invalid key.</summary>
+    public string Key { get; }
+}

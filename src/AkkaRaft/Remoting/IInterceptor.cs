@@ -1,0 +1,19 @@
+using Akka.Actor;
+using AkkaRaft.Core;
+
+namespace AkkaRaft.Remoting;
+
+/// <summary>Lets tests and tools observe, drop, delay or duplicate the messages that a server sends to its peers.</summary>
+internal interface IInterceptor
+{
+    /// <summary>Supplies the server's clock and timers, so that they use the same time source as the injected delays.</summary>
+    IScheduler Scheduler { get; }
+
+    /// <summary>Called instead of sending. It runs in the server's actor, so it must not block.</summary>
+    void Intercept(Transmission transmission);
+}
+
+internal readonly record struct Transmission(ServerId From, ServerId To, object Message, ICanTell Target, IActorRef Sender)
+{
+    public void Deliver() => Target.Tell(Message, Sender);
+}

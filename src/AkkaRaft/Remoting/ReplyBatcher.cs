@@ -1,0 +1,65 @@
+using Akka.Actor;
+using AkkaRaft.Core;
+using AkkaRaft.Diagnostics;
+using AkkaRaft.Messages;
+using AkkaRaft.Settings;
+
+namespace AkkaRaft.Remoting;
+
+/// <summary>Sends each client its answers in as few messages as its frame size allows.</summary>
+internal sealed class ReplyBatcher(RaftSettings settings, IActorRef sender)
+{
+    private readonly Dictionary<IActorRef, Batch> _byClient = [];
+
+    public Term Term { get; set; }
+
+    public long History { get; set; }
+
+    public void Add(ClientRequest request, Answer answer)
+    {
+        // An oversized frame would close the connection on every retry.
+        var frame = request.MaxAnswerBytes > 0 ? request.MaxAnswerBytes : SettingsChecks.DefaultFrameBytes - SettingsChecks.EnvelopeBytes;
+        var maxBytes = Math.Min(frame, settings.MaxAnswerBytes);
+        if (answer is ResultAnswer result && answer.SizeBytes > maxBytes)
+        {
+            answer = new NoResultAnswer(0, result.Index, $"the result has {answer.SizeBytes} bytes, but only {maxBytes} fit into "
+                + (frame < settings.MaxAnswerBytes ? $"the client's frame: raise its {SettingsChecks.FrameKey}" : "a frame"));
+        }
+        else if (answer is NoResultAnswer failed && answer.SizeBytes > maxBytes)
+        {
+            answer = failed with { Why = FailureText.Shortened(failed.Why) };
+        }
+
+        _byClient.TryGetValue(request.Client, out var batch);
+        if (batch is not null && batch.SizeBytes + answer.SizeBytes > Math.Min(maxBytes, settings.Protocol.MaxBatchBytes))
+        {
+            Send(request.Client, batch);
+            batch = null;
+        }
+
+        batch ??= new Batch();
+        batch.Answers.Add(answer with { Id = request.Id });
+        batch.SizeBytes += answer.SizeBytes;
+        _byClient[request.Client] = batch;
+    }
+
+    public void Flush()
+    {
+        foreach (var (client, batch) in _byClient)
+        {
+            Send(client, batch);
+        }
+
+        _byClient.Clear();
+    }
+
+    private void Send(IActorRef client, Batch batch) =>
+        client.Tell(new Answers(settings.ServerId, Term, batch.Answers, settings.ClusterId, History), sender);
+
+    private sealed class Batch
+    {
+        public List<Answer> Answers { get; } = [];
+
+        public int SizeBytes { get; set; }
+    }
+}

@@ -1,0 +1,24 @@
+using AkkaRaft.Core;
+
+namespace AkkaRaft;
+
+/// <summary>What is known about the cluster when a request fails.</summary>
+/// <param name="Server">The server that answered last, or null when none did.</param>
+/// <param name="Term">The highest term seen in an answer.</param>
+/// <param name="Leader">The last known leader, or null.</param>
+/// <param name="NoAnswerFrom">The contact points and members that do not answer.</param>
+/// <param name="Elapsed">The time spent on the request.</param>
+public sealed record RequestFacts(ServerId? Server, Term Term, ServerId? Leader, IReadOnlyList<string> NoAnswerFrom, TimeSpan Elapsed)
+{
+    internal static readonly RequestFacts None = new(null, Term.Zero, null, [], TimeSpan.Zero);
+
+    /// <summary>One message for each contact point that belongs to another cluster.</summary>
+    public IReadOnlyList<string> OfOtherClusters { get; init; } = [];
+
+    /// <inheritdoc />
+    public override string ToString() =>
+        $"after {Elapsed.TotalMilliseconds:0} ms in term {Term}; last answer from {Server?.Value ?? "nobody"}, "
+        + $"leader {Leader?.Value ?? "unknown"}"
+        + (NoAnswerFrom.Count > 0 ? $", no answer from {string.Join(", ", NoAnswerFrom)}" : "")
+        + string.Concat(OfOtherClusters.Select(other => $"; {other}"));
+}

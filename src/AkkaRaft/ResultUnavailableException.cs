@@ -1,0 +1,13 @@
+using AkkaRaft.Core;
+
+namespace AkkaRaft;
+
+/// <summary>The command is committed and applied, but its result cannot be serialized or exceeds the frame size.</summary>
+public sealed class ResultUnavailableException : RaftRequestException
+{
+    internal ResultUnavailableException(LogIndex index, string explanation, RequestFacts facts, Exception? cause = null)
+        : base($"The command at index {index} is committed, but its result is unavailable: {explanation}", facts, cause) => Index = index;
+
+    /// <summary>The command's log index.</summary>
+    public LogIndex Index { get; }
+}

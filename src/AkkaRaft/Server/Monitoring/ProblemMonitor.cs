@@ -1,0 +1,173 @@
+using Akka.Actor;
+using AkkaRaft.Core;
+using AkkaRaft.Server.Peers;
+using AkkaRaft.Server.Protocol;
+using AkkaRaft.Server.StateMachine;
+using AkkaRaft.Settings;
+
+namespace AkkaRaft.Server.Monitoring;
+
+/// <summary>
+/// Lists the server's lasting problems, logs when each begins and ends, and sends clients away while the server is unfit.
+/// </summary>
+internal sealed class ProblemMonitor(
+    RaftSettings settings, ServerContext server, PeerDirectory directory, StateMachineDriver stateMachine, ServerAvailability availability,
+    ITimeProvider clock)
+{
+    /// <summary>The kinds that are logged here. The code that detects any other kind logs it, with the exception or the evidence.</summary>
+    private static readonly ProblemKind[] LoggedHere =
+    [
+        ProblemKind.JournalStalled, ProblemKind.ApplyLagging, ProblemKind.StateMachineHangs, ProblemKind.Removed, ProblemKind.SecondCluster,
+        ProblemKind.CertificateExpires, ProblemKind.StaleMemberList, ProblemKind.AddressChanged,
+    ];
+
+    private HashSet<ProblemKind> _logged = [];
+    private bool? _serves;
+
+    private ServerId Id => settings.ServerId;
+
+    public IReadOnlyList<ServerProblem> Current() => [.. Unfit().Concat(Warnings()).Concat(server.Problems.All)];
+
+    /// <summary>Call this after each step of the protocol.</summary>
+    public void UpdateAvailability()
+    {
+        var serves = server.Protocol.Serves;
+        if (serves == _serves)
+        {
+            return;
+        }
+
+        _serves = serves;
+        if (serves)
+        {
+            availability.Resume();
+            return;
+        }
+
+        var why = Unfit().Last().Description;
+        availability.Refuse(why);
+        stateMachine.Queue.Tell(new EndWaitingQueries(why));
+    }
+
+    public void LogChanges()
+    {
+        var current = Current().Where(problem => LoggedHere.Contains(problem.Kind)).ToList();
+        foreach (var problem in current.Where(problem => !_logged.Contains(problem.Kind)))
+        {
+            server.Logger.ProblemBegan(server.CurrentTerm, problem);
+        }
+
+        var kinds = current.Select(problem => problem.Kind).ToHashSet();
+        foreach (var kind in _logged.Except(kinds))
+        {
+            server.Logger.ProblemEnded(server.CurrentTerm, kind);
+        }
+
+        _logged = kinds;
+    }
+
+    /// <summary>Describes the protocol's verdict, with the gravest reason last.</summary>
+    private IEnumerable<ServerProblem> Unfit()
+    {
+        var reasons = server.Protocol.Unfitness;
+        if (reasons.HasFlag(Unfitness.JournalStalled))
+        {
+            var limit = SettingsReader.ToText(settings.Protocol.MaxWriteStall);
+            yield return new(
+                ProblemKind.JournalStalled, $"the journal of {Id} has confirmed no write for {limit}. Check its disk or database");
+        }
+
+        if (reasons.HasFlag(Unfitness.DiskFull))
+        {
+            yield return new(ProblemKind.DiskFull, $"the disk of {Id} is full. Free some space, or lower akka-raft.min-free-disk");
+        }
+
+        if (reasons.HasFlag(Unfitness.ApplyLagging))
+        {
+            yield return DescribeLag();
+        }
+
+        if (reasons.HasFlag(Unfitness.StateMachineFailed))
+        {
+            yield return new(ProblemKind.StateMachineFailed, stateMachine.Failure?.ToString() ?? $"the state machine of {Id} has failed");
+        }
+
+        if (reasons.HasFlag(Unfitness.Diverged))
+        {
+            yield return new(ProblemKind.Diverged, $"{stateMachine.Divergence}");
+        }
+
+        if (reasons.HasFlag(Unfitness.Removed))
+        {
+            yield return new(ProblemKind.Removed, $"{Id} was removed from the cluster. Stop it, and send its clients to a member");
+        }
+
+        if (server.Protocol.OlderHistory is { } older)
+        {
+            yield return new(
+                ProblemKind.SecondCluster,
+                $"{Id} has stopped serving: its cluster was formed while an older one was unreachable, and {older.Member} lists it as a"
+                + $" member there. Move the data directory of {Id} aside, and start it with akka-raft.join = on. The writes that it has"
+                + " accepted since it formed are only in that directory");
+        }
+    }
+
+    private ServerProblem DescribeLag()
+    {
+        var next = server.LastApplied.Next;
+        if (stateMachine.Hangs)
+        {
+            return new(
+                ProblemKind.StateMachineHangs,
+                $"the state machine of {Id} hangs at or after entry {next}, which other members have applied. Take a stack dump, and"
+                + " restart the process");
+        }
+
+        var limit = SettingsReader.ToText(settings.Protocol.MaxApplyDelay);
+        return new(
+            ProblemKind.ApplyLagging,
+            $"the state machine of {Id} is slow or blocked: entry {next} has waited for more than {limit} (akka-raft.max-apply-delay)");
+    }
+
+    private IEnumerable<ServerProblem> Warnings()
+    {
+        if (stateMachine.Divergence is { } divergence && !server.Protocol.Unfitness.HasFlag(Unfitness.Diverged))
+        {
+            yield return new(ProblemKind.StatesDisagree, divergence.ToString());
+        }
+
+        var expiring = settings.Certificates.Select(certificate => certificate.Warning(clock.Now)).OfType<string>().ToList();
+        if (expiring.Count > 0)
+        {
+            yield return new(ProblemKind.CertificateExpires, $"on {Id}, {string.Join(", and ", expiring)}. Replace it, and restart {Id}");
+        }
+
+        var unlisted = server.Configuration.Voters.Except(settings.Members.Select(member => member.Id)).ToList();
+        if (unlisted.Count > 0 && !settings.Join && server.Configuration.IsMember(Id))
+        {
+            yield return new(
+                ProblemKind.StaleMemberList,
+                $"akka-raft.members on {Id} lacks {string.Join(", ", unlisted)}. If the listed servers lose their data while the others"
+                + $" are unreachable, they form a second cluster. Set akka-raft.join = on for the next start of {Id}");
+        }
+
+        if (directory.OutdatedOwnAddress() is var (logged, actual))
+        {
+            yield return new(
+                ProblemKind.AddressChanged,
+                $"the log has the address {logged} for {Id}, which now listens at {actual}. Run: akkaraft member move {Id} {actual}. If"
+                + " a majority has moved, first restart all members with akka-raft.use-configured-addresses = on");
+        }
+
+        if (server.Protocol.OtherHistories is { Count: > 0 } others)
+        {
+            var names = string.Join(", ", others.Select(other => other.Member));
+            yield return new(ProblemKind.OtherHistory, $"the cluster history of {Id} differs from that of {names}");
+        }
+
+        if (directory.Lost() is { Count: > 0 } lost)
+        {
+            yield return new(ProblemKind.MemberLost, $"no answer from {string.Join(", ", lost)} for a minute");
+        }
+    }
+}

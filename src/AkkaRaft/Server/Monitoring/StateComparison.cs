@@ -1,0 +1,175 @@
+using AkkaRaft.Core;
+using AkkaRaft.Core.Log;
+using AkkaRaft.Diagnostics;
+using AkkaRaft.Messages;
+using AkkaRaft.Server.Peers;
+using AkkaRaft.Server.Protocol;
+using AkkaRaft.Server.Requests;
+using AkkaRaft.Server.StateMachine;
+
+namespace AkkaRaft.Server.Monitoring;
+
+/// <summary>Requests <see cref="CompareStates"/> entries and compares the members' digests at those entries.</summary>
+internal sealed class StateComparison(
+    RaftSettings settings, ServerContext server, StateReports reports, StateMachineQueue queue, ClientRequestHandler requests,
+    PeerDirectory directory)
+{
+    private const int KeptDigests = 8;
+
+    /// <summary>The time between comparisons. Even if a request is lost, states are still compared once a minute.</summary>
+    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(5);
+
+    private TimeSpan _comparedAt = server.Now;
+    private TimeSpan _nextRequest;
+    private TimeSpan _nextReinstall;
+    private LogIndex _reinstalledAt;
+
+    public StateDivergence? Divergence { get; private set; }
+
+    public void OnDigest(StateDigest digest)
+    {
+        if (digest.Index <= _reinstalledAt)
+        {
+            return;
+        }
+
+        _comparedAt = server.Now;
+        _nextRequest = server.Now;
+        server.Problems.Clear(ProblemKind.ComparisonFails);
+        reports.Digests.RemoveAll(known => known.Index >= digest.Index);
+        reports.Digests.Add(digest);
+        reports.Digests.RemoveRange(0, Math.Max(0, reports.Digests.Count - KeptDigests));
+        reports.Exchange();
+    }
+
+    public void OnFailed(ComparisonFailed failed)
+    {
+        _comparedAt = server.Now;
+        server.Logger.ComparisonFailed(server.CurrentTerm, failed.What, failed.Cause);
+        server.Problems.Report(ProblemKind.ComparisonFails, $"{reports.Self} {failed.What}: {FailureText.Of(failed.Cause)}");
+    }
+
+    public void OnReplaced(StateReplaced replaced)
+    {
+        if (replaced.IsReinstalled)
+        {
+            _reinstalledAt = replaced.Index;
+            reports.Digests.Clear();
+            server.Logger.Reinstalled(server.CurrentTerm, replaced.Index);
+        }
+    }
+
+    public IReadOnlyList<RaftInput> OnTick()
+    {
+        List<RaftInput> inputs = [];
+        if (NeedsComparison() && server.Now >= _nextRequest)
+        {
+            _nextRequest = server.Now + RetryInterval;
+            inputs.AddRange(requests.Decisions.Submit(new ProposeRequest(CompareStates.Instance)));
+        }
+
+        // Ask again for missing digests, because reports can be lost.
+        if (reports.Digests is [.., var last] && server.Now - _comparedAt < Interval
+            && reports.OtherMembers.Any(member => DigestOf(member, last.Index) is null))
+        {
+            reports.Exchange();
+        }
+
+        // Take a snapshot of the repaired state. Without one, a restart would bring the diverged state back.
+        if (_reinstalledAt > LogIndex.Zero && server.SnapshotIndex <= _reinstalledAt)
+        {
+            inputs.Add(new SnapshotWanted(server.Now));
+        }
+
+        Review(isOverdue: server.Now - _comparedAt >= RetryInterval);
+        if (settings.ReinstallDivergedState && Divergence is { Majority: [var source, ..] } divergence
+            && divergence.Servers.Contains(reports.Self) && reports.Digests is [.., var latest] && server.Now >= _nextReinstall)
+        {
+            Reinstall(source, latest.Index);
+        }
+
+        return inputs;
+    }
+
+    /// <summary>Compares the members' states at the latest index for which enough digests have arrived.</summary>
+    public void Review(bool isOverdue)
+    {
+        var members = server.Configuration.Members.ToList();
+        var voters = server.Configuration.Voters;
+        for (var i = reports.Digests.Count - 1; i >= 0; i--)
+        {
+            var groups = GroupsAt(reports.Digests[i].Index);
+            var compared = groups.SelectMany(group => group).Order().ToList();
+            var majority = groups.Find(group => group.Count(voters.Contains) > voters.Length / 2) ?? [];
+
+            // Without a majority, wait for the missing digests of the latest comparison: they may still say who is right.
+            var isLatest = i == reports.Digests.Count - 1;
+            var isConclusive = majority.Count > 0 || compared.Count == members.Count || isOverdue || !isLatest;
+            if (groups.Count > 1 && isConclusive)
+            {
+                Report(i, [.. compared.Except(majority)], majority);
+                return;
+            }
+
+            // A divergence ends only when the servers that differed agree again, or were removed.
+            if (groups.Count == 1 && (Divergence?.Servers.Intersect(members) ?? members).All(compared.Contains))
+            {
+                if (Divergence is not null && reports.Digests[i].Index >= Divergence.FirstDifferent
+                    && compared.Count >= Math.Min(2, members.Count))
+                {
+                    Divergence = null;
+                    server.Logger.Converged(server.CurrentTerm, reports.Digests[i].Index);
+                }
+
+                if (compared.Count > 1)
+                {
+                    return;
+                }
+            }
+        }
+    }
+
+    /// <summary>States are compared after each snapshot or repair, and at intervals, provided that a command has run since.</summary>
+    private bool NeedsComparison()
+    {
+        var applied = reports.Applied;
+        var isAfterSnapshot = LogIndex.Max(server.SnapshotIndex, _reinstalledAt) > applied.LastCompared;
+        var isIntervalOver = server.Role == RaftRole.Leader && server.Now - _comparedAt >= Interval;
+        var isPossible = applied.HasDigest && reports.IsCurrent && reports.FailedAt == LogIndex.Zero;
+        return (isAfterSnapshot || isIntervalOver) && isPossible && applied.LastCommand > applied.LastCompared;
+    }
+
+    /// <summary>Copies another member's state. The download pauses the state machine, so a leader waits until it has handed over.</summary>
+    private void Reinstall(ServerId source, LogIndex differedAt)
+    {
+        if (server.Role != RaftRole.Leader && directory.AddressOf(source) is { } address)
+        {
+            _nextReinstall = server.Now + Interval;
+            queue.Tell(new ReinstallState(source, address, differedAt));
+        }
+    }
+
+    private void Report(int position, List<ServerId> odd, List<ServerId> majority)
+    {
+        if (Divergence is { } known && known.Servers.SequenceEqual(odd))
+        {
+            return;
+        }
+
+        var earlier = reports.Digests.Take(position + 1).Select(digest => digest.Index).ToList();
+        var equal = earlier.FindLast(index => GroupsAt(index) is [{ Count: > 1 } all] && odd.TrueForAll(all.Contains));
+        var different = earlier.Find(index => index > equal && GroupsAt(index).Count > 1);
+        Divergence = new StateDivergence(Divergence?.LastEqual ?? equal, Divergence?.FirstDifferent ?? different, odd, majority);
+        server.Logger.Diverged(server.CurrentTerm, Divergence);
+    }
+
+    private List<List<ServerId>> GroupsAt(LogIndex index) =>
+    [
+        .. server.Configuration.Members.Order().GroupBy(member => DigestOf(member, index))
+            .Where(group => group.Key is not null).Select(group => group.ToList()),
+    ];
+
+    private string? DigestOf(ServerId member, LogIndex index) =>
+        reports.Of(member)?.Digests.FirstOrDefault(digest => digest.Index == index)?.Value;
+}

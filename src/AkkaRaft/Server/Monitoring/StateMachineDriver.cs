@@ -1,0 +1,183 @@
+using Akka.Actor;
+using AkkaRaft.Core;
+using AkkaRaft.Core.Log;
+using AkkaRaft.Core.Snapshots;
+using AkkaRaft.Messages;
+using AkkaRaft.Server.Peers;
+using AkkaRaft.Server.Protocol;
+using AkkaRaft.Server.Requests;
+using AkkaRaft.Server.StateMachine;
+
+namespace AkkaRaft.Server.Monitoring;
+
+/// <summary>Feeds the state machine's actor, and monitors all members for failed entries, new rule versions and diverged states.</summary>
+internal sealed class StateMachineDriver
+{
+    /// <summary>Enough batches that the state machine never waits for the server.</summary>
+    private const long BatchesInMailbox = 4;
+
+    private readonly ServerContext _server;
+    private readonly StateReports _reports;
+    private readonly StateMachineDecisions _decisions;
+    private readonly PoisonedEntry _poisoned;
+    private readonly StateComparison _comparison;
+    private readonly ReplicatedTime _time;
+    private readonly HangDetector _hangs;
+    private readonly AccessControl _access;
+    private string? _stateProblem;
+
+    public StateMachineDriver(
+        IActorRef actor, RaftSettings settings, ServerContext server, PeerDirectory directory, StateReports reports,
+        ClientRequestHandler requests)
+    {
+        _server = server;
+        _reports = reports;
+        _decisions = requests.Decisions;
+        Queue = new StateMachineQueue(actor, BatchesInMailbox * settings.Protocol.MaxBatchEntries);
+        _poisoned = new PoisonedEntry(server, reports, Queue);
+        _comparison = new StateComparison(settings, server, reports, Queue, requests, directory);
+        _access = requests.Access;
+        _time = new ReplicatedTime(settings, server, requests.Pending);
+        _hangs = new HangDetector(settings, server, reports, Queue);
+    }
+
+    public StateMachineQueue Queue { get; }
+
+    public StateMachineFailure? Failure => _reports.Failure;
+
+    public StateDivergence? Divergence => _comparison.Divergence;
+
+    public bool Hangs => _hangs.Hangs;
+
+    public void Start() => _server.StartTimer(nameof(StateMachineDriver), new Tick(), StateReports.Interval);
+
+    /// <summary>Queues committed entries. <c>requests</c> has the client's request for each entry, or null.</summary>
+    public void Apply(IReadOnlyList<LogEntry> entries, ClientRequest?[] requests) =>
+        Queue.Tell(new ApplyEntries(_server.CurrentTerm, _server.Now, entries, requests));
+
+    public void Serve(LogIndex readIndex, IReadOnlyList<QueryRequest> queries) =>
+        Queue.Tell(new ServeQueries(_server.CurrentTerm, readIndex, queries));
+
+    public void Restore(SnapshotMetadata snapshot) => Queue.Tell(new RestoreState(snapshot));
+
+    public RaftStatus AddTo(RaftStatus status) => status with
+    {
+        StateMachineFailure = _reports.Failure,
+        Divergence = _comparison.Divergence,
+        RulesVersion = _reports.Applied.RulesVersion,
+        LatestRulesVersion = _reports.LatestRulesVersion,
+    };
+
+    /// <summary>Adds the last digest that was computed for a comparison. Computing one here would hold up commands.</summary>
+    public RaftStatus AddDigestTo(RaftStatus status) =>
+        _reports.Digests is [.., var last] ? status with { Digest = last.Value, DigestIndex = last.Index } : status;
+
+    public void OnRoleChanged()
+    {
+        _time.OnRoleChanged();
+        _reports.AskForLeaderToken();
+        _reports.InheritedUpTo = _server.LastLogIndex;
+    }
+
+    public IReadOnlyList<RaftInput> OnApplied(EntriesApplied applied)
+    {
+        Queue.Applied(applied.UpTo);
+        _hangs.OnApplied();
+        if (applied.RulesVersion > _reports.Applied.RulesVersion)
+        {
+            _server.Logger.UsesRules(_server.CurrentTerm, applied.RulesVersion);
+        }
+
+        var wasCurrent = _reports.IsCurrent;
+        _reports.Applied = applied;
+        _server.Diagnostics.StateMachine =
+            _server.Diagnostics.StateMachine with { Sessions = applied.Sessions, RulesVersion = applied.RulesVersion };
+        _time.Update(applied.NeedsTime);
+
+        // A new leader can decide on the rules as soon as it has caught up.
+        return wasCurrent ? [] : _decisions.OnTick();
+    }
+
+    public IReadOnlyList<RaftInput> OnMessage(IMonitorMessage message)
+    {
+        List<RaftInput> inputs = [];
+        switch (message)
+        {
+            case ApplyFailed failed:
+                Queue.OnFailed();
+                _poisoned.OnFailed(failed.Cause);
+
+                // Check again soon. The followers first need time to receive the commit index and try the entry themselves.
+                _server.StartTimer(nameof(StateMachineDriver), new Tick(), StateReports.Interval / 4);
+                break;
+            case StateReplaced replaced:
+                Queue.OnReplaced();
+                _poisoned.OnReplaced();
+                _comparison.OnReplaced(replaced);
+                break;
+            case StateDigest digest:
+                _comparison.OnDigest(digest);
+                break;
+            case StateChecked check:
+                OnStateChecked(check.Problem);
+                break;
+            case ComparisonFailed failed:
+                _comparison.OnFailed(failed);
+                break;
+            case StateReport report when _reports.Accept(report):
+                _poisoned.Review();
+                inputs.AddRange(_decisions.Review());
+                _comparison.Review(isOverdue: false);
+                break;
+            case TimeEntryDue:
+                inputs.AddRange(_time.OnDue());
+                break;
+            case Tick:
+                Start();
+                inputs.AddRange(_access.OnTick());
+                _reports.AskForLeaderToken();
+                _poisoned.OnTick();
+                inputs.AddRange(_decisions.OnTick());
+                inputs.AddRange(_comparison.OnTick());
+                _hangs.OnTick();
+                break;
+        }
+
+        _server.Diagnostics.StateMachine =
+            _server.Diagnostics.StateMachine with { FailedAt = _reports.FailedAt, DivergedAt = _comparison.Divergence?.FirstDifferent };
+        inputs.AddRange(ChangesOfFitness());
+        return inputs;
+    }
+
+    private IReadOnlyList<RaftInput> ChangesOfFitness()
+    {
+        var hasFailed = _reports.FailedAt != LogIndex.Zero;
+
+        // Without a majority nobody knows which state is right, and no other server would serve better.
+        var hasDiverged = Divergence is { Majority.Count: > 0 } divergence && divergence.Servers.Contains(_reports.Self);
+        var known = _server.Protocol.Unfitness;
+        if (hasFailed != known.HasFlag(Unfitness.StateMachineFailed) || hasDiverged != known.HasFlag(Unfitness.Diverged))
+        {
+            return [new StateMachineChanged(_server.Now, hasFailed, hasDiverged)];
+        }
+
+        return [];
+    }
+
+    private void OnStateChecked(string? problem)
+    {
+        if (problem is null)
+        {
+            _server.Problems.Clear(ProblemKind.StateNotRestorable);
+        }
+        else if (problem != _stateProblem)
+        {
+            _server.Logger.StateWouldChange(_server.CurrentTerm, problem);
+            _server.Problems.Report(ProblemKind.StateNotRestorable, $"the state would not survive a snapshot: {problem}");
+        }
+
+        _stateProblem = problem;
+    }
+
+    private sealed record Tick : IMonitorMessage;
+}

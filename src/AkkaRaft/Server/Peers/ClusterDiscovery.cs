@@ -1,0 +1,22 @@
+using Akka.Actor;
+using AkkaRaft.Dispatch;
+using AkkaRaft.Remoting;
+
+namespace AkkaRaft.Server.Peers;
+
+/// <summary>Finds the members' addresses through Akka.Cluster. Only the log decides membership.</summary>
+internal sealed class ClusterDiscovery
+{
+    /// <summary>The discovered servers. <c>ServerFinder</c> replaces the value when an address changes; any thread may read it.</summary>
+    public volatile FoundServers Found;
+
+    public ClusterDiscovery(RaftSettings settings, IServerNodes nodes, string path)
+    {
+        var self = settings.Members.First(member => member.Id == settings.ServerId);
+        var table = new ServerTable(self, settings.ClusterId, settings.ReconnectAfter, settings.MemberProbeTimeout);
+        Found = table.Found;
+        Finder = Props.Create(() => new ServerFinder(settings, nodes, path, table, this)).WithMailbox(GuardedMailbox.Id);
+    }
+
+    public Props Finder { get; }
+}

@@ -1,0 +1,195 @@
+using Akka.Actor;
+using AkkaRaft.Core;
+using AkkaRaft.Core.Membership;
+using AkkaRaft.Core.Messages;
+using AkkaRaft.Messages;
+using AkkaRaft.Remoting;
+using AkkaRaft.Server.Protocol;
+using AkkaRaft.Settings;
+
+namespace AkkaRaft.Server.Peers;
+
+/// <summary>
+/// Tracks the address and last contact of each peer. It never uses DeathWatch, because a failed remote watch quarantines the node. Messages
+/// go to the sender of the peer's last message, or to an actor selection if the peer has gone silent. A reference built from the path alone
+/// would not work: the remote node caches the lookup, and keeps delivering to the old actor after a restart.
+/// </summary>
+internal sealed class PeerDirectory(IActorContext context, RaftSettings settings, ServerContext server, ClusterDiscovery? discovery)
+{
+    private static readonly TimeSpan ReportInterval = TimeSpan.FromMinutes(1);
+
+    /// <summary>How long a member must be silent before it is reported as lost. This is long enough to rule out a restart.</summary>
+    private static readonly TimeSpan LostAfter = TimeSpan.FromMinutes(1);
+
+    /// <summary>Limits the number of tracked non-members, because a sender can claim any name.</summary>
+    private const int MaxStrangers = 64;
+
+    private readonly Dictionary<ServerId, Peer> _peers = [];
+    private readonly Associations _associations = Associations.Of(context.System, settings.LiftQuarantine);
+    private ClusterConfiguration? _known;
+    private FoundServers? _found;
+
+    /// <summary>The protocol of this node, such as <c>akka.ssl.tcp</c>. It can reach no other.</summary>
+    public string Protocol { get; } = ((ExtendedActorSystem)context.System).Provider.DefaultAddress.Protocol;
+
+    public string? AddressOf(ServerId id)
+    {
+        var logged = LoggedAddressOf(id);
+        if (discovery is not null)
+        {
+            return discovery.Found.AddressOf(id, logged);
+        }
+
+        return settings.UseConfiguredAddresses ? ConfiguredAddressOf(id) ?? logged : logged ?? ConfiguredAddressOf(id);
+    }
+
+    /// <summary>
+    /// Returns both addresses if the log has another one for this server than it listens at. Discovery corrects that itself.
+    /// </summary>
+    public (string Logged, string Actual)? OutdatedOwnAddress()
+    {
+        var id = settings.ServerId;
+        if (discovery is not null || LoggedAddressOf(id) is not { } logged || ConfiguredAddressOf(id) is not { } actual)
+        {
+            return null;
+        }
+
+        return new RaftMember(id, logged).ContactPath == new RaftMember(id, actual).ContactPath ? null : (logged, actual);
+    }
+
+    public void Tell(ServerId id, object message, IActorRef sender)
+    {
+        var now = server.Now;
+        if (PeerOf(id) is not { } peer || peer.TargetAt(now - settings.Protocol.ElectionTimeoutMax) is not { } target)
+        {
+            return;
+        }
+
+        var sent = (message as PeerMessage)?.Message;
+        if (sent is AppendEntries or InstallSnapshot or PreVote or RequestVote or JoinRequest && peer.Address is { } address)
+        {
+            _associations.NoteRequest(peer.Watch, address, now);
+
+            // A server that is forming a cluster already logs which members it is waiting for.
+            var isReportDue = peer.ReportedAt is null || now - peer.ReportedAt >= ReportInterval;
+            if (sent is not JoinRequest && isReportDue && peer.Watch.UnresponsiveFor >= settings.ReconnectAfter)
+            {
+                peer.ReportedAt = now;
+                server.Logger.Responds(server.CurrentTerm, id, peer.Watch.UnresponsiveFor);
+            }
+        }
+
+        if (settings.Interceptor is { } interceptor)
+        {
+            interceptor.Intercept(new Transmission(settings.ServerId, id, message, target, sender));
+        }
+        else
+        {
+            target.Tell(message, sender);
+        }
+    }
+
+    public bool IsUnheard(ServerId id) => _peers.TryGetValue(id, out var peer) && peer.Watch.IsUnheard;
+
+    public bool IsAt(ServerId id, IActorRef sender) =>
+        PeerOf(id)?.Address is not { HasGlobalScope: true } address || address == sender.Path.Address || !server.Configuration.IsMember(id);
+
+    public bool IsOn(ServerId id, Address node) => PeerOf(id)?.Address == node;
+
+    /// <summary>Records a message from a peer, even a non-member: the entry that adds the peer may still be in flight.</summary>
+    public void RecordContact(ServerId id, IActorRef sender, bool reportsNoReplies)
+    {
+        var peer = PeerOf(id) ?? AddStranger(id);
+        if (peer.Watch.KeepsReporting(reportsNoReplies, server.Now))
+        {
+            _associations.RenewUnanswered(sender.Path.Address, settings.ReconnectAfter);
+        }
+
+        peer.RecordContact(sender, server.Now);
+        if (peer.ReportedAt is not null)
+        {
+            peer.ReportedAt = null;
+            server.Logger.Responds(server.CurrentTerm, id, null);
+        }
+    }
+
+    /// <summary>Returns the members that do not respond. A follower returns none, because it does not contact all members.</summary>
+    public IReadOnlyList<ServerId> Unresponsive() =>
+        server.Role == RaftRole.Follower ? [] : UnresponsiveSince(server.Now - (2 * settings.Protocol.ElectionTimeoutMax));
+
+    public IReadOnlyList<ServerId> Lost() =>
+        server.Role == RaftRole.Leader && server.Now - server.RoleSince >= LostAfter ? UnresponsiveSince(server.Now - LostAfter) : [];
+
+    public IReadOnlyList<RaftMember> Members() =>
+        [.. server.Configuration.Members.Select(member => new RaftMember(member, AddressOf(member) ?? ""))];
+
+    private string? ConfiguredAddressOf(ServerId id) => settings.Members.FirstOrDefault(member => member.Id == id)?.Address;
+
+    private string? LoggedAddressOf(ServerId id) =>
+        server.Configuration.Addresses.TryGetValue(id, out var logged) ? NodeAddress.WithProtocol(logged, Protocol) : null;
+
+    private IReadOnlyList<ServerId> UnresponsiveSince(TimeSpan time) =>
+        [.. server.Configuration.Members.Where(id => id != settings.ServerId && (PeerOf(id)?.LastContact ?? TimeSpan.MinValue) < time)];
+
+    private Peer? PeerOf(ServerId id)
+    {
+        if (!ReferenceEquals(server.Configuration, _known) || !ReferenceEquals(discovery?.Found, _found))
+        {
+            _known = server.Configuration;
+            _found = discovery?.Found;
+            foreach (var moved in _peers.Where(pair => AddressOf(pair.Key) is { } current && current != pair.Value.Where).ToList())
+            {
+                _peers.Remove(moved.Key);
+            }
+        }
+
+        if (_peers.TryGetValue(id, out var known) || AddressOf(id) is not { } address)
+        {
+            return known;
+        }
+
+        var path = new RaftMember(id, address).ServerPath;
+        var peer = new Peer(address, ActorPath.Parse(path), context.ActorSelection(path), settings.ReconnectAfter);
+        _peers[id] = peer;
+        return peer;
+    }
+
+    private Peer AddStranger(ServerId id)
+    {
+        var strangers = _peers.Where(pair => !server.Configuration.IsMember(pair.Key)).ToList();
+        if (strangers.Count >= MaxStrangers)
+        {
+            _peers.Remove(strangers.MinBy(pair => pair.Value.LastContact).Key);
+        }
+
+        var stranger = new Peer(where: null, path: null, selection: null, settings.ReconnectAfter);
+        _peers[id] = stranger;
+        return stranger;
+    }
+
+    private sealed class Peer(string? where, ActorPath? path, ActorSelection? selection, TimeSpan patience)
+    {
+        private IActorRef? _speaker;
+
+        public string? Where => where;
+
+        public Address? Address => path?.Address;
+
+        public ContactGapWatch Watch { get; } = new(patience);
+
+        public TimeSpan LastContact { get; private set; } = TimeSpan.MinValue;
+
+        public TimeSpan? ReportedAt { get; set; }
+
+        public ICanTell? TargetAt(TimeSpan respondedSince) =>
+            _speaker is not null && (selection is null || LastContact >= respondedSince) ? _speaker : selection;
+
+        public void RecordContact(IActorRef sender, TimeSpan now)
+        {
+            LastContact = now;
+            Watch.RecordContact();
+            var isAtPath = path is null || (path.Address.HasGlobalScope && sender.Path.Elements.SequenceEqual(path.Elements));
+            _speaker = isAtPath ? sender : null;
+        }
+    }
+}

@@ -1,0 +1,172 @@
+using Akka.Actor;
+using AkkaRaft.Core;
+using AkkaRaft.Core.Identity;
+using AkkaRaft.Core.Messages;
+using AkkaRaft.Diagnostics;
+using AkkaRaft.Messages;
+using AkkaRaft.Remoting;
+using AkkaRaft.Server.Persistence;
+using AkkaRaft.Server.Protocol;
+
+namespace AkkaRaft.Server.Peers;
+
+/// <summary>Sends the protocol's messages to peers, and checks what arrives before the protocol sees it.</summary>
+internal sealed class PeerTransport(RaftSettings settings, ServerContext server, PeerDirectory directory, ServerJournal journal)
+{
+    private readonly List<PeerMessage> _heldVotes = [];
+    private Leadership? _lastHeard;
+    private TimeSpan _lastHeardAt;
+    private Leadership? _lost;
+
+    public PeerDirectory Directory => directory;
+
+    public MessageFilter Filter { get; } = new(settings, server, directory);
+
+    /// <summary>The longest gap between the leader's messages, which shows how close a follower came to an election.</summary>
+    public TimeSpan LongestContactGap { get; private set; }
+
+    public StartCheck StartCheck
+    {
+        get => field ?? throw new InvalidOperationException("The server has not read its journal yet.");
+        set;
+    }
+
+    public void Send(RaftMessage message)
+    {
+        var peerMessage = PeerMessage.Of(settings.ClusterId, message) with
+        {
+            Incarnation = journal.Incarnation,
+            Start = StartCheck.Start,
+            History = server.History,
+            IsUnheard = directory.IsUnheard(message.To),
+            TraceParent = server.Diagnostics.Traces.TraceParentOf(message),
+        };
+        server.Diagnostics.Sent(message);
+        CrashPoint.Reached(CrashPoint.BeforeSend);
+        directory.Tell(message.To, peerMessage, server.Self);
+        CrashPoint.Reached(CrashPoint.AfterSend);
+    }
+
+    /// <summary>
+    /// Whether every role must pass the message to the protocol, which checks its term (Raft paper, section 5.1) and sender.
+    /// </summary>
+    public bool ConcernsEveryRole(PeerMessage received) =>
+        received.Message is JoinRequest or JoinReply
+        || received.Message.Term != server.CurrentTerm
+        || received.History != server.History
+        || received.Incarnation != server.Configuration.Incarnations.GetValueOrDefault(received.Message.From);
+
+    public MessageReceived InputFor(PeerMessage received)
+    {
+        var message = received.Message;
+        var now = server.Now;
+        if (message is AppendEntries or InstallSnapshot)
+        {
+            NoteLeaderContact(new Leadership(message.From, message.Term), now);
+        }
+
+        return new MessageReceived(now, message) { Incarnation = received.Incarnation, History = received.History };
+    }
+
+    /// <summary>The loss of the leader's connection is a reason to start an election early.</summary>
+    public IReadOnlyList<RaftInput> OnConnectionEnded(ConnectionEnded ended)
+    {
+        if (server.Leader is not { } leader || leader == server.Id || !directory.IsOn(leader, ended.Node))
+        {
+            return [];
+        }
+
+        // Akka.Remote reports a disconnect more than once.
+        var lost = new Leadership(leader, server.CurrentTerm);
+        if (_lost != lost)
+        {
+            _lost = lost;
+            server.Logger.LosesLeader(server.CurrentTerm, leader);
+        }
+
+        return [new PeerDisconnected(server.Now, leader)];
+    }
+
+    public bool AcceptsFrom(PeerMessage peerMessage, IActorRef sender)
+    {
+        var message = peerMessage.Message;
+        if (!Filter.AcceptsFrom(peerMessage, sender, MayComeFromStranger(message)))
+        {
+            return false;
+        }
+
+        directory.RecordContact(message.From, sender, peerMessage.IsUnheard);
+        return PassesStartCheck(peerMessage, sender);
+    }
+
+    /// <summary>
+    /// Whether to accept the message from a non-member. The sender may be a new member that is not in this server's log yet, and an
+    /// election may depend on it (dissertation, section 4.2.3). StartAcknowledged must be accepted too: until a peer sends it, that peer's
+    /// other messages are ignored.
+    /// </summary>
+    private static bool MayComeFromStranger(RaftMessage message) =>
+        message is AppendEntries or InstallSnapshot or PreVote or RequestVote or TimeoutNow
+            or StartAnnounced or StartAcknowledged or JoinRequest or JoinReply;
+
+    private void NoteLeaderContact(Leadership sender, TimeSpan now)
+    {
+        var gap = now - _lastHeardAt;
+        if (sender != _lastHeard)
+        {
+            LongestContactGap = TimeSpan.Zero;
+        }
+        else if (gap > LongestContactGap)
+        {
+            LongestContactGap = gap;
+        }
+
+        _lastHeard = sender;
+        _lastHeardAt = now;
+    }
+
+    private bool PassesStartCheck(PeerMessage peerMessage, IActorRef sender)
+    {
+        var reception = StartCheck.Receive(peerMessage.Message, peerMessage.Incarnation, peerMessage.Start);
+        if (reception.Proof is { } proof)
+        {
+            server.Refuse(
+                "akka-raft.journal-plugin-id",
+                $"'{settings.JournalPluginId}'",
+                $"{proof}. The data directory is an outdated copy. Restore the latest one. If there is none, move this one"
+                + " aside and start the server with an empty data directory: it gets its data from the other members. Writes that exist"
+                + " only on this server will be lost");
+        }
+
+        if (reception.Reply is { } reply)
+        {
+            Send(reply);
+        }
+
+        if (!reception.IsInput)
+        {
+            HoldOrReleaseVote(peerMessage, reception, sender);
+        }
+
+        return reception.IsInput;
+    }
+
+    /// <summary>
+    /// Holds a RequestVote or its reply until the sender has answered <c>StartCheck</c>, because neither message is resent. A vote can
+    /// arrive that early if this server did not know the sender's name or address at startup.
+    /// </summary>
+    private void HoldOrReleaseVote(PeerMessage peerMessage, Reception reception, IActorRef sender)
+    {
+        var from = peerMessage.Message.From;
+        if (peerMessage.Message is RequestVote or RequestVoteReply && reception.Reply is StartAnnounced)
+        {
+            // Hold one message per member, and only one for all non-members, because a sender can claim any name.
+            _heldVotes.RemoveAll(held => held.Message.From == from || !server.Configuration.IsMember(held.Message.From));
+            _heldVotes.Add(peerMessage);
+        }
+        else if (_heldVotes.Find(held => held.Message.From == from) is { } vote && StartCheck.IsAnsweredBy([from]))
+        {
+            server.Self.Tell(vote, sender);
+            _heldVotes.Remove(vote);
+        }
+    }
+}

@@ -1,0 +1,115 @@
+using Akka.Actor;
+using Akka.Event;
+using AkkaRaft.Diagnostics;
+using AkkaRaft.Messages;
+using AkkaRaft.Remoting;
+using AkkaRaft.Server.Protocol;
+
+namespace AkkaRaft.Server.Peers;
+
+/// <summary>
+/// Asks each node which server it runs. Publishing the id as an Akka.Cluster role instead would force users to configure it twice.
+/// </summary>
+internal sealed class ServerFinder(RaftSettings settings, IServerNodes nodes, string path, ServerTable table, ClusterDiscovery discovery)
+    : UntypedActor, IWithTimers
+{
+    /// <summary>How often to poll the list of nodes. For comparison, Akka.Cluster gossips once a second by default.</summary>
+    private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(250);
+
+    private static readonly TimeSpan LongestWait = TimeSpan.FromMinutes(1);
+
+    private readonly RaftServerLogger _logger = new(Context.GetLogger(), settings.ClusterId, settings.ServerId);
+    private int _turn;
+    private int _refusals;
+    private TimeSpan _nextReview;
+
+    public ITimerScheduler Timers { get; set; } = null!;
+
+    private TimeSpan Now => Context.System.Scheduler.HighResMonotonicClock;
+
+    protected override void PreStart() => Self.Tell(new PollNodes());
+
+    protected override void OnReceive(object message)
+    {
+        switch (message)
+        {
+            case PollNodes:
+                OnPoll();
+                break;
+            case StatusAnswer { Status: var answer }:
+                OnProbeAnswer(answer);
+                break;
+            case Answers answers:
+                OnAnswers(answers);
+                break;
+        }
+    }
+
+    private void OnPoll()
+    {
+        Timers.StartSingleTimer(nameof(PollNodes), new PollNodes(), Interval);
+        table.Update(nodes.Current());
+        foreach (var node in table.TakeDue(Now, Interval))
+        {
+            Context.ActorSelection(node + path).Tell(new GetStatus());
+        }
+
+        PublishFound();
+        if (Now >= _nextReview)
+        {
+            Context.Parent.Tell(new ReviewMembers(discovery.Found, settings.AutoJoin, _turn));
+        }
+    }
+
+    private void OnProbeAnswer(RaftStatus answer)
+    {
+        var address = Sender.Path.Address;
+        table.OnAnswer(address, answer, RaftMember.AddressIn(address, path), Now);
+        PublishFound();
+        if (table.Double is { IsOlder: true } other)
+        {
+            var why = $"the server at {other.Address} is already running with that id. Give each server its own id";
+            Context.Parent.Tell(new ServerRefused(new RaftConfigurationException("akka-raft.server-id", $"'{settings.ServerId}'", why)));
+            Context.Stop(Self);
+        }
+    }
+
+    private void PublishFound()
+    {
+        var found = table.Found;
+        if (found.Servers.SequenceEqual(discovery.Found.Servers))
+        {
+            return;
+        }
+
+        var news = found.Servers.Except(discovery.Found.Servers).Select(pair =>
+            $"{pair.Key} {(pair.Value.IsPresent ? "at" : "no longer at")} {pair.Value.Address}");
+        _logger.Finds(string.Join(", ", news));
+        discovery.Found = found;
+        _refusals = 0;
+        _nextReview = TimeSpan.Zero;
+    }
+
+    /// <summary>After a rejected change, backs off and tries another change.</summary>
+    private void OnAnswers(Answers answers)
+    {
+        foreach (var answer in answers.Items)
+        {
+            if (answer is not FailureAnswer)
+            {
+                _refusals = 0;
+                continue;
+            }
+
+            _turn++;
+            table.AskWaitingAgain();
+            _nextReview = Now + ServerTable.Backoff(Interval, _refusals, LongestWait);
+            _refusals++;
+        }
+    }
+
+    private sealed record PollNodes;
+}
+
+/// <summary>Asks the local server, if it is the leader, to propose the discovered membership changes.</summary>
+internal sealed record ReviewMembers(FoundServers Found, bool MayJoin, int Turn);

@@ -1,0 +1,59 @@
+using Akka.Actor;
+using AkkaRaft.Core;
+using AkkaRaft.Server.Protocol;
+
+namespace AkkaRaft.Server.Persistence;
+
+/// <summary>Detects a full disk before the journal does. The server then refuses new entries but keeps running.</summary>
+internal sealed class DiskMonitor(RaftSettings settings, ServerContext server)
+{
+    public static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
+
+    public bool IsFull { get; private set; }
+
+    public long? FreeBytes { get; private set; }
+
+    /// <summary>Measures free space in the background, since a stalled disk would block. Returns null if monitoring is off.</summary>
+    public static Task<DiskMeasured>? MeasureAsync(RaftSettings settings, bool wasFull) =>
+        settings is { MinFreeDiskBytes: > 0, DiskDirectory.Length: > 0 }
+            ? Task.Run(() => Measure(Path.GetFullPath(settings.DiskDirectory), settings.MinFreeDiskBytes, wasFull))
+            : null;
+
+    public void Measure() => MeasureAsync(settings, IsFull)?.PipeTo(server.Self);
+
+    public IReadOnlyList<RaftInput> OnMeasured(DiskMeasured disk)
+    {
+        FreeBytes = disk.FreeBytes;
+        server.StartTimer(nameof(MeasureDisk), new MeasureDisk(), Interval);
+        if (disk.IsFull == IsFull)
+        {
+            return [];
+        }
+
+        IsFull = disk.IsFull;
+        server.Logger.DiskSpaceChanged(server.CurrentTerm, IsFull, disk.Details);
+        return [new DiskSpaceChanged(server.Now, IsFull)];
+    }
+
+    /// <summary>Measures free space. To avoid flapping, a disk counts as full until its free space is 25% above the minimum.</summary>
+    private static DiskMeasured Measure(string directory, long minFree, bool wasFull)
+    {
+        try
+        {
+            // Only Windows requires the root of the drive.
+            var free = new DriveInfo(OperatingSystem.IsWindows() ? Path.GetPathRoot(directory)! : directory).AvailableFreeSpace;
+            var details = $"{directory} has {free >> 10} KiB free, and akka-raft.min-free-disk is {minFree >> 10} KiB";
+            var needed = wasFull ? minFree + (minFree / 4) : minFree;
+            return new DiskMeasured(free, free < needed, details);
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        {
+            return new DiskMeasured(null, wasFull, $"the free space in {directory} cannot be measured: {failure.Message}");
+        }
+    }
+}
+
+internal sealed record MeasureDisk;
+
+/// <summary><c>FreeBytes</c> is null if the measurement failed.</summary>
+internal sealed record DiskMeasured(long? FreeBytes, bool IsFull, string Details);

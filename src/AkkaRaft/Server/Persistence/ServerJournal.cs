@@ -1,0 +1,143 @@
+using System.Diagnostics;
+using Akka.Persistence;
+using AkkaRaft.Core;
+using AkkaRaft.Diagnostics;
+using AkkaRaft.Messages;
+using AkkaRaft.Server.Protocol;
+using AkkaRaft.Wire;
+
+namespace AkkaRaft.Server.Persistence;
+
+/// <summary>
+/// The books of the server's journal: which writes are pending, and which records a snapshot has made needless. The actor does the writing
+/// and deleting itself, through Akka.Persistence.
+/// </summary>
+internal sealed class ServerJournal(RaftSettings settings, ServerContext server, int stateFormat)
+{
+    // Records are deleted in small batches, because a deletion blocks writes.
+    private const int RecordsPerDeletion = 256;
+    private const long BytesPerDeletion = 1024 * 1024;
+
+    /// <summary>When the wait for the next write confirmation began. Null if metrics are off.</summary>
+    private TimeSpan? _progressAt;
+    private int _pendingTrims;
+
+    /// <summary>The data directory's random id. It must be durable before the server sends it to any peer.</summary>
+    public long Incarnation { get; set; } = Random.Shared.NextInt64(1, ProtoReader.MaxNumber);
+
+    /// <inheritdoc cref="JournalOwner.StateFormat" />
+    public int StateFormat => stateFormat;
+
+    public JournalExtent Extent { get; } = new();
+
+    public bool IsDeleting { get; private set; }
+
+    public int TrimWork => _pendingTrims + (IsDeleting ? 1 : 0);
+
+    public int PendingWrites { get; private set; }
+
+    /// <summary>How long the journal has confirmed nothing while writes were pending.</summary>
+    public TimeSpan Waited => PendingWrites > 0 && _progressAt is { } since ? server.Now - since : TimeSpan.Zero;
+
+    public PendingWrite BeginWrite(Persist persist)
+    {
+        var now = MeasuredNow();
+        if (PendingWrites == 0)
+        {
+            _progressAt = now;
+        }
+
+        PendingWrites++;
+        var span = server.Diagnostics.Traces.StartWrite(persist);
+        CrashPoint.Reached(CrashPoint.BeforePersist);
+        return new PendingWrite(persist, now, span);
+    }
+
+    /// <summary>Akka confirms the records of a write one by one, although they are written atomically.</summary>
+    public void OnWritten(PendingWrite write, long sequenceNr, object record)
+    {
+        Extent.Note(sequenceNr, record);
+        write.Confirmed++;
+        if (!write.IsComplete)
+        {
+            return;
+        }
+
+        PendingWrites--;
+        _progressAt = MeasuredNow();
+        if (write.BegunAt is { } since && _progressAt is { } now)
+        {
+            server.Diagnostics.Written(write.Persist, now - since);
+        }
+
+        RaftTracing.End(write.Span);
+        CrashPoint.Reached(CrashPoint.AfterPersist);
+    }
+
+    /// <summary>Returns the record to write.</summary>
+    public JournalOwner BeginOwnerWrite(long trimmedUpTo)
+    {
+        PendingWrites++;
+        return new JournalOwner(settings.ClusterId, settings.ServerId)
+        {
+            Incarnation = Incarnation,
+            TrimmedUpTo = trimmedUpTo,
+            StateFormat = stateFormat,
+        };
+    }
+
+    public void OnOwnerWritten(long sequenceNr, JournalOwner owner)
+    {
+        PendingWrites--;
+        Extent.Note(sequenceNr, owner);
+    }
+
+    /// <summary>Returns the record that marks the new trim point, or null if there is nothing to trim.</summary>
+    public JournalOwner? BeginTrim(Compact compact)
+    {
+        var upTo = Extent.TrimmableUpTo(compact.UpTo, compact.OldestBase);
+        if (upTo <= Extent.TrimmedUpTo)
+        {
+            return null;
+        }
+
+        CrashPoint.Reached(CrashPoint.BeforeJournalTrim);
+        _pendingTrims++;
+        return BeginOwnerWrite(upTo);
+    }
+
+    public void OnTrimPointWritten(long sequenceNr, JournalOwner trimPoint)
+    {
+        OnOwnerWritten(sequenceNr, trimPoint);
+        _pendingTrims--;
+    }
+
+    /// <summary>Returns the last sequence number of the next batch to delete, or null if nothing is left.</summary>
+    public long? NextDeletion()
+    {
+        CrashPoint.Reached(CrashPoint.AfterJournalTrim);
+        var upTo = Extent.TakeStep(Extent.TrimmedUpTo, RecordsPerDeletion, BytesPerDeletion);
+        IsDeleting = upTo is not null;
+        return upTo;
+    }
+
+    public void OnDeleted() => server.Problems.Clear(ProblemKind.JournalNotTrimmed);
+
+    /// <summary>Logs a failed deletion. No retry is needed, because the next trim deletes these records too.</summary>
+    public void OnNotDeleted(DeleteMessagesFailure failure)
+    {
+        IsDeleting = false;
+        server.Logger.NotTrimmed(server.CurrentTerm, failure.ToSequenceNr, failure.Cause);
+        server.Problems.Report(ProblemKind.JournalNotTrimmed, $"{server.Id} cannot trim its journal: {FailureText.Of(failure.Cause)}");
+    }
+
+    private TimeSpan? MeasuredNow() => RaftMetrics.WriteDuration.Enabled ? server.Now : null;
+}
+
+/// <summary>A write that the journal has not fully confirmed. <c>BegunAt</c> is null if metrics are off.</summary>
+internal sealed record PendingWrite(Persist Persist, TimeSpan? BegunAt, Activity? Span)
+{
+    public int Confirmed { get; set; }
+
+    public bool IsComplete => Confirmed == Persist.Events.Count;
+}

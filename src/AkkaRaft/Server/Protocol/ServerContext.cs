@@ -1,0 +1,106 @@
+using System.Runtime.Serialization;
+using Akka.Actor;
+using Akka.Event;
+using AkkaRaft.Core;
+using AkkaRaft.Core.Membership;
+using AkkaRaft.Diagnostics;
+
+namespace AkkaRaft.Server.Protocol;
+
+/// <summary>
+/// What the parts of a server share: a view of the protocol's state, the clock, the timers, the logger and the line to the supervisor. The
+/// parts only read the protocol. To change it, they return an input to the actor.
+/// </summary>
+internal sealed class ServerContext(IActorContext context, RaftSettings settings, ITimerScheduler timers)
+{
+    private readonly IActorRef _supervisor = context.Parent;
+    private RaftServer? _protocol;
+
+    public ServerId Id { get; } = settings.ServerId;
+
+    public IActorRef Self { get; } = context.Self;
+
+    public IScheduler Scheduler { get; } = settings.SchedulerOf(context.System);
+
+    public TimeSpan Now => Scheduler.HighResMonotonicClock;
+
+    public RaftServerLogger Logger { get; } = new(context.GetLogger(), settings.ClusterId, settings.ServerId);
+
+    public ServerDiagnostics Diagnostics { get; } = new(settings.ClusterId, settings.ServerId, settings.Protocol.MaxWriteStall)
+    {
+        CertificateExpiry = settings.Certificates.Min(certificate => (DateTimeOffset?)certificate.NotAfter),
+    };
+
+    public ReportedProblems Problems { get; } = new();
+
+    /// <summary>Whether the replay has ended, so that <see cref="Protocol"/> exists.</summary>
+    public bool IsOpen => _protocol is not null;
+
+    public RaftServer Protocol => _protocol ?? throw new InvalidOperationException("The server has not read its journal yet.");
+
+    /// <summary>The term for log lines during the replay.</summary>
+    public Term ReplayedTerm { private get; set; }
+
+    public Term CurrentTerm => _protocol?.CurrentTerm ?? ReplayedTerm;
+
+    public RaftRole Role => Protocol.Role;
+
+    public TimeSpan RoleSince { get; private set; }
+
+    public ServerId? Leader => Protocol.Leader;
+
+    public ClusterConfiguration Configuration => Protocol.Configuration;
+
+    public LogIndex LastLogIndex => Protocol.LastLogIndex;
+
+    public LogIndex CommitIndex => Protocol.CommitIndex;
+
+    public LogIndex LastApplied => Protocol.LastApplied;
+
+    /// <summary>The last entry in the latest snapshot, or 0.</summary>
+    public LogIndex SnapshotIndex => Protocol.Snapshot?.LastIncludedIndex ?? LogIndex.Zero;
+
+    public long History => Protocol.History;
+
+    public void Open(RaftServer protocol) => _protocol = protocol;
+
+    public void OnRoleChanged(RoleChanged changed)
+    {
+        RoleSince = Now;
+        Diagnostics.RoleChanged(changed);
+        Logger.RoleChanged(changed.Role, changed.Term, changed.Leader);
+    }
+
+    /// <summary>Sends the server a message later. It replaces a timer with the same key.</summary>
+    public void StartTimer(object key, object message, TimeSpan after) => timers.StartSingleTimer(key, message, after);
+
+    public void CancelTimer(object key) => timers.Cancel(key);
+
+    /// <summary>Logs why the server stops, and tells the supervisor whether a restart can help.</summary>
+    public void ReportFailure(string why, Exception cause, bool ofJournal = false)
+    {
+        Logger.Stops(CurrentTerm, why, cause);
+        var isFinal = cause is InvariantViolationException or DataDamagedException or SerializationException or RulesUnsupportedException;
+        _supervisor.Tell(isFinal ? new ServerRefused(cause) : new ServerFailed(why, ofJournal));
+    }
+
+    public void Refuse(string key, string value, string expected) => Refuse(new RaftConfigurationException(key, value, expected));
+
+    public void RefuseDamaged(string why, Exception? cause = null) => Refuse(new DataDamagedException(why, cause));
+
+    /// <summary>Stops the server for good, by throwing.</summary>
+    public void Refuse(Exception refusal)
+    {
+        _supervisor.Tell(new ServerRefused(refusal));
+        throw refusal;
+    }
+}
+
+/// <summary>The server stays stopped until an operator acts: its settings or its data are wrong, or an invariant is violated.</summary>
+internal sealed record ServerRefused(Exception Cause);
+
+/// <summary>The server failed and can be restarted.</summary>
+internal sealed record ServerFailed(string Why, bool OfJournal);
+
+/// <summary>Runs a function on the protocol between two inputs, and replies with its result.</summary>
+internal sealed record ReadCore(Func<RaftServer, object> Read) : INoSerializationVerificationNeeded;

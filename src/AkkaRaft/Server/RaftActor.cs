@@ -1,0 +1,605 @@
+using Akka.Actor;
+using Akka.Persistence;
+using AkkaRaft.Core;
+using AkkaRaft.Core.Log;
+using AkkaRaft.Core.Messages;
+using AkkaRaft.Diagnostics;
+using AkkaRaft.Messages;
+using AkkaRaft.Remoting;
+using AkkaRaft.Server.Monitoring;
+using AkkaRaft.Server.Peers;
+using AkkaRaft.Server.Persistence;
+using AkkaRaft.Server.Protocol;
+using AkkaRaft.Server.Requests;
+using AkkaRaft.Server.Snapshots;
+using AkkaRaft.Server.StateMachine;
+
+namespace AkkaRaft.Server;
+
+/// <summary>
+/// A Raft server. It turns messages into inputs for the protocol, <see cref="RaftServer"/>, and carries out the resulting effects. No other
+/// class steps the protocol: the parts below return inputs. The actor never blocks, so it keeps processing messages during disk writes.
+/// </summary>
+internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
+{
+    private readonly ServerContext _server;             // What all parts share: a view of the protocol, the clock and the logger.
+    private readonly ProtocolTimers _protocolTimers;    // Schedules election timeouts and heartbeats.
+    private readonly ServerJournal _journal;            // Tracks what is being written, and what can be trimmed.
+    private readonly DiskMonitor _disk;                 // Notices a full disk before the journal does.
+    private readonly PeerTransport _peers;              // Sends messages to other servers, and checks theirs.
+    private readonly ClientRequestHandler _requests;    // Batches client requests, and holds them until the protocol decides.
+    private readonly StateMachineDriver _stateMachine;  // Passes committed entries and queries to the user's code.
+    private readonly SnapshotCoordinator _snapshots;    // Takes, sends and stores snapshots.
+    private readonly ProblemMonitor _problems;          // Lists lasting problems, and sends clients away from an unfit server.
+    private readonly StatusReporter _status;            // Reports the server's status.
+    private readonly LeadershipAnnouncer _leadership;   // Tells the application when this server gains or loses leadership.
+    private readonly ServerStart _start;                // Prepares the protocol after the replay.
+
+    private readonly RaftOptions _options;
+    private bool _isFinishing;
+
+    public RaftActor(
+        RaftSettings settings, StateMachineFactory stateMachines, ClusterDiscovery? discovery, LeadershipFeed leadership,
+        ServerAvailability availability, string? lastFailure)
+    {
+        JournalPluginId = RaftJournal.WriterOf(Context.System, settings);
+        SnapshotPluginId = settings.SnapshotPluginId;
+        _options = settings.Protocol;
+        _server = new ServerContext(Context, settings, Timers);
+        _protocolTimers = new ProtocolTimers(_server, _options);
+        _journal = new ServerJournal(settings, _server, stateMachines.StateFormat);
+        _disk = new DiskMonitor(settings, _server);
+        _leadership = new LeadershipAnnouncer(_server, leadership);
+
+        var directory = new PeerDirectory(Context, settings, _server, discovery);
+        _peers = new PeerTransport(settings, _server, directory, _journal);
+
+        var reports = new StateReports(settings, _server, _peers, stateMachines);
+        _requests = new ClientRequestHandler(Context, settings, _server, _peers, stateMachines, reports);
+
+        var props = StateMachineActor.PropsOf(settings, stateMachines, _server.Diagnostics, availability);
+        var machine = Context.ActorOf(props, "state-machine");
+        Context.Watch(machine);
+        _stateMachine = new StateMachineDriver(machine, settings, _server, directory, reports, _requests);
+        _snapshots = new SnapshotCoordinator(Context, settings, _server, _peers, machine);
+        _problems = new ProblemMonitor(settings, _server, directory, _stateMachine, availability, Context.System.Scheduler);
+        _status = new StatusReporter(settings, _server, _journal, _disk, _peers, _stateMachine, _snapshots, _problems, lastFailure);
+
+        var replay = new JournalReplay(settings, _journal, _server);
+        _start = new ServerStart(Context, settings, _server, _journal, replay, _peers, stateMachines, machine, _snapshots.StoreActor);
+
+        Recover<JournalOwner>(owner => replay.Replay(LastSequenceNr, owner));
+        Recover<RaftEvent>(record => replay.Replay(LastSequenceNr, record));
+        Recover<RecoveryCompleted>(_ => Enter(_start.OnReplayed(LastSequenceNr)));
+        Opening();
+    }
+
+    public override string PersistenceId => _server.Id.Value;
+
+    /// <summary>Akka's snapshot store is not used: a Raft snapshot is a file that can be sent to a peer in chunks.</summary>
+    public override Recovery Recovery => new(SnapshotSelectionCriteria.None);
+
+    public ITimerScheduler Timers { get; set; } = null!;
+
+    // The roles, as in figure 2 of the Raft paper.
+
+    private void Follower()
+    {
+        Command<PeerMessage<AppendEntries>>(OnPeerMessage);
+        Command<PeerMessage<InstallSnapshot>>(OnPeerMessage);
+        Command<PeerMessage<PreVote>>(OnPeerMessage);
+        Command<PeerMessage<RequestVote>>(OnPeerMessage);
+        Command<PeerMessage<TimeoutNow>>(OnPeerMessage);
+        Command<PeerMessage<ReadIndexReply>>(OnPeerMessage);
+        Command<ElectionTimeout>(OnTimer);
+        InEveryRole();
+    }
+
+    /// <summary>Asks whether it could win an election, without raising its term (dissertation, section 9.6).</summary>
+    private void PreCandidate()
+    {
+        Command<PeerMessage<PreVoteReply>>(OnPeerMessage);
+        Command<PeerMessage<AppendEntries>>(OnPeerMessage);
+        Command<PeerMessage<InstallSnapshot>>(OnPeerMessage);
+        Command<PeerMessage<PreVote>>(OnPeerMessage);
+        Command<PeerMessage<RequestVote>>(OnPeerMessage);
+        Command<ElectionTimeout>(OnTimer);
+        InEveryRole();
+    }
+
+    private void Candidate()
+    {
+        Command<PeerMessage<RequestVoteReply>>(OnPeerMessage);
+        Command<PeerMessage<AppendEntries>>(OnPeerMessage);
+        Command<PeerMessage<InstallSnapshot>>(OnPeerMessage);
+        Command<PeerMessage<PreVote>>(OnPeerMessage);
+        Command<PeerMessage<RequestVote>>(OnPeerMessage);
+        Command<ElectionTimeout>(OnTimer);
+        InEveryRole();
+    }
+
+    private void Leader()
+    {
+        Command<PeerMessage<AppendEntriesReply>>(OnPeerMessage);
+        Command<PeerMessage<InstallSnapshotReply>>(OnPeerMessage);
+        Command<PeerMessage<ReadIndexRequest>>(OnPeerMessage);
+        Command<PeerMessage<PreVote>>(OnPeerMessage);
+        Command<PeerMessage<RequestVote>>(OnPeerMessage);
+        Command<HeartbeatDue>(OnTimer);
+        Command<CommitNoticeDue>(OnTimer);
+
+        // A leader uses this timeout to check that it still hears from a quorum.
+        Command<ElectionTimeout>(OnTimer);
+
+        // In this term, these would mean that there are two leaders. The protocol then stops the server.
+        Command<PeerMessage<AppendEntries>>(OnPeerMessage);
+        Command<PeerMessage<InstallSnapshot>>(OnPeerMessage);
+        InEveryRole();
+    }
+
+    private void InEveryRole()
+    {
+        // From clients.
+        Command<ClientMessage>(OnClientMessage);
+        Command<GetStatus>(request => _status.OnGetStatus(request, Sender));
+        Command<TakeSnapshotRequest>(OnTakeSnapshot);
+        Command<FormClusterRequest>(OnFormCluster);
+
+        // From the state machine, the snapshot store and the journal.
+        Command<EntriesApplied>(OnApplied);
+        Command<IMonitorMessage>(OnMonitorMessage);
+        Command<Terminated>(_ => throw new InvalidOperationException("The state machine's actor has stopped."));
+        Command<ISnapshotOutcome>(outcome => Step(_snapshots.OnOutcome(outcome)));
+        Command<DeleteMessagesSuccess>(_ => OnDeleted());
+        Command<DeleteMessagesFailure>(_journal.OnNotDeleted);
+        Command<DiskMeasured>(disk => Step(_disk.OnMeasured(disk)));
+        Command<MeasureDisk>(_ => _disk.Measure());
+
+        // From peers, and from servers that are about to become peers.
+        Command<PeerMessage>(OnOtherPeerMessage);
+        Command<ConnectionEnded>(ended => Step(_peers.OnConnectionEnded(ended)));
+        Command<StatusAnswer>(answer => Step(_requests.Members.OnStatus(answer)));
+        Command<ProbeAgain>(_ => Step(_requests.Members.Probe()));
+        Command<ReviewMembers>(review => Step(_requests.Members.OnReview(review, Sender)));
+        Command<AskedLongEnough>(_ => _start.AskAgain());
+
+        // Any other tick belongs to a former role.
+        Command<ReadsTimeout>(OnTimer);
+        Command<TimerTick>(_ => { });
+
+        // From the supervisor and the dashboard.
+        Command<PrepareToStop>(_ => BeginStop());
+        Command<TransferEnded>(_ => FinishWrites());
+        Command<ReadCore>(request => Sender.Tell(request.Read(_server.Protocol)));
+    }
+
+    // From messages to inputs.
+
+    private void OnPeerMessage(PeerMessage received)
+    {
+        if (_peers.AcceptsFrom(received, Sender))
+        {
+            Deliver(received);
+        }
+    }
+
+    /// <summary>A message that the role has no use for still counts as contact, and may reveal a newer term.</summary>
+    private void OnOtherPeerMessage(PeerMessage received)
+    {
+        if (_peers.AcceptsFrom(received, Sender) && _peers.ConcernsEveryRole(received))
+        {
+            Deliver(received);
+        }
+    }
+
+    private void Deliver(PeerMessage received)
+    {
+        _server.Diagnostics.Traces.Begin(received.TraceParent);
+        Step(_peers.InputFor(received));
+        _server.Diagnostics.Traces.End();
+    }
+
+    private void OnTimer(TimerTick tick)
+    {
+        if (_protocolTimers.Accept(tick))
+        {
+            Step(new TimerElapsed(_server.Now, tick.Timer));
+        }
+    }
+
+    private void OnClientMessage(ClientMessage message)
+    {
+        Step(_requests.Receive(message, Sender));
+        if (_requests.IsBatchComplete)
+        {
+            SubmitBatch();
+        }
+
+        _requests.Pending.Flush();
+    }
+
+    private void SubmitBatch()
+    {
+        if (_requests.TakeProposals() is { } batch)
+        {
+            _server.Diagnostics.Traces.Begin(batch.Traces, first: _server.LastLogIndex.Next);
+            Step(batch.Input);
+            _server.Diagnostics.Traces.End(last: _server.LastLogIndex);
+        }
+
+        Step(_requests.TakeReads());
+    }
+
+    private void OnTakeSnapshot(TakeSnapshotRequest request)
+    {
+        var denial = _requests.Access.WhyDenied(request);
+        if (denial is null && _snapshots.Lacks(request.Covering))
+        {
+            Step(new SnapshotWanted(_server.Now));
+        }
+
+        // A denial without a detail is temporary, and the client asks again.
+        _status.Answer(request, Sender, denial?.Detail);
+    }
+
+    private void OnFormCluster(FormClusterRequest request)
+    {
+        var refusal = _start.WhyNotForm(request.Absent);
+        if (refusal is null && _server.Protocol.Formation is not null)
+        {
+            Step(new FormCluster(_server.Now, request.Absent));
+        }
+
+        _status.Answer(request, Sender, refusal);
+    }
+
+    private void OnApplied(EntriesApplied applied)
+    {
+        Step(new Applied(_server.Now, applied.UpTo));
+        Step(_stateMachine.OnApplied(applied));
+        _leadership.AnnounceIfReady();
+        ReportIfFinished();
+    }
+
+    /// <summary>These messages include a tick each second, which is often enough for the log.</summary>
+    private void OnMonitorMessage(IMonitorMessage message)
+    {
+        Step(_stateMachine.OnMessage(message));
+        _problems.LogChanges();
+    }
+
+    // From inputs to effects.
+
+    private void Step(IReadOnlyList<RaftInput> inputs)
+    {
+        for (var i = 0; i < inputs.Count; i++)
+        {
+            Step(inputs[i]);
+        }
+    }
+
+    private void Step(RaftInput input)
+    {
+        IReadOnlyList<RaftEffect> effects;
+        try
+        {
+            effects = _server.Protocol.Step(input);
+        }
+        catch (InvariantViolationException cause)
+        {
+            _server.ReportFailure(cause.Message, cause);
+            throw;
+        }
+
+        for (var i = 0; i < effects.Count; i++)
+        {
+            CarryOut(effects[i]);
+        }
+
+        // The effects only collect their replies, so that each client gets one message.
+        _requests.Pending.Flush();
+        _problems.UpdateAvailability();
+        _status.PublishMetricsIfDue();
+    }
+
+    private void CarryOut(RaftEffect effect)
+    {
+        switch (effect)
+        {
+            case Persist persist:
+                Write(persist);
+                break;
+            case Send send:
+                _peers.Send(send.Message);
+                break;
+            case Apply apply:
+                _stateMachine.Apply(apply.Entries, _requests.Pending.Commit(apply));
+                break;
+            case Serve serve:
+                _stateMachine.Serve(serve.ReadIndex, _requests.Serve(serve.Request));
+                break;
+            case Reply reply:
+                _requests.Pending.Fail(reply.Request, reply.Failure);
+                break;
+            case Done done:
+                _requests.Pending.Complete(done.Request);
+                break;
+            case Forward forward:
+                _requests.Pending.Forward(forward.Request, forward.Leader);
+                break;
+            case SetTimer timer:
+                _protocolTimers.Set(timer.Timer, timer.After);
+                break;
+            case RoleChanged changed:
+                ChangeRole(changed);
+                break;
+            case TakeSnapshot take:
+                _snapshots.Capture(take);
+                break;
+            case RestoreSnapshot restore:
+                _stateMachine.Restore(restore.Snapshot);
+                break;
+            case SendSnapshotChunk chunk:
+                _snapshots.ReadChunk(chunk);
+                break;
+            case StoreSnapshotChunk store:
+                _snapshots.Store(store);
+                break;
+            case Compact compact:
+                _snapshots.Free(compact);
+                Trim(compact);
+                break;
+            case Joined joined:
+                _start.OnJoined(joined);
+                break;
+            case FormationChanged formation:
+                _server.Logger.Waits(_server.CurrentTerm, FormationText.Of(_server.Id, formation.Status));
+                break;
+            case OtherHistoryFound found:
+                _server.Logger.OtherHistory(_server.CurrentTerm, found.Other, _server.History);
+                break;
+            default:
+                throw new InvariantViolationException($"RaftActor has no handler for the effect {effect.GetType().Name}.");
+        }
+    }
+
+    private void ChangeRole(RoleChanged changed)
+    {
+        _server.OnRoleChanged(changed);
+        _protocolTimers.OnRoleChanged();
+        _leadership.OnRoleChanged(changed);
+        _stateMachine.OnRoleChanged();
+        if (_isFinishing)
+        {
+            return;
+        }
+
+        Become(changed.Role switch
+        {
+            RaftRole.Follower => Follower,
+            RaftRole.PreCandidate => PreCandidate,
+            RaftRole.Candidate => Candidate,
+            RaftRole.Leader => Leader,
+            _ => throw new InvariantViolationException($"There is no role {changed.Role}."),
+        });
+    }
+
+    // The journal.
+
+    private void Write(Persist persist)
+    {
+        var write = _journal.BeginWrite(persist);
+        PersistAllAsync<object>(persist.Events, record =>
+        {
+            _journal.OnWritten(write, LastSequenceNr, record);
+            if (write.IsComplete)
+            {
+                Step(new Persisted(_server.Now, persist.Sequence));
+                ReportIfFinished();
+            }
+        });
+    }
+
+    /// <summary>Deletes old records. Persists the trim point first, so that a replay does not mistake the gap for data loss.</summary>
+    private void Trim(Compact compact)
+    {
+        if (_journal.BeginTrim(compact) is not { } trimPoint)
+        {
+            return;
+        }
+
+        PersistAsync(trimPoint, record =>
+        {
+            _journal.OnTrimPointWritten(LastSequenceNr, record);
+            if (!_journal.IsDeleting)
+            {
+                DeleteNextBatch();
+            }
+
+            ReportIfFinished();
+        });
+    }
+
+    private void OnDeleted()
+    {
+        _journal.OnDeleted();
+        DeleteNextBatch();
+    }
+
+    private void DeleteNextBatch()
+    {
+        if (_journal.NextDeletion() is { } upTo)
+        {
+            DeleteMessages(upTo);
+        }
+    }
+
+    // Starting.
+
+    private void Enter(StartPhase phase)
+    {
+        switch (phase)
+        {
+            case StartPhase.OpeningSnapshots:
+                Become(Opening);
+                break;
+            case StartPhase.WritingOwner:
+                Become(Opening);
+                PersistAsync(_journal.BeginOwnerWrite(trimmedUpTo: 0), OnOwnerWritten);
+                break;
+            case StartPhase.Asking:
+                Become(Asking);
+                break;
+            case StartPhase.Ready:
+                StartProtocol();
+                break;
+        }
+    }
+
+    /// <summary>Stashes messages until the snapshots are open and the journal names its owner.</summary>
+    private void Opening()
+    {
+        Command<SnapshotsOpened>(opened => Enter(_start.OnSnapshotsOpened(opened)));
+        Command<GetStatus>(request => _status.OnGetStatus(request, Sender), _ => _server.IsOpen);
+        CommandAny(_ => Stash.Stash());
+    }
+
+    private void OnOwnerWritten(JournalOwner owner)
+    {
+        _journal.OnOwnerWritten(LastSequenceNr, owner);
+        Enter(_start.AskForPromises());
+    }
+
+    /// <summary>Asks the peers which term and index this server last acknowledged, to detect an outdated data directory.</summary>
+    private void Asking()
+    {
+        Command<PeerMessage>(received => Enter(_start.OnPeerMessage(received, Sender)));
+        Command<AskedLongEnough>(_ => StartWithoutAllAnswers());
+        Command<GetStatus>(request => _status.OnGetStatus(request, Sender));
+        CommandAny(_ => Stash.Stash());
+    }
+
+    private void StartWithoutAllAnswers()
+    {
+        StartProtocol();
+        _start.AskAgain();
+    }
+
+    private void StartProtocol()
+    {
+        Become(Follower);
+        Context.System.EventStream.Subscribe(Self, typeof(ConnectionEnded));
+        Step(new Started(_server.Now));
+        _start.OnStarted();
+        _disk.Measure();
+        if (_start.HasUnfinishedTrim)
+        {
+            DeleteNextBatch();
+        }
+
+        _stateMachine.Start();
+        Stash.UnstashAll();
+    }
+
+    // Stopping.
+
+    private void BeginStop()
+    {
+        if (_requests.IsClosed)
+        {
+            return;
+        }
+
+        _server.Logger.StopsOnPurpose(_server.CurrentTerm);
+        SubmitBatch();
+        _requests.Close();
+        if (_server.Role != RaftRole.Leader)
+        {
+            FinishWrites();
+            return;
+        }
+
+        // The callback runs during a step. It only sends a message, so that the step's remaining writes are issued before FinishWrites.
+        var transfer = _requests.Pending.Add(new OwnRequest(_ => Self.Tell(new TransferEnded())));
+        Timers.StartSingleTimer(nameof(PrepareToStop), new TransferEnded(), 2 * _options.ElectionTimeoutMax);
+        Step(new TransferLeadership(_server.Now, transfer, Target: null, Forwarded: true));
+    }
+
+    /// <summary>Waits for pending writes before stopping. Stopping a persistent actor at once would discard its queued writes.</summary>
+    private void FinishWrites()
+    {
+        _isFinishing = true;
+        Timers.StartSingleTimer(nameof(PrepareToStop), new WritesTakeTooLong(), _options.MaxWriteStall);
+        Become(Finishing);
+        ReportIfFinished();
+    }
+
+    /// <summary>Completes pending work before stopping. Write confirmations need no handler: Akka.Persistence processes them.</summary>
+    private void Finishing()
+    {
+        Command<EntriesApplied>(OnApplied);
+        Command<GetStatus>(request => _status.OnGetStatus(request, Sender));
+        Command<ClientMessage>(OnClientMessage);
+        Command<WritesTakeTooLong>(_ => StopUnfinished());
+        CommandAny(_ => { });
+    }
+
+    private void ReportIfFinished()
+    {
+        if (_isFinishing && _journal.PendingWrites == 0 && _server.LastApplied == _server.CommitIndex)
+        {
+            Context.Parent.Tell(new ReadyToStop());
+        }
+    }
+
+    private void StopUnfinished()
+    {
+        _server.Logger.StopsUnfinished(_server.CurrentTerm, _journal.PendingWrites, _options.MaxWriteStall);
+        Context.Parent.Tell(new ReadyToStop());
+    }
+
+    protected override void PostStop()
+    {
+        _protocolTimers.CancelAll();
+        _leadership.End();
+        _server.Diagnostics.Dispose();
+        base.PostStop();
+    }
+
+    // Failures. The supervisor restarts the server from its journal.
+
+    /// <summary>The failure of a child stops the server too.</summary>
+    protected override SupervisorStrategy SupervisorStrategy() => new OneForOneStrategy(cause =>
+    {
+        _server.ReportFailure($"{cause.GetType().Name}: {FailureText.Of(cause)}", cause);
+        return Directive.Escalate;
+    });
+
+    protected override void OnPersistFailure(Exception cause, object @event, long sequenceNr)
+    {
+        _server.ReportFailure($"a write to the journal failed: {FailureText.Of(cause)}", cause, ofJournal: true);
+        base.OnPersistFailure(cause, @event, sequenceNr);
+    }
+
+    protected override void OnPersistRejected(Exception cause, object @event, long sequenceNr)
+    {
+        _server.ReportFailure($"the journal rejected a write: {FailureText.Of(cause)}", cause, ofJournal: true);
+        base.OnPersistRejected(cause, @event, sequenceNr);
+
+        // Akka does not stop the actor after a rejected write. Stop it here, because its state no longer matches the journal.
+        Context.Stop(Self);
+    }
+
+    protected override void OnRecoveryFailure(Exception reason, object? message = null)
+    {
+        _start.OnReplayFailed(reason);
+        base.OnRecoveryFailure(reason, message);
+    }
+
+    private sealed record TransferEnded;
+
+    private sealed record WritesTakeTooLong;
+}
+
+/// <summary>Tells the server to hand over its leadership, finish its writes, and then send <see cref="ReadyToStop"/>.</summary>
+internal sealed record PrepareToStop;

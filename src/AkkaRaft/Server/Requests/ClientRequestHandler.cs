@@ -1,0 +1,249 @@
+using System.Diagnostics;
+using System.Runtime.Serialization;
+using Akka.Actor;
+using AkkaRaft.Core;
+using AkkaRaft.Core.Log;
+using AkkaRaft.Diagnostics;
+using AkkaRaft.Dispatch;
+using AkkaRaft.Messages;
+using AkkaRaft.Server.Peers;
+using AkkaRaft.Server.Protocol;
+using AkkaRaft.Server.StateMachine;
+
+namespace AkkaRaft.Server.Requests;
+
+/// <summary>
+/// Checks client requests, and turns them into inputs for the protocol. It batches the proposals and queries that are in the mailbox, so
+/// that they share one write and one round of replication.
+/// </summary>
+internal sealed class ClientRequestHandler(
+    IActorContext context, RaftSettings settings, ServerContext server, PeerTransport peers, StateMachineFactory stateMachines,
+    StateReports reports)
+{
+    private readonly List<ProposeRequest> _proposals = [];
+    private readonly List<QueryRequest> _queries = [];
+    private int _received;
+
+    public PendingRequests Pending { get; } = new(settings, server, peers.Directory);
+
+    public MemberChanges Members => field ??= new(context, settings, server, peers.Directory, Pending, reports);
+
+    public StateMachineDecisions Decisions => field ??= new(settings, server, reports, Pending);
+
+    public AccessControl Access => field ??= new(server, stateMachines, reports, Pending);
+
+    public bool IsClosed { get; private set; }
+
+    /// <summary>Whether to submit the batch now, because it is full or no further request is waiting.</summary>
+    public bool IsBatchComplete => _received >= settings.Protocol.MaxBatchEntries || !GuardedMessageQueue.HasRequests(context);
+
+    /// <summary>Adds proposals and queries to the batch. Returns the inputs for the other requests, which do not wait.</summary>
+    public IReadOnlyList<RaftInput> Receive(ClientMessage message, IActorRef client)
+    {
+        // Refused requests count too, or a flood of them would delay the batch forever.
+        _received += Math.Max(1, message.Requests.Count);
+
+        // A forwarded message keeps the client as its sender, so the forwarding server's address cannot be checked.
+        if (message.Forwarding is not null && !peers.Filter.Accepts(message.Forwarding))
+        {
+            return [];
+        }
+
+        List<RaftInput> inputs = [];
+        foreach (var request in message.Requests)
+        {
+            var received = request with { Client = client, IsForwarded = message.Forwarding is not null };
+            inputs.AddRange(Add(received, message));
+        }
+
+        return inputs;
+    }
+
+    /// <summary>
+    /// Validates the batched proposals, and returns null if there are none. Validation happens here, not on arrival, because only a leader
+    /// validates and this server may have become leader in the meantime.
+    /// </summary>
+    public ProposalBatch? TakeProposals()
+    {
+        _received = 0;
+        if (_proposals.Count == 0)
+        {
+            return null;
+        }
+
+        var now = server.Now;
+        var isLeader = server.Role == RaftRole.Leader;
+        List<ActivityContext> traces = [];
+        List<Proposal> proposals = new(_proposals.Count);
+        foreach (var request in _proposals)
+        {
+            if (isLeader && WhyRejected(request) is { } denial)
+            {
+                Pending.Refuse(request, denial.Reason, denial.Detail);
+                continue;
+            }
+
+            if (isLeader && StartReplicationSpan(request) is { } span)
+            {
+                request.Span = span;
+                traces.Add(span.Context);
+            }
+
+            request.SubmittedAt = now;
+            proposals.Add(new Proposal(Pending.Add(request), Access.EntryFor(request), request.IsForwarded));
+        }
+
+        _proposals.Clear();
+        return new ProposalBatch(new Propose(now, proposals), traces);
+    }
+
+    /// <summary>Returns one read for each kind of batched query.</summary>
+    public IReadOnlyList<RaftInput> TakeReads()
+    {
+        if (_queries.Count == 0)
+        {
+            return [];
+        }
+
+        List<RaftInput> reads = [];
+        foreach (var same in _queries.GroupBy(query => (query.Consistency, query.IsForwarded)))
+        {
+            var level = same.Key.Consistency;
+            var id = Pending.Add(same.ToList());
+            var isForwarded = same.Key.IsForwarded;
+            reads.Add(new Read(server.Now, id, isForwarded) { Consistency = level.Kind, MaxAge = level.MaxAge, Index = level.Index });
+        }
+
+        _queries.Clear();
+        return reads;
+    }
+
+    /// <summary>Returns the queries of a read that the state machine may now serve.</summary>
+    public List<QueryRequest> Serve(RequestId read)
+    {
+        var queries = Pending.Serve(read);
+        Access.OnServed(queries[0].Consistency);
+        return queries;
+    }
+
+    /// <summary>Rejects all later requests.</summary>
+    public void Close() => IsClosed = true;
+
+    private IReadOnlyList<RaftInput> Add(ClientRequest request, ClientMessage message)
+    {
+        if ((WhyNotHere(message) ?? Access.WhyDenied(request)) is { } denial)
+        {
+            Pending.Refuse(request, denial.Reason, denial.Detail);
+            return [];
+        }
+
+        switch (request)
+        {
+            case ProposeRequest { Entry: SessionCommand or Command or CloseSession } proposal:
+                _proposals.Add(proposal);
+                return [];
+            case ProposeRequest { Entry: OpenSession open } proposal:
+                _proposals.Add(proposal with { Entry = open with { Id = new SessionId(settings.NewId()) } });
+                return [];
+            case QueryRequest when _queries.Count + Pending.Queries >= settings.Protocol.MaxPendingReads:
+                Pending.Refuse(request, RejectionReason.Overloaded);
+                return [];
+            case QueryRequest query:
+                _queries.Add(Access.Guard(query));
+                return [];
+            case ProposeRequest { Entry: SkipEntry or ActivateRules or CompareStates } decision:
+                return Decisions.Submit(decision);
+            case TransferRequest transfer:
+                return [new TransferLeadership(server.Now, Pending.Add(transfer), transfer.Target, transfer.IsForwarded)];
+            case ChangeMembersRequest change:
+                return Members.Submit(change);
+            default:
+                Pending.Refuse(request, RejectionReason.InvalidCommand, "a client cannot propose this kind of entry");
+                return [];
+        }
+    }
+
+    /// <summary>Returns why this server handles none of a message's requests, or null.</summary>
+    private Denial? WhyNotHere(ClientMessage message)
+    {
+        if (message.ClusterId.Length > 0 && message.ClusterId != settings.ClusterId)
+        {
+            return new(RejectionReason.WrongCluster, $"its cluster is '{settings.ClusterId}', but the client's is '{message.ClusterId}'");
+        }
+
+        if (message.History != 0 && server.History != 0 && message.History != server.History)
+        {
+            return new(RejectionReason.OtherHistory, $"its history is {server.History:x}, but the client's is {message.History:x}");
+        }
+
+        return IsClosed ? new(RejectionReason.ShuttingDown) : null;
+    }
+
+    private Activity? StartReplicationSpan(ProposeRequest request) => RaftTracing.Read(request.TraceParent) is { } parent
+        ? RaftTracing.Start("raft.replicate", ActivityKind.Server, parent, server.Diagnostics)
+        : null;
+
+    /// <summary>Keeps commands that cannot be applied out of the log. The protocol rejects those that are too large.</summary>
+    private Denial? WhyRejected(ProposeRequest request)
+    {
+        if (reports.Failure is { } failure)
+        {
+            return new Denial(RejectionReason.StateMachineFailed, failure.ToString());
+        }
+
+        var command = (request.Entry as SessionCommand)?.Command ?? request.Entry as Command;
+        if (command is null || command.Data.Length > settings.Protocol.MaxCommandBytes)
+        {
+            return null;
+        }
+
+        try
+        {
+            request.Decoded = stateMachines.Decode(command, isCommand: true);
+            return stateMachines.Accepts(request.Decoded).Reason is { } reason
+                ? new Denial(RejectionReason.InvalidCommand, FailureText.Shortened(reason))
+                : WhyRulesForbid(request.Decoded);
+        }
+        catch (Exception cause) when (ReplicatedState.IsOutOfMemory(cause))
+        {
+            return new Denial(RejectionReason.Overloaded, "the leader ran out of memory while reading the command");
+        }
+        catch (SerializationException cause)
+        {
+            var reason = cause is UnknownTypeException ? RejectionReason.InvalidCommand : RejectionReason.Unreadable;
+            return new Denial(reason, FailureText.Of(cause));
+        }
+        catch (Exception cause)
+        {
+            // This runs in the leader's actor, which must not stop because of a user's mistake.
+            var why = $"checking {request.Decoded?.GetType()} failed: {cause.GetType()}: {FailureText.Of(cause)}";
+            return new Denial(RejectionReason.InvalidCommand, why);
+        }
+    }
+
+    private Denial? WhyRulesForbid(object command)
+    {
+        // Clients must retry while a new cluster activates the latest rules, or while a new leader finds out which rules are active.
+        var required = stateMachines.RulesFor(command);
+        var active = reports.Applied.RulesVersion;
+        var isNew = reports.Applied.LastCommand == LogIndex.Zero && server.Now - server.RoleSince < StateReports.Interval;
+        if ((isNew && settings.ActivateRules && stateMachines.LatestRulesVersion > active) || (required > active && !reports.IsCurrent))
+        {
+            return new Denial(RejectionReason.LeaderNotReady);
+        }
+
+        if (required <= active)
+        {
+            return null;
+        }
+
+        var why = $"{command.GetType().Name} requires version {required} of the state machine's rules, but version {active} is active";
+        return new Denial(RejectionReason.InvalidCommand, why);
+    }
+}
+
+/// <summary>The proposals of one batch, and the traces of those that are sampled.</summary>
+internal readonly record struct ProposalBatch(Propose Input, IReadOnlyList<ActivityContext> Traces);
+
+/// <summary>Why a request is refused before it reaches the protocol.</summary>
+internal sealed record Denial(RejectionReason Reason, string? Detail = null);

@@ -1,0 +1,138 @@
+using Akka.Actor;
+using AkkaRaft.Core;
+using AkkaRaft.Core.Membership;
+using AkkaRaft.Messages;
+using AkkaRaft.Server.Peers;
+using AkkaRaft.Server.Protocol;
+using AkkaRaft.Server.StateMachine;
+
+namespace AkkaRaft.Server.Requests;
+
+/// <summary>Handles membership changes. The leader asks each new member for its status before it appends the change.</summary>
+internal sealed class MemberChanges(
+    IActorContext context, RaftSettings settings, ServerContext server, PeerDirectory directory, PendingRequests pending,
+    StateReports reports)
+{
+    private readonly Dictionary<ServerId, RaftStatus> _answers = [];
+    private readonly Dictionary<long, RaftMember> _unanswered = [];
+    private ChangeMembersRequest? _probed;
+    private TimeSpan _deadline;
+    private long _lastProbe;
+
+    private List<RaftMember> KnownMembers => [.. directory.Members().Where(member => member.Address.Length > 0)];
+
+    public IReadOnlyList<RaftInput> Submit(ChangeMembersRequest request)
+    {
+        RaftMember[] candidates = [.. request.Changes.Select(MemberChecks.Candidate).OfType<RaftMember>()];
+        if (candidates.Length == 0 || server.Role != RaftRole.Leader)
+        {
+            return [new ChangeMembers(server.Now, pending.Add(request), request.Changes, request.IsForwarded)];
+        }
+
+        if (_probed is not null)
+        {
+            Refuse(request, RejectionReason.ChangeInProgress, "the leader is still checking the servers in an earlier membership change");
+            return [];
+        }
+
+        if (candidates.Select(WhyNoAddress).OfType<string>().FirstOrDefault() is { } why)
+        {
+            Refuse(request, RejectionReason.InvalidChange, why);
+            return [];
+        }
+
+        var isShorter = request.ProbeTime > TimeSpan.Zero && request.ProbeTime < settings.MemberProbeTimeout;
+        _deadline = server.Now + (isShorter ? request.ProbeTime : settings.MemberProbeTimeout);
+        _probed = request;
+        _answers.Clear();
+        _unanswered.Clear();
+        foreach (var candidate in candidates)
+        {
+            _lastProbe++;
+            _unanswered.Add(_lastProbe, candidate);
+        }
+
+        return Probe();
+    }
+
+    /// <summary>Submits the next change that discovery calls for, if this server leads and no other change is under way.</summary>
+    public IReadOnlyList<RaftInput> OnReview(ReviewMembers review, IActorRef finder)
+    {
+        if (server.Role != RaftRole.Leader || _probed is not null || pending.HasMemberChange)
+        {
+            return [];
+        }
+
+        var change = review.Found.ChangeTo(server.Configuration, review.MayJoin, review.Turn);
+        return change is null ? [] : Submit(new ChangeMembersRequest([change]) { Id = review.Turn, Client = finder });
+    }
+
+    /// <summary>Asks the new members for their status, and keeps asking, because a node that is still starting drops messages.</summary>
+    public IReadOnlyList<RaftInput> Probe()
+    {
+        var left = _deadline - server.Now;
+        if (_probed is null || left <= TimeSpan.Zero || server.Role != RaftRole.Leader)
+        {
+            return Decide();
+        }
+
+        foreach (var (id, candidate) in _unanswered)
+        {
+            context.ActorSelection(candidate.ContactPath).Tell(new GetStatus { Id = id }, server.Self);
+        }
+
+        var interval = settings.Protocol.ElectionTimeoutMax;
+        server.StartTimer(nameof(ProbeAgain), new ProbeAgain(), left < interval ? left : interval);
+        return [];
+    }
+
+    /// <summary>Records a new member's status. Ignores the answer if the member is still persisting its data directory's id.</summary>
+    public IReadOnlyList<RaftInput> OnStatus(StatusAnswer answer)
+    {
+        if (answer.Status is not { Incarnation: 0, Down: null } && _unanswered.Remove(answer.Id, out var candidate))
+        {
+            _answers[candidate.Id] = answer.Status;
+        }
+
+        return _unanswered.Count == 0 ? Decide() : [];
+    }
+
+    private string? WhyNoAddress(RaftMember candidate) => MemberChecks.WhyNoAddress(candidate, KnownMembers, directory.Protocol);
+
+    private IReadOnlyList<RaftInput> Decide()
+    {
+        if (_probed is not { } request)
+        {
+            return [];
+        }
+
+        _probed = null;
+        var rules = Math.Max(reports.Applied.RulesVersion, server.Protocol.UnappliedRules);
+        var refusals = request.Changes.Select(
+            one => MemberChecks.WhyRefused(one, _answers.GetValueOrDefault(one.Id), settings, server, rules));
+        if (server.Role == RaftRole.Leader && refusals.OfType<string>().FirstOrDefault() is { } why)
+        {
+            Refuse(request, _unanswered.Count == 0 ? RejectionReason.InvalidChange : RejectionReason.MemberUnresponsive, why);
+            return [];
+        }
+
+        var changes = request.Changes.Select(one =>
+            one is AddMember add && _answers.TryGetValue(add.Id, out var status) ? add with { Incarnation = status.Incarnation } : one);
+
+        // A new member has no configured addresses for the others, so the log must contain them all.
+        var missingAddresses =
+            from member in request.Changes.Any(one => one is AddMember) ? KnownMembers : []
+            where !server.Configuration.Addresses.ContainsKey(member.Id) && request.Changes.All(one => one.Id != member.Id)
+            select new MoveMember(member.Id, member.Address);
+        return [new ChangeMembers(server.Now, pending.Add(request), [.. changes, .. missingAddresses], request.IsForwarded)];
+    }
+
+    private void Refuse(ChangeMembersRequest request, RejectionReason reason, string detail)
+    {
+        server.Logger.RefusedMemberChange(server.CurrentTerm, detail);
+        pending.Refuse(request, reason, detail);
+        pending.Flush();
+    }
+}
+
+internal sealed record ProbeAgain;

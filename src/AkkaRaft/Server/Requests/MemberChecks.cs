@@ -1,0 +1,71 @@
+using Akka.Actor;
+using AkkaRaft.Core.Membership;
+using AkkaRaft.Server.Protocol;
+using AkkaRaft.Settings;
+
+namespace AkkaRaft.Server.Requests;
+
+/// <summary>Rejects changes that would add an unusable voter: a wrong address, another cluster's server or a used data directory.</summary>
+internal static class MemberChecks
+{
+    public static RaftMember? Candidate(MemberChange change) => change switch
+    {
+        AddMember add => new RaftMember(add.Id, add.Address),
+        MoveMember move => new RaftMember(move.Id, move.Address),
+        _ => null,
+    };
+
+    public static string? WhyNoAddress(RaftMember candidate, IReadOnlyList<RaftMember> members, string protocol)
+    {
+        if (!ActorPath.TryParse(candidate.ServerPath, out _))
+        {
+            return $"'{candidate.Address}' is not an address such as akka.tcp://raft@127.0.0.1:5001";
+        }
+
+        var address = ActorPath.Parse(candidate.ServerPath).Address;
+        if (address.HasGlobalScope && NodeAddress.WhyNotNormal(address.Host) is { } why)
+        {
+            return why;
+        }
+
+        if (address.HasGlobalScope && address.Protocol != protocol)
+        {
+            return $"the address must begin with {protocol}://, like those of the other members";
+        }
+
+        if (members.FirstOrDefault(member => NodeAddress.IsAlias(address, ActorPath.Parse(member.ServerPath).Address)) is { } alias)
+        {
+            return $"the node of {alias.Id} is at {alias.Address} and cannot be addressed by another name";
+        }
+
+        var same = members.FirstOrDefault(member => member.Id != candidate.Id && member.ServerPath == candidate.ServerPath);
+        return same is null ? null : $"{candidate.Address} is the address of {same.Id}";
+    }
+
+    public static string? WhyRefused(MemberChange change, RaftStatus? status, RaftSettings settings, ServerContext leader, int rules)
+    {
+        const string remedy = "check the address. If it is right, stop the server, move its data directory aside, and start it with"
+            + " akka-raft.join = on. The data in that directory is not copied to this cluster";
+        var id = change.Id;
+        var address = Candidate(change)?.Address;
+        var recorded = leader.Configuration.Incarnations.GetValueOrDefault(id);
+        return status switch
+        {
+            _ when address is null => null,
+            null => $"no server answers at {address}: start {id} there first, and check that {leader.Id} can reach that address",
+            _ when status.ClusterId != settings.ClusterId =>
+                $"the server at {address} belongs to the cluster '{status.ClusterId}', not '{settings.ClusterId}'",
+            _ when status.Server != id => $"the server at {address} is {status.Server}, not {id}",
+            { Down: { } down } => $"{id} at {address} is not running: {down}",
+            _ when status.LatestRulesVersion < rules =>
+                $"the cluster uses version {rules} of the state machine's rules, but {id} supports only version"
+                + $" {status.LatestRulesVersion}: deploy the newer code there first",
+            _ when change is MoveMember && (status.IsWaiting || (recorded != 0 && recorded != status.Incarnation)) =>
+                $"{id} does not have its original data directory: it has lost its data, or is another server",
+            _ when change is MoveMember || recorded == status.Incarnation => null,
+            { LastLogIndex.Value: > 0 } => $"{id} has a used data directory, whose log ends at entry {status.LastLogIndex}: {remedy}",
+            { IsWaiting: false } => $"{id} was started as a member of a separate cluster: {remedy}",
+            _ => null,
+        };
+    }
+}

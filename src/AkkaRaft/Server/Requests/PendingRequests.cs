@@ -1,0 +1,166 @@
+using Akka.Actor;
+using AkkaRaft.Core;
+using AkkaRaft.Diagnostics;
+using AkkaRaft.Messages;
+using AkkaRaft.Remoting;
+using AkkaRaft.Server.Peers;
+using AkkaRaft.Server.Protocol;
+
+namespace AkkaRaft.Server.Requests;
+
+/// <summary>Holds each request until the protocol decides its outcome. The state machine's actor sends the results.</summary>
+internal sealed class PendingRequests(RaftSettings settings, ServerContext server, PeerDirectory directory)
+{
+    private readonly Dictionary<RequestId, ClientRequest> _requests = [];
+    private readonly Dictionary<RequestId, List<QueryRequest>> _reads = [];
+    private readonly Dictionary<Route, List<ClientRequest>> _toForward = [];
+    private readonly ReplyBatcher _replies = new(settings, server.Self);
+    private long _lastId;
+
+    public int Queries { get; private set; }
+
+    public bool HasMemberChange => _requests.Values.Any(request => request is ChangeMembersRequest);
+
+    public RequestId Add(ClientRequest request)
+    {
+        var id = NextId();
+        _requests.Add(id, request);
+        return id;
+    }
+
+    /// <summary>Registers queries with the same consistency level under one id, so that the protocol handles them as one read.</summary>
+    public RequestId Add(List<QueryRequest> queries)
+    {
+        Queries += queries.Count;
+        var id = NextId();
+        _reads.Add(id, queries);
+        return id;
+    }
+
+    /// <summary>Removes and returns the pending request for each committed entry, or null for an entry that has none.</summary>
+    public ClientRequest?[] Commit(Apply apply)
+    {
+        TimeSpan? now = RaftMetrics.CommitDuration.Enabled ? server.Now : null;
+        server.Diagnostics.Traces.Committed(apply.Entries[^1].Index);
+        return [.. apply.Requests.Select(request => request is { } id ? Succeed(id, now) : null)];
+    }
+
+    public List<QueryRequest> Serve(RequestId id)
+    {
+        var queries = RemoveRead(id);
+        server.Diagnostics.ReadsServed(queries[0].Consistency.Kind, queries.Count);
+        return queries;
+    }
+
+    public void Complete(RequestId id)
+    {
+        if (Succeed(id, now: null) is { } request)
+        {
+            Reply(request, new ResultAnswer(0, server.CommitIndex, null));
+        }
+    }
+
+    public void Fail(RequestId id, RequestFailure failure) => Remove(id).ForEach(request => Fail(request, failure));
+
+    /// <summary>Rejects a request that never reached the protocol.</summary>
+    public void Refuse(ClientRequest request, RejectionReason reason, string? detail = null) =>
+        Fail(request, new Rejection(server.CurrentTerm, server.Leader, reason) { Detail = detail });
+
+    public void Forward(RequestId id, ServerId leader) => Remove(id).ForEach(request => Forward(request, leader));
+
+    public void Forward(ClientRequest request, ServerId leader)
+    {
+        if (request is ProposeRequest proposal)
+        {
+            RaftTracing.End(proposal.Span, "forwarded");
+            proposal.Span = null;
+            proposal.Decoded = null;
+        }
+
+        var route = new Route(leader, request.Client);
+        _toForward.TryAdd(route, []);
+        _toForward[route].Add(request);
+    }
+
+    /// <summary>Sends the replies and the requests to forward that have been collected.</summary>
+    public void Flush()
+    {
+        _replies.Flush();
+        foreach (var ((leader, client), requests) in _toForward)
+        {
+            foreach (var message in ClientMessage.Split(requests, settings.Protocol.MaxBatchBytes, settings.ClusterId, server.History))
+            {
+                directory.Tell(leader, message with { Forwarding = new Forwarding(settings.ClusterId, settings.ServerId, leader) }, client);
+            }
+        }
+
+        _toForward.Clear();
+    }
+
+    private RequestId NextId()
+    {
+        _lastId++;
+        return new RequestId(_lastId);
+    }
+
+    private ClientRequest? Succeed(RequestId id, TimeSpan? now)
+    {
+        _requests.Remove(id, out var request);
+        if (request is OwnRequest own)
+        {
+            own.Ended(null);
+            return null;
+        }
+
+        if (now - (request as ProposeRequest)?.SubmittedAt is { } took)
+        {
+            server.Diagnostics.Committed(took);
+        }
+
+        RaftTracing.End((request as ProposeRequest)?.Span);
+        return request;
+    }
+
+    private void Fail(ClientRequest request, RequestFailure failure)
+    {
+        if (request is OwnRequest own)
+        {
+            own.Ended(failure);
+            return;
+        }
+
+        if (request is ProposeRequest or ChangeMembersRequest)
+        {
+            server.Diagnostics.Failed(failure);
+            RaftTracing.End((request as ProposeRequest)?.Span, (failure as Rejection)?.Reason.ToString() ?? "indeterminate");
+        }
+
+        var leaderAddress = failure.Leader is { } leader ? directory.AddressOf(leader) : null;
+        Reply(request, new FailureAnswer(0, failure, leaderAddress, directory.Unresponsive()));
+    }
+
+    private List<ClientRequest> Remove(RequestId id) => _requests.Remove(id, out var request) ? [request] : [.. RemoveRead(id)];
+
+    private List<QueryRequest> RemoveRead(RequestId id)
+    {
+        if (!_reads.Remove(id, out var queries))
+        {
+            throw new InvariantViolationException($"Request {id} is unknown.");
+        }
+
+        Queries -= queries.Count;
+        return queries;
+    }
+
+    private void Reply(ClientRequest request, Answer answer)
+    {
+        _replies.Term = server.CurrentTerm;
+        _replies.History = server.History;
+        _replies.Add(request, answer);
+    }
+
+    private readonly record struct Route(ServerId Leader, IActorRef Client);
+}
+
+/// <summary>A request that the server makes itself. It is never forwarded. <c>Ended</c> receives null on success.</summary>
+internal sealed record OwnRequest(Action<RequestFailure?> Ended) : ClientRequest;

@@ -1,0 +1,216 @@
+using System.Runtime.Serialization;
+using Akka.Actor;
+using Akka.Pattern;
+using AkkaRaft.Core;
+using AkkaRaft.Core.Identity;
+using AkkaRaft.Core.Log;
+using AkkaRaft.Core.Membership;
+using AkkaRaft.Diagnostics;
+using AkkaRaft.Messages;
+using AkkaRaft.Server.Peers;
+using AkkaRaft.Server.Persistence;
+using AkkaRaft.Server.Protocol;
+using AkkaRaft.Server.Snapshots;
+using AkkaRaft.Server.StateMachine;
+
+namespace AkkaRaft.Server;
+
+/// <summary>
+/// Runs after the replay: opens the snapshots, creates the protocol, and checks with peers that the disk was not rolled back. Each step
+/// returns the phase that the actor enters next.
+/// </summary>
+internal sealed class ServerStart(
+    IActorContext context,
+    RaftSettings settings,
+    ServerContext server,
+    ServerJournal journal,
+    JournalReplay replay,
+    PeerTransport peers,
+    StateMachineFactory stateMachines,
+    IActorRef stateMachine,
+    IActorRef? snapshots)
+{
+    /// <summary>Whether the last run stopped between recording a trim and deleting the records.</summary>
+    public bool HasUnfinishedTrim => replay.HasUnfinishedTrim;
+
+    private IEnumerable<ServerId> OtherVoters =>
+        server.Configuration.Voters.Union(server.Configuration.OutgoingVoters).Where(voter => voter != settings.ServerId);
+
+    public StartPhase OnReplayed(long lastSequenceNr)
+    {
+        replay.Complete(lastSequenceNr);
+        if (snapshots is not null)
+        {
+            snapshots.Tell(new OpenSnapshots([.. replay.State.Snapshots], JournalIsEmpty: replay.LastRecord == 0));
+            return StartPhase.OpeningSnapshots;
+        }
+
+        if (replay.State.Snapshot is { } snapshot)
+        {
+            var expected = $"the journal refers to a {snapshot}; specify the folder that contains it";
+            server.Refuse("akka-raft.snapshot-directory", "\"\"", expected);
+        }
+
+        return Begin(snapshotRules: 1);
+    }
+
+    public StartPhase OnSnapshotsOpened(SnapshotsOpened opened)
+    {
+        if (opened.Refusal is { } refusal)
+        {
+            server.Refuse("akka-raft.snapshot-directory", $"'{settings.SnapshotDirectory}'", refusal);
+        }
+
+        var state = replay.State;
+        foreach (var fault in opened.Faults)
+        {
+            if (state.Snapshots.Count < 2 || !state.FallBack())
+            {
+                var faults = string.Join("; ", opened.Faults);
+                server.RefuseDamaged($"{faults}. The journal does not hold the entries that the snapshot covers.");
+            }
+
+            server.Logger.FellBack(state.CurrentTerm, fault, state.Snapshot!);
+        }
+
+        return Begin(opened.RulesVersion);
+    }
+
+    public StartPhase AskForPromises()
+    {
+        context.Parent.Tell(new ServerStarted());
+        if (peers.StartCheck.IsAnsweredBy(OtherVoters))
+        {
+            return StartPhase.Ready;
+        }
+
+        Ask(settings.Protocol.ElectionTimeoutMin);
+        return StartPhase.Asking;
+    }
+
+    /// <summary>Passes a peer's message to the rollback check. The server is ready once all other voters have answered.</summary>
+    public StartPhase OnPeerMessage(PeerMessage peerMessage, IActorRef sender)
+    {
+        peers.AcceptsFrom(peerMessage, sender);
+        if (!peers.StartCheck.IsAnsweredBy(OtherVoters))
+        {
+            return StartPhase.Asking;
+        }
+
+        server.CancelTimer(nameof(AskedLongEnough));
+        return StartPhase.Ready;
+    }
+
+    /// <summary>Asks the voters that have not answered yet. Any one of them may hold the only evidence of a disk rollback.</summary>
+    public void AskAgain()
+    {
+        if (!peers.StartCheck.IsAnsweredBy(OtherVoters))
+        {
+            Ask(settings.Protocol.ElectionTimeoutMax);
+        }
+    }
+
+    public void OnStarted()
+    {
+        if (settings.Join && !server.Configuration.Members.Any())
+        {
+            server.Logger.WaitsToBeAdded(server.CurrentTerm);
+        }
+    }
+
+    /// <summary>Returns why the cluster cannot be formed without these members. Returns null if it can, or already exists.</summary>
+    public string? WhyNotForm(IReadOnlyList<ServerId> absent)
+    {
+        if (server.Protocol.Formation is not null)
+        {
+            return server.Protocol.WhyNotFormWithout(absent);
+        }
+
+        return server.Configuration.Members.Any() ? null : $"{settings.ServerId} is waiting to be added to a cluster";
+    }
+
+    public void OnJoined(Joined joined)
+    {
+        server.Logger.Joined(server.CurrentTerm, joined.Configuration, joined.History);
+        stateMachine.Tell(new StateBegins(joined.Configuration));
+    }
+
+    public void OnReplayFailed(Exception cause)
+    {
+        var why = $"journal replay failed after record {replay.LastRecord}: {FailureText.Of(cause)}";
+        server.ReportFailure(why, cause switch
+        {
+            InvariantViolationException or DataDamagedException => new DataDamagedException($"{why}.", cause),
+
+            // Akka's replay filter found records of two writers in turn. No restart can fix that.
+            IllegalStateException when cause.Message.StartsWith("Invalid replayed event", StringComparison.Ordinal) =>
+                new DataDamagedException($"{why}.", cause),
+            SerializationException => new SerializationException($"{why}.", cause),
+            _ => cause,
+        });
+    }
+
+    private StartPhase Begin(int snapshotRules)
+    {
+        var state = replay.State;
+        var rules = state.Entries.Select(entry => (entry.Payload as ActivateRules)?.Version ?? 1).Append(snapshotRules).Max();
+        if (rules > stateMachines.LatestRulesVersion)
+        {
+            server.Refuse(new RulesUnsupportedException(rules, stateMachines.LatestRulesVersion));
+        }
+
+        if (state.IsEmpty)
+        {
+            server.Logger.StartsWithoutData(state.CurrentTerm, settings.Join ? [] : settings.Members);
+        }
+        else
+        {
+            server.Logger.Starting(state.CurrentTerm, state.LastIndex, state.VotedFor, state.Snapshot);
+            stateMachine.Tell(new StateBegins(state.Bootstrap ?? ClusterConfiguration.Empty));
+        }
+
+        var options = snapshots is null ? settings.Protocol with { SnapshotEntries = 0, SnapshotBytes = 0 } : settings.Protocol;
+        var onDisk = new Promise(state.CurrentTerm, state.LastIndex);
+        peers.StartCheck = new StartCheck(settings.ServerId, UnixMilliseconds(), onDisk, state.IsEmpty);
+        var founders = settings.Join ? [] : settings.Members.Select(member => member.Id);
+        server.Open(new RaftServer(settings.ServerId, founders, state, options, settings.Seed(), journal.Incarnation, NewHistory()));
+
+        // The protocol has the entries now. A second reference would keep them in memory after a trim.
+        replay.State = new PersistentState();
+
+        // Peers identify the server by its incarnation (the id of its data directory), so persist that id before sending any message.
+        return replay.HasOwner ? AskForPromises() : StartPhase.WritingOwner;
+    }
+
+    private void Ask(TimeSpan patience)
+    {
+        foreach (var announcement in peers.StartCheck.AnnouncementsTo(OtherVoters).ToList())
+        {
+            peers.Send(announcement);
+        }
+
+        server.StartTimer(nameof(AskedLongEnough), new AskedLongEnough(), patience);
+    }
+
+    /// <summary>Creates a history id from a timestamp and random bits, so that clients can tell which history is newer.</summary>
+    private long NewHistory() =>
+        (UnixMilliseconds() << HistoryStart.RandomBits) | (settings.NewId() & ((1 << HistoryStart.RandomBits) - 1));
+
+    private long UnixMilliseconds() => context.System.Scheduler.Now.ToUnixTimeMilliseconds();
+}
+
+internal enum StartPhase
+{
+    OpeningSnapshots,
+
+    /// <summary>The journal is new, and its first record is being written.</summary>
+    WritingOwner,
+
+    /// <summary>The peers are being asked what this server has promised them.</summary>
+    Asking,
+
+    Ready,
+}
+
+/// <summary>Not all voters have answered in time. The server starts anyway, and keeps asking.</summary>
+internal sealed record AskedLongEnough;

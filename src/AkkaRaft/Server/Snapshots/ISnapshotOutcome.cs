@@ -1,0 +1,23 @@
+using AkkaRaft.Core;
+using AkkaRaft.Core.Snapshots;
+
+namespace AkkaRaft.Server.Snapshots;
+
+/// <summary>The reply to a snapshot request from the server's actor. Each request gets exactly one.</summary>
+internal interface ISnapshotOutcome;
+
+internal sealed record SnapshotWritten(SnapshotMetadata Snapshot, TimeSpan Took) : ISnapshotOutcome;
+
+internal sealed record SnapshotNotWritten(string Why) : ISnapshotOutcome;
+
+internal sealed record ChunkRead(SendSnapshotChunk Chunk, byte[] Data) : ISnapshotOutcome;
+
+internal sealed record ChunkNotRead(SendSnapshotChunk Chunk, string Why) : ISnapshotOutcome;
+
+internal sealed record ChunkStored(SnapshotMetadata Snapshot, long UpTo) : ISnapshotOutcome;
+
+internal sealed record SnapshotStored(SnapshotMetadata Snapshot) : ISnapshotOutcome;
+
+internal sealed record SnapshotNotStored(SnapshotMetadata Snapshot, string Why) : ISnapshotOutcome;
+
+internal sealed record UnneededDeleted(string? Failure) : ISnapshotOutcome;

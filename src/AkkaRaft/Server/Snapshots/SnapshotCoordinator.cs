@@ -1,0 +1,142 @@
+using Akka.Actor;
+using AkkaRaft.Core;
+using AkkaRaft.Core.Messages;
+using AkkaRaft.Server.Peers;
+using AkkaRaft.Server.Protocol;
+using AkkaRaft.Storage;
+
+namespace AkkaRaft.Server.Snapshots;
+
+/// <summary>Connects the protocol to the actors that capture, write and read snapshots.</summary>
+internal sealed class SnapshotCoordinator
+{
+    private readonly ServerContext _server;
+    private readonly PeerTransport _peers;
+    private readonly IActorRef _stateMachine;
+
+    /// <summary>The snapshot that is being written. The writing thread sets it.</summary>
+    private volatile DurableFile? _writing;
+    private long _failedChunks;
+    private bool _isUnsupported;
+
+    public SnapshotCoordinator(
+        IActorContext context, RaftSettings settings, ServerContext server, PeerTransport peers, IActorRef stateMachine)
+    {
+        _server = server;
+        _peers = peers;
+        _stateMachine = stateMachine;
+        if (settings.SnapshotDirectory.Length > 0)
+        {
+            StoreActor = context.ActorOf(SnapshotStoreActor.PropsOf(settings, file => _writing = file), "snapshots");
+        }
+    }
+
+    /// <summary>The number of unanswered requests.</summary>
+    public int Work { get; private set; }
+
+    public IActorRef? StoreActor { get; }
+
+    public bool TakesSnapshots => StoreActor is not null && !_isUnsupported;
+
+    public long Failures { get; private set; }
+
+    public long? WrittenBytes => _writing?.SizeBytes;
+
+    /// <summary>Whether the server could take a snapshot that covers this index, but has none.</summary>
+    public bool Lacks(LogIndex index) => TakesSnapshots && _server.SnapshotIndex < index;
+
+    public void Capture(TakeSnapshot take) => Ask(_stateMachine, new CaptureState(take.AtLeast, StoreActor!));
+
+    public void ReadChunk(SendSnapshotChunk chunk) => Ask(StoreActor!, chunk);
+
+    public void Store(StoreSnapshotChunk chunk)
+    {
+        if (StoreActor is not null)
+        {
+            _server.Diagnostics.SnapshotPartReceived(chunk.Snapshot, _server.Now);
+            Ask(StoreActor, chunk);
+        }
+        else
+        {
+            Ask(_server.Self, new SnapshotNotStored(chunk.Snapshot, "akka-raft.snapshot-directory is not set"));
+        }
+    }
+
+    public void Free(Compact compact)
+    {
+        if (StoreActor is not null)
+        {
+            Ask(StoreActor, compact);
+        }
+    }
+
+    public IReadOnlyList<RaftInput> OnOutcome(ISnapshotOutcome outcome)
+    {
+        Work--;
+        switch (outcome)
+        {
+            case SnapshotWritten written:
+                _server.Diagnostics.SnapshotTaken(written.Snapshot, written.Took);
+                _server.Logger.SnapshotTaken(_server.CurrentTerm, written.Snapshot, written.Took);
+                _server.Problems.Clear(ProblemKind.SnapshotsFail);
+                return [new SnapshotTaken(_server.Now, written.Snapshot)];
+            case SnapshotNotWritten unwritten:
+                _server.Logger.SnapshotFailed(_server.CurrentTerm, unwritten.Why);
+                _server.Problems.Report(ProblemKind.SnapshotsFail, $"{_server.Id} cannot take a snapshot: {unwritten.Why.TrimEnd('.')}");
+                Failures++;
+                return [new SnapshotFailed(_server.Now)];
+            case StateNotCaptured:
+                _isUnsupported = true;
+                _server.Logger.CannotSnapshot(_server.CurrentTerm);
+                break;
+            case ChunkRead read:
+                var (to, snapshot, offset, _, term, round) = read.Chunk;
+                _peers.Send(new InstallSnapshot(_server.Id, to, term, snapshot, offset, read.Data, round));
+                break;
+            case ChunkNotRead unread:
+                CountFailedChunk($"cannot send a chunk of a {unread.Chunk.Snapshot}: {unread.Why}");
+                return [new SnapshotUnreadable(_server.Now, unread.Chunk.Snapshot)];
+            case ChunkStored stored:
+                return [new SnapshotChunkStored(_server.Now, stored.Snapshot, stored.UpTo)];
+            case SnapshotStored stored:
+                _server.Diagnostics.SnapshotReceived(stored.Snapshot, _server.Now);
+                _server.Logger.SnapshotReceived(_server.CurrentTerm, stored.Snapshot, _server.Leader);
+                _server.Problems.Clear(ProblemKind.SnapshotsFail);
+                return [new SnapshotReceived(_server.Now, stored.Snapshot)];
+            case SnapshotNotStored unstored:
+                CountFailedChunk($"cannot store a {unstored.Snapshot}: {unstored.Why}");
+                _server.Problems.Report(ProblemKind.SnapshotsFail, $"{_server.Id} cannot store the leader's snapshot: {unstored.Why}");
+                return [new SnapshotReceptionFailed(_server.Now, unstored.Snapshot)];
+            case UnneededDeleted { Failure: { } failure }:
+                _server.Logger.SnapshotsNotDeleted(_server.CurrentTerm, failure);
+                _server.Problems.Report(ProblemKind.SnapshotsNotDeleted, $"{_server.Id} cannot delete old snapshots: {failure}");
+                break;
+            case UnneededDeleted:
+                _server.Problems.Clear(ProblemKind.SnapshotsNotDeleted);
+                break;
+        }
+
+        return [];
+    }
+
+    /// <summary>Logs only at powers of two, because a failing chunk is tried again and again.</summary>
+    private void CountFailedChunk(string why)
+    {
+        _failedChunks++;
+        if (long.IsPow2(_failedChunks))
+        {
+            _server.Logger.ChunkFailed(_server.CurrentTerm, why, _failedChunks);
+        }
+    }
+
+    private void Ask(IActorRef actor, object work)
+    {
+        Work++;
+        actor.Tell(work);
+    }
+}
+
+internal sealed record CaptureState(LogIndex AtLeast, IActorRef Store);
+
+/// <summary>The state machine does not support snapshots.</summary>
+internal sealed record StateNotCaptured : ISnapshotOutcome;

@@ -1,0 +1,35 @@
+using AkkaRaft.Core;
+using AkkaRaft.Core.Membership;
+
+namespace AkkaRaft.Server.Snapshots;
+
+/// <summary>The first block of a snapshot file: whose state it is, and as of which entry.</summary>
+internal sealed record SnapshotHeader(
+    string ClusterId, LogIndex LastIncludedIndex, Term LastIncludedTerm, ClusterConfiguration Configuration)
+{
+    public int RulesVersion { get; init; } = 1;
+}
+
+/// <summary>The kinds of block in a snapshot file. Do not change the values: they are stored on disk.</summary>
+internal enum SnapshotBlock : byte
+{
+    Header = 1,
+    Sessions = 2,
+    State = 3,
+    End = 4,
+}
+
+/// <summary>See <c>snapshot.proto</c> for the file format.</summary>
+internal static class SnapshotLayout
+{
+    public const int FormatVersion = 1;
+    public const int MaxContentBytes = 64 * 1024;
+    public const int BlockHeadBytes = 1 + sizeof(int);
+    public const int ChecksumBytes = sizeof(uint);
+    public const int FileHeadBytes = 8 + sizeof(int);
+
+    public static ReadOnlySpan<byte> Magic => "AKRFSNAP"u8;
+
+    /// <summary>The padding size for a backup saved by etcdctl: zeros up to a multiple of 512 bytes, followed by a SHA-256.</summary>
+    public static int PaddingAfter(long sizeBytes) => (int)(-sizeBytes & 511);
+}

@@ -1,0 +1,110 @@
+using System.Runtime.Serialization;
+using AkkaRaft.Core.Log;
+using AkkaRaft.Messages;
+using AkkaRaft.Wire;
+using AkkaRaft.Wire.Json;
+
+namespace AkkaRaft.Server.StateMachine;
+
+/// <summary>Creates state machines and decodes their commands and queries. Thread-safe.</summary>
+internal sealed class StateMachineFactory
+{
+    private readonly Func<IStateMachine> _create;
+    private readonly TypeSet _commands;
+    private readonly TypeSet _queries;
+    private volatile IStateMachine _latest;
+    private IStateMachine? _first;
+
+    /// <summary>Creates the first state machine immediately, so that mistakes in it surface at startup.</summary>
+    public StateMachineFactory(Func<IStateMachine> create, PayloadCodec codec)
+    {
+        _create = create;
+        Codec = codec;
+        _first = create();
+        _latest = _first;
+        Attached = _first as IAttachedStateMachine;
+        _commands = TypeSet.Of(_first.CommandType);
+        _queries = TypeSet.Of(_first.QueryType);
+        LatestRulesVersion = (_first as IVersionedStateMachine)?.LatestRulesVersion ?? 1;
+        foreach (var (name, type) in _commands.ByName.Concat(_queries.ByName))
+        {
+            codec.Check(type);
+            if (_queries.ByName.GetValueOrDefault(name, type) is var query && query != type)
+            {
+                throw new SerializationException(
+                    $"The command {type.Name} and the query {query.Name} are both named '{name}'. Rename one.");
+            }
+        }
+    }
+
+    public PayloadCodec Codec { get; }
+
+    public int LatestRulesVersion { get; }
+
+    /// <summary>The instance that holds the server's state, or the first instance until one is attached.</summary>
+    public IAttachedStateMachine? Attached { get; set; }
+
+    /// <summary>See <see cref="IAttachedStateMachine.StateFormat"/>. It is 0 for other state machines.</summary>
+    public int StateFormat => Attached?.StateFormat ?? 0;
+
+    public MemberTokens MemberTokens { get; } = new();
+
+    public IStateMachine Create()
+    {
+        var machine = Interlocked.Exchange(ref _first, null) ?? _create();
+        _latest = machine;
+        return machine;
+    }
+
+    /// <summary>Whether a token may administer this server, or null if that is not known yet.</summary>
+    public bool? MayAdminister(string token)
+    {
+        if (Attached is not { } machine || MemberTokens.IsOwn(token))
+        {
+            return true;
+        }
+
+        return machine.MayAdminister(token);
+    }
+
+    public Acceptance Accepts(object command) => _latest.Accepts(command);
+
+    public int RulesFor(object command) => (_latest as IVersionedStateMachine)?.RulesFor(command) ?? 1;
+
+    public void RequireRules(int version)
+    {
+        if (version > LatestRulesVersion)
+        {
+            throw new RulesUnsupportedException(version, LatestRulesVersion);
+        }
+    }
+
+    public object Decode(Command serialized, bool isCommand)
+    {
+        var (serializerId, manifest, data) = serialized;
+        var expected = isCommand ? _commands : _queries;
+        var other = isCommand ? _queries : _commands;
+        if (serializerId == PayloadCodec.TypedJsonId)
+        {
+            return expected.ByName.TryGetValue(manifest, out var type)
+                ? PayloadCodec.Read(data, type, RaftJson.Commands)
+                : throw Unknown($"'{manifest}'", other.ByName.ContainsKey(manifest));
+        }
+
+        var value = Codec.Decode(serialized);
+        return expected.BaseType.IsInstanceOfType(value) || (!isCommand && value is BackupQuery)
+            ? value
+            : throw Unknown(value.GetType().ToString(), other.BaseType != typeof(object) && other.BaseType.IsInstanceOfType(value));
+
+        UnknownTypeException Unknown(string sent, bool isOther)
+        {
+            var (kind, kinds, otherKind) = isCommand ? ("command", "commands", "query") : ("query", "queries", "command");
+            var instead = isOther ? $"a {otherKind}, " : "";
+            var accepted = expected.BaseType == typeof(object)
+                ? "to accept types with [JsonDerivedType], implement IStateMachine<TCommand, TQuery>"
+                : $"its {kinds} are {expected}";
+            var advice = serializerId == PayloadCodec.TypedJsonId && !isOther ? ". If the type is new, upgrade the servers first" : "";
+            return new UnknownTypeException($"{sent} is {instead}not a {kind} of this state machine; {accepted}{advice}");
+        }
+    }
+}

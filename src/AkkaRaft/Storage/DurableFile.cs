@@ -1,0 +1,78 @@
+using System.Security.Cryptography;
+using AkkaRaft.Diagnostics;
+
+namespace AkkaRaft.Storage;
+
+/// <summary>Writes and hashes a temporary file. Call <c>Keep</c> to sync and rename it; otherwise <c>Dispose</c> deletes it.</summary>
+internal sealed class DurableFile : ForwardStream
+{
+    /// <summary>The number of bytes between syncs. A large amount of unsynced data would delay the fsync of other files.</summary>
+    private const int SyncEachBytes = 1024 * 1024;
+
+    private readonly string _temporaryPath;
+    private readonly FileStream _file;
+    private readonly IncrementalHash _hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
+    private long _synced;
+    private bool _isKept;
+
+    public DurableFile(string temporaryPath)
+    {
+        _temporaryPath = temporaryPath;
+        CrashPoint.Reached(CrashPoint.BeforeSnapshotWrite);
+        _file = PrivateFiles.Open(temporaryPath, FileMode.Create, FileShare.Read);
+
+        // A file that was left under this name keeps its mode.
+        PrivateFiles.Restrict([temporaryPath]);
+    }
+
+    public long SizeBytes { get; private set; }
+
+    public override void Write(ReadOnlySpan<byte> buffer)
+    {
+        _file.Write(buffer);
+        _hash.AppendData(buffer);
+        SizeBytes += buffer.Length;
+        CrashPoint.Reached(CrashPoint.InSnapshotWrite);
+        if (SizeBytes - _synced >= SyncEachBytes)
+        {
+            _file.Flush(flushToDisk: true);
+            _synced = SizeBytes;
+        }
+    }
+
+    /// <summary>Returns the file's SHA-256 and resets the hash. Call it only once, after the last write.</summary>
+    public string Checksum() => Convert.ToHexStringLower(_hash.GetHashAndReset());
+
+    public void Keep(string path)
+    {
+        CrashPoint.Reached(CrashPoint.AfterSnapshotWrite);
+        _file.Flush(flushToDisk: true);
+        _file.Dispose();
+        CrashPoint.Reached(CrashPoint.BeforeSnapshotRename);
+        File.Move(_temporaryPath, path, overwrite: true);
+        _isKept = true;
+        CrashPoint.Reached(CrashPoint.AfterSnapshotRename);
+        var folder = Path.GetDirectoryName(path)!;
+        DirectorySync.Flush(folder);
+        if (Path.GetDirectoryName(folder) is { } parent)
+        {
+            // The folder's own directory entry is durable only after its parent is synced.
+            DirectorySync.Flush(parent);
+        }
+
+        CrashPoint.Reached(CrashPoint.AfterSnapshotSync);
+    }
+
+    protected override void Dispose(bool disposing)
+    {
+        _file.Dispose();
+        _hash.Dispose();
+        if (!_isKept)
+        {
+            File.Delete(_temporaryPath);
+            _isKept = true;
+        }
+
+        base.Dispose(disposing);
+    }
+}

@@ -1,0 +1,108 @@
+using System.Runtime.Serialization;
+using AkkaRaft.Core;
+using AkkaRaft.Core.Log;
+using AkkaRaft.Messages;
+
+namespace AkkaRaft.Wire;
+
+/// <summary>
+/// Converts between the messages of <see cref="Raft"/> and those of the client protocol. Serialization failures are reported in the message
+/// instead of thrown, because Akka.Remote would only log an exception and the sender would get no reply.
+/// </summary>
+internal sealed class AskCodec(PayloadCodec payloads, int maxCommandBytes, int maxAnswerBytes)
+{
+    public static Rejection Refuse(RejectionReason reason, string detail) => new(Term.Zero, null, reason) { Detail = detail };
+
+    public AskMessage Encode(Raft.Request request)
+    {
+        if (request is Raft.Status status)
+        {
+            return new AskMessage(request.ClusterId, new GetStatus(status.WithDigest), null);
+        }
+
+        try
+        {
+            var content = request is Raft.Query query ? query.Question : ((Raft.Propose)request).Command;
+            var command = payloads.Encode(content ?? throw new SerializationException("a command or query cannot be null"));
+            if (WhyTooLarge(command) is { } refusal)
+            {
+                return MessageOf(request, null, refusal);
+            }
+
+            return MessageOf(request, command, null) with { ResultKind = IResultSelector.KindOf(content) };
+        }
+        catch (SerializationException cause)
+        {
+            return MessageOf(request, null, Refuse(RejectionReason.Unreadable, cause.Message));
+        }
+    }
+
+    public Rejection? WhyRefused(AskMessage message, string clusterId)
+    {
+        if (message.ClusterId.Length > 0 && message.ClusterId != clusterId)
+        {
+            return Refuse(RejectionReason.WrongCluster, $"its cluster is '{clusterId}', but the request is for '{message.ClusterId}'");
+        }
+
+        if (message.ResultKind.Length > IResultSelector.MaxLength)
+        {
+            return Refuse(RejectionReason.Unreadable, $"its result kind is longer than {IResultSelector.MaxLength} characters");
+        }
+
+        return WhyTooLarge((message.Request as QueryRequest)?.Query ?? (message.Request as ProposeRequest)?.Entry as Command);
+    }
+
+    public Answer AnswerOf(LogIndex index, object? result, string? noResult = null) => (result, noResult) switch
+    {
+        (_, { } why) => new NoResultAnswer(0, index, why),
+        (Payload payload, _) => new ResultAnswer(0, index, payload),
+        _ => payloads.AnswerOf(index, result, request: null, maxAnswerBytes),
+    };
+
+    /// <summary>Converts an answer to a reply. Pass <c>decode: false</c> for a remote caller, which decodes the result itself.</summary>
+    public Raft.Reply ReplyOf(Answer answer, bool isQuery, RequestFacts facts, bool decode = true)
+    {
+        if (answer is NoResultAnswer(_, var at, var why, var timedOut))
+        {
+            return isQuery
+                ? new Raft.QueryFailed(null, $"The query failed: {why} ({facts}).", facts) { TimedOut = timedOut, IsFinal = !timedOut }
+                : new Raft.Committed(at, null) { NoResult = why };
+        }
+
+        var (_, index, payload, _) = answer as ResultAnswer ?? throw new SerializationException("A reply has no result.");
+        try
+        {
+            var result = decode && payload is not null ? payloads.Decode(payload) : payload;
+            if (result is RefusedResult refused)
+            {
+                return ReplyOf(refused, isQuery, facts);
+            }
+
+            return isQuery ? new Raft.Answered(index, result) : new Raft.Committed(index, result);
+        }
+        catch (SerializationException cause)
+        {
+            return ReplyOf(new NoResultAnswer(0, index, $"its result cannot be read: {cause.Message}"), isQuery, facts);
+        }
+    }
+
+    private static Raft.Reply ReplyOf(RefusedResult refused, bool isQuery, RequestFacts facts)
+    {
+        const RejectionReason reason = RejectionReason.InvalidCommand;
+        return isQuery
+            ? new Raft.QueryFailed(reason, refused.Cause.Message, facts) { IsFinal = true, Cause = refused.Cause }
+            : new Raft.Rejected(reason, refused.Cause.Message, facts) { Cause = refused.Cause };
+    }
+
+    private AskMessage MessageOf(Raft.Request asked, Command? command, Rejection? refusal)
+    {
+        ClientRequest request = asked is Raft.Query query
+            ? new QueryRequest(command, query.Consistency)
+            : new ProposeRequest(command ?? (EntryPayload)NoOp.Instance);
+        return new AskMessage(asked.ClusterId, request with { MaxAnswerBytes = maxAnswerBytes }, refusal);
+    }
+
+    private Rejection? WhyTooLarge(Command? command) => command?.Data.Length > maxCommandBytes
+        ? Refuse(RejectionReason.TooLarge, $"it has {command.Data.Length} bytes, but akka-raft.max-command-size is {maxCommandBytes}")
+        : null;
+}

@@ -1,0 +1,42 @@
+using System.Buffers.Binary;
+using AkkaRaft.Storage;
+using Google.Protobuf;
+
+namespace AkkaRaft.Wire;
+
+/// <summary>
+/// A journal record: a message followed by its CRC-32C (four bytes, little-endian). The checksum is needed because few databases detect a
+/// flipped bit, and a server must not vote or lead with a corrupt log.
+/// </summary>
+internal static class JournalRecord
+{
+    public const uint Format = 1;
+
+    private const int ChecksumBytes = sizeof(uint);
+
+    public static string ClusterOf(byte[] owner) => Proto.JournalOwner.Parser.ParseFrom(Open(owner, "jo")).ClusterId;
+
+    public static byte[] Seal(IMessage message)
+    {
+        var sizeBytes = message.CalculateSize();
+        var record = new byte[sizeBytes + ChecksumBytes];
+        message.WriteTo(record.AsSpan(0, sizeBytes));
+        BinaryPrimitives.WriteUInt32LittleEndian(record.AsSpan(sizeBytes), Crc32C.Of(record.AsSpan(0, sizeBytes)));
+        return record;
+    }
+
+    public static ReadOnlySpan<byte> Open(ReadOnlySpan<byte> record, string manifest)
+    {
+        if (record.Length >= ChecksumBytes)
+        {
+            var message = record[..^ChecksumBytes];
+            if (BinaryPrimitives.ReadUInt32LittleEndian(record[^ChecksumBytes..]) == Crc32C.Of(message))
+            {
+                return message;
+            }
+        }
+
+        throw new DataDamagedException(
+            $"A record of {record.Length} bytes with the manifest '{manifest}' is damaged: its checksum does not match.");
+    }
+}

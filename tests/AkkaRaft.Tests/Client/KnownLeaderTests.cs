@@ -1,0 +1,55 @@
+using AkkaRaft.Client;
+using AkkaRaft.Core;
+using AkkaRaft.Core.Identity;
+
+namespace AkkaRaft.Tests.Client;
+
+/// <summary>Whom a client takes for the leader when the connection with it has ended.</summary>
+public sealed class KnownLeaderTests
+{
+    private const string Address = "akka.tcp://app@127.0.0.1:4051";
+
+    private static readonly ServerId Leader = new("node1");
+    private static readonly ServerId Follower = new("node2");
+
+    [Fact]
+    public void Stale_reports_from_followers_do_not_restore_a_lost_leader()
+    {
+        var known = Disconnected();
+
+        known.Learn(Follower, new Term(3), Leader, Address, []);
+
+        Assert.Null(known.Path);
+    }
+
+    [Fact]
+    public void A_reply_from_the_leader_itself_restores_trust_in_reports_from_others()
+    {
+        var known = Disconnected();
+
+        known.Learn(Leader, new Term(3), Leader, Address, []);
+        Assert.NotNull(known.Path);
+
+        known.Forget();
+        known.Learn(Follower, new Term(3), Leader, Address, []);
+        Assert.NotNull(known.Path);
+    }
+
+    [Fact]
+    public void In_another_term_it_may_lead_again()
+    {
+        var known = Disconnected();
+
+        known.Learn(Follower, new Term(4), Leader, Address, []);
+
+        Assert.NotNull(known.Path);
+    }
+
+    private static KnownLeader Disconnected()
+    {
+        var known = new KnownLeader(new HistoryChoice(TimeSpan.FromSeconds(1)));
+        known.Learn(Leader, new Term(3), Leader, Address, []);
+        known.Disconnect();
+        return known;
+    }
+}

@@ -1,0 +1,73 @@
+using System.Collections.Concurrent;
+using Akka.Actor;
+using Akka.Cluster.Tools.Singleton;
+using Akka.Coordination;
+using AkkaRaft.Coordination;
+using AkkaRaft.KeyValue;
+
+namespace AkkaRaft.Tests.Coordination;
+
+/// <summary>Akka.Cluster's own singleton with <c>use-lease</c>, in real time.</summary>
+public sealed class SingletonLeaseTests : IAsyncLifetime
+{
+    private readonly ConcurrentQueue<string> _happened = new();
+    private AkkaClusterSystems _systems = null!;
+
+    private ActorSystem Server => _systems.Systems[0];
+
+    private ActorSystem Node => _systems.Systems[1];
+
+    public async Task InitializeAsync()
+    {
+        _systems = AkkaClusterSystems.Start(servers: 1, systems: 2);
+        await AkkaClusterSystems.JoinAsync(Node);
+        var settings = ClusterSingletonManagerSettings.Create(Node)
+            .WithLeaseSettings(new LeaseUsageSettings(RaftLease.ConfigPath, TimeSpan.FromMilliseconds(500)));
+        var singleton = Props.Create(() => new Singleton(_happened));
+        Node.ActorOf(ClusterSingletonManager.Props(singleton, PoisonPill.Instance, settings), "job");
+        await AkkaClusterSystems.EventuallyAsync("the singleton to start", () => !_happened.IsEmpty);
+    }
+
+    public async Task DisposeAsync() => await _systems.DisposeAsync();
+
+    [Fact]
+    public async Task A_singleton_whose_lease_cannot_be_renewed_stops()
+    {
+        await Server.Terminate();
+
+        await AkkaClusterSystems.EventuallyAsync("the singleton to stop", () => _happened.Count > 1);
+
+        Assert.Equal(["started", "stopped"], _happened);
+    }
+
+    [Fact]
+    public async Task A_singleton_whose_lease_another_took_stops_and_starts_again_once_it_has_the_lease()
+    {
+        using var store = KeyValueClient.Create(Node, $"{Akka.Cluster.Cluster.Get(Server).SelfAddress}");
+        const string key = "akka-lease/app-singleton-akka://app/user/job";
+        await store.SetAsync(key, "another");
+
+        await AkkaClusterSystems.EventuallyAsync("the singleton to stop", () => _happened.Count == 2);
+        var leaseWasAnothers = (await store.GetAsync(key))?.Value.Text;
+        await store.DeleteAsync(key);
+        await AkkaClusterSystems.EventuallyAsync("the singleton to start again", () => _happened.Count == 3);
+
+        Assert.Equal("another", leaseWasAnothers);
+        Assert.Equal(["started", "stopped", "started"], _happened);
+    }
+
+    private sealed class Singleton : ReceiveActor
+    {
+        private readonly ConcurrentQueue<string> _happened;
+
+        public Singleton(ConcurrentQueue<string> happened)
+        {
+            _happened = happened;
+            ReceiveAny(_ => { });
+        }
+
+        protected override void PreStart() => _happened.Enqueue("started");
+
+        protected override void PostStop() => _happened.Enqueue("stopped");
+    }
+}

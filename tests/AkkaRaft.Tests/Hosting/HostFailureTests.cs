@@ -1,0 +1,117 @@
+using Akka.Actor;
+using Akka.Event;
+using Akka.Hosting;
+using AkkaRaft.Core;
+using AkkaRaft.Hosting;
+using AkkaRaft.Server.Protocol;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace AkkaRaft.Tests.Hosting;
+
+/// <summary>How a host reports wrong options and failures.</summary>
+public sealed class HostFailureTests : IDisposable
+{
+    private readonly string _folder = Directory.CreateTempSubdirectory("akkaraft-host-").FullName;
+
+    public void Dispose() => Directory.Delete(_folder, recursive: true);
+
+    [Fact]
+    public Task An_error_names_the_properties_that_were_set() => AssertRefusedOnceAsync(
+        NodeWith(raft => raft.ServerId = "b"), "RaftServerOptions.ServerId is 'b', but RaftServerOptions.Members has only a.");
+
+    [Fact]
+    public Task An_error_names_the_key_that_was_set_in_HOCON() => AssertRefusedOnceAsync(
+        NodeWith(raft => raft.ServerId = null, "akka-raft.server-id = b"), "akka-raft.server-id is 'b', but RaftServerOptions.Members");
+
+    [Fact]
+    public Task A_remedy_is_written_as_code() => AssertRefusedOnceAsync(
+        NodeWith(raft => raft.AddMembers("b")), "only with RaftServerOptions.Discovery = MemberDiscovery.Cluster.");
+
+    [Fact]
+    public Task A_server_without_a_journal_is_told_which_package_to_add() => AssertRefusedOnceAsync(
+        new HostedNode(akka => akka.WithRaft<Tally>(raft => raft.AddMembers("a=akka://app").ServerId = "a")), "AkkaRaft.Journal.Sqlite");
+
+    [Fact]
+    public async Task A_wrong_client_option_is_named()
+    {
+        await using var node = new HostedNode(akka => akka.WithRaftClient(client => client.Timeout = TimeSpan.Zero));
+        await node.StartAsync();
+
+        Assert.StartsWith("RaftClientOptions.Timeout is ", Assert.Throws<RaftStartException>(() => node.Client).Message);
+    }
+
+    [Fact]
+    public async Task A_long_election_timeout_raises_the_settings_that_must_not_be_shorter()
+    {
+        await using var node = NodeWith(raft => raft.ElectionTimeoutMax = TimeSpan.FromSeconds(4));
+        await node.StartAsync();
+
+        Assert.Equal(TimeSpan.FromSeconds(4), Raft.SettingsOf(node.Services.GetRequiredService<ActorSystem>()).ReconnectAfter);
+    }
+
+    [Fact]
+    public async Task A_violated_invariant_sets_the_exit_code_and_leaves_other_actors_running()
+    {
+        await using var node = NodeWith(_ => { });
+
+        await ViolateInvariantAsync(node);
+
+        Assert.Equal(1, await node.ExitCode);
+        Assert.Contains("two leaders", (await node.StatusAsync()).Down);
+        Assert.False(node.IsStopping);
+    }
+
+    [Fact]
+    public async Task A_violated_invariant_stops_the_host_if_the_options_say_so()
+    {
+        await using var node = NodeWith(raft => raft.StopHostOnFailure = true);
+
+        await ViolateInvariantAsync(node);
+
+        Assert.Equal(1, await node.ExitCode);
+        await HostedNode.EventuallyAsync("the host to stop", () => Task.FromResult(node.IsStopping));
+    }
+
+    [Fact]
+    public async Task A_repeated_line_of_remoting_is_logged_once_until_a_thousand_others_have_come()
+    {
+        await using var node = new HostedNode(_ => { });
+        await node.StartAsync();
+        var log = node.Services.GetRequiredService<ActorSystem>().Log;
+
+        foreach (var peer in (int[])[0, 0, 0, .. Enumerable.Range(1, 1000), 0])
+        {
+            log.Warning("AssociationError [{0}]", peer);
+        }
+
+        log.Warning("the last line");
+        await node.PrintsAsync("the last line");
+        Assert.Equal(2, node.Printed.Count(line => line.Contains("AssociationError [0]")));
+    }
+
+    private static async Task ViolateInvariantAsync(HostedNode node)
+    {
+        await node.StartAsync();
+        node.Services.GetRequiredService<IRequiredActor<Raft>>().ActorRef
+            .Tell(new ServerRefused(new InvariantViolationException("two leaders")));
+    }
+
+    private static async Task AssertRefusedOnceAsync(HostedNode node, string words)
+    {
+        await using (node)
+        {
+            var refusal = await Assert.ThrowsAsync<RaftStartException>(node.StartAsync);
+
+            Assert.Contains(words, refusal.Message);
+            Assert.DoesNotContain('\n', refusal.Message);
+            Assert.Single(node.Printed, line => line.Contains(words));
+        }
+    }
+
+    private HostedNode NodeWith(Action<RaftServerOptions> change, string hocon = "akka.loglevel = INFO") => new(
+        akka => akka.AddHocon(hocon, HoconAddMode.Prepend).WithRaft(_ => new Tally(new Step(1)), raft =>
+        {
+            raft.ServerId = "a";
+            change(raft.AddMembers("a=akka://app").UseRaftLog(_folder));
+        }));
+}

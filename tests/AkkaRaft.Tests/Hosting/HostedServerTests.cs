@@ -1,0 +1,167 @@
+using System.Runtime.CompilerServices;
+using Akka.Actor;
+using Akka.Configuration;
+using Akka.Coordination;
+using Akka.Hosting;
+using AkkaRaft.Coordination;
+using AkkaRaft.Core;
+using AkkaRaft.Hosting;
+using AkkaRaft.KeyValue;
+using AkkaRaft.Tests.Client;
+using Microsoft.Data.Sqlite;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
+
+namespace AkkaRaft.Tests.Hosting;
+
+/// <summary>A cluster of one server in a host, on a journal in SQLite, in real time.</summary>
+public sealed class HostedServerTests : IDisposable
+{
+    private const string OfTheFile =
+        """
+        akka-raft {
+          cluster-id = of-the-file
+          server-id = of-the-file
+          heartbeat-interval = 40ms
+          members { of-the-file = "akka://elsewhere", another = "akka://elsewhere/user/other" }
+        }
+        """;
+
+    private readonly string _folder = Directory.CreateTempSubdirectory("akkaraft-host-").FullName;
+
+    public void Dispose()
+    {
+        SqliteConnection.ClearAllPools();
+        Directory.Delete(_folder, recursive: true);
+    }
+
+    [Fact]
+    public async Task A_server_starts_first_with_its_options_and_services_and_a_fault_makes_it_unhealthy()
+    {
+        RaftStatus? atStart = null;
+        await using var node = new HostedNode(
+            akka => akka.AddHocon(OfTheFile, HoconAddMode.Append).WithRaft<Tally>(Configure).WithActors(async (_, registry) =>
+            {
+                var raft = await registry.GetAsync<Raft>();
+                atStart = (await raft.Ask<Raft.StatusReply>(new Raft.Status(), TimeSpan.FromSeconds(30))).Status;
+            }),
+            services =>
+            {
+                services.AddSingleton(new Step(10));
+                services.AddHealthChecks().AddRaft();
+            });
+        await node.StartAsync();
+
+        var status = atStart!;
+        Assert.Null(status.Down);
+        Assert.Equal(("of-the-code", "only"), (status.ClusterId, status.Server.Value));
+        Assert.Equal([new RaftMember(new ServerId("only"), "akka://app")], status.Members);
+        Assert.True(status.TakesSnapshots);
+        var settings = Raft.SettingsOf(node.Services.GetRequiredService<ActorSystem>());
+        Assert.Equal(TimeSpan.FromMilliseconds(40), settings.Protocol.HeartbeatInterval);
+        Assert.Equal(TimeSpan.FromMilliseconds(200), settings.Protocol.ElectionTimeoutMin);
+        Assert.Equal(_folder, settings.DiskDirectory);
+
+        Assert.Equal(50, (await node.Client.ProposeAsync<long>(5L)).Result);
+        await HostedNode.EventuallyAsync(
+            "the server to be ready", async () => (await node.HealthAsync("ready")).Status == HealthStatus.Healthy);
+        Assert.Equal(HealthStatus.Healthy, (await node.HealthAsync("live")).Status);
+
+        var refused = node.Client.ProposeAsync<long>("no number");
+        await HostedNode.EventuallyAsync(
+            "the failure of the state machine to be reported",
+            async () => await node.HealthAsync("ready") is (HealthStatus.Unhealthy, var words) && words.Contains("failed on 1 of 1 servers"));
+        Assert.Equal(HealthStatus.Healthy, (await node.HealthAsync("live")).Status);
+
+        // Akka's loggers are actors: a line may come behind what it tells of.
+        await HostedNode.EventuallyAsync("the fault's line in the log", () => Task.FromResult(node.ServerLines.Any(IsFault)));
+        var fault = node.ServerLines.First(IsFault);
+        Assert.Equal(("of-the-code", "only"), (fault["Cluster"], fault["Server"]));
+        Assert.True(fault["Term"] is long and > 0, $"The term is {fault["Term"]}.");
+        Assert.StartsWith($"only term {fault["Term"]}: the state machine failed on 1 of 1 servers at entry ", fault["Text"]!.ToString());
+        _ = refused.ContinueWith(task => task.Exception, TaskScheduler.Default);
+
+        static bool IsFault(IReadOnlyDictionary<string, object?> line) =>
+            $"{line["Text"]}".Contains("the state machine failed", StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_server_with_the_key_value_store_keeps_leases_whose_options_win_over_HOCON()
+    {
+        var lease = new RaftLeaseOptions { TimeToLive = TimeSpan.FromSeconds(40) };
+        await using var node = new HostedNode(akka => akka.AddHocon($"{lease.ConfigPath}.heartbeat-timeout = 50s", HoconAddMode.Append)
+            .WithRaftLease(lease).WithRaft<KeyValueStore>(Configure));
+        await node.StartAsync();
+        var provider = LeaseProvider.Get(node.Services.GetRequiredService<ActorSystem>());
+
+        var mine = provider.GetLease("one", lease.ConfigPath, "me");
+
+        Assert.Equal(TimeSpan.FromSeconds(40), mine.Settings.TimeoutSettings.HeartbeatTimeout);
+        Assert.True(await mine.Acquire());
+        Assert.False(await provider.GetLease("one", lease.ConfigPath, "another").Acquire());
+    }
+
+    [Fact]
+    public Task A_second_server_is_refused() => AssertRefusedAsync(
+        akka => akka.WithRaft(_ => new Tally(new Step(1)), Configure).WithRaft(_ => new Tally(new Step(1)), Configure), "called twice");
+
+    [Fact]
+    public Task An_unbounded_journal_is_refused_unless_the_application_allows_it() => AssertRefusedAsync(
+        akka => akka.WithRaft(_ => new Tally(new Step(1)), raft =>
+        {
+            Configure(raft);
+            raft.SnapshotDirectory = "";
+        }),
+        "RaftServerOptions.SnapshotDirectory is empty",
+        "KeepWholeLog = true");
+
+    [Fact]
+    public Task A_state_machine_without_snapshots_is_refused_likewise() => AssertRefusedAsync(
+        akka => akka.WithRaft<Counter>(Configure), "Counter has no snapshots", nameof(ISnapshotStateMachine), "KeepWholeLog = true");
+
+    [Fact]
+    public Task A_state_machine_that_is_given_out_twice_is_refused()
+    {
+        var one = new Tally(new Step(1));
+        return AssertRefusedAsync(akka => akka.WithRaft(_ => one, Configure), "the same Tally twice");
+    }
+
+    [Fact]
+    public Task A_state_machine_whose_services_are_missing_is_refused_at_the_start() =>
+        AssertRefusedAsync(akka => akka.WithRaft<Tally>(Configure), nameof(Step), nameof(Tally));
+
+    [Fact]
+    public void The_settings_of_a_journal_in_SQL_are_those_of_the_programs_nodes()
+    {
+        var own = RaftJournal.SqlDefaults.GetConfig("akka.persistence.journal.raft-sql");
+        var file = Path.Combine(Path.GetDirectoryName(SourceFile())!, "../../../hocon/cluster.conf");
+        var nodes = ConfigurationFactory.ParseString($"{File.ReadAllText(file)}\nakka-raft.server-id = any")
+            .GetConfig("akka.persistence.journal.sql");
+
+        foreach (var (key, value) in own.Root.GetObject().Items.Where(pair => pair.Key is not ("class" or "plugin-id")))
+        {
+            Assert.Equal(nodes.GetValue(key)?.ToString(), value.ToString());
+        }
+    }
+
+    private static string SourceFile([CallerFilePath] string path = "") => path;
+
+    private void Configure(RaftServerOptions raft)
+    {
+        raft.ClusterId = "of-the-code";
+        raft.ServerId = "only";
+        raft.Members["only"] = "akka://app";
+        raft.ElectionTimeoutMin = TimeSpan.FromMilliseconds(200);
+        raft.UseSqlite(_folder);
+    }
+
+    private static async Task AssertRefusedAsync(Action<AkkaConfigurationBuilder> akka, params string[] words)
+    {
+        await using var node = new HostedNode(akka);
+
+        var refusal = await Assert.ThrowsAnyAsync<Exception>(node.StartAsync);
+
+        Assert.DoesNotContain("\n", refusal.Message);
+        Assert.All(words, word => Assert.Contains(word, refusal.Message));
+    }
+}

@@ -1,0 +1,115 @@
+using System.Diagnostics.Metrics;
+using Akka.Hosting;
+using AkkaRaft.Hosting;
+using AkkaRaft.Tests.Remoting;
+using AkkaRaft.Tests.Server.StateMachine;
+using Google.Protobuf.WellKnownTypes;
+using MessagePack;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
+
+namespace AkkaRaft.Tests.Hosting;
+
+public sealed class HostedStateMachineTests : IDisposable
+{
+    private readonly string _folder = Directory.CreateTempSubdirectory("akkaraft-hosts-").FullName;
+    private readonly string _cluster = $"c{Guid.NewGuid():N}";
+    private readonly IReadOnlyList<int> _ports = RemoteCluster.FreePorts(3);
+
+    [Union(0, typeof(Packed))]
+    public interface IPacked;
+
+    public void Dispose() => Directory.Delete(_folder, recursive: true);
+
+    [Fact]
+    public async Task Commands_can_use_MessagePack_and_queries_Protobuf()
+    {
+        await using var node = await StartAsync(0, 1, () => new Sum(), akka => akka.WithRaftSerializer<IPacked>(
+            100, command => MessagePackSerializer.Serialize(command), bytes => MessagePackSerializer.Deserialize<IPacked>(bytes)));
+
+        Assert.Equal(2.5m, await node.Client.ProposeAsync(new Packed(2.5m)));
+        Assert.Equal(5m, await node.Client.QueryAsync<decimal>(new Int32Value { Value = 2 }));
+    }
+
+    [Fact]
+    public async Task A_poisoned_entry_shows_in_readiness_metric_and_log_until_it_is_skipped()
+    {
+        await using var node = await StartAsync(0, 1, () => new Ledger());
+        await Assert.ThrowsAsync<ProposalIndeterminateException>(() => node.Client.ProposeAsync(new Divide("missing", 1)));
+
+        var index = (await node.StatusAsync()).StateMachineFailure!.Index;
+        await AssertReportsAsync(node, $"failed on 1 of 1 servers at entry {index}: KeyNotFoundException", "failed_index", index.Value);
+
+        await node.Client.SkipEntryAsync(index);
+        Assert.Equal(1, await node.Client.ProposeAsync(new Deposit("a", 1)));
+        await HostedNode.EventuallyAsync("readiness", async () => (await node.HealthAsync("ready")).Status == HealthStatus.Healthy);
+        await AwaitGaugeAsync("failed_index", 0);
+    }
+
+    [Fact]
+    public async Task Divergence_shows_in_readiness_metric_and_log()
+    {
+        await using var odd = await StartAsync(0, 3, () => new Ledger(bonus: 1));
+        await using HostedNode second = await StartAsync(1, 3, () => new Ledger()), third = await StartAsync(2, 3, () => new Ledger());
+        await odd.Client.ProposeAsync(new Deposit("a", 1));
+        await HostedNode.EventuallyAsync("the comparison", async () =>
+            (await odd.Client.TakeSnapshotAsync($"akka.tcp://app@127.0.0.1:{_ports[0]}")).Divergence is { Majority.Count: 2 });
+
+        var index = (await odd.StatusAsync()).Divergence!.FirstDifferent;
+        await AssertReportsAsync(odd, $"and {index}: the state on node0 differs from the majority", "diverged_index", index.Value);
+    }
+
+    private async Task AssertReportsAsync(HostedNode node, string text, string gauge, long value)
+    {
+        await node.PrintsAsync(text);
+        await HostedNode.EventuallyAsync(text, async () => (await node.HealthAsync("ready")).Words.Contains(text));
+        await HostedNode.EventuallyAsync("liveness", async () => (await node.HealthAsync("live")).Status == HealthStatus.Healthy);
+        await AwaitGaugeAsync(gauge, value);
+    }
+
+    private async Task AwaitGaugeAsync(string name, long expected)
+    {
+        var values = new List<long>();
+        using var listener = new MeterListener { InstrumentPublished = (instrument, self) => self.EnableMeasurementEvents(instrument) };
+        listener.SetMeasurementEventCallback<long>((instrument, value, tags, _) =>
+        {
+            if (instrument.Name == $"raft.state.{name}" && tags.ToArray().Any(tag => _cluster.Equals(tag.Value)))
+            {
+                values.Add(value);
+            }
+        });
+        listener.Start();
+        await HostedNode.EventuallyAsync($"{name} = {expected}", () =>
+        {
+            listener.RecordObservableInstruments();
+            return Task.FromResult(values.Contains(expected));
+        });
+    }
+
+    private async Task<HostedNode> StartAsync(int id, int members, Func<IStateMachine> create, Action<AkkaConfigurationBuilder>? more = null)
+    {
+        var node = new HostedNode(
+            akka =>
+            {
+                more?.Invoke(akka);
+                akka.WithRaftClient(client => client.Timeout = TimeSpan.FromMinutes(1)).WithRaft(_ => create(), raft =>
+                {
+                    (raft.ClusterId, raft.ServerId) = (_cluster, $"node{id}");
+                    raft.AddMembers(_ports.Take(members).Select((port, i) => $"node{i}=127.0.0.1:{port}")).UseRaftLog($"{_folder}/{id}");
+                });
+            },
+            services => services.AddHealthChecks().AddRaft());
+        await node.StartAsync();
+        return node;
+    }
+
+    [MessagePackObject]
+    public sealed record Packed([property: Key(0)] decimal Amount) : IPacked, IReturns<decimal>;
+
+    private sealed class Sum() : StateMachine<decimal, IPacked, Int32Value>(0)
+    {
+        public override (decimal, object?) Apply(decimal state, IPacked command) => (state += ((Packed)command).Amount, state);
+
+        public override object? Query(decimal state, Int32Value query) => state * query.Value;
+    }
+}

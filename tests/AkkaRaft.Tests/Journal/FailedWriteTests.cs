@@ -1,0 +1,106 @@
+using AkkaRaft.Journal.Files;
+
+namespace AkkaRaft.Tests.Journal;
+
+/// <summary>Writes that fail, and what their writer had sent behind them.</summary>
+public sealed class FailedWriteTests : JournalProbe
+{
+    private const string Id = "node1";
+
+    [Fact]
+    public void Writes_after_a_failed_write_are_refused_until_a_replay_so_that_the_log_has_no_gap()
+    {
+        WriteTexts(Id, 1, 2);
+        var folder = LogFolder(Id);
+
+        // It needs a segment of its own, and the folder for that is not there.
+        Directory.Move(folder, folder + ".away");
+        Send(Id, 3, [Text(3, length: 100_000)]);
+        Writer.ExpectMsg<Akka.Persistence.WriteMessagesFailed>();
+        Writer.ExpectMsg<Akka.Persistence.WriteMessageFailure>();
+        Directory.Move(folder + ".away", folder);
+
+        Send(Id, 4, [Text(4)]);
+        var refused = Writer.ExpectMsg<Akka.Persistence.WriteMessagesFailed>();
+        Writer.ExpectMsg<Akka.Persistence.WriteMessageFailure>();
+
+        Assert.Contains("The previous write failed", refused.Cause.Message);
+        Assert.Equal([1L, 2L], Replay(Id).Replayed.Select(message => message.Number));
+        WriteTexts(Id, 3, 4);
+        Assert.Equal([1L, 2L, 3L, 4L], Replay(Id).Replayed.Select(message => message.Number));
+    }
+
+    [Fact]
+    public void A_failed_write_of_one_id_keeps_no_other_from_writing()
+    {
+        WriteTexts(Id, 1, 1);
+        WriteTexts("node2", 1, 1);
+        Directory.Move(LogFolder(Id), LogFolder(Id) + ".away");
+        Send(Id, 2, [Text(2, length: 100_000)]);
+        Writer.ExpectMsg<Akka.Persistence.WriteMessagesFailed>();
+        Writer.ExpectMsg<Akka.Persistence.WriteMessageFailure>();
+
+        WriteTexts("node2", 2, 2);
+
+        Assert.Equal(2, Replay("node2").Highest);
+    }
+
+    [Fact]
+    public void An_oversized_frame_is_refused_and_the_log_stays_usable()
+    {
+        var directory = Directory.CreateTempSubdirectory("akkaraft-log-");
+        try
+        {
+            using var log = SegmentedLog.Open(new RaftLogJournalSettings(directory.FullName, 64 * 1024), Id);
+
+            var refused = Assert.Throws<RecordsRefusedException>(
+                () => log.Append(1, 1, 1, "", new byte[SegmentedLog.MaxRecordsLength + 1]));
+
+            Assert.Contains("too large for one write", refused.Message);
+            log.Append(1, 1, 1, "", new byte[8]);
+            Assert.Equal(1, log.LastRecord);
+        }
+        finally
+        {
+            directory.Delete(recursive: true);
+        }
+    }
+
+    [Fact]
+    public void A_persistence_id_that_is_not_text_or_too_long_for_a_folder_is_refused()
+    {
+        Refused("half a character: \ud800", "");
+        Refused(new string('n', 201), "needs 201 characters");
+        WriteTexts(new string('n', 200), 1, 1);
+
+        void Refused(string id, string why)
+        {
+            Send(id, 1, ["event"]);
+            Assert.Contains(why, Writer.ExpectMsg<Akka.Persistence.WriteMessagesFailed>().Cause.Message);
+            Writer.ExpectMsg<Akka.Persistence.WriteMessageFailure>();
+        }
+    }
+
+    [Fact]
+    public void A_segment_that_was_cut_short_is_found_out_also_where_only_its_last_records_are_gone()
+    {
+        WriteTexts(Id, 1, 3);
+        Reopen(() =>
+        {
+            using var file = File.OpenHandle(Segments(Id)[0], FileMode.Open, FileAccess.ReadWrite);
+            RandomAccess.SetLength(file, RandomAccess.GetLength(file) / 2);
+        });
+
+        Assert.Contains("was created with 65536", Assert.Throws<JournalDamagedException>(() => Replay(Id)).Message);
+    }
+
+    [Fact]
+    public void A_copy_of_a_segment_under_another_name_is_found_out()
+    {
+        WriteTexts(Id, 1, 1);
+
+        Reopen(() => File.Copy(Segments(Id)[0], Path.Combine(LogFolder(Id), "1.segment")));
+
+        Assert.Contains("a ten-digit number is expected", Assert.Throws<JournalDamagedException>(() => Replay(Id)).Message);
+    }
+}

@@ -1,0 +1,218 @@
+using System.Net;
+using System.Net.Sockets;
+using Akka.Actor;
+using Akka.Dispatch;
+using Akka.Event;
+using Akka.Remote.Transport;
+using AkkaRaft.Remote;
+using Google.Protobuf;
+
+namespace AkkaRaft.Tests.Remote;
+
+/// <summary>The loop's thread, a connection on it, and the bytes between.</summary>
+public sealed class EventLoopTests : IDisposable
+{
+    private const int MaxFrameBytes = 1000;
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+
+    private readonly EventLoop _loop = new("loop-of-a-spec");
+
+    public void Dispose() => _loop.Shutdown();
+
+    [Fact]
+    public async Task What_it_is_given_by_many_runs_once_and_in_each_ones_order_on_one_thread()
+    {
+        var ran = new List<(int Giver, int Number)>();
+        var threads = new HashSet<int>();
+
+        await Task.WhenAll(Enumerable.Range(0, 4).Select(giver => Task.Run(() =>
+        {
+            for (var number = 0; number < 5000; number++)
+            {
+                var mine = (giver, number);
+                _loop.Execute(new ActionRunnable(() =>
+                {
+                    threads.Add(Environment.CurrentManagedThreadId);
+                    ran.Add(mine);
+                }));
+            }
+        })));
+        await DoneAsync();
+
+        Assert.Single(threads);
+        Assert.Equal(20_000, ran.Count);
+        Assert.All(ran.GroupBy(run => run.Giver), runs => Assert.Equal(Enumerable.Range(0, 5000), runs.Select(run => run.Number)));
+    }
+
+    [Fact]
+    public async Task What_it_had_at_its_shutdown_runs_and_more_is_refused()
+    {
+        var ran = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        _loop.Execute(new ActionRunnable(() => Thread.Sleep(50)));
+        _loop.Execute(new ActionRunnable(ran.SetResult));
+        _loop.Shutdown();
+
+        await ran.Task.WaitAsync(Patience);
+        Assert.Throws<RejectedExecutionException>(() => _loop.Execute(new ActionRunnable(() => { })));
+    }
+
+    [Fact]
+    public async Task Frames_that_come_in_pieces_are_put_together_and_those_that_come_together_are_parted()
+    {
+        var (near, far) = await PairAsync();
+        var received = new Received();
+        Connected(near, received);
+
+        var bytes = new List<byte>();
+        foreach (var length in new[] { 3, 0, MaxFrameBytes, 1 })
+        {
+            bytes.AddRange(BitConverter.GetBytes(length));
+            bytes.AddRange(Enumerable.Repeat((byte)length, length));
+        }
+
+        await far.SendAsync(bytes.ToArray());
+        foreach (var single in bytes)
+        {
+            await far.SendAsync(new[] { single });
+        }
+
+        var frames = await received.FramesAsync(8);
+        Assert.Equal([3, 0, MaxFrameBytes, 1, 3, 0, MaxFrameBytes, 1], frames.Select(frame => frame.Length));
+        Assert.All(frames, frame => Assert.All(frame, each => Assert.Equal((byte)frame.Length, each)));
+    }
+
+    [Fact]
+    public async Task A_full_connection_reports_it_and_resumes_when_the_peer_reads()
+    {
+        var (near, far) = await PairAsync();
+        var connection = Connected(near, new Received(), maxFrameBytes: 1 << 20);
+        var frame = ByteString.CopyFrom(new byte[1 << 20]);
+        var written = 0;
+        while (connection.Write(frame))
+        {
+            written++;
+        }
+
+        // Fifteen frames and their lengths leave no room for a sixteenth in 16 MiB, and the socket may have taken some.
+        Assert.InRange(written, 15, 64);
+        await DoneAsync();
+
+        var left = written * (sizeof(int) + (1L << 20));
+        for (var buffer = new byte[1 << 20]; left > 0;)
+        {
+            left -= await far.ReceiveAsync(buffer).WaitAsync(Patience);
+        }
+
+        Assert.Equal(0, left);
+        Assert.True(connection.Write(ByteString.CopyFromUtf8("more")));
+        Assert.Equal(sizeof(int) + 4, await far.ReceiveAsync(new byte[100]).WaitAsync(Patience));
+    }
+
+    [Fact]
+    public async Task The_end_of_the_other_side_is_told_and_nothing_can_be_written_then()
+    {
+        var (near, far) = await PairAsync();
+        var received = new Received();
+        var connection = Connected(near, received);
+        far.Dispose();
+
+        await received.End.WaitAsync(Patience);
+        Assert.False(connection.Write(ByteString.CopyFromUtf8("late")));
+    }
+
+    [Fact]
+    public async Task Data_written_before_the_close_arrives()
+    {
+        var (near, far) = await PairAsync();
+        var connection = Connected(near, new Received());
+        connection.Write(ByteString.CopyFromUtf8("last"));
+        connection.Disassociate("the spec ends", NoLogger.Instance);
+
+        var bytes = new byte[100];
+        Assert.Equal(8, await far.ReceiveAsync(bytes).WaitAsync(Patience));
+        Assert.Equal(0, await far.ReceiveAsync(bytes).WaitAsync(Patience));
+    }
+
+    [Fact]
+    public void A_queue_gives_its_bytes_as_they_came()
+    {
+        var random = new Random(7);
+        var queue = new ByteQueue();
+        var expected = new Queue<byte>();
+        for (var step = 0; step < 3000; step++)
+        {
+            var added = new byte[random.Next(3000)];
+            random.NextBytes(added);
+            added.CopyTo(queue.Append(added.Length));
+            Array.ForEach(added, expected.Enqueue);
+
+            var count = random.Next(step % 100 == 0 ? queue.Count + 1 : Math.Min(queue.Count, 3000) + 1);
+            Assert.True(queue.Bytes[..count].SequenceEqual(expected.Take(count).ToArray()));
+            queue.Discard(count);
+            for (var taken = 0; taken < count; taken++)
+            {
+                expected.Dequeue();
+            }
+        }
+
+        Assert.Equal(expected.ToArray(), queue.Bytes.ToArray());
+    }
+
+    private static async Task<(Socket Near, Socket Far)> PairAsync()
+    {
+        using var listener = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
+        listener.Bind(new IPEndPoint(IPAddress.Loopback, 0));
+        listener.Listen();
+        var near = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
+        near.Connect(listener.LocalEndPoint!);
+        near.Blocking = false;
+        return (near, await listener.AcceptAsync());
+    }
+
+    private TcpConnection Connected(Socket socket, IHandleEventListener listener, int maxFrameBytes = MaxFrameBytes)
+    {
+        var address = new Address("tcp", "spec", "127.0.0.1", 1);
+        var connection = new TcpConnection(socket, _loop, maxFrameBytes, address, address, NoLogger.Instance, _ => { });
+        connection.ReadHandlerSource.SetResult(listener);
+        return connection;
+    }
+
+    /// <summary>Returns when all that the loop has now has run.</summary>
+    private Task DoneAsync()
+    {
+        var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        _loop.Execute(new ActionRunnable(done.SetResult));
+        return done.Task.WaitAsync(Patience);
+    }
+
+    private sealed class Received : IHandleEventListener
+    {
+        private readonly System.Threading.Channels.Channel<ByteString> _frames = System.Threading.Channels.Channel.CreateUnbounded<ByteString>();
+        private readonly TaskCompletionSource _end = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        public Task End => _end.Task;
+
+        public void Notify(IHandleEvent ev)
+        {
+            if (ev is InboundPayload payload)
+            {
+                _frames.Writer.TryWrite(payload.Payload);
+            }
+            else if (ev is Disassociated)
+            {
+                _end.SetResult();
+            }
+        }
+
+        public async Task<IReadOnlyList<ByteString>> FramesAsync(int count)
+        {
+            var frames = new List<ByteString>();
+            while (frames.Count < count)
+            {
+                frames.Add(await _frames.Reader.ReadAsync().AsTask().WaitAsync(Patience));
+            }
+
+            return frames;
+        }
+    }
+}

@@ -1,0 +1,272 @@
+using System.Buffers.Binary;
+using System.Net;
+using System.Net.Security;
+using System.Net.Sockets;
+using Akka.Actor;
+using Akka.Configuration;
+using Akka.Event;
+using AkkaRaft.Remote;
+
+namespace AkkaRaft.Tests.Remote;
+
+/// <summary>The event loop in the place of Akka's own transport: it carries what that carries, and the two understand each other.</summary>
+public sealed class EventLoopTransportTests : IAsyncLifetime
+{
+    private const int FrameBytes = 2 * 1024 * 1024;
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+
+    private readonly List<ActorSystem> _systems = [];
+
+    public Task InitializeAsync() => Task.CompletedTask;
+
+    public async Task DisposeAsync() => await Task.WhenAll(_systems.Select(system => system.Terminate()));
+
+    [Theory]
+    [InlineData(true, true)]
+    [InlineData(true, false)]
+    [InlineData(false, true)]
+    public async Task Messages_of_all_sizes_arrive_whole_and_in_order_and_are_answered(bool here, bool there)
+    {
+        var echo = EchoOf(Started("one", here), Started("two", there));
+
+        foreach (var length in new[] { 0, 1, 100, 4095, 70_000, 1_500_000 })
+        {
+            var sent = new string((char)('a' + (length % 26)), length);
+            Assert.Equal(sent, await echo.Ask<string>(sent, Patience));
+        }
+
+        var answers = await Task.WhenAll(Enumerable.Range(0, 5000).Select(number => echo.Ask<int>(number, Patience)));
+        Assert.Equal(Enumerable.Range(0, 5000), answers);
+    }
+
+    /// <summary>More than any buffer of the socket holds, so that it is sent in parts.</summary>
+    [Theory]
+    [InlineData(true, true)]
+    [InlineData(true, false)]
+    [InlineData(false, true)]
+    public async Task More_than_a_socket_takes_at_once_arrives(bool here, bool there)
+    {
+        var echo = EchoOf(Started("one", here), Started("two", there));
+
+        var answers = await Task.WhenAll(
+            Enumerable.Range(0, 60).Select(number => echo.Ask<string>(new string((char)('A' + number), 1_000_000), Patience)));
+
+        Assert.Equal(Enumerable.Range(0, 60).Select(number => (char)('A' + number)), answers.Select(answer => answer.Distinct().Single()));
+        Assert.All(answers, answer => Assert.Equal(1_000_000, answer.Length));
+    }
+
+    [Fact]
+    public async Task The_end_of_a_system_is_noticed_and_its_successor_is_reached()
+    {
+        var one = Started("one", true);
+        var two = Started("two", true);
+        var address = AddressOf(two);
+        var echo = EchoOf(one, two);
+        Assert.Equal("here", await echo.Ask<string>("here", Patience));
+        using var ended = Inbox.Create(one);
+        one.EventStream.Subscribe(ended.Receiver, typeof(Akka.Remote.DisassociatedEvent));
+
+        await two.Terminate();
+        Assert.Equal(address, Assert.IsType<Akka.Remote.DisassociatedEvent>(ended.Receive(Patience)).RemoteAddress);
+
+        var successor = Started("two", true, port: address.Port!.Value);
+        successor.ActorOf(Props.Create(() => new Echo()), "echo");
+        var path = one.ActorSelection($"{address}/user/echo");
+        Assert.Equal("again", await EventuallyAsync(() => path.Ask<string>("again", TimeSpan.FromMilliseconds(300))));
+    }
+
+    [Fact]
+    public async Task A_frame_that_is_too_long_ends_its_connection_alone()
+    {
+        var one = Started("one", true);
+        var two = Started("two", true);
+        var echo = EchoOf(one, two);
+        await echo.Ask<string>("before", Patience);
+
+        using var stranger = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
+        await stranger.ConnectAsync(IPAddress.Loopback, AddressOf(two).Port!.Value);
+        var length = new byte[4];
+        BinaryPrimitives.WriteInt32LittleEndian(length, FrameBytes + 1);
+        await stranger.SendAsync(length);
+
+        Assert.Equal(0, await ReadToEndAsync(stranger));
+        Assert.Equal("after", await echo.Ask<string>("after", Patience));
+    }
+
+    [Fact]
+    public async Task A_client_that_speaks_TLS_to_a_node_without_it_causes_one_clear_line_and_no_error()
+    {
+        var system = Started("one", true, more: "akka.loglevel = INFO");
+        using var log = Inbox.Create(system);
+        system.EventStream.Subscribe(log.Receiver, typeof(LogEvent));
+
+        using var stranger = new TcpClient();
+        await stranger.ConnectAsync(IPAddress.Loopback, AddressOf(system).Port!.Value);
+        await using var tls = new SslStream(stranger.GetStream());
+        await Assert.ThrowsAnyAsync<IOException>(() => tls.AuthenticateAsClientAsync("localhost"));
+
+        var line = Assert.IsType<Info>(log.ReceiveWhere(logged => logged is not Debug, Patience));
+        Assert.Contains("uses TLS, but akka.remote.dot-netty.tcp.enable-ssl is off", line.ToString());
+    }
+
+    [Fact]
+    public async Task A_peer_that_reads_nothing_holds_nobody_up()
+    {
+        var one = Started("one", true);
+        using var deaf = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
+        deaf.Bind(new IPEndPoint(IPAddress.Loopback, 0));
+        deaf.Listen();
+        var lost = one.ActorSelection($"akka.tcp://deaf@127.0.0.1:{((IPEndPoint)deaf.LocalEndPoint!).Port}/user/echo");
+        for (var number = 0; number < 100; number++)
+        {
+            lost.Tell(new string('x', 1_000_000));
+        }
+
+        var echo = EchoOf(one, Started("two", true));
+
+        Assert.Equal("hears", await echo.Ask<string>("hears", Patience));
+    }
+
+    [Fact]
+    public async Task A_port_that_is_in_use_is_refused_as_Akka_refuses_it()
+    {
+        var port = AddressOf(Started("one", true)).Port!.Value;
+
+        var refusal = Assert.ThrowsAny<Exception>(() => Started("two", true, port));
+
+        Assert.Contains(Causes(refusal), cause => cause is SocketException { SocketErrorCode: SocketError.AddressAlreadyInUse });
+    }
+
+    [Fact]
+    public async Task A_host_that_nobody_listens_on_gives_an_error_and_no_wait()
+    {
+        var one = Started("one", true);
+        using var free = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
+        free.Bind(new IPEndPoint(IPAddress.Loopback, 0));
+        var nobody = one.ActorSelection($"akka.tcp://two@127.0.0.1:{((IPEndPoint)free.LocalEndPoint!).Port}/user/echo");
+
+        using var failed = Inbox.Create(one);
+        one.EventStream.Subscribe(failed.Receiver, typeof(Akka.Remote.AssociationErrorEvent));
+
+        await Assert.ThrowsAsync<ActorNotFoundException>(() => nobody.ResolveOne(Patience));
+
+        var cause = Assert.IsType<Akka.Remote.AssociationErrorEvent>(failed.Receive(Patience)).Cause;
+        Assert.Contains(Causes(cause), each => each.Message.StartsWith("Connection refused"));
+        Assert.DoesNotContain(Causes(cause), each => each is SocketException);
+    }
+
+    [Fact]
+    public async Task A_public_host_name_is_what_others_know_it_by()
+    {
+        var two = Started("two", true, more: "akka.remote.dot-netty.tcp { hostname = \"127.0.0.1\", public-hostname = localhost }");
+        Assert.Equal("localhost", AddressOf(two).Host);
+
+        Assert.Equal("named", await EchoOf(Started("one", true), two).Ask<string>("named", Patience));
+    }
+
+    [Fact]
+    public void Without_its_dispatcher_the_transport_says_what_is_missing()
+    {
+        var refusal = Assert.ThrowsAny<Exception>(
+            () => Started("one", true, more: "akka.remote.default-remote-dispatcher { type = Dispatcher, executor = channel-executor }"));
+
+        Assert.Contains(Causes(refusal), cause => cause is ConfigurationException
+            && cause.Message.Contains("set akka.remote.default-remote-dispatcher.type = \"AkkaRaft.Remote.EventLoopDispatcher, AkkaRaft.Remote\""));
+    }
+
+    [Theory]
+    [InlineData("byte-order = big-endian", "byte-order = big-endian: the event loop supports only little-endian")]
+    [InlineData("enable-ssl = on", "enable-ssl = on: the event loop has no TLS")]
+    public void What_only_Akkas_own_transport_does_is_refused(string setting, string expected)
+    {
+        var refusal = Assert.ThrowsAny<Exception>(() => Started("one", true, more: $"akka.remote.dot-netty.tcp {{ {setting} }}"));
+
+        Assert.Contains(Causes(refusal), cause => cause is ConfigurationException && cause.Message.Contains(expected));
+    }
+
+    [Fact]
+    public void With_TLS_the_configuration_stays_as_it_is()
+    {
+        var config = ConfigurationFactory.ParseString("akka.remote.dot-netty.tcp.enable-ssl = on");
+
+        Assert.False(config.WithEventLoop().HasPath("akka.remote.dot-netty.tcp.transport-class"));
+        Assert.True(Config.Empty.WithEventLoop().HasPath("akka.remote.dot-netty.tcp.transport-class"));
+    }
+
+    [Fact]
+    public async Task The_thread_ends_with_the_system()
+    {
+        var one = Started("one", true);
+        var loop = EventLoopDispatcher.LoopOf(one);
+        await EchoOf(one, Started("two", true)).Ask<string>("hears", Patience);
+
+        await one.Terminate();
+
+        Assert.True(await EventuallyAsync(() => loop.IsShutDown ? Task.FromResult(true) : throw new TimeoutException("It runs.")));
+    }
+
+    private static IEnumerable<Exception> Causes(Exception failure) => failure switch
+    {
+        AggregateException many => many.InnerExceptions.SelectMany(Causes),
+        { InnerException: { } inner } => Causes(inner).Prepend(failure),
+        _ => [failure],
+    };
+
+    private static Address AddressOf(ActorSystem system) => ((ExtendedActorSystem)system).Provider.DefaultAddress;
+
+    private static async Task<int> ReadToEndAsync(Socket socket)
+    {
+        using var patience = new CancellationTokenSource(Patience);
+        try
+        {
+            return await socket.ReceiveAsync(new byte[100], patience.Token);
+        }
+        catch (SocketException reset) when (reset.SocketErrorCode == SocketError.ConnectionReset)
+        {
+            return 0;
+        }
+    }
+
+    private static async Task<T> EventuallyAsync<T>(Func<Task<T>> attempt)
+    {
+        for (var end = DateTime.UtcNow + Patience; ; await Task.Delay(50))
+        {
+            try
+            {
+                return await attempt();
+            }
+            catch (Exception failure) when (failure is TimeoutException or AskTimeoutException && DateTime.UtcNow < end)
+            {
+                // Once more.
+            }
+        }
+    }
+
+    private static ICanTell EchoOf(ActorSystem from, ActorSystem system)
+    {
+        system.ActorOf(Props.Create(() => new Echo()), "echo");
+        return from.ActorSelection($"{AddressOf(system)}/user/echo");
+    }
+
+    private ActorSystem Started(string name, bool onEventLoop, int port = 0, string more = "")
+    {
+        var config = ConfigurationFactory.ParseString(
+            $$"""
+            akka {
+              loglevel = ERROR, stdout-loglevel = OFF, log-dead-letters = off
+              actor.provider = remote
+              remote.dot-netty.tcp { hostname = "127.0.0.1", port = {{port}}, tcp-reuse-addr = off, maximum-frame-size = {{FrameBytes}}b }
+              remote.retry-gate-closed-for = 100 ms
+            }
+            """);
+        var plain = ConfigurationFactory.ParseString(more).WithFallback(config);
+        var system = ActorSystem.Create(name, onEventLoop ? plain.WithFallback(Config.Empty.WithEventLoop()) : plain);
+        _systems.Add(system);
+        return system;
+    }
+
+    private sealed class Echo : ReceiveActor
+    {
+        public Echo() => ReceiveAny(message => Sender.Tell(message));
+    }
+}

@@ -1,0 +1,104 @@
+using Akka.Actor;
+using AkkaRaft.KeyValue;
+using AkkaRaft.Tests.Coordination;
+using AkkaCluster = Akka.Cluster.Cluster;
+
+namespace AkkaRaft.Tests.Server.Peers;
+
+/// <summary>
+/// Nodes of an Akka.Cluster, in real time, with Raft servers that know each other's ids alone. Each start of a node takes another port, and
+/// finds the node's journal on disk. Akka.Cluster downs nobody by itself.
+/// </summary>
+internal sealed class DiscoveryCluster : IAsyncDisposable
+{
+    private const string All =
+        """
+        akka.remote.dot-netty.tcp.applied-adapters = []
+        akka.cluster { downing-provider-class = "", run-coordinated-shutdown-when-down = off }
+        akka.coordinated-shutdown.run-by-actor-system-terminate = off
+        akka.persistence.journal.plugin = "akka.persistence.journal.raft-log"
+        akka.persistence.journal.raft-log { class = "AkkaRaft.Journal.Files.RaftLogJournal, AkkaRaft.Journal.Files", replay-filter.mode = fail }
+        akka-raft { cluster-id = found, discovery = cluster, lift-quarantine = on, client.timeout = 60s }
+        """;
+
+    private readonly AkkaClusterSystems _systems = AkkaClusterSystems.Start(servers: 0, systems: 0);
+    private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("akkaraft-discovery-");
+    private readonly Dictionary<int, ActorSystem> _nodes = [];
+
+    public DiscoveryCluster()
+    {
+        Observer = Start("akka.remote.dot-netty.tcp.port = 0");
+        Client = KeyValueClient.Create(Observer);
+    }
+
+    /// <summary>A node without a server, by which the others join the Akka.Cluster.</summary>
+    public ActorSystem Observer { get; }
+
+    /// <summary>A client in that node; it was given no contact points.</summary>
+    public KeyValueClient Client { get; }
+
+    /// <summary>Starts a node with its server, named after its number.</summary>
+    /// <param name="node">The number.</param>
+    /// <param name="settings">Settings over the usual ones.</param>
+    /// <returns>What <see cref="Raft.Start(ActorSystem, Func{IStateMachine})"/> returns.</returns>
+    public IActorRef StartNode(int node, string settings = "")
+    {
+        _nodes[node] = Start(
+            settings,
+            $$"""
+            akka.cluster.roles = [raft]
+            akka.persistence.journal.raft-log.directory = "{{_folder.FullName}}/{{node}}"
+            akka-raft { server-id = node{{node}}, members = [node1, node2, node3] }
+            """);
+        return Raft.Start(_nodes[node], () => new KeyValueStore());
+    }
+
+    public void StartNodes(params IEnumerable<int> nodes)
+    {
+        foreach (var node in nodes)
+        {
+            StartNode(node);
+        }
+    }
+
+    /// <summary>Ends nodes; the others are not told.</summary>
+    public Task StopAsync(params IEnumerable<int> nodes) => Task.WhenAll(nodes.Select(node => _nodes[node].Terminate()));
+
+    public string AddressOf(int node) => $"{AkkaCluster.Get(_nodes[node]).SelfAddress}";
+
+    /// <summary>Has the Akka.Cluster down nodes that it had at these addresses, and waits until it has forgotten them.</summary>
+    public async Task DownAsync(params IReadOnlyList<string> addresses)
+    {
+        foreach (var address in addresses)
+        {
+            AkkaCluster.Get(Observer).Down(Address.Parse(address));
+        }
+
+        await AkkaClusterSystems.EventuallyAsync(
+            $"{string.Join(" and ", addresses)} to be removed from the Akka.Cluster",
+            () => !AkkaCluster.Get(Observer).State.Members.Any(member => addresses.Contains($"{member.Address}")));
+    }
+
+    /// <summary>Waits until a server's status is as it should be.</summary>
+    public async Task AwaitStatusAsync(int node, string what, Func<RaftStatus, bool> condition)
+    {
+        RaftStatus? last = null;
+        await AkkaClusterSystems.EventuallyAsync(
+            () => $"node{node} to say {what}; it says {last} with {string.Join(", ", last!.Members)}",
+            async () => condition(last = await Client.RaftClient.StatusAsync(AddressOf(node))));
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        Client.Dispose();
+        await _systems.DisposeAsync();
+        _folder.Delete(recursive: true);
+    }
+
+    private ActorSystem Start(params IEnumerable<string> settings)
+    {
+        var system = _systems.Add([.. settings, All]);
+        AkkaCluster.Get(system).Join(AkkaCluster.Get(Observer ?? system).SelfAddress);
+        return system;
+    }
+}

@@ -1,0 +1,43 @@
+using AkkaRaft.Core;
+using AkkaRaft.Core.Membership;
+using AkkaRaft.Core.Snapshots;
+using AkkaRaft.Server.Snapshots;
+
+namespace AkkaRaft.Tests.Server.Snapshots;
+
+/// <summary>Which snapshots are deleted, and which stay.</summary>
+public sealed class SnapshotFolderTests : IDisposable
+{
+    private readonly DirectoryInfo _directory = Directory.CreateTempSubdirectory("akkaraft-");
+
+    public void Dispose() => _directory.Delete(recursive: true);
+
+    [Fact]
+    public void A_replacement_of_the_same_index_stays_whatever_its_checksum()
+    {
+        using var folder = SnapshotFolder.Open(_directory.FullName);
+        SnapshotMetadata[] all = [Write(folder, 5, '5'), Write(folder, 9, '0'), Write(folder, 9, '5'), Write(folder, 9, 'f')];
+
+        folder.DeleteAllBut([all[2]]);
+
+        Assert.Equal(all[1..], all.Where(snapshot => File.Exists(folder.PathOf(snapshot))));
+    }
+
+    [Fact]
+    public void Snapshots_without_a_journal_are_refused_with_advice_that_destroys_nothing()
+    {
+        using var folder = SnapshotFolder.Open(_directory.FullName);
+        Write(folder, 5, '5');
+
+        var why = folder.WhyForeign("spec", [], journalIsEmpty: true);
+
+        Assert.Matches("Check that the journal's settings .* move the snapshots aside.* last copy", why);
+    }
+
+    private static SnapshotMetadata Write(SnapshotFolder folder, long index, char digit)
+    {
+        var snapshot = new SnapshotMetadata(new LogIndex(index), new Term(1), ClusterConfiguration.Empty, 0, new string(digit, 64));
+        File.WriteAllBytes(folder.PathOf(snapshot), []);
+        return snapshot;
+    }
+}

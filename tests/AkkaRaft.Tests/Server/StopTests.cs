@@ -1,0 +1,83 @@
+using AkkaRaft.Core;
+using AkkaRaft.TestKit;
+
+namespace AkkaRaft.Tests.Server;
+
+/// <summary>
+/// A server that is told to stop, above a disk that takes its time. Its first write is at the journal; the ones behind it are its own still,
+/// and Akka drops them with the actor.
+/// </summary>
+public sealed class StopTests() : RaftTestKit(servers: 1)
+{
+    private ServerId Only => Servers[0];
+
+    [Fact]
+    public async Task A_server_stops_only_after_its_last_write()
+    {
+        await AwaitLeader();
+        Journal(Only).Delay(TimeSpan.FromSeconds(1));
+        var proposals = await ProposeThree();
+
+        await Stop(Only);
+
+        Assert.All(proposals, proposal => Assert.True(proposal.Succeeded, "The server has stopped ahead of its own answer."));
+        Assert.Equal(["first", "second", "third"], await AppliedAfterRestart());
+    }
+
+    [Fact]
+    public async Task A_stopping_server_accepts_no_new_requests()
+    {
+        await AwaitLeader();
+        Journal(Only).Delay(TimeSpan.FromSeconds(1));
+        await ProposeThree();
+
+        _ = Raft.StopAsync(RaftOf(Only));
+        var late = Propose(Only, "late");
+        await AwaitAnswer(late);
+        await Stop(Only);
+
+        Assert.Equal(RejectionReason.ShuttingDown, Assert.IsType<Rejection>(late.Failure).Reason);
+        Assert.Equal(["first", "second", "third"], await AppliedAfterRestart());
+    }
+
+    [Fact]
+    public async Task A_stuck_disk_does_not_hold_up_the_stop_for_longer_than_the_bound_and_the_log_says_what_is_not_written()
+    {
+        await AwaitLeader();
+        Journal(Only).Stall();
+        var proposals = await ProposeThree();
+        var before = Elapsed;
+
+        await EventFilter.Warning(contains: "stopping with 3 journal writes still pending after 4000 ms")
+            .ExpectOneAsync(() => Stop(Only));
+
+        Assert.InRange(Elapsed - before, TimeSpan.FromSeconds(4), TimeSpan.FromSeconds(10));
+        Assert.All(proposals, proposal => Assert.False(proposal.Succeeded));
+    }
+
+    private protected override RaftSettings Adjust(RaftSettings settings) =>
+        settings with { Protocol = settings.Protocol with { MaxWriteStall = TimeSpan.FromSeconds(4) } };
+
+    /// <summary>Three writes of their own: one is at the journal, and the others wait behind it.</summary>
+    private async Task<TestRequest[]> ProposeThree()
+    {
+        var proposals = new List<TestRequest>();
+        foreach (var command in new[] { "first", "second", "third" })
+        {
+            proposals.Add(Propose(Only, command));
+            await Advance(TimeSpan.FromMilliseconds(1));
+        }
+
+        Assert.Equal(3, Status(Only).PendingWrites);
+        return [.. proposals];
+    }
+
+    private async Task<IEnumerable<object>> AppliedAfterRestart()
+    {
+        Journal(Only).Delay(TimeSpan.Zero);
+        await Restart(Only);
+        await AwaitLeader();
+        await AwaitConvergence();
+        return Applied(Only).Select(applied => applied.Command);
+    }
+}

@@ -1,0 +1,79 @@
+using System.Reflection;
+using ArchUnitNET.Domain;
+using ArchUnitNET.Domain.Dependencies;
+using ArchUnitNET.Loader;
+using Assembly = System.Reflection.Assembly;
+
+namespace AkkaRaft.Tidy;
+
+/// <summary>Dependencies point one way. A package's root is its public API, which every folder may use.</summary>
+public sealed class ArchitectureTests
+{
+    private const string RaftActor = "AkkaRaft.Server.RaftActor";
+
+    private static readonly Architecture Code = new ArchLoader()
+        .LoadAssemblies(Assembly.Load("AkkaRaft"), Assembly.Load("AkkaRaft.KeyValue"), Assembly.Load("AkkaRaft.Etcd"))
+        .Build();
+
+    [Theory]
+    [InlineData(
+        "AkkaRaft",
+        "Messages", "Settings", "Diagnostics", "Dispatch", "Storage", "Wire.Json", "Wire", "Remoting", "Client",
+        "Server.Protocol", "Server.Persistence", "Server.Peers", "Server.Snapshots", "Server.StateMachine", "Server.Requests",
+        "Server.Monitoring", "Server")]
+    [InlineData("AkkaRaft.KeyValue", "Store", "Auth", "Wire", "Client")]
+    [InlineData("AkkaRaft.Etcd", "Services", "Watches", "Transport")]
+    public void A_folder_uses_only_the_folders_before_it(string package, params string[] folders)
+    {
+        var order = folders.Select(folder => $"{package}.{folder}").ToList();
+        var existing = Repository.Sources($"src/{package}")
+            .Select(path => path["src/".Length..path.LastIndexOf('/')].Replace('/', '.'))
+            .Where(folder => folder != package);
+        Assert.Equal(order.Order(), existing.Distinct().Order());
+
+        Findings.AssertNone((
+            from type in Code.Types
+            let position = order.IndexOf(type.Namespace?.FullName ?? "")
+            from dependency in type.Dependencies
+            where position >= 0 && order.IndexOf(dependency.Target.Namespace?.FullName ?? "") > position
+            select $"{type.FullName} uses {dependency.Target.FullName}").Distinct());
+    }
+
+    [Fact]
+    public void Only_the_actor_steps_the_protocol()
+    {
+        var callers =
+            from type in Code.Types
+            from call in type.Dependencies.OfType<MethodCallDependency>()
+            where call.Target.FullName == "AkkaRaft.Core.RaftServer" && call.TargetMember.Name.StartsWith("Step(", StringComparison.Ordinal)
+            select type.FullName;
+
+        Assert.Equal([RaftActor], callers.Distinct());
+    }
+
+    [Fact]
+    public void Only_the_supervisor_knows_the_actor()
+    {
+        var users =
+            from type in Code.Types
+            where !type.FullName.StartsWith(RaftActor, StringComparison.Ordinal)
+            where type.Dependencies.Any(dependency => dependency.Target.FullName == RaftActor)
+            select type.FullName;
+
+        Assert.Empty(users.Except(["AkkaRaft.Server.RaftSupervisor"]));
+    }
+
+    [Theory]
+    [InlineData("AkkaRaft.Core")]
+    [InlineData("AkkaRaft", "AkkaRaft.Core")]
+    [InlineData("AkkaRaft.Hosting", "AkkaRaft", "AkkaRaft.Core")]
+    [InlineData("AkkaRaft.TestKit", "AkkaRaft", "AkkaRaft.Core")]
+    public void The_library_does_not_know_the_store(string package, params string[] allowed)
+    {
+        var ours = Assembly.Load(package).GetReferencedAssemblies().Where(IsOurs).Select(reference => reference.Name);
+
+        Assert.Empty(ours.Except(allowed));
+    }
+
+    private static bool IsOurs(AssemblyName assembly) => assembly.Name!.StartsWith("AkkaRaft", StringComparison.Ordinal);
+}
