@@ -16,7 +16,7 @@ namespace AkkaRaft.Etcd;
 /// <summary>Serves the etcd v3 API from a host whose <c>ActorSystem</c> runs a server with a <see cref="KeyValueStore"/>.</summary>
 public static class EtcdExtensions
 {
-    /// <summary>gRPC's own limit is higher than ours, so that most oversized messages get etcd's error text from GrpcBinding.</summary>
+    /// <summary>gRPC accepts this multiple of our limit, so that GrpcBinding refuses most oversized messages in etcd's words.</summary>
     private const int GrpcLimitFactor = 4;
 
     /// <summary>Adds the services that <see cref="MapEtcd"/> needs. The <c>ActorSystem</c> must be registered too.</summary>
@@ -56,8 +56,8 @@ public static class EtcdExtensions
         // Clients of etcd do not always send the scheme and the authority that Kestrel expects.
         kestrel.AllowAlternateSchemes = true;
         var authority = new AuthorityDecoding();
-        var others = kestrel.RequestHeaderEncodingSelector;
-        kestrel.RequestHeaderEncodingSelector = name => name == ":authority" ? authority : others(name);
+        var formerSelector = kestrel.RequestHeaderEncodingSelector;
+        kestrel.RequestHeaderEncodingSelector = name => name == ":authority" ? authority : formerSelector(name);
 
         var limit = Required<ConnectionLimit>(kestrel.ApplicationServices);
         kestrel.Listen(endpoint, listen =>

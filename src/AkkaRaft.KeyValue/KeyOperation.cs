@@ -45,7 +45,7 @@ public sealed class KeyOperation : IReturns<TransactionResult>, IKeyValueMessage
         return new KeyOperation(new RequestOp { RequestTxn = txn });
     }
 
-    /// <summary>Sets a key, or deletes it if the value is null, if the condition is true. Otherwise reads it.</summary>
+    /// <summary>If the condition holds, sets the key; a null value deletes it. Otherwise reads the key.</summary>
     internal static KeyOperation WriteIf(KeyCondition condition, ValueBytes key, ValueBytes? value, long lease)
     {
         var write = value is null ? Delete(key) : Set(key, value, lease);

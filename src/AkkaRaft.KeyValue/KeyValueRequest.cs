@@ -24,14 +24,14 @@ public abstract record KeyValueRequest : IKeyValueMessage, IResultSelector, ISur
     {
     }
 
-    /// <summary>The user to act as, from <see cref="KeyValueClient.LoginAsync"/>. Null is enough while authentication is off.</summary>
+    /// <summary>The user to act as, from <see cref="KeyValueClient.LoginAsync"/>. It may be null while authentication is off.</summary>
     public KeyValueLogin? Login { get; init; }
 
     string IResultSelector.ResultKind => ResultKind;
 
     private protected abstract string ResultKind { get; }
 
-    // Only Akka's fallback serializers call this, so the request was sent bare from a system that lacks the store's serializer.
+    // Only Akka's fallback serializers call this. Throwing tells the sender that the store's serializer is missing.
     ISurrogate ISurrogated.ToSurrogate(ActorSystem system) => throw new SerializationException(
         $"Cannot send {GetType().Name}. {KeyValueConfiguration.Advice} Then wrap the message in Raft.Propose or Raft.Query.");
 

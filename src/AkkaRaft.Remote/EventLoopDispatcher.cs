@@ -9,7 +9,7 @@ internal sealed class EventLoopDispatcher : MessageDispatcherConfigurator
     private readonly LoopDispatcher _dispatcher;
 
     public EventLoopDispatcher(Config config, IDispatcherPrerequisites prerequisites)
-        : base(config, prerequisites) => _dispatcher = new LoopDispatcher(this, new Loops(config, prerequisites));
+        : base(config, prerequisites) => _dispatcher = new LoopDispatcher(this, new LoopProvider(config, prerequisites));
 
     public override MessageDispatcher Dispatcher() => _dispatcher;
 
@@ -23,7 +23,7 @@ internal sealed class EventLoopDispatcher : MessageDispatcherConfigurator
                 + $"set {id}.type = \"{typeof(EventLoopDispatcher).FullName}, AkkaRaft.Remote\".");
     }
 
-    private sealed class LoopDispatcher(EventLoopDispatcher configurator, Loops loops) : Dispatcher(
+    private sealed class LoopDispatcher(EventLoopDispatcher configurator, LoopProvider loops) : Dispatcher(
         configurator,
         configurator.Config.GetString("id"),
         configurator.Config.GetInt("throughput"),
@@ -35,16 +35,17 @@ internal sealed class EventLoopDispatcher : MessageDispatcherConfigurator
     }
 
     /// <summary>Provides the event loop. Akka shuts a loop down when its last actor stops, so later actors get a new one.</summary>
-    private sealed class Loops(Config config, IDispatcherPrerequisites prerequisites) : ExecutorServiceConfigurator(config, prerequisites)
+    private sealed class LoopProvider(Config config, IDispatcherPrerequisites prerequisites)
+        : ExecutorServiceConfigurator(config, prerequisites)
     {
-        private readonly Lock _making = new();
+        private readonly Lock _gate = new();
         private EventLoop? _loop;
 
         public override ExecutorService Produce(string id) => Current(id);
 
         public EventLoop Current(string id)
         {
-            lock (_making)
+            lock (_gate)
             {
                 if (_loop is null || _loop.IsShutDown)
                 {

@@ -10,10 +10,10 @@ public sealed class TestRequest
     /// <summary>Whether a reply has arrived.</summary>
     public bool IsAnswered => _outcome is not null;
 
-    /// <summary>Whether the command is committed and applied, or the query answered.</summary>
+    /// <summary>Whether the command is committed and applied, or the query answered. False until a reply arrives.</summary>
     public bool Succeeded => _outcome is { Failure: null };
 
-    /// <summary>The command's log index, or the index at which the query ran.</summary>
+    /// <summary>The command's log index, or the index at which the query ran. Zero unless the request has succeeded.</summary>
     public LogIndex Index => _outcome?.Index ?? LogIndex.Zero;
 
     /// <summary>The state machine's result.</summary>

@@ -4,7 +4,10 @@ using AkkaRaft.Settings;
 
 namespace AkkaRaft;
 
-/// <summary>The settings of a <see cref="RaftClient"/>, from <c>akka-raft.client</c>; each is described in <c>reference.conf</c>.</summary>
+/// <summary>
+/// The settings of a <see cref="RaftClient"/>. Most come from <c>akka-raft.client</c>, which <c>reference.conf</c> describes. The others
+/// derive from <c>akka-raft</c> and from Akka.Remote's frame size.
+/// </summary>
 public sealed record RaftClientSettings
 {
     /// <summary>The client's cluster; empty to use the cluster of the first server that answers.</summary>
@@ -16,7 +19,7 @@ public sealed record RaftClientSettings
     /// <summary>How long requests may stay unanswered before the client probes for the leader.</summary>
     public required TimeSpan ProbeInterval { get; init; }
 
-    /// <summary>How long a server may be unresponsive before the client reconnects.</summary>
+    /// <summary>How long a server may be unresponsive before the client reconnects: a second, or an election timeout if longer.</summary>
     public TimeSpan ReconnectAfter { get; init; } = TimeSpan.FromSeconds(1);
 
     /// <summary>Whether to lift Akka.Remote's quarantine of a server's node even if the actor system uses Akka.Cluster.</summary>

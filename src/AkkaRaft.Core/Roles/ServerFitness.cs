@@ -10,7 +10,7 @@ namespace AkkaRaft.Core.Roles;
 /// </remarks>
 internal sealed class ServerFitness(ServerState state)
 {
-    /// <summary>Reasons that all members may have at once, in different degrees, because of the load.</summary>
+    /// <summary>Reasons that load can cause on all members at once.</summary>
     private const Unfitness Slowness = Unfitness.JournalStalled | Unfitness.ApplyLagging;
 
     private TimeSpan? _failedAt;
@@ -49,7 +49,7 @@ internal sealed class ServerFitness(ServerState state)
                 return Fitness.Unfit;
             }
 
-            var wasSlow = state.Now - _strainedAt < state.Options.MaxApplyDelay;
+            var wasSlow = _strainedAt is { } strainedAt && state.Now - strainedAt < state.Options.MaxApplyDelay;
             return wasSlow && state.Hooks.ReportsStrain ? Fitness.Strained : Fitness.Fit;
         }
     }
@@ -78,7 +78,7 @@ internal sealed class ServerFitness(ServerState state)
     }
 
     /// <summary>
-    /// A new member is not in the configurations at the start of its log either. It differs from a removed one in that a leader keeps
+    /// Whether this server was removed. A new member is also missing from the configurations at the start of its log, but a leader keeps
     /// contacting it.
     /// </summary>
     public bool IsRemoved
@@ -99,7 +99,7 @@ internal sealed class ServerFitness(ServerState state)
     public bool IsWorseThan(Fitness follower)
     {
         // The followers reach a failing entry after the leader. Give them time to report that they have failed too.
-        if (state.Now - _failedAt < state.Options.ElectionTimeoutMin)
+        if (_failedAt is { } failedAt && state.Now - failedAt < state.Options.ElectionTimeoutMin)
         {
             return false;
         }
@@ -141,7 +141,7 @@ internal sealed class ServerFitness(ServerState state)
 
     private static Unfitness When(bool condition, Unfitness reason) => condition ? reason : Unfitness.None;
 
-    /// <summary>Names the gravest reason.</summary>
+    /// <summary>Names the gravest reason, which is the highest flag.</summary>
     private string Describe() => Enum.GetValues<Unfitness>().Last(reason => Reasons.HasFlag(reason)) switch
     {
         Unfitness.SecondCluster => "its cluster was formed next to an older one, and has stopped",

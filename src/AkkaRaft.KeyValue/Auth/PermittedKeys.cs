@@ -27,6 +27,7 @@ internal sealed class PermittedKeys
         }
     }
 
+    /// <summary>Whether the range begins in a permitted one, and ends before that one does. A null limit is the end of all keys.</summary>
     public bool Covers(KeyRange range) => TryFindLimit(range.Key, out var limit) && (limit is null || !range.Contains(limit.Span));
 
     /// <summary>Skips from range to range, so that a lease with many keys costs no more than one with few.</summary>
@@ -45,6 +46,7 @@ internal sealed class PermittedKeys
                 return true;
             }
 
+            // Skip to the first key beyond this permitted range.
             next = keys.GetViewBetween(limit, keys.Max).Min;
         }
 

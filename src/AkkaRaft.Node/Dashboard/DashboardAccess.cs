@@ -21,7 +21,7 @@ internal sealed class DashboardAccess
 
     public bool IsRoot(RootUser? user) => _state is { IsEnabled: true } state && state.Roots.Contains(user);
 
-    /// <summary>Keeps the newest state. Waits for a caught-up node first, because a stale node may report authentication as off.</summary>
+    /// <summary>Keeps the newest state. Ignores nodes until one has caught up: a stale node may report authentication as off.</summary>
     public void Learn(AccessView? view)
     {
         if (view is null)
@@ -29,6 +29,7 @@ internal sealed class DashboardAccess
             return;
         }
 
+        // Revisions compare only within one history. Trust another history only from a node that has caught up.
         var isNewer = view.History == _state?.History ? view.Revision > _state.Revision : view.HasCaughtUp;
         if (isNewer)
         {
@@ -46,22 +47,29 @@ internal sealed class DashboardAccess
         }
 
         var bytes = new byte[header.Length];
-        if (!Convert.TryFromBase64String(header[scheme.Length..], bytes, out var length)
-            || Encoding.UTF8.GetString(bytes, 0, length).Split(':', 2) is not [var name, var password])
+        if (!Convert.TryFromBase64String(header[scheme.Length..], bytes, out var length))
+        {
+            return null;
+        }
+
+        if (Encoding.UTF8.GetString(bytes, 0, length).Split(':', 2) is not [var name, var password])
         {
             return null;
         }
 
         var user = roots.FirstOrDefault(root => root.Name == name);
         var key = Convert.ToHexString(SHA256.HashData(bytes.AsSpan(0, length)));
+
+        // Records compare by value, so a changed password misses the cache.
         if (user is not null && user == _verified.GetValueOrDefault(key))
         {
             return user;
         }
 
         // Hash the password even for an unknown user, so that the response time does not reveal which users exist.
-        var hash = (await Passwords.HashAsync(password, cancellation, ByteString.FromBase64(user?.Salt ?? ""))).Verifier;
-        var matches = CryptographicOperations.FixedTimeEquals(hash.Span, Convert.FromBase64String(user?.Verifier ?? ""));
+        var salt = ByteString.FromBase64(user?.Salt ?? "");
+        var hash = await Passwords.HashAsync(password, cancellation, salt);
+        var matches = CryptographicOperations.FixedTimeEquals(hash.Verifier.Span, Convert.FromBase64String(user?.Verifier ?? ""));
         if (user is null || !matches)
         {
             return null;

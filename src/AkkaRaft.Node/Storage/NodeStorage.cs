@@ -47,13 +47,13 @@ internal static class NodeStorage
         if (plugin == LogPlugin)
         {
             string?[] files = [SqliteFile.PathIn(path), SqliteJournal.FileOf(config)];
-            RefuseSecond(files.FirstOrDefault(SqliteJournal.Exists), "SQLite", SqlPlugin);
+            RefuseOtherJournal(files.FirstOrDefault(SqliteJournal.Exists), "SQLite", SqlPlugin);
             RaftLogStorage.Open(config, serverId, isNew);
         }
         else if (plugin == SqlPlugin)
         {
             string?[] logs = [RaftLogStorage.PathIn(path), config.GetString($"{LogPlugin}.directory")];
-            RefuseSecond(logs.FirstOrDefault(log => RaftLogStorage.Exists(log, serverId)), "a raft-log", LogPlugin);
+            RefuseOtherJournal(logs.FirstOrDefault(log => RaftLogStorage.Exists(log, serverId)), "a raft-log", LogPlugin);
             var provider = config.GetString($"{SqlPlugin}.provider-name") ?? "";
             if (SqliteJournal.IsUsedBy(config))
             {
@@ -71,13 +71,15 @@ internal static class NodeStorage
         }
 
         // Throws if the server already has a journal of another kind.
-        void RefuseSecond(string? found, string kind, string itsPlugin)
+        void RefuseOtherJournal(string? found, string kind, string itsPlugin)
         {
             if (found is not null)
             {
+                var hasOwnKey = config.GetString("akka-raft.journal-plugin-id", "") is { Length: > 0 };
+                var key = hasOwnKey ? "akka-raft.journal-plugin-id" : "akka.persistence.journal.plugin";
                 throw new NodeException(
                     $"This server's journal {found} is stored in {kind}, but the configuration selects {plugin}. With a second"
-                        + $" journal, the server would forget its votes and entries. Set akka.persistence.journal.plugin to {itsPlugin}."
+                        + $" journal, the server would forget its votes and entries. Set {key} to {itsPlugin}."
                         + " To switch journals, add a node with an empty data directory and remove this one.",
                     ExitCodes.WrongUse);
             }

@@ -38,7 +38,7 @@ internal abstract record PeerMessage(string ClusterId, RaftMessage Message) : IR
         StartAcknowledged typed => new PeerMessage<StartAcknowledged>(clusterId, typed),
         JoinRequest typed => new PeerMessage<JoinRequest>(clusterId, typed),
         JoinReply typed => new PeerMessage<JoinReply>(clusterId, typed),
-        _ => new PeerMessage<RaftMessage>(clusterId, message),
+        _ => throw new ArgumentException($"Add {message.GetType().Name} to {nameof(PeerMessage)}.{nameof(Of)}.", nameof(message)),
     };
 }
 

@@ -4,8 +4,8 @@ using AkkaRaft.Core;
 namespace AkkaRaft.Messages;
 
 /// <summary>
-/// A request for one particular server, which replies with a <see cref="StatusAnswer"/>. It is never forwarded, and is safe to repeat. It
-/// is sent outside any batch, so that a server can answer it during startup.
+/// A request for one particular server, which replies with a <see cref="StatusAnswer"/>. It is never forwarded or batched, and is safe to
+/// repeat.
 /// </summary>
 internal abstract record ServerRequest : ClientRequest, IRaftWireMessage, IDeadLetterSuppression;
 

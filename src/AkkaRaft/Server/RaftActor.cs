@@ -255,6 +255,8 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
 
     private void OnApplied(EntriesApplied applied)
     {
+        // The batches that were held back come first, so that a snapshot from this step includes them.
+        _stateMachine.ReleaseUpTo(applied.UpTo);
         Step(new Applied(_server.Now, applied.UpTo));
         Step(_stateMachine.OnApplied(applied));
         _leadership.AnnounceIfReady();
@@ -539,6 +541,7 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
     {
         Command<EntriesApplied>(OnApplied);
         Command<GetStatus>(request => _status.OnGetStatus(request, Sender));
+        Command<ServerRequest>(request => _status.Answer(request, Sender, "it is stopping"));
         Command<ClientMessage>(OnClientMessage);
         Command<WritesTakeTooLong>(_ => StopUnfinished());
         CommandAny(_ => { });

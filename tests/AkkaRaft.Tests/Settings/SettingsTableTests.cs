@@ -179,7 +179,7 @@ public sealed class SettingsTableTests
     }
 
     private static IEnumerable<string[]> PageRows() =>
-        File.ReadLines(Path.Combine(Path.GetDirectoryName(SourceFile())!, "../../docs/guide/settings.md"))
+        File.ReadLines(Path.Combine(Path.GetDirectoryName(SourceFile())!, "../../../docs/guide/settings.md"))
             .SkipWhile(line => !line.StartsWith("| `", StringComparison.Ordinal))
             .TakeWhile(line => line.Length > 0)
             .Select(line => line.Split('|', StringSplitOptions.TrimEntries)[1..]);

@@ -46,7 +46,9 @@ internal static class SnapshotCommands
         {
             using var target = new DurableFile(path + ".unfinished");
             summary = await new BackupDownload(client, server.Contact).WriteToAsync(
-                target, (done, total) => progress.Report("downloading the backup", ProgressUnit.Bytes, done, total), default);
+                target,
+                (done, total) => progress.Report("downloading the backup", ProgressUnit.Bytes, done, total),
+                CancellationToken.None);
             target.Keep(path);
         }
         catch (Exception failure) when (failure is IOException or InvalidDataException or UnauthorizedAccessException)
@@ -74,6 +76,7 @@ internal static class SnapshotCommands
         {
             try
             {
+                // Throws if the node is unreachable.
                 await response;
                 var status = await WorkProgress.ShowAsync(call.Json, progress => TakeAsync(call, asked[response], progress));
                 var json = new { node = status.Server.Value, snapshot = status.SnapshotIndex.Value };
@@ -101,7 +104,7 @@ internal static class SnapshotCommands
     {
         using var deadline = new CancellationTokenSource(call.Timeout);
         var taken = call.Client.TakeSnapshotAsync(contact, deadline.Token);
-        while (progress.IsShown && await Task.WhenAny(taken, Task.Delay(ClusterView.PollInterval)) != taken)
+        while (progress.IsShown && !await EndsWithinAsync(taken, ClusterView.PollInterval))
         {
             if (await StatusReport.AskAsync(call.Client, contact) is { SnapshotWrittenBytes: { } written } status)
             {
@@ -119,4 +122,6 @@ internal static class SnapshotCommands
 
         return result;
     }
+
+    private static async Task<bool> EndsWithinAsync(Task task, TimeSpan time) => await Task.WhenAny(task, Task.Delay(time)) == task;
 }

@@ -22,7 +22,7 @@ internal static class SpaceCommands
         var age = Parameters.DurationOption("--history-age", "Compact revisions older than this, like 1h; 0 for no limit.", orZero: true);
         var quota = Parameters.SizeOption("--quota", "Raise an alarm and refuse writes when the store exceeds this size, like 2GiB.");
         var clear = Parameters.Flag("--clear-alarm", "Accept writes again after the store has exceeded its quota.");
-        var keys = CountOption("--keys-per-write", "Refuse a request that deletes more keys than this, because other writes wait for it.");
+        var keys = CountOption("--keys-per-write", "Refuse a request that deletes more keys than this. Large deletes delay other writes.");
         var tokens = CountOption("--tokens", "Keep at most this many logins.");
         var entries = CountOption("--auth-entries", "Allow at most this many users, roles and permissions in total.");
         Symbol[] options = [size, age, quota, keys, tokens, entries, clear];
@@ -51,10 +51,12 @@ internal static class SpaceCommands
             }
 
             var seconds = limits.HistoryAge.TotalSeconds;
+            var ageText = seconds > 0 ? $"{seconds} s" : "no limit";
+            var alarmText = call.Get(clear) ? " The alarm is cleared." : "";
             call.Print(
-                $"History size: {historyBytes} bytes. History age: {(seconds > 0 ? $"{seconds} s" : "no limit")}."
+                $"History size: {historyBytes} bytes. History age: {ageText}."
                     + $" Quota: {quotaBytes} bytes. Keys per write: {limits.MaxKeysPerWrite}. Tokens: {limits.MaxTokens}."
-                    + $" Users, roles and permissions: {limits.MaxAuthEntries}.{(call.Get(clear) ? " The alarm is cleared." : "")}",
+                    + $" Users, roles and permissions: {limits.MaxAuthEntries}.{alarmText}",
                 new
                 {
                     historyBytes,

@@ -79,10 +79,15 @@ internal sealed class StateMachineDriver
         _reports.InheritedUpTo = _server.LastLogIndex;
     }
 
+    /// <summary>Records the state machine's progress, which makes room in its mailbox.</summary>
+    public void ReleaseUpTo(LogIndex applied)
+    {
+        Queue.Applied(applied);
+        _hangs.OnApplied();
+    }
+
     public IReadOnlyList<RaftInput> OnApplied(EntriesApplied applied)
     {
-        Queue.Applied(applied.UpTo);
-        _hangs.OnApplied();
         if (applied.RulesVersion > _reports.Applied.RulesVersion)
         {
             _server.Logger.UsesRules(_server.CurrentTerm, applied.RulesVersion);

@@ -14,8 +14,8 @@ internal sealed class StateMachineDecisions(RaftSettings settings, ServerContext
 {
     private OpenDecision? _pending;
 
-    /// <summary>The last round that asked members for their rule versions. Older reports are ignored, in case of a downgrade.</summary>
-    private long? _askedForRules;
+    /// <summary>The round that last asked for versions. Earlier reports do not count: a member may have been downgraded since.</summary>
+    private long? _rulesRound;
 
     public IReadOnlyList<RaftInput> Submit(ProposeRequest request)
     {
@@ -27,7 +27,7 @@ internal sealed class StateMachineDecisions(RaftSettings settings, ServerContext
 
         if (request.Entry is CompareStates)
         {
-            return [Propose(request)];
+            return [ProposalOf(request)];
         }
 
         if (_pending is not null)
@@ -47,7 +47,7 @@ internal sealed class StateMachineDecisions(RaftSettings settings, ServerContext
         if (settings.ActivateRules && couldActivate && reports.LatestRulesVersion > reports.Applied.RulesVersion)
         {
             reports.Exchange();
-            _askedForRules = reports.Round;
+            _rulesRound = reports.Round;
         }
 
         return Review();
@@ -77,19 +77,20 @@ internal sealed class StateMachineDecisions(RaftSettings settings, ServerContext
 
     private IReadOnlyList<RaftInput> ActivateIfSupported()
     {
-        if (_askedForRules is not { } since || server.Role != RaftRole.Leader)
+        if (_rulesRound is not { } since || server.Role != RaftRole.Leader)
         {
             return [];
         }
 
+        // A silent member counts as version 0, which blocks the activation.
         var supported = server.Configuration.Members.Min(member => reports.Of(member, since)?.LatestRulesVersion ?? 0);
         if (supported <= reports.Applied.RulesVersion)
         {
             return [];
         }
 
-        _askedForRules = null;
-        return [Propose(new ProposeRequest(new ActivateRules(supported)))];
+        _rulesRound = null;
+        return [ProposalOf(new ProposeRequest(new ActivateRules(supported)))];
     }
 
     private IReadOnlyList<RaftInput> DecidePending()
@@ -99,14 +100,15 @@ internal sealed class StateMachineDecisions(RaftSettings settings, ServerContext
             return [];
         }
 
-        var missing = string.Join(", ", reports.OtherMembers.Where(member => reports.Of(member, decision.Round) is null));
-        if (missing.Length > 0 && server.Now - decision.AskedAt < StateReports.Interval)
+        var silent = reports.OtherMembers.Where(member => reports.Of(member, decision.Round) is null).ToList();
+        if (silent.Count > 0 && server.Now - decision.AskedAt < StateReports.Interval)
         {
             return [];
         }
 
         _pending = null;
-        var why = missing.Length > 0
+        var missing = string.Join(", ", silent);
+        var why = silent.Count > 0
             ? $"every member must agree, but there is no answer from {missing}: start or remove {missing} first"
             : FirstObjection(decision.Request.Entry);
         if (why is not null)
@@ -115,29 +117,52 @@ internal sealed class StateMachineDecisions(RaftSettings settings, ServerContext
             return [];
         }
 
-        return [Propose(decision.Request)];
+        return [ProposalOf(decision.Request)];
     }
 
+    /// <summary>Call this only when every member has reported.</summary>
     private string? FirstObjection(EntryPayload decision) =>
-        server.Configuration.Members.Select(member => WhyNot(decision, reports.Of(member)!)).OfType<string>().FirstOrDefault();
+        server.Configuration.Members.Select(member => ObjectionTo(decision, reports.Of(member)!)).OfType<string>().FirstOrDefault();
 
-    private string? WhyNot(EntryPayload decision, StateReport report) => (decision, report.Route.From) switch
+    private string? ObjectionTo(EntryPayload decision, StateReport report) => decision switch
     {
-        (SkipEntry skip, var member) when report.FailedAt != LogIndex.Zero =>
-            report.FailedAt == skip.Skipped ? null : $"{member} failed at entry {report.FailedAt}, not {skip.Skipped}",
-        (SkipEntry skip, var member) => report.LastApplied >= skip.Skipped
-            ? $"{member} has applied entry {skip.Skipped}, so it cannot be skipped; deploy the same code on the failed servers"
-            : $"{member} has not reached entry {skip.Skipped}: it has applied up to {report.LastApplied}",
-        (ActivateRules rules, _) when rules.Version < reports.Applied.RulesVersion =>
-            $"version {reports.Applied.RulesVersion} of the rules is already active, and an activation cannot be undone",
-        (ActivateRules rules, var member) when rules.Version > report.LatestRulesVersion =>
-            $"{member} supports only version {report.LatestRulesVersion} of the rules:"
-            + $" deploy code with version {rules.Version} there first",
+        SkipEntry skip => ObjectionToSkip(skip.Skipped, report),
+        ActivateRules rules => ObjectionToActivation(rules.Version, report),
         _ => null,
     };
 
+    private static string? ObjectionToSkip(LogIndex entry, StateReport report)
+    {
+        var member = report.Route.From;
+        if (report.FailedAt != LogIndex.Zero)
+        {
+            return report.FailedAt == entry ? null : $"{member} failed at entry {report.FailedAt}, not {entry}";
+        }
+
+        return report.LastApplied >= entry
+            ? $"{member} has applied entry {entry}, so it cannot be skipped; deploy the same code on the failed servers"
+            : $"{member} has not reached entry {entry}: it has applied up to {report.LastApplied}";
+    }
+
+    private string? ObjectionToActivation(int version, StateReport report)
+    {
+        var active = reports.Applied.RulesVersion;
+        if (version < active)
+        {
+            return $"version {active} of the rules is already active, and an activation cannot be undone";
+        }
+
+        var supported = report.LatestRulesVersion;
+        if (version > supported)
+        {
+            return $"{report.Route.From} supports only version {supported} of the rules: deploy code with version {version} there first";
+        }
+
+        return null;
+    }
+
     /// <summary>The proposal counts as forwarded, so that it is not passed to another leader, which has not checked it.</summary>
-    private Propose Propose(ProposeRequest request) =>
+    private Propose ProposalOf(ProposeRequest request) =>
         new(server.Now, [new Proposal(requests.Add(request), request.Entry, Forwarded: true)]);
 
     private void Refuse(ProposeRequest request, RejectionReason reason, string? detail)
