@@ -99,8 +99,14 @@ internal sealed class StateMachineDriver
             _server.Diagnostics.StateMachine with { Sessions = applied.Sessions, RulesVersion = applied.RulesVersion };
         _time.Update(applied.NeedsTime);
 
+        var barrier = _access.CatchUp();
+        if (wasCurrent)
+        {
+            return barrier;
+        }
+
         // A new leader can decide on the rules as soon as it has caught up.
-        return wasCurrent ? [] : _decisions.OnTick();
+        return [.. barrier, .. _decisions.OnTick()];
     }
 
     public IReadOnlyList<RaftInput> OnMessage(IMonitorMessage message)
@@ -139,7 +145,7 @@ internal sealed class StateMachineDriver
                 break;
             case Tick:
                 Start();
-                inputs.AddRange(_access.OnTick());
+                inputs.AddRange(_access.CatchUp());
                 _reports.AskForLeaderToken();
                 _poisoned.OnTick();
                 inputs.AddRange(_decisions.OnTick());

@@ -13,7 +13,7 @@ namespace AkkaRaft.Server.Requests;
 /// </summary>
 internal sealed class AccessControl(ServerContext server, StateMachineFactory stateMachines, StateReports reports, PendingRequests pending)
 {
-    /// <summary>Whether a linearizable read has been served since the start. Until then, the state may be older than the users.</summary>
+    /// <summary>Whether the state has been current once since the start. Until then, it may lack users and permissions.</summary>
     private bool _hasCaughtUp;
 
     /// <summary>Returns why a request is denied, or null. Backups are checked where they run, in <see cref="QueryRunner"/>.</summary>
@@ -59,9 +59,14 @@ internal sealed class AccessControl(ServerContext server, StateMachineFactory st
     public void OnServed(Consistency consistency) =>
         _hasCaughtUp |= consistency.Kind is ReadConsistency.Linearizable or ReadConsistency.LinearizableLocal;
 
-    /// <summary>Catches up without waiting for a client, so that local reads also work if the first one comes during an outage.</summary>
-    public IReadOnlyList<RaftInput> OnTick()
+    /// <summary>
+    /// Catches up without waiting for a client, so that local reads also work if the first one comes during an outage. Call it whenever
+    /// entries were applied, and on each tick.
+    /// </summary>
+    public IReadOnlyList<RaftInput> CatchUp()
     {
+        // A leader that has applied the first entry of its term has everything that was committed before.
+        _hasCaughtUp |= server.Role == RaftRole.Leader && reports.IsCurrent;
         if (_hasCaughtUp || stateMachines.Attached is null || server.Leader is null || pending.Queries > 0)
         {
             return [];
