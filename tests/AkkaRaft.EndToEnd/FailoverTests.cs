@@ -8,7 +8,7 @@ public sealed class FailoverTests
 {
     /// <summary>Twice as long as the test may take, so that no follower times out.</summary>
     private const string LongTimeouts =
-        "akka-raft { election-timeout-min = 240s, election-timeout-max = 300s }";
+        "akka-raft { election-timeout-min = 240s, election-timeout-max = 300s, listen-before-forming = 1s }";
 
     /// <summary>The first leader is the one node that does not wait so long.</summary>
     private const string ShortTimeouts = "\nakka-raft { election-timeout-min = 500ms, election-timeout-max = 1s }\n";
