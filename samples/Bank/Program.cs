@@ -15,6 +15,10 @@ host.Services.AddAkka("bank", akka => akka.WithRaftLogging().WithRaft(_ => new B
     raft.ServerId = $"node{Option("node", 1)}";
     raft.AddMembers(Enumerable.Range(0, 3).Select(i => $"node{i + 1}=127.0.0.1:{Option("port", 6111) + i}"));
     raft.UseSqlite($"data/{raft.ServerId}");
+
+    // If all disks are lost, start one host with --restore FILE, and the others as usual.
+    raft.BackupDirectory = "backups";
+    raft.RestoreFrom = host.Configuration["restore"];
 }));
 host.Services.AddRaftClient().AddHostedService<Customer>();
 await host.Build().RunAsync();

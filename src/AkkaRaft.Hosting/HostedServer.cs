@@ -72,6 +72,7 @@ internal sealed class HostedServer(RaftServerOptions options, Func<IServiceProvi
 
         async Task StartServerAsync()
         {
+            await RestoreIfAskedAsync(system, settings, services).ConfigureAwait(false);
             _raft = Raft.Start(system, NextStateMachine, settings);
             RaftHealth.Of(system).Watch(_raft);
             var started = Raft.WhenStarted(_raft);
@@ -115,6 +116,25 @@ internal sealed class HostedServer(RaftServerOptions options, Func<IServiceProvi
     private static bool IsRefusal(Exception cause) => cause
         is RaftConfigurationException or RaftJournalException or DataDamagedException or RulesUnsupportedException
         or IOException or UnauthorizedAccessException;
+
+    private async Task RestoreIfAskedAsync(ActorSystem system, RaftSettings settings, IServiceProvider services)
+    {
+        if (options.RestoreFrom is not { Length: > 0 } backup)
+        {
+            return;
+        }
+
+        // The identity file shows that a server has run here, which saves reading the journal twice.
+        var isUsed = options.DataDirectory is { } directory && File.Exists(Path.Combine(directory, DirectoryIdentity.FileName));
+        if (!isUsed && await Raft.RestoreAsync(system, () => stateMachine(services), settings, backup).ConfigureAwait(false))
+        {
+            LogOf(system).Info("Restored the backup {Backup}. Start the other members with empty data directories.", backup);
+        }
+        else
+        {
+            LogOf(system).Info("The backup {Backup} is not restored, because this server has data.", backup);
+        }
+    }
 
     /// <summary>Checks the data directory and the journal. Returns the failure if the database is only down for now, or null.</summary>
     private RaftJournalException? PrepareJournal(ActorSystem system, RaftSettings settings)

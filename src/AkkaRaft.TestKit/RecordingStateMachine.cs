@@ -18,6 +18,8 @@ internal class RecordingStateMachine(IStateMachine inner, StateMachineRecord rec
 
     public int LatestRulesVersion => (inner as IVersionedStateMachine)?.LatestRulesVersion ?? 1;
 
+    public string StateMachineName => inner.StateMachineName;
+
     public Type CommandType => inner.CommandType;
 
     public Type QueryType => inner.QueryType;

@@ -17,6 +17,12 @@ public interface IStateMachine
     Type QueryType => typeof(object);
 
     /// <summary>
+    /// The name that backups carry; the name of the class by default. A state machine of another name refuses them, so return the old name
+    /// if you rename the class.
+    /// </summary>
+    string StateMachineName => GetType().Name;
+
+    /// <summary>
     /// Applies a committed command. Report expected failures in the result, because an exception halts the state machine
     /// (<see cref="StateMachineFailure"/>).
     /// </summary>

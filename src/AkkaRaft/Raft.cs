@@ -13,6 +13,7 @@ using AkkaRaft.Dispatch;
 using AkkaRaft.Messages;
 using AkkaRaft.Remoting;
 using AkkaRaft.Server;
+using AkkaRaft.Server.Backups;
 using AkkaRaft.Server.Peers;
 using AkkaRaft.Server.Protocol;
 using AkkaRaft.Server.StateMachine;
@@ -93,6 +94,29 @@ public sealed class Raft
         Akka.Persistence.Persistence.Instance.Apply(system);
         var stateMachines = new StateMachineFactory(stateMachine, new PayloadCodec(system, settings.AllowJsonPayloads));
         return system.ActorOf(RaftSupervisor.PropsOf(settings, stateMachines, discovery), name);
+    }
+
+    /// <summary>
+    /// Restores a backup into a server's empty journal. Call it on one member, before <c>Start</c>. The other members start empty, and
+    /// receive the data from this one. Client sessions end, and the cluster begins a new history.
+    /// </summary>
+    /// <param name="system">The actor system in which the server will run.</param>
+    /// <param name="stateMachine">Creates an empty state machine, which must be able to read the backup.</param>
+    /// <param name="settings">The server's settings.</param>
+    /// <param name="backupFile">The path of a file that <see cref="RaftClient.BackupAsync"/> or a schedule has written.</param>
+    /// <returns>False if the journal already has records. Nothing is changed then, and the file is not opened.</returns>
+    /// <exception cref="RaftConfigurationException">The backup is missing, damaged, or belongs to another state machine.</exception>
+    /// <exception cref="RulesUnsupportedException">The state machine's code is older than the rules in the backup.</exception>
+    /// <exception cref="RaftJournalException">The journal cannot be read or written.</exception>
+    public static Task<bool> RestoreAsync(ActorSystem system, Func<IStateMachine> stateMachine, RaftSettings settings, string backupFile)
+    {
+        ArgumentNullException.ThrowIfNull(system);
+        ArgumentNullException.ThrowIfNull(stateMachine);
+        ArgumentNullException.ThrowIfNull(settings);
+        ArgumentException.ThrowIfNullOrWhiteSpace(backupFile);
+        Prepare(system);
+        PluginChecks.CheckPackages(system, settings);
+        return BackupRestore.RunAsync(system, stateMachine(), settings, Path.GetFullPath(backupFile));
     }
 
     /// <summary>Waits until a server has read its journal and is ready.</summary>

@@ -44,6 +44,21 @@ public sealed record RaftServerOptions
     /// <summary>Turns snapshots off. The journal then grows without limit, and each start replays all of it.</summary>
     public bool KeepWholeLog { get; set; }
 
+    /// <summary>
+    /// The path of a backup to start from. It is used only if this server has no data. Set it on one host; the others start empty and
+    /// receive the data from it.
+    /// </summary>
+    public string? RestoreFrom { get; set; }
+
+    /// <summary><c>akka-raft.backup-directory</c>: the folder for scheduled backups. By default there are none.</summary>
+    public string? BackupDirectory { get; set; }
+
+    /// <summary><c>akka-raft.backup-interval</c>: the time between scheduled backups; one hour by default.</summary>
+    public TimeSpan? BackupInterval { get; set; }
+
+    /// <summary><c>akka-raft.backups-to-keep</c>: how many scheduled backups this server keeps; 24 by default.</summary>
+    public int? BackupsToKeep { get; set; }
+
     /// <summary><c>akka-raft.election-timeout-min</c>: the shortest wait for a silent leader; 600 ms by default.</summary>
     public TimeSpan? ElectionTimeoutMin { get; set; }
 
@@ -113,6 +128,9 @@ public sealed record RaftServerOptions
         .Add("akka-raft.auto-join", AutoJoin)
         .Add("akka-raft.allow-plaintext", AllowPlaintext)
         .Add("akka-raft.snapshot-directory", KeepWholeLog ? "" : SnapshotDirectory, nameof(SnapshotDirectory))
+        .Add("akka-raft.backup-directory", BackupDirectory)
+        .Add("akka-raft.backup-interval", BackupInterval)
+        .Add("akka-raft.backups-to-keep", BackupsToKeep)
         .Add("akka-raft.election-timeout-min", ElectionTimeoutMin)
         .Add("akka-raft.election-timeout-max", ElectionTimeoutMax)
         .Add("akka-raft.heartbeat-interval", HeartbeatInterval)

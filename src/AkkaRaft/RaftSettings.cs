@@ -77,6 +77,15 @@ public sealed record RaftSettings
     /// <summary>How many backups this server serves at once.</summary>
     public int MaxBackups { get; init; } = 4;
 
+    /// <summary>The folder for scheduled backups; empty for none.</summary>
+    public string BackupDirectory { get; init; } = "";
+
+    /// <summary>The time between scheduled backups.</summary>
+    public TimeSpan BackupInterval { get; init; } = TimeSpan.FromHours(1);
+
+    /// <summary>How many scheduled backups of the current history this server keeps.</summary>
+    public int BackupsToKeep { get; init; } = 24;
+
     /// <summary>How long a peer may be silent before the server reconnects. Akka.Remote can keep a dead association for minutes.</summary>
     internal TimeSpan ReconnectAfter { get; init; } = TimeSpan.FromSeconds(1);
 
@@ -146,6 +155,9 @@ public sealed record RaftSettings
             MaxPendingRequests = reader.Number("akka-raft.client.max-pending-requests"),
             MaxWaitingQueries = reader.Number("akka-raft.max-waiting-queries"),
             MaxBackups = reader.Number("akka-raft.max-backups"),
+            BackupDirectory = reader.Text("akka-raft.backup-directory"),
+            BackupInterval = reader.Time("akka-raft.backup-interval", maxDays: 365),
+            BackupsToKeep = reader.Number("akka-raft.backups-to-keep"),
             MaxAnswerBytes = SettingsChecks.PayloadBytes(reader),
         };
         SettingsChecks.Check(reader, settings);

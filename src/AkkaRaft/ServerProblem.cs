@@ -77,4 +77,7 @@ public enum ProblemKind
 
     /// <summary>A member has been silent for a minute. Only the leader reports it. See <see cref="RaftStatus.LostMembers"/>.</summary>
     MemberLost,
+
+    /// <summary>The last scheduled backup could not be taken. See <c>akka-raft.backup-directory</c>.</summary>
+    BackupsFail,
 }

@@ -41,6 +41,9 @@ public abstract class StateMachine<TState, TCommand, TQuery>
     /// <inheritdoc />
     public virtual int LatestRulesVersion => 1;
 
+    /// <inheritdoc />
+    public virtual string StateMachineName => GetType().Name;
+
     /// <summary>The version of the rules that is active. In a replay it is the version that was active at the time.</summary>
     protected int RulesVersion { get; private set; } = 1;
 

@@ -130,20 +130,78 @@ public sealed class BankTests(ITestOutputHelper output) : IAsyncLifetime, IDispo
         await RunAsync("skip", $"{failure.Index}", "--contact", $"bank@127.0.0.1:{_port}", "--timeout", "60");
         await Client.ProposeAsync(new Deposit("cy", 7));
         await ReadOnAsync(0);
-        Array.ForEach([0, 1, 2], Kill);
-        Directory.Move(Path.Combine(_folder.Path, "data"), Path.Combine(_folder.Path, "old"));
-        var file = _folder.File("recover.conf", $$"""
-            include "cluster.conf"
-            akka.remote.dot-netty.tcp.port = {{_port}}
-            akka-raft { cluster-id = bank, server-id = node1 }
-            akka-raft.members = [{{string.Join(", ", Contacts.Select((contact, i) => $"{{ id = node{i + 1}, address = \"{contact}\" }}"))}}]
-            """);
-        await RunAsync("recover", "old/node1", "--config", file, "--i-accept-data-loss");
+        LoseAllDisks(keptAs: "old");
+        await RunAsync("recover", "old/node1", "--config", FileOfFirstNode(), "--i-accept-data-loss");
         Array.ForEach([0, 1, 2], node => Start(node, rules: 1));
 
         Assert.Equal(7, await Client.QueryAsync(new Balance("cy")));
         await AssertEqualStatesAsync(rules: 1);
     }
+
+    [Fact]
+    public async Task The_bank_comes_back_from_a_backup_under_load_and_from_one_survivor()
+    {
+        var contact = $"bank@127.0.0.1:{_port}";
+        await Client.ProposeAsync(new Deposit("cy", 7));
+        using var stop = new CancellationTokenSource();
+        var load = MoveMoneyAsync(stop.Token);
+        await RunAsync("endpoint", "health", "--contact", contact, "--timeout", "60");
+        await RunAsync("backup", "bank.backup", "--contact", contact, "--timeout", "60");
+        await stop.CancelAsync();
+        await load;
+        var total = await Client.QueryAsync(new Total());
+        Assert.Contains("of Bank", await RunAsync("inspect", "bank.backup"));
+
+        // The host restores the backup itself.
+        LoseAllDisks(keptAs: "first");
+        Start(0, rules: 1, "--restore=bank.backup");
+        Array.ForEach([1, 2], node => Start(node, rules: 1));
+        await AssertBankAsync(total, cy: 7);
+
+        // The program recovers from a directory that has a snapshot.
+        await Client.ProposeAsync(new Transfer("ann", "cy", 1));
+        await ReadOnAsync(1);
+        await RunAsync("snapshot", "take", "--contact", $"bank@127.0.0.1:{_port + 1}", "--timeout", "60");
+        LoseAllDisks(keptAs: "second");
+        Assert.Contains("All checksums are valid.", await RunAsync("inspect", "second/node2"));
+        await RunAsync("recover", "second/node2", "--config", FileOfFirstNode(), "--i-accept-data-loss");
+        Array.ForEach([0, 1, 2], node => Start(node, rules: 1));
+        await AssertBankAsync(total, cy: 8);
+
+        // The program restores the backup.
+        LoseAllDisks(keptAs: "third");
+        await RunAsync("restore", "bank.backup", "--config", FileOfFirstNode());
+        Array.ForEach([0, 1, 2], node => Start(node, rules: 1));
+        await AssertBankAsync(total, cy: 7);
+    }
+
+    private async Task MoveMoneyAsync(CancellationToken stop)
+    {
+        while (!stop.IsCancellationRequested)
+        {
+            await Client.ProposeAsync(new Transfer("ann", "dee", 0.01m), CancellationToken.None);
+        }
+    }
+
+    private void LoseAllDisks(string keptAs)
+    {
+        Array.ForEach([0, 1, 2], Kill);
+        Directory.Move(Path.Combine(_folder.Path, "data"), Path.Combine(_folder.Path, keptAs));
+    }
+
+    private async Task AssertBankAsync(decimal total, decimal cy)
+    {
+        Assert.Equal(total, await Client.QueryAsync(new Total()));
+        Assert.Equal(cy, await Client.QueryAsync(new Balance("cy")));
+        await AssertEqualStatesAsync(rules: 1);
+    }
+
+    private string FileOfFirstNode() => _folder.File("first.conf", $$"""
+        include "cluster.conf"
+        akka.remote.dot-netty.tcp.port = {{_port}}
+        akka-raft { cluster-id = bank, server-id = node1 }
+        akka-raft.members = [{{string.Join(", ", Contacts.Select((contact, i) => $"{{ id = node{i + 1}, address = \"{contact}\" }}"))}}]
+        """);
 
     private async Task TransferAsync(Random random, CancellationToken stop)
     {
@@ -166,21 +224,24 @@ public sealed class BankTests(ITestOutputHelper output) : IAsyncLifetime, IDispo
             (status.Digest, status.RulesVersion, status.Divergence, status.StateMachineFailure, status.LastFailure)));
     }
 
-    private async Task RunAsync(params string[] arguments)
+    private async Task<string> RunAsync(params string[] arguments)
     {
         var run = await ReadmeProgram.RunAsync("dotnet", _folder.Path, [Path.Combine(AppContext.BaseDirectory, "AkkaRaft.Node.dll"), .. arguments]);
         Assert.True(run.ExitCode == 0, run.Output + run.Error);
+        return run.Output;
     }
 
-    private void Start(int node, int rules)
+    private void Start(int node, int rules, params string[] more)
     {
         _hosts[node]?.Dispose();
 
         // In this folder, Microsoft.Extensions comes from the ASP.NET Core runtime.
         var runtime = Path.ChangeExtension(typeof(BankTests).Assembly.Location, ".runtimeconfig.json");
         var host = _hosts[node] = ReadmeProgram.Start(
-            "dotnet", _folder.Path, "exec", "--runtimeconfig", runtime, typeof(Bank).Assembly.Location,
-            $"--node={node + 1}", $"--rules={rules}", $"--port={_port}");
+            "dotnet",
+            _folder.Path,
+            ["exec", "--runtimeconfig", runtime, typeof(Bank).Assembly.Location,
+                $"--node={node + 1}", $"--rules={rules}", $"--port={_port}", .. more]);
         host.OutputDataReceived += (_, line) => _log.Enqueue($"{node + 1}: {line.Data}");
         host.ErrorDataReceived += (_, line) => _log.Enqueue($"{node + 1}: {line.Data}");
         host.BeginOutputReadLine();

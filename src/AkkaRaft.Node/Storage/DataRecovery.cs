@@ -1,15 +1,13 @@
 using Akka.Configuration;
 using AkkaRaft.Core;
 using AkkaRaft.Core.Log;
-using AkkaRaft.Core.Membership;
-using AkkaRaft.Core.Sessions;
 using AkkaRaft.Core.Snapshots;
 using AkkaRaft.KeyValue;
 using AkkaRaft.KeyValue.Wire;
-using AkkaRaft.Messages;
 using AkkaRaft.Node.Commands;
 using AkkaRaft.Node.Hosting;
 using AkkaRaft.Node.Inspection;
+using AkkaRaft.Server.Backups;
 using AkkaRaft.Server.Snapshots;
 using AkkaRaft.Storage;
 
@@ -25,17 +23,21 @@ internal sealed class DataRecovery(Config config, RaftSettings settings, WorkPro
     private const int EntriesPerRecord = 256;
     private const int RecordsPerBatch = 16;
 
-    private readonly JournalOwner _owner = new(settings.ClusterId, settings.ServerId)
+    private RaftSettings WithSnapshots => settings.SnapshotDirectory.Length > 0
+        ? settings
+        : settings with { SnapshotDirectory = Path.Combine(config.GetString("akkaraft.data-directory"), "snapshots") };
+
+    public Task<string> RestoreAsync(InspectedSnapshot backup)
     {
-        Incarnation = Random.Shared.NextInt64(1, long.MaxValue / 2),
-        StateFormat = StoreSnapshot.Format,
-    };
+        var seed = new ClusterSeed(WithSnapshots, backup.IsOfStore ? StoreSnapshot.Format : 0);
+        return WriteAsync(() => [seed.Owner, .. seed.RecordsAfter(WriteSnapshot(seed, backup, isBackup: true))]);
+    }
 
-    private string DataPath => Path.GetFullPath(config.GetString("akkaraft.data-directory"));
-
-    public Task<string> RestoreAsync(InspectedSnapshot backup) => WriteAsync(RecordsOf(backup));
-
-    public Task<string> RecoverAsync(DataDirectoryInspection survivor) => WriteAsync(RecordsOf(survivor));
+    public Task<string> RecoverAsync(DataDirectoryInspection survivor)
+    {
+        var seed = new ClusterSeed(WithSnapshots, survivor.Journal.Owner!.StateFormat);
+        return WriteAsync(() => RecordsOf(seed, survivor));
+    }
 
     /// <summary>Throws if the survivor's data is unusable. A damaged snapshot is fine if the log still has its entries.</summary>
     public static void CheckSurvivor(DataDirectoryInspection survivor)
@@ -48,7 +50,7 @@ internal sealed class DataRecovery(Config config, RaftSettings settings, WorkPro
         }
 
         // The log of another state machine has no format, and is copied as it is.
-        var isStore = survivor.UsableSnapshot is not null || survivor.Journal.State.Entries.Any(IsStoreCommand);
+        var isStore = survivor.UsableSnapshot is { IsOfStore: true } || survivor.Journal.State.Entries.Any(IsStoreCommand);
         if (isStore && StateFormats.WhyRefused(survivor.Journal.Owner!.StateFormat, StoreSnapshot.Format) is { } why)
         {
             throw new NodeException(
@@ -63,7 +65,7 @@ internal sealed class DataRecovery(Config config, RaftSettings settings, WorkPro
     }
 
     /// <summary>Fills the node's empty journal, and returns the path of its data directory.</summary>
-    private async Task<string> WriteAsync(IEnumerable<object> records)
+    private async Task<string> WriteAsync(Func<IEnumerable<object>> createRecords)
     {
         using var directory = NodeStorage.Open(config, settings);
         await using var journal = new OfflineJournal(config, settings.ServerId.Value);
@@ -77,7 +79,7 @@ internal sealed class DataRecovery(Config config, RaftSettings settings, WorkPro
                     ExitCodes.Failure);
             }
 
-            foreach (var batch in records.Prepend(_owner).Chunk(RecordsPerBatch))
+            foreach (var batch in createRecords().Chunk(RecordsPerBatch))
             {
                 await journal.WriteAsync(batch);
             }
@@ -90,22 +92,10 @@ internal sealed class DataRecovery(Config config, RaftSettings settings, WorkPro
         }
     }
 
-    /// <summary>
-    /// Builds journal records from a backup. Client sessions are dropped, because they lack the results of commands that ran after the
-    /// backup was taken.
-    /// </summary>
-    private IEnumerable<object> RecordsOf(InspectedSnapshot backup)
-    {
-        var snapshot = Rewrite(backup.Path, keepSessions: false);
-        var term = snapshot.LastIncludedTerm.Next;
-        yield return new TermAndVote(term, null);
-        yield return new SnapshotRecorded(snapshot, Installed: false);
-        yield return NewMembers(snapshot.LastIncludedIndex, term, snapshot.Configuration.History);
-    }
-
     /// <summary>Builds journal records from all of the survivor's entries, committed or not. Its files are not modified.</summary>
-    private IEnumerable<object> RecordsOf(DataDirectoryInspection survivor)
+    private IEnumerable<object> RecordsOf(ClusterSeed seed, DataDirectoryInspection survivor)
     {
+        yield return seed.Owner;
         var state = survivor.Journal.State;
         var term = state.CurrentTerm.Next;
         var snapshot = survivor.UsableSnapshot;
@@ -117,7 +107,7 @@ internal sealed class DataRecovery(Config config, RaftSettings settings, WorkPro
         yield return new TermAndVote(term, null);
         if (snapshot is not null)
         {
-            yield return new SnapshotRecorded(Rewrite(snapshot.Path, keepSessions: true), Installed: false);
+            yield return new SnapshotRecorded(WriteSnapshot(seed, snapshot, isBackup: false), Installed: false);
         }
 
         var first = snapshot?.Header?.LastIncludedIndex ?? LogIndex.Zero;
@@ -127,45 +117,15 @@ internal sealed class DataRecovery(Config config, RaftSettings settings, WorkPro
             yield return new EntriesAppended(entries);
         }
 
-        yield return NewMembers(state.LastIndex, term, survivor.Journal.Configuration?.History ?? 0);
+        yield return seed.NewMembers(state.LastIndex, term, survivor.Journal.Configuration?.History ?? 0);
     }
 
-    /// <summary>Makes this server the only voter, because no other server has the data. The others catch up as learners.</summary>
-    private EntriesAppended NewMembers(LogIndex last, Term term, long formerHistory)
+    private SnapshotMetadata WriteSnapshot(ClusterSeed seed, InspectedSnapshot source, bool isBackup)
     {
-        var others = settings.Members.Select(member => member.Id).Where(member => member != settings.ServerId).ToList();
-        var members = new ClusterConfiguration(
-            [settings.ServerId],
-            [],
-            others,
-            settings.Members.Select(member => KeyValuePair.Create(member.Id, member.Address)),
-            promotable: others,
-            [KeyValuePair.Create(settings.ServerId, _owner.Incarnation)])
-        {
-            History = formerHistory,
-        };
-        return new EntriesAppended([new LogEntry(last.Next, term, new ConfigurationChange(members))]);
-    }
-
-    /// <summary>Writes a snapshot into this node's folder, with the new cluster's id.</summary>
-    private SnapshotMetadata Rewrite(string source, bool keepSessions)
-    {
-        using var folder = SnapshotFolder.Open(
-            settings.SnapshotDirectory.Length > 0 ? settings.SnapshotDirectory : Path.Combine(DataPath, "snapshots"));
-        using var file = SnapshotFolder.OpenToRead(source);
+        using var file = SnapshotFolder.OpenToRead(source.Path);
         var reader = new SnapshotFileReader(progress.Watch(file, "writing the state"));
-        var header = reader.Header with { ClusterId = settings.ClusterId };
-        var sessions = keepSessions ? reader.Sessions : new SessionsCapture<Answer>(reader.Sessions.ReplicatedTime, []);
 
-        // Do not copy the bytes: an older backup has secrets that the store removes when it reads them.
-        var store = new KeyValueStore();
-        reader.ReadState(store.Restore);
-        using var state = store.Capture();
-        using var target = folder.BeginOwn(header.LastIncludedIndex);
-        SnapshotFileWriter.Write(target, header, sessions, state.WriteTo);
-        var snapshot = new SnapshotMetadata(
-            header.LastIncludedIndex, header.LastIncludedTerm, header.Configuration, target.SizeBytes, target.Checksum());
-        target.Keep(folder.PathOf(snapshot));
-        return snapshot;
+        // The store's state is read and written again, because an older backup has secrets that the store removes when it reads them.
+        return seed.WriteSnapshot(reader, isBackup, source.IsOfStore ? new KeyValueStore() : null);
     }
 }

@@ -5,6 +5,7 @@ using AkkaRaft.Diagnostics;
 using AkkaRaft.Dispatch;
 using AkkaRaft.Messages;
 using AkkaRaft.Remoting;
+using AkkaRaft.Server.Backups;
 using AkkaRaft.Server.Monitoring;
 using AkkaRaft.Server.Peers;
 using AkkaRaft.Server.Persistence;
@@ -71,6 +72,7 @@ internal sealed class RaftSupervisor : ReceiveActor, IWithTimers
         Receive<ServerRefused>(OnStartOutcome);
         Receive<ReviewMembers>(_ => _hasStarted, review => _server?.Forward(review));
         Receive<ReviewMembers>(_ => { });
+        Receive<BackupEnded>(ended => _server?.Tell(ended));
         Receive<ServerFailed>(failed => _failure = failed);
         Receive<Terminated>(_ => OnServerStopped());
         Receive<StartServer>(_ => StartAgain());
@@ -83,6 +85,12 @@ internal sealed class RaftSupervisor : ReceiveActor, IWithTimers
         if (discovery?.Finder is { } finder)
         {
             Context.ActorOf(finder, "discovery");
+        }
+
+        if (settings.BackupDirectory.Length > 0)
+        {
+            var scheduler = Props.Create(() => new BackupScheduler(settings, stateMachines.MemberTokens));
+            Context.ActorOf(scheduler.WithMailbox(GuardedMailbox.Id), "backups");
         }
     }
 

@@ -73,7 +73,12 @@ internal sealed class ServerStart(
             server.Logger.FellBack(state.CurrentTerm, fault, state.Snapshot!);
         }
 
-        return Begin(opened.RulesVersion);
+        if (opened.Latest is { IsRestored: true } restored && restored.WhyNotFor(stateMachines.Name) is { } why)
+        {
+            server.Refuse("akka-raft.snapshot-directory", $"'{settings.SnapshotDirectory}'", why);
+        }
+
+        return Begin(opened.Latest?.RulesVersion ?? 1);
     }
 
     public StartPhase AskForPromises()

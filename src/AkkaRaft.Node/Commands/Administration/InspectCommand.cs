@@ -88,8 +88,10 @@ internal static class InspectCommand
             return $"{snapshot.Name}: {snapshot.SizeBytes} bytes, DAMAGED: {snapshot.Fault}";
         }
 
-        var verdict = snapshot.Fault is { } fault ? $"DAMAGED: {fault}" : $"digest {snapshot.Digest}, SHA-256 {snapshot.Checksum}.";
-        return $"{snapshot.Name}: {snapshot.SizeBytes} bytes, from cluster '{header.ClusterId}', up to entry"
+        var digest = snapshot.Digest is null ? "" : $"digest {snapshot.Digest}, ";
+        var verdict = snapshot.Fault is { } fault ? $"DAMAGED: {fault}" : $"{digest}SHA-256 {snapshot.Checksum}.";
+        var machine = header.StateMachine.Length > 0 ? $" of {header.StateMachine}" : "";
+        return $"{snapshot.Name}: {snapshot.SizeBytes} bytes{machine}, from cluster '{header.ClusterId}', up to entry"
             + $" {header.LastIncludedIndex} of term {header.LastIncludedTerm}, {header.Configuration}, {verdict}";
     }
 
@@ -99,6 +101,7 @@ internal static class InspectCommand
         sizeBytes = snapshot.SizeBytes,
         sha256 = snapshot.Checksum,
         cluster = snapshot.Header?.ClusterId,
+        stateMachine = snapshot.Header?.StateMachine,
         index = snapshot.Header?.LastIncludedIndex.Value,
         term = snapshot.Header?.LastIncludedTerm.Value,
         members = snapshot.Header?.Configuration.Members.Select(member => member.Value),

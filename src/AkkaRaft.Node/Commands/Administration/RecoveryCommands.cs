@@ -48,7 +48,7 @@ internal static class RecoveryCommands
     private static async Task<int> RestoreAsync(string backupFile, NodeConfiguration file)
     {
         var (node, settings) = NodeSettings.Load(file);
-        var (header, path) = await WorkProgress.ShowAsync(json: false, async progress =>
+        var (restored, path) = await WorkProgress.ShowAsync(json: false, async progress =>
         {
             var backup = InspectedSnapshot.Read(backupFile, progress);
             if (backup.Fault is not null)
@@ -57,11 +57,13 @@ internal static class RecoveryCommands
             }
 
             var directory = await new DataRecovery(node, settings, progress).RestoreAsync(backup);
-            return (backup.Header!, directory);
+            return (backup, directory);
         });
+        var header = restored.Header!;
+        var kept = restored.IsOfStore ? "; leases were kept" : "";
         Console.WriteLine(
             $"{path}: {settings.ServerId} of cluster '{settings.ClusterId}', restored to entry {header.LastIncludedIndex} of"
-            + $" '{header.ClusterId}'. Client sessions were closed; leases were kept. {NextSteps(settings)}");
+            + $" '{header.ClusterId}'. Client sessions were closed{kept}. {NextSteps(settings)}");
         return ExitCodes.Success;
     }
 

@@ -1,6 +1,6 @@
 using System.CommandLine;
 using System.Diagnostics;
-using AkkaRaft.KeyValue.Proto;
+using AkkaRaft.Messages;
 
 namespace AkkaRaft.Node.Commands.Monitoring;
 
@@ -44,8 +44,8 @@ internal static class EndpointCommand
         var unfit = gravest is null ? null : $"It is unfit: {gravest.Description}.";
         try
         {
-            // No login is needed, because even an authentication error shows that the node can serve reads.
-            await call.Store.Connection.QueryAsync(new CheckToken(), CancellationToken.None, Consistency.LinearizableLocal, contact);
+            // A read without a query returns only an index, so it works for any state machine and needs no login.
+            await call.Client.CallAsync(new QueryRequest(Query: null, Consistency.LinearizableLocal), CancellationToken.None, contact);
             return unfit;
         }
         catch (QueryFailedException failure)

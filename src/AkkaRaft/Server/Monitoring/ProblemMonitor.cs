@@ -18,7 +18,7 @@ internal sealed class ProblemMonitor(
     private static readonly ProblemKind[] LoggedHere =
     [
         ProblemKind.JournalStalled, ProblemKind.ApplyLagging, ProblemKind.StateMachineHangs, ProblemKind.Removed, ProblemKind.SecondCluster,
-        ProblemKind.CertificateExpires, ProblemKind.StaleMemberList, ProblemKind.AddressChanged,
+        ProblemKind.CertificateExpires, ProblemKind.StaleMemberList, ProblemKind.AddressChanged, ProblemKind.BackupsFail,
     ];
 
     private HashSet<ProblemKind> _logged = [];

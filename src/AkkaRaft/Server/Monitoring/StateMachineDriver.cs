@@ -3,6 +3,7 @@ using AkkaRaft.Core;
 using AkkaRaft.Core.Log;
 using AkkaRaft.Core.Snapshots;
 using AkkaRaft.Messages;
+using AkkaRaft.Server.Backups;
 using AkkaRaft.Server.Peers;
 using AkkaRaft.Server.Protocol;
 using AkkaRaft.Server.Requests;
@@ -131,6 +132,12 @@ internal sealed class StateMachineDriver
                 break;
             case StateChecked check:
                 OnStateChecked(check.Problem);
+                break;
+            case BackupEnded { Failure: { } why }:
+                _server.Problems.Report(ProblemKind.BackupsFail, $"{_server.Id} cannot take its scheduled backup: {why}");
+                break;
+            case BackupEnded:
+                _server.Problems.Clear(ProblemKind.BackupsFail);
                 break;
             case ComparisonFailed failed:
                 _comparison.OnFailed(failed);

@@ -52,6 +52,8 @@ internal sealed class SnapshotFileReader : ForwardStream
             ProtoReader.Read(ProtoReader.Present(header.Configuration)))
         {
             RulesVersion = Math.Max(1, header.RulesVersion),
+            StateMachine = header.StateMachine,
+            IsRestored = header.IsRestored,
         };
         ReadBlock();
         Sessions = new SessionsCapture<Answer>(ProtoReader.Time(header.ReplicatedTime), ReadSessions().ToList());

@@ -29,6 +29,8 @@ internal sealed class SnapshotFileWriter(Stream file) : ForwardStream
             Configuration = ProtoWriter.Write(header.Configuration),
             ReplicatedTime = sessions.ReplicatedTime.Ticks,
             RulesVersion = header.RulesVersion,
+            StateMachine = header.StateMachine,
+            IsRestored = header.IsRestored,
         };
         writer.WriteBlock(SnapshotBlock.Header, stored.ToByteArray());
         writer.WriteSection(SnapshotBlock.Sessions, section => WriteSessions(sessions, section));

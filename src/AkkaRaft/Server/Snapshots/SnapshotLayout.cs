@@ -8,6 +8,24 @@ internal sealed record SnapshotHeader(
     string ClusterId, LogIndex LastIncludedIndex, Term LastIncludedTerm, ClusterConfiguration Configuration)
 {
     public int RulesVersion { get; init; } = 1;
+
+    /// <summary>See <see cref="IStateMachine.StateMachineName"/>. Empty if it is unknown.</summary>
+    public string StateMachine { get; init; } = "";
+
+    /// <summary>Whether a restore wrote this file. A cluster's own snapshots are not checked by name, so that a class can be renamed.</summary>
+    public bool IsRestored { get; init; }
+
+    /// <summary>Returns why a state machine must not take this state from a backup, or null.</summary>
+    public string? WhyNotFor(string stateMachine)
+    {
+        if (StateMachine.Length == 0 || StateMachine == stateMachine)
+        {
+            return null;
+        }
+
+        return $"it holds the state of {StateMachine}, and this server runs {stateMachine}. If the class was only renamed, return"
+            + $" \"{StateMachine}\" from its {nameof(IStateMachine.StateMachineName)}";
+    }
 }
 
 /// <summary>The kinds of block in a snapshot file. Do not change the values: they are stored on disk.</summary>

@@ -81,7 +81,7 @@ internal sealed class SnapshotStoreActor : ReceiveActor
         var faults = open.Known.Reverse().Select(_folder.WhatIsWrongWith).TakeWhile(why => why is not null).OfType<string>().ToList();
         var latest = open.Known.SkipLast(faults.Count).LastOrDefault();
         using var file = latest is null ? null : SnapshotFolder.OpenToRead(_folder.PathOf(latest));
-        return new SnapshotsOpened(null, faults, file is null ? 1 : new SnapshotFileReader(file).Header.RulesVersion);
+        return new SnapshotsOpened(null, faults, file is null ? null : new SnapshotFileReader(file).Header);
     }
 
     private void StartWriting(WriteSnapshot request, IActorRef server) => _writing = Task.Factory.StartNew(
@@ -206,7 +206,7 @@ internal sealed class SnapshotStoreActor : ReceiveActor
 internal sealed record OpenSnapshots(IReadOnlyList<SnapshotMetadata> Known, bool JournalIsEmpty);
 
 /// <summary>The reply to OpenSnapshots. <c>Faults</c> has one error for each snapshot that had to be skipped, newest first.</summary>
-internal sealed record SnapshotsOpened(string? Refusal, IReadOnlyList<string> Faults, int RulesVersion = 1);
+internal sealed record SnapshotsOpened(string? Refusal, IReadOnlyList<string> Faults, SnapshotHeader? Latest = null);
 
 /// <summary>Asks for a captured state to be written to a file. The receiver disposes of the capture.</summary>
 internal sealed record WriteSnapshot(SnapshotHeader Header, SessionsCapture<Answer> Sessions, IStateCapture Capture);

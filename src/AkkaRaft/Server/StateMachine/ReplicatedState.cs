@@ -80,7 +80,11 @@ internal sealed class ReplicatedState(RaftSettings settings, StateMachineFactory
         stateMachines.Codec.AnswerOf(index, result, request, settings.MaxAnswerBytes);
 
     public WriteSnapshot Capture() => new(
-        new SnapshotHeader(settings.ClusterId, LastApplied, _lastTerm, Configuration) { RulesVersion = _rulesVersion },
+        new SnapshotHeader(settings.ClusterId, LastApplied, _lastTerm, Configuration)
+        {
+            RulesVersion = _rulesVersion,
+            StateMachine = stateMachines.Name,
+        },
         _sessions.Capture(),
         ((ISnapshotStateMachine)Machine).Capture());
 

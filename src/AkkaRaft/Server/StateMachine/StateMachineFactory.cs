@@ -22,6 +22,7 @@ internal sealed class StateMachineFactory
         Codec = codec;
         _first = create();
         _latest = _first;
+        Name = _first.StateMachineName;
         Attached = _first as IAttachedStateMachine;
         _commands = TypeSet.Of(_first.CommandType);
         _queries = TypeSet.Of(_first.QueryType);
@@ -36,6 +37,8 @@ internal sealed class StateMachineFactory
             }
         }
     }
+
+    public string Name { get; }
 
     public PayloadCodec Codec { get; }
 

@@ -1,0 +1,57 @@
+using System.Globalization;
+using AkkaRaft.Storage;
+
+namespace AkkaRaft.Server.Backups;
+
+/// <summary>
+/// The scheduled backups of one server, named <c>CLUSTER@SERVER@TIME@HISTORY.backup</c>. No id contains an @, so servers can share the
+/// folder. Other files are left alone.
+/// </summary>
+internal sealed class BackupFolder(RaftSettings settings)
+{
+    private const string Ending = ".backup";
+    private const string TimeFormat = "yyyyMMdd'T'HHmmss.fff'Z'";
+
+    private readonly string _directory = Path.GetFullPath(settings.BackupDirectory);
+    private readonly string _prefix = $"{settings.ClusterId}@{settings.ServerId}@";
+
+    /// <summary>The schedule follows the files, so that a server that restarts often still takes its backups.</summary>
+    public bool IsDue(DateTimeOffset now)
+    {
+        // A file from the future, after the clock was set back, must not suspend the schedule.
+        var since = NameOf(now - settings.BackupInterval);
+        var until = NameOf(now + settings.BackupInterval);
+        return !Names().Any(name => string.CompareOrdinal(name, since) > 0 && string.CompareOrdinal(name, until) < 0);
+    }
+
+    public DurableFile Begin()
+    {
+        PrivateFiles.CreateDirectory(_directory);
+        return new DurableFile(Path.Combine(_directory, $"{_prefix}unfinished"));
+    }
+
+    /// <summary>
+    /// Keeps a finished backup, deletes the oldest ones of its history, and returns its path. Backups of other histories stay: a cluster
+    /// that lost its disks and began again, empty, must not delete the last copies of the data.
+    /// </summary>
+    public string Keep(DurableFile file, DateTimeOffset time, long history)
+    {
+        var suffix = $"@{history:x}{Ending}";
+        var name = NameOf(time) + suffix;
+        var path = Path.Combine(_directory, name);
+        file.Keep(path);
+
+        var others = Names().Where(other => other != name && other.EndsWith(suffix, StringComparison.Ordinal));
+        foreach (var old in others.OrderDescending(StringComparer.Ordinal).Skip(settings.BackupsToKeep - 1))
+        {
+            File.Delete(Path.Combine(_directory, old));
+        }
+
+        return path;
+    }
+
+    private string NameOf(DateTimeOffset time) => _prefix + time.UtcDateTime.ToString(TimeFormat, CultureInfo.InvariantCulture);
+
+    private IEnumerable<string> Names() =>
+        Directory.Exists(_directory) ? Directory.GetFiles(_directory, $"{_prefix}*{Ending}").Select(file => Path.GetFileName(file)) : [];
+}

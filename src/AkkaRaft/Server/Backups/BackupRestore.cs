@@ -1,0 +1,67 @@
+using Akka.Actor;
+using AkkaRaft.Core.Snapshots;
+using AkkaRaft.Diagnostics;
+using AkkaRaft.Server.Snapshots;
+using AkkaRaft.Server.StateMachine;
+
+namespace AkkaRaft.Server.Backups;
+
+/// <summary>Fills a server's empty journal from a backup, before the server starts.</summary>
+internal static class BackupRestore
+{
+    /// <summary>Returns false, and changes nothing, if the journal has records.</summary>
+    public static async Task<bool> RunAsync(ActorSystem system, IStateMachine machine, RaftSettings settings, string file)
+    {
+        var journal = new JournalAccess(system, settings.ServerId.Value, RaftJournal.WriterOf(system, settings));
+        await using var closing = journal.ConfigureAwait(false);
+        if (await journal.ReplayAsync((_, _) => { }).ConfigureAwait(false) > 0)
+        {
+            return false;
+        }
+
+        if (machine is not ISnapshotStateMachine restorable || settings.SnapshotDirectory.Length == 0)
+        {
+            throw Refusal(file, $"a restore needs an {nameof(ISnapshotStateMachine)} and akka-raft.snapshot-directory");
+        }
+
+        if (settings.Join)
+        {
+            throw Refusal(file, "akka-raft.join is on. A restored server begins a cluster, so turn that off");
+        }
+
+        // The snapshot comes first, and the records are one atomic write. After a crash in between, the restore runs again.
+        var seed = new ClusterSeed(settings, (machine as IAttachedStateMachine)?.StateFormat ?? 0);
+        var snapshot = WriteSnapshot(seed, restorable, file);
+        await journal.WriteAsync([seed.Owner, .. seed.RecordsAfter(snapshot)]).ConfigureAwait(false);
+        return true;
+    }
+
+    private static SnapshotMetadata WriteSnapshot(ClusterSeed seed, ISnapshotStateMachine machine, string file)
+    {
+        try
+        {
+            using var source = SnapshotFolder.OpenToRead(file);
+            var reader = new SnapshotFileReader(source);
+            if (reader.Header.WhyNotFor(machine.StateMachineName) is { } why)
+            {
+                throw Refusal(file, why);
+            }
+
+            var supported = (machine as IVersionedStateMachine)?.LatestRulesVersion ?? 1;
+            if (reader.Header.RulesVersion > supported)
+            {
+                throw new RulesUnsupportedException(reader.Header.RulesVersion, supported);
+            }
+
+            return seed.WriteSnapshot(reader, isBackup: true, machine);
+        }
+        catch (Exception cause) when (cause is not (RaftConfigurationException or RulesUnsupportedException))
+        {
+            // The user's Restore can throw anything.
+            throw Refusal(file, $"it cannot be restored: {FailureText.Of(cause)}", cause);
+        }
+    }
+
+    private static RaftConfigurationException Refusal(string file, string why, Exception? cause = null) =>
+        new("The backup", $"'{file}'", why, cause);
+}

@@ -1,0 +1,193 @@
+using Akka.Hosting;
+using AkkaRaft.Hosting;
+using AkkaRaft.KeyValue;
+using AkkaRaft.Tests.Remoting;
+using AkkaRaft.Tests.Server.StateMachine;
+
+namespace AkkaRaft.Tests.Hosting;
+
+/// <summary>A host takes backups on a schedule, and starts from one.</summary>
+public sealed class HostedBackupTests : IDisposable
+{
+    private static readonly TimeSpan Often = TimeSpan.FromMilliseconds(200);
+
+    private readonly string _folder = Directory.CreateTempSubdirectory("akkaraft-backups-").FullName;
+    private readonly int _port = RemoteCluster.FreePorts(1)[0];
+
+    private string Backups => Path.Combine(_folder, "backups");
+
+    private string Contact => $"akka.tcp://app@127.0.0.1:{_port}";
+
+    public void Dispose() => Directory.Delete(_folder, recursive: true);
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_backup_is_restored_only_into_an_empty_directory(bool usesSqlite)
+    {
+        var backup = await BackUpLedgerAsync();
+        void Restore(RaftServerOptions raft)
+        {
+            raft.RestoreFrom = backup;
+            if (usesSqlite)
+            {
+                raft.UseSqlite(Path.Combine(_folder, "new"));
+            }
+        }
+
+        await using (var restored = await StartAsync("new", () => new Ledger(), Restore))
+        {
+            Assert.Equal(12, await restored.Client.ProposeAsync(new Deposit("ann", 5)));
+        }
+
+        // Without the identity file, the journal itself must show that the server has data.
+        File.Delete(backup);
+        File.Delete(Path.Combine(_folder, "new", "identity.json"));
+        await using var restarted = await StartAsync("new", () => new Ledger(), Restore);
+        Assert.Equal(12, await restarted.Client.QueryAsync(new Balance("ann")));
+    }
+
+    [Fact]
+    public async Task Another_state_machine_refuses_the_backup_and_the_directory_stays_usable()
+    {
+        var backup = await BackUpLedgerAsync();
+
+        var refusal = await RefusalAsync(() => new KeyValueStore(), backup);
+
+        Assert.Contains("the state of Ledger, and this server runs KeyValueStore", refusal);
+        await using var restored = await StartAsync("new", () => new Ledger(), raft => raft.RestoreFrom = backup);
+        Assert.Equal(7, await restored.Client.QueryAsync(new Balance("ann")));
+    }
+
+    [Fact]
+    public async Task A_damaged_or_missing_backup_stops_the_host_instead_of_starting_it_empty()
+    {
+        var backup = await BackUpLedgerAsync();
+        var bytes = await File.ReadAllBytesAsync(backup);
+        bytes[^30] ^= 1;
+        await File.WriteAllBytesAsync(backup, bytes);
+
+        Assert.Contains("checksum", await RefusalAsync(() => new Ledger(), backup));
+        Assert.Contains("nowhere.backup", await RefusalAsync(() => new Ledger(), Path.Combine(_folder, "nowhere.backup")));
+    }
+
+    [Fact]
+    public async Task A_restore_does_not_delete_the_snapshots_of_a_lost_journal()
+    {
+        var backup = await BackUpLedgerAsync();
+        var snapshots = Directory.CreateDirectory(Path.Combine(_folder, "new", "snapshots")).FullName;
+        var last = Path.Combine(snapshots, "last.snapshot");
+        File.Copy(backup, last);
+
+        Assert.Contains(last, await RefusalAsync(() => new Ledger(), backup));
+        Assert.True(File.Exists(last));
+    }
+
+    [Fact]
+    public async Task The_schedule_keeps_the_last_backups_and_those_of_an_earlier_history()
+    {
+        await using (var first = await StartAsync("old", () => new Ledger(), Schedule))
+        {
+            await first.Client.ProposeAsync(new Deposit("ann", 7));
+            await AwaitNewBackupsAsync(3);
+        }
+
+        var earlier = Directory.GetFiles(Backups, "*.backup").Order(StringComparer.Ordinal).ToList();
+        Assert.InRange(earlier.Count, 2, 3);
+        await using (var empty = await StartAsync("empty", () => new Ledger(), Schedule))
+        {
+            await AwaitNewBackupsAsync(3);
+        }
+
+        Assert.All(earlier.TakeLast(2), file => Assert.True(File.Exists(file)));
+        await using var restored = await StartAsync("new", () => new Ledger(), raft => raft.RestoreFrom = earlier[^1]);
+        Assert.Equal(7, await restored.Client.QueryAsync(new Balance("ann")));
+    }
+
+    [Fact]
+    public async Task The_store_is_backed_up_and_restored_in_the_same_way()
+    {
+        await using (var first = await StartAsync("old", () => new KeyValueStore(), Schedule))
+        {
+            using var store = KeyValueClient.Create(first.Client.System, Contact);
+            await first.Client.WhenReadyAsync();
+            await store.SetAsync("colour", "blue");
+            await AwaitNewBackupsAsync(2);
+        }
+
+        var latest = Directory.GetFiles(Backups, "*.backup").Max(StringComparer.Ordinal);
+        await using var restored = await StartAsync("new", () => new KeyValueStore(), raft => raft.RestoreFrom = latest);
+        using var again = KeyValueClient.Create(restored.Client.System, Contact);
+        await restored.Client.WhenReadyAsync();
+        Assert.Equal("blue", (await again.GetAsync("colour"))?.Value.ToString());
+    }
+
+    [Fact]
+    public async Task A_backup_that_fails_is_a_problem_until_one_succeeds()
+    {
+        await File.WriteAllTextAsync(Backups, "a file where the folder should be");
+        await using var node = await StartAsync("old", () => new Ledger(), Schedule);
+        async Task<bool> FailsAsync() => (await node.StatusAsync()).Problems.Any(problem => problem.Kind == ProblemKind.BackupsFail);
+
+        await HostedNode.EventuallyAsync("the problem", FailsAsync);
+        await node.PrintsAsync(nameof(ProblemKind.BackupsFail));
+
+        File.Delete(Backups);
+        await HostedNode.EventuallyAsync("the end of the problem", async () => !await FailsAsync());
+    }
+
+    private void Schedule(RaftServerOptions raft)
+    {
+        raft.BackupDirectory = Backups;
+        raft.BackupInterval = Often;
+        raft.BackupsToKeep = 2;
+    }
+
+    /// <summary>The first of them may have begun before the call.</summary>
+    private async Task AwaitNewBackupsAsync(int count)
+    {
+        string[] Files() => Directory.Exists(Backups) ? Directory.GetFiles(Backups, "*.backup") : [];
+        var seen = Files().ToHashSet();
+        var wanted = seen.Count + count;
+        await HostedNode.EventuallyAsync($"{count} backups", () =>
+        {
+            seen.UnionWith(Files());
+            return Task.FromResult(seen.Count >= wanted);
+        });
+    }
+
+    private async Task<string> BackUpLedgerAsync()
+    {
+        await using var node = await StartAsync("old", () => new Ledger(), _ => { });
+        await node.Client.ProposeAsync(new Deposit("ann", 7));
+        var path = Path.Combine(_folder, "ledger.backup");
+        await using var file = File.Create(path);
+        await node.Client.BackupAsync(file, Contact);
+        return path;
+    }
+
+    private async Task<string> RefusalAsync(Func<IStateMachine> create, string backup)
+    {
+        await using var node = Create("new", create, raft => raft.RestoreFrom = backup);
+        var refusal = await Assert.ThrowsAsync<RaftStartException>(node.StartAsync);
+        return refusal.Message;
+    }
+
+    private async Task<HostedNode> StartAsync(string directory, Func<IStateMachine> create, Action<RaftServerOptions> configure)
+    {
+        var node = Create(directory, create, configure);
+        await node.StartAsync();
+        return node;
+    }
+
+    private HostedNode Create(string directory, Func<IStateMachine> create, Action<RaftServerOptions> configure) => new(akka => akka
+        .AddHocon(KeyValueConfiguration.DefaultConfig, HoconAddMode.Append)
+        .AddHocon("akka-raft.listen-before-forming = 1ms", HoconAddMode.Prepend)
+        .WithRaftClient(client => client.Timeout = TimeSpan.FromMinutes(1))
+        .WithRaft(_ => create(), raft =>
+        {
+            raft.ServerId = "a";
+            raft.AddMembers($"a=127.0.0.1:{_port}").UseRaftLog(Path.Combine(_folder, directory));
+            configure(raft);
+        }));
+}
