@@ -190,6 +190,7 @@ public sealed class Raft
             system.Settings.InjectTopLevelFallback(DefaultConfig);
         }
 
+        RefuseArtery(system);
         WarnOfLongGate(system);
 
         // Akka caches the result per type, so look up only the bound type and none of its subtypes.
@@ -203,6 +204,16 @@ public sealed class Raft
             var settings = DefaultConfig.GetConfig("akka.actor.serialization-settings.primitive");
             var serializer = new PrimitiveSerializers((ExtendedActorSystem)system, settings);
             Bind(system, "primitive", serializer, typeof(string), typeof(int), typeof(long));
+        }
+    }
+
+    /// <summary>Artery, the second transport of Akka.NET 1.6, would ignore our settings for TLS, frames and reconnecting.</summary>
+    private static void RefuseArtery(ActorSystem system)
+    {
+        const string key = "akka.remote.artery.enabled";
+        if (system.Settings.Config.GetBoolean(key))
+        {
+            throw new RaftConfigurationException(key, "on", "AkkaRaft supports only classic remoting. Turn Artery off");
         }
     }
 
