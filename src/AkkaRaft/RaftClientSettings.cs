@@ -66,7 +66,7 @@ public sealed record RaftClientSettings
     /// <exception cref="RaftConfigurationException">A value is invalid; the message names its key.</exception>
     public static RaftClientSettings From(Config config)
     {
-        var reader = new SettingsReader(config.WithFallback(Raft.DefaultConfig));
+        var reader = SettingsReader.WithDefaults(config);
         SettingsChecks.RefuseUnknownKeys(config);
         return new RaftClientSettings
         {

@@ -127,7 +127,7 @@ public sealed record RaftSettings
     /// <exception cref="RaftConfigurationException">A value is invalid or a key is unknown; the message names the key.</exception>
     public static RaftSettings From(Config config)
     {
-        var reader = new SettingsReader(config.WithFallback(Raft.DefaultConfig));
+        var reader = SettingsReader.WithDefaults(config);
         SettingsChecks.RefuseUnknownKeys(config);
         var settings = new RaftSettings
         {

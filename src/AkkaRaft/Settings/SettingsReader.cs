@@ -17,6 +17,10 @@ internal sealed class SettingsReader(Config config, Func<string, string>? pathOf
 
     public Config Config { get; } = config;
 
+    /// <summary>Adds AkkaRaft's defaults, unless the configuration is the defaults: Akka refuses a fallback to itself.</summary>
+    public static SettingsReader WithDefaults(Config config) =>
+        new(ReferenceEquals(config, Raft.DefaultConfig) ? config : config.WithFallback(Raft.DefaultConfig));
+
     public string Text(string key) => Read(key, () => Config.GetString(key) ?? "", "a string is expected");
 
     public bool Switch(string key) => Read(key, () => Config.GetBoolean(key), "on or off is expected");

@@ -96,6 +96,10 @@ public sealed class SettingsTableTests
         Assert.Equal(keys, PageRows().Select(cells => cells[0].Trim('`')));
     }
 
+    [Fact]
+    public void The_defaults_alone_are_settings_for_a_client() =>
+        Assert.Equal(TimeSpan.FromSeconds(5), RaftClientSettings.From(Raft.DefaultConfig).Timeout);
+
     [Theory]
     [MemberData(nameof(Keys))]
     public void The_smallest_and_the_largest_value_work(string key)
