@@ -1,4 +1,5 @@
 using AkkaRaft.EndToEnd.Harness;
+using AkkaRaft.Testing;
 
 namespace AkkaRaft.EndToEnd;
 
@@ -7,24 +8,32 @@ namespace AkkaRaft.EndToEnd;
 public sealed class FailoverTests
 {
     /// <summary>Twice as long as the test may take, so that no follower times out.</summary>
-    private const string LongTimeouts =
-        "akka-raft { election-timeout-min = 240s, election-timeout-max = 300s, listen-before-forming = 1s }";
-
-    /// <summary>The first leader is the one node that does not wait so long.</summary>
-    private const string ShortTimeouts = "\nakka-raft { election-timeout-min = 500ms, election-timeout-max = 1s }\n";
+    private const string LongTimeouts = "\nakka-raft { election-timeout-min = 240s, election-timeout-max = 300s }\n";
+    private const string ShortTimeouts = "akka-raft { election-timeout-min = 500ms, election-timeout-max = 1s }";
 
     [Fact]
     public async Task A_leader_that_is_killed_is_followed_by_another_whatever_the_election_timeout()
     {
-        await using var cluster = TestCluster.Prepare(new TestClusterOptions { Overrides = LongTimeouts });
-        File.AppendAllText(cluster.Nodes[0].ConfigFile, ShortTimeouts);
+        await using var cluster = TestCluster.Prepare(new TestClusterOptions { Overrides = ShortTimeouts });
+        File.AppendAllText(cluster.Nodes[0].ConfigFile, "\nakka-raft.priority = 1\n");
         for (var node = 0; node < cluster.Nodes.Count; node++)
         {
             cluster.StartNode(node);
         }
 
         await cluster.SetAsync("colour", "blue");
-        Assert.Equal(0, await ClusterChecks.LeaderAsync(cluster));
+
+        // Forming a cluster takes an election timeout, so the followers get their long one afterwards.
+        for (var node = 1; node < cluster.Nodes.Count; node++)
+        {
+            await AwaitFirstNodeLeadsAsync(cluster);
+            await cluster.KillAsync(node);
+            File.AppendAllText(cluster.Nodes[node].ConfigFile, LongTimeouts);
+            cluster.StartNode(node);
+            await ClusterChecks.AssertNodesAgreeAsync(cluster);
+        }
+
+        await AwaitFirstNodeLeadsAsync(cluster);
         await ClusterChecks.AssertNodesAgreeAsync(cluster);
 
         await cluster.KillAsync(0);
@@ -32,4 +41,7 @@ public sealed class FailoverTests
         // With the first leader's process gone, only another can acknowledge this.
         await cluster.SetAsync("colour", "green");
     }
+
+    private static Task AwaitFirstNodeLeadsAsync(TestCluster cluster) =>
+        Eventually.IsTrueAsync("the first node to lead", async () => await ClusterChecks.LeaderAsync(cluster) == 0);
 }
