@@ -51,7 +51,7 @@ internal sealed class Compactor(StoreMetadata metadata, VersionedKeys keys)
 
     /// <summary>
     /// Lets old versions exceed their limit for a few seconds after a large delete, because even watchers that are up to date need time to
-    /// read it. The deleted values were in memory before, so this needs no more.
+    /// read it. The deleted values were already in memory, so this adds nothing.
     /// </summary>
     private void KeepIfLargeDelete(Sizes before)
     {
