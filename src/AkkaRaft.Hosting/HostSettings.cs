@@ -7,19 +7,27 @@ namespace AkkaRaft.Hosting;
 /// <summary>Puts a server's options into the configuration of Akka.Hosting.</summary>
 internal static class HostSettings
 {
-    public static void PutInto(this HoconLines lines, AkkaConfigurationBuilder akka) =>
-        akka.AddHocon(lines.ToConfig(), HoconAddMode.Prepend);
+    public static void PutInto(this HoconLines lines, AkkaConfigurationBuilder akka, string? name = null) =>
+        akka.AddHocon(lines.ToConfig(name), HoconAddMode.Prepend);
 
     public static void PutInto(this RaftServerOptions options, AkkaConfigurationBuilder akka)
     {
-        options.ToHocon().PutInto(akka);
+        var name = options.Name;
+        options.ToHocon().PutInto(akka, name);
+        if (name is not null && HasDefault(akka, "akka-raft.server-id"))
+        {
+            // No default state machine has come first, so this one gives the host its id and its members.
+            options.SharedHocon().PutInto(akka);
+        }
+
         if (options is { Journal: { } journal, DataDirectory: { } directory })
         {
-            new HoconLines().Add("akka-raft.journal-plugin-id", journal.Plugin).PutInto(akka);
+            new HoconLines().Add("akka-raft.journal-plugin-id", journal.Plugin).PutInto(akka, name);
             akka.AddHocon(journal.Settings, HoconAddMode.Prepend).AddHocon(journal.Defaults, HoconAddMode.Append);
-            ReplaceDefault(akka, "akka-raft.disk-directory", directory);
+            var section = NamedSettings.SectionOf(name);
+            ReplaceDefault(akka, $"{section}.disk-directory", directory);
             var snapshots = options.KeepWholeLog ? null : options.SnapshotDirectory ?? Path.Combine(directory, "snapshots");
-            ReplaceDefault(akka, "akka-raft.snapshot-directory", snapshots);
+            ReplaceDefault(akka, $"{section}.snapshot-directory", snapshots);
             if (journal.SetupFor(akka.Setups) is { } setup)
             {
                 akka.AddSetup(setup);
@@ -29,10 +37,13 @@ internal static class HostSettings
         ListenAtOwnAddress(options, akka);
     }
 
+    private static bool HasDefault(AkkaConfigurationBuilder akka, string key) =>
+        HoconLines.HasDefault(akka.Configuration.GetOrElse(Config.Empty), key);
+
     /// <summary>Sets a key unless the application has set it in HOCON.</summary>
     private static void ReplaceDefault(AkkaConfigurationBuilder akka, string key, object? value)
     {
-        if (HoconLines.HasDefault(akka.Configuration.GetOrElse(Config.Empty), key))
+        if (HasDefault(akka, key))
         {
             new HoconLines().Add(key, value).PutInto(akka);
         }

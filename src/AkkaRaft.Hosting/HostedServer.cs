@@ -1,18 +1,18 @@
 using System.Data.Common;
 using Akka;
 using Akka.Actor;
-using Akka.Actor.Setup;
 using Akka.DependencyInjection;
 using Akka.Event;
 using Akka.Hosting;
+using AkkaRaft.Server.Monitoring;
 using AkkaRaft.Server.StateMachine;
 using AkkaRaft.Settings;
 using AkkaRaft.Storage;
 
 namespace AkkaRaft.Hosting;
 
-/// <summary>Starts a host's Raft server, and stops it with the host.</summary>
-internal sealed class HostedServer(RaftServerOptions options, Func<IServiceProvider, IStateMachine> stateMachine) : Setup
+/// <summary>Starts one of a host's Raft servers, and stops it with the host.</summary>
+internal sealed class HostedServer(RaftServerOptions options, Type type, Func<IServiceProvider, IStateMachine> stateMachine)
 {
     private const string StopPhase = CoordinatedShutdown.PhaseBeforeActorSystemTerminate;
 
@@ -20,18 +20,28 @@ internal sealed class HostedServer(RaftServerOptions options, Func<IServiceProvi
 
     private volatile IActorRef? _raft;
 
+    public RaftServerOptions Options => options;
+
+    public Type Type => type;
+
+    /// <summary>The name for clients, health checks and the command line. The default state machine has one too.</summary>
+    public string Name { get; } = options.Name ?? HostedServers.NameOf(type);
+
+    public string ActorName => NamedSettings.ActorNameOf(options.Name);
+
+    public string ActorPath => NamedSettings.PathOf(options.Name);
+
+    public ServerHealth Health { get; } = new();
+
+    private bool IsStore { get; set; }
+
     /// <summary>Starts the server, and waits until it has read its journal.</summary>
     public async Task StartAsync(ActorSystem system, IActorRegistry registry, IDependencyResolver resolver)
     {
-        if (registry.TryGet<Raft>(out _))
-        {
-            throw new InvalidOperationException("WithRaft was called twice: an actor system can run only one Raft server.");
-        }
-
         var host = new HostFailures(system);
-        host.WatchBackgroundServices();
+        var servers = HostedServers.Of(system);
         var failure = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        var settings = SettingsOf(system) with { OnFatalFailure = () => failure.TrySetResult() };
+        var settings = SettingsOf(system) with { InHost = servers.Listed, OnFatalFailure = () => failure.TrySetResult() };
         var services = resolver.GetService<IServiceProvider>();
 
         // Create the state machine now, so that a missing dependency prevents the host from starting.
@@ -40,6 +50,13 @@ internal sealed class HostedServer(RaftServerOptions options, Func<IServiceProvi
         {
             throw new InvalidOperationException($"WithRaft was given the same {first.GetType().Name} twice:"
                 + " the server needs a new, empty instance each time it starts. Do not register it as a singleton.");
+        }
+
+        IsStore = first is IAttachedStateMachine;
+        if (servers.All.Count(server => server.IsStore) > 1)
+        {
+            throw new InvalidOperationException(
+                "A host can run only one key-value store, because its leases and its etcd API have no name.");
         }
 
         var stateFormat = (first as IAttachedStateMachine)?.StateFormat ?? 0;
@@ -73,8 +90,8 @@ internal sealed class HostedServer(RaftServerOptions options, Func<IServiceProvi
         async Task StartServerAsync()
         {
             await RestoreIfAskedAsync(system, settings, services).ConfigureAwait(false);
-            _raft = Raft.Start(system, NextStateMachine, settings);
-            RaftHealth.Of(system).Watch(_raft);
+            _raft = Raft.Start(system, NextStateMachine, settings, ActorName);
+            Health.Watch(_raft);
             var started = Raft.WhenStarted(_raft);
             try
             {
@@ -95,7 +112,11 @@ internal sealed class HostedServer(RaftServerOptions options, Func<IServiceProvi
             }
 
             _ = FailHostAsync(host, started, failure.Task);
-            registry.Register<Raft>(_raft);
+            registry.TryRegister(type, _raft);
+            if (options.Name is null)
+            {
+                registry.Register<Raft>(_raft);
+            }
         }
     }
 
@@ -103,7 +124,7 @@ internal sealed class HostedServer(RaftServerOptions options, Func<IServiceProvi
     {
         try
         {
-            return Raft.SettingsOf(system);
+            return Raft.SettingsOf(system, options.Name);
         }
         catch (RaftConfigurationException cause)
         {
@@ -189,13 +210,13 @@ internal sealed class HostedServer(RaftServerOptions options, Func<IServiceProvi
 
     private RaftStartException CannotStart(ActorSystem system, Exception cause)
     {
-        var config = system.Settings.Config;
+        var config = options.Name is { } name ? NamedSettings.Of(system.Settings.Config, name) : system.Settings.Config;
         const string pluginKey = "akka-raft.journal-plugin-id";
         var hasNoJournal = cause is RaftConfigurationException { Key: pluginKey } && config.GetString(pluginKey) is "";
         var why = hasNoJournal
             ? "The server has no durable journal. Add the package AkkaRaft.Journal.Sqlite, and call raft.UseSqlite(directory) in WithRaft."
             : options.ToHocon().NameProperties(cause.Message, config);
-        return new HostFailures(system).CannotStart(why, cause);
+        return new HostFailures(system).CannotStart(options.Name is null ? why : $"{options.Name}: {why}", cause);
     }
 
     private void RequireSnapshots(RaftSettings settings, IStateMachine first)
@@ -230,7 +251,7 @@ internal sealed class HostedServer(RaftServerOptions options, Func<IServiceProvi
                 SettingsReader.ToText(longest));
         }
 
-        shutdown.AddTask(StopPhase, "akka-raft", StopAsync);
+        shutdown.AddTask(StopPhase, $"akka-{ActorName}", StopAsync);
     }
 
     private async Task<Done> StopAsync()

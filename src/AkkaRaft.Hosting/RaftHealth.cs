@@ -1,25 +1,26 @@
-using Akka.Actor;
 using Akka.Hosting;
-using AkkaRaft.Server.Monitoring;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace AkkaRaft.Hosting;
 
-/// <summary>A health check of the server: liveness if the tag is <c>live</c>, readiness if the tag is <c>ready</c>.</summary>
-internal sealed class RaftHealth(string tag, ActorSystem? system = null) : IAkkaHealthCheck, IHealthCheck
+/// <summary>A health check of one server: liveness if the kind is <c>live</c>, readiness if it is <c>ready</c>.</summary>
+internal sealed class RaftHealth(HostedServer server, string kind) : IAkkaHealthCheck, IHealthCheck
 {
-    public static ServerHealth Of(ActorSystem system) => system.WithExtension<ServerHealth, Provider>();
+    public string Name => $"{server.ActorName}-{kind}";
+
+    public string[] Tags => ["raft", kind, server.Name];
+
+    public static RaftHealth[] Of(HostedServer server) => [new(server, "live"), new(server, "ready")];
 
     public Task<HealthCheckResult> CheckHealthAsync(AkkaHealthCheckContext context, CancellationToken cancellationToken = default) =>
-        CheckAsync(context.ActorSystem, context.Registration);
+        CheckAsync(context.Registration);
 
     public Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default) =>
-        CheckAsync(system!, context.Registration);
+        CheckAsync(context.Registration);
 
-    private async Task<HealthCheckResult> CheckAsync(ActorSystem asked, HealthCheckRegistration registration)
+    private async Task<HealthCheckResult> CheckAsync(HealthCheckRegistration registration)
     {
-        var health = Of(asked);
-        var checking = tag == "live" ? health.LiveAsync() : health.ReadyAsync();
+        var checking = kind == "live" ? server.Health.LiveAsync() : server.Health.ReadyAsync();
         var checks = await checking.ConfigureAwait(false);
         var failures = string.Join("; ", from check in checks where check.Failure != null select $"{check.Name}: {check.Failure}");
         if (failures.Length > 0)
@@ -29,10 +30,5 @@ internal sealed class RaftHealth(string tag, ActorSystem? system = null) : IAkka
 
         var warnings = string.Join("; ", from check in checks where check.Warning != null select $"{check.Name}: {check.Warning}");
         return warnings.Length > 0 ? HealthCheckResult.Degraded(warnings) : HealthCheckResult.Healthy();
-    }
-
-    private sealed class Provider : ExtensionIdProvider<ServerHealth>
-    {
-        public override ServerHealth CreateExtension(ExtendedActorSystem system) => new();
     }
 }

@@ -1,7 +1,8 @@
+using System.Reflection;
 using Akka.Configuration;
 using Akka.Hosting;
+using AkkaRaft.Settings;
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace AkkaRaft.Hosting;
 
@@ -16,46 +17,70 @@ public static class RaftHostingExtensions
             .WithFallback(Raft.DefaultConfig));
 
     /// <summary>
-    /// Runs a Raft server in the host, at most one per actor system. The server starts before actors that are added later, and transfers
-    /// leadership before it stops. Get its actor with <c>IRequiredActor&lt;Raft&gt;</c>.
+    /// Runs a Raft server in the host. The server starts before actors that are added later, and transfers leadership before it stops. Get
+    /// its actor with <c>IRequiredActor&lt;TStateMachine&gt;</c>.
     /// </summary>
     /// <typeparam name="TStateMachine">
     /// Created from the host's services each time the server starts. Those services must not influence the state, which has to be the same
     /// on all servers.
     /// </typeparam>
-    /// <remarks>If a setting is invalid or the journal is unusable, starting the host throws <see cref="RaftStartException"/>.</remarks>
+    /// <remarks>
+    /// The first call adds the host's default state machine, at <c>/user/raft</c>. Each further call adds one that is named after its
+    /// class, such as <c>payments</c> for <c>Payments</c>. If a setting is invalid or the journal is unusable, starting the host throws
+    /// <see cref="RaftStartException"/>.
+    /// </remarks>
     public static AkkaConfigurationBuilder WithRaft<TStateMachine>(this AkkaConfigurationBuilder akka, Action<RaftServerOptions> configure)
         where TStateMachine : IStateMachine =>
-        akka.WithRaft(services => ActivatorUtilities.CreateInstance<TStateMachine>(services), configure);
+        akka.WithRaft(Create<TStateMachine>, configure);
 
     /// <summary>Runs a Raft server in the host. The factory must return a new, empty state machine each time.</summary>
-    /// <remarks>If a setting is invalid or the journal is unusable, starting the host throws <see cref="RaftStartException"/>.</remarks>
-    public static AkkaConfigurationBuilder WithRaft(
-        this AkkaConfigurationBuilder akka, Func<IServiceProvider, IStateMachine> stateMachine, Action<RaftServerOptions> configure)
+    /// <inheritdoc cref="WithRaft{TStateMachine}(AkkaConfigurationBuilder, Action{RaftServerOptions})" />
+    public static AkkaConfigurationBuilder WithRaft<TStateMachine>(
+        this AkkaConfigurationBuilder akka, Func<IServiceProvider, TStateMachine> stateMachine, Action<RaftServerOptions> configure)
+        where TStateMachine : IStateMachine
     {
         ArgumentNullException.ThrowIfNull(akka);
-        ArgumentNullException.ThrowIfNull(stateMachine);
-        ArgumentNullException.ThrowIfNull(configure);
-        var options = new RaftServerOptions();
-        configure(options);
-        options.PutInto(akka);
-        var server = new HostedServer(options, stateMachine);
-        akka.AddHocon(Reference.Value, HoconAddMode.Append).AddSetup(server);
-        return akka.WithActors(new ActorStarterWithResolver(server.StartAsync));
+        var name = HostedServers.Of(akka).HasDefault ? HostedServers.NameOf(typeof(TStateMachine)) : null;
+        return AddServer(akka, name, stateMachine, configure);
     }
 
     /// <summary>
-    /// Configures the client for <see cref="RaftServiceExtensions.AddRaftClient"/>. Optional if the system runs a server.
+    /// Runs a named state machine in the host, at <c>/user/raft-NAME</c>. It is a Raft cluster of its own, and needs its own data
+    /// directory. It inherits the other options from the default state machine.
     /// </summary>
-    public static AkkaConfigurationBuilder WithRaftClient(this AkkaConfigurationBuilder akka, Action<RaftClientOptions> configure)
+    /// <param name="akka">The system's builder.</param>
+    /// <param name="name">Up to 32 lower-case letters, digits and hyphens. The data belongs to this name, so it must never change.</param>
+    /// <param name="configure">Sets the options.</param>
+    public static AkkaConfigurationBuilder WithRaft<TStateMachine>(
+        this AkkaConfigurationBuilder akka, string name, Action<RaftServerOptions> configure)
+        where TStateMachine : IStateMachine =>
+        akka.WithRaft(name, Create<TStateMachine>, configure);
+
+    /// <summary>Runs a named state machine in the host. The factory must return a new, empty state machine each time.</summary>
+    public static AkkaConfigurationBuilder WithRaft<TStateMachine>(
+        this AkkaConfigurationBuilder akka, string name, Func<IServiceProvider, TStateMachine> stateMachine,
+        Action<RaftServerOptions> configure)
+        where TStateMachine : IStateMachine
     {
         ArgumentNullException.ThrowIfNull(akka);
-        ArgumentNullException.ThrowIfNull(configure);
-        var options = new RaftClientOptions();
-        configure(options);
-        options.ToHocon().PutInto(akka);
-        return akka.AddHocon(Reference.Value, HoconAddMode.Append).AddSetup(new HostedClient(options))
-            .WithActors((system, _) => new HostFailures(system).WatchBackgroundServices());
+        ArgumentNullException.ThrowIfNull(name);
+        return AddServer(akka, name, stateMachine, configure);
+    }
+
+    /// <summary>
+    /// Configures the clients of <see cref="RaftServiceExtensions.AddRaftClient"/>. Optional if the system runs a server.
+    /// </summary>
+    public static AkkaConfigurationBuilder WithRaftClient(this AkkaConfigurationBuilder akka, Action<RaftClientOptions> configure) =>
+        AddClient(akka, name: null, configure);
+
+    /// <summary>
+    /// Configures the client of a named state machine. It inherits the options that it does not set from the default client.
+    /// </summary>
+    public static AkkaConfigurationBuilder WithRaftClient(
+        this AkkaConfigurationBuilder akka, string name, Action<RaftClientOptions> configure)
+    {
+        NamedSettings.CheckName(name);
+        return AddClient(akka, name, configure);
     }
 
     /// <summary>
@@ -80,13 +105,52 @@ public static class RaftHostingExtensions
     public static AkkaConfigurationBuilder WithRaftLogging(this AkkaConfigurationBuilder akka) =>
         akka.ConfigureLoggers(loggers => loggers.AddLogger<RaftLogger>());
 
-    /// <summary>Adds <c>raft-live</c> and <c>raft-ready</c> to Akka.Hosting's health checks. Requires <c>AddHealthChecks</c>.</summary>
+    /// <summary>
+    /// Adds the checks of <see cref="RaftServiceExtensions.AddRaft"/> to Akka.Hosting's health checks. Requires <c>AddHealthChecks</c>.
+    /// </summary>
     public static AkkaConfigurationBuilder WithRaftHealthChecks(this AkkaConfigurationBuilder akka)
     {
         ArgumentNullException.ThrowIfNull(akka);
-        return akka.WithHealthCheck(Check("live")).WithHealthCheck(Check("ready"));
+        HostedServers.Of(akka).AddHealthChecks(akka);
+        return akka;
+    }
 
-        static AkkaHealthCheckRegistration Check(string tag) =>
-            new($"raft-{tag}", new RaftHealth(tag), HealthStatus.Unhealthy, ["raft", tag]);
+    private static TStateMachine Create<TStateMachine>(IServiceProvider services) =>
+        ActivatorUtilities.CreateInstance<TStateMachine>(services);
+
+    private static AkkaConfigurationBuilder AddServer<TStateMachine>(
+        AkkaConfigurationBuilder akka, string? name, Func<IServiceProvider, TStateMachine> stateMachine,
+        Action<RaftServerOptions> configure)
+        where TStateMachine : IStateMachine
+    {
+        ArgumentNullException.ThrowIfNull(stateMachine);
+        ArgumentNullException.ThrowIfNull(configure);
+        var options = new RaftServerOptions { Name = name };
+        configure(options);
+        var server = new HostedServer(options, typeof(TStateMachine), services => stateMachine(services));
+        if (!HostedServers.Of(akka).TryAdd(server, akka))
+        {
+            return akka;
+        }
+
+        if (typeof(TStateMachine).GetCustomAttribute<DefaultConfigAttribute>() is { } needed)
+        {
+            akka.AddHocon(needed.Config, HoconAddMode.Append);
+        }
+
+        options.PutInto(akka);
+        akka.AddHocon(Reference.Value, HoconAddMode.Append);
+        return akka.WithActors(new ActorStarterWithResolver(server.StartAsync));
+    }
+
+    private static AkkaConfigurationBuilder AddClient(AkkaConfigurationBuilder akka, string? name, Action<RaftClientOptions> configure)
+    {
+        ArgumentNullException.ThrowIfNull(akka);
+        ArgumentNullException.ThrowIfNull(configure);
+        var options = new RaftClientOptions();
+        configure(options);
+        options.ToHocon().PutInto(akka, name);
+        HostedServers.Of(akka).AddClient(name, options);
+        return akka.AddHocon(Reference.Value, HoconAddMode.Append);
     }
 }

@@ -1,5 +1,5 @@
 using Akka.Actor;
-using Akka.Actor.Setup;
+using Akka.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
@@ -10,48 +10,34 @@ namespace AkkaRaft.Hosting;
 public static class RaftServiceExtensions
 {
     /// <summary>
-    /// Adds a <see cref="RaftClient"/>. Its contact points come from <c>WithRaftClient</c>, and default to <c>akka-raft.members</c>.
+    /// Adds the <see cref="RaftClient"/> of the default state machine, and a keyed one for each name. Ask for those with
+    /// <c>[FromKeyedServices("payments")]</c>. Contact points come from <c>WithRaftClient</c>, and default to <c>akka-raft.members</c>.
     /// </summary>
     public static IServiceCollection AddRaftClient(this IServiceCollection services)
     {
         ArgumentNullException.ThrowIfNull(services);
-        services.TryAddSingleton(provider => Create(provider.GetRequiredService<ActorSystem>()));
+        services.TryAddSingleton(provider => HostedClients.Create(provider.GetRequiredService<ActorSystem>(), key: null));
+        services.TryAddKeyedSingleton(
+            KeyedService.AnyKey, (provider, key) => HostedClients.Create(provider.GetRequiredService<ActorSystem>(), $"{key}"));
         return services;
     }
 
-    /// <summary>Adds the server's health checks <c>raft-live</c> (tag <c>live</c>) and <c>raft-ready</c> (tag <c>ready</c>).</summary>
+    /// <summary>
+    /// Adds two health checks for each state machine: <c>raft-live</c> (tag <c>live</c>) and <c>raft-ready</c> (tag <c>ready</c>) for the
+    /// default one, and <c>raft-NAME-live</c> and <c>raft-NAME-ready</c> for the others. Each check also has the name as a tag.
+    /// </summary>
     public static IHealthChecksBuilder AddRaft(this IHealthChecksBuilder checks)
     {
         ArgumentNullException.ThrowIfNull(checks);
-        return checks.Add(Check("live")).Add(Check("ready"));
 
-        static HealthCheckRegistration Check(string tag) => new(
-            $"raft-{tag}", host => new RaftHealth(tag, host.GetRequiredService<ActorSystem>()), HealthStatus.Unhealthy, ["raft", tag]);
-    }
-
-    private static RaftClient Create(ActorSystem system)
-    {
-        // The client is created before the server starts. Validate the server's settings first, so that an error names the right option.
-        SetupOf<HostedServer>(system)?.SettingsOf(system);
-        var options = SetupOf<HostedClient>(system)?.Options ?? new RaftClientOptions();
-        try
+        // The state machines are not known until the AddAkka delegate has run.
+        checks.Services.AddOptions<HealthCheckServiceOptions>().Configure<AkkaConfigurationBuilder>((options, akka) =>
         {
-            return RaftClient.Create(system, options.ContactPoints);
-        }
-        catch (RaftConfigurationException cause)
-        {
-            throw new HostFailures(system).CannotStart(options.ToHocon().NameProperties(cause.Message, system.Settings.Config), cause);
-        }
-        catch (ArgumentException cause)
-        {
-            throw new HostFailures(system).CannotStart($"Check RaftClientOptions.ContactPoints in WithRaftClient. {cause.Message}", cause);
-        }
-    }
-
-    private static T? SetupOf<T>(ActorSystem system)
-        where T : Setup
-    {
-        var setup = system.Settings.Setup.Get<T>();
-        return setup.HasValue ? setup.Value : null;
+            foreach (var check in akka.Setups.OfType<HostedServers>().SelectMany(servers => servers.HealthChecks))
+            {
+                options.Registrations.Add(new HealthCheckRegistration(check.Name, check, HealthStatus.Unhealthy, check.Tags));
+            }
+        });
+        return checks;
     }
 }

@@ -14,6 +14,7 @@ namespace AkkaRaft.KeyValue;
 /// count changes as in etcd: an empty store is at 1, and each command that changes keys adds 1. After a restore or a recovery, revisions
 /// continue far above all earlier ones, so that none is used twice.
 /// </summary>
+[StoreConfigAttribute]
 public sealed class KeyValueStore : ISnapshotStateMachine, ITimedStateMachine, IHistoryStateMachine, IStateDigest, IAttachedStateMachine
 {
     /// <summary>The memory of a key in addition to its record: the array's header and a slot in the tree.</summary>

@@ -180,7 +180,8 @@ public sealed class Raft
         }
     }
 
-    internal static RaftSettings SettingsOf(ActorSystem system) => RaftSettings.From(SystemConfig.Of(system));
+    internal static RaftSettings SettingsOf(ActorSystem system, string? name = null) =>
+        RaftSettings.From(SystemConfig.Of(system, name)) with { Name = name };
 
     /// <summary>Adds AkkaRaft's defaults and serializers to a system that was created without them.</summary>
     internal static void Prepare(ActorSystem system)

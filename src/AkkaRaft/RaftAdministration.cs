@@ -2,6 +2,7 @@ using AkkaRaft.Core;
 using AkkaRaft.Core.Log;
 using AkkaRaft.Core.Membership;
 using AkkaRaft.Messages;
+using AkkaRaft.Settings;
 
 namespace AkkaRaft;
 
@@ -31,7 +32,7 @@ public static class RaftAdministration
     public static async Task<LogIndex> ChangeMembersAsync(
         this RaftClient client, IEnumerable<MemberChange> changes, CancellationToken cancellationToken = default)
     {
-        MemberChange[] list = [.. changes];
+        MemberChange[] list = [.. changes.Select(change => WithPath(change, client.StateMachine))];
         if (list.Length == 0)
         {
             throw new ArgumentException("At least one change is needed.", nameof(changes));
@@ -96,4 +97,11 @@ public static class RaftAdministration
     /// <summary>Makes all servers compute a digest at one entry, and returns its index. Their status shows the digest soon after.</summary>
     internal static async Task<LogIndex> CompareStatesAsync(this RaftClient client, CancellationToken cancellationToken = default) =>
         (await client.CallAsync(new ProposeRequest(CompareStates.Instance), cancellationToken).ConfigureAwait(false)).Index;
+
+    private static MemberChange WithPath(MemberChange change, string? name) => change switch
+    {
+        AddMember add => add with { Address = NamedSettings.WithPath(add.Address, name) },
+        MoveMember move => move with { Address = NamedSettings.WithPath(move.Address, name) },
+        _ => change,
+    };
 }

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Runtime.Serialization;
 using Akka.Actor;
+using Akka.Configuration;
 using AkkaRaft.Client;
 using AkkaRaft.Core;
 using AkkaRaft.Core.Identity;
@@ -53,6 +54,10 @@ public sealed class RaftClient : IDisposable
 
     internal ActorSystem System { get; }
 
+    internal string? StateMachine => _settings.StateMachine;
+
+    internal TimeSpan Timeout => _settings.Timeout;
+
     internal IActorRef Actor => _actor;
 
     internal string Token { get; set; } = "";
@@ -73,19 +78,20 @@ public sealed class RaftClient : IDisposable
     /// <exception cref="ArgumentException">The contact points are missing or invalid, or use two addresses for one node.</exception>
     public static RaftClient Create(ActorSystem system, RaftClientSettings settings, IEnumerable<string> contactPoints)
     {
-        string[] paths = [.. contactPoints.Select(PathOf).Distinct()];
+        var name = settings.StateMachine;
+        string[] paths = [.. contactPoints.Select(contact => PathOf(contact, name)).Distinct()];
         IServerNodes? nodes = null;
         var own = ((ExtendedActorSystem)system).Provider.DefaultAddress;
         var usesOwnCluster = paths.Length == 0 || paths.Any(path => ActorPath.Parse(path).Address == own);
-        if (settings.Home is null && usesOwnCluster && system.Settings.Config.GetString("akka-raft.server-id") is { Length: > 0 } home)
+        if (settings.Home is null && usesOwnCluster && OwnServerId(system.Settings.Config, name) is { Length: > 0 } home)
         {
             settings = settings with { Home = new ServerId(home) };
         }
 
         if (paths.Length == 0)
         {
-            var known = KnownServers.Of(system);
-            paths = [.. known.ContactPoints.Select(PathOf)];
+            var known = KnownServers.Of(system, name);
+            paths = [.. known.ContactPoints.Select(contact => PathOf(contact, name))];
             nodes = known.Nodes;
             if (settings.ClusterId.Length == 0)
             {
@@ -303,7 +309,7 @@ public sealed class RaftClient : IDisposable
             request = request with { Token = Token };
         }
 
-        return CallAsync(new Call(request, contactPoint is null ? null : PathOf(contactPoint)), cancellationToken);
+        return CallAsync(new Call(request, contactPoint is null ? null : PathOf(contactPoint, StateMachine)), cancellationToken);
     }
 
     internal Task<CallResult> CallAsync(Call call, CancellationToken cancellationToken)
@@ -339,9 +345,12 @@ public sealed class RaftClient : IDisposable
         : $"it has {payload.Data.Length} bytes, but akka-raft.max-command-size is {_settings.MaxCommandBytes}. Split it, or raise the "
             + "limit on all servers and clients. If the limit is set to auto, raise akka.remote.dot-netty.tcp.maximum-frame-size";
 
-    private static string PathOf(string contactPoint)
+    private static string? OwnServerId(Config config, string? name) =>
+        config.GetString($"{NamedSettings.SectionOf(name)}.server-id") ?? config.GetString("akka-raft.server-id");
+
+    private static string PathOf(string contactPoint, string? name)
     {
-        var path = NodeAddress.Normal(new RaftMember(default, contactPoint).ContactPath);
+        var path = NodeAddress.Normal(new RaftMember(default, NamedSettings.WithPath(contactPoint, name)).ContactPath);
         return ActorPath.TryParse(path, out _)
             ? path
             : throw new ArgumentException(

@@ -13,6 +13,12 @@ public sealed record RaftClientSettings
     /// <summary>The client's cluster; empty to use the cluster of the first server that answers.</summary>
     public string ClusterId { get; init; } = "";
 
+    /// <summary>
+    /// The name of the state machine, if its hosts run several; null for the default one. An address without a path then stands for
+    /// <c>/user/raft-NAME</c>.
+    /// </summary>
+    public string? StateMachine { get; private init; }
+
     /// <summary>The total time allowed for a request, including retries.</summary>
     public required TimeSpan Timeout { get; init; }
 
@@ -60,6 +66,17 @@ public sealed record RaftClientSettings
 
     /// <summary>How often an active client refreshes the member list, so that it keeps working if its contact points are removed.</summary>
     internal TimeSpan MembersInterval { get; init; } = TimeSpan.FromSeconds(5);
+
+    /// <summary>Reads and checks the settings for a named state machine, which <c>akka-raft.state-machines.NAME</c> can override.</summary>
+    /// <param name="config">A system's whole configuration.</param>
+    /// <param name="name">The name of a state machine other than its hosts' default one.</param>
+    /// <exception cref="RaftConfigurationException">A value is invalid; the message names its key.</exception>
+    /// <exception cref="ArgumentException">The name is invalid.</exception>
+    public static RaftClientSettings From(Config config, string name)
+    {
+        NamedSettings.CheckName(name);
+        return From(NamedSettings.Of(config, name)) with { StateMachine = name };
+    }
 
     /// <summary>Reads and checks the settings.</summary>
     /// <param name="config">A system's whole configuration.</param>

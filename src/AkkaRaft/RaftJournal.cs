@@ -1,6 +1,7 @@
 using Akka.Actor;
 using Akka.Actor.Setup;
 using Akka.Configuration;
+using Akka.Configuration.Hocon;
 using AkkaRaft.Core;
 using AkkaRaft.Settings;
 
@@ -25,14 +26,16 @@ public class RaftJournal(string plugin, Config settings, Config defaults)
     /// <summary>Defaults for a journal on Akka.Persistence.Sql. Add that package's own defaults as a fallback.</summary>
     public static Config SqlDefaults => ConfigurationFactory.FromResource("AkkaRaft.sql-journal.conf", typeof(RaftJournal).Assembly);
 
-    /// <summary>The path of the plugin's HOCON section.</summary>
-    public string Plugin { get; } = plugin ?? throw new ArgumentNullException(nameof(plugin));
+    /// <summary>
+    /// The path of the plugin's HOCON section. A named state machine uses a copy of the journal, with <c>-NAME</c> appended.
+    /// </summary>
+    public string Plugin { get; private set; } = plugin ?? throw new ArgumentNullException(nameof(plugin));
 
     /// <summary>Settings that override the application's HOCON.</summary>
-    public Config Settings { get; } = settings ?? throw new ArgumentNullException(nameof(settings));
+    public Config Settings { get; private set; } = settings ?? throw new ArgumentNullException(nameof(settings));
 
     /// <summary>Settings that the application's HOCON can override.</summary>
-    public Config Defaults { get; } = defaults ?? throw new ArgumentNullException(nameof(defaults));
+    public Config Defaults { get; private set; } = defaults ?? throw new ArgumentNullException(nameof(defaults));
 
     /// <summary>Returns the settings for a journal on Akka.Persistence.Sql.</summary>
     /// <param name="provider">The name of a linq2db provider, such as <c>SqlServer.2022</c>.</param>
@@ -58,6 +61,39 @@ public class RaftJournal(string plugin, Config settings, Config defaults)
     {
     }
 
+    /// <summary>Whether both journals write to the same place.</summary>
+    internal bool SharesStorageWith(RaftJournal other)
+    {
+        var own = ValuesOf(Settings, Plugin).ToList();
+        return own.Count > 0 && own.SequenceEqual(ValuesOf(other.Settings, other.Plugin));
+    }
+
+    /// <summary>
+    /// Returns this journal under a plugin id of its own. Akka.Persistence has one actor and one circuit breaker per plugin id, so state
+    /// machines that shared one would wait for each other.
+    /// </summary>
+    internal RaftJournal CopyFor(string name)
+    {
+        var copy = (RaftJournal)MemberwiseClone();
+        copy.Plugin = $"{Plugin}-{name}";
+        copy.Settings = Move(Settings);
+        copy.Defaults = Move(Defaults).WithFallback(Defaults);
+        return copy;
+
+        Config Move(Config config)
+        {
+            var lines = new HoconLines();
+            foreach (var (key, value) in ValuesOf(config, Plugin))
+            {
+                // Some values refer to the plugin's own section, such as its id and its dispatcher.
+                var isReference = value is string text && (text == Plugin || text.StartsWith($"{Plugin}.", StringComparison.Ordinal));
+                lines.Add(copy.Plugin + key, isReference ? copy.Plugin + ((string)value)[Plugin.Length..] : value);
+            }
+
+            return lines.ToConfig();
+        }
+    }
+
     /// <summary>Returns the id of the journal plugin, or of its <c>direct</c> subsection if <c>direct-writes</c> is on.</summary>
     internal static string WriterOf(ActorSystem system, RaftSettings server)
     {
@@ -65,5 +101,19 @@ public class RaftJournal(string plugin, Config settings, Config defaults)
         var id = server.JournalPluginId.Length > 0 ? server.JournalPluginId : config.GetString("akka.persistence.journal.plugin");
         var writesDirectly = config.HasPath($"{id}.direct") && config.GetBoolean($"{id}.direct-writes");
         return writesDirectly ? $"{id}.direct" : server.JournalPluginId;
+    }
+
+    /// <summary>Lists the strings and lists in a section, each with the rest of its path.</summary>
+    private static IEnumerable<KeyValuePair<string, object>> ValuesOf(Config config, string section) =>
+        config.HasPath(section) ? ValuesOf(config.GetValue(section), "") : [];
+
+    private static IEnumerable<KeyValuePair<string, object>> ValuesOf(HoconValue value, string path)
+    {
+        if (value.IsObject())
+        {
+            return value.GetObject().Items.SelectMany(field => ValuesOf(field.Value, $"{path}.\"{field.Key}\""));
+        }
+
+        return [new(path, value.IsArray() ? value.GetStringList() : value.GetString())];
     }
 }

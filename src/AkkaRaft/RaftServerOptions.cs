@@ -83,9 +83,14 @@ public sealed record RaftServerOptions
     /// </summary>
     public bool StopHostOnFailure { get; set; }
 
+    /// <summary>The state machine's name in its host; null for the default one.</summary>
+    internal string? Name { get; init; }
+
     internal RaftJournal? Journal { get; private set; }
 
     internal string? DataDirectory { get; private set; }
+
+    private IEnumerable<RaftMember> MemberList => Members.Select(member => new RaftMember(new(member.Key), member.Value ?? ""));
 
     /// <summary>Adds to <see cref="Members"/>.</summary>
     /// <param name="members">
@@ -113,15 +118,25 @@ public sealed record RaftServerOptions
     {
         ArgumentNullException.ThrowIfNull(journal);
         ArgumentException.ThrowIfNullOrWhiteSpace(directory);
-        Journal = journal;
+        
+        // An invalid name is reported when the host starts.
+        Journal = Name is null || NamedSettings.WhyInvalid(Name) is not null ? journal : journal.CopyFor(Name);
         DataDirectory = Path.GetFullPath(directory);
         return this;
     }
 
+    /// <summary>The options that further state machines inherit from a named one.</summary>
+    internal HoconLines SharedHocon() => new HoconLines()
+        .Add("akka-raft.server-id", ServerId)
+        .Add("akka-raft.members", MemberList)
+        .Add("akka-raft.discovery", Discovery)
+        .Add("akka-raft.discovery-role", DiscoveryRole)
+        .Add("akka-raft.allow-plaintext", AllowPlaintext);
+
     internal HoconLines ToHocon() => new HoconLines(nameof(RaftServerOptions))
         .Add("akka-raft.cluster-id", ClusterId)
         .Add("akka-raft.server-id", ServerId)
-        .Add("akka-raft.members", Members.Select(member => new RaftMember(new(member.Key), member.Value ?? "")), nameof(Members))
+        .Add("akka-raft.members", MemberList, nameof(Members))
         .Add("akka-raft.join", Join)
         .Add("akka-raft.discovery", Discovery)
         .Add("akka-raft.discovery-role", DiscoveryRole)

@@ -3,6 +3,7 @@ using Akka.Configuration;
 using AkkaRaft.Core;
 using AkkaRaft.Core.Sessions;
 using AkkaRaft.Diagnostics;
+using AkkaRaft.Messages;
 using AkkaRaft.Remoting;
 using AkkaRaft.Settings;
 
@@ -117,6 +118,12 @@ public sealed record RaftSettings
 
     /// <summary>The certificates to warn about before they expire.</summary>
     internal IReadOnlyList<CertificateInUse> Certificates { get; init; } = [];
+
+    /// <summary>The state machine's name in its host; null for the default one.</summary>
+    internal string? Name { get; init; }
+
+    /// <summary>All state machines of the host, including this one. Empty without Akka.Hosting.</summary>
+    internal StateMachineList InHost { get; init; } = new([]);
 
     internal IInterceptor? Interceptor { get; init; }
 

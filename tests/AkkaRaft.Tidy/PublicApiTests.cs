@@ -11,7 +11,8 @@ public class PublicApiTests
 {
     public static TheoryData<string> Packages =>
     [
-        "AkkaRaft.Core", "AkkaRaft", "AkkaRaft.Coordination", "AkkaRaft.Etcd", "AkkaRaft.Hosting", "AkkaRaft.Journal.Files",
+        "AkkaRaft.Core", "AkkaRaft", "AkkaRaft.Coordination", "AkkaRaft.Dashboard", "AkkaRaft.Etcd", "AkkaRaft.Hosting",
+        "AkkaRaft.Journal.Files",
         "AkkaRaft.Journal.PostgreSql",
         "AkkaRaft.Journal.Sqlite", "AkkaRaft.KeyValue", "AkkaRaft.Remote", "AkkaRaft.TestKit",
     ];

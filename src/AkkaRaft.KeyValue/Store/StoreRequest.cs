@@ -8,8 +8,12 @@ internal interface IKeyValueMessage;
 
 /// <summary>A command or a query. The token is empty without authentication. In the log, it is replaced by its id.</summary>
 [RequiresSerializer(KeyValueConfiguration.Advice)]
-internal sealed record StoreRequest(IMessage Body, string Token = "") : IKeyValueMessage
+internal sealed record StoreRequest(IMessage Body, string Token = "") : IKeyValueMessage, IPrintableCommand
 {
     /// <summary>Set by a leader that is short of memory. It is in the log, so that all servers treat the quota as exceeded.</summary>
     public bool IsMemoryFull { get; init; }
+
+    string IPrintableCommand.Name => Body.Descriptor.Name;
+
+    string IPrintableCommand.ToJson() => CommandPrinter.ToJson(Body).ToJsonString();
 }

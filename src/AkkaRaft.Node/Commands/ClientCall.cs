@@ -6,6 +6,7 @@ using AkkaRaft.KeyValue;
 using AkkaRaft.Node.Commands.Monitoring;
 using AkkaRaft.Node.Hosting;
 using AkkaRaft.Node.Tls;
+using AkkaRaft.Settings;
 using Spectre.Console;
 
 namespace AkkaRaft.Node.Commands;
@@ -27,6 +28,9 @@ internal sealed class ClientCall(ParseResult parsed)
     private readonly Credentials? _user = ReadUser(parsed);
     private TlsIdentity? _identity;
     private ClusterConnection? _connection;
+
+    /// <summary>The path of the chosen state machine, for addresses that have none.</summary>
+    private string _serverPath = NamedSettings.PathOf(null);
 
     public IReadOnlyList<string> Contacts => [.. Given.Select(PathOf).Distinct()];
 
@@ -105,6 +109,11 @@ internal sealed class ClientCall(ParseResult parsed)
     public string PathOf(string contact)
     {
         var path = ContactPoint.Parse(contact, UsesTls, SystemName);
+        if (!contact.Contains("/user/", StringComparison.Ordinal))
+        {
+            path = ActorPath.Parse(path).Address + _serverPath;
+        }
+
         if (ContactPoint.IsTls(path) == UsesTls)
         {
             return path;
@@ -141,6 +150,7 @@ internal sealed class ClientCall(ParseResult parsed)
             HelpName = "NODE ...",
             AllowMultipleArgumentsPerToken = true,
         }.NotEmpty(),
+        Parameters.TextOption(StateMachineChoice.Option, "The state machine, if the application's hosts run several."),
         new Option<string?>(ClusterOption) { Description = "Use only nodes of this cluster (default: the first cluster to respond)." },
         Parameters.TextOption(UserOption, $"Log in as NAME[:PASSWORD] (default: ${UserVariable}). Prompts if the password is missing."),
         Parameters.Flag(JsonOption, "Print one JSON object instead of text."),
@@ -168,6 +178,7 @@ internal sealed class ClientCall(ParseResult parsed)
     {
         try
         {
+            await ChooseStateMachineAsync();
             await run(this);
             return Failed ? ExitCodes.Failure : ExitCodes.Success;
         }
@@ -197,6 +208,32 @@ internal sealed class ClientCall(ParseResult parsed)
                 await _connection.DisposeAsync();
             }
         }
+    }
+
+    /// <summary>
+    /// The program's own nodes run only the store, and a path already selects a state machine. Both save this round trip.
+    /// </summary>
+    private async Task ChooseStateMachineAsync()
+    {
+        var name = parsed.GetValue<string?>(StateMachineChoice.Option);
+        var hasPaths = Given.Any(contact => contact.Contains("/user/", StringComparison.Ordinal));
+        if (name is not null && hasPaths)
+        {
+            throw new NodeException(
+                $"Select the state machine with {StateMachineChoice.Option} or with a path, not both.", ExitCodes.WrongUse);
+        }
+
+        if (name is null && (hasPaths || SystemName == ContactPoint.SystemName))
+        {
+            return;
+        }
+
+        var connection = Connect();
+        _serverPath = await StateMachineChoice.PathAsync(connection.Client.System, Contacts, name, Timeout);
+
+        // The command connects again, with the chosen path and with the settings that it needs.
+        _connection = null;
+        await connection.DisposeAsync();
     }
 
     private NodeException Explain(Exception failure, int exitCode, IReadOnlyList<string>? unresponsive)

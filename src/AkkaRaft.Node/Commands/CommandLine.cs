@@ -65,6 +65,7 @@ internal static class CommandLine
             SpaceCommands.CreateCompact(),
             SpaceCommands.CreateLimits(),
             StatusCommand.Create(),
+            LogCommand.Create(),
             EndpointCommand.Create(),
             AdministrationCommands.CreateForm(),
             MemberCommand.Create(),

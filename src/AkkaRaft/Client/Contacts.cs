@@ -16,6 +16,7 @@ internal sealed class Contacts
 
     private readonly IActorContext _context;
     private readonly IServerNodes? _nodes;
+    private readonly string _serverPath;
     private readonly TimeSpan _reconnectAfter;
     private readonly Associations _associations;
     private readonly Dictionary<string, Contact> _byPath = [];
@@ -28,6 +29,7 @@ internal sealed class Contacts
     {
         _context = context;
         _nodes = nodes;
+        _serverPath = NamedSettings.PathOf(settings.StateMachine);
         _reconnectAfter = settings.ReconnectAfter;
         ClusterId = settings.ClusterId;
         Leader = leader;
@@ -55,7 +57,7 @@ internal sealed class Contacts
     private void Discover()
     {
         var found = (_nodes?.Current() ?? []).Take(MaxContacts)
-            .Select(node => new RaftMember(default, $"{node.Address}").ContactPath).ToHashSet();
+            .Select(node => $"{node.Address}{_serverPath}").ToHashSet();
         if (found.Count == 0)
         {
             return;

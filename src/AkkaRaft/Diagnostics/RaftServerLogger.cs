@@ -8,12 +8,14 @@ using AkkaRaft.Core.Snapshots;
 namespace AkkaRaft.Diagnostics;
 
 /// <summary>All log messages of a server. Structured loggers also receive the cluster id as a field.</summary>
-internal sealed class RaftServerLogger(ILoggingAdapter log, string clusterId, ServerId server)
+internal sealed class RaftServerLogger(ILoggingAdapter log, RaftSettings settings)
 {
     private const string Prefix = "{Server} term {Term}: ";
 
-    private readonly ILoggingAdapter _log = log.WithContext("Cluster", clusterId);
-    private readonly string _server = server.Value;
+    private readonly ILoggingAdapter _log = log.WithContext("Cluster", settings.ClusterId);
+
+    /// <summary>The state machines of a host share the server id, so a named one adds its name.</summary>
+    private readonly string _server = settings.Name is { } name ? $"{name}/{settings.ServerId}" : settings.ServerId.Value;
 
     public void Starting(Term term, LogIndex last, ServerId? votedFor, SnapshotMetadata? snapshot) => Info(
         term,
@@ -72,7 +74,7 @@ internal sealed class RaftServerLogger(ILoggingAdapter log, string clusterId, Se
             other.History.ToString("x"),
             history.ToString("x"));
 
-    public void Finds(string servers) => log.Info("{0} term unknown: discovered {1}", server, servers);
+    public void Finds(string servers) => log.Info("{0} term unknown: discovered {1}", _server, servers);
 
     public void RefusedMemberChange(Term term, string why) => Warning(term, "refused a membership change: {Why}", why);
 

@@ -15,6 +15,9 @@ internal sealed record TakeSnapshotRequest(LogIndex Covering) : ServerRequest;
 /// <summary>Asks a server to form the cluster without waiting for these members.</summary>
 internal sealed record FormClusterRequest(IReadOnlyList<ServerId> Absent) : ServerRequest;
 
+/// <summary>Requests a page of a server's log, from and to these indexes. Entries that the server has discarded are left out.</summary>
+internal sealed record ReadLogRequest(LogIndex From, LogIndex To) : ServerRequest;
+
 /// <summary>Requests a server's status. It changes nothing.</summary>
 internal sealed record GetStatus(bool WithDigest = false) : ServerRequest
 {
@@ -27,4 +30,10 @@ internal sealed record GetStatus(bool WithDigest = false) : ServerRequest
     public bool IsUnheard { get; init; }
 }
 
-internal sealed record StatusAnswer(long Id, RaftStatus Status, string? Refusal = null) : IRaftWireMessage, IDeadLetterSuppression;
+internal sealed record StatusAnswer(long Id, RaftStatus Status, string? Refusal = null) : IRaftWireMessage, IDeadLetterSuppression
+{
+    /// <summary>The answer to a <see cref="ReadLogRequest"/>. Null if the server cannot check the client's permission yet.</summary>
+    public LogPage? Log { get; init; }
+}
+
+internal sealed record LogPage(IReadOnlyList<RaftLogEntry> Entries);

@@ -7,9 +7,9 @@ namespace AkkaRaft.Remoting;
 /// <summary>Where a client without contact points looks for servers.</summary>
 internal sealed record KnownServers(string ClusterId, IReadOnlyList<string> ContactPoints, IServerNodes? Nodes)
 {
-    public static KnownServers Of(ActorSystem system)
+    public static KnownServers Of(ActorSystem system, string? name)
     {
-        var reader = new SettingsReader(SystemConfig.Of(system).WithFallback(Raft.DefaultConfig));
+        var reader = new SettingsReader(SystemConfig.Of(system, name).WithFallback(Raft.DefaultConfig));
         var clusterId = reader.Text("akka-raft.cluster-id");
         if (reader.Choice("akka-raft.discovery") == "cluster")
         {

@@ -32,6 +32,7 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
     private readonly SnapshotCoordinator _snapshots;    // Takes, sends and stores snapshots.
     private readonly ProblemMonitor _problems;          // Lists lasting problems, and sends clients away from an unfit server.
     private readonly StatusReporter _status;            // Reports the server's status.
+    private readonly LogReader _logReader;              // Shows the log to operators.
     private readonly LeadershipAnnouncer _leadership;   // Tells the application when this server gains or loses leadership.
     private readonly ServerStart _start;                // Prepares the protocol after the replay.
 
@@ -64,6 +65,7 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
         _snapshots = new SnapshotCoordinator(Context, settings, _server, _peers, machine);
         _problems = new ProblemMonitor(settings, _server, directory, _stateMachine, availability, Context.System.Scheduler);
         _status = new StatusReporter(settings, _server, _journal, _disk, _peers, _stateMachine, _snapshots, _problems, lastFailure);
+        _logReader = new LogReader(settings, _server, stateMachines.Codec);
 
         var replay = new JournalReplay(settings, _journal, _server);
         _start = new ServerStart(Context, settings, _server, _journal, replay, _peers, stateMachines, machine, _snapshots.StoreActor);
@@ -144,6 +146,7 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
         Command<GetStatus>(request => _status.OnGetStatus(request, Sender));
         Command<TakeSnapshotRequest>(OnTakeSnapshot);
         Command<FormClusterRequest>(OnFormCluster);
+        Command<ReadLogRequest>(OnReadLog);
 
         // From the state machine, the snapshot store and the journal.
         Command<EntriesApplied>(OnApplied);
@@ -240,6 +243,12 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
 
         // A denial without a detail is temporary, and the client asks again.
         _status.Answer(request, Sender, denial?.Detail);
+    }
+
+    private void OnReadLog(ReadLogRequest request)
+    {
+        var denial = _requests.Access.WhyDenied(request);
+        _status.Answer(request, Sender, denial?.Detail, denial is null ? _logReader.Read(request) : null);
     }
 
     private void OnFormCluster(FormClusterRequest request)

@@ -45,7 +45,7 @@ internal sealed class RaftSupervisor : ReceiveActor, IWithTimers
     public RaftSupervisor(RaftSettings settings, StateMachineFactory stateMachines, ClusterDiscovery? discovery)
     {
         _settings = settings;
-        _logger = new RaftServerLogger(Context.GetLogger(), settings.ClusterId, settings.ServerId);
+        _logger = new RaftServerLogger(Context.GetLogger(), settings);
         _leadership = new LeadershipFeed(Context.System.EventStream, settings.ClusterId, settings.ServerId);
         _propsOfServer = lastFailure => Props
             .Create(() => new RaftActor(settings, stateMachines, discovery, _leadership, _availability, lastFailure))
@@ -62,6 +62,7 @@ internal sealed class RaftSupervisor : ReceiveActor, IWithTimers
         // From clients and the host.
         Receive<ClientMessage>(OnClientMessage);
         Receive<ServerRequest>(OnServerRequest);
+        Receive<ListStateMachines>(_ => Sender.Tell(settings.InHost));
         Receive<GetHealth>(_ => OnGetHealth());
         Receive<AwaitStarted>(_ => _startOutcome is null, _ => _awaitingStart.Add(Sender));
         Receive<AwaitStarted>(_ => Sender.Tell(_startOutcome!));

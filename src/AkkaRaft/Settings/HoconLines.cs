@@ -26,6 +26,12 @@ internal sealed class HoconLines(string optionsClass = "")
 
     public Config ToConfig() => _text.Length == 0 ? Config.Empty : ConfigurationFactory.ParseString(_text.ToString());
 
+    /// <summary>Returns the keys under <c>akka-raft</c> as those of a named state machine, or as they are if the name is null.</summary>
+    public Config ToConfig(string? name) => name is null || _text.Length == 0
+        ? ToConfig()
+        : ConfigurationFactory.ParseString(
+            Regex.Replace(_text.ToString(), "^akka-raft", NamedSettings.SectionOf(name), RegexOptions.Multiline));
+
     /// <summary>Replaces the HOCON keys in an error message with property names, except for keys that the user has set in HOCON.</summary>
     public string NameProperties(string error, Config config) => Regex.Replace(error, @"(akka-raft(?:\.[a-z-]+)+)( = \w+)?", match =>
     {

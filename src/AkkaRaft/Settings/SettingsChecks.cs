@@ -91,7 +91,7 @@ internal static class SettingsChecks
                 throw new RaftConfigurationException($"{path}.{key}", $"The closest match is {path}.{nearest}.");
             }
 
-            if (value.IsObject() && usual.IsObject() && key != "members")
+            if (value.IsObject() && usual.IsObject() && key is not ("members" or "state-machines"))
             {
                 RefuseUnknownKeys(config, $"{path}.{key}");
             }

@@ -7,24 +7,28 @@ namespace AkkaRaft.Settings;
 internal static class SystemConfig
 {
     private const string ClusterKey = "akka-raft.cluster-id";
+    private const string ServerKey = "akka-raft.server-id";
     private const string MembersKey = "akka-raft.members";
 
-    public static Config Of(ActorSystem system)
+    /// <summary>Returns the configuration of the system's default server, or of a named state machine.</summary>
+    public static Config Of(ActorSystem system, string? name = null)
     {
-        var reader = new SettingsReader(system.Settings.Config.WithFallback(Raft.DefaultConfig));
+        var reader = SettingsReader.WithDefaults(system.Settings.Config);
 
         // Only a server uses the system's name as its default cluster id. A client's system can have any name.
-        var needsClusterId = reader.Text(ClusterKey).Length == 0 && reader.Text("akka-raft.server-id").Length > 0;
+        var isServer = reader.Text(ServerKey).Length > 0 || reader.Config.HasPath($"{NamedSettings.SectionOf(name)}.server-id");
+        var needsClusterId = isServer && reader.Text(ClusterKey).Length == 0;
 
         // Copy the provider into the configuration, because Akka.Hosting sets it through a Setup object instead of HOCON.
-        return new HoconLines()
+        var config = new HoconLines()
             .Add("akka.actor.provider", system.Settings.ProviderClass)
             .Add(ClusterKey, needsClusterId ? system.Name : null)
-            .ToConfig().WithFallback(WithFullAddresses(system.Settings.Config, system.Name));
+            .ToConfig().WithFallback(system.Settings.Config);
+        return WithFullAddresses(name is null ? config : NamedSettings.Of(config, name), system.Name, name);
     }
 
     /// <summary>Completes each member address of the form <c>host:port</c> with the protocol and the system's name.</summary>
-    public static Config WithFullAddresses(Config config, string systemName)
+    public static Config WithFullAddresses(Config config, string systemName, string? name = null)
     {
         var reader = new SettingsReader(config.WithFallback(Raft.DefaultConfig));
         var members = reader.Members(MembersKey);
@@ -34,7 +38,8 @@ internal static class SystemConfig
         }
 
         var prefix = $"{SettingsChecks.ProtocolOf(reader.Config)}://{systemName}@";
-        var completed = members.Select(member => IsShort(member.Address) ? member with { Address = prefix + member.Address } : member);
+        var completed = members.Select(member =>
+            IsShort(member.Address) ? member with { Address = NamedSettings.WithPath(prefix + member.Address, name) } : member);
         return new HoconLines().Add(MembersKey, completed).ToConfig().WithFallback(config);
     }
 

@@ -23,6 +23,7 @@ internal static partial class ProtoReader
     public static partial StatusAnswer Read(Proto.StatusAnswer answer);
     public static partial RaftStatus Read(Proto.Status status);
     public static partial StateReport Read(Proto.StateReport report);
+    public static partial StateMachineList Read(Proto.StateMachineList list);
     public static partial BackupTaken Read(Proto.BackupTaken taken);
     public static partial BackupPart Read(Proto.BackupPart part);
     public static partial AskMessage Read(Proto.AskMessage message);
@@ -121,6 +122,7 @@ internal static partial class ProtoReader
             { ChangeMembers: { } change } => new ChangeMembersRequest([.. change.Changes.Select(Read)], Time(change.ProbeTime)),
             { Status: { } status } => Read(status),
             { HasTakeSnapshot: true } => new TakeSnapshotRequest(Index(request.TakeSnapshot)),
+            { ReadLog: { } read } => new ReadLogRequest(Index(read.From), Index(read.To)),
             { FormCluster: { } form } => new FormClusterRequest([.. form.Absent.Select(Server)]),
             _ => throw Unknown("A request"),
         };

@@ -18,6 +18,7 @@ internal static partial class ProtoWriter
     public static partial Proto.StatusAnswer Write(StatusAnswer answer);
     public static partial Proto.Status Write(RaftStatus status);
     public static partial Proto.StateReport Write(StateReport report);
+    public static partial Proto.StateMachineList Write(StateMachineList list);
     public static partial Proto.BackupTaken Write(BackupTaken taken);
     public static partial Proto.BackupPart Write(BackupPart part);
     public static partial Proto.BackupQuery Write(ReadBackup read);
@@ -88,6 +89,7 @@ internal static partial class ProtoWriter
             ChangeMembersRequest change => new() { ChangeMembers = ContentOf(change) },
             GetStatus status => new() { Status = ContentOf(status) },
             TakeSnapshotRequest take => new() { TakeSnapshot = take.Covering.Value },
+            ReadLogRequest read => new() { ReadLog = new() { From = read.From.Value, To = read.To.Value } },
             FormClusterRequest form => new() { FormCluster = new() { Absent = { form.Absent.Select(member => member.Value) } } },
             _ => throw NoSchema(request),
         };

@@ -21,6 +21,8 @@ public sealed class RaftMessageSerializer : SerializerWithStringManifest
         Plain<ServerRequest, Proto.ClientRequest>("s", ProtoWriter.Write, ProtoReader.Read),
         Plain<StatusAnswer, Proto.StatusAnswer>("sa", ProtoWriter.Write, ProtoReader.Read),
         Plain<StateReport, Proto.StateReport>("r", ProtoWriter.Write, ProtoReader.Read),
+        Plain<ListStateMachines, Proto.ListStateMachines>("l", _ => new(), _ => new ListStateMachines()),
+        Plain<StateMachineList, Proto.StateMachineList>("la", ProtoWriter.Write, ProtoReader.Read),
         Plain<Raft.Rejected, Proto.AskFailed>("ur", ProtoWriter.Write, ProtoReader.ReadRejected),
         Plain<Raft.Indeterminate, Proto.AskFailed>("ui", ProtoWriter.Write, ProtoReader.ReadIndeterminate),
         Plain<Raft.QueryFailed, Proto.QueryFailed>("uf", ProtoWriter.Write, ProtoReader.Read),

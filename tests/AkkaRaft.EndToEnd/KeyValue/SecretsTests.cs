@@ -68,6 +68,8 @@ public sealed class SecretsTests(SecretsTests.Fixture fixture) : IClassFixture<S
                 () => session.KeyValue.GetAsync("private", Consistency.Local, Cluster.Contacts[0]));
             await Assert.ThrowsAsync<QueryFailedException>(
                 () => session.Client.QueryAsync<object>(new TakeBackup(1), Consistency.Local, Cluster.Contacts[0]));
+            await Assert.ThrowsAsync<InvalidOperationException>(
+                async () => await session.Client.ReadLogAsync(Cluster.Contacts[0], new LogIndex(1), new LogIndex(99)).ToListAsync());
         }
         finally
         {
@@ -95,11 +97,13 @@ public sealed class SecretsTests(SecretsTests.Fixture fixture) : IClassFixture<S
     [Theory]
     [InlineData("permission denied", "snapshot", "take")]
     [InlineData("permission denied", "activate", "1")]
+    [InlineData("permission denied", "log")]
+    [InlineData("permission denied", "log", "--user", "guest:" + Password)]
     [InlineData("permission denied", "skip", "1")]
     [InlineData("permission denied", "skip", "1", "--user", "root:wrong")]
     [InlineData("permission denied", "skip", "1", "--user", "guest:" + Password)]
     [InlineData("has applied entry 1", "skip", "1", "--user", "root:" + Password)]
-    public async Task Snapshots_activations_and_skips_need_root(string words, params string[] arguments)
+    public async Task Snapshots_activations_skips_and_the_log_need_root(string words, params string[] arguments)
     {
         var error = new StringWriter();
         string[] contact = ["--timeout", "40", "--contact", new Uri(Cluster.Contacts[1]).Authority];
@@ -107,6 +111,29 @@ public sealed class SecretsTests(SecretsTests.Fixture fixture) : IClassFixture<S
         await Node.Commands.CommandLine.RunAsync([.. arguments, .. contact], error);
 
         Assert.Contains(words, error.ToString());
+    }
+
+    [Fact]
+    public async Task The_log_shows_keys_and_users_but_no_secret()
+    {
+        await using var session = Cluster.StartSession(Stubs.Patience);
+        await session.KeyValue.WithUser("root", Password).SetAsync("colour", "grün\u001b[2J");
+        string[] ofServer = ["--user", "root:" + Password, "--timeout", "40", "--contact", new Uri(Cluster.Contacts[0]).Authority];
+        await Eventually.IsTrueAsync("the entry to reach the node", async () =>
+            (await CommandLineRun.RunAsync(["log", .. ofServer])).Output.Contains("colour"));
+
+        var text = (await CommandLineRun.RunAsync(["log", "--from", "1", .. ofServer])).AssertSucceeded();
+        var json = (await CommandLineRun.RunAsync("log", Path.GetDirectoryName(Cluster.JournalFile(0))!, "--from", "1", "--json"))
+            .AssertSucceeded();
+
+        Assert.Contains("""command PutRequest {"key":"colour","value":"grün\u001B[2J"}""", text);
+        Assert.Contains("""command AddUser {"name":"guest"}""", text);
+        Assert.Contains("""command HashedLogin {"name":"root"}""", text);
+        Assert.Contains("command EnableAuth\n", text);
+        Assert.Contains("""
+            "kind":"command","name":"HashedLogin","content":{"name":"root"},
+            """, json);
+        Assert.DoesNotMatch("salt|verifier|token|secret", text + json);
     }
 
     [Fact]

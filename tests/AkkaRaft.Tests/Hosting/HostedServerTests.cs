@@ -102,10 +102,6 @@ public sealed class HostedServerTests : IDisposable
     }
 
     [Fact]
-    public Task A_second_server_is_refused() => AssertRefusedAsync(
-        akka => akka.WithRaft(_ => new Tally(new Step(1)), Configure).WithRaft(_ => new Tally(new Step(1)), Configure), "called twice");
-
-    [Fact]
     public Task An_unbounded_journal_is_refused_unless_the_application_allows_it() => AssertRefusedAsync(
         akka => akka.WithRaft(_ => new Tally(new Step(1)), raft =>
         {

@@ -29,6 +29,18 @@ internal sealed class ClusterView(RaftClient client, IReadOnlyList<string> conta
             .MinBy(report => report.Status!.Role == RaftRole.Leader);
     }
 
+    /// <summary>Picks the contact to read the log from: the leader if it is one of them, or else the one with the longest log.</summary>
+    public async Task<NodeReport> LogSourceAsync()
+    {
+        var tried = string.Join(", ", contacts.Select(ContactPoint.ShortName));
+        return await PollAsync<NodeReport>(Best, Stopwatch.StartNew(), CancellationToken.None)
+            ?? throw _reports.Failure($"No running server responded within {patience.TotalSeconds:0.#} s. Tried: {tried}.");
+
+        NodeReport? Best() => _reports
+            .Where(report => contacts.Contains(report.Contact) && report.Status is { Down: null })
+            .MaxBy(report => (report.Status!.Role == RaftRole.Leader, report.Status.LastLogIndex));
+    }
+
     /// <summary>Changes the membership. If the outcome is unknown, checks the leader's status and retries if necessary.</summary>
     public async Task ChangeAsync(MemberChange change, CancellationToken cancellation = default)
     {

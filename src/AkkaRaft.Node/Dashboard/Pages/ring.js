@@ -77,7 +77,7 @@ export class Ring {
       link.isCut = cut.some(([a, b]) => key === `${a} ${b}`);
       link.line.classList.toggle('cut', link.isCut);
       link.button.classList.toggle('cut', link.isCut);
-      link.button.firstChild.textContent = link.isCut ? 'mend' : 'cut';
+      link.button.firstChild.textContent = link.isCut ? 'Mend link' : 'Cut link';
       link.button.title = `${link.isCut ? 'Mend' : 'Cut'} the link between ${link.names}`;
       link.button.setAttribute('aria-label', link.button.title);
     }

@@ -42,8 +42,8 @@ internal sealed class StatusReporter(
     }
 
     /// <summary>Answers a request that asked the server to do something. <c>refusal</c> is null if it was accepted.</summary>
-    public void Answer(ServerRequest request, IActorRef client, string? refusal) =>
-        client.Tell(new StatusAnswer(request.Id, stateMachine.AddTo(Collect()), refusal));
+    public void Answer(ServerRequest request, IActorRef client, string? refusal, LogPage? log = null) =>
+        client.Tell(new StatusAnswer(request.Id, stateMachine.AddTo(Collect()), refusal) { Log = log });
 
     public void PublishMetricsIfDue()
     {

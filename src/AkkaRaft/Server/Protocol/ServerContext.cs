@@ -24,7 +24,7 @@ internal sealed class ServerContext(IActorContext context, RaftSettings settings
 
     public TimeSpan Now => Scheduler.HighResMonotonicClock;
 
-    public RaftServerLogger Logger { get; } = new(context.GetLogger(), settings.ClusterId, settings.ServerId);
+    public RaftServerLogger Logger { get; } = new(context.GetLogger(), settings);
 
     public ServerDiagnostics Diagnostics { get; } = new(settings.ClusterId, settings.ServerId, settings.Protocol.MaxWriteStall)
     {

@@ -39,6 +39,9 @@ internal sealed class AccessControl(ServerContext server, StateMachineFactory st
                 return Check(request);
             case TakeSnapshotRequest:
                 return Check(request);
+            case ReadLogRequest:
+                // A state that is not current may lack the entry that turned authentication on. A failed one gets no further.
+                return _hasCaughtUp || reports.Failure is not null ? Check(request) : new Denial(RejectionReason.NotCaughtUp);
             default:
                 return null;
         }

@@ -1,0 +1,43 @@
+using System.Net;
+using Microsoft.AspNetCore.Authorization;
+using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace AkkaRaft.Dashboard;
+
+/// <summary>Keeps the page private as long as the application has not said who may see it.</summary>
+internal static class DashboardAccess
+{
+    public const string Advice = "Without an authorization policy, the Raft dashboard answers only requests from its own machine."
+        + " Call RequireAuthorization on the result of MapRaftDashboard.";
+
+    public static async Task<bool> AllowsAsync(HttpContext context) =>
+        IsLocal(context) || await HasPolicyAsync(context).ConfigureAwait(false);
+
+    /// <summary>
+    /// ASP.NET Core has already enforced the policy. It refuses to run an endpoint with a policy that nothing has checked.
+    /// </summary>
+    private static async Task<bool> HasPolicyAsync(HttpContext context)
+    {
+        if (context.GetEndpoint()!.Metadata.Any(item => item is IAuthorizeData or AuthorizationPolicy or IAllowAnonymous))
+        {
+            return true;
+        }
+
+        var policies = context.RequestServices.GetService<IAuthorizationPolicyProvider>();
+        var hasFallback = policies is not null && await policies.GetFallbackPolicyAsync().ConfigureAwait(false) is not null;
+
+        // Nothing enforces a fallback policy if the application lacks the authorization middleware.
+        return hasFallback && context.User.Identity is { IsAuthenticated: true };
+    }
+
+    /// <summary>A proxy on the same machine also connects over loopback, and so does a page from a name that resolves to it.</summary>
+    private static bool IsLocal(HttpContext context)
+    {
+        var request = context.Request;
+        var host = request.Host.Host.Trim('[', ']');
+        var namesLoopback = host == "localhost" || (IPAddress.TryParse(host, out var named) && IPAddress.IsLoopback(named));
+        var isForwarded = request.Headers.ContainsKey("Forwarded") || request.Headers.ContainsKey("X-Forwarded-For");
+        return context.Connection.RemoteIpAddress is { } caller && IPAddress.IsLoopback(caller) && namesLoopback && !isForwarded;
+    }
+}

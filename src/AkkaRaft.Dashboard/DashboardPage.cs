@@ -1,0 +1,113 @@
+using System.Net;
+using AkkaRaft.Core;
+
+namespace AkkaRaft.Dashboard;
+
+/// <summary>Writes the page. Every text from a server passes through <see cref="Text"/>, because commands come from users.</summary>
+internal static class DashboardPage
+{
+    private const int MaxContentLength = 200;
+
+    public static string Render(IReadOnlyList<ClusterView> clusters, string path)
+    {
+        var sections = clusters.Count > 0 ? string.Concat(clusters.Select(Section)) : "<p>This host runs no state machine.</p>";
+        return $"""
+            <!doctype html>
+            <html lang="en">
+            <head>
+            <meta charset="utf-8">
+            <meta name="viewport" content="width=device-width, initial-scale=1">
+            <title>Raft</title>
+            <link rel="stylesheet" href="{Text(path)}/dashboard.css">
+            <script src="{Text(path)}/dashboard.js" defer></script>
+            </head>
+            <body>
+            <header><h1>Raft</h1><p id="connection" class="bad" role="status"></p></header>
+            <main>{sections}</main>
+            </body>
+            </html>
+            """;
+    }
+
+    private static string Section(ClusterView cluster)
+    {
+        var name = Text(cluster.Name);
+        var content = cluster.Own is { } own
+            ? Summary(cluster, own) + Problems(cluster) + Members(cluster, own) + Entries(cluster, own)
+            : """<p class="bad">This host's server does not answer. It may be reading its journal, or waiting for its database.</p>""";
+        return $"""<section aria-label="{name}"><h2>{name}</h2>{content}</section>""";
+    }
+
+    private static string Summary(ClusterView cluster, RaftStatus own)
+    {
+        var leader = cluster.Members.Select(member => member.Status)
+            .Where(status => status is { Down: null, Role: RaftRole.Leader })
+            .MaxBy(status => status!.Term);
+        var leadership = leader is null
+            ? """<span class="bad">There is no leader.</span>"""
+            : $"{Text(leader.Server)} is the leader of term {leader.Term}.";
+        return $"<p>{leadership} This host is {Text(own.Server)} of the cluster {Text(own.ClusterId)}.</p>";
+    }
+
+    private static string Problems(ClusterView cluster)
+    {
+        var items = string.Concat(cluster.Members.SelectMany(ProblemsOf).Distinct().Select(problem => $"<li>{Text(problem)}</li>"));
+        return items.Length == 0 ? "" : $"""<ul class="problems" aria-label="Problems">{items}</ul>""";
+    }
+
+    private static IEnumerable<string> ProblemsOf(MemberView member) => member.Status switch
+    {
+        null => [$"{member.Member.Id} does not answer"],
+        { Down: { } down } => [$"{member.Member.Id} is down: {down}"],
+        var status => status.Problems.Select(problem => problem.Description),
+    };
+
+    private static string Members(ClusterView cluster, RaftStatus own)
+    {
+        var committed = cluster.Members.Select(member => member.Status?.CommitIndex ?? LogIndex.Zero).DefaultIfEmpty().Max();
+        var rows = cluster.Members.Select(member => member.Status is { Down: null } status
+            ? Row(
+                status.Role == RaftRole.Leader ? "leader" : "", member.Member.Id, RoleOf(status, own), status.Term, status.LastLogIndex,
+                status.CommitIndex, status.LastApplied, Math.Max(0, committed - status.LastApplied), member.Member.Address)
+            : Row("bad", member.Member.Id, member.Status is null ? "no answer" : "down", "", "", "", "", "", member.Member.Address));
+        return Table("Members", ["Member", "Role", "Term", "Last entry", "Committed", "Applied", "Lag", "Address"], rows);
+    }
+
+    private static string RoleOf(RaftStatus status, RaftStatus own) =>
+        own.Learners.Contains(status.Server) ? "Learner" : status.Role.ToString();
+
+    private static string Entries(ClusterView cluster, RaftStatus own)
+    {
+        if (cluster.WhyNoEntries is { } why)
+        {
+            return $"<p>The entries cannot be shown. {Text(why)}</p>";
+        }
+
+        var rows =
+            from entry in cluster.Entries.Reverse()
+            let state = StateOf(entry, own)
+            let content = entry.Json.Length > MaxContentLength ? $"{entry.Json[..MaxContentLength]}…" : entry.Json
+            select Row(
+                state == "failed" ? "bad" : "", entry.Index, entry.Term, state, entry.Kind, entry.Name, content == "{}" ? "" : content);
+        return Table("Latest entries", ["Index", "Term", "State", "Kind", "Name", "Content"], rows);
+    }
+
+    private static string StateOf(RaftLogEntry entry, RaftStatus own) => entry.Index switch
+    {
+        var index when index == own.StateMachineFailure?.Index => "failed",
+        var index when index <= own.LastApplied => "applied",
+        var index when index <= own.CommitIndex => "committed",
+        _ => "not committed",
+    };
+
+    private static string Table(string caption, string[] columns, IEnumerable<string> rows)
+    {
+        var head = string.Concat(columns.Select(column => $"""<th scope="col">{column}</th>"""));
+        return $"<table><caption>{caption}</caption><thead><tr>{head}</tr></thead><tbody>{string.Concat(rows)}</tbody></table>";
+    }
+
+    private static string Row(string style, params object[] cells) =>
+        $"""<tr class="{style}">{string.Concat(cells.Select(cell => $"<td>{Text(cell)}</td>"))}</tr>""";
+
+    private static string Text(object value) => WebUtility.HtmlEncode(value.ToString() ?? "");
+}

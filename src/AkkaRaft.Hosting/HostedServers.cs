@@ -1,0 +1,127 @@
+using System.Text.Json;
+using Akka.Actor;
+using Akka.Actor.Setup;
+using Akka.DependencyInjection;
+using Akka.Hosting;
+using AkkaRaft.Messages;
+using AkkaRaft.Settings;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
+
+namespace AkkaRaft.Hosting;
+
+/// <summary>The servers and clients of a host. It carries them from the builder to the services, which see only the actor system.</summary>
+internal sealed class HostedServers : Setup
+{
+    private readonly List<HostedServer> _servers = [];
+    private readonly Dictionary<string, RaftClientOptions> _clients = [];
+    private bool _hasHealthChecks;
+    private string? _refusal;
+
+    public IReadOnlyList<HostedServer> All => _servers;
+
+    public bool HasDefault => _servers.Exists(server => server.Options.Name is null);
+
+    public StateMachineList Listed => new([.. _servers.Select(server => new ListedStateMachine(server.Name, server.ActorPath))]);
+
+    public IEnumerable<RaftHealth> HealthChecks => _servers.SelectMany(RaftHealth.Of);
+
+    public static HostedServers Of(AkkaConfigurationBuilder akka)
+    {
+        if (akka.Setups.OfType<HostedServers>().FirstOrDefault() is { } existing)
+        {
+            return existing;
+        }
+
+        var servers = new HostedServers();
+        akka.AddSetup(servers).WithActors(new ActorStarterWithResolver(servers.Start));
+        return servers;
+    }
+
+    public static HostedServers Of(ActorSystem system) => system.Settings.Setup.Get<HostedServers>().GetOrElse(new HostedServers());
+
+    /// <summary>The name of a state machine that was given none: <c>key-value-store</c> for <c>KeyValueStore</c>.</summary>
+    public static string NameOf(Type stateMachine) => JsonNamingPolicy.KebabCaseLower.ConvertName(stateMachine.Name.Split('`')[0]);
+
+    public HostedServer? Find(string name) => _servers.Find(server => server.Name == name);
+
+    /// <summary>
+    /// Returns false if the server cannot be added. The host's start reports why, as it does for any other wrong setting.
+    /// </summary>
+    public bool TryAdd(HostedServer server, AkkaConfigurationBuilder akka)
+    {
+        var invalidName = server.Options.Name is { } name ? NamedSettings.WhyInvalid(name) : null;
+        _refusal ??= invalidName ?? _servers.Select(other => ConflictOf(server, other)).FirstOrDefault(conflict => conflict is not null);
+        if (_refusal is not null)
+        {
+            return false;
+        }
+
+        _servers.Add(server);
+        if (_hasHealthChecks)
+        {
+            AddHealthChecks(server, akka);
+        }
+
+        return true;
+    }
+
+    public void ThrowIfRefused(ActorSystem system)
+    {
+        if (_refusal is not null)
+        {
+            throw new HostFailures(system).CannotStart(_refusal, new InvalidOperationException(_refusal));
+        }
+    }
+
+    /// <summary>Adds the checks of all servers, including those that are added later.</summary>
+    public void AddHealthChecks(AkkaConfigurationBuilder akka)
+    {
+        _hasHealthChecks = true;
+        _servers.ForEach(server => AddHealthChecks(server, akka));
+    }
+
+    public void AddClient(string? name, RaftClientOptions options) => _clients[name ?? ""] = options;
+
+    public RaftClientOptions? ClientOptionsOf(string? name) => _clients.GetValueOrDefault(name ?? "");
+
+    private static void AddHealthChecks(HostedServer server, AkkaConfigurationBuilder akka)
+    {
+        foreach (var check in RaftHealth.Of(server))
+        {
+            akka.WithHealthCheck(new AkkaHealthCheckRegistration(check.Name, check, HealthStatus.Unhealthy, check.Tags));
+        }
+    }
+
+    private static string? ConflictOf(HostedServer server, HostedServer other)
+    {
+        if (server.Name == other.Name)
+        {
+            return $"WithRaft was called twice for '{server.Name}'. Give the second state machine its own name: WithRaft(name, ...).";
+        }
+
+        var both = $"The state machines '{other.Name}' and '{server.Name}'";
+        if (server.Options.DataDirectory is { } directory && directory == other.Options.DataDirectory)
+        {
+            return $"{both} have the same data directory, {directory}. Give each its own.";
+        }
+
+        if (server.Options.Journal is { } journal && other.Options.Journal is { } otherJournal && journal.SharesStorageWith(otherJournal))
+        {
+            return $"{both} have the same journal. Give each its own database.";
+        }
+
+        return null;
+    }
+
+    private Task Start(ActorSystem system, IActorRegistry registry, IDependencyResolver resolver)
+    {
+        ThrowIfRefused(system);
+        new HostFailures(system).WatchBackgroundServices();
+        if (_servers.Count > 0 && !HasDefault)
+        {
+            system.ActorOf(Props.Create(() => new NoDefaultServer(Listed)), NamedSettings.DefaultActorName);
+        }
+
+        return Task.CompletedTask;
+    }
+}

@@ -1,0 +1,19 @@
+using Akka.Actor;
+using AkkaRaft.Core;
+using AkkaRaft.Messages;
+
+namespace AkkaRaft.Hosting;
+
+/// <summary>Runs at <c>/user/raft</c> if all state machines of the host are named, and tells callers where they are.</summary>
+internal sealed class NoDefaultServer : ReceiveActor
+{
+    public NoDefaultServer(StateMachineList list)
+    {
+        var paths = string.Join(", ", list.Items.Select(item => item.Path));
+        var why = $"This host has no default state machine. Send the request to one of {paths}.";
+        Receive<ListStateMachines>(_ => Sender.Tell(list));
+        Receive<object>(
+            message => message is Raft.Request or AskMessage,
+            _ => Sender.Tell(new Raft.Rejected(RejectionReason.WrongCluster, why, RequestFacts.None)));
+    }
+}

@@ -1,0 +1,151 @@
+using System.CommandLine;
+using System.Text.Encodings.Web;
+using System.Text.Json;
+using AkkaRaft.Core;
+using AkkaRaft.Messages;
+using AkkaRaft.Node.Commands.Administration;
+using AkkaRaft.Node.Hosting;
+using AkkaRaft.Node.Inspection;
+using AkkaRaft.Node.Storage;
+using AkkaRaft.Wire;
+
+namespace AkkaRaft.Node.Commands.Monitoring;
+
+/// <summary>The command <c>log</c>, which prints entries from a running server or from a data directory.</summary>
+internal sealed class LogCommand
+{
+    private const long DefaultCount = 20;
+
+    private readonly Argument<string?> _directory =
+        Parameters.OptionalText("DATA_DIR", "Read this data directory instead of a running cluster. It is not changed.").NotEmpty();
+
+    private readonly Option<long?> _from =
+        Parameters.NumberOption("--from", $"The first index (default: {DefaultCount} entries before the last).", 1L, long.MaxValue);
+
+    private readonly Option<long?> _to = Parameters.NumberOption(
+        "--to", "The last index (default: the end of the log).", 1L, long.MaxValue);
+    private readonly Option<string?> _journal = InspectCommand.JournalOption();
+
+    public static Command Create()
+    {
+        var log = new LogCommand();
+        Symbol[] parameters = [log._directory, log._from, log._to, log._journal];
+        return ClientCall.Define("log", "Prints log entries: index, term, kind, and a command as JSON.", parameters, log.RunAsync);
+    }
+
+    private Task RunAsync(ClientCall call)
+    {
+        if (call.Get(_from) > call.Get(_to))
+        {
+            throw new NodeException("--from must not be greater than --to.", ExitCodes.WrongUse);
+        }
+
+        if (call.Get(_directory) is { } directory)
+        {
+            return ReadDirectoryAsync(call, directory);
+        }
+
+        return call.Get(_journal) is null
+            ? ReadServerAsync(call)
+            : throw new NodeException("--journal requires a data directory.", ExitCodes.WrongUse);
+    }
+
+    private async Task ReadServerAsync(ClientCall call)
+    {
+        var source = await call.NewView().LogSourceAsync();
+        var status = source.Status!;
+
+        // A store that has failed cannot commit a login, so the request carries the password.
+        var request = RangeOf(call, status.LastIncludedIndex, status.LastLogIndex) with { Token = call.Store.Connection.PasswordToken };
+        try
+        {
+            await PrintAsync(call, status.Server.Value, call.Client.ReadLogAsync(source.Contact, request, CancellationToken.None), status);
+        }
+        catch (InvalidOperationException refused)
+        {
+            throw new NodeException(refused.Message, ExitCodes.Failure, refused);
+        }
+    }
+
+    private async Task ReadDirectoryAsync(ClientCall call, string directory)
+    {
+        using var held = DataDirectory.TryHold(directory, out var obstacle);
+        var path = Path.GetFullPath(directory);
+        var identity = DataDirectory.IdentityOf(path);
+        var location = call.Get(_journal) ?? JournalSource.Locate(path, identity.Server);
+        var journal = await JournalInspection.OfAsync(location, identity, isInUse: obstacle is not null);
+
+        var state = journal.State;
+        var range = RangeOf(call, state.LastIncludedIndex, state.LastIndex);
+        var printer = new EntryPrinter(new PayloadCodec(call.Client.System, allowJson: false));
+        var entries = state.Entries.Where(entry => entry.Index >= range.From && entry.Index <= range.To).Select(printer.Describe);
+        await PrintAsync(call, identity.Server, entries.ToAsyncEnumerable(), status: null);
+        if (journal.Faults is [var fault, ..])
+        {
+            throw new NodeException($"The journal is damaged, so entries may be missing: {fault}", ExitCodes.Failure);
+        }
+    }
+
+    private ReadLogRequest RangeOf(ClientCall call, LogIndex discarded, LogIndex last)
+    {
+        var to = Math.Min(call.Get(_to) ?? last.Value, last.Value);
+        var from = call.Get(_from) ?? Math.Max(discarded.Value + 1, to - DefaultCount + 1);
+        var isGiven = call.Get(_from) is not null || call.Get(_to) is not null;
+        if (isGiven && (from > last.Value || to <= discarded.Value))
+        {
+            var kept = last > discarded ? $"entries {discarded.Next} to {last}" : "no entries";
+            throw new NodeException($"The log has {kept}, and none in this range.", ExitCodes.Failure);
+        }
+
+        if (from <= discarded.Value)
+        {
+            Console.Error.WriteLine($"akkaraft: Entries up to {discarded} exist only in a snapshot.");
+        }
+
+        return new ReadLogRequest(new LogIndex(from), new LogIndex(to));
+    }
+
+    /// <summary>Only a running server has a status. A journal does not record which entries are committed.</summary>
+    private static async Task PrintAsync(ClientCall call, string server, IAsyncEnumerable<RaftLogEntry> entries, RaftStatus? status)
+    {
+        if (call.Json)
+        {
+            var all = await entries.Select(entry => ToJson(entry, status)).ToListAsync();
+            var options = new JsonSerializerOptions { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping, MaxDepth = 128 };
+            Console.WriteLine(JsonSerializer.Serialize(new { server, entries = all }, options));
+            return;
+        }
+
+        await foreach (var entry in entries)
+        {
+            string[] parts = [entry.Kind, entry.Name, entry.Json == "{}" ? "" : entry.Json, NoteOn(entry, status)];
+            Console.WriteLine($"{entry.Index.Value,8}  term {entry.Term}  {string.Join(' ', parts.Where(part => part.Length > 0))}");
+        }
+    }
+
+    private static object ToJson(RaftLogEntry entry, RaftStatus? status) => new
+    {
+        index = entry.Index.Value,
+        term = entry.Term.Value,
+        kind = entry.Kind,
+        name = entry.Name,
+        content = entry.IsTruncated ? (object)entry.Json : JsonElement.Parse(entry.Json),
+        truncated = entry.IsTruncated,
+        committed = status is null ? (bool?)null : entry.Index <= status.CommitIndex,
+        error = ErrorAt(entry, status),
+    };
+
+    private static string NoteOn(RaftLogEntry entry, RaftStatus? status)
+    {
+        string?[] notes =
+        [
+            entry.IsTruncated ? "(cut off; read the data directory to see all of it)" : null,
+            entry.Index > status?.CommitIndex ? "(not committed)" : null,
+            ErrorAt(entry, status) is { } error ? $"(FAILED: {error})" : null,
+        ];
+        return string.Join(' ', notes.OfType<string>());
+    }
+
+    private static string? ErrorAt(RaftLogEntry entry, RaftStatus? status) =>
+        status?.StateMachineFailure is { } failure && failure.Index == entry.Index ? failure.Error : null;
+}

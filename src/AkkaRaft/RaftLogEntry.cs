@@ -1,0 +1,18 @@
+using AkkaRaft.Core;
+
+namespace AkkaRaft;
+
+/// <summary>An entry of a server's log, in a form for people to read.</summary>
+/// <param name="Index">Its position in the log.</param>
+/// <param name="Term">The term of the leader that appended it.</param>
+/// <param name="Kind">
+/// <c>command</c> for a command of the state machine. The other kinds are AkkaRaft's own, such as <c>no-op</c>, <c>members</c> and
+/// <c>open-session</c>.
+/// </param>
+/// <param name="Name">A command's name, such as its <c>[JsonDerivedType]</c> discriminator; empty for other kinds.</param>
+/// <param name="Json">The content as one line of JSON. Passwords and tokens of the key-value store are left out.</param>
+public sealed record RaftLogEntry(LogIndex Index, Term Term, string Kind, string Name, string Json)
+{
+    /// <summary>Whether <see cref="Json"/> was cut off to fit into a message. It is then not valid JSON.</summary>
+    public bool IsTruncated { get; init; }
+}

@@ -1,0 +1,68 @@
+using System.Runtime.Serialization;
+using System.Text.Encodings.Web;
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using AkkaRaft.Core.Log;
+
+namespace AkkaRaft.Wire;
+
+/// <summary>Describes log entries for operators. It needs none of the user's types, so it also works on a stopped server's files.</summary>
+internal sealed class EntryPrinter(PayloadCodec codec)
+{
+    /// <summary>Leaves letters of all languages readable, and still escapes the control characters that a terminal would obey.</summary>
+    private static readonly JsonSerializerOptions OneLine = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
+
+    public RaftLogEntry Describe(LogEntry entry)
+    {
+        return entry.Payload switch
+        {
+            Command command => Describe(entry, command),
+            SessionCommand inSession => Describe(entry, inSession.Command),
+            NoOp => Own("no-op", []),
+            ConfigurationChange change => Own("members", new() { ["members"] = $"{change.Configuration}" }),
+            OpenSession open => Own("open-session", new() { ["timeoutSeconds"] = open.Timeout.TotalSeconds }),
+            CloseSession => Own("close-session", []),
+            TimeEntry time => Own("time", new() { ["elapsedSeconds"] = time.Elapsed.TotalSeconds }),
+            SkipEntry skip => Own("skip", new() { ["entry"] = skip.Skipped.Value }),
+            ActivateRules activate => Own("activate-rules", new() { ["version"] = activate.Version }),
+            CompareStates => Own("compare-states", []),
+            var other => Own(JsonNamingPolicy.KebabCaseLower.ConvertName(other.GetType().Name), []),
+        };
+
+        RaftLogEntry Own(string kind, JsonObject content) => new(entry.Index, entry.Term, kind, "", content.ToJsonString(OneLine));
+    }
+
+    private RaftLogEntry Describe(LogEntry entry, Command command)
+    {
+        try
+        {
+            if (command.SerializerId == PayloadCodec.TypedJsonId)
+            {
+                return Named(command.Manifest, JsonNode.Parse(command.Data.Span));
+            }
+
+            return codec.Decode(command) switch
+            {
+                IPrintableCommand printable => Named(printable.Name, JsonNode.Parse(printable.ToJson())),
+                int number => Named("int", number),
+                long number => Named("long", number),
+                string text => Named("string", text),
+                byte[] bytes => Named("bytes", Convert.ToBase64String(bytes)),
+                var other => Named(other.GetType().Name, other.ToString()),
+            };
+        }
+        catch (Exception cause) when (cause is SerializationException or JsonException)
+        {
+            // This process lacks the serializer. Unknown bytes may hold a secret, so show only what they are.
+            return Named(command.Manifest, new JsonObject { ["serializer"] = command.SerializerId, ["bytes"] = command.Data.Length });
+        }
+        catch (Exception cause)
+        {
+            // The user's ToString has failed, which must not stop the server.
+            return Named(command.Manifest, new JsonObject { ["error"] = cause.GetType().Name });
+        }
+
+        RaftLogEntry Named(string name, JsonNode? content) =>
+            new(entry.Index, entry.Term, "command", OneLine.Encoder!.Encode(name), content?.ToJsonString(OneLine) ?? "null");
+    }
+}

@@ -1,0 +1,9 @@
+namespace AkkaRaft.Wire;
+
+/// <summary>A command of one of our packages that knows how to show itself without its secrets.</summary>
+internal interface IPrintableCommand
+{
+    string Name { get; }
+
+    string ToJson();
+}
