@@ -8,7 +8,7 @@ using AkkaRaft.TestKit.Time;
 namespace AkkaRaft.TestKit;
 
 /// <summary>
-/// The network between the servers of a <see cref="RaftTestKit"/>. Messages arrive immediately and in order, unless a rule matches them or
+/// The network between the servers of a test's cluster. Messages arrive immediately and in order, unless a rule matches them or
 /// their link is cut. Client traffic bypasses this network.
 /// </summary>
 public sealed class TestNetwork : IInterceptor

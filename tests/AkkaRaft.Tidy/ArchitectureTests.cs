@@ -75,5 +75,10 @@ public sealed class ArchitectureTests
         Assert.Empty(ours.Except(allowed));
     }
 
+    [Fact]
+    public void The_kit_knows_no_test_framework() => Assert.DoesNotContain(
+        Assembly.Load("AkkaRaft.TestKit").GetReferencedAssemblies(),
+        reference => reference.Name!.Contains("xunit", StringComparison.OrdinalIgnoreCase));
+
     private static bool IsOurs(AssemblyName assembly) => assembly.Name!.StartsWith("AkkaRaft", StringComparison.Ordinal);
 }

@@ -1,6 +1,5 @@
 using Akka.Actor;
 using Akka.TestKit;
-using Akka.TestKit.Xunit2;
 
 namespace AkkaRaft.TestKit.Time;
 
@@ -12,8 +11,8 @@ public sealed class VirtualTimeProbe : TestProbe
 {
     private readonly VirtualTime _time;
 
-    internal VirtualTimeProbe(ActorSystem system, VirtualTime time, string? name)
-        : base(system, new XunitAssertions(), name) => _time = time;
+    internal VirtualTimeProbe(ActorSystem system, ITestKitAssertions assertions, VirtualTime time, string? name)
+        : base(system, assertions, name) => _time = time;
 
     /// <summary>Waits in virtual time for a message of the given type.</summary>
     public new T ExpectMsg<T>(TimeSpan? duration = null, string? hint = null, CancellationToken cancellationToken = default) =>

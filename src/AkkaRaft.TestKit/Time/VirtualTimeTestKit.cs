@@ -1,6 +1,7 @@
 using Akka.Actor;
 using Akka.Configuration;
-using Xunit.Abstractions;
+using Akka.Event;
+using Akka.TestKit;
 
 namespace AkkaRaft.TestKit.Time;
 
@@ -8,12 +9,18 @@ namespace AkkaRaft.TestKit.Time;
 /// Akka's TestKit with a virtual clock. <c>ExpectMsg</c>, <c>ExpectNoMsg</c>, <c>Within</c> and <c>AwaitAssert</c> advance the clock. Other
 /// methods, such as <c>FishForMessage</c> and <c>AwaitCondition</c>, wait in real time, and no timers fire while they wait.
 /// </summary>
-public abstract class VirtualTimeTestKit : Akka.TestKit.Xunit2.TestKit
+public abstract class VirtualTimeTestKit : TestKitBase, IDisposable
 {
+    private readonly ITestKitAssertions _assertions;
     private readonly VirtualTime _time;
+    private bool _isDisposed;
 
-    private protected VirtualTimeTestKit(Config config, ITestOutputHelper? output)
-        : base(config, "test", output) => _time = new VirtualTime((VirtualScheduler)Sys.Scheduler, TestKitSettings, Settle, Describe);
+    private protected VirtualTimeTestKit(ITestKitAssertions assertions, Config config)
+        : base(assertions, config, "test")
+    {
+        _assertions = assertions;
+        _time = new VirtualTime((VirtualScheduler)Sys.Scheduler, TestKitSettings, Settle, Describe);
+    }
 
     /// <summary>The virtual time that is left in the enclosing <c>Within</c>.</summary>
     public new TimeSpan Remaining => _time.Remaining ?? throw new InvalidOperationException("Remaining needs an enclosing Within.");
@@ -25,7 +32,7 @@ public abstract class VirtualTimeTestKit : Akka.TestKit.Xunit2.TestKit
     protected TimeSpan Elapsed => _time.Now;
 
     /// <summary>Creates a probe that waits in virtual time.</summary>
-    public override VirtualTimeProbe CreateTestProbe(string? name = null) => new(Sys, _time, name);
+    public override VirtualTimeProbe CreateTestProbe(string? name = null) => new(Sys, _assertions, _time, name);
 
     /// <summary>Waits in virtual time for a message of the given type.</summary>
     public new T ExpectMsg<T>(TimeSpan? duration = null, string? hint = null, CancellationToken cancellationToken = default) =>
@@ -181,6 +188,44 @@ public abstract class VirtualTimeTestKit : Akka.TestKit.Xunit2.TestKit
     public new Task AwaitAssertAsync(
         Func<Task> assertion, TimeSpan? duration = null, TimeSpan? interval = null, CancellationToken cancellationToken = default) =>
         _time.Retry(assertion, duration, interval, blocks: false, cancellationToken);
+
+    /// <summary>Ends the test: runs <see cref="AfterAll"/>, and terminates the actor system.</summary>
+    public void Dispose()
+    {
+        Dispose(disposing: true);
+        GC.SuppressFinalize(this);
+    }
+
+    /// <inheritdoc cref="Dispose()" />
+    protected virtual void Dispose(bool disposing)
+    {
+        if (_isDisposed)
+        {
+            return;
+        }
+
+        _isDisposed = true;
+        try
+        {
+            AfterAll();
+        }
+        finally
+        {
+            Shutdown();
+        }
+    }
+
+    /// <summary>Runs at the end of each test, before the actor system terminates. An override must call the base method.</summary>
+    protected virtual void AfterAll()
+    {
+    }
+
+    /// <summary>Starts a logger actor, which receives the system's log from now on.</summary>
+    protected void AddLogger(Props logger)
+    {
+        var actor = ((ExtendedActorSystem)Sys).SystemActorOf(logger);
+        actor.Ask<LoggerInitialized>(new InitializeLogger(Sys.EventStream), TestServer.Patience).Block();
+    }
 
     /// <summary>Advances virtual time.</summary>
     protected Task Advance(TimeSpan time) => _time.Until(() => false, time, CancellationToken.None);

@@ -1,11 +1,11 @@
 using Akka.Actor;
+using Akka.TestKit;
 using AkkaRaft.Core;
 using AkkaRaft.Core.Log;
 using AkkaRaft.Core.Membership;
 using AkkaRaft.Core.Messages;
 using AkkaRaft.Messages;
 using AkkaRaft.TestKit.Time;
-using Xunit.Abstractions;
 
 namespace AkkaRaft.TestKit;
 
@@ -13,7 +13,11 @@ namespace AkkaRaft.TestKit;
 /// Runs real servers in one process, with journals that survive crashes and a network that the test controls. Virtual time advances only
 /// while the test waits. After each event, the kit waits until all actors are idle and checks Raft's invariants, so runs are repeatable.
 /// </summary>
-public abstract class RaftTestKit : VirtualTimeTestKit
+/// <remarks>
+/// With xunit, derive from <c>RaftTestKit</c> in AkkaRaft.TestKit.Xunit2 or AkkaRaft.TestKit.Xunit. With another framework, derive from this
+/// class, use a new instance for each test, and dispose of it afterwards.
+/// </remarks>
+public abstract class RaftTestKitBase : VirtualTimeTestKit
 {
     private readonly Dictionary<ServerId, TestServer> _servers;
     private readonly ClusterInvariants _invariants = new();
@@ -25,22 +29,22 @@ public abstract class RaftTestKit : VirtualTimeTestKit
     private readonly string? _snapshotRoot;
 
     /// <summary>Creates a cluster. Its servers start the first time the test waits for something.</summary>
+    /// <param name="assertions">Reports failed expectations to the test framework.</param>
     /// <param name="servers">The number of servers, named node1, node2 and so on.</param>
     /// <param name="stateMachine">Creates a state machine. The default echoes each command.</param>
     /// <param name="config">HOCON overrides, such as <c>akka-raft.forward-to-leader = off</c>.</param>
     /// <param name="seed">The seed for election timeouts and network faults.</param>
-    /// <param name="output">Receives the log.</param>
     /// <param name="joining">The number of extra servers that wait to be added.</param>
     /// <param name="snapshots">Whether servers take snapshots, in temporary folders.</param>
-    protected RaftTestKit(
+    protected RaftTestKitBase(
+        ITestKitAssertions assertions,
         int servers = 3,
         Func<IStateMachine>? stateMachine = null,
         string config = "",
         int seed = 1,
-        ITestOutputHelper? output = null,
         int joining = 0,
         bool snapshots = false)
-        : base(SpecConfiguration.Of(servers, joining, config), output)
+        : base(assertions, SpecConfiguration.Of(servers, joining, config))
     {
         _founders = servers;
         _snapshotRoot = snapshots ? Directory.CreateTempSubdirectory("akkaraft-spec-").FullName : null;
