@@ -1,4 +1,3 @@
-using System.Data.Common;
 using Akka;
 using Akka.Actor;
 using Akka.DependencyInjection;
@@ -59,21 +58,22 @@ internal sealed class HostedServer(RaftServerOptions options, Type type, Func<IS
                 "A host can run only one key-value store, because its leases and its etcd API have no name.");
         }
 
+        var data = new HostedData(options, system, settings);
         var stateFormat = (first as IAttachedStateMachine)?.StateFormat ?? 0;
         try
         {
-            if (options.DataDirectory is { } data && DirectoryIdentity.WhyRefused(data, stateFormat) is { } why)
+            if (options.DataDirectory is { } directory && DirectoryIdentity.WhyRefused(directory, stateFormat) is { } why)
             {
-                throw new RaftConfigurationException("The data directory", $"'{data}'", $"it {why}");
+                throw new RaftConfigurationException("The data directory", $"'{directory}'", $"it {why}");
             }
 
             RequireSnapshots(settings, first);
             StopWithSystem(system, settings);
-            if (PrepareJournal(system, settings) is { } outage)
+            if (await data.PrepareAsync().ConfigureAwait(false) is { } outage)
             {
                 // Let the host start meanwhile, so that its health checks are served.
                 LogOf(system).Warning("The Raft server is waiting for its database. {Why}", outage.Message);
-                _ = StartAfterOutageAsync(system, settings, host, StartServerAsync);
+                _ = StartAfterOutageAsync(system, data, host, StartServerAsync);
                 return;
             }
 
@@ -89,8 +89,8 @@ internal sealed class HostedServer(RaftServerOptions options, Type type, Func<IS
 
         async Task StartServerAsync()
         {
-            await RestoreIfAskedAsync(system, settings, services).ConfigureAwait(false);
-            _raft = Raft.Start(system, NextStateMachine, settings, ActorName);
+            await data.FillIfAskedAsync(() => stateMachine(services)).ConfigureAwait(false);
+            _raft = Raft.Start(system, NextStateMachine, settings with { Repair = data.Repair }, ActorName);
             Health.Watch(_raft);
             var started = Raft.WhenStarted(_raft);
             try
@@ -99,16 +99,16 @@ internal sealed class HostedServer(RaftServerOptions options, Type type, Func<IS
             }
             catch (Exception late) when (late is TimeoutException or OperationCanceledException)
             {
-                LogOf(system).Warning("The Raft server is still reading its journal. The host continues without waiting for it.");
+                LogOf(system).Warning("The Raft server is still reading its journal, or repairing it. The host continues without it.");
             }
 
-            if (started.IsCompletedSuccessfully && options.DataDirectory is { } own)
+            if (started.IsCompletedSuccessfully)
             {
-                var identity = new DirectoryIdentity(DirectoryIdentity.LatestFormat, settings.ClusterId, settings.ServerId.Value)
-                {
-                    StateFormat = stateFormat,
-                };
-                identity.WriteIfMissing(own);
+                data.WriteIdentity(stateFormat);
+            }
+            else
+            {
+                _ = data.WriteIdentityLaterAsync(started, stateFormat);
             }
 
             _ = FailHostAsync(host, started, failure.Task);
@@ -138,52 +138,7 @@ internal sealed class HostedServer(RaftServerOptions options, Type type, Func<IS
         is RaftConfigurationException or RaftJournalException or DataDamagedException or RulesUnsupportedException
         or IOException or UnauthorizedAccessException;
 
-    private async Task RestoreIfAskedAsync(ActorSystem system, RaftSettings settings, IServiceProvider services)
-    {
-        if (options.RestoreFrom is not { Length: > 0 } backup)
-        {
-            return;
-        }
-
-        // The identity file shows that a server has run here, which saves reading the journal twice.
-        var isUsed = options.DataDirectory is { } directory && File.Exists(Path.Combine(directory, DirectoryIdentity.FileName));
-        if (!isUsed && await Raft.RestoreAsync(system, () => stateMachine(services), settings, backup).ConfigureAwait(false))
-        {
-            LogOf(system).Info("Restored the backup {Backup}. Start the other members with empty data directories.", backup);
-        }
-        else
-        {
-            LogOf(system).Info("The backup {Backup} is not restored, because this server has data.", backup);
-        }
-    }
-
-    /// <summary>Checks the data directory and the journal. Returns the failure if the database is only down for now, or null.</summary>
-    private RaftJournalException? PrepareJournal(ActorSystem system, RaftSettings settings)
-    {
-        if (options is not { Journal: { } journal, DataDirectory: { } directory })
-        {
-            return null;
-        }
-
-        PrivateFiles.CreateDirectory(directory);
-        try
-        {
-            journal.Prepare(system, settings.ServerId);
-        }
-        catch (RaftJournalException outage) when (outage.InnerException is DbException { IsTransient: true })
-        {
-            return outage;
-        }
-
-        if (PrivateFiles.RestrictDataDirectory(directory) is { } warning)
-        {
-            LogOf(system).Warning("{Warning}", warning);
-        }
-
-        return null;
-    }
-
-    private async Task StartAfterOutageAsync(ActorSystem system, RaftSettings settings, HostFailures host, Func<Task> startServer)
+    private async Task StartAfterOutageAsync(ActorSystem system, HostedData data, HostFailures host, Func<Task> startServer)
     {
         try
         {
@@ -191,7 +146,7 @@ internal sealed class HostedServer(RaftServerOptions options, Type type, Func<IS
             {
                 await Task.Delay(OutageInterval, host.Stopping).ConfigureAwait(false);
             }
-            while (PrepareJournal(system, settings) is not null && !system.WhenTerminated.IsCompleted);
+            while (await data.PrepareAsync().ConfigureAwait(false) is not null && !system.WhenTerminated.IsCompleted);
 
             host.Stopping.ThrowIfCancellationRequested();
             await startServer().ConfigureAwait(false);

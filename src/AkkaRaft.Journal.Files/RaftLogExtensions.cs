@@ -14,8 +14,8 @@ public static class RaftLogExtensions
         ArgumentNullException.ThrowIfNull(options);
         ArgumentException.ThrowIfNullOrWhiteSpace(directory);
         const string plugin = RaftLogJournalSettings.Plugin;
-        var folder = Path.Combine(Path.GetFullPath(directory), "log");
-        var settings = new HoconLines().Add($"{plugin}.directory", folder).ToConfig();
-        return options.UseJournal(new RaftJournal(plugin, settings, RaftLogJournal.DefaultConfig), directory);
+        var files = RaftLogFiles.Of(Path.GetFullPath(directory));
+        var settings = new HoconLines().Add($"{plugin}.directory", files.Location).ToConfig();
+        return options.UseJournal(new RaftJournal(plugin, settings, RaftLogJournal.DefaultConfig) { Files = files }, directory);
     }
 }

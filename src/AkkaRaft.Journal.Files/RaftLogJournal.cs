@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Runtime.Serialization;
+using Akka;
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.Persistence;
@@ -44,6 +45,10 @@ public sealed class RaftLogJournal(Config config) : WriteJournalBase
                 return true;
             case DeleteMessagesTo delete:
                 OnDelete(delete);
+                return true;
+            case CloseFiles close:
+                Close(close.PersistenceId);
+                Sender.Tell(Done.Instance);
                 return true;
             default:
                 return false;

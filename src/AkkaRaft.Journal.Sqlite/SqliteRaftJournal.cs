@@ -15,11 +15,15 @@ internal sealed class SqliteRaftJournal(string connectionString) : RaftJournal(
     /// <summary>The lock timeout. It expires before the circuit breaker's timeout, so that errors say "database is locked".</summary>
     private const int LockTimeoutSeconds = 8;
 
-    public static SqliteRaftJournal In(string directory) => new(new SqliteConnectionStringBuilder
+    public static SqliteRaftJournal In(string directory)
     {
-        DataSource = SqliteFile.PathIn(directory),
-        DefaultTimeout = LockTimeoutSeconds,
-    }.ConnectionString);
+        var connection = new SqliteConnectionStringBuilder
+        {
+            DataSource = SqliteFile.PathIn(directory),
+            DefaultTimeout = LockTimeoutSeconds,
+        };
+        return new SqliteRaftJournal(connection.ConnectionString) { Files = new SqliteJournalFiles(connection.ConnectionString) };
+    }
 
     public override Setup SetupFor(IEnumerable<Setup> existing)
     {

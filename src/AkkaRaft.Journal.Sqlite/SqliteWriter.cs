@@ -1,3 +1,4 @@
+using Akka;
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.Persistence;
@@ -47,6 +48,10 @@ internal sealed class SqliteWriter(Config config) : WriteJournalBase
                 _failure = null;
                 ForwardToPlugin(message);
                 break;
+            case CloseFiles:
+                CloseTable();
+                Sender.Tell(Done.Instance);
+                break;
             default:
                 ForwardToPlugin(message);
                 break;
@@ -88,9 +93,14 @@ internal sealed class SqliteWriter(Config config) : WriteJournalBase
         }
         catch (Exception cause)
         {
-            _table?.Dispose();
-            _table = null;
+            CloseTable();
             return cause;
         }
+    }
+
+    private void CloseTable()
+    {
+        _table?.Dispose();
+        _table = null;
     }
 }

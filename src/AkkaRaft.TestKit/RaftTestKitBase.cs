@@ -14,8 +14,8 @@ namespace AkkaRaft.TestKit;
 /// while the test waits. After each event, the kit waits until all actors are idle and checks Raft's invariants, so runs are repeatable.
 /// </summary>
 /// <remarks>
-/// With xunit, derive from <c>RaftTestKit</c> in AkkaRaft.TestKit.Xunit2 or AkkaRaft.TestKit.Xunit. With another framework, derive from this
-/// class, use a new instance for each test, and dispose of it afterwards.
+/// With xunit, derive from <c>RaftTestKit</c> in AkkaRaft.TestKit.Xunit2 or AkkaRaft.TestKit.Xunit. With another framework, derive from
+/// this class, use a new instance for each test, and dispose of it afterwards.
 /// </remarks>
 public abstract class RaftTestKitBase : VirtualTimeTestKit
 {

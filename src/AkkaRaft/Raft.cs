@@ -16,6 +16,7 @@ using AkkaRaft.Server;
 using AkkaRaft.Server.Backups;
 using AkkaRaft.Server.Peers;
 using AkkaRaft.Server.Protocol;
+using AkkaRaft.Server.Repair;
 using AkkaRaft.Server.StateMachine;
 using AkkaRaft.Settings;
 using AkkaRaft.Wire;
@@ -117,6 +118,37 @@ public sealed class Raft
         Prepare(system);
         PluginChecks.CheckPackages(system, settings);
         return BackupRestore.RunAsync(system, stateMachine(), settings, Path.GetFullPath(backupFile));
+    }
+
+    /// <summary>
+    /// Rebuilds a cluster from the data of one stopped survivor, after a majority has lost its data for good. Call it on one member with an
+    /// empty journal, before <c>Start</c>. The other members start empty, and receive the data from this one.
+    /// </summary>
+    /// <remarks>
+    /// Entries that the survivor lacks are lost, even if they were committed. All its entries are kept, even if they were not. Its
+    /// directory gets a file named <c>recovered</c>, so that it is used only once.
+    /// </remarks>
+    /// <param name="system">The actor system in which the server will run.</param>
+    /// <param name="stateMachine">Creates an empty state machine of the kind that the survivor ran.</param>
+    /// <param name="settings">The new server's settings.</param>
+    /// <param name="survivor">Where the old data is, such as <c>new RaftServerOptions().UseSqlite("data/a.old")</c>.</param>
+    /// <returns>False, without a change, if the survivor's directory has been used, or if it is gone and the journal has records.</returns>
+    /// <exception cref="ArgumentException"><paramref name="survivor"/> selects no journal.</exception>
+    /// <exception cref="RaftConfigurationException">
+    /// The survivor's data is damaged, in use, or of another state machine; or the new server already has data.
+    /// </exception>
+    /// <exception cref="RaftJournalException">The survivor's data is missing, or a journal cannot be read or written.</exception>
+    /// <exception cref="UnauthorizedAccessException">The survivor's directory is read-only.</exception>
+    public static Task<bool> RecoverAsync(
+        ActorSystem system, Func<IStateMachine> stateMachine, RaftSettings settings, RaftServerOptions survivor)
+    {
+        ArgumentNullException.ThrowIfNull(system);
+        ArgumentNullException.ThrowIfNull(stateMachine);
+        ArgumentNullException.ThrowIfNull(settings);
+        RaftData.RequireJournal(survivor);
+        Prepare(system);
+        PluginChecks.CheckPackages(system, settings);
+        return SurvivorRecovery.RunAsync(system, stateMachine(), settings, survivor);
     }
 
     /// <summary>Waits until a server has read its journal and is ready.</summary>

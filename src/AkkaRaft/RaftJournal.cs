@@ -4,6 +4,7 @@ using Akka.Configuration;
 using Akka.Configuration.Hocon;
 using AkkaRaft.Core;
 using AkkaRaft.Settings;
+using AkkaRaft.Storage;
 
 namespace AkkaRaft;
 
@@ -36,6 +37,9 @@ public class RaftJournal(string plugin, Config settings, Config defaults)
 
     /// <summary>Settings that the application's HOCON can override.</summary>
     public Config Defaults { get; private set; } = defaults ?? throw new ArgumentNullException(nameof(defaults));
+
+    /// <summary>Null unless the journal is in local files that AkkaRaft can copy and repair.</summary>
+    internal IJournalFiles? Files { get; init; }
 
     /// <summary>Returns the settings for a journal on Akka.Persistence.Sql.</summary>
     /// <param name="provider">The name of a linq2db provider, such as <c>SqlServer.2022</c>.</param>

@@ -50,6 +50,19 @@ public sealed record RaftServerOptions
     /// </summary>
     public string? RestoreFrom { get; set; }
 
+    /// <summary>
+    /// The former data directory of one survivor, to rebuild a cluster whose majority has lost its data. Writes that the survivor lacks are
+    /// lost. Set it on one host with an empty data directory; the others start empty. It acts only once for that directory, which must have
+    /// the same kind of journal: SQLite or raft-log. See <see cref="Raft.RecoverAsync"/>.
+    /// </summary>
+    public string? RecoverFrom { get; set; }
+
+    /// <summary>
+    /// Whether a server with a damaged SQLite journal, raft-log or snapshots renames these files and copies the data from the other
+    /// members; true by default. It waits until a majority is running with intact data. If false, damage stops the host.
+    /// </summary>
+    public bool Repair { get; set; } = true;
+
     /// <summary><c>akka-raft.backup-directory</c>: the folder for scheduled backups. By default there are none.</summary>
     public string? BackupDirectory { get; set; }
 

@@ -5,6 +5,7 @@ using AkkaRaft.Core.Sessions;
 using AkkaRaft.Diagnostics;
 using AkkaRaft.Messages;
 using AkkaRaft.Remoting;
+using AkkaRaft.Server.Protocol;
 using AkkaRaft.Settings;
 
 namespace AkkaRaft;
@@ -128,6 +129,9 @@ public sealed record RaftSettings
     internal IInterceptor? Interceptor { get; init; }
 
     internal Action? OnFatalFailure { get; init; }
+
+    /// <summary>Null if a server with damaged data stays down.</summary>
+    internal IServerRepair? Repair { get; init; }
 
     /// <summary>Reads and checks the settings.</summary>
     /// <param name="config">The system's whole configuration. Remoting and persistence settings are checked too.</param>

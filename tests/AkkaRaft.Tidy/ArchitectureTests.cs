@@ -20,7 +20,7 @@ public sealed class ArchitectureTests
         "AkkaRaft",
         "Messages", "Settings", "Diagnostics", "Dispatch", "Storage", "Wire.Json", "Wire", "Remoting", "Client",
         "Server.Protocol", "Server.Persistence", "Server.Peers", "Server.Snapshots", "Server.StateMachine", "Server.Backups",
-        "Server.Requests", "Server.Monitoring", "Server")]
+        "Server.Inspection", "Server.Repair", "Server.Requests", "Server.Monitoring", "Server")]
     [InlineData("AkkaRaft.KeyValue", "Store", "Auth", "Wire", "Client")]
     [InlineData("AkkaRaft.Etcd", "Services", "Watches", "Transport")]
     public void A_folder_uses_only_the_folders_before_it(string package, params string[] folders)

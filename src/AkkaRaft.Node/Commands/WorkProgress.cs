@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using AkkaRaft.Server.Inspection;
 using Spectre.Console;
 using Spectre.Console.Rendering;
 
@@ -13,7 +14,7 @@ internal enum ProgressUnit
 }
 
 /// <summary>Progress bars for long commands. They appear only on a terminal and never with <c>--json</c>.</summary>
-internal sealed class WorkProgress(ProgressContext? lines)
+internal sealed class WorkProgress(ProgressContext? lines) : IWorkProgress
 {
     public static readonly WorkProgress None = new(null);
 
@@ -59,6 +60,8 @@ internal sealed class WorkProgress(ProgressContext? lines)
         _line.MaxValue = Math.Max(total, 1);
         _line.Value = done;
     }
+
+    public void ReportEntries(string part, long done, long total) => Report(part, ProgressUnit.Entries, done, total);
 
     public Stream Watch(FileStream file, string part) =>
         IsShown ? new WatchedFile(file, done => Report(part, ProgressUnit.Bytes, done, file.Length)) : file;

@@ -44,7 +44,7 @@ internal sealed record NodeSettings(Config Config, RaftSettings Server)
     {
         RefuseMisspelt(
             config, "akkaraft",
-            [DataKey, NodeRemoting.Key, HttpSettings.Key, OtlpSettings.Key, NodeObserver.Key, DataRepair.Key, EtcdSettings.Key]);
+            [DataKey, NodeRemoting.Key, HttpSettings.Key, OtlpSettings.Key, NodeObserver.Key, NodeRepair.Key, EtcdSettings.Key]);
         RefuseMisspelt(config, RaftLogJournalSettings.Plugin, KeysOf(RaftLogJournal.DefaultConfig, RaftLogJournalSettings.Plugin));
 
         // Reading a section checks it. Do that now, so that a mistake is reported before anything starts.

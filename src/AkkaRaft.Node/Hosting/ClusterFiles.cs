@@ -1,6 +1,7 @@
 using AkkaRaft.Node.Commands;
 using AkkaRaft.Node.Configuration;
 using AkkaRaft.Node.Storage;
+using AkkaRaft.Storage;
 using static AkkaRaft.Node.Configuration.NodeConfiguration;
 
 namespace AkkaRaft.Node.Hosting;
@@ -29,7 +30,7 @@ internal static class ClusterFiles
         // Clusters on other ports get other ids, so that two on one machine never mistake each other's nodes for their own.
         var cluster = firstPort == FirstPort ? "local" : $"local-{firstPort}";
         var firstNode = Path.Combine(data, "node1");
-        var owner = File.Exists(DataDirectory.IdentityFileIn(firstNode)) ? DataDirectory.IdentityOf(firstNode).Cluster : null;
+        var owner = DirectoryIdentity.ExistsIn(firstNode) ? DataDirectory.IdentityOf(firstNode).Cluster : null;
         if (owner is not null && owner != cluster)
         {
             throw new NodeException(

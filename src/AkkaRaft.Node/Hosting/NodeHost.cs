@@ -30,7 +30,7 @@ internal static class NodeHost
         }
 
         using var identity = LoadIdentity(file, config, settings);
-        var repair = new DataRepair(config, settings, () => LoadIdentity(file, config, settings));
+        var repair = new NodeRepair(config, settings, () => LoadIdentity(file, config, settings));
 
         // The health checks must answer while the node waits for its database or for a repair. A restart would help with neither.
         await using var services = await NodeServices.StartAsync(config, settings);
@@ -77,7 +77,7 @@ internal static class NodeHost
     }
 
     private static async Task<int> RunAsync(
-        Config config, RaftSettings settings, TlsIdentity? identity, DataDirectory storage, DataRepair repair, NodeServices services,
+        Config config, RaftSettings settings, TlsIdentity? identity, DataDirectory storage, NodeRepair repair, NodeServices services,
         CancellationToken stop)
     {
         // Avoid blocking full garbage collections. With a large state, they take longer than an election timeout.

@@ -1,26 +1,20 @@
-using Akka.Configuration;
+using Akka.Persistence.Sql;
+using AkkaRaft.Journal.Files;
 using AkkaRaft.Journal.Sqlite;
 using AkkaRaft.Node.Hosting;
-using AkkaRaft.Node.Storage;
+using AkkaRaft.Storage;
 
 namespace AkkaRaft.Node.Inspection;
 
-/// <summary>A journal prepared for replay. Journal files are copied first, because plugins write to the files that they open.</summary>
-internal sealed record JournalSource(string Name, string Plugin, Config Settings)
+/// <summary>Finds the journal of a data directory, and interprets the option <c>--journal</c>.</summary>
+internal static class JournalSource
 {
-    /// <summary>A <see cref="SqliteFacts"/> or <see cref="RaftLogFacts"/>. Null for a database server.</summary>
-    public object? Facts { get; set; }
-
-    /// <summary>The original folder of the copied files. Error messages show it instead of the temporary folder.</summary>
-    public string? Folder { get; init; }
-
-    public List<string> Faults { get; } = [];
-
     public static string Locate(string dataDirectory, string serverId)
     {
         var file = SqliteFile.PathIn(dataDirectory);
-        var folder = RaftLogStorage.PathIn(dataDirectory);
-        return (File.Exists(file), RaftLogStorage.Exists(folder, serverId)) switch
+        var log = RaftLogFiles.Of(dataDirectory);
+        var folder = log.Location;
+        return (File.Exists(file), log.Exists(serverId)) switch
         {
             (true, false) => file,
             (false, true) => folder,
@@ -28,22 +22,23 @@ internal sealed record JournalSource(string Name, string Plugin, Config Settings
                 $"{dataDirectory} has two journals, {file} and {folder}. Pass --journal with the one in the node's configuration.",
                 ExitCodes.WrongUse),
             _ => throw new NodeException(
-                $"There is no journal at {file} or in {folder}. If it is elsewhere, pass --journal with its raft-log folder or"
-                    + " PostgreSQL connection string.",
+                $"There is no journal at {file} or in a raft-log folder next to it. If it is elsewhere, pass --journal with its"
+                    + " raft-log folder or PostgreSQL connection string.",
                 ExitCodes.Failure),
         };
     }
 
-    public static JournalSource Open(string journal, string serverId, string copyFolder, bool isInUse) => journal switch
+    /// <summary>Returns null for a connection string.</summary>
+    public static IJournalFiles? FilesAt(string journal) => journal switch
     {
-        _ when Directory.Exists(journal) => RaftLogCopy.Make(Path.GetFullPath(journal), serverId, copyFolder),
-        _ when File.Exists(journal) => SqliteCopy.Make(journal, serverId, copyFolder, isInUse),
-        _ when journal.Contains('=') => Sql("the database", "PostgreSQL.15", journal),
+        _ when Directory.Exists(journal) => new RaftLogFiles(Path.GetFullPath(journal)),
+        _ when File.Exists(journal) => SqliteJournalFiles.At(journal),
+        _ when journal.Contains('=') => null,
         _ => throw new NodeException($"--journal {journal} is not a folder, a file or a connection string.", ExitCodes.WrongUse),
     };
 
-    public static JournalSource Sql(string name, string provider, string connectionString) =>
-        new(name, RaftJournal.SqlPlugin, RaftJournal.SqlSettings(provider, connectionString));
-
-    public static long SizeOf(string path) => new FileInfo(path) is { Exists: true } file ? file.Length : 0;
+    public static RaftJournal DatabaseAt(string connectionString) => new(
+        RaftJournal.SqlPlugin,
+        RaftJournal.SqlSettings("PostgreSQL.15", connectionString),
+        RaftJournal.SqlDefaults.WithFallback(SqlPersistence.DefaultConfiguration));
 }

@@ -1,5 +1,4 @@
 using Akka.Configuration;
-using AkkaRaft.Core;
 using AkkaRaft.Core.Log;
 using AkkaRaft.Core.Snapshots;
 using AkkaRaft.KeyValue;
@@ -8,6 +7,8 @@ using AkkaRaft.Node.Commands;
 using AkkaRaft.Node.Hosting;
 using AkkaRaft.Node.Inspection;
 using AkkaRaft.Server.Backups;
+using AkkaRaft.Server.Inspection;
+using AkkaRaft.Server.Repair;
 using AkkaRaft.Server.Snapshots;
 using AkkaRaft.Storage;
 
@@ -19,38 +20,29 @@ namespace AkkaRaft.Node.Storage;
 /// </summary>
 internal sealed class DataRecovery(Config config, RaftSettings settings, WorkProgress progress)
 {
-    // These sizes are a compromise: few syncs, but a bounded write for a log of any length.
-    private const int EntriesPerRecord = 256;
-    private const int RecordsPerBatch = 16;
-
     private RaftSettings WithSnapshots => settings.SnapshotDirectory.Length > 0
         ? settings
         : settings with { SnapshotDirectory = Path.Combine(config.GetString("akkaraft.data-directory"), "snapshots") };
 
     public Task<string> RestoreAsync(InspectedSnapshot backup)
     {
-        var seed = new ClusterSeed(WithSnapshots, backup.IsOfStore ? StoreSnapshot.Format : 0);
-        return WriteAsync(() => [seed.Owner, .. seed.RecordsAfter(WriteSnapshot(seed, backup, isBackup: true))]);
+        var seed = new ClusterSeed(WithSnapshots, backup.IsOfStore() ? StoreSnapshot.Format : 0);
+        return WriteAsync(journal => journal.WriteAsync([seed.Owner, .. seed.RecordsAfter(WriteSnapshot(seed, backup))]));
     }
 
-    public Task<string> RecoverAsync(DataDirectoryInspection survivor)
-    {
-        var seed = new ClusterSeed(WithSnapshots, survivor.Journal.Owner!.StateFormat);
-        return WriteAsync(() => RecordsOf(seed, survivor));
-    }
+    public Task<string> RecoverAsync(InspectedDirectory survivor) =>
+        WriteAsync(journal => SurvivorRecovery.WriteAsync(journal, WithSnapshots, survivor, progress));
 
-    /// <summary>Throws if the survivor's data is unusable. A damaged snapshot is fine if the log still has its entries.</summary>
-    public static void CheckSurvivor(DataDirectoryInspection survivor)
+    /// <summary>Throws if the survivor's data is unusable.</summary>
+    public static void CheckSurvivor(InspectedDirectory survivor)
     {
-        var first = survivor.UsableSnapshot?.Header?.LastIncludedIndex ?? LogIndex.Zero;
-        if (survivor.Journal.Faults.Count > 0 || first < survivor.Journal.State.LastIncludedIndex)
+        if (SurvivorRecovery.WhyDamaged(survivor) is { } damage)
         {
-            throw new NodeException(
-                $"{survivor.Path} is damaged: {survivor.Faults[0]}. Use another survivor's data or a backup.", ExitCodes.Failure);
+            throw new NodeException($"{survivor.Path} {damage}.", ExitCodes.Failure);
         }
 
         // The log of another state machine has no format, and is copied as it is.
-        var isStore = survivor.UsableSnapshot is { IsOfStore: true } || survivor.Journal.State.Entries.Any(IsStoreCommand);
+        var isStore = survivor.UsableSnapshot?.IsOfStore() == true || survivor.Journal.State.Entries.Any(IsStoreCommand);
         if (isStore && StateFormats.WhyRefused(survivor.Journal.Owner!.StateFormat, StoreSnapshot.Format) is { } why)
         {
             throw new NodeException(
@@ -65,13 +57,14 @@ internal sealed class DataRecovery(Config config, RaftSettings settings, WorkPro
     }
 
     /// <summary>Fills the node's empty journal, and returns the path of its data directory.</summary>
-    private async Task<string> WriteAsync(Func<IEnumerable<object>> createRecords)
+    private async Task<string> WriteAsync(Func<JournalAccess, Task> write)
     {
         using var directory = NodeStorage.Open(config, settings);
-        await using var journal = new OfflineJournal(config, settings.ServerId.Value);
+        var (prepared, setups) = SqliteJournal.SystemOf(config);
+        await using var journal = new OfflineJournal(prepared, setups, NodeStorage.PluginOf(config), settings.ServerId.Value);
         try
         {
-            var count = await journal.ReplayAsync((_, _) => { });
+            var count = await journal.Access.ReplayAsync((_, _) => { });
             if (count > 0)
             {
                 throw new NodeException(
@@ -79,11 +72,7 @@ internal sealed class DataRecovery(Config config, RaftSettings settings, WorkPro
                     ExitCodes.Failure);
             }
 
-            foreach (var batch in createRecords().Chunk(RecordsPerBatch))
-            {
-                await journal.WriteAsync(batch);
-            }
-
+            await write(journal.Access);
             return directory.Path;
         }
         catch (RaftJournalException failure)
@@ -92,40 +81,12 @@ internal sealed class DataRecovery(Config config, RaftSettings settings, WorkPro
         }
     }
 
-    /// <summary>Builds journal records from all of the survivor's entries, committed or not. Its files are not modified.</summary>
-    private IEnumerable<object> RecordsOf(ClusterSeed seed, DataDirectoryInspection survivor)
-    {
-        yield return seed.Owner;
-        var state = survivor.Journal.State;
-        var term = state.CurrentTerm.Next;
-        var snapshot = survivor.UsableSnapshot;
-        if (state.Bootstrap is { } bootstrap && snapshot is null)
-        {
-            yield return new Bootstrapped(bootstrap);
-        }
-
-        yield return new TermAndVote(term, null);
-        if (snapshot is not null)
-        {
-            yield return new SnapshotRecorded(WriteSnapshot(seed, snapshot, isBackup: false), Installed: false);
-        }
-
-        var first = snapshot?.Header?.LastIncludedIndex ?? LogIndex.Zero;
-        foreach (var entries in state.Entries.Where(entry => entry.Index > first).Chunk(EntriesPerRecord))
-        {
-            progress.Report("writing the log", ProgressUnit.Entries, entries[^1].Index - first, state.LastIndex - first);
-            yield return new EntriesAppended(entries);
-        }
-
-        yield return seed.NewMembers(state.LastIndex, term, survivor.Journal.Configuration?.History ?? 0);
-    }
-
-    private SnapshotMetadata WriteSnapshot(ClusterSeed seed, InspectedSnapshot source, bool isBackup)
+    private SnapshotMetadata WriteSnapshot(ClusterSeed seed, InspectedSnapshot source)
     {
         using var file = SnapshotFolder.OpenToRead(source.Path);
         var reader = new SnapshotFileReader(progress.Watch(file, "writing the state"));
 
         // The store's state is read and written again, because an older backup has secrets that the store removes when it reads them.
-        return seed.WriteSnapshot(reader, isBackup, source.IsOfStore ? new KeyValueStore() : null);
+        return seed.WriteSnapshot(reader, isBackup: true, source.IsOfStore() ? new KeyValueStore() : null);
     }
 }

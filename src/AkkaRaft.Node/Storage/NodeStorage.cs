@@ -4,6 +4,7 @@ using AkkaRaft.Journal.PostgreSql;
 using AkkaRaft.Journal.Sqlite;
 using AkkaRaft.Node.Hosting;
 using AkkaRaft.Settings;
+using AkkaRaft.Storage;
 
 namespace AkkaRaft.Node.Storage;
 
@@ -24,6 +25,17 @@ internal static class NodeStorage
         config.GetString("akka-raft.journal-plugin-id", "") is { Length: > 0 } own
             ? own
             : config.GetString("akka.persistence.journal.plugin");
+
+    /// <summary>Returns null if the journal is not in local files.</summary>
+    public static IJournalFiles? FilesOf(Config config)
+    {
+        if (SqliteJournal.IsUsedBy(config))
+        {
+            return new SqliteJournalFiles(config.GetString($"{SqlPlugin}.connection-string"));
+        }
+
+        return PluginOf(config) == LogPlugin ? new RaftLogFiles(RaftLogStorage.SettingsOf(config).Directory) : null;
+    }
 
     /// <summary>Overrides journal settings that could lose acknowledged writes.</summary>
     public static Config WithDurableCommits(Config config)

@@ -1,6 +1,7 @@
 using Akka.Configuration;
 using AkkaRaft.Journal.Files;
 using AkkaRaft.Node.Hosting;
+using AkkaRaft.Server.Repair;
 
 namespace AkkaRaft.Node.Storage;
 

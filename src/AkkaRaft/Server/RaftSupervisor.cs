@@ -19,15 +19,17 @@ namespace AkkaRaft.Server;
 /// The entry point for clients. If the server fails, this actor backs off and then recreates it from its journal, without an Akka restart.
 /// While the server is down, this actor rejects requests. That is safe because none of them has entered a log.
 /// </summary>
+#pragma warning disable CA1001 // An actor disposes of its fields in PostStop.
 internal sealed class RaftSupervisor : ReceiveActor, IWithTimers
+#pragma warning restore CA1001
 {
-    private readonly RaftSettings _settings;
-    private readonly Func<string?, Props> _propsOfServer;
+    private readonly Func<RaftSettings, string?, Props> _propsOfServer;
     private readonly RaftServerLogger _logger;
     private readonly List<IActorRef> _awaitingStart = [];
     private readonly LeadershipFeed _leadership;
     private readonly PendingAsks _asks;
     private readonly ServerAvailability _availability = new();
+    private RaftSettings _settings;
     private IActorRef? _server;
     private ServerFailed? _failure;
     private TimeSpan _startedAt;
@@ -42,13 +44,18 @@ internal sealed class RaftSupervisor : ReceiveActor, IWithTimers
     private bool _hasRun;
     private bool _isHalted;
 
+    /// <summary>The damage that ended the first start. It is repaired only once, so that a failing disk cannot cause a loop.</summary>
+    private DataDamagedException? _damage;
+    private bool _isRepairDue;
+    private CancellationTokenSource? _repairing;
+
     public RaftSupervisor(RaftSettings settings, StateMachineFactory stateMachines, ClusterDiscovery? discovery)
     {
         _settings = settings;
         _logger = new RaftServerLogger(Context.GetLogger(), settings);
         _leadership = new LeadershipFeed(Context.System.EventStream, settings.ClusterId, settings.ServerId);
-        _propsOfServer = lastFailure => Props
-            .Create(() => new RaftActor(settings, stateMachines, discovery, _leadership, _availability, lastFailure))
+        _propsOfServer = (current, lastFailure) => Props
+            .Create(() => new RaftActor(current, stateMachines, discovery, _leadership, _availability, lastFailure))
             .WithDispatcher(settings.Dispatcher).WithMailbox(GuardedMailbox.Id);
         _asks = new PendingAsks(settings, stateMachines.Codec, Context, Timers);
 
@@ -77,6 +84,7 @@ internal sealed class RaftSupervisor : ReceiveActor, IWithTimers
         Receive<ServerFailed>(failed => _failure = failed);
         Receive<Terminated>(_ => OnServerStopped());
         Receive<StartServer>(_ => StartAgain());
+        Receive<RepairEnded>(OnRepairEnded);
         Receive<DiskMeasured>(OnDiskMeasured);
         Receive<StopGracefully>(_ => OnStopGracefully());
         Receive<ReadyToStop>(_ => Context.Stop(Self));
@@ -107,10 +115,23 @@ internal sealed class RaftSupervisor : ReceiveActor, IWithTimers
 
     protected override SupervisorStrategy SupervisorStrategy() => new OneForOneStrategy(_ => Directive.Stop);
 
-    protected override void PreStart() => Start();
+    protected override void PreStart()
+    {
+        _damage = _settings.Repair?.KnownDamage;
+        if (_damage is null)
+        {
+            Start();
+        }
+        else
+        {
+            BeginRepair();
+        }
+    }
 
     protected override void PostStop()
     {
+        _repairing?.Cancel();
+        _repairing?.Dispose();
         _leadership.End();
         _asks.End();
         base.PostStop();
@@ -169,13 +190,22 @@ internal sealed class RaftSupervisor : ReceiveActor, IWithTimers
     {
         _startedAt = Now;
         _hasStarted = false;
-        _server = Context.ActorOf(_propsOfServer(_failure?.Why), "server");
+        _server = Context.ActorOf(_propsOfServer(_settings, _failure?.Why), "server");
         Context.Watch(_server);
         _failure = null;
     }
 
     private void OnStartOutcome(object outcome)
     {
+        if (outcome is ServerRefused { Cause: DataDamagedException damage } && _settings.Repair is not null && !_hasRun && _damage is null)
+        {
+            // The repair begins once the server has stopped and closed its snapshots.
+            _damage = damage;
+            _isRepairDue = true;
+            Context.Stop(_server);
+            return;
+        }
+
         _startOutcome = outcome;
         _hasStarted = outcome is ServerStarted;
         _hasRun |= outcome is ServerStarted;
@@ -193,6 +223,12 @@ internal sealed class RaftSupervisor : ReceiveActor, IWithTimers
         if (IsStopping)
         {
             Context.Stop(Self);
+            return;
+        }
+
+        if (_isRepairDue)
+        {
+            BeginRepair();
             return;
         }
 
@@ -221,6 +257,34 @@ internal sealed class RaftSupervisor : ReceiveActor, IWithTimers
 
         _logger.RestartsIn(_backoff, _failure?.Why ?? "it stopped");
         Timers.StartSingleTimer(nameof(StartServer), new StartServer(), _backoff);
+    }
+
+    private void BeginRepair()
+    {
+        var damage = _damage!;
+        _isRepairDue = false;
+        _whyDown = $"it is waiting to repair itself: {damage.Message}";
+        _availability.Refuse($"{_settings.ServerId} is down: {_whyDown}");
+        _repairing = new CancellationTokenSource();
+        var repair = _settings.Repair!;
+        var cancellation = _repairing.Token;
+        Task.Run(() => repair.RunAsync(damage, cancellation))
+            .PipeTo(Self, success: () => new RepairEnded(Failure: null), failure: cause => new RepairEnded(cause));
+    }
+
+    private void OnRepairEnded(RepairEnded ended)
+    {
+        if (ended.Failure is { } failure)
+        {
+            OnStartOutcome(new ServerRefused(failure));
+            OnServerStopped();
+            return;
+        }
+
+        // A repaired server knows that its cluster exists, whatever its member list says.
+        _settings = _settings with { Join = true };
+        _whyDown = ServerHealth.Starting;
+        Start();
     }
 
     private void OnClientMessage(ClientMessage message)
@@ -281,6 +345,8 @@ internal sealed class RaftSupervisor : ReceiveActor, IWithTimers
     };
 
     private sealed record StartServer;
+
+    private sealed record RepairEnded(Exception? Failure) : IDeadLetterSuppression;
 }
 
 internal sealed record AwaitStarted;

@@ -96,7 +96,8 @@ public sealed class DamageSweepTests(ITestOutputHelper output)
             var earlier = await File.ReadAllBytesAsync(Path.Combine(live.Path, "raft.db-wal"));
             await client.ActivateRulesAsync(1);
             await client.ActivateRulesAsync(1);
-            Array.ForEach(Directory.GetFiles(live.Path), file => File.Copy(file, Path.Combine(copy.Path, Path.GetFileName(file))));
+            var files = Directory.GetFiles(live.Path).Where(file => Path.GetFileName(file) != "lock").ToList();
+            files.ForEach(file => File.Copy(file, Path.Combine(copy.Path, Path.GetFileName(file))));
             await File.WriteAllBytesAsync(Path.Combine(copy.Path, "raft.db-wal"), earlier);
             await first.StopAsync();
         }

@@ -2,6 +2,7 @@ using AkkaRaft.EndToEnd.Harness;
 using AkkaRaft.Journal.Sqlite;
 using AkkaRaft.Node.Hosting;
 using AkkaRaft.Node.Inspection;
+using AkkaRaft.Server.Inspection;
 using AkkaRaft.Testing;
 
 namespace AkkaRaft.EndToEnd.Disks;
@@ -151,9 +152,9 @@ public sealed class InspectTests(NodeData data) : IClassFixture<NodeData>
         Assert.Contains("database cannot be read", refusal.Message);
     }
 
-    private static async Task<bool> IsFoundAsync(string directory, DataDirectoryInspection whole, int bit)
+    private static async Task<bool> IsFoundAsync(string directory, InspectedDirectory whole, int bit)
     {
-        DataDirectoryInspection inspection;
+        InspectedDirectory inspection;
         try
         {
             inspection = await DataDirectoryInspection.OfAsync(directory);

@@ -4,6 +4,7 @@ using AkkaRaft.Journal.Sqlite;
 using AkkaRaft.Node.Configuration;
 using AkkaRaft.Node.Inspection;
 using AkkaRaft.Node.Storage;
+using AkkaRaft.Storage;
 using AkkaRaft.Testing;
 using Microsoft.Data.Sqlite;
 
@@ -70,7 +71,7 @@ public sealed class NodeData : IAsyncLifetime, IDisposable
     /// <summary>Looks at the data directory of a survivor as `recover` does that was not told to do it.</summary>
     internal async Task RecoverFromAsync(string directory)
     {
-        using var held = DataDirectory.TryHold(directory, out _);
+        using var held = DirectoryLock.TryHold(directory, out _);
         DataRecovery.CheckSurvivor(await DataDirectoryInspection.OfAsync(directory));
     }
 

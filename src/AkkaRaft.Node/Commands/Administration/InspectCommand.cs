@@ -1,8 +1,11 @@
 using System.CommandLine;
 using System.Text.Json;
+using AkkaRaft.Journal.Files;
+using AkkaRaft.Journal.Sqlite;
 using AkkaRaft.Node.Hosting;
 using AkkaRaft.Node.Inspection;
-using AkkaRaft.Node.Storage;
+using AkkaRaft.Server.Inspection;
+using AkkaRaft.Storage;
 
 namespace AkkaRaft.Node.Commands.Administration;
 
@@ -46,18 +49,18 @@ internal static class InspectCommand
                 throw new NodeException($"{path} is a file, but --journal and --snapshots require a data directory.", ExitCodes.WrongUse);
             }
 
-            var snapshot = InspectedSnapshot.Read(path);
+            var snapshot = SnapshotInspection.Of(path);
             Console.WriteLine(json ? JsonSerializer.Serialize(ToJson(snapshot)) : ToText(snapshot));
             return snapshot.Fault is null ? ExitCodes.Success : ExitCodes.Failure;
         }
 
-        using var held = DataDirectory.TryHold(path, out var obstacle);
+        using var held = DirectoryLock.TryHold(path, out var obstacle);
         var inspection = await DataDirectoryInspection.OfAsync(path, journal, snapshots, isInUse: obstacle is not null);
         Console.WriteLine(json ? JsonSerializer.Serialize(ToJson(inspection), JsonSerializerOptions.Web) : ToText(inspection));
         return inspection.Faults.Count == 0 ? ExitCodes.Success : ExitCodes.Failure;
     }
 
-    private static string ToText(DataDirectoryInspection inspection)
+    private static string ToText(InspectedDirectory inspection)
     {
         var journal = inspection.Journal;
         var state = journal.State;
@@ -109,7 +112,7 @@ internal static class InspectCommand
         fault = snapshot.Fault,
     };
 
-    private static object ToJson(DataDirectoryInspection inspection) => new
+    private static object ToJson(InspectedDirectory inspection) => new
     {
         path = inspection.Path,
         server = inspection.Identity.Server,

@@ -3,6 +3,7 @@ using AkkaRaft.Node.Configuration;
 using AkkaRaft.Node.Hosting;
 using AkkaRaft.Node.Inspection;
 using AkkaRaft.Node.Storage;
+using AkkaRaft.Storage;
 
 namespace AkkaRaft.Node.Commands.Administration;
 
@@ -50,7 +51,7 @@ internal static class RecoveryCommands
         var (node, settings) = NodeSettings.Load(file);
         var (restored, path) = await WorkProgress.ShowAsync(json: false, async progress =>
         {
-            var backup = InspectedSnapshot.Read(backupFile, progress);
+            var backup = SnapshotInspection.Of(backupFile, progress);
             if (backup.Fault is not null)
             {
                 throw new NodeException($"{backup.Path} cannot be restored: {backup.Fault}", ExitCodes.Failure);
@@ -60,7 +61,7 @@ internal static class RecoveryCommands
             return (backup, directory);
         });
         var header = restored.Header!;
-        var kept = restored.IsOfStore ? "; leases were kept" : "";
+        var kept = restored.IsOfStore() ? "; leases were kept" : "";
         Console.WriteLine(
             $"{path}: {settings.ServerId} of cluster '{settings.ClusterId}', restored to entry {header.LastIncludedIndex} of"
             + $" '{header.ClusterId}'. Client sessions were closed{kept}. {NextSteps(settings)}");
@@ -70,7 +71,7 @@ internal static class RecoveryCommands
     private static async Task<int> RecoverAsync(string data, string? journal, string? snapshots, NodeConfiguration file, bool accepted)
     {
         var (node, settings) = NodeSettings.Load(file);
-        using var held = DataDirectory.TryHold(data, out var obstacle);
+        using var held = DirectoryLock.TryHold(data, out var obstacle);
         if (obstacle is not null)
         {
             throw new NodeException($"The data directory {data} {obstacle}", ExitCodes.Failure);

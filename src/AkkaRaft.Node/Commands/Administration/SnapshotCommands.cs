@@ -56,7 +56,7 @@ internal static class SnapshotCommands
             throw new NodeException($"{path} cannot be written: {failure.Message}", ExitCodes.Failure, failure);
         }
 
-        var read = InspectedSnapshot.Read(path, progress);
+        var read = SnapshotInspection.Of(path, progress);
         if (read.Fault is not null)
         {
             throw new NodeException($"{path} is damaged: {read.Fault}", ExitCodes.Failure);

@@ -7,6 +7,7 @@ using AkkaRaft.Node.Commands.Administration;
 using AkkaRaft.Node.Hosting;
 using AkkaRaft.Node.Inspection;
 using AkkaRaft.Node.Storage;
+using AkkaRaft.Storage;
 using AkkaRaft.Wire;
 
 namespace AkkaRaft.Node.Commands.Monitoring;
@@ -69,7 +70,7 @@ internal sealed class LogCommand
 
     private async Task ReadDirectoryAsync(ClientCall call, string directory)
     {
-        using var held = DataDirectory.TryHold(directory, out var obstacle);
+        using var held = DirectoryLock.TryHold(directory, out var obstacle);
         var path = Path.GetFullPath(directory);
         var identity = DataDirectory.IdentityOf(path);
         var location = call.Get(_journal) ?? JournalSource.Locate(path, identity.Server);

@@ -1,31 +1,35 @@
-using AkkaRaft.Journal.Files;
-using AkkaRaft.Node.Hosting;
 using AkkaRaft.Settings;
 using AkkaRaft.Storage;
-using static AkkaRaft.Node.Inspection.JournalSource;
 
-namespace AkkaRaft.Node.Inspection;
+namespace AkkaRaft.Journal.Files;
 
 /// <summary>Copies the readable part of each segment, because the plugin would not open a log whose last segment is damaged.</summary>
 internal static class RaftLogCopy
 {
     private const string Plugin = RaftLogJournalSettings.Plugin;
 
-    public static JournalSource Make(string path, string serverId, string copyFolder)
+    public static JournalCopy Make(string path, string serverId, string temporary)
     {
         var folder = new DirectoryInfo(LogFolder.Files(path).Length > 0 ? path : LogFolder.Of(path, serverId));
         var synced = EndMark.Read(LogFolder.EndMarkPath(folder.FullName));
         var segments = LogFolder.Files(folder.FullName);
         if (segments.Length == 0)
         {
-            throw new NodeException($"There is no journal in {folder}: it has no segments.", ExitCodes.Failure);
+            throw new RaftJournalException($"There is no journal in {folder}: it has no segments.");
         }
+
+        var copyFolder = LogFolder.Of(temporary, serverId);
+        PrivateFiles.CreateDirectory(copyFolder);
 
         // The plugin rewrites the last segment of the copy. With the smallest size, that takes little time and space.
         var hocon = new HoconLines()
-            .Add($"{Plugin}.directory", Path.GetDirectoryName(copyFolder))
+            .Add($"{Plugin}.directory", temporary)
             .Add($"{Plugin}.segment-size", "64KiB");
-        var source = new JournalSource($"{folder.Parent?.Name}/{folder.Name}", Plugin, hocon.ToConfig()) { Folder = folder.FullName };
+        var settings = hocon.ToConfig().WithFallback(RaftLogJournal.DefaultConfig);
+        var source = new JournalCopy($"{folder.Parent?.Name}/{folder.Name}", Plugin, settings)
+        {
+            Folders = (copyFolder, folder.FullName),
+        };
         Array.Sort(segments, StringComparer.Ordinal);
         foreach (var segment in segments)
         {
@@ -54,7 +58,7 @@ internal static class RaftLogCopy
 
         var spares = Directory.GetFiles(folder.FullName, "*.spare");
         source.Facts = new RaftLogFacts(
-            segments.Length, segments.Sum(SizeOf), spares.Length, spares.Sum(SizeOf), SegmentHeader.LatestFormat);
+            segments.Length, segments.Sum(JournalCopy.SizeOf), spares.Length, spares.Sum(JournalCopy.SizeOf), SegmentHeader.LatestFormat);
         return source;
     }
 }

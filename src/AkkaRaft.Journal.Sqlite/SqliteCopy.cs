@@ -1,9 +1,9 @@
-using AkkaRaft.Journal.Sqlite;
+using Akka.Persistence.Sql;
 using AkkaRaft.Storage;
 using Microsoft.Data.Sqlite;
 using static AkkaRaft.Journal.Sqlite.SqliteFile;
 
-namespace AkkaRaft.Node.Inspection;
+namespace AkkaRaft.Journal.Sqlite;
 
 /// <summary>Copies a SQLite journal, and checks for damage that a replay would not notice.</summary>
 internal static class SqliteCopy
@@ -16,7 +16,7 @@ internal static class SqliteCopy
 
     private static readonly string[] Endings = ["", "-wal", "-journal"];
 
-    public static JournalSource Make(string path, string serverId, string copyFolder, bool isInUse)
+    public static JournalCopy Make(string path, string serverId, string copyFolder, bool isInUse)
     {
         var synced = EndMark.Read(EndMarkOf(path));
         var logFault = WriteAheadLog.FaultOf(WriteAheadLog.PathOf(path));
@@ -42,10 +42,12 @@ internal static class SqliteCopy
         }
 
         copy.Open();
-        var source = JournalSource.Sql(Path.GetFileName(path), Provider, copy.ConnectionString);
+        var settings = RaftJournal.SqlSettings(Provider, copy.ConnectionString)
+            .WithFallback(RaftJournal.SqlDefaults).WithFallback(SqlPersistence.DefaultConfiguration);
+        var source = new JournalCopy(Path.GetFileName(path), RaftJournal.SqlPlugin, settings);
         source.Facts = new SqliteFacts(
-            JournalSource.SizeOf(path),
-            JournalSource.SizeOf($"{path}-wal"),
+            JournalCopy.SizeOf(path),
+            JournalCopy.SizeOf($"{path}-wal"),
             (long)Scalar(copy, "PRAGMA page_size")!,
             Scalar(copy, "PRAGMA journal_mode") is "wal" ? "wal" : "rollback",
             $"{Scalar(copy, SchemaQuery)}".Split(','));

@@ -1,0 +1,140 @@
+using System.Data.Common;
+using Akka.Configuration;
+using AkkaRaft.Core;
+using AkkaRaft.Core.Log;
+using AkkaRaft.Core.Membership;
+using AkkaRaft.Messages;
+using AkkaRaft.Storage;
+
+namespace AkkaRaft.Server.Inspection;
+
+/// <summary>The result of replaying a journal through its plugin, up to the first fault.</summary>
+internal sealed class InspectedJournal(DirectoryIdentity identity)
+{
+    // Disable the JSON serializer, so that a record written by another program cannot load arbitrary types.
+    private static readonly Config Defaults = ConfigurationFactory
+        .ParseString("""akka.actor.serializers.json = "AkkaRaft.Wire.RefusedJsonSerializer, AkkaRaft" """)
+        .WithFallback(Raft.DefaultConfig);
+
+    private long _trimmedUpTo;
+
+    public object? Facts { get; private init; }
+
+    public JournalOwner? Owner { get; private set; }
+
+    public PersistentState State { get; } = new();
+
+    public long Records { get; private set; }
+
+    public long LastRecord { get; private set; }
+
+    public long FirstRecord => Records == 0 ? 0 : LastRecord - Records + 1;
+
+    public List<string> Faults { get; } = [];
+
+    public ClusterConfiguration? Configuration =>
+        State.Entries.Select(entry => entry.Payload).OfType<ConfigurationChange>().LastOrDefault()?.Configuration
+        ?? State.Snapshot?.Configuration ?? State.Bootstrap;
+
+    /// <exception cref="RaftJournalException">The files cannot be opened.</exception>
+    public static async Task<InspectedJournal> OfFilesAsync(IJournalFiles files, DirectoryIdentity identity, bool isInUse)
+    {
+        DirectoryInfo? temporary = null;
+        try
+        {
+            temporary = Directory.CreateTempSubdirectory("akkaraft-inspect-");
+            return await OfAsync(files.Copy(identity.Server, temporary.FullName, isInUse), identity).ConfigureAwait(false);
+        }
+        catch (Exception failure) when (failure is DbException or IOException or UnauthorizedAccessException)
+        {
+            throw new RaftJournalException($"The journal {files.Location} cannot be opened: {failure.Message}", failure);
+        }
+        finally
+        {
+            temporary?.Delete(recursive: true);
+        }
+    }
+
+    /// <summary>Reads a journal that AkkaRaft cannot copy, such as one in a database server.</summary>
+    /// <exception cref="RaftJournalException">The database cannot be read.</exception>
+    public static Task<InspectedJournal> InPlaceAsync(RaftJournal journal, DirectoryIdentity identity)
+    {
+        var settings = ConfigurationFactory.ParseString($"{journal.Plugin}.auto-initialize = off")
+            .WithFallback(journal.Settings).WithFallback(journal.Defaults);
+        var source = new JournalCopy("the database", journal.Plugin, settings)
+        {
+            Setups = journal.SetupFor([]) is { } setup ? [setup] : [],
+        };
+        return OfAsync(source, identity);
+    }
+
+    private static async Task<InspectedJournal> OfAsync(JournalCopy source, DirectoryIdentity identity)
+    {
+        var inspection = new InspectedJournal(identity) { Facts = source.Facts };
+        inspection.Faults.AddRange(source.Faults.Select(fault => $"{source.Name}: {fault}"));
+        if (await inspection.ReplayAsync(source).ConfigureAwait(false) is { } fault)
+        {
+            inspection.Faults.Add(source.Folders is var (copy, original) ? fault.Replace(copy, original, StringComparison.Ordinal) : fault);
+        }
+
+        return inspection;
+    }
+
+    /// <summary>Returns the fault that ended the replay, or null.</summary>
+    private async Task<string?> ReplayAsync(JournalCopy source)
+    {
+        // Turn off Akka's replay filter: on a failure, it would discard the readable records in its buffer.
+        var config = ConfigurationFactory.ParseString($"{source.Plugin}.replay-filter.mode = off")
+            .WithFallback(source.Settings).WithFallback(Defaults);
+        var journal = new OfflineJournal(config, source.Setups, source.Plugin, identity.Server);
+        await using var closing = journal.ConfigureAwait(false);
+        try
+        {
+            var written = await journal.Access.ReplayAsync(Replay).ConfigureAwait(false);
+            Require(written == LastRecord, $"records {LastRecord + 1} to {written} are missing");
+            Require(Owner is not null, $"it has no owner record for '{identity.Server}'");
+            Require(FirstRecord - 1 <= _trimmedUpTo, $"records {_trimmedUpTo + 1} to {FirstRecord - 1} are missing, but were not trimmed");
+            State.Complete();
+            return null;
+        }
+        catch (RaftJournalException failure) when (source.Facts is null && Records == 0)
+        {
+            // Nothing was read from the database server, so report a connection problem rather than damage.
+            throw new RaftJournalException($"The journal's database cannot be read: {failure.Message}.", failure);
+        }
+        catch (Exception fault) when (fault is RaftJournalException or DataDamagedException or InvariantViolationException)
+        {
+            var place = fault is RaftJournalException && Records > 0 ? $", record {LastRecord + 1}" : "";
+            return $"{source.Name}{place}: {fault.Message}";
+        }
+    }
+
+    private void Replay(long number, object record)
+    {
+        Require(Records == 0 || number == LastRecord + 1, $"this record is missing; the next record is {number}");
+        if (record is JournalOwner owner)
+        {
+            Require(
+                owner.ClusterId == identity.Cluster && owner.ServerId.Value == identity.Server,
+                $"it belongs to the server '{owner.ServerId}' of the cluster '{owner.ClusterId}'");
+            Require(owner.TrimmedUpTo < number, $"it says that the journal was trimmed up to {owner.TrimmedUpTo}");
+            Owner = owner;
+            _trimmedUpTo = Math.Max(_trimmedUpTo, owner.TrimmedUpTo);
+        }
+        else
+        {
+            State.Replay(record as RaftEvent ?? throw new DataDamagedException("it was not written by AkkaRaft"));
+        }
+
+        Records++;
+        LastRecord = number;
+    }
+
+    private static void Require(bool condition, string fault)
+    {
+        if (!condition)
+        {
+            throw new DataDamagedException(fault);
+        }
+    }
+}

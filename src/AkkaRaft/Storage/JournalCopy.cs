@@ -1,0 +1,20 @@
+using Akka.Actor.Setup;
+using Akka.Configuration;
+
+namespace AkkaRaft.Storage;
+
+/// <summary>A journal prepared for replay. Journal files are copied first, because plugins write to the files that they open.</summary>
+internal sealed record JournalCopy(string Name, string Plugin, Config Settings)
+{
+    /// <summary>Describes the original files. Null for a database server, which is read in place.</summary>
+    public object? Facts { get; set; }
+
+    /// <summary>The folder of the copied files, and that of the originals. Error messages show the second instead of the first.</summary>
+    public (string Copy, string Original)? Folders { get; init; }
+
+    public IReadOnlyList<Setup> Setups { get; init; } = [];
+
+    public List<string> Faults { get; } = [];
+
+    public static long SizeOf(string path) => new FileInfo(path) is { Exists: true } file ? file.Length : 0;
+}
