@@ -19,12 +19,13 @@ internal sealed class LeaseKey(RaftLeaseSettings settings, ActorSystem system, T
 
     public RaftRequestException? LastFailure { get; private set; }
 
-    /// <summary>The store client. Leases in one actor system share it if they have the same contact points, timeout and user.</summary>
+    /// <summary>The store client. Leases in one actor system share it if they have the same store, timeout and user.</summary>
     public KeyValueClient Client
     {
         get
         {
-            var name = $"{string.Join(' ', settings.ContactPoints)} {settings.Client.Timeout} {settings.User} {settings.Password}";
+            var store = $"{string.Join(' ', settings.ContactPoints)} {settings.Client.StateMachine}";
+            var name = $"{store} {settings.Client.Timeout} {settings.User} {settings.Password}";
             return Clients.GetOrCreateValue(system).GetOrAdd(name, _ => new Lazy<KeyValueClient>(CreateClient)).Value;
         }
     }

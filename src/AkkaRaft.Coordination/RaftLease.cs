@@ -30,6 +30,7 @@ public sealed class RaftLease : Lease
     private readonly TimeProvider _clock;
     private readonly ILoggingAdapter _logger;
     private readonly LeaseKey _key;
+    private readonly StoreOutageLog _outages;
 
     /// <summary>Serializes operations: Akka.NET may call Release while Acquire is still running.</summary>
     private readonly SemaphoreSlim _turn = new(1);
@@ -49,7 +50,9 @@ public sealed class RaftLease : Lease
     internal RaftLease(LeaseSettings settings, ExtendedActorSystem system, TimeProvider clock)
         : base(settings)
     {
-        _settings = new RaftLeaseSettings(settings, SystemConfig.Of(system));
+        var store = RaftLeaseSettings.StoreNameOf(settings, system.Settings.Config);
+        _settings = new RaftLeaseSettings(settings, SystemConfig.Of(system, store), store);
+        _outages = StoreOutageLog.Of(system);
         _clock = clock;
         _logger = Logging.GetLogger(system, typeof(RaftLease));
         _key = new LeaseKey(_settings, system, clock, _logger);
@@ -154,7 +157,9 @@ public sealed class RaftLease : Lease
         }
         catch (OperationCanceledException)
         {
-            answer.SetException(TimedOut("acquire", "It is unknown whether another owner holds it"));
+            var timeout = TimedOut("acquire", "It is unknown whether another owner holds it");
+            _outages.Report(timeout);
+            answer.SetException(timeout);
         }
         catch (Exception failure)
         {

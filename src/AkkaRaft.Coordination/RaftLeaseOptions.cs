@@ -11,6 +11,12 @@ public sealed class RaftLeaseOptions : LeaseOptionBase
     /// <summary><c>contact-points</c>: server addresses. Defaults to <c>akka-raft.members</c>.</summary>
     public IList<string> ContactPoints { get; } = [];
 
+    /// <summary>
+    /// <c>state-machine</c>: the store's name, if it is not the default state machine of its hosts. It is needed only together with
+    /// <see cref="ContactPoints"/>, or on a node that does not run the store.
+    /// </summary>
+    public string? StateMachine { get; set; }
+
     /// <summary><c>heartbeat-timeout</c>: how long another owner waits for a lease whose holder has crashed.</summary>
     public TimeSpan? TimeToLive { get; set; }
 
@@ -38,6 +44,7 @@ public sealed class RaftLeaseOptions : LeaseOptionBase
             Set(builder, "contact-points", $"[{string.Join(", ", ContactPoints.Select(Quoted))}]");
         }
 
+        Set(builder, "state-machine", StateMachine is null ? null : Quoted(StateMachine));
         Set(builder, "heartbeat-timeout", TextOf(TimeToLive));
         Set(builder, "heartbeat-interval", TextOf(RenewalInterval));
         Set(builder, "lease-operation-timeout", TextOf(OperationTimeout));

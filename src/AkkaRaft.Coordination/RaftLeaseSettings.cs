@@ -2,6 +2,7 @@ using System.Text;
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.Coordination;
+using AkkaRaft.KeyValue;
 using AkkaRaft.Settings;
 
 namespace AkkaRaft.Coordination;
@@ -11,7 +12,10 @@ internal sealed class RaftLeaseSettings
 {
     private const string Example = "such as [\"akka.tcp://app@10.0.0.1:5001\"]";
 
-    public RaftLeaseSettings(LeaseSettings settings, Config config)
+    /// <param name="settings">What Akka.NET has read from the lease's section.</param>
+    /// <param name="config">The system's configuration, with the store's settings under <c>akka-raft</c>.</param>
+    /// <param name="store">The result of <see cref="StoreNameOf"/>.</param>
+    public RaftLeaseSettings(LeaseSettings settings, Config config, string? store = null)
     {
         const string serializerKey = "akka.actor.serializers.akkaraft-key-value";
         var system = new SettingsReader(config.WithFallback(Raft.DefaultConfig));
@@ -55,6 +59,8 @@ internal sealed class RaftLeaseSettings
         var client = RaftClientSettings.From(config);
         Client = client with
         {
+            StateMachine = store,
+
             // A system that runs a server uses that server's cluster id.
             ClusterId = client.ClusterId.Length > 0 || contacts.Length > 0 ? client.ClusterId : system.Text("akka-raft.cluster-id"),
 
@@ -95,6 +101,23 @@ internal sealed class RaftLeaseSettings
     public IReadOnlyList<string> ContactPoints { get; }
 
     public RaftClientSettings Client { get; }
+
+    /// <summary>Returns the store's name in its hosts, or null if it is their default state machine.</summary>
+    public static string? StoreNameOf(LeaseSettings settings, Config config)
+    {
+        var section = settings.LeaseConfig;
+        if (section.GetString("state-machine") is { Length: > 0 } name)
+        {
+            return NamedSettings.WhyInvalid(name) is null
+                ? name
+                : throw new RaftConfigurationException(
+                    $"{RaftLease.ConfigPath}.state-machine", $"'{name}'", "a name such as key-value-store is expected");
+        }
+
+        // Contact points may lead to other hosts, where the store has another name.
+        var hasContacts = section.HasPath("contact-points") && section.GetValue("contact-points").GetArray().Count > 0;
+        return hasContacts ? null : config.GetString(NamedSettings.NameKeyOf(typeof(KeyValueStore)));
+    }
 
     private static bool IsAddress(string contact) =>
         ActorPath.TryParse(NodeAddress.Normal(new RaftMember(default, contact).ContactPath), out _);

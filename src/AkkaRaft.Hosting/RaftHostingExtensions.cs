@@ -136,6 +136,7 @@ public static class RaftHostingExtensions
         if (typeof(TStateMachine).GetCustomAttribute<DefaultConfigAttribute>() is { } needed)
         {
             akka.AddHocon(needed.Config, HoconAddMode.Append);
+            new HoconLines().Add(NamedSettings.NameKeyOf(typeof(TStateMachine)), name).PutInto(akka);
         }
 
         options.PutInto(akka);

@@ -17,7 +17,7 @@ public sealed record RaftClientSettings
     /// The name of the state machine, if its hosts run several; null for the default one. An address without a path then stands for
     /// <c>/user/raft-NAME</c>.
     /// </summary>
-    public string? StateMachine { get; private init; }
+    public string? StateMachine { get; internal init; }
 
     /// <summary>The total time allowed for a request, including retries.</summary>
     public required TimeSpan Timeout { get; init; }

@@ -18,6 +18,9 @@ internal static class NamedSettings
 
     public static string SectionOf(string? name) => name is null ? "akka-raft" : $"{Sections}.{name}";
 
+    /// <summary>Where a host notes the name of a state machine that other packages must find, such as the store for leases.</summary>
+    public static string NameKeyOf(Type stateMachine) => $"akka-raft-hosted.{stateMachine.Name}";
+
     public static string ActorNameOf(string? name) => name is null ? DefaultActorName : $"{DefaultActorName}-{name}";
 
     public static string PathOf(string? name) => $"/user/{ActorNameOf(name)}";
