@@ -131,7 +131,7 @@ public sealed record RaftServerOptions
     {
         ArgumentNullException.ThrowIfNull(journal);
         ArgumentException.ThrowIfNullOrWhiteSpace(directory);
-        
+
         // An invalid name is reported when the host starts.
         Journal = Name is null || NamedSettings.WhyInvalid(Name) is not null ? journal : journal.CopyFor(Name);
         DataDirectory = Path.GetFullPath(directory);

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Runtime.InteropServices;
+using AkkaRaft.EndToEnd.Compatibility;
 using AkkaRaft.EndToEnd.Links;
 using AkkaRaft.EndToEnd.PowerLoss;
 using AkkaRaft.EndToEnd.Replacement;
@@ -36,7 +37,7 @@ internal static class ChaosCommand
         var command = new RootCommand("Runs a cluster of processes, breaks it for a while, and judges what its clients were told.")
         {
             minutes, seed, nodes, clients, journal, folder, ReplaceCommand.Create(), LinksCommand.Create(),
-            PowerLossCommand.Create(),
+            PowerLossCommand.Create(), RecordCommand.Create(),
         };
         command.SetAction(async parsed => await RunAsync(new ChaosOptions
         {
