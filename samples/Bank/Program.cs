@@ -19,6 +19,12 @@ host.Services.AddAkka("bank", akka => akka.WithRaftLogging().WithRaft(_ => new B
     // If all disks are lost, start one host with --restore FILE, and the others as usual.
     raft.BackupDirectory = "backups";
     raft.RestoreFrom = host.Configuration["restore"];
+
+    // With --tls DIRECTORY, the hosts use ca.pem, node1.pem, node1.key and so on from that directory.
+    if (host.Configuration["tls"] is { } tls)
+    {
+        akka.WithRaftTls($"{tls}/ca.pem", $"{tls}/{raft.ServerId}.pem", $"{tls}/{raft.ServerId}.key");
+    }
 }));
 host.Services.AddRaftClient().AddHostedService<Customer>();
 await host.Build().RunAsync();

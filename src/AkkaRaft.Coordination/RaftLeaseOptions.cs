@@ -2,6 +2,7 @@ using System.Globalization;
 using Akka.Actor.Setup;
 using Akka.Hosting;
 using Akka.Hosting.Coordination;
+using AkkaRaft.Settings;
 
 namespace AkkaRaft.Coordination;
 
@@ -49,7 +50,9 @@ public sealed class RaftLeaseOptions : LeaseOptionBase
         Set(builder, "heartbeat-interval", TextOf(RenewalInterval));
         Set(builder, "lease-operation-timeout", TextOf(OperationTimeout));
         Set(builder, "max-clock-drift", MaxClockDrift?.ToString(CultureInfo.InvariantCulture));
-        builder.AddHocon(RaftLeaseConfiguration.DefaultConfig, HoconAddMode.Append);
+        var defaults = DefaultValue.Yielding(RaftLeaseConfiguration.DefaultConfig, () => builder.Configuration.Value);
+        builder.AddHocon(defaults, HoconAddMode.Append);
+        builder.WithActors((system, _) => ChangedSettings.LogOnce(system));
     }
 
     private static string Quoted(string text) => $"\"{text.Replace("\\", "\\\\").Replace("\"", "\\\"")}\"";

@@ -17,8 +17,13 @@ internal sealed class HostFailures
     private readonly SetExitCode _setExitCode;
 
     public HostFailures(ActorSystem system)
+        : this(DependencyResolver.For(system).Resolver.GetService<IServiceProvider>())
     {
-        _services = DependencyResolver.For(system).Resolver.GetService<IServiceProvider>();
+    }
+
+    public HostFailures(IServiceProvider services)
+    {
+        _services = services;
         _lifetime = _services.GetService<IHostApplicationLifetime>();
         _setExitCode = _services.GetService<SetExitCode>() ?? SetFirstExitCode;
     }

@@ -70,6 +70,6 @@ internal static class HostSettings
             .Add($"{tcp}.port", address.Port)
             // With Akka's default, a second process could listen on the same port.
             .Add($"{tcp}.tcp-reuse-addr", false);
-        akka.AddHocon(remoting.ToConfig(), HoconAddMode.Append);
+        akka.AddDefaults(remoting.ToConfig());
     }
 }

@@ -3,6 +3,7 @@ using Akka.Actor;
 using Akka.DependencyInjection;
 using Akka.Event;
 using Akka.Hosting;
+using AkkaRaft.Hosting.Tls;
 using AkkaRaft.Server.Monitoring;
 using AkkaRaft.Server.StateMachine;
 using AkkaRaft.Settings;
@@ -37,6 +38,7 @@ internal sealed class HostedServer(RaftServerOptions options, Type type, Func<IS
     /// <summary>Starts the server, and waits until it has read its journal.</summary>
     public async Task StartAsync(ActorSystem system, IActorRegistry registry, IDependencyResolver resolver)
     {
+        HostedTls.Check(system, isServer: true);
         var host = new HostFailures(system);
         var servers = HostedServers.Of(system);
         var failure = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);

@@ -125,6 +125,7 @@ public static class RaftHostingExtensions
     {
         ArgumentNullException.ThrowIfNull(stateMachine);
         ArgumentNullException.ThrowIfNull(configure);
+        FailedStart.ExitIfUnhandled();
         var options = new RaftServerOptions { Name = name };
         configure(options);
         var server = new HostedServer(options, typeof(TStateMachine), services => stateMachine(services));
@@ -140,7 +141,7 @@ public static class RaftHostingExtensions
         }
 
         options.PutInto(akka);
-        akka.AddHocon(Reference.Value, HoconAddMode.Append);
+        akka.AddDefaults(Reference.Value);
         return akka.WithActors(new ActorStarterWithResolver(server.StartAsync));
     }
 
@@ -152,6 +153,6 @@ public static class RaftHostingExtensions
         configure(options);
         options.ToHocon().PutInto(akka, name);
         HostedServers.Of(akka).AddClient(name, options);
-        return akka.AddHocon(Reference.Value, HoconAddMode.Append);
+        return akka.AddDefaults(Reference.Value);
     }
 }

@@ -28,7 +28,7 @@ internal sealed class RaftLogger : LoggerFactoryLogger
         {
             LogWithFields(log);
         }
-        else if (IsRoutine(log))
+        else if (IsRoutine(log) || IsReportedAtStart(log))
         {
             _raft.LogDebug(log.Cause, "{Remoting}", log.Message);
         }
@@ -46,12 +46,20 @@ internal sealed class RaftLogger : LoggerFactoryLogger
             .. fields.Select(field => KeyValuePair.Create<string, object?>(field.Key, field.Value)),
             new("{OriginalFormat}", log.GetTemplate()),
         ];
-        _raft.Log(LevelOf(log), default, state, log.Cause, (_, _) => log.Message.ToString()!);
+        _raft.Log(LevelOf(log), default, state, IsRefusal(log.Cause) ? null : log.Cause, (_, _) => log.Message.ToString()!);
     }
 
     /// <summary>Whether the event only reports a closed connection or a reconnect. Akka.Remote logs a reconnect as a quarantine.</summary>
     private static bool IsRoutine(LogEvent log) => log.Cause?.GetType().Name == "EndpointDisassociatedException"
         || (log is Warning && $"{log.Message}".Contains("with unknown UID is reported as quarantined", StringComparison.Ordinal));
+
+    /// <summary>Whether Akka reports an unusable port or a server that refuses to run. AkkaRaft reports both itself.</summary>
+    private static bool IsReportedAtStart(LogEvent log) => IsRefusal(log.Cause)
+        || FailedStart.WhyCannotListen(log.Cause) is not null
+        || $"{log.Message}".StartsWith("Remoting error: [Startup failed]", StringComparison.Ordinal);
+
+    /// <summary>Whether the message says all that an operator needs, so that a stack trace would only bury it.</summary>
+    private static bool IsRefusal(Exception? cause) => cause is DataDamagedException or RulesUnsupportedException;
 
     private bool IsRepetition(LogEvent log)
     {

@@ -16,9 +16,10 @@ public static class RaftServiceExtensions
     public static IServiceCollection AddRaftClient(this IServiceCollection services)
     {
         ArgumentNullException.ThrowIfNull(services);
-        services.TryAddSingleton(provider => HostedClients.Create(provider.GetRequiredService<ActorSystem>(), key: null));
+        ActorSystemStart.AddTo(services);
+        services.TryAddSingleton(provider => HostedClients.Create(ActorSystemStart.SystemOf(provider), key: null));
         services.TryAddKeyedSingleton(
-            KeyedService.AnyKey, (provider, key) => HostedClients.Create(provider.GetRequiredService<ActorSystem>(), $"{key}"));
+            KeyedService.AnyKey, (provider, key) => HostedClients.Create(ActorSystemStart.SystemOf(provider), $"{key}"));
         return services;
     }
 
@@ -29,6 +30,7 @@ public static class RaftServiceExtensions
     public static IHealthChecksBuilder AddRaft(this IHealthChecksBuilder checks)
     {
         ArgumentNullException.ThrowIfNull(checks);
+        ActorSystemStart.AddTo(checks.Services);
 
         // The state machines are not known until the AddAkka delegate has run.
         checks.Services.AddOptions<HealthCheckServiceOptions>().Configure<AkkaConfigurationBuilder>((options, akka) =>

@@ -1,19 +1,23 @@
 namespace AkkaRaft.Hosting;
 
 /// <summary>
-/// Thrown at startup if a Raft setting is invalid or the journal is unusable. <see cref="Exception.Message"/> says why, and
-/// <see cref="Exception.InnerException"/> is the cause.
+/// Thrown at startup if a setting is invalid, or if the port, a certificate or the journal is unusable. <see cref="Exception.Message"/>
+/// says why, and <see cref="Exception.InnerException"/> is the cause. If nothing catches it, the process exits with 1.
 /// </summary>
 public sealed class RaftStartException : Exception
 {
-    private readonly bool _isLogged;
-
     internal RaftStartException(string message, Exception cause, bool isLogged)
-        : base(message, cause) => _isLogged = isLogged;
+        : base(message, cause)
+    {
+        IsLogged = isLogged;
+        FailedStart.ExitIfUnhandled();
+    }
+
+    internal bool IsLogged { get; }
 
     /// <summary>
     /// Omits the stack trace if the reason has already been logged. Akka.Hosting, the host and the runtime print this exception four
     /// times in total, and four stack traces would bury the reason.
     /// </summary>
-    public override string ToString() => _isLogged ? $"{GetType()}: see \"Raft cannot start\" in the log." : base.ToString();
+    public override string ToString() => IsLogged ? $"{GetType()}: see \"Raft cannot start\" in the log." : base.ToString();
 }

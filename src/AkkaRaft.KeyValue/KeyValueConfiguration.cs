@@ -1,4 +1,5 @@
 using Akka.Configuration;
+using AkkaRaft.Settings;
 
 namespace AkkaRaft.KeyValue;
 
@@ -8,14 +9,14 @@ public static class KeyValueConfiguration
     internal const string Advice =
         "Create the actor system with KeyValueConfiguration.ClientConfig, or call WithKeyValue() on your own configuration.";
 
-    private static readonly Lazy<Config> Default = new(() => ConfigurationFactory.ParseString(
+    private static readonly Lazy<Config> Default = new(() => DefaultValue.Mark(ConfigurationFactory.ParseString(
         """
         akka.actor {
           serializers.akkaraft-key-value = "AkkaRaft.KeyValue.Wire.KeyValueSerializer, AkkaRaft.KeyValue"
           serialization-bindings { "AkkaRaft.KeyValue.Store.IKeyValueMessage, AkkaRaft.KeyValue" = akkaraft-key-value }
         }
         akka.remote.dot-netty.tcp.maximum-frame-size = 2097152b
-        """).WithFallback(Raft.DefaultConfig));
+        """)).WithFallback(Raft.DefaultConfig));
 
     /// <summary><see cref="Raft.DefaultConfig"/> plus the store's serializer and 2 MiB frames, enough for 1.5 MiB values.</summary>
     public static Config DefaultConfig => Default.Value;

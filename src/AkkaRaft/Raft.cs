@@ -28,7 +28,8 @@ namespace AkkaRaft;
 /// </summary>
 public sealed class Raft
 {
-    private static readonly Lazy<Config> Reference = new(() => ConfigurationFactory.FromResource<Raft>("AkkaRaft.reference.conf"));
+    private static readonly Lazy<Config> Reference = new(() =>
+        DefaultValue.Mark(ConfigurationFactory.FromResource<Raft>("AkkaRaft.reference.conf")));
 
     private static readonly Lazy<Config> Client = new(() => ConfigurationFactory.ParseString(
         """
@@ -218,6 +219,8 @@ public sealed class Raft
     /// <summary>Adds AkkaRaft's defaults and serializers to a system that was created without them.</summary>
     internal static void Prepare(ActorSystem system)
     {
+        // Log first. Defaults that are added to a running system no longer change its remoting.
+        ChangedSettings.LogOnce(system);
         if (!system.Settings.Config.HasPath(GuardedMailbox.Id))
         {
             system.Settings.InjectTopLevelFallback(DefaultConfig);

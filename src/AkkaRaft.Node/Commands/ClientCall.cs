@@ -2,10 +2,10 @@ using System.CommandLine;
 using System.Text.Json;
 using Akka.Actor;
 using AkkaRaft.Core;
+using AkkaRaft.Hosting.Tls;
 using AkkaRaft.KeyValue;
 using AkkaRaft.Node.Commands.Monitoring;
 using AkkaRaft.Node.Hosting;
-using AkkaRaft.Node.Tls;
 using AkkaRaft.Settings;
 using Spectre.Console;
 

@@ -3,8 +3,8 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Akka.Configuration;
 using AkkaRaft.Etcd;
+using AkkaRaft.Hosting.Tls;
 using AkkaRaft.KeyValue.Store;
-using AkkaRaft.Node.Tls;
 using AkkaRaft.Settings;
 
 namespace AkkaRaft.Node.Configuration;

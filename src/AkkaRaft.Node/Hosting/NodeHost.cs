@@ -3,6 +3,7 @@ using System.Runtime;
 using Akka.Actor;
 using Akka.Configuration;
 using AkkaRaft.Diagnostics;
+using AkkaRaft.Hosting.Tls;
 using AkkaRaft.KeyValue;
 using AkkaRaft.Node.Commands;
 using AkkaRaft.Node.Configuration;
@@ -89,7 +90,7 @@ internal static class NodeHost
         {
             // A repaired node knows that its cluster exists, whatever its member list says.
             Join = settings.Join || repair.HasSetAside,
-            Certificates = [.. CertificatesOf(identity, EtcdSettings.In(config))],
+            Certificates = [.. CertificatesOf(EtcdSettings.In(config))],
         };
         var raft = Raft.Start(system, () => new KeyValueStore(), observer?.Observe(prepared) ?? prepared);
         services.Watch(raft);
@@ -123,10 +124,9 @@ internal static class NodeHost
         return ExitCodes.Success;
     }
 
-    /// <summary>The certificates besides the node's own, which the library finds itself.</summary>
-    private static IEnumerable<CertificateInUse> CertificatesOf(TlsIdentity? identity, EtcdSettings? etcd) =>
+    /// <summary>The certificates of the etcd port. The library finds those of remoting itself.</summary>
+    private static IEnumerable<CertificateInUse> CertificatesOf(EtcdSettings? etcd) =>
     [
-        .. identity?.Authorities.Select(each => CertificateInUse.Of($"the CA certificate {each.Subject}", each)) ?? [],
         .. etcd?.Chain.Select(each => CertificateInUse.Of($"the certificate {each.Subject} for etcd clients", each)) ?? [],
         .. etcd?.ClientCas.Select(each => CertificateInUse.Of($"the CA certificate {each.Subject} for etcd clients", each)) ?? [],
     ];

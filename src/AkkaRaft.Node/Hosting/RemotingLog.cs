@@ -6,9 +6,7 @@ namespace AkkaRaft.Node.Hosting;
 /// <summary>Filters out Akka.Remote's log lines about lost connections. The server reports unresponsive members itself.</summary>
 internal static partial class RemotingLog
 {
-    public static LogFilterSetup Filter(params IEnumerable<Regex> more) =>
-        more.Aggregate(new LogFilterBuilder().ExcludeMessageRegex(LostNodes()), (filter, lines) => filter.ExcludeMessageRegex(lines))
-            .Build();
+    public static LogFilterSetup Filter() => new LogFilterBuilder().ExcludeMessageRegex(LostNodes()).Build();
 
     // Matched against the whole log line.
     [GeneratedRegex(

@@ -1,4 +1,5 @@
 using Akka.Configuration;
+using AkkaRaft.Hosting.Tls;
 using AkkaRaft.Node.Configuration;
 
 namespace AkkaRaft.Node.Tls;
@@ -8,7 +9,6 @@ internal static class NodeTls
 {
     private const string Section = "akkaraft.tls";
     private const string HostNameKey = Section + ".validate-host-name";
-    public const string EnableKey = "akka.remote.dot-netty.tcp.enable-ssl";
     private const string MutualKey = "akka.remote.dot-netty.tcp.ssl.require-mutual-authentication";
 
     /// <summary>Returns the configured PEM files, or null if the node uses plaintext or Akka.Remote's own certificate settings.</summary>
@@ -20,9 +20,9 @@ internal static class NodeTls
             return null;
         }
 
-        if (!config.GetBoolean(EnableKey))
+        if (!config.GetBoolean(TlsTransport.EnableKey))
         {
-            throw new RaftConfigurationException(EnableKey, "off", $"it must be on when {Section} is set");
+            throw new RaftConfigurationException(TlsTransport.EnableKey, "off", $"it must be on when {Section} is set");
         }
 
         return new TlsFiles(FileAt("ca"), FileAt("certificate"), FileAt("key"), SwitchReader.Of(config, HostNameKey, byDefault: false));
@@ -38,15 +38,16 @@ internal static class NodeTls
     public static TlsIdentity Load(TlsFiles files, string? host)
     {
         var identity = TlsIdentity.Load(files);
-        var why = CertificateCheck.WhyRefused(identity.Certificate, sent: null, identity, host ?? "")
-            ?? CertificateCheck.WhyRefused(identity.Certificate, sent: null, identity, host: null);
-        if (why is null)
+        try
         {
+            identity.RequireAccepted(host ?? "");
+            identity.RequireAccepted(host: null);
             return identity;
         }
-
-        identity.Dispose();
-        throw new TlsFileException(
-            files.Certificate!, $"peers refuse a node that {why}", $"a certificate issued for this node by the CA in '{files.Ca.Path}'");
+        catch (TlsFileException)
+        {
+            identity.Dispose();
+            throw;
+        }
     }
 }

@@ -10,6 +10,7 @@ namespace AkkaRaft.Diagnostics;
 /// <summary>The validity of a TLS certificate that the process has loaded. <c>Role</c> says what it is for: "the CA certificate".</summary>
 internal sealed record CertificateInUse(string Role, DateTimeOffset NotBefore, DateTimeOffset NotAfter)
 {
+    public const string OwnRole = "the node's certificate";
     private const string TlsKey = "akka.remote.dot-netty.tcp.enable-ssl";
     private const string Section = "akka.remote.dot-netty.tcp.ssl.certificate";
     private static readonly TimeSpan LongestNotice = TimeSpan.FromDays(30);
@@ -19,16 +20,20 @@ internal sealed record CertificateInUse(string Role, DateTimeOffset NotBefore, D
     /// <summary>Returns Akka.Remote's certificate, unless TLS is off or the certificate is in the machine's store.</summary>
     public static IEnumerable<CertificateInUse> OfRemoting(ActorSystem system)
     {
-        const string role = "the node's certificate";
         var config = system.Settings.Config;
         if (!config.GetBoolean(TlsKey))
         {
             return [];
         }
 
+        if (system.Settings.Setup.Get<RemotingCertificates>() is { HasValue: true } known)
+        {
+            return known.Value.All;
+        }
+
         if (system.Settings.Setup.Get<DotNettySslSetup>() is { HasValue: true } setup)
         {
-            return [Of(role, setup.Value.Certificate)];
+            return [Of(OwnRole, setup.Value.Certificate)];
         }
 
         if (config.GetString($"{Section}.path") is not { Length: > 0 } path)
@@ -39,7 +44,7 @@ internal sealed record CertificateInUse(string Role, DateTimeOffset NotBefore, D
         try
         {
             using var certificate = X509CertificateLoader.LoadPkcs12FromFile(path, config.GetString($"{Section}.password"));
-            return [Of(role, certificate)];
+            return [Of(OwnRole, certificate)];
         }
         catch (CryptographicException failure)
         {

@@ -22,8 +22,7 @@ internal sealed class ReplyBatcher(RaftSettings settings, IActorRef sender)
         var maxBytes = Math.Min(frame, settings.MaxAnswerBytes);
         if (answer is ResultAnswer result && answer.SizeBytes > maxBytes)
         {
-            answer = new NoResultAnswer(0, result.Index, $"the result has {answer.SizeBytes} bytes, but only {maxBytes} fit into "
-                + (frame < settings.MaxAnswerBytes ? $"the client's frame: raise its {SettingsChecks.FrameKey}" : "a frame"));
+            answer = FrameLimit.Exceeded(result, maxBytes, isClients: frame < settings.MaxAnswerBytes);
         }
         else if (answer is NoResultAnswer failed && answer.SizeBytes > maxBytes)
         {

@@ -8,6 +8,7 @@ using Akka.Serialization;
 using AkkaRaft.Core;
 using AkkaRaft.Core.Log;
 using AkkaRaft.Messages;
+using AkkaRaft.Settings;
 using AkkaRaft.Wire.Json;
 
 namespace AkkaRaft.Wire;
@@ -47,9 +48,7 @@ internal sealed class PayloadCodec(ActorSystem system, bool allowJson)
         try
         {
             var answer = new ResultAnswer(0, index, result is null ? null : EncodeResult(result, request));
-            return answer.SizeBytes <= maxBytes
-                ? answer
-                : new NoResultAnswer(0, index, $"the result has {answer.SizeBytes} bytes, but only {maxBytes} fit into a frame");
+            return answer.SizeBytes <= maxBytes ? answer : FrameLimit.Exceeded(answer, maxBytes, isClients: false);
         }
         catch (SerializationException cause)
         {

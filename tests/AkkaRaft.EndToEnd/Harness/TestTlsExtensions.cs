@@ -1,4 +1,4 @@
-using AkkaRaft.Node.Tls;
+using AkkaRaft.Hosting.Tls;
 using AkkaRaft.Testing;
 
 namespace AkkaRaft.EndToEnd.Harness;

@@ -1,3 +1,4 @@
+using AkkaRaft.Hosting.Tls;
 using AkkaRaft.Node.Configuration;
 using AkkaRaft.Node.Hosting;
 using AkkaRaft.Node.Tls;

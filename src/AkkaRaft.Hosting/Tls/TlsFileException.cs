@@ -1,6 +1,6 @@
-namespace AkkaRaft.Node.Tls;
+namespace AkkaRaft.Hosting.Tls;
 
-/// <summary>A PEM file cannot be used. The message names the setting or option that refers to it.</summary>
+/// <summary>A certificate or key file cannot be used. The message names the setting or option that refers to it.</summary>
 internal sealed class TlsFileException(TlsFile file, string problem, string expected, Exception? cause = null)
     : Exception($"{file.Name} is '{file.Path}', but {problem}. Use {expected}.", cause)
 {

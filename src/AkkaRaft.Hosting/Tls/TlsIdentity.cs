@@ -1,7 +1,7 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 
-namespace AkkaRaft.Node.Tls;
+namespace AkkaRaft.Hosting.Tls;
 
 /// <summary>This process's certificate and the CAs that it trusts. The machine's certificate store is not used.</summary>
 internal sealed record TlsIdentity(X509Certificate2Collection Authorities, X509Certificate2 Certificate, TlsFiles Files) : IDisposable
@@ -14,8 +14,24 @@ internal sealed record TlsIdentity(X509Certificate2Collection Authorities, X509C
 
     public static TlsIdentity Load(TlsFiles files) => new(
         ReadCertificates(files.Ca, "a PEM file with one or more CA certificates"),
-        files is { Certificate: { } certificate, Key: { } key } ? ReadWithKey(certificate, key) : Placeholder(),
+        files switch
+        {
+            { Certificate: { } certificate, Key: { } key } => ReadWithKey(certificate, key, files.Password),
+            { Certificate: { } certificate } => ReadPfx(certificate, files.Password),
+            _ => Placeholder(),
+        },
         files);
+
+    /// <summary>Throws if peers that trust the same CA would refuse this certificate.</summary>
+    /// <param name="host">The name under which peers connect to this process, or null to check its outgoing connections.</param>
+    public void RequireAccepted(string? host)
+    {
+        if (CertificateCheck.WhyRefused(Certificate, sent: null, this, host) is { } why)
+        {
+            var expected = $"a certificate issued for this node by the CA in '{Files.Ca.Path}'";
+            throw new TlsFileException(Files.Certificate!, $"peers refuse a node that {why}", expected);
+        }
+    }
 
     public void Dispose()
     {
@@ -40,27 +56,31 @@ internal sealed record TlsIdentity(X509Certificate2Collection Authorities, X509C
         }
     }
 
-    private static X509Certificate2 ReadWithKey(TlsFile file, TlsFile keyFile)
+    private static X509Certificate2 ReadWithKey(TlsFile file, TlsFile keyFile, string? password)
     {
         const string expectedKey = "a PEM file with the certificate's unencrypted key";
         using var bare = ReadCertificates(file, "a PEM file with a certificate")[0];
-        if (CertificateCheck.WhyNotToday(bare) is { } why)
-        {
-            throw new TlsFileException(file, $"the certificate {why}", "a certificate that is valid today");
-        }
-
+        RequireValidToday(file, bare);
         var key = TextOf(keyFile, expectedKey);
-        if (key.Contains("ENCRYPTED", StringComparison.Ordinal))
+        var isEncrypted = key.Contains("ENCRYPTED", StringComparison.Ordinal);
+        if (isEncrypted && password is null)
         {
             throw new TlsFileException(keyFile, "the key is encrypted", expectedKey);
         }
 
         try
         {
-            using var whole = X509Certificate2.CreateFromPem(bare.ExportCertificatePem(), key);
+            using var whole = isEncrypted
+                ? X509Certificate2.CreateFromEncryptedPem(bare.ExportCertificatePem(), key, password)
+                : X509Certificate2.CreateFromPem(bare.ExportCertificatePem(), key);
 
             // Reload the certificate through PKCS #12, because Windows cannot use an in-memory key for TLS.
             return X509CertificateLoader.LoadPkcs12(whole.Export(X509ContentType.Pkcs12), password: null);
+        }
+        catch (CryptographicException failure) when (isEncrypted)
+        {
+            var problem = $"the password is wrong, or it is not the key of the certificate in '{file.Path}'";
+            throw new TlsFileException(keyFile, problem, "the certificate's key in PKCS #8 format, and its password", failure);
         }
         catch (Exception failure) when (failure is CryptographicException or ArgumentException)
         {
@@ -71,11 +91,39 @@ internal sealed record TlsIdentity(X509Certificate2Collection Authorities, X509C
         }
     }
 
-    private static string TextOf(TlsFile file, string expected)
+    private static X509Certificate2 ReadPfx(TlsFile file, string? password)
+    {
+        const string expected = "a PFX file with the certificate and its key, or a PEM file together with a key file";
+        X509Certificate2 certificate;
+        try
+        {
+            certificate = X509CertificateLoader.LoadPkcs12(Read(file, expected, File.ReadAllBytes), password);
+        }
+        catch (CryptographicException failure)
+        {
+            var problem = $"it is not a PFX file, or {(password is null ? "it needs a password" : "the password is wrong")}";
+            throw new TlsFileException(file, problem, expected, failure);
+        }
+
+        RequireValidToday(file, certificate);
+        return certificate.HasPrivateKey ? certificate : throw new TlsFileException(file, "the file contains no key", expected);
+    }
+
+    private static void RequireValidToday(TlsFile file, X509Certificate2 certificate)
+    {
+        if (CertificateCheck.WhyNotToday(certificate) is { } why)
+        {
+            throw new TlsFileException(file, $"the certificate {why}", "a certificate that is valid today");
+        }
+    }
+
+    private static string TextOf(TlsFile file, string expected) => Read(file, expected, File.ReadAllText);
+
+    private static T Read<T>(TlsFile file, string expected, Func<string, T> read)
     {
         try
         {
-            return File.ReadAllText(file.Path);
+            return read(file.Path);
         }
         catch (Exception cause) when (cause is IOException or UnauthorizedAccessException or NotSupportedException or ArgumentException)
         {
@@ -94,8 +142,17 @@ internal sealed record TlsIdentity(X509Certificate2Collection Authorities, X509C
     }
 }
 
-/// <summary>The PEM files for TLS. The CA file holds several certificates while the CA is being rotated.</summary>
-internal sealed record TlsFiles(TlsFile Ca, TlsFile? Certificate, TlsFile? Key, bool ValidateHostName);
+/// <summary>
+/// The files for TLS. The CA file holds several certificates while the CA is being rotated. A certificate without a key file is a PFX file.
+/// </summary>
+internal sealed record TlsFiles(TlsFile Ca, TlsFile? Certificate, TlsFile? Key, bool ValidateHostName)
+{
+    /// <summary>The password of the PFX file or of the key.</summary>
+    public string? Password { get; init; }
+
+    /// <summary>Leaves out the password.</summary>
+    public override string ToString() => $"{Certificate?.Path}, signed by {Ca.Path}";
+}
 
 /// <summary>A path and the setting or option that it came from.</summary>
 internal sealed record TlsFile(string Name, string Path);

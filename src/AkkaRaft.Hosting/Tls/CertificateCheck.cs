@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Security.Cryptography.X509Certificates;
 
-namespace AkkaRaft.Node.Tls;
+namespace AkkaRaft.Hosting.Tls;
 
 /// <summary>Validates certificates against the configured CAs, and says in words what is wrong.</summary>
 internal static class CertificateCheck

@@ -4,10 +4,10 @@ using System.Text.RegularExpressions;
 using Akka.Actor;
 using Akka.Event;
 
-namespace AkkaRaft.Node.Tls;
+namespace AkkaRaft.Hosting.Tls;
 
 /// <summary>Logs one line per refused TLS connection, in place of Akka.Remote's stack traces and byte dumps.</summary>
-internal sealed partial class TlsLog
+internal sealed partial class TlsLog(ActorSystem system)
 {
     private const int MaxRemembered = 256;
     private static readonly TimeSpan Quiet = TimeSpan.FromSeconds(10);
@@ -19,11 +19,12 @@ internal sealed partial class TlsLog
     private static readonly TimeSpan EchoOfRefusal = TimeSpan.FromSeconds(1);
 
     private readonly ConcurrentDictionary<string, long> _writtenAt = new();
+    private readonly ILoggingAdapter _log = Logging.GetLogger(system, typeof(TlsLog));
 
     /// <summary>Starts one second in the past, so that the first event is not taken for an echo.</summary>
     private long _refusedOutgoingAt = Stopwatch.GetTimestamp() - Stopwatch.Frequency;
 
-    public void Refused(ILoggingAdapter log, string peer, bool isOutgoing, string why)
+    public void Refused(string peer, bool isOutgoing, string why)
     {
         var now = Stopwatch.GetTimestamp();
         if (isOutgoing && why == Unfinished && Stopwatch.GetElapsedTime(Volatile.Read(ref _refusedOutgoingAt), now) < EchoOfRefusal)
@@ -49,18 +50,36 @@ internal sealed partial class TlsLog
         }
 
         _writtenAt[what] = now;
-        log.Warning("Refused a TLS connection {0} {1}: it {2}.", isOutgoing ? "to" : "from", peer, why);
+        _log.Warning("Refused a TLS connection {Direction} {Peer}: it {Why}.", isOutgoing ? "to" : "from", peer, why);
     }
 
-    /// <summary>Logs connections that Akka.Remote refuses before it validates a certificate.</summary>
-    public void ListenIn(ActorSystem system) =>
-        ((ExtendedActorSystem)system).SystemActorOf(Props.Create(() => new Listener(this)), "akkaraft-tls-log");
+    /// <summary>Handles a log event of Akka's transport. These events are its only report of a failed handshake.</summary>
+    public void Translate(LogEvent line)
+    {
+        var text = $"{line.Message}";
+        if (!OwnLines().IsMatch($"{text} {line.Cause}"))
+        {
+            system.EventStream.Publish(line);
+        }
+
+        var match = Peer().Match(text);
+        if (line is not (Warning or Error) || !match.Success)
+        {
+            return;
+        }
+
+        var why = match.Groups["anonymous"].Success ? "presents no certificate" : WhyFailed((line as Error)?.Cause);
+        if (why is not null)
+        {
+            Refused(match.Groups["remote"].Value, isOutgoing: line.LogSource.Contains("Client", StringComparison.Ordinal), why);
+        }
+    }
 
     [GeneratedRegex(
         "(TLS handshake failed on (channel|outbound)|Rejected incoming connection from .* due to TLS handshake|TLS exception on channel"
         + "|Error caught channel .*NotSslRecord|Mutual TLS required but)",
         RegexOptions.Singleline | RegexOptions.CultureInvariant)]
-    public static partial Regex OwnLines();
+    private static partial Regex OwnLines();
 
     [GeneratedRegex(@"^(?<anonymous>Mutual TLS required but) .* from (?<remote>\S+)|->(?<remote>\S+)\]\(Id=")]
     private static partial Regex Peer();
@@ -75,37 +94,4 @@ internal sealed partial class TlsLog
         _ when cause.Message.Contains("RemoteCertificateValidationCallback", StringComparison.Ordinal) => null,
         _ => $"failed the handshake ({CertificateCheck.OneLine(cause.Message)})",
     };
-
-    /// <summary>Reads Akka.Remote's log events, which are its only report of a failed handshake.</summary>
-    private sealed class Listener(TlsLog refusals) : UntypedActor
-    {
-        private readonly ILoggingAdapter _log = Logging.GetLogger(Context.System, typeof(TlsLog));
-
-        protected override void PreStart()
-        {
-            Context.System.EventStream.Subscribe(Self, typeof(Warning));
-            Context.System.EventStream.Subscribe(Self, typeof(Error));
-        }
-
-        protected override void OnReceive(object message)
-        {
-            if (message is not LogEvent line || !line.LogSource.StartsWith("Tcp", StringComparison.Ordinal))
-            {
-                return;
-            }
-
-            var match = Peer().Match($"{line.Message}");
-            if (!match.Success)
-            {
-                return;
-            }
-
-            var why = match.Groups["anonymous"].Success ? "presents no certificate" : WhyFailed((line as Error)?.Cause);
-            if (why is not null)
-            {
-                var isOutgoing = line.LogSource.Contains("Client", StringComparison.Ordinal);
-                refusals.Refused(_log, match.Groups["remote"].Value, isOutgoing, why);
-            }
-        }
-    }
 }
