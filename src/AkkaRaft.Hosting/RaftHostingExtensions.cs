@@ -136,7 +136,7 @@ public static class RaftHostingExtensions
 
         if (typeof(TStateMachine).GetCustomAttribute<DefaultConfigAttribute>() is { } needed)
         {
-            akka.AddHocon(needed.Config, HoconAddMode.Append);
+            akka.AddDefaults(needed.Config);
             new HoconLines().Add(NamedSettings.NameKeyOf(typeof(TStateMachine)), name).PutInto(akka);
         }
 
