@@ -26,9 +26,8 @@ internal sealed record HttpSettings(IPAddress Address, int Port)
     private static IPAddress AddressIn(Config config)
     {
         var host = config.HasPath(HostKey) ? config.GetString(HostKey) : "127.0.0.1";
-        const string expected =
-            "a loopback address is expected (127.0.0.1 or ::1), because the port has no authentication. For remote access, use a proxy";
-        return IPAddress.TryParse(host == "localhost" ? "127.0.0.1" : host, out var address) && IPAddress.IsLoopback(address)
+        const string expected = "an IP address is expected, such as 127.0.0.1 or the pod's address. The port has no authentication";
+        return IPAddress.TryParse(host == "localhost" ? "127.0.0.1" : host, out var address)
             ? address
             : throw new RaftConfigurationException(HostKey, $"'{host}'", expected);
     }

@@ -6,8 +6,10 @@ namespace AkkaRaft.EndToEnd.Harness;
 public enum SystemPackage
 {
     Chromium,
+    DockerCompose,
     Etcd,
     Etcd3Gateway,
+    KubeApiServer,
     Mount,
     Patroni,
     PostgreSql,
@@ -52,6 +54,8 @@ internal static class SystemPackages
     public static string? WhySkipped(SystemPackage package) =>
         IsThere(package) || Environment.GetEnvironmentVariable("AKKARAFT_TEST_ALL") is { Length: > 0 } ? null : package switch
         {
+            SystemPackage.DockerCompose => "docker-compose is not on the PATH (conda-forge: docker-compose).",
+            SystemPackage.KubeApiServer => "kube-apiserver is not on the PATH (conda-forge: kubernetes-server).",
             SystemPackage.Etcd => "etcd 3.4 is not installed (Debian: apt-get install etcd-server etcd-client python3).",
             SystemPackage.Etcd3Gateway => "etcd3gw is not installed (Debian: apt-get install python3-etcd3gw python3-oslotest).",
             SystemPackage.Patroni => "Patroni is not installed (Debian: apt-get install patroni python3-etcd postgresql etcd-client).",
@@ -65,6 +69,8 @@ internal static class SystemPackages
     public static bool IsThere(SystemPackage package) => package switch
     {
         SystemPackage.Chromium => Browser is not null,
+        SystemPackage.DockerCompose => Find("docker-compose") is not null,
+        SystemPackage.KubeApiServer => Find("kube-apiserver") is not null,
         SystemPackage.Etcd => HasEtcd34() && Find("etcdctl") is not null && File.Exists(Python),
         SystemPackage.Etcd3Gateway => HasModule("etcd3gw") && HasModule("oslotest"),
         SystemPackage.Mount => CanMount.Value,

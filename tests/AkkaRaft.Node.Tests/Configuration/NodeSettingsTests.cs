@@ -46,14 +46,16 @@ public sealed class NodeSettingsTests
     }
 
     [Fact]
-    public void A_node_serves_HTTP_on_loopback_alone()
+    public void A_node_serves_HTTP_on_loopback_unless_it_is_given_an_address()
     {
         Assert.Null(HttpSettings.In(File("akkaraft.http.hostname=::1").Config));
         Assert.Null(HttpSettings.In(File("akkaraft.http.port=0").Config));
         Assert.Equal("127.0.0.1", HttpSettings.In(File("akkaraft.http.port=8080").Config)!.Address.ToString());
+        var ofPod = HttpSettings.In(File("akkaraft.http.port=8080", "akkaraft.http.hostname=10.1.2.3").Config);
+        Assert.Equal("10.1.2.3", ofPod!.Address.ToString());
         var message = Assert.Throws<NodeConfigurationException>(
-            () => NodeSettings.Load(File("akkaraft.http.port=8080", "akkaraft.http.hostname=0.0.0.0"))).Message;
-        Assert.Contains("akkaraft.http.hostname is '0.0.0.0', but a loopback address is expected", message);
+            () => NodeSettings.Load(File("akkaraft.http.port=8080", "akkaraft.http.hostname=node1"))).Message;
+        Assert.Contains("akkaraft.http.hostname is 'node1', but an IP address is expected", message);
     }
 
     [Theory]

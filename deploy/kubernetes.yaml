@@ -1,0 +1,131 @@
+# Three akkaraft nodes. They need the image of deploy/Dockerfile and the secret akkaraft-tls; see docs/guide/deployment.md.
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: akkaraft
+data:
+  node.conf: |
+    include "tls.conf"
+    akka-raft.cluster-id = akkaraft
+    akka-raft.members = [
+      { id = akkaraft-0, address = "akkaraft-0.akkaraft:4051" }
+      { id = akkaraft-1, address = "akkaraft-1.akkaraft:4051" }
+      { id = akkaraft-2, address = "akkaraft-2.akkaraft:4051" }
+    ]
+    akka.remote.dot-netty.tcp.port = 4051
+    akkaraft {
+      data-directory = "/var/lib/akkaraft/data"
+      tls { ca = "/etc/tls/ca.crt", certificate = "/etc/tls/tls.crt", key = "/etc/tls/tls.key" }
+      http.port = 9101
+      etcd { port = 2379, trusted-ca-file = "/etc/tls/ca.crt", cert-file = "/etc/tls/tls.crt", key-file = "/etc/tls/tls.key" }
+    }
+---
+# Gives each pod the name POD.akkaraft.
+apiVersion: v1
+kind: Service
+metadata:
+  name: akkaraft
+spec:
+  clusterIP: None
+  # A pod is ready only after an election, and the pods must find each other to hold one.
+  publishNotReadyAddresses: true
+  selector: { app.kubernetes.io/name: akkaraft }
+  ports:
+    - { name: raft, port: 4051, targetPort: raft }
+---
+# Sends clients only to pods that are ready.
+apiVersion: v1
+kind: Service
+metadata:
+  name: akkaraft-client
+spec:
+  selector: { app.kubernetes.io/name: akkaraft }
+  ports:
+    - { name: etcd, port: 2379, targetPort: etcd }
+---
+# Draining machines never takes away the majority.
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: akkaraft
+spec:
+  maxUnavailable: 1
+  selector:
+    matchLabels: { app.kubernetes.io/name: akkaraft }
+---
+apiVersion: apps/v1
+kind: StatefulSet
+metadata:
+  name: akkaraft
+spec:
+  serviceName: akkaraft
+  # Changing this number does not change the members. See docs/guide/deployment.md.
+  replicas: 3
+  # A new cluster forms only when all members run.
+  podManagementPolicy: Parallel
+  selector:
+    matchLabels: { app.kubernetes.io/name: akkaraft }
+  template:
+    metadata:
+      labels: { app.kubernetes.io/name: akkaraft }
+    spec:
+      automountServiceAccountToken: false
+      terminationGracePeriodSeconds: 30
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 1654
+        fsGroup: 1654
+        # By default, each start would open the data files to the group.
+        fsGroupChangePolicy: OnRootMismatch
+        seccompProfile: { type: RuntimeDefault }
+      affinity:
+        podAntiAffinity:
+          preferredDuringSchedulingIgnoredDuringExecution:
+            - weight: 100
+              podAffinityTerm:
+                topologyKey: kubernetes.io/hostname
+                labelSelector:
+                  matchLabels: { app.kubernetes.io/name: akkaraft }
+      containers:
+        - name: akkaraft
+          image: akkaraft:0.1.0
+          env:
+            - { name: POD_NAME, valueFrom: { fieldRef: { fieldPath: metadata.name } } }
+            - { name: POD_IP, valueFrom: { fieldRef: { fieldPath: status.podIP } } }
+          args:
+            - node
+            - --config=/etc/akkaraft/node.conf
+            - --id=$(POD_NAME)
+            - --set=akka.remote.dot-netty.tcp.hostname=$(POD_IP)
+            - --set=akka.remote.dot-netty.tcp.public-hostname=$(POD_NAME).akkaraft
+            - --set=akkaraft.http.hostname=$(POD_IP)
+            - --set=akkaraft.etcd.hostname=$(POD_IP)
+            - --set=akkaraft.etcd.advertise-url=https://$(POD_NAME).akkaraft:2379
+          ports:
+            - { name: raft, containerPort: 4051 }
+            - { name: etcd, containerPort: 2379 }
+            - { name: http, containerPort: 9101 }
+          startupProbe: { httpGet: { path: /livez, port: http }, periodSeconds: 2, timeoutSeconds: 3, failureThreshold: 60 }
+          livenessProbe: { httpGet: { path: /livez, port: http }, periodSeconds: 10, timeoutSeconds: 3, failureThreshold: 3 }
+          readinessProbe: { httpGet: { path: /readyz, port: http }, periodSeconds: 5, timeoutSeconds: 3 }
+          # There is no CPU limit, because throttling delays heartbeats.
+          resources:
+            requests: { cpu: 500m, memory: 1Gi }
+            limits: { memory: 1Gi }
+          securityContext:
+            allowPrivilegeEscalation: false
+            capabilities: { drop: [ALL] }
+          volumeMounts:
+            - { name: data, mountPath: /var/lib/akkaraft }
+            - { name: tls, mountPath: /etc/tls, readOnly: true }
+            - { name: config, mountPath: /etc/akkaraft, readOnly: true }
+      volumes:
+        - { name: tls, secret: { secretName: akkaraft-tls } }
+        - { name: config, configMap: { name: akkaraft } }
+  volumeClaimTemplates:
+    - metadata:
+        name: data
+      spec:
+        accessModes: [ReadWriteOnce]
+        resources:
+          requests: { storage: 10Gi }

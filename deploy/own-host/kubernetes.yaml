@@ -1,0 +1,106 @@
+# Three hosts of samples/WebCounter. They need its image and the secret counter-tls; see docs/guide/deployment.md.
+# Gives each pod the name POD.counter.
+apiVersion: v1
+kind: Service
+metadata:
+  name: counter
+spec:
+  clusterIP: None
+  # A pod is ready only after an election, and the pods must find each other to hold one.
+  publishNotReadyAddresses: true
+  selector: { app.kubernetes.io/name: counter }
+  ports:
+    - { name: raft, port: 5001, targetPort: raft }
+---
+# Sends clients only to pods that are ready.
+apiVersion: v1
+kind: Service
+metadata:
+  name: counter-client
+spec:
+  selector: { app.kubernetes.io/name: counter }
+  ports:
+    - { name: http, port: 8080, targetPort: http }
+---
+# Draining machines never takes away the majority.
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: counter
+spec:
+  maxUnavailable: 1
+  selector:
+    matchLabels: { app.kubernetes.io/name: counter }
+---
+apiVersion: apps/v1
+kind: StatefulSet
+metadata:
+  name: counter
+spec:
+  serviceName: counter
+  # Changing this number does not change the members. See docs/guide/deployment.md.
+  replicas: 3
+  # A new cluster forms only when all members run.
+  podManagementPolicy: Parallel
+  selector:
+    matchLabels: { app.kubernetes.io/name: counter }
+  template:
+    metadata:
+      labels: { app.kubernetes.io/name: counter }
+    spec:
+      automountServiceAccountToken: false
+      terminationGracePeriodSeconds: 30
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 1654
+        fsGroup: 1654
+        # By default, each start would open the data files to the group.
+        fsGroupChangePolicy: OnRootMismatch
+        seccompProfile: { type: RuntimeDefault }
+      affinity:
+        podAntiAffinity:
+          preferredDuringSchedulingIgnoredDuringExecution:
+            - weight: 100
+              podAffinityTerm:
+                topologyKey: kubernetes.io/hostname
+                labelSelector:
+                  matchLabels: { app.kubernetes.io/name: counter }
+      containers:
+        - name: counter
+          image: counter:0.1.0
+          env:
+            - { name: POD_NAME, valueFrom: { fieldRef: { fieldPath: metadata.name } } }
+            - { name: POD_IP, valueFrom: { fieldRef: { fieldPath: status.podIP } } }
+            - { name: ASPNETCORE_URLS, value: "http://0.0.0.0:8080" }
+            - { name: Raft__ServerId, value: $(POD_NAME) }
+            - name: Raft__Members
+              value: counter-0=counter-0.counter:5001,counter-1=counter-1.counter:5001,counter-2=counter-2.counter:5001
+            - { name: Raft__BindAddress, value: $(POD_IP) }
+            - { name: Raft__PublicName, value: $(POD_NAME).counter }
+            - { name: Raft__Data, value: /var/lib/counter/data }
+            - { name: Raft__Tls, value: /etc/tls }
+          ports:
+            - { name: raft, containerPort: 5001 }
+            - { name: http, containerPort: 8080 }
+          startupProbe: { httpGet: { path: /livez, port: http }, periodSeconds: 2, timeoutSeconds: 3, failureThreshold: 60 }
+          livenessProbe: { httpGet: { path: /livez, port: http }, periodSeconds: 10, timeoutSeconds: 3, failureThreshold: 3 }
+          readinessProbe: { httpGet: { path: /readyz, port: http }, periodSeconds: 5, timeoutSeconds: 3 }
+          # There is no CPU limit, because throttling delays heartbeats.
+          resources:
+            requests: { cpu: 500m, memory: 1Gi }
+            limits: { memory: 1Gi }
+          securityContext:
+            allowPrivilegeEscalation: false
+            capabilities: { drop: [ALL] }
+          volumeMounts:
+            - { name: data, mountPath: /var/lib/counter }
+            - { name: tls, mountPath: /etc/tls, readOnly: true }
+      volumes:
+        - { name: tls, secret: { secretName: counter-tls } }
+  volumeClaimTemplates:
+    - metadata:
+        name: data
+      spec:
+        accessModes: [ReadWriteOnce]
+        resources:
+          requests: { storage: 10Gi }

@@ -1,0 +1,96 @@
+using System.Net.Http.Headers;
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+using System.Text.Json.Nodes;
+using AkkaRaft.Testing;
+
+namespace AkkaRaft.EndToEnd.Harness;
+
+/// <summary>A real kube-apiserver on loopback, with a client that may do everything. No controller or kubelet runs.</summary>
+internal sealed class KubeApiServer : IDisposable
+{
+    private readonly TemporaryFolder _folder = new();
+    private readonly RunningProgram _process;
+
+    private KubeApiServer(IEnumerable<string> etcdUrls, string[] flags)
+    {
+        using var authority = new TestAuthority("the CA of kube-apiserver");
+        authority.Issue(_folder.Path, "server");
+        using var accounts = RSA.Create(2048);
+        _folder.File("accounts.key", accounts.ExportRSAPrivateKeyPem());
+        var token = RandomNumberGenerator.GetHexString(32);
+        _folder.File("tokens", $"{token},admin,1,system:masters\n");
+        var port = Ports.Free(1)[0];
+        _process = new RunningProgram(
+            _folder.Path,
+            [
+                "kube-apiserver", $"--etcd-servers={string.Join(',', etcdUrls)}", "--bind-address=127.0.0.1", $"--secure-port={port}",
+                "--tls-cert-file=server.pem", "--tls-private-key-file=server.key", "--token-auth-file=tokens", "--authorization-mode=RBAC",
+                "--service-account-key-file=accounts.key", "--service-account-signing-key-file=accounts.key",
+                "--service-account-issuer=https://127.0.0.1", "--service-cluster-ip-range=10.0.0.0/24",
+
+                // This address is only stored, in an object that must not hold a loopback address. It is reserved for documentation.
+                "--advertise-address=192.0.2.1",
+                .. flags,
+            ]);
+
+        var trust = new X509ChainPolicy { TrustMode = X509ChainTrustMode.CustomRootTrust, RevocationMode = X509RevocationMode.NoCheck };
+        trust.CustomTrustStore.ImportFromPem(authority.Pem);
+        Http = new HttpClient(new SocketsHttpHandler { SslOptions = { CertificateChainPolicy = trust } })
+        {
+            BaseAddress = new Uri($"https://127.0.0.1:{port}"),
+            DefaultRequestHeaders = { Authorization = new AuthenticationHeaderValue("Bearer", token) },
+        };
+    }
+
+    /// <summary>A client for paths such as <c>/api/v1/namespaces</c>.</summary>
+    public HttpClient Http { get; }
+
+    /// <summary>Starts the server on an empty store with the etcd API, and waits until it is ready.</summary>
+    public static async Task<KubeApiServer> StartAsync(IEnumerable<string> etcdUrls, params string[] flags)
+    {
+        var server = new KubeApiServer(etcdUrls, flags);
+        try
+        {
+            await server._process.UntilAsync("kube-apiserver is ready", server.IsReadyAsync);
+            return server;
+        }
+        catch
+        {
+            server.Dispose();
+            throw;
+        }
+    }
+
+    /// <summary>Creates an object from YAML or JSON, and returns it as stored.</summary>
+    /// <exception cref="HttpRequestException">The server refused the object or warned about it. Unknown fields are refused.</exception>
+    public async Task<JsonNode> CreateAsync(string collection, string yaml)
+    {
+        using var content = new StringContent(yaml, new MediaTypeHeaderValue("application/yaml"));
+        using var response = await Http.PostAsync($"{collection}?fieldValidation=Strict", content);
+        var text = await response.Content.ReadAsStringAsync();
+        return response.IsSuccessStatusCode && response.Headers.Warning.Count == 0
+            ? JsonNode.Parse(text)!
+            : throw new HttpRequestException($"{collection}: {response.Headers.Warning} {text}", inner: null, response.StatusCode);
+    }
+
+    public void Dispose()
+    {
+        Http.Dispose();
+        _process.Dispose();
+        _folder.Dispose();
+    }
+
+    private async Task<bool> IsReadyAsync()
+    {
+        try
+        {
+            using var response = await Http.GetAsync("/readyz");
+            return response.IsSuccessStatusCode;
+        }
+        catch (HttpRequestException failure) when (failure.HttpRequestError == HttpRequestError.ConnectionError)
+        {
+            return false;
+        }
+    }
+}
