@@ -1,8 +1,8 @@
 using Akka.Configuration;
+using AkkaRaft.Hosting.Tls;
 using AkkaRaft.Node.Commands;
 using AkkaRaft.Node.Configuration;
 using AkkaRaft.Node.Hosting;
-using AkkaRaft.Node.Tls;
 using AkkaRaft.Server.Repair;
 using AkkaRaft.Settings;
 
