@@ -35,6 +35,7 @@ internal sealed class ClusterConnection(ActorSystem system, TlsIdentity? identit
               remote {
                 untrusted-mode = on
                 retry-gate-closed-for = 200 ms
+                handshake-timeout = 3 s
                 dot-netty.tcp { hostname = "127.0.0.1", port = 0, enable-ssl = {{(identity is null ? "off" : "on")}} }
               }
             }

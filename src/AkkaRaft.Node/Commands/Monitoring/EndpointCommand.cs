@@ -18,7 +18,7 @@ internal static class EndpointCommand
         var endpoints = await Task.WhenAll(call.Contacts.Select(async path =>
         {
             var asked = Stopwatch.GetTimestamp();
-            var status = await StatusReport.AskAsync(client, path);
+            var status = await StatusReport.ReachAsync(client, path, call.ConnectPatience);
 
             // The status request also opens the connection. Leave that out of the time of a node that answers.
             var start = status is null ? asked : Stopwatch.GetTimestamp();

@@ -8,16 +8,15 @@ internal static class StatusCommand
 {
     public static Command Create() => ClientCall.Define("status", "Shows the status of each node.", [], async call =>
     {
-        var client = call.Client;
         var waited = Stopwatch.StartNew();
         NodeReport[] reports;
         do
         {
-            reports = await AskAsync(client, call.Contacts);
+            reports = await AskAsync(call, call.Contacts);
         }
         while (reports.All(report => report.Status is null) && waited.Elapsed + StatusReport.Patience < call.TimeoutOr(seconds: 4));
 
-        reports = [.. reports, .. await AskAsync(client, reports.MemberContacts().Except(call.Contacts))];
+        reports = [.. reports, .. await AskAsync(call, reports.MemberContacts().Except(call.Contacts))];
         if (call.Json)
         {
             Console.WriteLine(StatusReport.ToJson(reports));
@@ -33,9 +32,9 @@ internal static class StatusCommand
         }
     });
 
-    private static Task<NodeReport[]> AskAsync(RaftClient client, IEnumerable<string> paths) => Task.WhenAll(paths.Select(async contact =>
+    private static Task<NodeReport[]> AskAsync(ClientCall call, IEnumerable<string> paths) => Task.WhenAll(paths.Select(async contact =>
     {
-        var status = await StatusReport.AskAsync(client, contact, withDigest: true);
+        var status = await StatusReport.ReachAsync(call.Client, contact, call.ConnectPatience, withDigest: true);
         return new NodeReport(contact, ContactPoint.ShortName(contact), status);
     }));
 }

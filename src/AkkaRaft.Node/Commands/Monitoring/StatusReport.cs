@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Text.Json;
 using AkkaRaft.Core;
 using AkkaRaft.Diagnostics;
@@ -26,6 +27,20 @@ internal static class StatusReport
     public static Task<NodeReport[]> AskAllAsync(RaftClient client, IEnumerable<string> contacts, CancellationToken cancellation) =>
         Task.WhenAll(contacts.Select(async contact =>
             new NodeReport(contact, ContactPoint.ShortName(contact), await AskAsync(client, contact, withDigest: false, cancellation))));
+
+    /// <summary>Asks again and again for <paramref name="patience"/>, which includes the time to open the connection.</summary>
+    public static async Task<RaftStatus?> ReachAsync(RaftClient client, string contact, TimeSpan patience, bool withDigest = false)
+    {
+        var waited = Stopwatch.StartNew();
+        RaftStatus? status;
+        do
+        {
+            status = await AskAsync(client, contact, withDigest);
+        }
+        while (status is null && waited.Elapsed + Patience <= patience);
+
+        return status;
+    }
 
     public static async Task<RaftStatus?> AskAsync(
         RaftClient client, string contact, bool withDigest = false, CancellationToken cancellation = default)
