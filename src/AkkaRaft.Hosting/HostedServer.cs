@@ -49,15 +49,15 @@ internal sealed class HostedServer(RaftServerOptions options, Type type, Func<IS
         var first = stateMachine(services);
         if (ReferenceEquals(first, stateMachine(services)))
         {
-            throw new InvalidOperationException($"WithRaft was given the same {first.GetType().Name} twice:"
-                + " the server needs a new, empty instance each time it starts. Do not register it as a singleton.");
+            throw CannotStart(system, new InvalidOperationException($"WithRaft was given the same {first.GetType().Name} twice:"
+                + " the server needs a new, empty instance each time it starts. Do not register it as a singleton."));
         }
 
         IsStore = first is IAttachedStateMachine;
         if (servers.All.Count(server => server.IsStore) > 1)
         {
-            throw new InvalidOperationException(
-                "A host can run only one key-value store, because its leases and its etcd API have no name.");
+            throw CannotStart(system, new InvalidOperationException(
+                "A host can run only one key-value store, because its leases and its etcd API have no name."));
         }
 
         var data = new HostedData(options, system, settings);

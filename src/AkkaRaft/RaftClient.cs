@@ -75,7 +75,9 @@ public sealed class RaftClient : IDisposable
     /// Server addresses, as <c>akka.tcp://system@host:port</c> with an optional path. If empty, the client uses <c>akka-raft.members</c>,
     /// or Akka.Cluster with <c>akka-raft.discovery = cluster</c>.
     /// </param>
-    /// <exception cref="ArgumentException">The contact points are missing or invalid, or use two addresses for one node.</exception>
+    /// <exception cref="ArgumentException">
+    /// The contact points are missing or invalid, use two addresses for one node, or need remoting that the system does not have.
+    /// </exception>
     public static RaftClient Create(ActorSystem system, RaftClientSettings settings, IEnumerable<string> contactPoints)
     {
         var name = settings.StateMachine;
@@ -104,6 +106,14 @@ public sealed class RaftClient : IDisposable
             throw new ArgumentException(
                 "At least one contact point is needed. Pass one, or set akka-raft.members or akka-raft.discovery.",
                 nameof(contactPoints));
+        }
+
+        // Without remoting, every request would only time out.
+        if (!own.HasGlobalScope && paths.FirstOrDefault(path => ActorPath.Parse(path).Address.HasGlobalScope) is { } remote)
+        {
+            throw new ArgumentException(
+                $"'{remote}' is in another process, but the actor system has no remoting. Call WithRemoting, or use Raft.ClientConfig.",
+                nameof(system));
         }
 
         var addresses = paths.Select(path => ActorPath.Parse(path).Address).Append(own);

@@ -151,6 +151,17 @@ public sealed class HostedServerTests : IDisposable
         raft.UseSqlite(_folder);
     }
 
+    [Fact]
+    public async Task A_client_of_other_hosts_is_refused_without_remoting()
+    {
+        using var system = Akka.Actor.ActorSystem.Create("local");
+
+        var refusal = Assert.Throws<ArgumentException>(() => RaftClient.Create(system, "akka.tcp://app@127.0.0.1:5001"));
+
+        Assert.Contains("has no remoting. Call WithRemoting", refusal.Message);
+        await system.Terminate();
+    }
+
     private static async Task AssertRefusedAsync(Action<AkkaConfigurationBuilder> akka, params string[] words)
     {
         await using var node = new HostedNode(akka);
