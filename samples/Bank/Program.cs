@@ -15,16 +15,21 @@ host.Services.AddAkka("bank", akka => akka.WithRaftLogging().WithRaft(_ => new B
     raft.ServerId = $"node{Option("node", 1)}";
     raft.AddMembers(Enumerable.Range(0, 3).Select(i => $"node{i + 1}=127.0.0.1:{Option("port", 6111) + i}"));
     raft.UseSqlite($"data/{raft.ServerId}");
-
-    // If all disks are lost, start one host with --restore FILE, and the others as usual.
     raft.BackupDirectory = "backups";
-    raft.RestoreFrom = host.Configuration["restore"];
+
+    // The command line can set any option. If all disks are lost, start one host with --raft:RestoreFrom FILE, and the others as usual.
+    host.Configuration.Bind("raft", raft);
 
     // With --tls DIRECTORY, the hosts use ca.pem, node1.pem, node1.key and so on from that directory.
     if (host.Configuration["tls"] is { } tls)
     {
         akka.WithRaftTls($"{tls}/ca.pem", $"{tls}/{raft.ServerId}.pem", $"{tls}/{raft.ServerId}.key");
     }
+}).WithRaft("savings", _ => new Bank(), raft =>
+{
+    // A second state machine, with its own log and leader. It has the members of the first.
+    raft.UseSqlite($"data/savings/node{Option("node", 1)}");
+    host.Configuration.Bind("savings", raft);
 }));
 host.Services.AddRaftClient().AddHostedService<Customer>();
 await host.Build().RunAsync();

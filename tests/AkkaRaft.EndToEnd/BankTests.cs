@@ -127,7 +127,7 @@ public sealed class BankTests(ITestOutputHelper output) : IAsyncLifetime, IDispo
         var failure = await Eventually.GetAsync("all servers to fail", async () =>
             (await Client.StatusAsync(Contacts[0])).StateMachineFailure is { Servers.Count: 3 } all ? all : null);
 
-        await RunAsync("skip", $"{failure.Index}", "--contact", $"bank@127.0.0.1:{_port}", "--timeout", "60");
+        await RunAsync("skip", $"{failure.Index}", "--contact", $"bank@127.0.0.1:{_port}", "--name", "bank", "--timeout", "60");
         await Client.ProposeAsync(new Deposit("cy", 7));
         await ReadOnAsync(0);
         LoseAllDisks(keptAs: "old");
@@ -139,48 +139,26 @@ public sealed class BankTests(ITestOutputHelper output) : IAsyncLifetime, IDispo
     }
 
     [Fact]
-    public async Task The_bank_comes_back_from_a_backup_under_load_and_from_one_survivor()
+    public async Task The_program_restores_and_recovers_the_data_of_a_host()
     {
-        var contact = $"bank@127.0.0.1:{_port}";
         await Client.ProposeAsync(new Deposit("cy", 7));
-        using var stop = new CancellationTokenSource();
-        var load = MoveMoneyAsync(stop.Token);
-        await RunAsync("endpoint", "health", "--contact", contact, "--timeout", "60");
-        await RunAsync("backup", "bank.backup", "--contact", contact, "--timeout", "60");
-        await stop.CancelAsync();
-        await load;
+        await RunAsync("backup", "bank.backup", "--contact", $"bank@127.0.0.1:{_port}", "--name", "bank", "--timeout", "60");
         var total = await Client.QueryAsync(new Total());
-        Assert.Contains("of Bank", await RunAsync("inspect", "bank.backup"));
 
-        // The host restores the backup itself.
-        LoseAllDisks(keptAs: "first");
-        Start(0, rules: 1, "--restore=bank.backup");
-        Array.ForEach([1, 2], node => Start(node, rules: 1));
-        await AssertBankAsync(total, cy: 7);
-
-        // The program recovers from a directory that has a snapshot.
+        // Recover from a directory that has a snapshot.
         await Client.ProposeAsync(new Transfer("ann", "cy", 1));
         await ReadOnAsync(1);
-        await RunAsync("snapshot", "take", "--contact", $"bank@127.0.0.1:{_port + 1}", "--timeout", "60");
-        LoseAllDisks(keptAs: "second");
-        Assert.Contains("All checksums are valid.", await RunAsync("inspect", "second/node2"));
-        await RunAsync("recover", "second/node2", "--config", FileOfFirstNode(), "--i-accept-data-loss");
+        await Client.TakeSnapshotAsync(Contacts[1]);
+        LoseAllDisks(keptAs: "first");
+        Assert.Contains("All checksums are valid.", await RunAsync("inspect", "first/node2"));
+        await RunAsync("recover", "first/node2", "--config", FileOfFirstNode(), "--i-accept-data-loss");
         Array.ForEach([0, 1, 2], node => Start(node, rules: 1));
         await AssertBankAsync(total, cy: 8);
 
-        // The program restores the backup.
-        LoseAllDisks(keptAs: "third");
+        LoseAllDisks(keptAs: "second");
         await RunAsync("restore", "bank.backup", "--config", FileOfFirstNode());
         Array.ForEach([0, 1, 2], node => Start(node, rules: 1));
         await AssertBankAsync(total, cy: 7);
-    }
-
-    private async Task MoveMoneyAsync(CancellationToken stop)
-    {
-        while (!stop.IsCancellationRequested)
-        {
-            await Client.ProposeAsync(new Transfer("ann", "dee", 0.01m), CancellationToken.None);
-        }
     }
 
     private void LoseAllDisks(string keptAs)
@@ -231,17 +209,11 @@ public sealed class BankTests(ITestOutputHelper output) : IAsyncLifetime, IDispo
         return run.Output;
     }
 
-    private void Start(int node, int rules, params string[] more)
+    private void Start(int node, int rules)
     {
         _hosts[node]?.Dispose();
-
-        // In this folder, Microsoft.Extensions comes from the ASP.NET Core runtime.
-        var runtime = Path.ChangeExtension(typeof(BankTests).Assembly.Location, ".runtimeconfig.json");
         var host = _hosts[node] = ReadmeProgram.Start(
-            "dotnet",
-            _folder.Path,
-            ["exec", "--runtimeconfig", runtime, typeof(Bank).Assembly.Location,
-                $"--node={node + 1}", $"--rules={rules}", $"--port={_port}", .. more]);
+            "dotnet", _folder.Path, ReadmeProgram.SampleAssembly("Bank"), $"--node={node + 1}", $"--rules={rules}", $"--port={_port}");
         host.OutputDataReceived += (_, line) => _log.Enqueue($"{node + 1}: {line.Data}");
         host.ErrorDataReceived += (_, line) => _log.Enqueue($"{node + 1}: {line.Data}");
         host.BeginOutputReadLine();

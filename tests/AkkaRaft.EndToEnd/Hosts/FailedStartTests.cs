@@ -17,7 +17,7 @@ public sealed class FailedStartTests : IDisposable
     [Theory]
     [InlineData("--node=4", "RaftServerOptions.ServerId is 'node4'")]
     [InlineData("--tls=nowhere", "The caFile of WithRaftTls is 'nowhere/ca.pem', but the file does not exist")]
-    [InlineData("--restore=lost.backup", "lost.backup")]
+    [InlineData("--raft:RestoreFrom=lost.backup", "lost.backup")]
     public Task A_bad_option(string option, string reason) => AssertFailsAsync(reason, option);
 
     [Fact]

@@ -45,12 +45,12 @@ public sealed class HostedTlsTests : IDisposable
         // After a failed outgoing handshake, Akka.Remote alone would have shut the first host down.
         using var third = StartBank(3, _tls);
         await first.PrintsAsync("Bob has");
-        string[] status = ["status", "--contact", $"bank@127.0.0.1:{_port}"];
+        string[] status = ["status", "--contact", $"bank@127.0.0.1:{_port}", "--name", "bank"];
         await IsRefusedAsync("does not speak TLS");
         await IsRefusedAsync("presents no certificate", "--tls-ca", _tls.FileOf("ca.pem"));
         await IsRefusedAsync("presents a certificate from another CA (CN=client", foreign.Options());
 
-        string[] health = ["endpoint", "health", "--contact", $"bank@127.0.0.1:{_port}", "--timeout", "60", "--tls-validate-host-name"];
+        string[] health = ["endpoint", "health", .. status[1..], "--timeout", "60", "--tls-validate-host-name"];
         (await CommandLineRun.RunAsync([.. health, .. _tls.Options()])).AssertSucceeded();
         using var client = HostWith(akka => akka.WithRemoting("127.0.0.1", 0)
             .WithRaftTls(_tls.FileOf("ca.pem"), WritePfx("client", "secret"), password: "secret", validateHostName: true)

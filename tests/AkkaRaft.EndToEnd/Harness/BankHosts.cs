@@ -1,0 +1,104 @@
+using Akka.Hosting;
+using Akka.Remote.Hosting;
+using AkkaRaft.Hosting;
+using AkkaRaft.Testing;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+
+namespace AkkaRaft.EndToEnd.Harness;
+
+/// <summary>Processes of the sample bank with TLS, a client for each of their two state machines, and the command line.</summary>
+internal sealed class BankHosts : IAsyncDisposable
+{
+    private readonly TemporaryFolder _folder = new();
+    private readonly TestAuthority _authority = new("Bank CA");
+    private readonly Dictionary<int, RunningProgram> _running = [];
+    private readonly int _firstPort = Ports.Row(5);
+    private readonly TestTls _tls;
+    private readonly IHost _client;
+
+    public BankHosts()
+    {
+        _tls = new TestTls(_authority);
+        _authority.Issue(_tls.Folder, "node4");
+        var builder = Host.CreateEmptyApplicationBuilder(null);
+        builder.Services.AddRaftClient().AddAkka("client", akka => akka
+            .AddHocon("akka.loglevel = off, akka-raft.client.timeout = 90s", HoconAddMode.Prepend)
+            .WithRemoting("127.0.0.1", 0)
+            .WithRaftTls(_tls.FileOf("ca.pem"), _tls.FileOf("client.pem"), _tls.FileOf("client.key"))
+            .WithRaftClient(client => Array.ForEach([1, 2, 3], node => client.ContactPoints.Add(ContactOf(node))))
+            .WithRaftClient("savings", _ => { }));
+        _client = builder.Build();
+    }
+
+    public RaftClient Bank => _client.Services.GetRequiredService<RaftClient>();
+
+    public RaftClient Savings => _client.Services.GetRequiredKeyedService<RaftClient>("savings");
+
+    public string Output => string.Join('\n', _running.Select(host => $"node{host.Key}:\n{host.Value.Output}"));
+
+    public RunningProgram this[int node] => _running[node];
+
+    public Task StartClientAsync() => _client.StartAsync();
+
+    public string AddressOf(int node) => $"127.0.0.1:{_firstPort + node - 1}";
+
+    public string ContactOf(int node) => $"akka.ssl.tcp://bank@{AddressOf(node)}";
+
+    public string PathOf(string name) => Path.Combine(_folder.Path, name);
+
+    public void Start(int node, params string[] options)
+    {
+        string[] program = ["dotnet", ReadmeProgram.SampleAssembly("Bank")];
+        string[] common = [$"--node={node}", "--rules=1", $"--port={_firstPort}", $"--tls={_tls.Folder}"];
+        _running.Add(node, new RunningProgram(_folder.Path, [.. program, .. common, .. options]));
+    }
+
+    public void Kill(int node)
+    {
+        _running[node].Dispose();
+        _running.Remove(node);
+    }
+
+    /// <summary>Kills all hosts, and renames the folder with their data.</summary>
+    public void LoseAllDisks(string keptAs)
+    {
+        _running.Keys.ToList().ForEach(Kill);
+        Directory.Move(PathOf("data"), PathOf(keptAs));
+    }
+
+    /// <summary>Runs <c>akkaraft</c> against one state machine of the running hosts, and expects success.</summary>
+    public Task<string> AskAsync(string name, params string[] command) => RunAsync([.. command, .. Connection(), "--name", name]);
+
+    /// <summary>Runs <c>akkaraft</c>, and expects success.</summary>
+    public async Task<string> RunAsync(params string[] command)
+    {
+        var (exitCode, output) = await TryAsync(command);
+        Assert.True(exitCode == 0, $"'{string.Join(' ', command)}' ended with {exitCode}:\n{output}");
+        return output;
+    }
+
+    public async Task<(int ExitCode, string Output)> TryAsync(params string[] command)
+    {
+        var program = Path.Combine(AppContext.BaseDirectory, "AkkaRaft.Node.dll");
+        var run = await ReadmeProgram.RunAsync("dotnet", _folder.Path, [program, .. command]);
+        return (run.ExitCode, run.Output + run.Error);
+    }
+
+    /// <summary>The options with which <c>akkaraft</c> reaches the original hosts that are running.</summary>
+    public string[] Connection()
+    {
+        var contacts = _running.Keys.Where(node => node <= 3).SelectMany(node => new[] { "--contact", $"bank@{AddressOf(node)}" });
+        return [.. contacts, .. _tls.Options(), "--timeout", "60"];
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        _running.Keys.ToList().ForEach(Kill);
+        await _client.StopAsync();
+        _client.Dispose();
+        _tls.Dispose();
+        _authority.Dispose();
+        _folder.Dispose();
+    }
+}
