@@ -21,9 +21,17 @@ public sealed record Persist(long Sequence, IReadOnlyList<RaftEvent> Events) : R
 public sealed record Send(RaftMessage Message) : RaftEffect;
 
 /// <summary>Apply the next committed entries to the state machine in order, then report <see cref="Applied"/>.</summary>
-/// <param name="Entries">One or more entries. A skipped entry (<see cref="SkipEntry"/>) is replaced by a no-op.</param>
+/// <param name="Entries">
+/// One or more entries. A skipped entry (<see cref="SkipEntry"/>) is replaced by a no-op or a <see cref="FailedEntry"/>.
+/// </param>
 /// <param name="Requests">For each entry, the request that waits for its result on this server, or null.</param>
 public sealed record Apply(IReadOnlyList<LogEntry> Entries, IReadOnlyList<RequestId?> Requests) : RaftEffect;
+
+/// <summary>
+/// An entry of an earlier <see cref="Apply"/> is left out. If the state machine has not run it, or has failed at it without a change,
+/// continue with a <see cref="FailedEntry"/> in its place. Otherwise report <see cref="EntryNotLeftOut"/>, and wait for the restore.
+/// </summary>
+public sealed record FailEntry(LogIndex Index, string Error) : RaftEffect;
 
 /// <summary>Answer a read. Emitted after the <see cref="Apply"/> effects for all entries up to the read index.</summary>
 public sealed record Serve(RequestId Request, LogIndex ReadIndex) : RaftEffect;

@@ -35,7 +35,19 @@ public sealed record Applied(TimeSpan Now, LogIndex UpTo) : RaftInput(Now);
 public sealed record Propose(TimeSpan Now, IReadOnlyList<Proposal> Proposals) : RaftInput(Now);
 
 /// <summary>One payload of a <see cref="Propose"/>. A proposal is forwarded at most once.</summary>
-public readonly record struct Proposal(RequestId Request, EntryPayload Payload, bool Forwarded);
+public readonly record struct Proposal(RequestId Request, EntryPayload Payload, bool Forwarded)
+{
+    /// <summary>The time in UTC for <see cref="LogEntry.Time"/>, or the default value if the state machine needs none.</summary>
+    public DateTime Time { get; init; }
+}
+
+/// <summary>
+/// The state machine has failed at an entry. A leader lets its followers try that entry at once, to learn if they fail too.
+/// </summary>
+public sealed record EntryFailed(TimeSpan Now) : RaftInput(Now);
+
+/// <summary>The state machine cannot carry out a <see cref="FailEntry"/>. The server restores it from a snapshot.</summary>
+public sealed record EntryNotLeftOut(TimeSpan Now, LogIndex Index) : RaftInput(Now);
 
 /// <summary>A client requests a read (dissertation, section 6.4). Each attempt has its own id and is forwarded at most once.</summary>
 public sealed record Read(TimeSpan Now, RequestId Request, bool Forwarded) : RaftInput(Now)

@@ -167,6 +167,9 @@ public sealed class RaftServer
     /// <summary>The entry at an index, or null when the log does not hold it.</summary>
     public LogEntry? EntryAt(LogIndex index) => _state.Log.HasEntry(index) ? _state.Log[index] : null;
 
+    /// <summary>Whether the log has a <see cref="SkipEntry"/> for an entry. It need not be committed.</summary>
+    public bool HasDecisionOn(LogIndex index) => _state.Skips.About(index) is not null;
+
     /// <summary>Why a new cluster cannot be formed without some members (<see cref="FormCluster"/>), or null if it can.</summary>
     public string? WhyNotFormWithout(IReadOnlyList<ServerId> absent) => _formation.WhyNotWithout(absent);
 
@@ -310,6 +313,12 @@ public sealed class RaftServer
             case StateMachineChanged changed:
                 _state.Fitness.OnStateMachineChanged(changed);
                 _role.Handle(input);
+                break;
+            case EntryFailed:
+                (_role as LeaderState)?.AnnounceCommitNow();
+                break;
+            case EntryNotLeftOut kept:
+                _state.Commits.MustUndo(kept.Index);
                 break;
             case SnapshotWanted:
                 _snapshots.OnWanted();

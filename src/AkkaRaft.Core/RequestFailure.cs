@@ -77,6 +77,12 @@ public enum RejectionReason
 
     /// <summary>The server belongs to another history than the client: its cluster was restored, recovered or formed again.</summary>
     OtherHistory,
+
+    /// <summary>The state machine threw an exception, and the servers left the command out. The detail has its type and message.</summary>
+    CommandFailed,
+
+    /// <summary>An event handler is too far behind. The detail names it.</summary>
+    EventBacklog,
 }
 
 /// <summary>Why the outcome of a command is unknown.</summary>

@@ -219,7 +219,7 @@ internal sealed class ServerState
         }
         else if (entry.Payload is SkipEntry skip)
         {
-            Skips.Add(entry.Index, skip.Skipped);
+            Skips.Add(entry.Index, skip);
         }
     }
 }

@@ -1,3 +1,4 @@
+using System.Runtime.Serialization;
 using Akka;
 using Akka.Actor;
 using Akka.DependencyInjection;
@@ -42,8 +43,13 @@ internal sealed class HostedServer(RaftServerOptions options, Type type, Func<IS
         var host = new HostFailures(system);
         var servers = HostedServers.Of(system);
         var failure = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        var settings = SettingsOf(system) with { InHost = servers.Listed, OnFatalFailure = () => failure.TrySetResult() };
         var services = resolver.GetService<IServiceProvider>();
+        var settings = SettingsOf(system) with
+        {
+            InHost = servers.Listed,
+            OnFatalFailure = () => failure.TrySetResult(),
+            EventHandlers = [.. servers.HandlersOf(this).Select(handler => handler.Create(services))],
+        };
 
         // Create the state machine now, so that a missing dependency prevents the host from starting.
         var first = stateMachine(services);
@@ -138,7 +144,7 @@ internal sealed class HostedServer(RaftServerOptions options, Type type, Func<IS
 
     private static bool IsRefusal(Exception cause) => cause
         is RaftConfigurationException or RaftJournalException or DataDamagedException or RulesUnsupportedException
-        or IOException or UnauthorizedAccessException;
+        or SerializationException or IOException or UnauthorizedAccessException;
 
     private async Task StartAfterOutageAsync(ActorSystem system, HostedData data, HostFailures host, Func<Task> startServer)
     {

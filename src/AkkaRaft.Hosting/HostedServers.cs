@@ -14,6 +14,7 @@ internal sealed class HostedServers : Setup
 {
     private readonly List<HostedServer> _servers = [];
     private readonly Dictionary<string, RaftClientOptions> _clients = [];
+    private readonly List<HostedHandler> _handlers = [];
     private bool _hasHealthChecks;
     private string? _refusal;
 
@@ -80,6 +81,10 @@ internal sealed class HostedServers : Setup
         _servers.ForEach(server => AddHealthChecks(server, akka));
     }
 
+    public void AddHandler(HostedHandler handler) => _handlers.Add(handler);
+
+    public IEnumerable<HostedHandler> HandlersOf(HostedServer server) => _handlers.Where(handler => handler.BelongsTo(server));
+
     public void AddClient(string? name, RaftClientOptions options) => _clients[name ?? ""] = options;
 
     public RaftClientOptions? ClientOptionsOf(string? name) => _clients.GetValueOrDefault(name ?? "");
@@ -115,6 +120,12 @@ internal sealed class HostedServers : Setup
 
     private Task Start(ActorSystem system, IActorRegistry registry, IDependencyResolver resolver)
     {
+        if (_handlers.Find(handler => !_servers.Exists(handler.BelongsTo)) is { } orphan)
+        {
+            var missing = orphan.StateMachine is { } name ? $"no state machine named '{name}'" : "no default state machine";
+            _refusal ??= $"The event handler '{orphan.Name}' cannot run, because this host has {missing}. A handler runs next to a server.";
+        }
+
         ThrowIfRefused(system);
         new HostFailures(system).WatchBackgroundServices();
         if (_servers.Count > 0 && !HasDefault)

@@ -21,9 +21,10 @@ internal sealed class DeterminismCheck(Func<IStateMachine> code, PayloadCodec co
     public int Steps => _steps.Count;
 
     /// <summary>Adds a step that is not a command. <paramref name="rules"/> is the rules version that the step activates, if any.</summary>
-    public void Add(Action<IStateMachine> step, int? rules) => Add(new OtherStep(step, rules));
+    public void Add(Action<IStateMachine> step, int? rules, ContextAnswers? answers) =>
+        Add(new OtherStep(step, rules) { Answers = answers });
 
-    public void Add(LogIndex index, object command) => Add(new CommandStep(index, command));
+    public void Add(LogIndex index, object command, ContextAnswers? answers) => Add(new CommandStep(index, command) { Answers = answers });
 
     /// <exception cref="RaftTestException">The state machine is not deterministic.</exception>
     public void Run()
@@ -36,6 +37,8 @@ internal sealed class DeterminismCheck(Func<IStateMachine> code, PayloadCodec co
             switch (step)
             {
                 case OtherStep other:
+                    ReplayContext.GiveTo(replayed, step.Answers, codec);
+                    ReplayContext.GiveTo(copy, step.Answers, codec);
                     other.Run(replayed);
                     other.Run(copy);
                     rules = other.ActivatedRules ?? rules;
@@ -43,8 +46,7 @@ internal sealed class DeterminismCheck(Func<IStateMachine> code, PayloadCodec co
                 case CommandStep command:
                     if (replayed is ISnapshotStateMachine original)
                     {
-                        copy = CopyOf(original);
-                        (copy as IVersionedStateMachine)?.UseRules(rules);
+                        copy = CopyOf(original, rules);
                     }
 
                     HashOrder.Reverse(copy);
@@ -56,6 +58,8 @@ internal sealed class DeterminismCheck(Func<IStateMachine> code, PayloadCodec co
 
     private void ApplyToBoth(CommandStep step, IStateMachine replayed, IStateMachine copy)
     {
+        var context = ReplayContext.GiveTo(replayed, step.Answers, codec);
+        var contextOfCopy = ReplayContext.GiveTo(copy, step.Answers, codec);
         var result = DigestOf(replayed.Apply(step.Index, step.Command), step.Command);
         var resultOfCopy = DigestOf(copy.Apply(step.Index, step.Command), step.Command);
         if (!Equals(result, resultOfCopy))
@@ -66,6 +70,11 @@ internal sealed class DeterminismCheck(Func<IStateMachine> code, PayloadCodec co
         if (StateDigests.Of(replayed) != StateDigests.Of(copy))
         {
             throw Different("state");
+        }
+
+        if (!context.Requests.SequenceEqual(contextOfCopy.Requests))
+        {
+            throw Different("sequence of timers and events");
         }
 
         RaftTestException Different(string what) => new(
@@ -81,13 +90,15 @@ internal sealed class DeterminismCheck(Func<IStateMachine> code, PayloadCodec co
         }
     }
 
-    private IStateMachine CopyOf(ISnapshotStateMachine original)
+    private IStateMachine CopyOf(ISnapshotStateMachine original, int rules)
     {
         using var capture = original.Capture();
         using var snapshot = new MemoryStream();
         capture.WriteTo(snapshot);
         var copy = (ISnapshotStateMachine)code();
+        (copy as IVersionedStateMachine)?.UseRules(rules);
         copy.Restore(new MemoryStream(snapshot.ToArray()));
+        (copy as IVersionedStateMachine)?.UseRules(rules);
         return copy;
     }
 
@@ -110,7 +121,11 @@ internal sealed class DeterminismCheck(Func<IStateMachine> code, PayloadCodec co
         }
     }
 
-    private abstract record Step;
+    private abstract record Step
+    {
+        /// <summary>Null for a step before the server has set the context.</summary>
+        public ContextAnswers? Answers { get; init; }
+    }
 
     private sealed record CommandStep(LogIndex Index, object Command) : Step;
 

@@ -23,7 +23,8 @@ internal sealed class HashOrder
     /// <returns>The value, or its replacement if it is immutable.</returns>
     private object? Visit(object? value, int depth)
     {
-        if (value is null or string or byte[] or Delegate or Enum or RaftTestKitBase || depth > MaxDepth || !_visited.Add(value))
+        if (value is null or string or byte[] or Delegate or Enum or RaftTestKitBase or IStateMachineContext || depth > MaxDepth
+            || !_visited.Add(value))
         {
             return value;
         }

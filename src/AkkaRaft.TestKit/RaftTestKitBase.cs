@@ -5,7 +5,9 @@ using AkkaRaft.Core.Log;
 using AkkaRaft.Core.Membership;
 using AkkaRaft.Core.Messages;
 using AkkaRaft.Messages;
+using AkkaRaft.Server.StateMachine;
 using AkkaRaft.TestKit.Time;
+using AkkaRaft.Wire;
 
 namespace AkkaRaft.TestKit;
 
@@ -19,12 +21,17 @@ namespace AkkaRaft.TestKit;
 /// </remarks>
 public abstract class RaftTestKitBase : VirtualTimeTestKit
 {
+    /// <summary>A leader looks at its clock once a second, and then sets an alarm for a timer that is near.</summary>
+    private static readonly TimeSpan RunUp = 1.5 * StateReports.Interval;
+
     private readonly Dictionary<ServerId, TestServer> _servers;
     private readonly ClusterInvariants _invariants = new();
     private readonly Func<IStateMachine> _stateMachine;
     private readonly SpecClient _client;
     private readonly List<RaftClient> _clients = [];
     private readonly List<IActorRef> _others = [];
+    private readonly List<RaftEventHandler> _handlers = [];
+    private readonly EventTap _events;
     private readonly int _founders;
     private readonly string? _snapshotRoot;
 
@@ -51,6 +58,7 @@ public abstract class RaftTestKitBase : VirtualTimeTestKit
         Raft.Prepare(Sys);
         _stateMachine = stateMachine ?? (() => new EchoStateMachine());
         _client = new SpecClient(Sys);
+        _events = new EventTap(new PayloadCodec(Sys, Sys.Settings.Config.GetBoolean("akka-raft.allow-json-payloads")));
         Servers = [.. SpecConfiguration.Names(servers + joining)];
         Network = new TestNetwork(Sys.Scheduler, Servers, seed);
         _servers = Servers.ToDictionary(id => id, id => new TestServer(id, Sys, Network, seed));
@@ -70,6 +78,9 @@ public abstract class RaftTestKitBase : VirtualTimeTestKit
     /// applies the commands again to new instances, so turn it off if your state machine has side effects.
     /// </summary>
     protected virtual bool ComparesStates => true;
+
+    /// <summary>The servers' clock, from which a state machine gets its <c>Now</c>. It starts on 1 January 2000.</summary>
+    protected DateTimeOffset UtcNow => Sys.Scheduler.Now;
 
     /// <summary>A server's disk.</summary>
     protected JournalStore Journal(ServerId server) => _servers[server].Journal;
@@ -128,6 +139,37 @@ public abstract class RaftTestKitBase : VirtualTimeTestKit
 
     /// <summary>Keeps virtual time from advancing until this actor has processed the messages in its mailbox.</summary>
     protected void WaitFor(IActorRef actor) => _others.Add(actor);
+
+    /// <summary>Sends each later event of a type to an actor, once, so that the test can wait for it with <c>ExpectMsg</c>.</summary>
+    /// <typeparam name="TEvent">An event type, or the base type of several.</typeparam>
+    /// <param name="subscriber">The test actor by default.</param>
+    protected void SubscribeToEvents<TEvent>(IActorRef? subscriber = null) => _events.Subscribe<TEvent>(subscriber ?? TestActor);
+
+    /// <summary>
+    /// Gives an event handler to each server that starts from now on. It runs on the thread pool, and virtual time does not wait for it.
+    /// </summary>
+    protected void AddEventHandler<TEvent>(string name, IRaftEventHandler<TEvent> handler) =>
+        _handlers.Add(RaftEventHandler.Create<TEvent>(name, handler.HandleAsync));
+
+    /// <summary>
+    /// Lets minutes or days pass for the state machine. Each timer fires on time, as with <c>Advance</c>, but the servers' clock jumps over
+    /// the quiet time between timers. So heartbeats, Akka's timers and client sessions see only a few seconds of it.
+    /// </summary>
+    protected async Task FastForward(TimeSpan time)
+    {
+        var end = UtcNow + time;
+        await Advance(TimeSpan.Zero).ConfigureAwait(false);
+        while (UtcNow < end)
+        {
+            var next = NextTimer() is { } due && due < end ? due : end;
+            if (next - UtcNow > RunUp)
+            {
+                ((VirtualScheduler)Sys.Scheduler).Shift(next - UtcNow - RunUp);
+            }
+
+            await Advance(next - UtcNow).ConfigureAwait(false);
+        }
+    }
 
     /// <summary>Sends a command to one server, which may forward it.</summary>
     protected TestRequest Propose(ServerId server, object command) => _client.Propose(RelayOf(server), command);
@@ -266,9 +308,20 @@ public abstract class RaftTestKitBase : VirtualTimeTestKit
     private void StartServer(ServerId server)
     {
         var settings = SpecConfiguration.SettingsOf(Sys.Settings.Config, server, joins: !Servers.Take(_founders).Contains(server));
-        settings = Adjust(settings) with { SnapshotDirectory = _snapshotRoot is null ? "" : SnapshotFolder(server), Interceptor = Network };
+        settings = Adjust(settings with { EventHandlers = [.. _handlers] }) with
+        {
+            SnapshotDirectory = _snapshotRoot is null ? "" : SnapshotFolder(server),
+            Interceptor = Network,
+            OnEvent = _events.OnEvent,
+        };
         _servers[server].Start(Sys, settings, _stateMachine, ComparesStates);
     }
+
+    /// <summary>An overdue timer is waiting for a leader, so it does not count.</summary>
+    private DateTimeOffset? NextTimer() => Running()
+        .Select(server => (DateTimeOffset?)server.Record.Context?.Progress.FirstDue)
+        .Where(due => due > UtcNow)
+        .Min();
 
     private ServerId? LeaderOfMajority(ServerId[] except)
     {

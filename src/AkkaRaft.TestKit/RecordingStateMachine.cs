@@ -8,9 +8,23 @@ public sealed record AppliedCommand(LogIndex Index, object Command);
 
 /// <summary>Wraps a test's state machine to record its commands, and forwards each optional interface that it implements.</summary>
 internal class RecordingStateMachine(IStateMachine inner, StateMachineRecord record, DeterminismCheck? check)
-    : ITimedStateMachine, IHistoryStateMachine, IVersionedStateMachine, IStateDigest, ICheckedStateMachine
+    : ITimedStateMachine, IHistoryStateMachine, IVersionedStateMachine, IStateDigest, ICheckedStateMachine, IWithContext
 {
     private string? _digest;
+    private RecordingContext? _context;
+
+    public IStateMachineContext Context
+    {
+        get => _context?.Server ?? throw new InvalidOperationException("The server has not set the context yet.");
+        set
+        {
+            _context = new RecordingContext(value);
+            record.Context = value as CommandContext;
+            (inner as IWithContext)?.Context = _context;
+        }
+    }
+
+    public bool ApplyIsAtomic => inner.ApplyIsAtomic;
 
     public string Digest => _digest ??= (check is null ? (inner as IStateDigest)?.Digest : StateDigests.Of(inner)) ?? "";
 
@@ -45,16 +59,21 @@ internal class RecordingStateMachine(IStateMachine inner, StateMachineRecord rec
 
     public void UseRules(int version) => Run(machine => (machine as IVersionedStateMachine)?.UseRules(version), version);
 
+    public void Migrate(int version) => Run(machine => (machine as IVersionedStateMachine)?.Migrate(version));
+
     public int RulesFor(object command) => (inner as IVersionedStateMachine)?.RulesFor(command) ?? 1;
 
     public object? Apply(LogIndex index, object command)
     {
         record.Add(new AppliedCommand(index, command));
         _digest = null;
+
+        // Drop the answers to queries, and to a command that failed.
+        _context?.TakeAnswers();
         var result = inner.Apply(index, command);
         if (check is not null)
         {
-            check.Add(index, command);
+            check.Add(index, command, _context?.TakeAnswers());
             record.StateProblem ??= SnapshotProblemAfter(index, command);
         }
 
@@ -78,8 +97,9 @@ internal class RecordingStateMachine(IStateMachine inner, StateMachineRecord rec
     private void Run(Action<IStateMachine> step, int? rules = null)
     {
         _digest = null;
+        _context?.TakeAnswers();
         step(inner);
-        check?.Add(step, rules);
+        check?.Add(step, rules, _context?.TakeAnswers());
     }
 
     private sealed class WithSnapshots(ISnapshotStateMachine inner, StateMachineRecord record, DeterminismCheck? check)

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using AkkaRaft.Server.StateMachine;
 
 namespace AkkaRaft.TestKit;
 
@@ -15,6 +16,9 @@ internal sealed class StateMachineRecord
 
     /// <summary>The first state that would not have come back from a snapshot as it was. It is kept across restarts.</summary>
     public string? StateProblem { get; set; }
+
+    /// <summary>The server's timers and events. Read it only while the server is idle.</summary>
+    public CommandContext? Context { get; set; }
 
     public bool IsHeld => Volatile.Read(ref _hold) is not null;
 

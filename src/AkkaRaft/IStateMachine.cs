@@ -23,8 +23,13 @@ public interface IStateMachine
     string StateMachineName => GetType().Name;
 
     /// <summary>
-    /// Applies a committed command. Report expected failures in the result, because an exception halts the state machine
-    /// (<see cref="StateMachineFailure"/>).
+    /// Whether <see cref="Apply"/> leaves the state unchanged if it throws. An exception then fails only its command
+    /// (<see cref="CommandFailedException"/>). Otherwise it halts the state machine (<see cref="StateMachineFailure"/>).
+    /// </summary>
+    bool ApplyIsAtomic => false;
+
+    /// <summary>
+    /// Applies a committed command. Report expected failures in the result; see <see cref="ApplyIsAtomic"/> for exceptions.
     /// </summary>
     /// <param name="index">The command's log index. It increases from call to call, with gaps.</param>
     /// <param name="command">The deserialized command.</param>

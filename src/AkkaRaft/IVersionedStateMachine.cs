@@ -12,9 +12,20 @@ public interface IVersionedStateMachine : IStateMachine
     /// </summary>
     int LatestRulesVersion { get; }
 
-    /// <summary>Switches to the given version of the rules for all later commands. Also called after a snapshot is restored.</summary>
+    /// <summary>
+    /// Switches to the given version of the rules for all later commands. Also called before and after a snapshot is restored.
+    /// </summary>
     /// <param name="version">The version; never greater than <see cref="LatestRulesVersion"/>.</param>
     void UseRules(int version);
+
+    /// <summary>
+    /// Brings the state into the shape of a version. It is called once for each version, at the entry that activates it and after
+    /// <see cref="UseRules"/>. It can start timers and publish events. An exception halts the state machine.
+    /// </summary>
+    /// <param name="version">The version that begins.</param>
+    void Migrate(int version)
+    {
+    }
 
     /// <summary>
     /// The version of the rules that a command requires. Until that version is active, the command is rejected before it enters the log.

@@ -10,4 +10,10 @@ public sealed class ProposalRejectedException : RaftRequestException
 
     /// <summary>The reason for the last rejection.</summary>
     public RejectionReason Reason { get; }
+
+    /// <summary>
+    /// The server's own words, without the facts about the cluster; null if it gave none. If <c>Accepts</c> refused the command, this is
+    /// the text that it passed to <see cref="Acceptance.No"/>.
+    /// </summary>
+    public string? Detail { get; internal init; }
 }

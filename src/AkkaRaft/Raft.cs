@@ -361,6 +361,11 @@ public sealed class Raft
         /// </summary>
         public Exception? Cause { get; init; }
 
+        /// <summary>
+        /// The server's own words, or null: the reason that <c>Accepts</c> gave, or the type and message of an exception in <c>Apply</c>.
+        /// </summary>
+        public string? Detail { get; init; }
+
         /// <summary>The leader's address, if known.</summary>
         public string? LeaderAddress { get; init; }
     }

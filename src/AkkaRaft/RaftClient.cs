@@ -58,6 +58,10 @@ public sealed class RaftClient : IDisposable
 
     internal TimeSpan Timeout => _settings.Timeout;
 
+    internal int MaxAnswerBytes => _settings.MaxAnswerBytes;
+
+    internal PayloadCodec Codec => _codec;
+
     internal IActorRef Actor => _actor;
 
     internal string Token { get; set; } = "";
@@ -161,6 +165,7 @@ public sealed class RaftClient : IDisposable
     /// The command may or may not be committed: the request timed out, the session expired between attempts, or the leader was lost while
     /// sessions were off.
     /// </exception>
+    /// <exception cref="CommandFailedException">The state machine threw an exception. The command had no effect.</exception>
     /// <exception cref="ResultUnavailableException">The command is committed, but its result cannot be delivered.</exception>
     /// <exception cref="SerializationException">The command or its result type cannot be serialized. Nothing was sent.</exception>
     public async Task<Committed<T>> ProposeAsync<T>(object command, CancellationToken cancellationToken = default)
@@ -173,7 +178,7 @@ public sealed class RaftClient : IDisposable
         }
 
         using var span = RaftTracing.StartProposal();
-        var request = new ProposeRequest(payload) { TraceParent = RaftTracing.TraceParentOf(span) };
+        var request = new ProposeRequest(payload) { TraceParent = RaftTracing.TraceParentOf(span), IsFromHandler = HandlerScope.IsActive };
         CallResult? outcome = null;
         try
         {

@@ -84,6 +84,9 @@ public sealed record RaftServerOptions
     /// <summary><c>akka-raft.priority</c>: a leader transfers leadership to a voter with a higher priority; 0 by default.</summary>
     public int? Priority { get; set; }
 
+    /// <summary><c>akka-raft.on-exception</c>: what happens when <c>Apply</c> throws. By default only the command fails.</summary>
+    public OnException? OnException { get; set; }
+
     /// <summary>
     /// How long host startup waits for the server to read its journal; 10 seconds by default. Startup then continues, so that health checks
     /// are served during a long replay.
@@ -162,5 +165,6 @@ public sealed record RaftServerOptions
         .Add("akka-raft.election-timeout-min", ElectionTimeoutMin)
         .Add("akka-raft.election-timeout-max", ElectionTimeoutMax)
         .Add("akka-raft.heartbeat-interval", HeartbeatInterval)
-        .Add("akka-raft.priority", Priority);
+        .Add("akka-raft.priority", Priority)
+        .Add("akka-raft.on-exception", OnException);
 }

@@ -1,6 +1,7 @@
 using Akka.Actor;
 using Akka.Configuration;
 using AkkaRaft.Core;
+using AkkaRaft.Core.Events;
 using AkkaRaft.Core.Sessions;
 using AkkaRaft.Diagnostics;
 using AkkaRaft.Messages;
@@ -73,6 +74,18 @@ public sealed record RaftSettings
     /// <summary>The maximum size of an answer in bytes, limited by the frame size.</summary>
     public required int MaxAnswerBytes { get; init; }
 
+    /// <summary>What happens when <c>Apply</c> throws and leaves the state unchanged.</summary>
+    public OnException OnException { get; init; }
+
+    /// <summary>How many bytes of events this server keeps for subscribers that lag or reconnect.</summary>
+    public long EventRetentionBytes { get; init; } = 16L << 20;
+
+    /// <summary>The size of an event handler's backlog, in bytes, at which the leader rejects commands.</summary>
+    public long MaxEventBacklogBytes { get; init; } = 64L << 20;
+
+    /// <summary>The event handlers that this server runs while it is the leader. All servers should have the same ones.</summary>
+    public IReadOnlyList<RaftEventHandler> EventHandlers { get; init; } = [];
+
     /// <summary>How many blocking queries, such as watches, may wait on this server.</summary>
     public int MaxWaitingQueries { get; init; } = 100_000;
 
@@ -128,6 +141,9 @@ public sealed record RaftSettings
 
     internal IInterceptor? Interceptor { get; init; }
 
+    /// <summary>Lets the TestKit see each event as it is published, on the state machine's thread.</summary>
+    internal Action<StoredEvent>? OnEvent { get; init; }
+
     internal Action? OnFatalFailure { get; init; }
 
     /// <summary>Null if a server with damaged data stays down.</summary>
@@ -154,6 +170,9 @@ public sealed record RaftSettings
             LiftQuarantine = reader.Switch("akka-raft.lift-quarantine"),
             ActivateRules = reader.Switch("akka-raft.activate-rules"),
             ReinstallDivergedState = reader.Switch("akka-raft.reinstall-diverged-state"),
+            OnException = Enum.Parse<OnException>(reader.Choice("akka-raft.on-exception").Replace("-", ""), ignoreCase: true),
+            EventRetentionBytes = reader.Size("akka-raft.event-retention"),
+            MaxEventBacklogBytes = reader.Size("akka-raft.max-event-backlog"),
             DiskDirectory = reader.Text("akka-raft.disk-directory"),
             MinFreeDiskBytes = reader.Size("akka-raft.min-free-disk", min: 0, max: 1024 * SettingsReader.TiB),
             Protocol = ReadProtocol(reader),
@@ -227,6 +246,26 @@ public sealed record RaftSettings
     /// so that lowering the setting also makes snapshots of a large state more frequent.
     /// </summary>
     private static double SnapshotGrowthOf(int entries) => 0.125 * (entries is > 0 and < 100_000 ? entries / 100_000.0 : 1);
+}
+
+/// <summary>
+/// What happens when <c>Apply</c> throws. It concerns only a state machine whose <see cref="IStateMachine.ApplyIsAtomic"/>.
+/// </summary>
+public enum OnException
+{
+    /// <summary>
+    /// The command fails and is left out, unless a client may have seen it succeed. In that case, the state machine halts.
+    /// </summary>
+    FailCommand,
+
+    /// <summary>
+    /// The same, but a command also fails if its leader and its client are both gone, and a majority fails at its first attempt. This
+    /// trusts that the leader ran the same deterministic code.
+    /// </summary>
+    TrustMajority,
+
+    /// <summary>The state machine halts until fixed code is deployed or an operator skips the entry.</summary>
+    Halt,
 }
 
 /// <summary>Where to find member addresses that are not in the log.</summary>

@@ -134,6 +134,15 @@ public sealed record RaftStatus
     /// <summary>The latest version of the rules that this server's code supports.</summary>
     public int LatestRulesVersion { get; init; } = 1;
 
+    /// <summary>The number of the state machine's timers that have yet to fire.</summary>
+    public long PendingTimers { get; init; }
+
+    /// <summary>The position of the last event that the state machine has published, or 0.</summary>
+    public long LastEventPosition { get; init; }
+
+    /// <summary>The registered event handlers, sorted by name.</summary>
+    public IReadOnlyList<EventHandlerStatus> EventHandlers { get; init; } = [];
+
     /// <summary>Whether the server refuses entries because its disk is full.</summary>
     public bool IsDiskFull { get; init; }
 

@@ -80,4 +80,13 @@ public enum ProblemKind
 
     /// <summary>The last scheduled backup could not be taken. See <c>akka-raft.backup-directory</c>.</summary>
     BackupsFail,
+
+    /// <summary>An event handler throws, or the leader's code lacks it. Only the leader reports it.</summary>
+    EventHandlerFails,
+
+    /// <summary>An event handler's backlog has reached <c>akka-raft.max-event-backlog</c>, so commands are rejected.</summary>
+    EventBacklogFull,
+
+    /// <summary>The server's clock is more than a minute behind the state machine's time.</summary>
+    ClockBehind,
 }

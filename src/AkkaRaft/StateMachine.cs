@@ -20,8 +20,10 @@ public interface IReturns<TResult>;
 /// <typeparam name="TCommand">The base type of the commands. It must list its subtypes with <c>[JsonDerivedType]</c>.</typeparam>
 /// <typeparam name="TQuery">The base type of the queries. It must list its subtypes with <c>[JsonDerivedType]</c>.</typeparam>
 public abstract class StateMachine<TState, TCommand, TQuery>
-    : IStateMachine<TCommand, TQuery>, ISnapshotStateMachine, IVersionedStateMachine, IHistoryStateMachine, ICheckedStateMachine
+    : IStateMachine<TCommand, TQuery>, ISnapshotStateMachine, IVersionedStateMachine, IHistoryStateMachine, IWithContext,
+        ICheckedStateMachine
 {
+    private IStateMachineContext? _context;
     private TState _state;
 
     /// <summary>Creates the state machine in its initial state.</summary>
@@ -36,6 +38,13 @@ public abstract class StateMachine<TState, TCommand, TQuery>
         }
 
         _state = Read(Write(initial));
+    }
+
+    /// <summary>For a <see cref="MigratedStateMachine{TOldState, TState, TCommand, TQuery}"/>, which gets its state later.</summary>
+    private protected StateMachine()
+    {
+        JsonShape.Check(typeof(TState));
+        _state = default!;
     }
 
     /// <inheritdoc />
@@ -53,7 +62,33 @@ public abstract class StateMachine<TState, TCommand, TQuery>
     /// </summary>
     protected LogIndex Index { get; private set; }
 
-    /// <summary>Applies a committed command. Report expected failures in the result: an exception halts the state machine.</summary>
+    /// <inheritdoc cref="IStateMachineContext.Now" />
+    protected DateTimeOffset Now => Context.Now;
+
+    /// <inheritdoc cref="IStateMachineContext.Timers" />
+    protected IStateMachineTimers Timers => Context.Timers;
+
+    IStateMachineContext IWithContext.Context
+    {
+        get => Context;
+        set => UseContext(value);
+    }
+
+    bool IStateMachine.ApplyIsAtomic => Deputy?.ApplyIsAtomic ?? !JsonShape.Check(typeof(TState)).IsMutable;
+
+    internal TState CurrentState => _state;
+
+    /// <summary>The state machine of earlier rules, while they are active. It then does all the work that depends on the state.</summary>
+    private protected virtual IStateMachine<TCommand, TQuery>? Deputy => null;
+
+    private IStateMachineContext Context => _context ?? throw new InvalidOperationException(
+        $"{GetType().Name} is not running in a server, so it has no time, timers or events. Test it with RaftTestKit, or set"
+        + $" {nameof(IWithContext)}.{nameof(IWithContext.Context)}.");
+
+    /// <summary>
+    /// Applies a committed command. Report expected failures in the result. An exception fails the command if the state is immutable, and
+    /// halts the state machine otherwise.
+    /// </summary>
     /// <param name="state">The current state.</param>
     /// <param name="command">The deserialized command.</param>
     /// <returns>The next state, and the result that the command declares with <see cref="IReturns{TResult}"/>.</returns>
@@ -77,30 +112,90 @@ public abstract class StateMachine<TState, TCommand, TQuery>
     /// <returns>The next state.</returns>
     public virtual TState BeginHistory(TState state, HistoryStart history) => state;
 
-    void IHistoryStateMachine.BeginHistory(LogIndex index, HistoryStart history) => _state = BeginHistory(_state, history);
+    /// <summary>Changes the state at the entry that activates a version of the rules. It can start timers and publish events.</summary>
+    /// <param name="state">The state as the earlier rules left it.</param>
+    /// <param name="version">The version that begins. This method is called once for each version after the first.</param>
+    /// <returns>The next state.</returns>
+    public virtual TState Migrate(TState state, int version) => state;
+
+    /// <inheritdoc cref="IStateMachineContext.Publish" />
+    protected void Publish(object @event) => Context.Publish(@event);
+
+    private protected virtual void UseContext(IStateMachineContext context) => _context = context;
+
+    private protected virtual void UseRules(int version) => RulesVersion = version;
+
+    /// <summary>Returns the state with which a version of the rules begins.</summary>
+    private protected virtual TState StateBefore(int version) => _state;
+
+    void IHistoryStateMachine.BeginHistory(LogIndex index, HistoryStart history)
+    {
+        if (Deputy is IHistoryStateMachine deputy)
+        {
+            deputy.BeginHistory(index, history);
+            return;
+        }
+
+        _state = BeginHistory(_state, history);
+    }
 
     object? IStateMachine<TCommand, TQuery>.Apply(LogIndex index, TCommand command)
     {
+        if (Deputy is { } deputy)
+        {
+            return deputy.Apply(index, command);
+        }
+
         Index = index;
         (_state, var result) = Apply(_state, command);
         return result;
     }
 
-    object? IStateMachine<TCommand, TQuery>.Query(TQuery query) => Query(_state, query);
+    object? IStateMachine<TCommand, TQuery>.Query(TQuery query) => Deputy is { } deputy ? deputy.Query(query) : Query(_state, query);
 
     int IVersionedStateMachine.RulesFor(object command) => RulesFor((TCommand)command);
 
-    void IVersionedStateMachine.UseRules(int version) => RulesVersion = version;
+    void IVersionedStateMachine.UseRules(int version) => UseRules(version);
 
-    IStateCapture ISnapshotStateMachine.Capture() => JsonShape.Check(typeof(TState)).IsMutable
-        ? new Copied(Write(_state))
-        : new Shared(_state);
+    void IVersionedStateMachine.Migrate(int version)
+    {
+        if (Deputy is IVersionedStateMachine deputy)
+        {
+            deputy.Migrate(version);
+            return;
+        }
 
-    void ISnapshotStateMachine.Restore(Stream source) =>
+        _state = Migrate(StateBefore(version), version);
+    }
+
+    IStateCapture ISnapshotStateMachine.Capture()
+    {
+        if (Deputy is ISnapshotStateMachine deputy)
+        {
+            return deputy.Capture();
+        }
+
+        return JsonShape.Check(typeof(TState)).IsMutable ? new Copied(Write(_state)) : new Shared(_state);
+    }
+
+    void ISnapshotStateMachine.Restore(Stream source)
+    {
+        if (Deputy is ISnapshotStateMachine deputy)
+        {
+            deputy.Restore(source);
+            return;
+        }
+
         _state = DeepStack.Run(() => JsonSerializer.Deserialize<TState>(source, RaftJson.States)!);
+    }
 
     Func<string?> ICheckedStateMachine.BeginCheck()
     {
+        if (Deputy is ICheckedStateMachine deputy)
+        {
+            return deputy.BeginCheck();
+        }
+
         var state = _state;
         if (!JsonShape.Check(typeof(TState)).IsMutable)
         {

@@ -6,7 +6,7 @@ namespace AkkaRaft.EndToEnd;
 
 /// <summary>The guide's operations, one after another, on the sample bank: three processes with TLS and two state machines each.</summary>
 [Trait("Lane", "process")]
-public sealed class BankOperationsTests(ITestOutputHelper output) : IAsyncLifetime
+public sealed class BankOperationsTests(ITestOutputHelper output) : IAsyncLifetime, IDisposable
 {
     private const decimal Saved = 500;
     private static readonly string[] Names = ["bank", "savings"];
@@ -16,10 +16,12 @@ public sealed class BankOperationsTests(ITestOutputHelper output) : IAsyncLifeti
 
     public Task InitializeAsync() => _hosts.StartClientAsync();
 
-    public async Task DisposeAsync()
+    public Task DisposeAsync() => _hosts.StopClientAsync();
+
+    public void Dispose()
     {
         output.WriteLine(_hosts.Output);
-        await _hosts.DisposeAsync();
+        _hosts.Dispose();
     }
 
     [Fact]

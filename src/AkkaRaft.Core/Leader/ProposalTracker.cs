@@ -17,6 +17,7 @@ internal sealed class ProposalTracker(ServerState state) : IProposers
     {
         List<LogEntry> entries = new(propose.Proposals.Count);
         var unappliedBytes = state.Commits.UnappliedBytes(state.Log.LastIndex);
+        DateTime lastTime = default;
         foreach (var proposal in propose.Proposals)
         {
             if (proposal.Payload.SizeBytes > state.Options.MaxCommandBytes)
@@ -38,7 +39,10 @@ internal sealed class ProposalTracker(ServerState state) : IProposers
                 continue;
             }
 
-            var entry = new LogEntry(state.Log.LastIndex + (entries.Count + 1), state.Term.CurrentTerm, proposal.Payload);
+            var entry = new LogEntry(state.Log.LastIndex + (entries.Count + 1), state.Term.CurrentTerm, proposal.Payload)
+            {
+                Time = proposal.Time == lastTime ? default : proposal.Time,
+            };
             if (proposal.Payload is not SkipEntry && (!HasRoomFor(entry) || !StateMachineKeepsUp(entry, unappliedBytes)))
             {
                 state.Reject(proposal.Request, RejectionReason.Overloaded);
@@ -46,6 +50,7 @@ internal sealed class ProposalTracker(ServerState state) : IProposers
             }
 
             entries.Add(entry);
+            lastTime = proposal.Time;
             unappliedBytes += entry.SizeBytes;
             Track(entry, proposal.Request);
         }

@@ -47,7 +47,12 @@ internal sealed class CommitState(ServerState state, LogIndex commitIndex)
         }
 
         state.Require(index <= state.Log.LastIndex, $"entry {index} cannot be committed: it is beyond the end of the log");
-        _skippedLate ??= state.Skips.FirstSkipped(CommitIndex, index, _applyBase, LastIssued);
+        var decisions = state.Skips.Between(CommitIndex, index);
+        for (var i = 0; i < decisions.Count; i++)
+        {
+            OnDecided(decisions[i]);
+        }
+
         CommitIndex = index;
         if (_skippedLate is null)
         {
@@ -56,6 +61,15 @@ internal sealed class CommitState(ServerState state, LogIndex commitIndex)
         else
         {
             _waitingProposers = proposers;
+        }
+    }
+
+    /// <summary>Notes that the state machine must go back to before an entry, unless it has been restored to a later one.</summary>
+    public void MustUndo(LogIndex skipped)
+    {
+        if (WasIssued(skipped))
+        {
+            _skippedLate = LogIndex.Min(_skippedLate ?? skipped, skipped);
         }
     }
 
@@ -79,6 +93,21 @@ internal sealed class CommitState(ServerState state, LogIndex commitIndex)
         Restore(begin);
         Issue(_waitingProposers);
         _waitingProposers = null;
+    }
+
+    private bool WasIssued(LogIndex index) => index > _applyBase && index <= LastIssued;
+
+    private void OnDecided(SkipDecision decision)
+    {
+        if (decision.Error is null)
+        {
+            MustUndo(decision.Skipped);
+        }
+        else if (WasIssued(decision.Skipped))
+        {
+            // The state machine is probably waiting at that entry with its state intact, and can continue without a restore.
+            state.Emit(new FailEntry(decision.Skipped, decision.Error));
+        }
     }
 
     private void Issue(IProposers? proposers)
@@ -169,7 +198,9 @@ internal sealed class CommitState(ServerState state, LogIndex commitIndex)
         {
             var entry = state.Log[first + i];
             requests[i] = entry.Index > _highestIssued ? proposers?.RemoveRequest(entry) : null;
-            entries[i] = state.Skips.IsSkipped(entry.Index, CommitIndex) ? entry with { Payload = NoOp.Instance } : entry;
+            entries[i] = state.Skips.About(entry.Index) is { } decision && decision.At <= CommitIndex
+                ? entry with { Payload = decision.Replace(entry.Payload) }
+                : entry;
         }
 
         _highestIssued = LogIndex.Max(_highestIssued, last);

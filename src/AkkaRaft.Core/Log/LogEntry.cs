@@ -8,6 +8,11 @@ public sealed record LogEntry(LogIndex Index, Term Term, EntryPayload Payload)
     /// <summary>An estimate for the index, the term and the framing.</summary>
     private const int OverheadBytes = 3 * sizeof(long);
 
+    /// <summary>
+    /// The leader's clock in UTC, or the default value. Only the first entry of a batch has a time, which also holds for the others.
+    /// </summary>
+    public DateTime Time { get; init; }
+
     /// <summary>The size that counts against byte limits: the payload plus a fixed overhead.</summary>
     public int SizeBytes => Payload.SizeBytes + OverheadBytes;
 }
@@ -98,19 +103,98 @@ public sealed record SessionCommand(SessionId SessionId, long Sequence, long Ack
 /// Advances replicated time, the clock that all servers derive from the log and use to expire sessions and leases. A leader counts only the
 /// time since its election, so this clock never runs faster than real time.
 /// </summary>
-/// <param name="Elapsed">The time since the leader's previous <c>TimeEntry</c>, or since its election.</param>
+/// <param name="Elapsed">The time since the leader's previous <c>TimeEntry</c> for the same clock, or since its election.</param>
 public sealed record TimeEntry(TimeSpan Elapsed) : EntryPayload
 {
+    /// <summary>Whose time advances.</summary>
+    public TimedPart Part { get; init; }
+
+    /// <summary>For how long no session has been used; at most <see cref="Elapsed"/>.</summary>
+    public TimeSpan Idle { get; init; }
+
     /// <inheritdoc />
-    public override int SizeBytes => sizeof(long);
+    public override int SizeBytes => Part == TimedPart.Both ? sizeof(long) : 3 * sizeof(long);
+}
+
+/// <summary>
+/// The parts of the replicated state that count time. Sessions advance rarely and in large steps, which would end a new lease at once, so
+/// each part has its own clock.
+/// </summary>
+public enum TimedPart
+{
+    /// <summary>Both clocks, as in older logs.</summary>
+    Both,
+
+    /// <summary>The clock that expires client sessions.</summary>
+    Sessions,
+
+    /// <summary>The clock of a state machine with leases.</summary>
+    StateMachine,
+}
+
+/// <summary>
+/// Applies the command of the earliest timer, if that timer is due at the time of this entry. The entry names no timer, so a duplicate from
+/// another leader cannot fire one twice.
+/// </summary>
+public sealed record FireTimer : EntryPayload
+{
+    /// <summary>The shared instance.</summary>
+    public static readonly FireTimer Instance = new();
+
+    /// <inheritdoc />
+    public override int SizeBytes => 0;
+}
+
+/// <summary>Changes the record of an event handler.</summary>
+/// <param name="Handler">The handler's name.</param>
+/// <param name="Action">What to do.</param>
+/// <param name="Position">The event that <see cref="HandlerAction.Advance"/> or <see cref="HandlerAction.Skip"/> refers to.</param>
+public sealed record HandlerChange(string Handler, HandlerAction Action, long Position = 0) : EntryPayload
+{
+    /// <inheritdoc />
+    public override int SizeBytes => (3 * Handler.Length) + (2 * sizeof(long));
+}
+
+/// <summary>The kinds of <see cref="HandlerChange"/>.</summary>
+public enum HandlerAction
+{
+    /// <summary>Keeps all later events until the handler has them. It changes nothing if the handler is known.</summary>
+    Register,
+
+    /// <summary>The handler has all events up to the position.</summary>
+    Advance,
+
+    /// <summary>An operator gives up on the handler's next event.</summary>
+    Skip,
+
+    /// <summary>An operator removes the handler, with its backlog.</summary>
+    Remove,
+}
+
+/// <summary>
+/// What the state machine receives instead of an entry that was left out (<see cref="SkipEntry"/>). It is never in a log. The command must
+/// not run, but its session must remember the error, and its timer must count as fired.
+/// </summary>
+/// <param name="Original">The entry's own payload.</param>
+/// <param name="Error">The type and message of the exception.</param>
+public sealed record FailedEntry(EntryPayload Original, string Error) : EntryPayload
+{
+    /// <inheritdoc />
+    public override int SizeBytes => Original.SizeBytes;
 }
 
 /// <summary>Skips an entry that the state machine cannot apply. Every server skips it, including on replay.</summary>
 /// <param name="Skipped">The entry to skip. It is committed, and no server has applied it.</param>
 public sealed record SkipEntry(LogIndex Skipped) : EntryPayload
 {
+    /// <summary>
+    /// The error for the command's client, if the servers decided to fail the command (<see cref="FailedCommandRule"/>). Null if an
+    /// operator skips the entry.
+    /// </summary>
+    public string? Error { get; init; }
+
     /// <inheritdoc />
-    public override int SizeBytes => sizeof(long);
+    public override int SizeBytes => sizeof(long) + (3 * (Error?.Length ?? 0));
 }
 
 /// <summary>Activates a version of the state machine's rules, which applies to all later entries.</summary>

@@ -1,74 +1,93 @@
 namespace AkkaRaft.Core.Log;
 
-/// <summary>Tracks each <see cref="SkipEntry"/> in the log. While a SkipEntry is uncommitted, its target entry is not applied.</summary>
+/// <summary>
+/// Tracks each <see cref="SkipEntry"/> in the log. While a SkipEntry is uncommitted, its target entry is not applied. Failing commands can
+/// leave thousands of decisions in the log, so no method visits more than the latest ones.
+/// </summary>
 internal sealed class SkipDecisions
 {
-    private readonly List<Decision> _decisions = [];
+    /// <summary>In the order of the log.</summary>
+    private readonly List<SkipDecision> _decisions = [];
+    private readonly Dictionary<LogIndex, SkipDecision> _bySkipped = [];
     private LogIndex _lastSkippedInSnapshot;
 
-    public void Add(LogIndex at, LogIndex skipped)
+    public void Add(LogIndex at, SkipEntry skip)
     {
         // A client that retries can put the same decision into the log twice. Only the first one counts.
-        if (skipped > _lastSkippedInSnapshot && !IsSkipped(skipped, at))
+        var decision = new SkipDecision(at, skip.Skipped, skip.Error);
+        if (skip.Skipped > _lastSkippedInSnapshot && _bySkipped.TryAdd(skip.Skipped, decision))
         {
-            _decisions.Add(new Decision(at, skipped));
+            _decisions.Add(decision);
         }
     }
 
-    public void CutFrom(LogIndex index) => _decisions.RemoveAll(decision => decision.At >= index);
+    public void CutFrom(LogIndex index)
+    {
+        var kept = CountUpTo(index > LogIndex.Zero ? index.Previous : LogIndex.Zero);
+        Remove(kept, _decisions.Count - kept);
+    }
 
     public void TrimTo(LogIndex index)
     {
-        while (_decisions is [var (at, skipped), ..] && at <= index)
+        var trimmed = CountUpTo(index);
+        foreach (var decision in _decisions.Take(trimmed))
         {
-            _lastSkippedInSnapshot = LogIndex.Max(_lastSkippedInSnapshot, skipped);
-            _decisions.RemoveAt(0);
+            _lastSkippedInSnapshot = LogIndex.Max(_lastSkippedInSnapshot, decision.Skipped);
         }
+
+        Remove(0, trimmed);
     }
 
     /// <summary>The last entry that may be applied by a server that has the decisions up to <paramref name="known"/>.</summary>
     public LogIndex LastToApply(LogIndex commitIndex, LogIndex known)
     {
-        foreach (var (at, skipped) in _decisions)
+        for (var i = CountUpTo(known); i < _decisions.Count; i++)
         {
-            if (at > known && skipped <= commitIndex)
-            {
-                commitIndex = skipped.Previous;
-            }
+            commitIndex = LogIndex.Min(commitIndex, _decisions[i].Skipped.Previous);
         }
 
         return commitIndex;
     }
 
-    public bool IsSkipped(LogIndex index, LogIndex commitIndex)
-    {
-        foreach (var (at, skipped) in _decisions)
-        {
-            if (skipped == index)
-            {
-                return at <= commitIndex;
-            }
-        }
+    /// <summary>The decision about an entry, committed or not.</summary>
+    public SkipDecision? About(LogIndex index) => _decisions.Count > 0 ? _bySkipped.GetValueOrDefault(index) : null;
 
-        return false;
+    /// <summary>The decisions that are in the log after the first index, up to and including the second.</summary>
+    public IReadOnlyList<SkipDecision> Between(LogIndex after, LogIndex upTo)
+    {
+        var first = CountUpTo(after);
+        var end = CountUpTo(upTo);
+        return first == end ? Array.Empty<SkipDecision>() : _decisions[first..end];
     }
 
-    /// <summary>The first entry in a range that a newly committed decision skips, or null.</summary>
-    public LogIndex? FirstSkipped(LogIndex formerCommitIndex, LogIndex commitIndex, LogIndex after, LogIndex upTo)
+    private int CountUpTo(LogIndex index)
     {
-        LogIndex? first = null;
-        foreach (var (at, skipped) in _decisions)
+        var count = _decisions.Count;
+        while (count > 0 && _decisions[count - 1].At > index)
         {
-            var isNewlyCommitted = at > formerCommitIndex && at <= commitIndex;
-            if (isNewlyCommitted && skipped > after && skipped <= upTo && (first is null || skipped < first))
-            {
-                first = skipped;
-            }
+            count--;
         }
 
-        return first;
+        return count;
     }
 
-    /// <summary>The SkipEntry at <c>At</c> skips the entry at <c>Skipped</c>.</summary>
-    private readonly record struct Decision(LogIndex At, LogIndex Skipped);
+    private void Remove(int first, int count)
+    {
+        foreach (var decision in _decisions.GetRange(first, count))
+        {
+            _bySkipped.Remove(decision.Skipped);
+        }
+
+        _decisions.RemoveRange(first, count);
+    }
+}
+
+/// <summary>The SkipEntry at <c>At</c> skips the entry at <c>Skipped</c>.</summary>
+internal sealed record SkipDecision(LogIndex At, LogIndex Skipped, string? Error)
+{
+    private const string ByOperator = "an operator skipped the entry";
+
+    /// <summary>Returns what the state machine receives for the skipped entry.</summary>
+    public EntryPayload Replace(EntryPayload original) =>
+        Error is null && original is not FireTimer ? NoOp.Instance : new FailedEntry(original, Error ?? ByOperator);
 }

@@ -84,6 +84,8 @@ internal sealed class LeaderState : RoleState
         return State.Now >= State.Timer.Deadline;
     }
 
+    public void AnnounceCommitNow() => _replicator.SendHeartbeats();
+
     public void HandOver() => _transfers.AskToCampaign(_transfers.Successor());
 
     public override void Handle(RaftInput input)

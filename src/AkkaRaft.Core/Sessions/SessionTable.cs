@@ -10,6 +10,7 @@ namespace AkkaRaft.Core.Sessions;
 public sealed class SessionTable<TAnswer>
 {
     private readonly Dictionary<SessionId, Session> _sessions = [];
+    private SessionDeadlines _deadlines;
 
     /// <summary>Creates an empty table at replicated time zero.</summary>
     public SessionTable()
@@ -24,6 +25,8 @@ public sealed class SessionTable<TAnswer>
         {
             _sessions.Add(id, new Session(id, timeout, new(answers), acknowledged) { IdleSince = idleSince });
         }
+
+        FindDeadlines();
     }
 
     /// <summary>The total time that TimeEntry records have added since the cluster was formed.</summary>
@@ -31,6 +34,9 @@ public sealed class SessionTable<TAnswer>
 
     /// <summary>How many sessions are open.</summary>
     public int Count => _sessions.Count;
+
+    /// <summary>When sessions can expire. The deadlines may be too early, because they are only recomputed when time advances.</summary>
+    public SessionDeadlines Deadlines => Count == 0 ? default : _deadlines;
 
     /// <summary>Whether a session is open.</summary>
     public bool IsOpen(SessionId sessionId) => _sessions.ContainsKey(sessionId);
@@ -46,6 +52,7 @@ public sealed class SessionTable<TAnswer>
         }
 
         _sessions[sessionId] = new Session(sessionId, timeout, []);
+        _deadlines = _deadlines.WithActive(timeout);
     }
 
     /// <summary>Closes a session, if it is open.</summary>
@@ -56,18 +63,22 @@ public sealed class SessionTable<TAnswer>
     /// no session expires early.
     /// </summary>
     /// <param name="elapsed">The time to add; must not be negative.</param>
-    public void AdvanceTime(TimeSpan elapsed)
+    /// <param name="idle">For how much of that time no session has been used. It counts toward the idle period.</param>
+    public void AdvanceTime(TimeSpan elapsed, TimeSpan idle = default)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(elapsed, TimeSpan.Zero);
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(idle, elapsed);
         ReplicatedTime += elapsed;
         foreach (var session in _sessions.Values)
         {
-            session.IdleSince ??= ReplicatedTime;
+            session.IdleSince ??= ReplicatedTime - idle;
             if (ReplicatedTime - session.IdleSince > session.Timeout)
             {
                 _sessions.Remove(session.Id);
             }
         }
+
+        FindDeadlines();
     }
 
     /// <summary>
@@ -83,7 +94,12 @@ public sealed class SessionTable<TAnswer>
             return SessionVerdict.Expired;
         }
 
-        session.IdleSince = null;
+        if (session.IdleSince is not null)
+        {
+            session.IdleSince = null;
+            _deadlines = _deadlines.WithActive(session.Timeout);
+        }
+
         session.Acknowledge(Math.Min(command.Acknowledged, command.Sequence - 1));
         if (command.Sequence <= session.Acknowledged)
         {
@@ -104,6 +120,17 @@ public sealed class SessionTable<TAnswer>
     /// <summary>Returns an immutable view of the table. This is cheap, because answers are copied on write.</summary>
     public SessionsCapture<TAnswer> Capture() =>
         new(ReplicatedTime, [.. _sessions.Values.Select(session => session.Capture()).OrderBy(session => session.Id)]);
+
+    private void FindDeadlines()
+    {
+        _deadlines = default;
+        foreach (var session in _sessions.Values)
+        {
+            _deadlines = session.IdleSince is { } since
+                ? _deadlines.WithIdle(left: session.Timeout - (ReplicatedTime - since))
+                : _deadlines.WithActive(session.Timeout);
+        }
+    }
 
     /// <summary>An open session, with the answers that its client may still ask for.</summary>
     private sealed class Session(SessionId id, TimeSpan timeout, Dictionary<long, TAnswer> answers, long acknowledged = 0)

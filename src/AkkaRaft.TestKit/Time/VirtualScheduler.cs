@@ -17,6 +17,7 @@ public sealed class VirtualScheduler(Config config, ILoggingAdapter log) : Sched
     private readonly PriorityQueue<Due, DueTime> _queue = new();
 
     private TimeSpan _elapsed;
+    private TimeSpan _shift;
     private long _order;
 
     /// <inheritdoc />
@@ -26,7 +27,10 @@ public sealed class VirtualScheduler(Config config, ILoggingAdapter log) : Sched
     public override TimeSpan HighResMonotonicClock => MonotonicClock;
 
     /// <inheritdoc />
-    protected override DateTimeOffset TimeNow => Origin + MonotonicClock;
+    protected override DateTimeOffset TimeNow => _lock.Run(() => Origin + _elapsed + _shift);
+
+    /// <summary>Sets the UTC clock forward or back. Scheduled events follow the monotonic clock, which stays as it is.</summary>
+    internal void Shift(TimeSpan by) => _lock.Run(() => _shift += by);
 
     /// <summary>Fires the next event. If none is due by the given time, advances the clock to that time and returns false.</summary>
     internal bool FireNext(TimeSpan until)

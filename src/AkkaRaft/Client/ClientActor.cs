@@ -146,8 +146,8 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
             return false;
         }
 
-        // Keep the id if a late answer to an earlier attempt can still complete the call.
-        var keepsId = call.Id != 0 && (call.InSession is not null || call.Request is ServerRequest);
+        // Keep the id if a late answer to an earlier attempt can still complete the call. That of a former leader must not: see RetriedIn.
+        var keepsId = call.Id != 0 && (call.InSession is null ? call.Request is ServerRequest : call.Attempt.Term == Leader.Term);
         if (!keepsId)
         {
             _lastId++;
@@ -192,6 +192,7 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
             Id = call.Id,
             MaxAnswerBytes = _settings.MaxAnswerBytes,
             Entry = new SessionCommand(session.Id, sequence, session.Acknowledged, command),
+            RetriedIn = call.MayBeInLog ? call.Attempt.Term : Term.Zero,
         },
 
         // Reserve a tenth of the remaining time for the answer to arrive.

@@ -180,6 +180,9 @@ internal sealed class PendingCalls(RaftClientSettings settings, Contacts contact
         contacts.OnFailure(answers, answer);
         switch (answer.Failure)
         {
+            case Rejection { Reason: RejectionReason.CommandFailed } failed:
+                call.Fail(new CommandFailedException($"{failed.Detail}", FactsOf(call)));
+                break;
             case UnknownOutcome { Reason: IndeterminateReason.StateMachineFailed } halted when !call.IsOpening:
                 Fail(call, $"{halted.Detail}", halted.Reason);
                 break;
@@ -209,7 +212,7 @@ internal sealed class PendingCalls(RaftClientSettings settings, Contacts contact
         }
 
         // Do not retry a change close to its deadline: a timeout would turn a definite rejection into an unknown outcome.
-        var isChange = call.Request is ChangeMembersRequest or ProposeRequest { Entry: SkipEntry or ActivateRules };
+        var isChange = call.Request is ChangeMembersRequest or ProposeRequest { Entry: SkipEntry or ActivateRules or HandlerChange };
         if (refusal.IsFinal || (isChange && call.Deadline - clock() <= settings.Timeout / 8))
         {
             Fail(call, refusal);
@@ -277,7 +280,7 @@ internal sealed class PendingCalls(RaftClientSettings settings, Contacts contact
             ({ Request: ServerRequest }, _) => new ContactUnreachableException(why, facts),
             ({ Request: QueryRequest }, _) => new QueryFailedException(why, facts, call.Refusal?.Reason),
             ({ IsCommand: true }, { } reason) => new ProposalIndeterminateException(reason, why, facts),
-            ({ IsCommand: true }, null) => new ProposalRejectedException(rejection, why, facts),
+            ({ IsCommand: true }, null) => new ProposalRejectedException(rejection, why, facts) { Detail = call.Refusal?.Detail },
             (_, { } reason) => new AdministrationIndeterminateException(reason, why, facts),
             (_, null) => new AdministrationRejectedException(rejection, why, facts) { Detail = call.Refusal?.Detail },
         });

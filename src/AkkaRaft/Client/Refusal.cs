@@ -7,7 +7,8 @@ internal sealed record Refusal(RejectionReason Reason, string Text, string? Deta
 {
     public bool IsFinal => Reason
         is RejectionReason.TooLarge or RejectionReason.Unreadable or RejectionReason.InvalidChange or RejectionReason.InvalidCommand
-            or RejectionReason.StateMachineFailed or RejectionReason.TransferFailed;
+            or RejectionReason.StateMachineFailed or RejectionReason.TransferFailed or RejectionReason.CommandFailed
+            or RejectionReason.EventBacklog;
 
     public bool MeansNotLeader => Reason
         is RejectionReason.NoLeaderKnown or RejectionReason.NotLeader or RejectionReason.NotAMember or RejectionReason.ShuttingDown
@@ -49,6 +50,9 @@ internal sealed record Refusal(RejectionReason Reason, string Text, string? Deta
             RejectionReason.Unfit => $"{server} is not fit to serve. Ask another server",
             RejectionReason.OtherHistory =>
                 $"{server} belongs to another history of the cluster. A client moves there only once its own history is gone",
+            RejectionReason.CommandFailed => "the state machine threw an exception, so the command had no effect",
+            RejectionReason.EventBacklog =>
+                "an event handler is too far behind. Fix it, skip its event or remove it, or raise akka-raft.max-event-backlog",
             _ => $"{server} gave a reason that this version does not know ({(int)rejected.Reason})",
         };
         return new Refusal(rejected.Reason, rejected.Detail is { } detail ? $"{words} ({detail})" : words, rejected.Detail);

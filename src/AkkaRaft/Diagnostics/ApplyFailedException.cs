@@ -9,5 +9,8 @@ internal sealed class ApplyFailedException(LogIndex index, string what, Exceptio
 
     public LogIndex Index => index;
 
+    /// <summary>Whether the state is intact, so that the state machine can continue if the servers leave the entry out.</summary>
+    public bool CanContinue { get; init; }
+
     public override string Message => $"the state machine failed at entry {index}: {Error}";
 }

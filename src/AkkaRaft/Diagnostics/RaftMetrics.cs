@@ -41,6 +41,12 @@ internal static class RaftMetrics
     public static readonly Counter<long> ProposalsIndeterminate = Meter.CreateCounter<long>(
         "raft.proposals.indeterminate", "{proposal}", "Proposals whose outcome is unknown to the server.");
 
+    public static readonly Counter<long> CommandsFailed = Meter.CreateCounter<long>(
+        "raft.commands.failed", "{command}", "Commands that threw an exception on this server and were left out.");
+
+    public static readonly Counter<long> HandlerFailures = Meter.CreateCounter<long>(
+        "raft.event_handler.failures", "{attempt}", "Attempts of an event handler that threw an exception.");
+
     public static readonly Counter<long> Reads = Meter.CreateCounter<long>("raft.reads", "{read}", "Queries that the server has served.");
 
     public static readonly Histogram<double> WriteDuration = Histogram(
@@ -84,6 +90,10 @@ internal static class RaftMetrics
         Gauge("raft.apply.backlog", "{entry}", "Committed entries that are not yet applied.", each => each.Status.UnappliedEntries);
         Gauge("raft.journal.writes.pending", "{write}", "Writes that the journal has not confirmed.", each => each.PendingWrites);
         Gauge("raft.sessions", "{session}", "Open client sessions.", each => each.StateMachine.Sessions);
+        Gauge("raft.timers.pending", "{timer}", "The state machine's timers that have yet to fire.", each => each.Status.PendingTimers);
+        Gauge("raft.events.position", "{event}", "The position of the last event.", each => each.Status.LastEventPosition);
+        Meter.CreateObservableGauge<long>(
+            "raft.event_handler.backlog", MeasureHandlers, "{event}", "Events that an event handler has yet to handle.");
         Gauge("raft.state.rules", "{version}", "The active version of the state machine's rules.", each => each.StateMachine.RulesVersion);
         Gauge("raft.state.failed_index", "{entry}", "The entry that cannot be applied, or 0.", each => each.StateMachine.FailedAt.Value);
         Gauge(
@@ -124,6 +134,11 @@ internal static class RaftMetrics
         let remaining = server.Key.CertificateExpiry - DateTimeOffset.UtcNow
         where remaining is not null
         select new Measurement<double>(remaining.Value.TotalSeconds, server.Key.Attributes);
+
+    private static IEnumerable<Measurement<long>> MeasureHandlers() =>
+        from server in Servers
+        from handler in server.Value.Status.EventHandlers
+        select new Measurement<long>(handler.Backlog, server.Key.AttributesWith("raft.event_handler.name", handler.Name));
 
     private static IEnumerable<Measurement<long>> MeasureBacklogs() =>
         from server in Servers

@@ -130,6 +130,18 @@ internal sealed class RaftServerLogger(ILoggingAdapter log, RaftSettings setting
     public void StateMachineFailed(Term term, StateMachineFailure failure, Exception cause) =>
         At(failure.Index).Error(cause, "{Server} term {Term}: {Failure}", _server, term.Value, failure.ToString());
 
+    public void CommandFailed(Term term, ApplyFailedException failure, long unlogged) => At(failure.Index).Error(
+        failure.InnerException,
+        "{Server} term {Term}: the command at entry {Entry} failed and was left out: {Error}{More}",
+        _server,
+        term.Value,
+        failure.Index.Value,
+        failure.Error,
+        unlogged > 0 ? $". Since the last such line, {unlogged} others have failed" : "");
+
+    public void HandlerFailed(Term term, string handler, long position, Exception cause) => _log.Warning(
+        cause, "{Server} term {Term}: the event handler {Handler} failed at event {Position}", _server, term.Value, handler, position);
+
     public void Diverged(Term term, StateDivergence divergence) =>
         At(divergence.FirstDifferent).Error("{Server} term {Term}: {Divergence}", _server, term.Value, divergence.ToString());
 

@@ -38,6 +38,7 @@ internal sealed class ServerDiagnostics : IDisposable
         RaftMetrics.LeaderChanges.Add(0, Attributes);
         RaftMetrics.WriteStalls.Add(0, Attributes);
         RaftMetrics.SnapshotSent.Add(0, Attributes);
+        RaftMetrics.CommandsFailed.Add(0, Attributes);
     }
 
     public KeyValuePair<string, object?>[] Attributes { get; }
@@ -102,6 +103,10 @@ internal sealed class ServerDiagnostics : IDisposable
                 break;
         }
     }
+
+    public void CommandFailed() => RaftMetrics.CommandsFailed.Add(1, Attributes);
+
+    public void HandlerFailed(string name) => RaftMetrics.HandlerFailures.Add(1, AttributesWith("raft.event_handler.name", name));
 
     public void ReadsServed(ReadConsistency consistency, int count) => RaftMetrics.Reads.Add(count, _byConsistency[(int)consistency]);
 

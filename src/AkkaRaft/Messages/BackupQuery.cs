@@ -3,7 +3,7 @@ using AkkaRaft.Core;
 namespace AkkaRaft.Messages;
 
 /// <summary>A backup request. It is sent as a query, but never reaches the state machine. The token identifies the backup.</summary>
-internal abstract record BackupQuery(long Token) : IRaftWireMessage;
+internal abstract record BackupQuery(long Token) : IServerQuery;
 
 internal sealed record TakeBackup(long Token) : BackupQuery(Token);
 

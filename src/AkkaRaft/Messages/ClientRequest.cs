@@ -25,7 +25,7 @@ internal abstract record ClientRequest
     /// <summary>An upper estimate of the serialized size. The constants cover ids, tags and lengths.</summary>
     public int SizeBytes() => this switch
     {
-        ProposeRequest proposal => 56 + proposal.Entry.SizeBytes + (proposal.TraceParent?.Length ?? 0),
+        ProposeRequest proposal => 68 + proposal.Entry.SizeBytes + (proposal.TraceParent?.Length ?? 0),
         QueryRequest query => 80 + Token.Length + (query.Query?.SizeBytes ?? 0),
         _ => 4096,
     };
@@ -34,6 +34,15 @@ internal abstract record ClientRequest
 internal sealed record ProposeRequest(EntryPayload Entry) : ClientRequest
 {
     public string? TraceParent { get; init; }
+
+    /// <summary>
+    /// For a command that is sent again: the term of the leader that it is sent to; otherwise 0. The client no longer accepts an answer
+    /// from an earlier leader.
+    /// </summary>
+    public Term RetriedIn { get; init; }
+
+    /// <summary>Whether an event handler sends the command. Rejecting it because of that handler's backlog would block both.</summary>
+    public bool IsFromHandler { get; init; }
 
     /// <summary>The deserialized command. The leader caches it here to avoid decoding it twice.</summary>
     public object? Decoded { get; set; }

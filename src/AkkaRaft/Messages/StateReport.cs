@@ -1,5 +1,6 @@
 using Akka.Event;
 using AkkaRaft.Core;
+using AkkaRaft.Core.Log;
 
 namespace AkkaRaft.Messages;
 
@@ -14,6 +15,11 @@ internal sealed record StateReport(
 {
     /// <summary>The sender's token for its members. Empty if the state machine has no users. Never log it.</summary>
     public string Token { get; init; } = "";
+
+    public LogIndex CommitIndex { get; init; }
+
+    /// <summary>Set if the sender could continue without the entry at which it has failed.</summary>
+    public FailureWitness? Witness { get; init; }
 }
 
 internal sealed record StateDigest(LogIndex Index, string Value) : IMonitorMessage;

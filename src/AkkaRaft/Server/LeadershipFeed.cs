@@ -1,4 +1,5 @@
 using System.Threading.Channels;
+using Akka.Actor;
 using Akka.Event;
 using AkkaRaft.Core;
 
@@ -13,6 +14,9 @@ internal sealed class LeadershipFeed(EventStream eventStream, string clusterId, 
     private readonly List<Channel<LeadershipEvent>> _readers = [];
     private LeadershipGained? _current;
     private bool _ended;
+
+    /// <summary>The actor that runs the event handlers. Set it before the server starts.</summary>
+    public IActorRef? EventHandlers { get; set; }
 
     public void Gained(Term term)
     {
@@ -81,6 +85,7 @@ internal sealed class LeadershipFeed(EventStream eventStream, string clusterId, 
     private void Tell(LeadershipEvent happened)
     {
         eventStream.Publish(happened);
+        EventHandlers?.Tell(happened, ActorRefs.NoSender);
         _readers.ForEach(reader => reader.Writer.TryWrite(happened));
     }
 }

@@ -223,6 +223,7 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
 
     private void SubmitBatch()
     {
+        Step(_requests.EventHandlers.RegisterIfDue());
         if (_requests.TakeProposals() is { } batch)
         {
             _server.Diagnostics.Traces.Begin(batch.Traces, first: _server.LastLogIndex.Next);
@@ -267,6 +268,7 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
         // The batches that were held back come first, so that a snapshot from this step includes them.
         _stateMachine.ReleaseUpTo(applied.UpTo);
         Step(new Applied(_server.Now, applied.UpTo));
+        Step(_requests.EventHandlers.RegisterIfDue());
         Step(_stateMachine.OnApplied(applied));
         _leadership.AnnounceIfReady();
         ReportIfFinished();
@@ -325,6 +327,9 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
                 break;
             case Apply apply:
                 _stateMachine.Apply(apply.Entries, _requests.Pending.Commit(apply));
+                break;
+            case FailEntry decision:
+                _stateMachine.Fail(decision);
                 break;
             case Serve serve:
                 _stateMachine.Serve(serve.ReadIndex, _requests.Serve(serve.Request));

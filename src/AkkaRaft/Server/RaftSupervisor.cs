@@ -49,7 +49,7 @@ internal sealed class RaftSupervisor : ReceiveActor, IWithTimers
     private bool _isRepairDue;
     private CancellationTokenSource? _repairing;
 
-    public RaftSupervisor(RaftSettings settings, StateMachineFactory stateMachines, ClusterDiscovery? discovery)
+    public RaftSupervisor(RaftSettings settings, StateMachineFactory stateMachines, ClusterDiscovery? discovery, Props? eventHandlers)
     {
         _settings = settings;
         _logger = new RaftServerLogger(Context.GetLogger(), settings);
@@ -81,6 +81,7 @@ internal sealed class RaftSupervisor : ReceiveActor, IWithTimers
         Receive<ReviewMembers>(_ => _hasStarted, review => _server?.Forward(review));
         Receive<ReviewMembers>(_ => { });
         Receive<BackupEnded>(ended => _server?.Tell(ended));
+        Receive<HandlerFailed>(failed => _server?.Tell(failed));
         Receive<ServerFailed>(failed => _failure = failed);
         Receive<Terminated>(_ => OnServerStopped());
         Receive<StartServer>(_ => StartAgain());
@@ -96,6 +97,11 @@ internal sealed class RaftSupervisor : ReceiveActor, IWithTimers
             Context.ActorOf(finder, "discovery");
         }
 
+        if (eventHandlers is not null)
+        {
+            _leadership.EventHandlers = Context.ActorOf(eventHandlers, "event-handlers");
+        }
+
         if (settings.BackupDirectory.Length > 0)
         {
             var scheduler = Props.Create(() => new BackupScheduler(settings, stateMachines.MemberTokens));
@@ -109,9 +115,13 @@ internal sealed class RaftSupervisor : ReceiveActor, IWithTimers
 
     private TimeSpan Now => Context.System.Scheduler.HighResMonotonicClock;
 
-    public static Props PropsOf(RaftSettings settings, StateMachineFactory stateMachines, ClusterDiscovery? discovery) =>
-        Props.Create(() => new RaftSupervisor(settings, stateMachines, discovery))
+    public static Props PropsOf(RaftSettings settings, StateMachineFactory stateMachines, ClusterDiscovery? discovery)
+    {
+        // Check the handlers here, so that a mistake reaches the caller of Raft.Start.
+        var eventHandlers = EventHandlerHost.PropsOf(settings, stateMachines);
+        return Props.Create(() => new RaftSupervisor(settings, stateMachines, discovery, eventHandlers))
             .WithDispatcher(settings.Dispatcher).WithMailbox(GuardedMailbox.Id);
+    }
 
     protected override SupervisorStrategy SupervisorStrategy() => new OneForOneStrategy(_ => Directive.Stop);
 
@@ -132,6 +142,7 @@ internal sealed class RaftSupervisor : ReceiveActor, IWithTimers
     {
         _repairing?.Cancel();
         _repairing?.Dispose();
+        _leadership.EventHandlers = null;
         _leadership.End();
         _asks.End();
         base.PostStop();

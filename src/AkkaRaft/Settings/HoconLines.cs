@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Runtime.CompilerServices;
 using System.Text;
+using System.Text.Json;
 using System.Text.RegularExpressions;
 using Akka.Configuration;
 
@@ -57,7 +58,7 @@ internal sealed class HoconLines(string optionsClass = "")
         null => null,
         string text => $"\"{text.Replace("\\", "\\\\", StringComparison.Ordinal).Replace("\"", "\\\"", StringComparison.Ordinal)}\"",
         bool isOn => isOn ? "on" : "off",
-        Enum choice => choice.ToString().ToLowerInvariant(),
+        Enum choice => JsonNamingPolicy.KebabCaseLower.ConvertName(choice.ToString()),
         TimeSpan time => $"{TextOf(time.TotalMilliseconds)}ms",
         RaftMember member => $"{{ id = {TextOf(member.Id.Value)}, address = {TextOf(member.Address)} }}",
         IEnumerable<object> items => items.Any() ? $"[{string.Join(", ", items.Select(TextOf))}]" : null,

@@ -24,7 +24,7 @@ internal static class SettingsChecks
     private const string MembersKey = "akka-raft.members";
     private const string CommandKey = "akka-raft.max-command-size";
     private const string ByCluster = "akka-raft.discovery = cluster";
-    private const string NameText = "a name of 1 to 64 letters, digits, '-', '_' or '.' with at least one letter or digit";
+    public const string NameText = "a name of 1 to 64 letters, digits, '-', '_' or '.' with at least one letter or digit";
 
     /// <summary>The upper bound for <c>max-command-size = auto</c>: a value of 1.5 MiB (etcd's request limit) plus its key.</summary>
     private const int LargestCommandBytes = 1540 * 1024;
@@ -219,7 +219,7 @@ internal static class SettingsChecks
     private static bool IsLoopback(string host) =>
         host == "localhost" || (IPAddress.TryParse(host.Trim('[', ']'), out var address) && IPAddress.IsLoopback(address));
 
-    private static bool IsName(string text) =>
+    public static bool IsName(string text) =>
         text.Length is > 0 and <= 64 && text.Any(char.IsAsciiLetterOrDigit)
         && text.All(character => char.IsAsciiLetterOrDigit(character) || character is '-' or '_' or '.');
 

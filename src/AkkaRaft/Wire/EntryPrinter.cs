@@ -23,6 +23,10 @@ internal sealed class EntryPrinter(PayloadCodec codec)
             OpenSession open => Own("open-session", new() { ["timeoutSeconds"] = open.Timeout.TotalSeconds }),
             CloseSession => Own("close-session", []),
             TimeEntry time => Own("time", new() { ["elapsedSeconds"] = time.Elapsed.TotalSeconds }),
+            FireTimer => Own("timer", []),
+            HandlerChange(var name, var action, var position) =>
+                Own("event-handler", new() { ["name"] = name, ["action"] = $"{action}", ["position"] = position }),
+            SkipEntry { Error: { } error } skip => Own("fail", new() { ["entry"] = skip.Skipped.Value, ["error"] = error }),
             SkipEntry skip => Own("skip", new() { ["entry"] = skip.Skipped.Value }),
             ActivateRules activate => Own("activate-rules", new() { ["version"] = activate.Version }),
             CompareStates => Own("compare-states", []),

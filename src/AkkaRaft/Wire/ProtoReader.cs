@@ -1,11 +1,13 @@
 using System.Runtime.Serialization;
 using System.Security.Cryptography;
 using AkkaRaft.Core;
+using AkkaRaft.Core.Events;
 using AkkaRaft.Core.Identity;
 using AkkaRaft.Core.Log;
 using AkkaRaft.Core.Membership;
 using AkkaRaft.Core.Messages;
 using AkkaRaft.Core.Snapshots;
+using AkkaRaft.Core.Timers;
 using AkkaRaft.Diagnostics;
 using AkkaRaft.Messages;
 using Google.Protobuf;
@@ -24,6 +26,7 @@ internal static partial class ProtoReader
     public static partial RaftStatus Read(Proto.Status status);
     public static partial StateReport Read(Proto.StateReport report);
     public static partial StateMachineList Read(Proto.StateMachineList list);
+    public static partial ReadEvents Read(Proto.ReadEvents query);
     public static partial BackupTaken Read(Proto.BackupTaken taken);
     public static partial BackupPart Read(Proto.BackupPart part);
     public static partial AskMessage Read(Proto.AskMessage message);
@@ -48,6 +51,8 @@ internal static partial class ProtoReader
     public static SessionId Session(long value) => new(Number(value));
     public static TimeSpan Time(long value) => TimeSpan.FromTicks(Number(value));
 
+    public static DateTime Utc(long ticks) => new(ticks, DateTimeKind.Utc);
+
     public static T Present<T>(T? part) => part ?? throw new SerializationException($"A message has no {typeof(T).Name}.");
 
     // Mapperly does not use our own mappings for the items of a repeated field (findings/mapperly-repeated-fields.sh).
@@ -60,6 +65,14 @@ internal static partial class ProtoReader
 
     public static Answers Read(Proto.Answers answers) =>
         new(Server(answers.Server), Term(answers.Term), [.. answers.Items.Select(Read)], answers.ClusterId, Number(answers.History));
+
+    public static EventPage Read(Proto.EventPage page) => new([.. page.Events.Select(Read)], Number(page.Oldest), Number(page.Last));
+
+    public static StoredEvent Read(Proto.StoredEvent stored) =>
+        new(Number(stored.Position), Index(stored.Index), Utc(stored.Time), Number(stored.History), Read(Present(stored.Payload)));
+
+    public static ReplicatedTimer Read(Proto.SnapshotTimer timer, long number) =>
+        new(timer.Name, Read(Present(timer.Command)), Utc(timer.Due), Time(timer.Period), number);
 
     public static ClusterConfiguration Read(Proto.Configuration members) => new(
         members.Voters.Select(Server), members.OutgoingVoters.Select(Server), members.Learners.Select(Server),
@@ -116,7 +129,12 @@ internal static partial class ProtoReader
     {
         ClientRequest result = request switch
         {
-            { Propose: { } entry } => new ProposeRequest(Read(entry)) { TraceParent = ReadTrace(request.TraceParent) },
+            { Propose: { } entry } => new ProposeRequest(Read(entry))
+            {
+                TraceParent = ReadTrace(request.TraceParent),
+                RetriedIn = Term(request.RetriedIn),
+                IsFromHandler = request.IsFromHandler,
+            },
             { Query: { } query } => new QueryRequest(query.Query is null ? null : Read(query.Query), Read(Present(query.Consistency))),
             { Transfer: { } transfer } => new TransferRequest(transfer.Target is null ? null : Server(transfer.Target)),
             { ChangeMembers: { } change } => new ChangeMembersRequest([.. change.Changes.Select(Read)], Time(change.ProbeTime)),
@@ -173,7 +191,10 @@ internal static partial class ProtoReader
     private static string? ReadTrace(string traceParent) => traceParent.Length == RaftTracing.TraceParentLength ? traceParent : null;
 
     private static LogEntry[] Read(IList<Proto.Entry> entries, long firstIndex) =>
-        [.. entries.Select((entry, position) => new LogEntry(Index(firstIndex + position), Term(entry.Term), Read(entry)))];
+    [
+        .. entries.Select((entry, position) =>
+            new LogEntry(Index(firstIndex + position), Term(entry.Term), Read(entry)) { Time = Utc(entry.Time) }),
+    ];
 
     private static EntryPayload Read(Proto.Entry entry) => entry switch
     {
@@ -184,6 +205,12 @@ internal static partial class ProtoReader
         { OpenSession: { } open } => new OpenSession(Time(open.Timeout), open.Id == 0 ? null : Session(open.Id)),
         { HasCloseSession: true } => new CloseSession(Session(entry.CloseSession)),
         { HasTimeEntry: true } => new TimeEntry(Time(entry.TimeEntry)),
+        { PartTime: { Part: (int)TimedPart.Sessions or (int)TimedPart.StateMachine } time } when time.Idle <= time.Elapsed =>
+            new TimeEntry(Time(time.Elapsed)) { Part = (TimedPart)time.Part, Idle = Time(time.Idle) },
+        { HasFireTimer: true } => FireTimer.Instance,
+        { HandlerChange: { } change } when Enum.IsDefined((HandlerAction)change.Action) =>
+            new HandlerChange(change.Handler, (HandlerAction)change.Action, Number(change.Position)),
+        { FailCommand: { } failed } => new SkipEntry(Index(failed.Index)) { Error = failed.Error },
         { HasCompareStates: true } => CompareStates.Instance,
         { HasSkipEntry: true } => new SkipEntry(Index(entry.SkipEntry)),
         { HasActivateRules: true } => new ActivateRules((int)Number(entry.ActivateRules)),

@@ -1,8 +1,10 @@
 using System.Runtime.Serialization;
 using AkkaRaft.Core;
+using AkkaRaft.Core.Events;
 using AkkaRaft.Core.Log;
 using AkkaRaft.Core.Membership;
 using AkkaRaft.Core.Messages;
+using AkkaRaft.Core.Timers;
 using AkkaRaft.Messages;
 using Google.Protobuf;
 using Riok.Mapperly.Abstractions;
@@ -19,11 +21,14 @@ internal static partial class ProtoWriter
     public static partial Proto.Status Write(RaftStatus status);
     public static partial Proto.StateReport Write(StateReport report);
     public static partial Proto.StateMachineList Write(StateMachineList list);
+    public static partial Proto.ReadEvents Write(ReadEvents query);
     public static partial Proto.BackupTaken Write(BackupTaken taken);
     public static partial Proto.BackupPart Write(BackupPart part);
     public static partial Proto.BackupQuery Write(ReadBackup read);
     public static partial Proto.AskMessage Write(AskMessage message);
     public static partial Proto.AskFailed Write(Raft.Rejected reply);
+
+    [MapperIgnoreTarget(nameof(Proto.AskFailed.Detail))]
     public static partial Proto.AskFailed Write(Raft.Indeterminate reply);
     public static partial Proto.QueryFailed Write(Raft.QueryFailed reply);
     public static partial Proto.Configuration Write(ClusterConfiguration configuration);
@@ -33,6 +38,21 @@ internal static partial class ProtoWriter
 
     public static Proto.EntriesAppended Write(EntriesAppended record, uint format) =>
         new() { Format = format, FirstIndex = record.Entries[0].Index.Value, Entries = { record.Entries.Select(Write) } };
+
+    public static Proto.EventPage Write(EventPage page) =>
+        new() { Events = { page.Events.Select(Write) }, Oldest = page.Oldest, Last = page.Last };
+
+    public static Proto.StoredEvent Write(StoredEvent stored) => new()
+    {
+        Position = stored.Position,
+        Index = stored.Index.Value,
+        Time = stored.Time.Ticks,
+        History = stored.History,
+        Payload = ContentOf(stored.Payload),
+    };
+
+    public static Proto.SnapshotTimer Write(ReplicatedTimer timer) =>
+        new() { Name = timer.Name, Command = ContentOf(timer.Command), Due = timer.Due.Ticks, Period = timer.Period.Ticks };
 
     public static Proto.TermAndVote Write(TermAndVote record, uint format)
     {
@@ -83,7 +103,13 @@ internal static partial class ProtoWriter
     {
         Proto.ClientRequest result = request switch
         {
-            ProposeRequest proposal => new() { Propose = Write(proposal.Entry), TraceParent = proposal.TraceParent ?? "" },
+            ProposeRequest proposal => new()
+            {
+                Propose = Write(proposal.Entry),
+                TraceParent = proposal.TraceParent ?? "",
+                RetriedIn = proposal.RetriedIn.Value,
+                IsFromHandler = proposal.IsFromHandler,
+            },
             QueryRequest query => new() { Query = ContentOf(query) },
             TransferRequest transfer => new() { Transfer = new() { Target = transfer.Target?.Value } },
             ChangeMembersRequest change => new() { ChangeMembers = ContentOf(change) },
@@ -136,6 +162,7 @@ internal static partial class ProtoWriter
     {
         var result = Write(entry.Payload);
         result.Term = entry.Term.Value;
+        result.Time = entry.Time.Ticks;
         return result;
     }
 
@@ -147,7 +174,12 @@ internal static partial class ProtoWriter
         ConfigurationChange change => new() { Configuration = Write(change.Configuration) },
         OpenSession open => new() { OpenSession = new() { Timeout = open.Timeout.Ticks, Id = open.Id?.Value ?? 0 } },
         CloseSession close => new() { CloseSession = close.SessionId.Value },
-        TimeEntry time => new() { TimeEntry = time.Elapsed.Ticks },
+        TimeEntry { Part: TimedPart.Both } time => new() { TimeEntry = time.Elapsed.Ticks },
+        TimeEntry time => new() { PartTime = new() { Part = (int)time.Part, Elapsed = time.Elapsed.Ticks, Idle = time.Idle.Ticks } },
+        FireTimer => new() { FireTimer = true },
+        HandlerChange(var name, var action, var position) =>
+            new() { HandlerChange = new() { Handler = name, Action = (int)action, Position = position } },
+        SkipEntry { Error: { } error } skip => new() { FailCommand = new() { Index = skip.Skipped.Value, Error = error } },
         CompareStates => new() { CompareStates = true },
         SkipEntry skip => new() { SkipEntry = skip.Skipped.Value },
         ActivateRules activate => new() { ActivateRules = activate.Version },

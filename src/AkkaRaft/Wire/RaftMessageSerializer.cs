@@ -26,6 +26,8 @@ public sealed class RaftMessageSerializer : SerializerWithStringManifest
         Plain<Raft.Rejected, Proto.AskFailed>("ur", ProtoWriter.Write, ProtoReader.ReadRejected),
         Plain<Raft.Indeterminate, Proto.AskFailed>("ui", ProtoWriter.Write, ProtoReader.ReadIndeterminate),
         Plain<Raft.QueryFailed, Proto.QueryFailed>("uf", ProtoWriter.Write, ProtoReader.Read),
+        Plain<ReadEvents, Proto.ReadEvents>("e", ProtoWriter.Write, ProtoReader.Read),
+        Plain<EventPage, Proto.EventPage>("ea", ProtoWriter.Write, ProtoReader.Read),
         Plain<BackupTaken, Proto.BackupTaken>("bta", ProtoWriter.Write, ProtoReader.Read),
         Plain<BackupPart, Proto.BackupPart>("bra", ProtoWriter.Write, ProtoReader.Read),
         Plain<TakeBackup, Proto.BackupQuery>("bt", take => new() { Token = take.Token }, take => new TakeBackup(take.Token)),

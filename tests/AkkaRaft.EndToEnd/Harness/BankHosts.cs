@@ -8,7 +8,7 @@ using Microsoft.Extensions.Hosting;
 namespace AkkaRaft.EndToEnd.Harness;
 
 /// <summary>Processes of the sample bank with TLS, a client for each of their two state machines, and the command line.</summary>
-internal sealed class BankHosts : IAsyncDisposable
+internal sealed class BankHosts : IDisposable
 {
     private readonly TemporaryFolder _folder = new();
     private readonly TestAuthority _authority = new("Bank CA");
@@ -40,6 +40,8 @@ internal sealed class BankHosts : IAsyncDisposable
     public RunningProgram this[int node] => _running[node];
 
     public Task StartClientAsync() => _client.StartAsync();
+
+    public Task StopClientAsync() => _client.StopAsync();
 
     public string AddressOf(int node) => $"127.0.0.1:{_firstPort + node - 1}";
 
@@ -92,10 +94,9 @@ internal sealed class BankHosts : IAsyncDisposable
         return [.. contacts, .. _tls.Options(), "--timeout", "60"];
     }
 
-    public async ValueTask DisposeAsync()
+    public void Dispose()
     {
         _running.Keys.ToList().ForEach(Kill);
-        await _client.StopAsync();
         _client.Dispose();
         _tls.Dispose();
         _authority.Dispose();

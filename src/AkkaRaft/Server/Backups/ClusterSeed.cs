@@ -87,7 +87,7 @@ internal sealed class ClusterSeed(RaftSettings settings, int stateFormat)
             return;
         }
 
-        source.ReadState(machine.Restore);
+        source.Restore(machine);
         using var capture = machine.Capture();
         capture.WriteTo(target);
     }

@@ -34,7 +34,15 @@ internal sealed record InspectedSnapshot(
             var machine = machineFor(header);
 
             // The reader verifies all blocks, also those that nobody reads.
-            reader.ReadState(state => machine?.Restore(state));
+            if (machine is null)
+            {
+                reader.ReadState(_ => { });
+            }
+            else
+            {
+                reader.Restore(machine);
+            }
+
             return new InspectedSnapshot(path, sizeBytes, checksum, header, (machine as IStateDigest)?.Digest, null);
         }
         catch (Exception fault)

@@ -19,14 +19,18 @@ internal sealed class ProblemMonitor(
     [
         ProblemKind.JournalStalled, ProblemKind.ApplyLagging, ProblemKind.StateMachineHangs, ProblemKind.Removed, ProblemKind.SecondCluster,
         ProblemKind.CertificateExpires, ProblemKind.StaleMemberList, ProblemKind.AddressChanged, ProblemKind.BackupsFail,
+        ProblemKind.EventHandlerFails, ProblemKind.EventBacklogFull, ProblemKind.ClockBehind,
     ];
+
+    private static readonly TimeSpan MaxClockLag = TimeSpan.FromMinutes(1);
 
     private HashSet<ProblemKind> _logged = [];
     private bool? _serves;
 
     private ServerId Id => settings.ServerId;
 
-    public IReadOnlyList<ServerProblem> Current() => [.. Unfit().Concat(Warnings()).Concat(server.Problems.All)];
+    public IReadOnlyList<ServerProblem> Current() =>
+        [.. Unfit(), .. Warnings(), .. stateMachine.EventHandlers.Problems(), .. server.Problems.All];
 
     /// <summary>Call this after each step of the protocol.</summary>
     public void UpdateAvailability()
@@ -140,6 +144,14 @@ internal sealed class ProblemMonitor(
         if (expiring.Count > 0)
         {
             yield return new(ProblemKind.CertificateExpires, $"on {Id}, {string.Join(", and ", expiring)}. Replace it, and restart {Id}");
+        }
+
+        var utc = server.UtcNow;
+        if (server.Clock.Read(utc, server.Now) - utc is var lag && lag > MaxClockLag)
+        {
+            yield return new(
+                ProblemKind.ClockBehind,
+                $"the clock of {Id} is {lag.TotalMinutes:0} minutes behind the state machine's time. Check the clocks of all members");
         }
 
         var unlisted = server.Configuration.Voters.Except(settings.Members.Select(member => member.Id)).ToList();

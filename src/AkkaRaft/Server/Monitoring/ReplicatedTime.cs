@@ -9,7 +9,7 @@ namespace AkkaRaft.Server.Monitoring;
 internal sealed record TimeEntryDue : IMonitorMessage;
 
 /// <summary>
-/// Advances the replicated clock by periodically proposing a TimeEntry while sessions or the state machine need it. The clock counts
+/// Advances the clock of an <see cref="ITimedStateMachine"/> by proposing a TimeEntry periodically while it needs one. The clock counts
 /// only the time during which this server is the leader.
 /// </summary>
 internal sealed class ReplicatedTime(RaftSettings settings, ServerContext server, PendingRequests pending)
@@ -51,7 +51,8 @@ internal sealed class ReplicatedTime(RaftSettings settings, ServerContext server
         _isPending = true;
         _proposedUpTo = now;
         var id = pending.Add(new OwnRequest(failure => OnEnded(from, failure)));
-        return [new Propose(now, [new Proposal(id, new TimeEntry(now - from), Forwarded: true)])];
+        var entry = new TimeEntry(now - from) { Part = TimedPart.StateMachine };
+        return [new Propose(now, [new Proposal(id, entry, Forwarded: true)])];
     }
 
     private void OnEnded(TimeSpan from, RequestFailure? failure)

@@ -2,6 +2,7 @@ using Akka.Actor;
 using AkkaRaft.Core;
 using AkkaRaft.Core.Log;
 using AkkaRaft.Core.Snapshots;
+using AkkaRaft.Diagnostics;
 using AkkaRaft.Messages;
 using AkkaRaft.Server.Backups;
 using AkkaRaft.Server.Peers;
@@ -17,6 +18,9 @@ internal sealed class StateMachineDriver
     /// <summary>Enough batches that the state machine never waits for the server.</summary>
     private const long BatchesInMailbox = 4;
 
+    /// <summary>How often the members are asked about a command that has failed, until it is left out or the state machine halts.</summary>
+    private static readonly TimeSpan FailureInterval = TimeSpan.FromMilliseconds(100);
+
     private readonly ServerContext _server;
     private readonly StateReports _reports;
     private readonly StateMachineDecisions _decisions;
@@ -25,6 +29,9 @@ internal sealed class StateMachineDriver
     private readonly ReplicatedTime _time;
     private readonly HangDetector _hangs;
     private readonly AccessControl _access;
+    private readonly FailedCommands _failedCommands;
+    private readonly DueEntries _due;
+    private bool _isFailureCheckSet;
     private string? _stateProblem;
 
     public StateMachineDriver(
@@ -35,7 +42,10 @@ internal sealed class StateMachineDriver
         _reports = reports;
         _decisions = requests.Decisions;
         Queue = new StateMachineQueue(actor, BatchesInMailbox * settings.Protocol.MaxBatchEntries);
-        _poisoned = new PoisonedEntry(server, reports, Queue);
+        _failedCommands = requests.FailedCommands;
+        EventHandlers = requests.EventHandlers;
+        _due = new DueEntries(server, reports, requests);
+        _poisoned = new PoisonedEntry(settings, server, reports, Queue, _failedCommands);
         _comparison = new StateComparison(settings, server, reports, Queue, requests, directory);
         _access = requests.Access;
         _time = new ReplicatedTime(settings, server, requests.Pending);
@@ -44,11 +54,15 @@ internal sealed class StateMachineDriver
 
     public StateMachineQueue Queue { get; }
 
+    public EventHandlerTable EventHandlers { get; }
+
     public StateMachineFailure? Failure => _reports.Failure;
 
     public StateDivergence? Divergence => _comparison.Divergence;
 
     public bool Hangs => _hangs.Hangs;
+
+    private LogIndex HaltedAt => _poisoned.IsUndecided ? LogIndex.Zero : _reports.FailedAt;
 
     public void Start() => _server.StartTimer(nameof(StateMachineDriver), new Tick(), StateReports.Interval);
 
@@ -59,6 +73,8 @@ internal sealed class StateMachineDriver
     public void Serve(LogIndex readIndex, IReadOnlyList<QueryRequest> queries) =>
         Queue.Tell(new ServeQueries(_server.CurrentTerm, readIndex, queries));
 
+    public void Fail(FailEntry decision) => Queue.Tell(decision);
+
     public void Restore(SnapshotMetadata snapshot) => Queue.Tell(new RestoreState(snapshot));
 
     public RaftStatus AddTo(RaftStatus status) => status with
@@ -67,6 +83,9 @@ internal sealed class StateMachineDriver
         Divergence = _comparison.Divergence,
         RulesVersion = _reports.Applied.RulesVersion,
         LatestRulesVersion = _reports.LatestRulesVersion,
+        PendingTimers = _reports.Applied.Context.Timers,
+        LastEventPosition = _reports.Applied.Context.LastEvent,
+        EventHandlers = EventHandlers.Statuses(),
     };
 
     /// <summary>Adds the last digest that was computed for a comparison. Computing one here would hold up commands.</summary>
@@ -76,6 +95,8 @@ internal sealed class StateMachineDriver
     public void OnRoleChanged()
     {
         _time.OnRoleChanged();
+        _due.OnRoleChanged();
+        _failedCommands.OnRoleChanged();
         _reports.AskForLeaderToken();
         _reports.InheritedUpTo = _server.LastLogIndex;
     }
@@ -99,15 +120,17 @@ internal sealed class StateMachineDriver
         _server.Diagnostics.StateMachine =
             _server.Diagnostics.StateMachine with { Sessions = applied.Sessions, RulesVersion = applied.RulesVersion };
         _time.Update(applied.NeedsTime);
+        _server.Clock.Observe(applied.Context.Now, _server.Now);
 
         var barrier = _access.CatchUp();
-        if (wasCurrent)
+        var due = _due.Check();
+        if (wasCurrent && barrier.Count == 0)
         {
-            return barrier;
+            return due;
         }
 
         // A new leader can decide on the rules as soon as it has caught up.
-        return [.. barrier, .. _decisions.OnTick()];
+        return [.. barrier, .. wasCurrent ? [] : _decisions.OnTick(), .. due];
     }
 
     public IReadOnlyList<RaftInput> OnMessage(IMonitorMessage message)
@@ -116,15 +139,30 @@ internal sealed class StateMachineDriver
         switch (message)
         {
             case ApplyFailed failed:
+                inputs.AddRange(OnApplyFailed(failed.Cause));
+                break;
+            case CheckFailure:
+                inputs.AddRange(OnCheckFailure());
+                break;
+            case StateMachineContinues:
+                Queue.OnContinued();
+                _poisoned.Reset();
+                _failedCommands.OnLeftOut();
+                break;
+            case NotLeftOut kept:
                 Queue.OnFailed();
-                _poisoned.OnFailed(failed.Cause);
-
-                // Check again soon. The followers first need time to receive the commit index and try the entry themselves.
-                _server.StartTimer(nameof(StateMachineDriver), new Tick(), StateReports.Interval / 4);
+                inputs.Add(new EntryNotLeftOut(_server.Now, kept.Index));
+                break;
+            case HandlerFailed failed:
+                EventHandlers.OnFailed(failed);
+                break;
+            case Alarm:
+                inputs.AddRange(_due.OnAlarm());
                 break;
             case StateReplaced replaced:
                 Queue.OnReplaced();
-                _poisoned.OnReplaced();
+                _poisoned.Reset();
+                _failedCommands.Reset();
                 _comparison.OnReplaced(replaced);
                 break;
             case StateDigest digest:
@@ -144,6 +182,7 @@ internal sealed class StateMachineDriver
                 break;
             case StateReport report when _reports.Accept(report):
                 _poisoned.Review();
+                inputs.AddRange(_failedCommands.Review());
                 inputs.AddRange(_decisions.Review());
                 _comparison.Review(isOverdue: false);
                 break;
@@ -157,19 +196,59 @@ internal sealed class StateMachineDriver
                 _poisoned.OnTick();
                 inputs.AddRange(_decisions.OnTick());
                 inputs.AddRange(_comparison.OnTick());
+                inputs.AddRange(_due.Check());
                 _hangs.OnTick();
                 break;
         }
 
         _server.Diagnostics.StateMachine =
-            _server.Diagnostics.StateMachine with { FailedAt = _reports.FailedAt, DivergedAt = _comparison.Divergence?.FirstDifferent };
+            _server.Diagnostics.StateMachine with { FailedAt = HaltedAt, DivergedAt = _comparison.Divergence?.FirstDifferent };
         inputs.AddRange(ChangesOfFitness());
         return inputs;
     }
 
+    private IReadOnlyList<RaftInput> OnApplyFailed(ApplyFailedException cause)
+    {
+        Queue.OnFailed();
+        _poisoned.OnFailed(cause);
+        if (cause.CanContinue)
+        {
+            ScheduleFailureCheck();
+        }
+        else
+        {
+            // Check again soon. The followers first need time to receive the commit index and try the entry themselves.
+            _server.StartTimer(nameof(StateMachineDriver), new Tick(), StateReports.Interval / 4);
+        }
+
+        return _failedCommands.OnFailed(cause);
+    }
+
+    private IReadOnlyList<RaftInput> OnCheckFailure()
+    {
+        _isFailureCheckSet = false;
+        if (!_poisoned.IsUndecided)
+        {
+            return [];
+        }
+
+        ScheduleFailureCheck();
+        _poisoned.OnTick();
+        return _failedCommands.Review();
+    }
+
+    private void ScheduleFailureCheck()
+    {
+        if (!_isFailureCheckSet)
+        {
+            _isFailureCheckSet = true;
+            _server.StartTimer(nameof(CheckFailure), new CheckFailure(), FailureInterval);
+        }
+    }
+
     private IReadOnlyList<RaftInput> ChangesOfFitness()
     {
-        var hasFailed = _reports.FailedAt != LogIndex.Zero;
+        var hasFailed = HaltedAt != LogIndex.Zero;
 
         // Without a majority nobody knows which state is right, and no other server would serve better.
         var hasDiverged = Divergence is { Majority.Count: > 0 } divergence && divergence.Servers.Contains(_reports.Self);
@@ -198,4 +277,6 @@ internal sealed class StateMachineDriver
     }
 
     private sealed record Tick : IMonitorMessage;
+
+    private sealed record CheckFailure : IMonitorMessage;
 }

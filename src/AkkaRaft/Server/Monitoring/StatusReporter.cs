@@ -50,7 +50,7 @@ internal sealed class StatusReporter(
         // Checking for a listener first saves reading the clock in every step.
         if (RaftMetrics.Term.Enabled && server.Diagnostics.MustPublish(server.Now))
         {
-            server.Diagnostics.Publish(server.Now, Collect(), journal.PendingWrites, journal.Waited);
+            server.Diagnostics.Publish(server.Now, stateMachine.AddTo(Collect()), journal.PendingWrites, journal.Waited);
         }
     }
 

@@ -3,6 +3,7 @@ using Akka.Actor;
 using Akka.Event;
 using AkkaRaft.Core;
 using AkkaRaft.Core.Membership;
+using AkkaRaft.Core.Timers;
 using AkkaRaft.Diagnostics;
 
 namespace AkkaRaft.Server.Protocol;
@@ -14,6 +15,7 @@ namespace AkkaRaft.Server.Protocol;
 internal sealed class ServerContext(IActorContext context, RaftSettings settings, ITimerScheduler timers)
 {
     private readonly IActorRef _supervisor = context.Parent;
+    private readonly ITimeProvider _systemClock = context.System.Scheduler;
     private RaftServer? _protocol;
 
     public ServerId Id { get; } = settings.ServerId;
@@ -23,6 +25,14 @@ internal sealed class ServerContext(IActorContext context, RaftSettings settings
     public IScheduler Scheduler { get; } = settings.SchedulerOf(context.System);
 
     public TimeSpan Now => Scheduler.HighResMonotonicClock;
+
+    public LeaderClock Clock { get; } = new();
+
+    /// <summary>The server's own clock, in UTC.</summary>
+    public DateTime UtcNow => _systemClock.Now.UtcDateTime;
+
+    /// <summary>The time for a new entry.</summary>
+    public DateTime EntryTime => Clock.Read(UtcNow, Now);
 
     public RaftServerLogger Logger { get; } = new(context.GetLogger(), settings);
 

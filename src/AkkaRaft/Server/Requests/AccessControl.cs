@@ -26,7 +26,7 @@ internal sealed class AccessControl(ServerContext server, StateMachineFactory st
 
         switch (request)
         {
-            case TransferRequest or ChangeMembersRequest or ProposeRequest { Entry: SkipEntry or ActivateRules }:
+            case TransferRequest or ChangeMembersRequest or ProposeRequest { Entry: SkipEntry or ActivateRules or HandlerChange }:
                 // Followers forward these. The leader checks them once it has applied the entries of earlier terms.
                 if (server.Role != RaftRole.Leader)
                 {

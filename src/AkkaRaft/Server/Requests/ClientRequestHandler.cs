@@ -32,6 +32,13 @@ internal sealed class ClientRequestHandler(
 
     public AccessControl Access => field ??= new(server, stateMachines, reports, Pending);
 
+    public EventHandlerTable EventHandlers => field ??= new(settings, server, reports, Pending);
+
+    public FailedCommands FailedCommands => field ??= new(settings, server, reports, Pending);
+
+    /// <summary>When this server last passed clients' proposals to the protocol.</summary>
+    public TimeSpan LastProposalAt { get; private set; }
+
     public bool IsClosed { get; private set; }
 
     /// <summary>Whether to submit the batch now, because it is full or no further request is waiting.</summary>
@@ -73,6 +80,8 @@ internal sealed class ClientRequestHandler(
 
         var now = server.Now;
         var isLeader = server.Role == RaftRole.Leader;
+        var time = isLeader && stateMachines.UsesContext ? server.EntryTime : default;
+        LastProposalAt = now;
         List<ActivityContext> traces = [];
         List<Proposal> proposals = new(_proposals.Count);
         foreach (var request in _proposals)
@@ -90,7 +99,7 @@ internal sealed class ClientRequestHandler(
             }
 
             request.SubmittedAt = now;
-            proposals.Add(new Proposal(Pending.Add(request), Access.EntryFor(request), request.IsForwarded));
+            proposals.Add(new Proposal(Pending.Add(request), Access.EntryFor(request), request.IsForwarded) { Time = time });
         }
 
         _proposals.Clear();
@@ -139,9 +148,9 @@ internal sealed class ClientRequestHandler(
 
         switch (request)
         {
-            case ProposeRequest { Entry: SessionCommand or Command or CloseSession } proposal:
+            case ProposeRequest { Entry: SessionCommand or Command or CloseSession or HandlerChange } proposal:
                 _proposals.Add(proposal);
-                return [];
+                return FailedCommands.OnProposal(proposal);
             case ProposeRequest { Entry: OpenSession open } proposal:
                 _proposals.Add(proposal with { Entry = open with { Id = new SessionId(settings.NewId()) } });
                 return [];
@@ -151,7 +160,7 @@ internal sealed class ClientRequestHandler(
             case QueryRequest query:
                 _queries.Add(Access.Guard(query));
                 return [];
-            case ProposeRequest { Entry: SkipEntry or ActivateRules or CompareStates } decision:
+            case ProposeRequest { Entry: SkipEntry { Error: null } or ActivateRules or CompareStates } decision:
                 return Decisions.Submit(decision);
             case TransferRequest transfer:
                 return [new TransferLeadership(server.Now, Pending.Add(transfer), transfer.Target, transfer.IsForwarded)];
@@ -195,6 +204,12 @@ internal sealed class ClientRequestHandler(
         if (command is null || command.Data.Length > settings.Protocol.MaxCommandBytes)
         {
             return null;
+        }
+
+        // A retry may only be asking for the result of a command that is already in the log.
+        if (EventHandlers.Overloaded is { } handler && !request.IsFromHandler && request.RetriedIn == Term.Zero)
+        {
+            return new Denial(RejectionReason.EventBacklog, EventHandlerTable.Describe(handler));
         }
 
         try

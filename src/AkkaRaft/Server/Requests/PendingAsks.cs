@@ -165,7 +165,11 @@ internal sealed class PendingAsks(RaftSettings settings, PayloadCodec payloads, 
         {
             (QueryRequest, _) => new Raft.QueryFailed(refusal?.Reason, $"The query failed: {why}", facts) { LeaderAddress = leaderAddress },
             (_, UnknownOutcome doubt) => new Raft.Indeterminate(doubt.Reason, $"{unknown}: {why}", facts) { LeaderAddress = leaderAddress },
-            _ => new Raft.Rejected(refusal!.Reason, $"The {what} was rejected: {why}", facts) { LeaderAddress = leaderAddress },
+            _ => new Raft.Rejected(refusal!.Reason, $"The {what} was rejected: {why}", facts)
+            {
+                LeaderAddress = leaderAddress,
+                Detail = failure.Detail,
+            },
         });
     }
 

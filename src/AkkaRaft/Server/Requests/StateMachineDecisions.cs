@@ -163,7 +163,10 @@ internal sealed class StateMachineDecisions(RaftSettings settings, ServerContext
 
     /// <summary>The proposal counts as forwarded, so that it is not passed to another leader, which has not checked it.</summary>
     private Propose ProposalOf(ProposeRequest request) =>
-        new(server.Now, [new Proposal(requests.Add(request), request.Entry, Forwarded: true)]);
+        new(server.Now, [new Proposal(requests.Add(request), request.Entry, Forwarded: true) { Time = TimeFor(request) }]);
+
+    /// <summary>A migration may start timers.</summary>
+    private DateTime TimeFor(ProposeRequest request) => request.Entry is ActivateRules ? server.EntryTime : default;
 
     private void Refuse(ProposeRequest request, RejectionReason reason, string? detail)
     {

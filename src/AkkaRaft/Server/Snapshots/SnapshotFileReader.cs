@@ -1,6 +1,8 @@
 using System.Buffers.Binary;
 using System.Security.Cryptography;
+using AkkaRaft.Core.Events;
 using AkkaRaft.Core.Sessions;
+using AkkaRaft.Core.Timers;
 using AkkaRaft.Messages;
 using AkkaRaft.Storage;
 using AkkaRaft.Wire;
@@ -15,7 +17,7 @@ internal sealed class SnapshotFileReader : ForwardStream
 {
     private readonly byte[] _block = new byte[BlockHeadBytes + MaxContentBytes + ChecksumBytes];
     private readonly Stream _file;
-    private SnapshotBlock _section = SnapshotBlock.Sessions;
+    private SnapshotBlock _section = SnapshotBlock.Context;
     private ReadOnlyMemory<byte> _unread;
     private long _blocks;
     private long _readBytes;
@@ -45,6 +47,8 @@ internal sealed class SnapshotFileReader : ForwardStream
         }
 
         var header = Wire.Proto.SnapshotHeader.Parser.ParseFrom(_unread.Span);
+        ReadBlock();
+        var context = Kind == SnapshotBlock.Context ? ReadContext() : ContextCapture.Empty;
         Header = new SnapshotHeader(
             header.ClusterId,
             ProtoReader.Index(header.LastIncludedIndex),
@@ -54,8 +58,10 @@ internal sealed class SnapshotFileReader : ForwardStream
             RulesVersion = Math.Max(1, header.RulesVersion),
             StateMachine = header.StateMachine,
             IsRestored = header.IsRestored,
+            StateMachineTime = header.HasStateMachineTime ? ProtoReader.Time(header.StateMachineTime) : null,
+            Context = context with { Now = ProtoReader.Utc(header.Now) },
         };
-        ReadBlock();
+        _section = SnapshotBlock.Sessions;
         Sessions = new SessionsCapture<Answer>(ProtoReader.Time(header.ReplicatedTime), ReadSessions().ToList());
     }
 
@@ -66,6 +72,13 @@ internal sealed class SnapshotFileReader : ForwardStream
     public override bool CanRead => true;
 
     private SnapshotBlock Kind => (SnapshotBlock)_block[0];
+
+    /// <summary>Restores the state into a new state machine. The rules come first, because they decide the shape of the state.</summary>
+    public void Restore(ISnapshotStateMachine machine)
+    {
+        (machine as IVersionedStateMachine)?.UseRules(Header.RulesVersion);
+        ReadState(machine.Restore);
+    }
 
     public void ReadState(Action<Stream> read)
     {
@@ -135,6 +148,31 @@ internal sealed class SnapshotFileReader : ForwardStream
         }
     }
 
+    private ContextCapture ReadContext()
+    {
+        using var reader = new BinaryReader(this);
+        var head = Wire.Proto.SnapshotContext.Parser.ParseFrom(ReadMessage(reader));
+        List<ReplicatedTimer> timers = [];
+        while (timers.Count < head.Timers)
+        {
+            timers.Add(ProtoReader.Read(Wire.Proto.SnapshotTimer.Parser.ParseFrom(ReadMessage(reader)), number: timers.Count + 1));
+        }
+
+        List<StoredEvent> events = [];
+        while (events.Count < head.Events)
+        {
+            events.Add(ProtoReader.Read(Wire.Proto.StoredEvent.Parser.ParseFrom(ReadMessage(reader))));
+        }
+
+        if (SectionContinues())
+        {
+            throw new InvalidDataException("The snapshot has more timers or events than it announces.");
+        }
+
+        return new ContextCapture(
+            default, timers, new EventsCapture(head.NextPosition, head.DiscardedUpTo, head.EventHash, events, [.. head.Handlers]));
+    }
+
     private IEnumerable<SessionCapture<Answer>> ReadSessions()
     {
         using var reader = new BinaryReader(this);
@@ -165,7 +203,7 @@ internal sealed class SnapshotFileReader : ForwardStream
         }
         catch (Exception cause) when (cause is EndOfStreamException or FormatException)
         {
-            throw new InvalidDataException("The sessions in the snapshot are truncated.", cause);
+            throw new InvalidDataException($"The {_section} section of the snapshot is truncated.", cause);
         }
     }
 }

@@ -18,7 +18,7 @@ internal sealed class SnapshotFileWriter(Stream file) : ForwardStream
     public static void Write(Stream target, SnapshotHeader header, SessionsCapture<Answer> sessions, Action<Stream> writeState)
     {
         Span<byte> number = stackalloc byte[sizeof(long)];
-        BinaryPrimitives.WriteInt32LittleEndian(number, FormatVersion);
+        BinaryPrimitives.WriteInt32LittleEndian(number, header.Context.NeedsBlocks ? FormatVersion : 1);
         target.Write([.. Magic, .. number[..sizeof(int)]]);
         using var writer = new SnapshotFileWriter(target);
         var stored = new Wire.Proto.SnapshotHeader
@@ -31,8 +31,19 @@ internal sealed class SnapshotFileWriter(Stream file) : ForwardStream
             RulesVersion = header.RulesVersion,
             StateMachine = header.StateMachine,
             IsRestored = header.IsRestored,
+            Now = header.Context.Now.Ticks,
         };
+        if (header.StateMachineTime is { } time)
+        {
+            stored.StateMachineTime = time.Ticks;
+        }
+
         writer.WriteBlock(SnapshotBlock.Header, stored.ToByteArray());
+        if (header.Context.NeedsBlocks)
+        {
+            writer.WriteSection(SnapshotBlock.Context, section => WriteContext(header.Context, section));
+        }
+
         writer.WriteSection(SnapshotBlock.Sessions, section => WriteSessions(sessions, section));
         writer.WriteSection(SnapshotBlock.State, writeState);
         BinaryPrimitives.WriteInt64LittleEndian(number, writer._blocks);
@@ -65,6 +76,30 @@ internal sealed class SnapshotFileWriter(Stream file) : ForwardStream
         BinaryPrimitives.WriteUInt32LittleEndian(_block.AsSpan(end), Crc32C.Of(_block.AsSpan(0, end)));
         file.Write(_block.AsSpan(0, end + ChecksumBytes));
         _blocks++;
+    }
+
+    private static void WriteContext(ContextCapture context, Stream target)
+    {
+        var events = context.Events;
+        using var output = new CodedOutputStream(target, leaveOpen: true);
+        output.WriteMessage(new Wire.Proto.SnapshotContext
+        {
+            Timers = context.Timers.Count,
+            Events = events.Events.Count,
+            NextPosition = events.Next,
+            DiscardedUpTo = events.DiscardedUpTo,
+            EventHash = events.Hash,
+            Handlers = { events.Handlers.ToDictionary() },
+        });
+        foreach (var timer in context.Timers)
+        {
+            output.WriteMessage(ProtoWriter.Write(timer));
+        }
+
+        foreach (var stored in events.Events)
+        {
+            output.WriteMessage(ProtoWriter.Write(stored));
+        }
     }
 
     /// <summary>Writes each session followed by its answers. Answers are separate messages, because there can be many.</summary>

@@ -1,5 +1,7 @@
 using AkkaRaft.Core;
+using AkkaRaft.Core.Events;
 using AkkaRaft.Core.Membership;
+using AkkaRaft.Core.Timers;
 
 namespace AkkaRaft.Server.Snapshots;
 
@@ -15,6 +17,12 @@ internal sealed record SnapshotHeader(
     /// <summary>Whether a restore wrote this file. A cluster's own snapshots are not checked by name, so that a class can be renamed.</summary>
     public bool IsRestored { get; init; }
 
+    /// <summary>The clock of an <see cref="ITimedStateMachine"/>. Null if it equals that of the sessions.</summary>
+    public TimeSpan? StateMachineTime { get; init; }
+
+    /// <summary>The time, timers and events. All but the time follow the header in blocks of their own.</summary>
+    public ContextCapture Context { get; init; } = ContextCapture.Empty;
+
     /// <summary>Returns why a state machine must not take this state from a backup, or null.</summary>
     public string? WhyNotFor(string stateMachine)
     {
@@ -28,6 +36,14 @@ internal sealed record SnapshotHeader(
     }
 }
 
+/// <summary>What the server keeps for a state machine (<see cref="IStateMachineContext"/>), at one log index.</summary>
+internal sealed record ContextCapture(DateTime Now, IReadOnlyCollection<ReplicatedTimer> Timers, EventsCapture Events)
+{
+    public static readonly ContextCapture Empty = new(default, [], EventsCapture.Empty);
+
+    public bool NeedsBlocks => Timers.Count > 0 || Events is not { Next: 1, Handlers.Count: 0 };
+}
+
 /// <summary>The kinds of block in a snapshot file. Do not change the values: they are stored on disk.</summary>
 internal enum SnapshotBlock : byte
 {
@@ -35,12 +51,14 @@ internal enum SnapshotBlock : byte
     Sessions = 2,
     State = 3,
     End = 4,
+    Context = 5,
 }
 
 /// <summary>See <c>snapshot.proto</c> for the file format.</summary>
 internal static class SnapshotLayout
 {
-    public const int FormatVersion = 1;
+    /// <summary>Format 2 adds timers and events. A snapshot without any is written in format 1.</summary>
+    public const int FormatVersion = 2;
     public const int MaxContentBytes = 64 * 1024;
     public const int BlockHeadBytes = 1 + sizeof(int);
     public const int ChecksumBytes = sizeof(uint);

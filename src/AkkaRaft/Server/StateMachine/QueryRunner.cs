@@ -12,8 +12,8 @@ namespace AkkaRaft.Server.StateMachine;
 /// entries. A rerun reads a later state, so it still meets the query's consistency level.
 /// </summary>
 internal sealed class QueryRunner(
-    RaftSettings settings, StateMachineFactory stateMachines, ReplicatedState state, BackupService backups, ReplyBatcher replies,
-    List<WaitingQuery> due, ITimeProvider clock, ITimerScheduler timers)
+    RaftSettings settings, StateMachineFactory stateMachines, ReplicatedState state, BackupService backups, EventFeed events,
+    ReplyBatcher replies, List<WaitingQuery> due, ITimeProvider clock, ITimerScheduler timers)
 {
     /// <summary>The blocking queries that have no answer yet, ordered by deadline. Removing one does not visit the others.</summary>
     private readonly LinkedList<WaitingQuery> _waiting = [];
@@ -93,7 +93,12 @@ internal sealed class QueryRunner(
         object? result;
         try
         {
-            result = query is BackupQuery backup ? backups.Answer(backup) : state.Machine.Query(query);
+            result = query switch
+            {
+                BackupQuery backup => backups.Answer(backup),
+                ReadEvents read => events.Answer(read),
+                _ => state.Machine.Query(query),
+            };
         }
         catch (Exception cause)
         {

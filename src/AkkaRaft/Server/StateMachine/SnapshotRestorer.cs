@@ -64,7 +64,7 @@ internal sealed class SnapshotRestorer(RaftSettings settings, StateMachineFactor
         stateMachines.RequireRules(reader.Header.RulesVersion);
         var machine = stateMachines.Create() as ISnapshotStateMachine
             ?? throw new NotSupportedException("the state machine does not support snapshots");
-        reader.ReadState(machine.Restore);
+        reader.Restore(machine);
         return new StateRestored(reader.Header, machine, reader.Sessions);
     }
 }

@@ -21,11 +21,11 @@ internal sealed class StateDigests(IActorRef server)
         _ => null,
     };
 
-    public void Compute(IStateMachine machine, LogIndex index) => Guarded(() =>
+    public void Compute(IStateMachine machine, string ofContext, LogIndex index) => Guarded(() =>
     {
         if (machine is IStateDigest own)
         {
-            server.Tell(new StateDigest(index, Shorten(own.Digest)), ActorRefs.NoSender);
+            server.Tell(new StateDigest(index, Shorten(Join(own.Digest, ofContext))), ActorRefs.NoSender);
         }
         else if (machine is ISnapshotStateMachine snapshots && _running.IsCompleted)
         {
@@ -33,19 +33,21 @@ internal sealed class StateDigests(IActorRef server)
             var capture = snapshots.Capture();
             _running = _queued;
             _queued = _queued.ContinueWith(
-                _ => Guarded(() => server.Tell(new StateDigest(index, Shorten(Consume(capture))), ActorRefs.NoSender)),
+                _ => Guarded(() => server.Tell(new StateDigest(index, Shorten(Join(Consume(capture), ofContext))), ActorRefs.NoSender)),
                 CancellationToken.None,
                 TaskContinuationOptions.LongRunning,
                 TaskScheduler.Default);
         }
     });
 
-    public string? ForStatus(IStateMachine machine)
+    public string? ForStatus(IStateMachine machine, string ofContext)
     {
         string? digest = null;
         Guarded(() => digest = Of(machine));
-        return digest;
+        return digest is null ? null : Join(digest, ofContext);
     }
+
+    private static string Join(string ofState, string ofContext) => ofContext.Length == 0 ? ofState : $"{ofState}+{ofContext}";
 
     /// <summary>The user's digest can be any string. A short, plain one is kept, so that the user recognizes it in the status.</summary>
     private static string Shorten(string digest) =>

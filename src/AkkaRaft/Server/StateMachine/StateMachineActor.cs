@@ -3,6 +3,7 @@ using Akka.Actor;
 using AkkaRaft.Core;
 using AkkaRaft.Core.Log;
 using AkkaRaft.Core.Membership;
+using AkkaRaft.Core.Sessions;
 using AkkaRaft.Core.Snapshots;
 using AkkaRaft.Diagnostics;
 using AkkaRaft.Dispatch;
@@ -27,10 +28,14 @@ internal sealed class StateMachineActor : ReceiveActor, IWithTimers, IWithUnboun
     private readonly QueryRunner _queries;
     private readonly List<WaitingQuery> _dueQueries = [];
     private readonly SnapshotRestorer _restorer;
+    private readonly EventFeed _events;
+
+    /// <summary>The errors of the held entries that the servers have decided to leave out.</summary>
+    private readonly Dictionary<LogIndex, string> _leftOut = [];
     private bool _isRerunQueued;
 
-    /// <summary>The requests held back since the state machine failed; null if it has not failed.</summary>
-    private UnansweredRequests? _unanswered;
+    /// <summary>What is held back since the state machine failed; null if it has not failed.</summary>
+    private HeldWork? _held;
 
     public StateMachineActor(
         RaftSettings settings, StateMachineFactory stateMachines, ServerDiagnostics diagnostics, ServerAvailability availability)
@@ -40,7 +45,9 @@ internal sealed class StateMachineActor : ReceiveActor, IWithTimers, IWithUnboun
         _state = new ReplicatedState(settings, stateMachines);
         _replies = new ReplyBatcher(settings, Context.Parent);
         var backups = new BackupService(settings, _state, () => self.Tell(new RunDueQueries(), self));
-        _queries = new QueryRunner(settings, stateMachines, _state, backups, _replies, _dueQueries, Context.System.Scheduler, Timers);
+        _events = new EventFeed(settings, _state);
+        _queries = new QueryRunner(
+            settings, stateMachines, _state, backups, _events, _replies, _dueQueries, Context.System.Scheduler, Timers);
         _restorer = new SnapshotRestorer(settings, stateMachines);
         _server = new LocalServer(Context.System, settings, Context.Parent.Path.Parent, () => (_replies.Term, _replies.History))
         {
@@ -56,7 +63,8 @@ internal sealed class StateMachineActor : ReceiveActor, IWithTimers, IWithUnboun
             _isRerunQueued = false;
             _queries.RunDue();
         });
-        Receive<StateMachineFailure>(failure => _unanswered?.Explain(failure.ToString()));
+        Receive<FailEntry>(OnFailEntry);
+        Receive<StateMachineFailure>(OnHalted);
         Receive<EndWaitingQueries>(OnEndWaitingQueries);
         Receive<ReinstallState>(OnReinstall);
         Receive<AddDigest>(OnAddDigest);
@@ -90,9 +98,9 @@ internal sealed class StateMachineActor : ReceiveActor, IWithTimers, IWithUnboun
     private void OnApply(ApplyEntries apply)
     {
         _replies.Term = apply.Term;
-        if (_unanswered is { } unanswered)
+        if (_held is { } held)
         {
-            unanswered.Add(apply, LogIndex.Zero);
+            held.Add(apply);
             return;
         }
 
@@ -103,23 +111,103 @@ internal sealed class StateMachineActor : ReceiveActor, IWithTimers, IWithUnboun
         }
         catch (ApplyFailedException failed)
         {
-            // The entry may be partly applied, so the state is no longer used for queries or snapshots.
-            _unanswered = new UnansweredRequests(_replies);
-            _unanswered.Add(apply, failed.Index);
-            _queries.EndAll("the state machine has failed");
+            _held = new HeldWork(failed.Index, failed.CanContinue, _replies);
+            _held.Add(apply.From(failed.Index));
+            if (!failed.CanContinue)
+            {
+                // The entry may be partly applied, so the state is no longer used for queries or snapshots.
+                _queries.EndAll("the state machine has failed");
+            }
+
             Context.Parent.Tell(new ApplyFailed(failed));
         }
 
         _replies.Flush();
         CrashPoint.Reached(CrashPoint.AfterAnswer);
+        WakeQueries();
         TellApplied();
     }
+
+    /// <summary>The servers have agreed to leave out an entry that this actor has already received.</summary>
+    private void OnFailEntry(FailEntry decision)
+    {
+        if (decision.Index <= _state.ReplacedAt)
+        {
+            return;
+        }
+
+        if (_held is not { } held || decision.Index < held.FailedAt || (decision.Index == held.FailedAt && !held.CanContinue))
+        {
+            // Only this server has applied the entry, or a part of it. Its state is wrong until it has been restored.
+            _held ??= new HeldWork(decision.Index, canContinue: false, _replies);
+            _held.CanContinue = false;
+            _queries.EndAll("the state machine is being restored");
+            _replies.Flush();
+            Context.Parent.Tell(new NotLeftOut(decision.Index));
+            return;
+        }
+
+        _leftOut[decision.Index] = decision.Error;
+        if (decision.Index == held.FailedAt)
+        {
+            Continue(held);
+        }
+    }
+
+    private void Continue(HeldWork held)
+    {
+        _held = null;
+        Context.Parent.Tell(new StateMachineContinues());
+
+        // If another entry fails, each of these handlers holds its message again.
+        foreach (var message in held.Messages)
+        {
+            switch (message)
+            {
+                case ApplyEntries apply:
+                    OnApply(apply);
+                    break;
+                case ServeQueries serve:
+                    OnServe(serve);
+                    break;
+                case CaptureState capture:
+                    OnCapture(capture);
+                    break;
+            }
+        }
+    }
+
+    private void OnHalted(StateMachineFailure failure)
+    {
+        if (_held is { } held && held.FailedAt == failure.Index)
+        {
+            _queries.EndAll("the state machine has failed");
+            held.Explain(failure.ToString());
+            RefuseHeldCapture(held);
+        }
+    }
+
+    private void RefuseHeldCapture(HeldWork held)
+    {
+        if (held.TakeCapture() is not null)
+        {
+            RefuseCapture();
+        }
+    }
+
+    private void RefuseCapture() =>
+        Context.Parent.Tell(new SnapshotNotWritten($"the state machine has applied only up to entry {_state.LastApplied}"));
 
     private void Apply(ApplyEntries apply)
     {
         for (var i = 0; i < apply.Entries.Count; i++)
         {
             var entry = apply.Entries[i];
+            if (_leftOut.Count > 0 && _leftOut.Remove(entry.Index, out var error))
+            {
+                entry = entry with { Payload = new FailedEntry(entry.Payload, error) };
+            }
+
             var proposal = apply.Requests[i];
             var span = proposal is ProposeRequest { Span: { } replicated }
                 ? RaftTracing.Start("raft.apply", ActivityKind.Internal, replicated.Context, _diagnostics)
@@ -135,7 +223,7 @@ internal sealed class StateMachineActor : ReceiveActor, IWithTimers, IWithUnboun
             // A replayed batch can hold many CompareStates entries, and only the last one matters.
             if (entry.Payload is CompareStates && apply.Entries.Last(each => each.Payload is CompareStates).Index == entry.Index)
             {
-                _digests.Compute(_state.Machine, entry.Index);
+                _digests.Compute(_state.Machine, _state.Context.Digest, entry.Index);
             }
 
             ReinstallIfReached();
@@ -147,6 +235,11 @@ internal sealed class StateMachineActor : ReceiveActor, IWithTimers, IWithUnboun
         }
 
         CrashPoint.Reached(CrashPoint.AfterApply);
+    }
+
+    private void WakeQueries()
+    {
+        _events.WakeIfPublished();
         if (_dueQueries.Count > 0 && !_isRerunQueued)
         {
             // Rerun the queries after all batches that are already in the mailbox, instead of after each batch.
@@ -155,14 +248,15 @@ internal sealed class StateMachineActor : ReceiveActor, IWithTimers, IWithUnboun
         }
     }
 
-    private void TellApplied() => Context.Parent.Tell(_unanswered is null ? _state.Progress : _state.Progress with { NeedsTime = false });
+    private void TellApplied() =>
+        Context.Parent.Tell(_held is not { CanContinue: false } ? _state.Progress : _state.Progress with { NeedsTime = false });
 
     private void OnServe(ServeQueries serve)
     {
         _replies.Term = serve.Term;
-        if (_unanswered is { } unanswered)
+        if (_held is { } held)
         {
-            unanswered.Add(serve.Queries);
+            held.Add(serve);
             return;
         }
 
@@ -188,7 +282,7 @@ internal sealed class StateMachineActor : ReceiveActor, IWithTimers, IWithUnboun
     private void OnAddDigest(AddDigest request)
     {
         var applied = _state.LastApplied;
-        var digest = _unanswered is null ? _digests.ForStatus(_state.Machine) : null;
+        var digest = _held is null ? _digests.ForStatus(_state.Machine, _state.Context.Digest) : null;
         var status = request.Answer.Status with { Digest = digest, DigestIndex = applied, LastApplied = applied };
         request.Client.Tell(request.Answer with { Status = status }, Context.Parent);
     }
@@ -201,9 +295,15 @@ internal sealed class StateMachineActor : ReceiveActor, IWithTimers, IWithUnboun
             return;
         }
 
-        if (_state.LastApplied < request.AtLeast || _unanswered is not null)
+        if (_held is { IsUndecided: true } held)
         {
-            Context.Parent.Tell(new SnapshotNotWritten($"the state machine has applied only up to entry {_state.LastApplied}"));
+            held.Add(request);
+            return;
+        }
+
+        if (_state.LastApplied < request.AtLeast || _held is not null)
+        {
+            RefuseCapture();
             return;
         }
 
@@ -228,7 +328,7 @@ internal sealed class StateMachineActor : ReceiveActor, IWithTimers, IWithUnboun
     /// <summary>Downloads another member's state. No entries are applied meanwhile, so the local state cannot overtake the copy.</summary>
     private void OnReinstall(ReinstallState request)
     {
-        if (_state.ReplacedAt >= request.DifferedAt || _state.Replacement is not null || _unanswered is not null)
+        if (_state.ReplacedAt >= request.DifferedAt || _state.Replacement is not null || _held is not null)
         {
             return;
         }
@@ -273,8 +373,15 @@ internal sealed class StateMachineActor : ReceiveActor, IWithTimers, IWithUnboun
     {
         _state.Replace(restored);
         _state.Attach(_server);
-        _unanswered?.Explain("the state machine failed and has since been restored");
-        _unanswered = null;
+        if (_held is { } held)
+        {
+            held.Explain("the state machine failed and has since been restored");
+            RefuseHeldCapture(held);
+        }
+
+        _held = null;
+        _leftOut.Clear();
+        _events.Reset();
         Context.Parent.Tell(new StateReplaced(_state.LastApplied, isReinstalled));
         _replies.History = _state.History;
         _queries.RunAll();
@@ -284,7 +391,15 @@ internal sealed class StateMachineActor : ReceiveActor, IWithTimers, IWithUnboun
     private sealed record RunDueQueries;
 }
 
-internal sealed record ApplyEntries(Term Term, TimeSpan CommittedAt, IReadOnlyList<LogEntry> Entries, ClientRequest?[] Requests);
+internal sealed record ApplyEntries(Term Term, TimeSpan CommittedAt, IReadOnlyList<LogEntry> Entries, ClientRequest?[] Requests)
+{
+    /// <summary>Returns the rest of the batch, from one of its entries on.</summary>
+    public ApplyEntries From(LogIndex index)
+    {
+        var skipped = (int)(index - Entries[0].Index);
+        return this with { Entries = [.. Entries.Skip(skipped)], Requests = Requests[skipped..] };
+    }
+}
 
 internal sealed record ServeQueries(Term Term, LogIndex ReadIndex, IReadOnlyList<QueryRequest> Queries);
 
@@ -302,10 +417,21 @@ internal sealed record EndWaitingQueries(string Why);
 
 internal sealed record ApplyFailed(ApplyFailedException Cause) : IMonitorMessage;
 
+/// <summary>The entry at which the state machine had failed is left out.</summary>
+internal sealed record StateMachineContinues : IMonitorMessage;
+
+/// <summary>The state machine cannot leave this entry out, and waits to be restored.</summary>
+internal sealed record NotLeftOut(LogIndex Index) : IMonitorMessage;
+
 internal sealed record StateReplaced(LogIndex Index, bool IsReinstalled) : IMonitorMessage;
 
 internal sealed record ComparisonFailed(string What, Exception Cause) : IMonitorMessage;
 
 /// <summary>The state machine's progress. <c>LastCommand</c> is the index of the last command or restored snapshot, or 0.</summary>
 internal sealed record EntriesApplied(
-    LogIndex UpTo, bool NeedsTime, int Sessions, int RulesVersion, LogIndex LastCommand, LogIndex LastCompared, bool HasDigest);
+    LogIndex UpTo, bool NeedsTime, int Sessions, int RulesVersion, LogIndex LastCommand, LogIndex LastCompared, bool HasDigest)
+{
+    public SessionDeadlines SessionDeadlines { get; init; }
+
+    public ContextProgress Context { get; init; } = ContextProgress.None;
+}

@@ -23,6 +23,7 @@ internal sealed class StateMachineFactory
         _first = create();
         _latest = _first;
         Name = _first.StateMachineName;
+        UsesContext = _first is IWithContext;
         Attached = _first as IAttachedStateMachine;
         _commands = TypeSet.Of(_first.CommandType);
         _queries = TypeSet.Of(_first.QueryType);
@@ -43,6 +44,8 @@ internal sealed class StateMachineFactory
     public PayloadCodec Codec { get; }
 
     public int LatestRulesVersion { get; }
+
+    public bool UsesContext { get; }
 
     /// <summary>The instance that holds the server's state, or the first instance until one is attached.</summary>
     public IAttachedStateMachine? Attached { get; set; }
@@ -82,6 +85,12 @@ internal sealed class StateMachineFactory
         }
     }
 
+    /// <summary>Serializes a timer's command. A wrong type must fail now, in the command that starts the timer.</summary>
+    public Command EncodeOwn(object command) => _commands.BaseType.IsInstanceOfType(command)
+        ? Codec.Encode(command)
+        : throw new ArgumentException(
+            $"A timer needs a command of this state machine, but {command.GetType().Name} is no {_commands.BaseType.Name}.");
+
     public object Decode(Command serialized, bool isCommand)
     {
         var (serializerId, manifest, data) = serialized;
@@ -95,7 +104,7 @@ internal sealed class StateMachineFactory
         }
 
         var value = Codec.Decode(serialized);
-        return expected.BaseType.IsInstanceOfType(value) || (!isCommand && value is BackupQuery)
+        return expected.BaseType.IsInstanceOfType(value) || (!isCommand && value is IServerQuery)
             ? value
             : throw Unknown(value.GetType().ToString(), other.BaseType != typeof(object) && other.BaseType.IsInstanceOfType(value));
 

@@ -40,6 +40,8 @@ internal sealed class StateMachineQueue(IActorRef stateMachine, long maxEntries)
         SendWaiting();
     }
 
+    public void OnContinued() => _hasFailed = false;
+
     public void OnReplaced()
     {
         _hasFailed = false;

@@ -1,4 +1,5 @@
 using AkkaRaft.Core;
+using AkkaRaft.Core.Log;
 using AkkaRaft.Messages;
 using AkkaRaft.Server.Peers;
 using AkkaRaft.Server.Protocol;
@@ -23,6 +24,9 @@ internal sealed class StateReports(RaftSettings settings, ServerContext server, 
 
     /// <summary>The entry that this server failed to apply, or 0.</summary>
     public LogIndex FailedAt { get; set; }
+
+    /// <summary>Set while this server could continue without the entry at which it has failed.</summary>
+    public FailureWitness? Witness { get; set; }
 
     /// <summary>The failure as clients see it. It is set once the other members have had time to report.</summary>
     public StateMachineFailure? Failure { get; set; }
@@ -64,6 +68,15 @@ internal sealed class StateReports(RaftSettings settings, ServerContext server, 
         foreach (var removed in _received.Keys.Except(OtherMembers).ToList())
         {
             _received.Remove(removed);
+        }
+    }
+
+    /// <summary>Sends this server's report to the leader, unless it is the leader.</summary>
+    public void TellLeader()
+    {
+        if (server.Leader is { } leader && leader != Self)
+        {
+            Send(leader, wantsReply: false);
         }
     }
 
@@ -114,6 +127,8 @@ internal sealed class StateReports(RaftSettings settings, ServerContext server, 
         [.. Digests], wantsReply)
     {
         Token = stateMachines.Attached is null ? "" : stateMachines.MemberTokens.Own,
+        CommitIndex = server.CommitIndex,
+        Witness = Witness,
     };
 
     private sealed record ReceivedReport(StateReport Report, long Round);

@@ -1,0 +1,42 @@
+namespace AkkaRaft.TestKit;
+
+/// <summary>What a state machine has learned from its context during one step. A replay must get the same answers.</summary>
+internal sealed record ContextAnswers(DateTimeOffset Now, IReadOnlyList<TimerAnswer> Timers);
+
+internal readonly record struct TimerAnswer(string Name, bool IsActive);
+
+/// <summary>Passes all calls on to the server's context, and remembers the answers.</summary>
+internal sealed class RecordingContext(IStateMachineContext server) : IStateMachineContext, IStateMachineTimers
+{
+    private List<TimerAnswer> _answers = [];
+
+    public IStateMachineContext Server => server;
+
+    public DateTimeOffset Now => server.Now;
+
+    public IStateMachineTimers Timers => this;
+
+    /// <summary>Returns the answers since the last call.</summary>
+    public ContextAnswers TakeAnswers()
+    {
+        var taken = new ContextAnswers(Now, _answers);
+        _answers = [];
+        return taken;
+    }
+
+    public void Publish(object @event) => server.Publish(@event);
+
+    public void StartSingleTimer(string name, object command, TimeSpan delay) => server.Timers.StartSingleTimer(name, command, delay);
+
+    public void StartPeriodicTimer(string name, object command, TimeSpan initialDelay, TimeSpan interval) =>
+        server.Timers.StartPeriodicTimer(name, command, initialDelay, interval);
+
+    public void Cancel(string name) => server.Timers.Cancel(name);
+
+    public bool IsTimerActive(string name)
+    {
+        var isActive = server.Timers.IsTimerActive(name);
+        _answers.Add(new TimerAnswer(name, isActive));
+        return isActive;
+    }
+}

@@ -1,0 +1,58 @@
+using AkkaRaft.Wire;
+using AkkaRaft.Wire.Json;
+
+namespace AkkaRaft.TestKit;
+
+/// <summary>The context for one step of a <see cref="DeterminismCheck"/>. It repeats a server's answers, and lists the requests.</summary>
+internal sealed class ReplayContext(ContextAnswers? answers, PayloadCodec codec) : IStateMachineContext, IStateMachineTimers
+{
+    private readonly List<TimerAnswer> _unasked = [.. answers?.Timers ?? []];
+
+    public DateTimeOffset Now => answers?.Now ?? default;
+
+    public IStateMachineTimers Timers => this;
+
+    /// <summary>The order counts: it decides the positions of events, and which of two timers fires first.</summary>
+    public List<string> Requests { get; } = [];
+
+    public static ReplayContext GiveTo(IStateMachine machine, ContextAnswers? answers, PayloadCodec codec)
+    {
+        var context = new ReplayContext(answers, codec);
+        (machine as IWithContext)?.Context = context;
+        return context;
+    }
+
+    public void Publish(object @event) => Requests.Add($"publish {DigestOf(@event)}");
+
+    public void StartSingleTimer(string name, object command, TimeSpan delay) => StartPeriodicTimer(name, command, delay, TimeSpan.Zero);
+
+    public void StartPeriodicTimer(string name, object command, TimeSpan initialDelay, TimeSpan interval) =>
+        Requests.Add($"start {name} {DigestOf(command)} {initialDelay} {interval}");
+
+    /// <summary>Timers can be canceled in any order with the same result, so this is not listed.</summary>
+    public void Cancel(string name)
+    {
+    }
+
+    public bool IsTimerActive(string name)
+    {
+        var asked = _unasked.FindIndex(answer => answer.Name == name);
+        if (asked < 0)
+        {
+            return false;
+        }
+
+        var isActive = _unasked[asked].IsActive;
+        _unasked.RemoveAt(asked);
+        return isActive;
+    }
+
+    private string DigestOf(object value)
+    {
+        var payload = codec.Encode(value);
+        var digest = payload.SerializerId == PayloadCodec.TypedJsonId
+            ? ValueDigest.Of(value, value.GetType())
+            : BytesDigest.Of(bytes => bytes.Write(payload.Data.Span));
+        return $"{payload.Manifest} {digest}";
+    }
+}

@@ -1,0 +1,12 @@
+namespace AkkaRaft.Client;
+
+/// <summary>Marks the flow of an event handler, so that a client can tell the server which commands come from one.</summary>
+internal static class HandlerScope
+{
+    private static readonly AsyncLocal<bool> Flag = new();
+
+    public static bool IsActive => Flag.Value;
+
+    /// <summary>The mark lasts until the calling async method ends.</summary>
+    public static void Enter() => Flag.Value = true;
+}

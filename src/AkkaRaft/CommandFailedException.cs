@@ -1,0 +1,28 @@
+namespace AkkaRaft;
+
+/// <summary>
+/// The state machine threw an exception, and the servers agreed to leave the command out. It has changed nothing, started no timer and
+/// published no event. Sending it again is safe, but will probably fail again.
+/// </summary>
+public sealed class CommandFailedException : RaftRequestException
+{
+    private const string Separator = ": ";
+
+    internal CommandFailedException(string error, RequestFacts facts)
+        : base($"The command failed and had no effect: {error}", facts)
+    {
+        var parts = error.Split(Separator, 2);
+        ExceptionType = parts[0];
+        ExceptionMessage = parts is [_, var message] ? message : "";
+    }
+
+    /// <summary>The full name of the exception's type, such as <c>System.OverflowException</c>.</summary>
+    public string ExceptionType { get; }
+
+    /// <summary>The exception's message, shortened to 2,000 characters. The servers' logs have the stack trace.</summary>
+    public string ExceptionMessage { get; }
+
+    /// <summary>The form in which the log and the wire carry an exception.</summary>
+    internal static string ErrorOf(Exception cause) =>
+        cause.GetType().FullName + Separator + Diagnostics.FailureText.Shortened(cause.Message);
+}

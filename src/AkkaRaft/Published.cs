@@ -1,0 +1,15 @@
+using AkkaRaft.Core;
+
+namespace AkkaRaft;
+
+/// <summary>An event that a state machine has published.</summary>
+/// <typeparam name="TEvent">The type that the subscriber or handler asked for.</typeparam>
+/// <param name="Event">The event.</param>
+/// <param name="Position">
+/// Its place among all events of the state machine. The first is 1, and positions jump forward after a restore. To continue a
+/// subscription, pass the last one that you have processed.
+/// </param>
+/// <param name="Id">Identifies the event for deduplication. It is the same in every delivery, and no other event has it.</param>
+/// <param name="Index">The entry that published it. Query with <see cref="Consistency.AtIndex"/> to see a state that includes it.</param>
+/// <param name="Time">The state machine's time at that entry.</param>
+public sealed record Published<TEvent>(TEvent Event, long Position, string Id, LogIndex Index, DateTimeOffset Time);

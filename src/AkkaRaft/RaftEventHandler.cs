@@ -1,0 +1,75 @@
+using AkkaRaft.Core.Events;
+using AkkaRaft.Settings;
+using AkkaRaft.Wire;
+
+namespace AkkaRaft;
+
+/// <summary>
+/// Acts on a state machine's events, for example by sending mail. Register it with <c>WithRaftEventHandler</c> in AkkaRaft.Hosting.
+/// </summary>
+/// <typeparam name="TEvent">An event type, or the base type of several. The handler does not see other events.</typeparam>
+public interface IRaftEventHandler<TEvent>
+{
+    /// <summary>
+    /// Handles one event, on the leader. Events arrive in order and at least once, so use <see cref="Published{TEvent}.Id"/> to recognize a
+    /// repeat. After an exception, the same event is tried again until it succeeds or an operator skips it.
+    /// </summary>
+    /// <param name="published">The event.</param>
+    /// <param name="cancellationToken">Canceled when this server stops being the leader.</param>
+    Task HandleAsync(Published<TEvent> published, CancellationToken cancellationToken);
+}
+
+/// <summary>A named event handler for <see cref="RaftSettings.EventHandlers"/>. See <see cref="IRaftEventHandler{TEvent}"/>.</summary>
+public sealed class RaftEventHandler
+{
+    private readonly Func<PayloadCodec, Func<StoredEvent, CancellationToken, Task>> _bind;
+
+    private RaftEventHandler(string name, Func<PayloadCodec, Func<StoredEvent, CancellationToken, Task>> bind)
+    {
+        Name = name;
+        _bind = bind;
+    }
+
+    /// <summary>The name under which the cluster records the handler's progress.</summary>
+    public string Name { get; }
+
+    /// <summary>Creates a handler.</summary>
+    /// <param name="name">Up to 64 letters, digits, '-', '_' or '.'. With a new name, a handler starts at the next event.</param>
+    /// <param name="handle">Handles one event, as <see cref="IRaftEventHandler{TEvent}.HandleAsync"/> does.</param>
+    /// <exception cref="ArgumentException">The name is invalid.</exception>
+    public static RaftEventHandler Create<TEvent>(string name, Func<Published<TEvent>, CancellationToken, Task> handle)
+    {
+        CheckName(name);
+        ArgumentNullException.ThrowIfNull(handle);
+        return new RaftEventHandler(name, codec =>
+        {
+            var reader = new EventReader<TEvent>(codec);
+            return (stored, cancellation) => reader.Read(stored) is { } published ? handle(published, cancellation) : Task.CompletedTask;
+        });
+    }
+
+    internal static void CheckName(string name)
+    {
+        ArgumentNullException.ThrowIfNull(name);
+        if (!SettingsChecks.IsName(name))
+        {
+            throw new ArgumentException($"'{name}' cannot name an event handler. Use {SettingsChecks.NameText}.", nameof(name));
+        }
+    }
+
+    /// <exception cref="System.Runtime.Serialization.SerializationException">The handler's type cannot be an event.</exception>
+    internal Func<StoredEvent, CancellationToken, Task> Bind(PayloadCodec codec) => _bind(codec);
+}
+
+/// <summary>An event handler, as one server sees it.</summary>
+/// <param name="Name">Its name.</param>
+/// <param name="Position">The last event that it has handled, as far as that is committed.</param>
+/// <param name="Backlog">The number of events after that.</param>
+public sealed record EventHandlerStatus(string Name, long Position, long Backlog)
+{
+    /// <summary>The event at which it fails, or 0. Only the leader knows.</summary>
+    public long FailedPosition { get; init; }
+
+    /// <summary>The type and message of its last exception at that event, or null.</summary>
+    public string? Error { get; init; }
+}
