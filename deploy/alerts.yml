@@ -58,6 +58,10 @@ groups:
         expr: raft_state_failed_index > 0
         labels: { severity: critical }
         annotations: { summary: "The state machine of {{ $labels.raft_server_id }} cannot apply entry {{ $value }}." }
+      - alert: AkkaRaftCommandsFail
+        expr: increase(raft_commands_failed_total[10m]) > 0
+        labels: { severity: warning }
+        annotations: { summary: "Commands throw exceptions on {{ $labels.raft_server_id }}, and are left out. Check its log." }
       - alert: AkkaRaftStatesDiverged
         expr: raft_state_diverged_index > 0
         labels: { severity: critical }
@@ -68,7 +72,7 @@ groups:
         labels: { severity: warning }
         annotations: { summary: "The state machine of {{ $labels.raft_server_id }} lags by more than 10000 entries." }
       - alert: AkkaRaftProposalsRejected
-        expr: sum by (raft_server_id, raft_rejection_reason) (rate(raft_proposals_rejected_total{raft_rejection_reason=~"overloaded|disk_full"}[5m])) > 1
+        expr: sum by (raft_server_id, raft_rejection_reason) (rate(raft_proposals_rejected_total{raft_rejection_reason=~"overloaded|disk_full|event_backlog"}[5m])) > 1
         for: 5m
         labels: { severity: warning }
         annotations: { summary: "{{ $labels.raft_server_id }} rejects proposals: {{ $labels.raft_rejection_reason }}." }

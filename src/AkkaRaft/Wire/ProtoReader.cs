@@ -26,7 +26,6 @@ internal static partial class ProtoReader
     public static partial RaftStatus Read(Proto.Status status);
     public static partial StateReport Read(Proto.StateReport report);
     public static partial StateMachineList Read(Proto.StateMachineList list);
-    public static partial ReadEvents Read(Proto.ReadEvents query);
     public static partial BackupTaken Read(Proto.BackupTaken taken);
     public static partial BackupPart Read(Proto.BackupPart part);
     public static partial AskMessage Read(Proto.AskMessage message);
@@ -65,6 +64,9 @@ internal static partial class ProtoReader
 
     public static Answers Read(Proto.Answers answers) =>
         new(Server(answers.Server), Term(answers.Term), [.. answers.Items.Select(Read)], answers.ClusterId, Number(answers.History));
+
+    // The position may be negative, which a generated mapping would refuse.
+    public static ReadEvents Read(Proto.ReadEvents query) => new(query.After, query.MaxBytes) { Handler = query.Handler };
 
     public static EventPage Read(Proto.EventPage page) => new([.. page.Events.Select(Read)], Number(page.Oldest), Number(page.Last));
 

@@ -102,6 +102,10 @@ public sealed class SerializerTests : IDisposable
             new(new LogIndex(12), new Term(3), new SessionCommand(new SessionId(11), 4, 3, SomeCommand)),
             new(new LogIndex(13), new Term(3), new CloseSession(new SessionId(11))),
             new(new LogIndex(14), new Term(3), new TimeEntry(TimeSpan.FromMilliseconds(500.5))),
+            new(new LogIndex(15), new Term(3), new TimeEntry(TimeSpan.FromSeconds(2)) { Part = TimedPart.Sessions, Idle = new(7) }),
+            new(new LogIndex(16), new Term(3), FireTimer.Instance) { Time = DateTime.UnixEpoch },
+            new(new LogIndex(17), new Term(3), new HandlerChange("mail", HandlerAction.Advance, 5)),
+            new(new LogIndex(18), new Term(3), new SkipEntry(new LogIndex(9)) { Error = "System.Exception: no" }),
         ];
         var append = new AppendEntries(Node1, Node2, new Term(3), new LogIndex(7), new Term(2), entries, new LogIndex(6), 99);
 
@@ -184,6 +188,7 @@ public sealed class SerializerTests : IDisposable
             new ProposeRequest(SomeCommand) { Id = 1, MaxAnswerBytes = 9 },
             new ProposeRequest(new OpenSession(TimeSpan.FromMinutes(1))),
             new ProposeRequest(new SessionCommand(new SessionId(7), 3, 2, SomeCommand)),
+            new ProposeRequest(SomeCommand) { RetriedIn = new Term(4), IsFromHandler = true },
             new ProposeRequest(new CloseSession(new SessionId(7))),
             new QueryRequest(SomeCommand) { Id = 2 },
             new QueryRequest(Query: null),
@@ -285,6 +290,9 @@ public sealed class SerializerTests : IDisposable
             IsWaiting = true,
             IsRestored = true,
             SnapshotFailures = 2,
+            PendingTimers = 21,
+            LastEventPosition = 22,
+            EventHandlers = [new EventHandlerStatus("mail", 3, 19) { FailedPosition = 4, Error = "no" }],
             Problems = [new ServerProblem(ProblemKind.SnapshotsFail, "no room")],
             SnapshotIndex = new LogIndex(5),
             IsDiskFull = true,
@@ -308,8 +316,10 @@ public sealed class SerializerTests : IDisposable
         Assert.Equal(status.MembersWithoutData, read.Status.MembersWithoutData);
         Assert.Equal(status.OtherHistories, read.Status.OtherHistories);
         Assert.Equal(status.Problems, read.Status.Problems);
+        Assert.Equal(status.EventHandlers, read.Status.EventHandlers);
         var rest = status with
         {
+            EventHandlers = read.Status.EventHandlers,
             Problems = read.Status.Problems,
             Members = read.Status.Members,
             UnresponsiveMembers = read.Status.UnresponsiveMembers,

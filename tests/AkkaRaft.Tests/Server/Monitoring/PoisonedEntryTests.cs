@@ -4,8 +4,8 @@ using AkkaRaft.Tests.Server.StateMachine;
 
 namespace AkkaRaft.Tests.Server.Monitoring;
 
-/// <summary>A committed entry makes Apply throw.</summary>
-public sealed class PoisonedEntryTests : LedgerKit
+/// <summary>A committed entry makes Apply throw, and the state machine halts.</summary>
+public sealed class PoisonedEntryTests() : LedgerKit("akka-raft.on-exception = halt")
 {
     private static readonly Divide Poison = new("a", 0);
 
