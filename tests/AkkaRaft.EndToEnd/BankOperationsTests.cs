@@ -136,6 +136,7 @@ public sealed class BankOperationsTests(ITestOutputHelper output) : IAsyncLifeti
 
     private async Task SkipAPoisonedEntryAsync()
     {
+        await Assert.ThrowsAsync<CommandFailedException>(() => _hosts.Bank.ProposeAsync(new Deposit("ann", decimal.MaxValue)));
         await Assert.ThrowsAsync<ProposalIndeterminateException>(() => _hosts.Savings.ProposeAsync(new Deposit("ann", decimal.MaxValue)));
         var failure = await Eventually.GetAsync("all servers to fail", async () =>
             (await _hosts.Savings.StatusAsync(_hosts.ContactOf(1))).StateMachineFailure is { Servers.Count: 3 } all ? all : null);

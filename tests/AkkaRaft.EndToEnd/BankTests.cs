@@ -213,7 +213,8 @@ public sealed class BankTests(ITestOutputHelper output) : IAsyncLifetime, IDispo
     {
         _hosts[node]?.Dispose();
         var host = _hosts[node] = ReadmeProgram.Start(
-            "dotnet", _folder.Path, ReadmeProgram.SampleAssembly("Bank"), $"--node={node + 1}", $"--rules={rules}", $"--port={_port}");
+            "dotnet", _folder.Path, ReadmeProgram.SampleAssembly("Bank"), $"--node={node + 1}", $"--rules={rules}", $"--port={_port}",
+            $"--raft:OnException={OnException.Halt}");
         host.OutputDataReceived += (_, line) => _log.Enqueue($"{node + 1}: {line.Data}");
         host.ErrorDataReceived += (_, line) => _log.Enqueue($"{node + 1}: {line.Data}");
         host.BeginOutputReadLine();

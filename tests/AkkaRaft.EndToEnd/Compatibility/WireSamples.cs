@@ -2,6 +2,7 @@ using Akka.Actor;
 using Akka.Configuration;
 using Akka.Serialization;
 using AkkaRaft.Core;
+using AkkaRaft.Core.Events;
 using AkkaRaft.Core.Identity;
 using AkkaRaft.Core.Log;
 using AkkaRaft.Core.Membership;
@@ -47,6 +48,16 @@ public sealed class WireSamples : IDisposable
     ];
 
     private static readonly LogEntry[] Entries = [.. Payloads.Select((payload, i) => new LogEntry(new LogIndex(8 + i), Term, payload))];
+
+    private static readonly DateTime Time = new(2026, 12, 26, 12, 0, 0, DateTimeKind.Utc);
+
+    private static readonly LogEntry[] TimedEntries =
+    [
+        new(new LogIndex(8), Term, FireTimer.Instance) { Time = Time },
+        new(new LogIndex(9), Term, new TimeEntry(TimeSpan.FromSeconds(2)) { Part = TimedPart.Sessions, Idle = TimeSpan.FromSeconds(1) }),
+        new(new LogIndex(10), Term, new HandlerChange("mail", HandlerAction.Skip, 5)),
+        new(new LogIndex(11), Term, new SkipEntry(Index) { Error = "System.Exception: no" }),
+    ];
 
     private readonly ActorSystem _system =
         ActorSystem.Create("wire", ConfigurationFactory.ParseString("akka { loglevel = OFF, stdout-loglevel = OFF }").WithKeyValue());
@@ -122,6 +133,14 @@ public sealed class WireSamples : IDisposable
         ["drop-backup"] = new DropBackup(1),
         ["backup-taken"] = new BackupTaken(Index, Term, 70_000, new string('a', 64)),
         ["backup-part"] = new BackupPart("part"u8.ToArray()),
+        ["timed-entries"] = Peer(new AppendEntries(A, B, Term, Index, Earlier, TimedEntries, new LogIndex(6), 99)),
+        ["failure-report"] = new StateReport(new Forwarding("app", A, B), 13, Index, new LogIndex(8), 2, [], WantsReply: false)
+        {
+            CommitIndex = new LogIndex(9),
+            Witness = new FailureWitness(A, IsFirstAttempt: true, [Earlier, Term]),
+        },
+        ["read-events"] = new ReadEvents(After: -1, MaxBytes: 1000) { Handler = "mail" },
+        ["event-page"] = new EventPage([new StoredEvent(5, Index, Time, 13, Command)], Oldest: 2, Last: 6),
         ["propose-typed"] = new Raft.Propose(new Invite("ann")) { ClusterId = "app" },
         ["query-typed"] = new Raft.Query(new ListGuests()),
         ["committed"] = new Raft.Committed(Index, "done"),

@@ -53,7 +53,9 @@ internal sealed class BankHosts : IDisposable
     {
         string[] program = ["dotnet", ReadmeProgram.SampleAssembly("Bank")];
         string[] common = [$"--node={node}", "--rules=1", $"--port={_firstPort}", $"--tls={_tls.Folder}"];
-        _running.Add(node, new RunningProgram(_folder.Path, [.. program, .. common, .. options]));
+
+        // One state machine halts at an exception, so that there is something to skip.
+        _running.Add(node, new RunningProgram(_folder.Path, [.. program, .. common, "--savings:OnException=Halt", .. options]));
     }
 
     public void Kill(int node)

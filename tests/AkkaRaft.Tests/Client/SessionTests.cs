@@ -137,22 +137,21 @@ public sealed class SessionTests() : RaftTestKit(stateMachine: () => new Counter
     }
 
     [Fact]
-    public async Task Time_passes_in_the_log_only_while_a_session_is_open()
+    public async Task An_idle_session_costs_no_entry_until_it_expires()
     {
-        var client = CreateClient(settings => settings with { SessionTimeout = TimeSpan.FromSeconds(30) });
+        using var client = CreateClient(settings => settings with { SessionTimeout = TimeSpan.FromSeconds(5) });
         await Finish(client.ProposeAsync<long>(1L));
         var leader = await AwaitLeader();
-
         var before = Status(leader).LastLogIndex;
-        await Advance(TimeSpan.FromSeconds(10));
-        var ticks = Status(leader).LastLogIndex - before;
-        client.Dispose();
-        await Advance(TimeSpan.FromSeconds(1));
-        var closed = Status(leader).LastLogIndex;
-        await Advance(TimeSpan.FromSeconds(10));
 
-        Assert.InRange(ticks, 15, 20);
-        Assert.Equal(closed, Status(leader).LastLogIndex);
+        await Advance(TimeSpan.FromSeconds(4.9));
+        Assert.Equal(before, Status(leader).LastLogIndex);
+
+        await Advance(TimeSpan.FromSeconds(1));
+        Assert.IsType<TimeEntry>(Assert.Single(Journal(leader).Entries, entry => entry.Index > before).Payload);
+
+        await Advance(TimeSpan.FromSeconds(10));
+        Assert.Equal(before.Next, Status(leader).LastLogIndex);
     }
 
     [Fact]

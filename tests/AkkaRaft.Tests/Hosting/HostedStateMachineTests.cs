@@ -34,7 +34,8 @@ public sealed class HostedStateMachineTests : IDisposable
     [Fact]
     public async Task A_poisoned_entry_shows_in_readiness_metric_and_log_until_it_is_skipped()
     {
-        await using var node = await StartAsync(0, 1, () => new Ledger());
+        await using var node = await StartAsync(
+            0, 1, () => new Ledger(), akka => akka.AddHocon("akka-raft.on-exception = halt", HoconAddMode.Prepend));
         await Assert.ThrowsAsync<ProposalIndeterminateException>(() => node.Client.ProposeAsync(new Divide("missing", 1)));
 
         var index = (await node.StatusAsync()).StateMachineFailure!.Index;

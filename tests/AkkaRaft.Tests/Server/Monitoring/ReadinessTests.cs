@@ -3,7 +3,7 @@ using AkkaRaft.Tests.Server.StateMachine;
 
 namespace AkkaRaft.Tests.Server.Monitoring;
 
-public sealed class ReadinessTests() : LedgerKit("akka.loglevel = INFO")
+public sealed class ReadinessTests() : LedgerKit("akka.loglevel = INFO, akka-raft.on-exception = halt")
 {
     /// <summary>A host that gave up would stop its server, and a skip needs all servers.</summary>
     [Fact]

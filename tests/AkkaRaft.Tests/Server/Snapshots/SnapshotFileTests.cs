@@ -86,7 +86,7 @@ public sealed class SnapshotFileTests
     public void A_file_of_a_newer_version_is_refused()
     {
         var file = Written(NoSessions(), stream => stream.Write("the state"u8));
-        file[SnapshotLayout.Magic.Length] = 2;
+        file[SnapshotLayout.Magic.Length] = SnapshotLayout.FormatVersion + 1;
 
         Assert.Contains("newer", Assert.Throws<InvalidDataException>(() => ReadAll(file)).Message);
     }
