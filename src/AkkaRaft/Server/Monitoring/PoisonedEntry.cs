@@ -16,7 +16,13 @@ internal sealed class PoisonedEntry(
 {
     private const string NotLeftOut = ". It is not left out automatically, because a client may have seen it succeed";
 
+    /// <summary>How long a decision waits for members that have yet to reach the entry, such as one that replays its log.</summary>
+    private static readonly TimeSpan CatchUpPatience = TimeSpan.FromMinutes(1);
+
     private LocalFailure? _failure;
+
+    /// <summary>When the members last lacked the reports that a decision needs.</summary>
+    private TimeSpan _decidableSince;
 
     /// <summary>Whether the servers may still agree to leave the entry out. Until then, the failure is not a problem.</summary>
     public bool IsUndecided => _failure is { Cause.CanContinue: true } && reports.Failure is null;
@@ -24,6 +30,7 @@ internal sealed class PoisonedEntry(
     public void OnFailed(ApplyFailedException cause)
     {
         _failure = new LocalFailure(cause, server.Now, reports.Round + 1);
+        _decidableSince = server.Now;
         reports.FailedAt = cause.Index;
         if (!cause.CanContinue)
         {
@@ -70,9 +77,17 @@ internal sealed class PoisonedEntry(
 
         var failed = members.FindAll(member => reports.Of(member, round)?.FailedAt == cause.Index);
 
+        // A slow member is no reason to halt: its report may be the one that lets the leader fail the command.
+        var isReportMissing = voters.Count(failed.Contains) <= voters.Length / 2
+            || voters.Any(voter => reports.Of(voter, round)?.FailedAt < cause.Index);
+        if (isReportMissing && applied.Count == 0 && reports.Failure is null && server.Now - at < CatchUpPatience)
+        {
+            _decidableSince = server.Now;
+        }
+
         // A decision may take an election, and a retry of the command's client.
         var isKnown = cause.CanContinue
-            ? server.Now - at >= settings.Protocol.MaxApplyDelay
+            ? server.Now - _decidableSince >= settings.Protocol.MaxApplyDelay
             : failed.Count == members.Count || server.Now - at >= StateReports.Interval;
         var isReported = reports.Failure is { } reported && reported.Servers.Count == failed.Count && reported.Members == members.Count;
         if (isKnown && !isReported && !queue.IsRestoring)

@@ -47,6 +47,28 @@ public sealed class FailingCommandTests : AgendaKit
     }
 
     [Fact]
+    public async Task A_member_that_is_slow_to_reach_the_entry_does_not_make_the_leader_halt()
+    {
+        var (leader, proposal) = await FailOnTheLeaderAlone();
+
+        await Advance(TimeSpan.FromSeconds(4));
+        Assert.Null(Status(leader).StateMachineFailure);
+        await Restart(Members.First(server => server != leader));
+
+        await Assert.ThrowsAsync<CommandFailedException>(() => Await(proposal));
+    }
+
+    [Fact]
+    public async Task The_wait_for_slow_members_ends_after_a_minute()
+    {
+        var (leader, _) = await FailOnTheLeaderAlone();
+
+        await Advance(Minute + TimeSpan.FromSeconds(5));
+
+        Assert.NotNull(Status(leader).StateMachineFailure);
+    }
+
+    [Fact]
     public async Task A_new_leader_decides_when_the_client_asks_again()
     {
         await Announce("before");
@@ -123,6 +145,25 @@ public sealed class FailingCommandTests : AgendaKit
 
     private Task<CommandFailedException> Stumble() =>
         Assert.ThrowsAsync<CommandFailedException>(() => Await(Client.ProposeAsync(new Stumble())));
+
+    /// <summary>The followers store a failing command, and crash before they learn that it is committed.</summary>
+    private async Task<(ServerId Leader, Task Proposal)> FailOnTheLeaderAlone()
+    {
+        await Announce("before");
+        await AwaitMembers();
+        var leader = await AwaitLeader();
+        var before = Status(leader).LastLogIndex;
+        var rule = Network.Drop<AppendEntries>(when: append => append.LeaderCommit > before);
+        var proposal = Client.ProposeAsync(new Stumble());
+        await Await(() => Status(leader).CommitIndex > before, "the commit");
+        foreach (var follower in Members.Except([leader]))
+        {
+            await Crash(follower);
+        }
+
+        Network.Heal(rule);
+        return (leader, proposal);
+    }
 
     private Task AwaitMembers() => Advance(TimeSpan.FromSeconds(1));
 
