@@ -1,4 +1,5 @@
 using System.Net;
+using System.Text.Json;
 using AkkaRaft.Core;
 
 namespace AkkaRaft.Dashboard;
@@ -33,21 +34,23 @@ internal static class DashboardPage
     {
         var name = Text(cluster.Name);
         var content = cluster.Own is { } own
-            ? Summary(cluster, own) + Problems(cluster) + Members(cluster, own) + Entries(cluster, own)
+            ? Summary(cluster, own) + Problems(cluster) + Members(cluster, own) + Events(cluster, own) + Entries(cluster, own)
             : """<p class="bad">This host's server does not answer. It may be reading its journal, or waiting for its database.</p>""";
         return $"""<section aria-label="{name}"><h2>{name}</h2>{content}</section>""";
     }
 
     private static string Summary(ClusterView cluster, RaftStatus own)
     {
-        var leader = cluster.Members.Select(member => member.Status)
-            .Where(status => status is { Down: null, Role: RaftRole.Leader })
-            .MaxBy(status => status!.Term);
+        var leader = LeaderOf(cluster);
         var leadership = leader is null
             ? """<span class="bad">There is no leader.</span>"""
             : $"{Text(leader.Server)} is the leader of term {leader.Term}.";
         return $"<p>{leadership} This host is {Text(own.Server)} of the cluster {Text(own.ClusterId)}.</p>";
     }
+
+    private static RaftStatus? LeaderOf(ClusterView cluster) => cluster.Members.Select(member => member.Status)
+        .Where(status => status is { Down: null, Role: RaftRole.Leader })
+        .MaxBy(status => status!.Term);
 
     private static string Problems(ClusterView cluster)
     {
@@ -76,6 +79,19 @@ internal static class DashboardPage
     private static string RoleOf(RaftStatus status, RaftStatus own) =>
         own.Learners.Contains(status.Server) ? "Learner" : status.Role.ToString();
 
+    private static string Events(ClusterView cluster, RaftStatus own)
+    {
+        // Only the leader knows whether a handler fails.
+        var status = LeaderOf(cluster) ?? own;
+        var counts = status is { PendingTimers: 0, LastEventPosition: 0 }
+            ? ""
+            : $"<p>Pending timers: {status.PendingTimers}. Last event: {status.LastEventPosition}.</p>";
+        var rows = status.EventHandlers.Select(handler => handler.Error is null
+            ? Row("", handler.Name, handler.Position, handler.Backlog, "")
+            : Row("bad", handler.Name, handler.Position, handler.Backlog, $"at event {handler.FailedPosition}"));
+        return status.EventHandlers.Count == 0 ? counts : counts + Table("Event handlers", ["Name", "Position", "Backlog", "Fails"], rows);
+    }
+
     private static string Entries(ClusterView cluster, RaftStatus own)
     {
         if (cluster.WhyNoEntries is { } why)
@@ -83,14 +99,19 @@ internal static class DashboardPage
             return $"<p>The entries cannot be shown. {Text(why)}</p>";
         }
 
+        var leftOut = cluster.Entries.Where(entry => entry.Index <= own.CommitIndex).Select(LeftOutBy).ToHashSet();
         var rows =
             from entry in cluster.Entries.Reverse()
-            let state = StateOf(entry, own)
+            let state = leftOut.Contains(entry.Index.Value) ? "left out" : StateOf(entry, own)
             let content = entry.Json.Length > MaxContentLength ? $"{entry.Json[..MaxContentLength]}…" : entry.Json
-            select Row(
-                state == "failed" ? "bad" : "", entry.Index, entry.Term, state, entry.Kind, entry.Name, content == "{}" ? "" : content);
+            let style = state is "failed" or "left out" ? "bad" : ""
+            select Row(style, entry.Index, entry.Term, state, entry.Kind, entry.Name, content == "{}" ? "" : content);
         return Table("Latest entries", ["Index", "Term", "State", "Kind", "Name", "Content"], rows);
     }
+
+    /// <summary>Returns the index of the entry that this one fails or skips, or null.</summary>
+    private static long? LeftOutBy(RaftLogEntry entry) =>
+        entry is { Kind: "fail" or "skip", IsTruncated: false } ? JsonElement.Parse(entry.Json).GetProperty("entry").GetInt64() : null;
 
     private static string StateOf(RaftLogEntry entry, RaftStatus own) => entry.Index switch
     {

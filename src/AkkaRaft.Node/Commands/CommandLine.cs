@@ -72,6 +72,7 @@ internal static class CommandLine
             AdministrationCommands.CreateTransfer(),
             AdministrationCommands.CreateSkip(),
             AdministrationCommands.CreateActivate(),
+            HandlerCommand.Create(),
             SnapshotCommands.CreateSnapshot(),
             SnapshotCommands.CreateBackup(),
             RecoveryCommands.CreateRestore(),

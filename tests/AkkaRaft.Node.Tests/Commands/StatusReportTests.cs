@@ -101,6 +101,27 @@ public sealed class StatusReportTests
     }
 
     [Fact]
+    public void A_state_machine_without_timers_and_events_adds_no_lines() =>
+        Assert.Empty(EventReport.LinesOf([Report("node1", RaftRole.Leader, term: 3), Silent("node2")]));
+
+    [Fact]
+    public void Timers_events_and_handlers_are_shown_as_the_leader_sees_them()
+    {
+        var handler = new EventHandlerStatus("mail", Position: 3, Backlog: 4) { FailedPosition = 4, Error = "no\u001b\nserver" };
+        var leader = Report("node2", RaftRole.Leader, term: 3);
+        leader = leader with { Status = leader.Status! with { PendingTimers = 2, LastEventPosition = 7, EventHandlers = [handler] } };
+        NodeReport[] reports = [Report("node1", RaftRole.Follower, term: 3), leader];
+
+        var node = JsonElement.Parse(StatusReport.ToJson(reports)).GetProperty("nodes")[1];
+
+        Assert.Equal(["Pending timers: 2.", "Last event: 7.", "Handler mail: position 3, backlog 4."], EventReport.LinesOf(reports));
+        Assert.EndsWith("It fails at event 4: no  server", EventReport.TextOf(handler));
+        Assert.Equal(2, node.GetProperty("pendingTimers").GetInt64());
+        Assert.Equal(7, node.GetProperty("lastEvent").GetInt64());
+        Assert.Equal(4, node.GetProperty("handlers")[0].GetProperty("failedAt").GetInt64());
+    }
+
+    [Fact]
     public void The_rate_is_over_the_last_seconds()
     {
         var rate = new CommitRate();

@@ -108,9 +108,9 @@ internal static class StatusReport
     {
         Console.WriteLine(ClusterSummary.Of(reports).ToText());
         Write(ToTable(reports));
-        foreach (var advice in AdviceOn(reports))
+        foreach (var line in EventReport.LinesOf(reports).Concat(AdviceOn(reports)))
         {
-            Console.WriteLine(advice);
+            Console.WriteLine(line);
         }
     }
 
@@ -154,6 +154,9 @@ internal static class StatusReport
             problems = report.Status?.Problems.Select(problem => JsonNamingPolicy.SnakeCaseLower.ConvertName(problem.Kind.ToString())),
             rules = report.Status?.RulesVersion,
             latestRules = report.Status?.LatestRulesVersion,
+            pendingTimers = report.Status?.PendingTimers,
+            lastEvent = report.Status?.LastEventPosition,
+            handlers = report.Status?.EventHandlers.Select(EventReport.ToJson),
             failedAt = report.Status?.StateMachineFailure?.Index.Value,
             divergedAt = report.Status?.Divergence?.FirstDifferent.Value,
             digest = report.Status?.Digest,
