@@ -1,59 +1,57 @@
-// Two workers take jobs from a queue in the key-value store, under a lock. Then one is paused and loses the lock without noticing. Its
-// write is refused, because the queue has already seen a newer fencing token. Start a cluster first (akkaraft cluster). Pass the nodes'
-// addresses as arguments if they differ from the defaults.
-using Akka.Actor;
-using Akka.Configuration;
-using AkkaRaft.KeyValue;
+// Two workers take jobs from a replicated queue. Then one stalls: a timer returns its job to the queue, the other worker does it, and the
+// late result is refused. The cluster has one member, so that `dotnet run` shows it all; samples/Bank has three.
+using Akka.Hosting;
+using AkkaRaft;
+using AkkaRaft.Hosting;
+using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
 
-string[] contacts = args.Length > 0 ? args : ["akka.tcp://akkaraft@127.0.0.1:4051", "akka.tcp://akkaraft@127.0.0.1:4052"];
-var config = ConfigurationFactory.ParseString("""
-    akka.loglevel = WARNING
-    akka.actor.provider = remote
-    akka.remote.dot-netty.tcp { hostname = "127.0.0.1", port = 0 }
-    """);
-using var system = ActorSystem.Create("workers", config.WithKeyValue());
-using var store = KeyValueClient.Create(system, contacts);
-
-// The queue is one key: a line with the last token, and a line for each job.
-await store.SetAsync("jobs", "0\nresize cat.png\nsend invoice 17\nindex the wiki\nwater the plants");
-await Task.WhenAll(WorkAsync("ann"), WorkAsync("bob"));
-
-await store.SetAsync("jobs", "0\nwrite the report");
-var paused = await LockAsync("ann");
-await store.DeleteAsync(paused.Key); // Simulates the expiry of a paused worker's lease.
-await using (var current = await LockAsync("bob"))
+var builder = Host.CreateApplicationBuilder(args);
+builder.Logging.SetMinimumLevel(LogLevel.Warning);
+builder.Services.AddRaftClient().AddAkka("queue", akka => akka.WithRaftLogging().WithRaft<WorkQueue>(raft =>
 {
-    Console.WriteLine($"bob: {await TakeAsync(current)}");
-    Console.WriteLine($"ann, who was paused: {await TakeAsync(paused)}");
+    raft.ServerId = "node1";
+    raft.AddMembers($"node1=127.0.0.1:{builder.Configuration.GetValue("port", 6311)}").UseSqlite("data/node1");
+}));
+using var host = builder.Build();
+await host.StartAsync();
+var queue = host.Services.GetRequiredService<RaftClient>();
+await queue.WhenReadyAsync();
+
+foreach (var job in new[] { "resize cat.png", "send invoice 17", "index the wiki", "water the plants" })
+{
+    await queue.ProposeAsync(new Enqueue(job));
 }
 
-await paused.DisposeAsync();
+await Task.WhenAll(WorkAsync("ann"), WorkAsync("bob"));
+
+var position = await queue.LastEventPositionAsync();
+await queue.ProposeAsync(new Enqueue("write the report"));
+var stalled = await queue.ProposeAsync(new Take(For: TimeSpan.FromSeconds(1)));
+Console.WriteLine($"ann stalls at: {stalled!.Job}");
+await foreach (var returned in queue.SubscribeAsync<JobReturned>(after: position))
+{
+    Console.WriteLine($"back in the queue: {returned.Event.Job}");
+    break;
+}
+
+await WorkAsync("bob");
+await FinishAsync("ann", stalled);
+Console.WriteLine($"unfinished jobs: {await queue.QueryAsync(new Unfinished())}");
+await host.StopAsync();
 
 async Task WorkAsync(string worker)
 {
-    string? job;
-    do
+    while (await queue.ProposeAsync(new Take(For: TimeSpan.FromMinutes(1))) is { } claim)
     {
-        await using var held = await LockAsync(worker);
-        job = await TakeAsync(held);
-        Console.WriteLine($"{worker}: {job ?? "nothing is left"}");
+        await FinishAsync(worker, claim);
     }
-    while (job is not null);
 }
 
-Task<KeyValueLock> LockAsync(string worker) => store.LockAsync("locks/jobs", TimeSpan.FromSeconds(10), worker);
-
-async Task<string?> TakeAsync(KeyValueLock held)
+async Task FinishAsync(string worker, Claim claim)
 {
-    var queue = (await store.GetAsync("jobs"))!;
-    var lines = queue.Value.Text.Split('\n');
-    if (long.Parse(lines[0]) > held.FencingToken)
-    {
-        return $"refused because token {held.FencingToken} is older than {lines[0]}";
-    }
-
-    // The write succeeds only if the key has not changed since the read above.
-    var rest = string.Join('\n', [$"{held.FencingToken}", .. lines.Skip(2)]);
-    var written = await store.CompareRevisionAndSetAsync("jobs", queue.Revision, rest);
-    return written.Succeeded ? lines.ElementAtOrDefault(1) : "refused because another worker wrote first";
+    var isInTime = await queue.ProposeAsync(new Finish(claim.Token));
+    Console.WriteLine(isInTime ? $"{worker}: {claim.Job}" : $"{worker} is too late for: {claim.Job}");
 }

@@ -114,10 +114,28 @@ public sealed partial class PackagesTests(PackageFeed feed) : IClassFixture<Pack
     }
 
     [Fact]
-    public Task The_samples_and_the_tool_run_outside_of_the_repository() => Task.WhenAll(ShareWorkAsync(), SplitAsync(), CountAsync());
+    public Task The_samples_and_the_tool_run_outside_of_the_repository() =>
+        Task.WhenAll(ShareWorkAsync(), RunClusterAsync(), SplitAsync(), CountAsync());
 
-    /// <summary>The tool's cluster has a queue, whose workers refuse one that was paused.</summary>
+    /// <summary>A timer takes a job away from a worker that stalls.</summary>
     private async Task ShareWorkAsync()
+    {
+        string[] arguments = [feed.Sample("WorkQueue"), $"--port={Ports.Free(1)[0]}"];
+        var workers = await ReadmeProgram.RunAsync("dotnet", feed.NewFolder("workers"), arguments);
+
+        Assert.True(workers.ExitCode == 0, $"{workers.Output}{workers.Error}");
+        Assert.Equal(4, Done().Count(workers.Output));
+        Assert.Equal(
+            [
+                "ann stalls at: write the report", "back in the queue: write the report", "bob: write the report",
+                "ann is too late for: write the report",
+            ],
+            workers.Output.ReplaceLineEndings("\n").Split('\n').Where(line => line.Contains("the report")));
+        Assert.Contains("unfinished jobs: 0", workers.Output);
+    }
+
+    /// <summary>The tool's cluster stores a key, and takes a fourth node.</summary>
+    private async Task RunClusterAsync()
     {
         var port = Ports.Row(3);
         using var cluster = ReadmeProgram.Start(
@@ -125,13 +143,9 @@ public sealed partial class PackagesTests(PackageFeed feed) : IClassFixture<Pack
         try
         {
             await LineOf(cluster, " leads in term ");
-            var workers = await ReadmeProgram.RunAsync(
-                "dotnet", feed.NewFolder("workers"), feed.Sample("WorkQueue"), $"akka.tcp://akkaraft@127.0.0.1:{port + 1}");
-
-            Assert.True(workers.ExitCode == 0, $"{workers.Output}{workers.Error}");
-            Assert.Equal(4, Done().Count(workers.Output));
-            Assert.Matches(
-                "bob: write the report\r?\nann, who was paused: refused because token [0-9]+ is older than [0-9]+\r?\n$", workers.Output);
+            string[] set = ["set", "colour", "blue", "--contact", $"127.0.0.1:{port + 1}"];
+            await Eventually.IsTrueAsync(
+                "a write", async () => (await ReadmeProgram.RunAsync(feed.Tool, feed.NewFolder("tool"), set)).ExitCode == 0);
             await JoinAsync(port);
             Signals.Terminate(cluster.Id);
             await cluster.WaitForExitAsync().WaitAsync(Patience);
