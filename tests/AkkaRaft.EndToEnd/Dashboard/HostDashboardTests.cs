@@ -1,6 +1,7 @@
 using System.Net;
 using Akka.Hosting;
 using AkkaRaft.Dashboard;
+using AkkaRaft.EndToEnd.Effects;
 using AkkaRaft.EndToEnd.Harness;
 using AkkaRaft.Hosting;
 using AkkaRaft.KeyValue;
@@ -16,7 +17,7 @@ using static Microsoft.Playwright.Assertions;
 
 namespace AkkaRaft.EndToEnd.Dashboard;
 
-/// <summary><c>MapRaftDashboard</c> in three ASP.NET Core hosts that run the bank and the store.</summary>
+/// <summary><c>MapRaftDashboard</c> in three ASP.NET Core hosts that run the bank, the store and alarms.</summary>
 [Trait("Lane", "process")]
 public sealed class HostDashboardTests : IAsyncLifetime, IDisposable
 {
@@ -90,6 +91,26 @@ public sealed class HostDashboardTests : IAsyncLifetime, IDisposable
         Assert.Equal(HttpStatusCode.OK, await StatusAsync(HttpMethod.Get, "/guarded", "Host", "operators.example.com"));
     }
 
+    [Fact]
+    public async Task The_page_shows_timers_handlers_and_a_command_that_was_left_out()
+    {
+        var alarms = _hosts[0].Services.GetRequiredKeyedService<RaftClient>("alarms");
+        await alarms.ProposeAsync(new Arm(First: 0, Count: 3, Delay: TimeSpan.Zero, Step: TimeSpan.FromHours(1)));
+        await Assert.ThrowsAsync<CommandFailedException>(() => alarms.ProposeAsync(new Break(1)));
+
+        using var handler = new HttpClientHandler { UseProxy = false };
+        using var http = new HttpClient(handler);
+        string[] parts =
+        [
+            "Pending timers: 2. Last event: 1.", "<td>refuser</td><td>0</td><td>1</td><td>at event 1</td>",
+            "<td>left out</td><td>command</td><td>break</td>", "<td>fail</td>", "<td>timer</td>",
+        ];
+        foreach (var part in parts)
+        {
+            await Eventually.IsTrueAsync(part, async () => (await http.GetStringAsync($"{_hosts[0].Urls.Single()}/raft")).Contains(part));
+        }
+    }
+
     private async Task<HttpStatusCode> StatusAsync(HttpMethod method, string path, string header = "Accept", string value = "*/*")
     {
         using var handler = new HttpClientHandler { AllowAutoRedirect = false, UseProxy = false };
@@ -115,10 +136,17 @@ public sealed class HostDashboardTests : IAsyncLifetime, IDisposable
                 raft.ServerId = $"node{node + 1}";
                 raft.AddMembers(Enumerable.Range(0, 3).Select(member => $"node{member + 1}=127.0.0.1:{_port + member}")).UseRaftLog(data);
             })
-            .WithRaft<KeyValueStore>(raft => raft.UseRaftLog(Path.Combine(data, "store"))));
+            .WithRaft<KeyValueStore>(raft => raft.UseRaftLog(Path.Combine(data, "store")))
+            .WithRaft<Alarms>(raft => raft.UseRaftLog(Path.Combine(data, "alarms")))
+            .WithRaftEventHandler<Rang, Refuser>("refuser", stateMachine: "alarms"));
         var app = builder.Build();
         app.MapRaftDashboard();
         app.MapRaftDashboard("/guarded").RequireAuthorization("operators");
         return app;
+    }
+
+    private sealed class Refuser : IRaftEventHandler<Rang>
+    {
+        public Task HandleAsync(Published<Rang> published, CancellationToken cancellationToken) => throw new IOException("no connection");
     }
 }
