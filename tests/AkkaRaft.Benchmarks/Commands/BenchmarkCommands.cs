@@ -27,10 +27,12 @@ internal static class BenchmarkCommands
             IdleCommand.Create(),
             WatchesCommand.Create(),
             TypedCommand.Create(),
+            EffectsCommand.Create(),
             MicroCommand.Create(),
             LoadCommand.Create(),
             HostCommand.Create(),
             ShardingHostCommand.Create(),
+            EffectsHostCommand.Create(),
         };
         var parsed = root.Parse(WithCommand(arguments));
         if (parsed.Errors.Count > 0)
