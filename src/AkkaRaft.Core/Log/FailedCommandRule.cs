@@ -28,6 +28,12 @@ public static class FailedCommandRule
             return FailureVerdict.NoMajority;
         }
 
+        // Only a snapshot removes an entry from the log. Another server has applied it, and the witnesses' reports are outdated.
+        if (index <= leader.LastIncludedIndex)
+        {
+            return FailureVerdict.MayHaveSucceeded;
+        }
+
         if (TermsSince(leader, index).All(term => witnesses.Any(witness => witness.LedTerms.Contains(term))))
         {
             return FailureVerdict.LeaveOut;
