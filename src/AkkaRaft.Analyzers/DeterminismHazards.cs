@@ -9,11 +9,11 @@ namespace AkkaRaft.Analyzers;
 internal static class DeterminismHazards
 {
     private static readonly DiagnosticDescriptor
-        Clock = Hazard(1, "reads the server's clock", "Put the time into the command, or implement ITimedStateMachine"),
+        Clock = Hazard(1, "reads the server's clock", "Use the state machine's Now, which is the same on all servers"),
         Random = Hazard(2, "is random", "Put the number or a seed into the command"),
         NewGuid = Hazard(3, "creates a new GUID", "Put the id into the command, or use the log index"),
         InputOutput = Hazard(4, "does I/O or reads the environment", "Do that in the client, and put the data into the command"),
-        Concurrency = Hazard(5, "depends on the timing of threads", "Apply each command synchronously"),
+        Concurrency = Hazard(5, "depends on the timing of threads", "Apply each command synchronously, and use Timers for later work"),
         Culture = Hazard(6, "depends on the server's culture", "Use StringComparer.Ordinal, or the ordinal or invariant method"),
         HashOrder = Hazard(7, "depends on hash codes or the order of a hash table", "Sort by key first, or use a sorted collection");
 
@@ -53,7 +53,7 @@ internal static class DeterminismHazards
             or ("Console", "Read" or "ReadLine" or "ReadKey") => InputOutput,
         ("StreamReader" or "StreamWriter", ".ctor") when Takes(member, "String") => InputOutput,
         ("Task", "Run" or "Delay" or "Wait" or "Result" or "GetAwaiter" or "ContinueWith") or ("ParallelEnumerable", "AsParallel")
-            or ("TaskFactory" or "Thread" or "ThreadPool" or "Parallel" or "Timer", _) => Concurrency,
+            or ("TaskFactory" or "Thread" or "ThreadPool" or "Parallel" or "Timer" or "PeriodicTimer", _) => Concurrency,
         (_, "CurrentCulture" or "CurrentCultureIgnoreCase") => Culture,
         _ when ComparesText(use, member) && !Takes(member, "IComparer", "Comparison", "StringComparison", "CultureInfo") => Culture,
         ("HashCode", "Combine" or "ToHashCode") or ("Object" or "ValueType" or "String" or "ValueTuple", "GetHashCode") => HashOrder,

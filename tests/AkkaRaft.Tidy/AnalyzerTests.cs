@@ -1,4 +1,6 @@
+using System.Globalization;
 using AkkaRaft.Analyzers;
+using Microsoft.CodeAnalysis;
 using Microsoft.CodeAnalysis.Diagnostics;
 
 namespace AkkaRaft.Tidy;
@@ -40,6 +42,7 @@ public class AnalyzerTests
     [InlineData("state.Keys.Order(StringComparer.Ordinal).Select(key => key).First(); text.ToUpperInvariant();")]
     [InlineData("foreach (var key in new SortedDictionary<string, int>(StringComparer.Ordinal).Keys) { }")]
     [InlineData("new StreamReader(new MemoryStream()).ReadToEnd(); Console.WriteLine(text);")]
+    [InlineData("Timers.StartSingleTimer(text, text, Now.AddDays(1) - Now); Publish(text);")]
     public async Task Deterministic_code_gets_none(string code) => Assert.Empty(await WarningsAsync(code));
 
     [Theory]
@@ -76,7 +79,36 @@ public class AnalyzerTests
             abstract class Sorted() : StateMachine<SortedSet<string>, int, int>(new());
             """));
 
-    private static async Task<List<string>> WarningsAsync(string apply, string other = "")
+    [Fact]
+    public async Task Migrations_are_checked() => Assert.Equal(
+        ["RAFT001", "RAFT002", "RAFT003"],
+        await WarningsAsync("", """
+            abstract class Next() : MigratedStateMachine<State, long, string, string>(new Machine())
+            {
+                public override long Migrate(State state) => DateTime.UtcNow.Ticks;
+                public override long Migrate(long state, int version) => Random.Shared.Next();
+            }
+            class Versioned : IVersionedStateMachine
+            {
+                public int LatestRulesVersion => 2;
+                public object? Apply(AkkaRaft.Core.LogIndex index, object command) => null;
+                public object? Query(object query) => null;
+                public void UseRules(int version) { }
+                void IVersionedStateMachine.Migrate(int version) => Guid.NewGuid();
+            }
+            """));
+
+    [Theory]
+    [InlineData("_ = DateTimeOffset.Now;", "Use the state machine's Now")]
+    [InlineData("Task.Delay(1);", "use Timers")]
+    [InlineData("new PeriodicTimer(TimeSpan.MaxValue);", "use Timers")]
+    public async Task A_warning_about_time_names_the_replacement(string code, string advice) =>
+        Assert.Contains(advice, Assert.Single(await DiagnosticsAsync(code, "")).GetMessage(CultureInfo.InvariantCulture));
+
+    private static async Task<List<string>> WarningsAsync(string apply, string other = "") =>
+        [.. (await DiagnosticsAsync(apply, other)).Select(warning => warning.Id).Order()];
+
+    private static async Task<IReadOnlyList<Diagnostic>> DiagnosticsAsync(string apply, string other)
     {
         var compilation = Compiler.Compile($$"""
             using System.Collections.Immutable;
@@ -90,7 +122,6 @@ public class AnalyzerTests
             {{other}}
             """);
         Findings.AssertNone(compilation.Errors());
-        var warnings = await compilation.WithAnalyzers([new DeterminismAnalyzer()]).GetAnalyzerDiagnosticsAsync();
-        return [.. warnings.Select(warning => warning.Id).Order()];
+        return await compilation.WithAnalyzers([new DeterminismAnalyzer()]).GetAnalyzerDiagnosticsAsync();
     }
 }
