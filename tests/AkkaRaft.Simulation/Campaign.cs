@@ -30,6 +30,11 @@ internal sealed class Campaign(RunSettings settings, ulong first, int seeds, Tim
                 return report;
             }
 
+            if (report.Statistics.EndedAtKnownLimit > 0)
+            {
+                output.WriteLine($"Seed {seed} ended early: a command was left out after a minority had shown its effect.");
+            }
+
             if (_clock.Elapsed >= _nextProgress)
             {
                 _nextProgress += ProgressEvery;

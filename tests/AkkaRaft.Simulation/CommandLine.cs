@@ -20,6 +20,7 @@ internal sealed record CommandLine
           --servers N          3, 4, 5 or 7 servers (drawn by the seed)
           --only-faults 1,7    of the run's faults only these (`none` for none)
           --mutation NAME      puts a fault into the core
+          --acts               timers, events and failing commands in each run (a third of the runs)
           --trace N            prints the last N steps in any case
           --hash               with --seeds: prints the hash of each seed's trace, and one over all of them
           --shrink             looks for a shorter run that still fails
@@ -72,6 +73,7 @@ internal sealed record CommandLine
                 "--mutation" => line with { Run = line.Run with { CoreFaults = Mutation(Value()) } },
                 "--trace" => line with { TraceLines = (int)Whole(name, Value()) },
                 "--timeline" => line with { Timeline = Value() },
+                "--acts" => line with { Run = line.Run with { Acts = true } },
                 "--shrink" => line with { Shrink = true },
                 "--hash" => line with { Hash = true },
                 _ => throw new ArgumentException($"Unknown option {name}."),

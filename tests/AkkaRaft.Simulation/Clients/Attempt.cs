@@ -90,6 +90,18 @@ internal sealed class Attempt
     /// <summary>Null unless the state machine fails at this command.</summary>
     public Remedy? Remedy { get; private set; }
 
+    /// <summary>Of a first try: what the command does with timers and events; null for all other requests.</summary>
+    public Act? Act { get; init; }
+
+    /// <summary>The term in which the client sends the command again; 0 if no earlier try can be in a log.</summary>
+    public Term RetriedIn { get; set; }
+
+    /// <summary>The position of a subscriber that reads events.</summary>
+    public long? EventsAfter { get; init; }
+
+    /// <summary>Takes the answer in place of <see cref="Client"/>.</summary>
+    public Action<Answer>? OnAnswer { get; set; }
+
     public static long NumberOf(Command command) => BinaryPrimitives.ReadInt64LittleEndian(command.Data.Span);
 
     /// <summary>Another try of the same.</summary>
@@ -122,4 +134,8 @@ internal sealed class Attempt
 /// <param name="Output">The result.</param>
 /// <param name="Failure">Why there is none.</param>
 /// <param name="Index">The entry that gave the result, or the last one that the answer to a read includes.</param>
-internal sealed record Answer(RegisterOutput Output, RequestFailure? Failure, long Index);
+internal sealed record Answer(RegisterOutput Output, RequestFailure? Failure, long Index)
+{
+    /// <summary>The answer to a subscriber.</summary>
+    public EventPage? Page { get; init; }
+}

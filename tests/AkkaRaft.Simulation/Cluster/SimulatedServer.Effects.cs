@@ -75,6 +75,11 @@ internal sealed partial class SimulatedServer
             return;
         }
 
+        if (!Admit(attempt, request))
+        {
+            return;
+        }
+
         _batch.Add(new Proposal(new RequestId(request), attempt.Payload!, isForwarded));
         if (BatchTime == 0)
         {
@@ -88,7 +93,13 @@ internal sealed partial class SimulatedServer
 
     private void ProposeBatch()
     {
-        Proposal[] proposals = [.. _batch];
+        _duties?.BeforeProposals();
+        if (!IsUp)
+        {
+            return;
+        }
+
+        Proposal[] proposals = [.. _batch.Select(WithTime)];
         _batch.Clear();
         Step(new Propose(LocalTime, proposals));
     }
@@ -187,7 +198,7 @@ internal sealed partial class SimulatedServer
             case Send send:
                 Send(send.Message);
                 break;
-            case Apply or Serve or TakeSnapshot or RestoreSnapshot:
+            case Apply or FailEntry or Serve or TakeSnapshot or RestoreSnapshot:
                 HandToStateMachine(effect);
                 break;
             case Reply reply:
@@ -219,7 +230,7 @@ internal sealed partial class SimulatedServer
                 OnRoleChanged(changed);
                 break;
             case Joined joined:
-                StateMachine = new StateMachine(joined.Configuration);
+                StateMachine = NewStateMachine(joined.Configuration);
                 break;
             case FormationChanged or OtherHistoryFound:
                 break;
@@ -326,23 +337,7 @@ internal sealed partial class SimulatedServer
         EntriesWaitSince = null;
         while (_forStateMachine.TryDequeue(out var effect))
         {
-            if (effect is Apply apply)
-            {
-                applied = ApplyAll(apply);
-            }
-            else if (effect is RestoreSnapshot restore)
-            {
-                applied = Restore(restore.Snapshot) ?? applied;
-            }
-            else if (effect is TakeSnapshot take)
-            {
-                Capture(take);
-            }
-            else if (effect is Serve serve && _requests.Remove(serve.Request.Value, out var attempt) && StateMachine.FailedAt == 0)
-            {
-                History.Invariants.Reads.OnServe(this, attempt, serve);
-                _world.Network.Answer(Index, attempt, new Answer(StateMachine.Read(attempt.Input!.Key), null, StateMachine.LastIndex));
-            }
+            applied = Perform(effect) ?? applied;
         }
 
         if (applied is { } upTo && Life == life)
@@ -350,18 +345,48 @@ internal sealed partial class SimulatedServer
             Step(new Applied(LocalTime, upTo));
         }
 
-        if (Life == life && IsUp && _hasFailed != (StateMachine.FailedAt > 0))
+        if (Life == life)
         {
-            _hasFailed = !_hasFailed;
-            ReportStateMachine();
+            AfterActsApplied();
+            ReportFailureIfChanged();
         }
+    }
+
+    /// <summary>Returns how far the state machine has come, or null if it has applied nothing.</summary>
+    private LogIndex? Perform(RaftEffect effect)
+    {
+        switch (effect)
+        {
+            case RestoreSnapshot restore:
+                return Restore(restore.Snapshot);
+            case FailEntry decision:
+                return OnFailEntry(decision);
+            case var _ when Held is { } held:
+                held.Effects.Add(effect);
+                break;
+            case Apply apply:
+                return ApplyAll(apply);
+            case TakeSnapshot take:
+                Capture(take);
+                break;
+            case Serve serve when _requests.Remove(serve.Request.Value, out var attempt) && StateMachine.FailedAt == 0:
+                History.Invariants.Reads.OnServe(this, attempt, serve);
+                var answer = new Answer(StateMachine.Read(attempt.Input!.Key), null, StateMachine.LastIndex) { Page = PageFor(attempt) };
+                _world.Network.Answer(Index, attempt, answer);
+                break;
+        }
+
+        return null;
     }
 
     private LogIndex ApplyAll(Apply apply)
     {
-        foreach (var (entry, waiting) in apply.Entries.Zip(apply.Requests))
+        foreach (var (issued, waiting) in apply.Entries.Zip(apply.Requests))
         {
-            var origin = _world.AttemptOf(entry.Payload);
+            var entry = _leftOut.Remove(issued.Index, out var error)
+                ? issued with { Payload = new FailedEntry(issued.Payload, error) }
+                : issued;
+            var origin = _world.AttemptOf((entry.Payload as FailedEntry)?.Original ?? entry.Payload);
             if (StateMachine.FailedAt > 0 || (origin?.Remedy is not null && !_world.Developer.HasFixed(this, entry.Index.Value)))
             {
                 StateMachine.Fail();
@@ -369,7 +394,14 @@ internal sealed partial class SimulatedServer
             }
 
             History.Invariants.BeforeApply(this, entry);
+            var act = StateMachine.Prepare(entry, origin);
+            if (!TryBegin(entry, act, apply))
+            {
+                break;
+            }
+
             var outcome = StateMachine.Apply(entry, origin?.Input);
+            StateMachine.Acts?.Apply(entry, act);
             NoteSession(entry, origin, outcome);
             History.Invariants.AfterApply(this, entry);
             if (waiting is { } request && _requests.Remove(request.Value, out var attempt))
@@ -389,7 +421,12 @@ internal sealed partial class SimulatedServer
         }
 
         History.Invariants.Sessions.OnUse(this, entry, command, outcome.Verdict == SessionVerdict.Expired);
-        if (outcome.Verdict == SessionVerdict.New)
+        if (origin?.Act is not null && outcome.Verdict is not (SessionVerdict.New or SessionVerdict.Answered))
+        {
+            _world.RefusedBySession.Add(entry);
+        }
+
+        if (outcome.Verdict == SessionVerdict.New && origin?.Act is null)
         {
             History.Invariants.Once.OnEffect(this, origin!, entry, outcome.Output);
         }
@@ -400,6 +437,12 @@ internal sealed partial class SimulatedServer
         if (outcome.Verdict is not (null or SessionVerdict.New or SessionVerdict.Answered))
         {
             return new Answer(default, new Rejection(Core!.CurrentTerm, Core.Leader, RejectionReason.SessionExpired), 0);
+        }
+
+        if (attempt.First.Act is not null)
+        {
+            var failure = outcome.Output.Value is null ? null : new Rejection(Term.Zero, null, RejectionReason.CommandFailed);
+            return new Answer(default, failure, entry.Index.Value);
         }
 
         if (attempt.Input is not null)

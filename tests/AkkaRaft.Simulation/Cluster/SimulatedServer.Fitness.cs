@@ -35,5 +35,14 @@ internal sealed partial class SimulatedServer
         Schedule(EventKind.StatesCompared, after: 0);
     }
 
+    private void ReportFailureIfChanged()
+    {
+        if (IsUp && _hasFailed != (StateMachine.FailedAt > 0 || _failedCommands?.HasHalted == true))
+        {
+            _hasFailed = !_hasFailed;
+            ReportStateMachine();
+        }
+    }
+
     private void ReportStateMachine() => Step(new StateMachineChanged(LocalTime, _hasFailed, _hasDiverged));
 }

@@ -25,7 +25,7 @@ internal sealed partial class SimulatedServer
 
     private void Capture(TakeSnapshot asked)
     {
-        if (StateMachine.FailedAt > 0)
+        if (StateMachine.FailedAt > 0 || (MayGoBack && StateMachine.LastIndex < asked.AtLeast.Value))
         {
             Schedule(EventKind.SnapshotFailed, Duration.Millisecond);
             return;
@@ -43,6 +43,7 @@ internal sealed partial class SimulatedServer
             withSessions: (_world.CoreFaults & RaftFault.SnapshotWithoutSessions) == 0,
             withRules: (_world.CoreFaults & RaftFault.SnapshotWithoutRules) == 0);
         History.Invariants.Snapshots.OnTaken(this, snapshot);
+        _world.Acting?.NoteShown(this, snapshot.LastIncludedIndex, "a snapshot");
         Disk.BeginSnapshot(snapshot, content);
         Schedule(EventKind.SnapshotWritten, Duration.Millisecond + _random.Exponential(MeanSnapshotTime), snapshot);
     }
@@ -130,9 +131,10 @@ internal sealed partial class SimulatedServer
 
     private LogIndex? Restore(SnapshotMetadata snapshot)
     {
-        if (snapshot.LastIncludedIndex == LogIndex.Zero && StateMachine.FailedAt > 0)
+        if (snapshot.LastIncludedIndex == LogIndex.Zero && (StateMachine.FailedAt > 0 || MayGoBack))
         {
-            StateMachine = new StateMachine(snapshot.Configuration);
+            StateMachine = NewStateMachine(snapshot.Configuration);
+            OnRestored(LogIndex.Zero);
             return LogIndex.Zero;
         }
 
@@ -145,6 +147,7 @@ internal sealed partial class SimulatedServer
 
         History.Invariants.Snapshots.BeforeRestore(this, snapshot);
         StateMachine.Restore(snapshot, file.Content);
+        OnRestored(snapshot.LastIncludedIndex);
         _world.Statistics.SnapshotsRestored++;
         History.Invariants.Snapshots.AfterRestore(this, snapshot);
         return snapshot.LastIncludedIndex;

@@ -14,6 +14,12 @@ internal sealed partial class SimulatedServer
 
     private void OnRoleChanged(RoleChanged changed)
     {
+        if (_world.Acting is not null)
+        {
+            OnActingRoleChanged();
+            return;
+        }
+
         if (changed.Role != RaftRole.Leader || changed.Term == _tickTerm)
         {
             return;

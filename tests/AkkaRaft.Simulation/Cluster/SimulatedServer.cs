@@ -140,7 +140,7 @@ internal sealed partial class SimulatedServer
 
         var onDisk = new Promise(state.CurrentTerm, state.LastIndex);
         var isNew = state.IsEmpty;
-        StateMachine = new StateMachine(state.Bootstrap ?? ClusterConfiguration.Empty);
+        StateMachine = NewStateMachine(state.Bootstrap ?? ClusterConfiguration.Empty);
         Process = ProcessState.Running;
         Core = new RaftServer(Id, Members, state, Options, _random.NextULong(), Disk.Incarnation, _world.Histories.NewName())
         {
@@ -154,6 +154,7 @@ internal sealed partial class SimulatedServer
     private void TakePart()
     {
         IsAsking = false;
+        StartActing();
         Step(new Started(LocalTime));
         if (Absent.Count > 0 && Core is { History: 0 })
         {
@@ -204,6 +205,7 @@ internal sealed partial class SimulatedServer
         EntriesWaitSince = null;
         _hasFailed = false;
         _toStore.Clear();
+        StopActing();
         RestartAfter(restartAfter);
     }
 
@@ -328,6 +330,12 @@ internal sealed partial class SimulatedServer
                 break;
             case EventKind.StateMachine:
                 RunStateMachine();
+                break;
+            case EventKind.ActsTick:
+                OnActsTick();
+                break;
+            case EventKind.StateReport:
+                _failedCommands!.OnReport((StateReport)simulatedEvent.Payload!);
                 break;
             case EventKind.StatesCompared:
                 ReportStateMachine();

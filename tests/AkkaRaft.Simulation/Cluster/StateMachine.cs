@@ -32,6 +32,11 @@ internal sealed class StateMachine(ClusterConfiguration bootstrap)
     /// <summary>Whether something waits for replicated time to pass.</summary>
     public bool NeedsTime => _sessions.Count > 0;
 
+    public SessionDeadlines SessionDeadlines => _sessions.Deadlines;
+
+    /// <summary>Null unless it has time, timers and events. They are not part of <see cref="Hash"/>.</summary>
+    public ActingState? Acts { get; init; }
+
     public TimeSpan Time => _sessions.ReplicatedTime;
 
     public ulong Hash { get; private set; } = 14695981039346656037;
@@ -43,6 +48,19 @@ internal sealed class StateMachine(ClusterConfiguration bootstrap)
 
     /// <summary>Fails at the next entry, and leaves the state half changed.</summary>
     public void Fail() => (FailedAt, Hash) = (LastIndex + 1, 0);
+
+    /// <summary>Advances the time to an entry, and returns the <see cref="Act"/> that it runs unless it is left out.</summary>
+    public Act? Prepare(LogEntry entry, Attempt? origin)
+    {
+        Acts?.AdvanceTo(entry.Time);
+        return ((entry.Payload as FailedEntry)?.Original ?? entry.Payload) switch
+        {
+            Command => origin?.Act,
+            SessionCommand command when origin?.Act is { } act && _sessions.Judge(command, out _) == SessionVerdict.New => act,
+            FireTimer => Acts!.DueAct,
+            _ => null,
+        };
+    }
 
     /// <summary>Applies an entry; the input is null for one that is not a command.</summary>
     public Outcome Apply(LogEntry entry, RegisterInput? input)
@@ -73,6 +91,7 @@ internal sealed class StateMachine(ClusterConfiguration bootstrap)
         }
 
         WriteSessions(writer, withSessions ? _sessions.Capture() : new SessionTable<RegisterOutput>().Capture());
+        Acts?.WriteTo(writer);
         var content = stream.ToArray();
         var checksum = SnapshotFile.ChecksumOf(content);
         return (new SnapshotMetadata(new LogIndex(LastIndex), LastTerm, Configuration, content.Length, checksum), content);
@@ -93,6 +112,7 @@ internal sealed class StateMachine(ClusterConfiguration bootstrap)
         }
 
         _sessions = new SessionTable<RegisterOutput>(ReadSessions(reader));
+        Acts?.ReadFrom(reader);
     }
 
     private Outcome Apply(LogIndex index, EntryPayload payload, RegisterInput? input)
@@ -103,6 +123,13 @@ internal sealed class StateMachine(ClusterConfiguration bootstrap)
                 return new Outcome(Change(input), null);
             case SessionCommand command when input is not null:
                 return Apply(command, input);
+            case SessionCommand command:
+                return ApplyAct(command, error: null);
+            case FailedEntry { Original: SessionCommand command } failed:
+                return ApplyAct(command, failed.Error);
+            case FailedEntry failed:
+                Apply(index, failed.Original, input: null);
+                return new Outcome(new RegisterOutput(failed.Error, false), null);
             case ConfigurationChange change:
                 Configuration = change.Configuration;
                 break;
@@ -119,7 +146,7 @@ internal sealed class StateMachine(ClusterConfiguration bootstrap)
                 _sessions.Close(close.SessionId);
                 break;
             case TimeEntry tick:
-                _sessions.AdvanceTime(tick.Elapsed);
+                _sessions.AdvanceTime(tick.Elapsed, tick.Idle);
                 break;
         }
 
@@ -132,6 +159,19 @@ internal sealed class StateMachine(ClusterConfiguration bootstrap)
         if (verdict == SessionVerdict.New)
         {
             output = Change(input);
+            _sessions.Keep(command, output);
+        }
+
+        return new Outcome(output, verdict);
+    }
+
+    /// <summary>The session keeps the error as the value of its answer.</summary>
+    private Outcome ApplyAct(SessionCommand command, string? error)
+    {
+        var verdict = _sessions.Judge(command, out var output);
+        if (verdict == SessionVerdict.New)
+        {
+            output = new RegisterOutput(error, false);
             _sessions.Keep(command, output);
         }
 

@@ -53,6 +53,7 @@ internal sealed class Run
             Clients = 3 + _random.Below(4),
             OptionsOf = options,
             CoreFaults = settings.CoreFaults,
+            Acts = settings.Acts || (settings.CoreFaults == RaftFault.None ? settings.Seed % 3 == 1 : IsOfActs(settings.CoreFaults)),
             Trace = trace,
         });
         var first = _world.Servers[0].Options;
@@ -76,6 +77,11 @@ internal sealed class Run
         {
             broken = exception;
             trace?.Note($"BROKEN {exception.Message}");
+        }
+        catch (KnownLimitException limit)
+        {
+            run._world.Statistics.EndedAtKnownLimit++;
+            trace?.Note($"ENDED {limit.Message}");
         }
         catch (Exception unexpected)
             when (unexpected is InvariantViolationException or ArgumentException or InvalidOperationException or NullReferenceException)
@@ -147,6 +153,8 @@ internal sealed class Run
 
     private static bool IsOfDecisions(RaftFault coreFaults) => coreFaults is RaftFault.ApplyBeforeSkip or RaftFault.SnapshotWithoutRules;
 
+    private static bool IsOfActs(RaftFault coreFaults) => coreFaults >= RaftFault.TimeGoesBack;
+
     private void SetPace(SimulationRandom random)
     {
         // Leases are judged by what is read while another server leads already: that takes many reads, and clients who wait for neither.
@@ -192,11 +200,14 @@ internal sealed class Run
             $"{_world.InitialServers} servers, {_world.Servers.Count - _world.InitialServers} spare, "
             + $"{_world.Clients.Count} clients, {_plan.Count} faults planned; {_world.Servers[0].Options}");
         _world.Start();
-        if (_settings.CoreFaults == RaftFault.None ? _settings.Seed % 3 == 0 : IsOfDecisions(_settings.CoreFaults))
+        var hasPoison = _settings.CoreFaults == RaftFault.None ? _settings.Seed % 3 == 0 : IsOfDecisions(_settings.CoreFaults);
+        if (hasPoison && _world.Acting is null)
         {
             _world.Developer.Begin(proposesUntil: _settings.SafetyTime);
         }
 
+        _world.Acting?.Begin();
         _world.RunUntil(_settings.SafetyTime);
+        _world.Acting?.End();
     }
 }

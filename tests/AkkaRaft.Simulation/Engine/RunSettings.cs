@@ -19,6 +19,9 @@ internal sealed record RunSettings
     /// <summary>Faults put into the core on purpose.</summary>
     public RaftFault CoreFaults { get; init; }
 
+    /// <summary>Whether the run has timers, events and failing commands even if its seed would not choose them.</summary>
+    public bool Acts { get; init; }
+
     /// <summary>The command that repeats the run.</summary>
     public string ReplayCommand
     {
@@ -27,6 +30,7 @@ internal sealed record RunSettings
             var seconds = FormattableString.Invariant($"{SafetyTime / (double)Duration.Second:0.###}");
             var command = $"dotnet run --project tests/AkkaRaft.Simulation -- --seed {Seed} --seconds {seconds}";
             command += Servers is { } servers ? $" --servers {servers}" : "";
+            command += Acts ? " --acts" : "";
             command += CoreFaults != RaftFault.None ? $" --mutation {CoreFaults}" : "";
             return OnlyFaults is null
                 ? command

@@ -62,6 +62,15 @@ internal enum EventKind : byte
 
     DeveloperTurn,
 
+    /// <summary>To the <see cref="ActingWorkload"/>.</summary>
+    ActingTurn,
+
+    /// <summary>To a server, in one life: look after timers, the event handler and a failed command.</summary>
+    ActsTick,
+
+    /// <summary>To a server: another member's report on its state machine.</summary>
+    StateReport,
+
     /// <summary>To a client: time for the next operation.</summary>
     ClientTurn,
 

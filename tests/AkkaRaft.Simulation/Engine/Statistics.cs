@@ -25,6 +25,24 @@ internal sealed class Statistics
     public long ClientMoves;
     public long Skips;
     public long Activations;
+    public long TimersFired;
+    public long TimersCanceled;
+    public long TimersLeftOut;
+    public long PeriodsMissed;
+    public long ClockJumps;
+    public long StampedAheadOfClock;
+    public long EventsReceived;
+    public long EventsNotKept;
+    public long EventsHandled;
+    public long EventsHandledAgain;
+    public long BacklogRejections;
+    public long LeftOut;
+    public long LeftOutAfterRetry;
+    public long MayHaveSucceeded;
+    public long FailuresSeen;
+    public long Undone;
+    public long Deployments;
+    public long EndedAtKnownLimit;
 
     /// <summary>What healed servers could do, by <see cref="Prospect"/>.</summary>
     public readonly long[] Prospects = new long[Enum.GetValues<Prospect>().Length];
@@ -54,6 +72,24 @@ internal sealed class Statistics
         ClientMoves += other.ClientMoves;
         Skips += other.Skips;
         Activations += other.Activations;
+        TimersFired += other.TimersFired;
+        TimersCanceled += other.TimersCanceled;
+        TimersLeftOut += other.TimersLeftOut;
+        PeriodsMissed += other.PeriodsMissed;
+        ClockJumps += other.ClockJumps;
+        StampedAheadOfClock += other.StampedAheadOfClock;
+        EventsReceived += other.EventsReceived;
+        EventsNotKept += other.EventsNotKept;
+        EventsHandled += other.EventsHandled;
+        EventsHandledAgain += other.EventsHandledAgain;
+        BacklogRejections += other.BacklogRejections;
+        LeftOut += other.LeftOut;
+        LeftOutAfterRetry += other.LeftOutAfterRetry;
+        MayHaveSucceeded += other.MayHaveSucceeded;
+        FailuresSeen += other.FailuresSeen;
+        Undone += other.Undone;
+        Deployments += other.Deployments;
+        EndedAtKnownLimit += other.EndedAtKnownLimit;
         for (var i = 0; i < Prospects.Length; i++)
         {
             Prospects[i] += other.Prospects[i];
@@ -66,5 +102,11 @@ internal sealed class Statistics
         + $"{LeadersElected} leaders, {Transfers} transfers; {Sessions} sessions, {Retries} retries; "
         + $"{Wipes} disks lost, {Restorations} clusters restored, {SecondClusters} formed by mistake, {ClientMoves} moves of clients; "
         + $"{Skips} skips, {Activations} activations; "
+        + $"{TimersFired} timers fired, {TimersCanceled} canceled or replaced, {TimersLeftOut} failed, {PeriodsMissed} missed a period; "
+        + $"{ClockJumps} jumps of clocks, {StampedAheadOfClock} commands under a clock that was behind; "
+        + $"{EventsReceived} events received, {EventsNotKept} positions not kept, {EventsHandled} handled, {EventsHandledAgain} again, "
+        + $"{BacklogRejections} commands rejected for the backlog; {LeftOut} entries left out, {LeftOutAfterRetry} thanks to a retry, "
+        + $"{FailuresSeen} failures reported, {MayHaveSucceeded} kept as they may have succeeded, {Undone} undone, "
+        + $"{Deployments} deployments of fixed code, {EndedAtKnownLimit} runs ended at the known limit; "
         + $"at the end {string.Join(", ", Prospects.Select((count, prospect) => $"{count} {(Prospect)prospect}"))}";
 }

@@ -35,6 +35,7 @@ internal sealed class World
         Administrator = new Administrator(this);
         Clients = [.. Enumerable.Range(0, settings.Clients).Select(number => new SimulatedClient(this, number, random.Fork()))];
         Developer = new Developer(this, random.Fork());
+        Acting = settings.Acts ? new ActingWorkload(this, random.Fork()) : null;
     }
 
     /// <summary>The time since the beginning of the world.</summary>
@@ -52,6 +53,12 @@ internal sealed class World
     public Administrator Administrator { get; }
 
     public Developer Developer { get; }
+
+    /// <summary>Null unless the state machines have time, timers and events.</summary>
+    public ActingWorkload? Acting { get; }
+
+    /// <summary>The entries with an <see cref="Act"/> whose session had expired, or had forgotten the command.</summary>
+    public HashSet<LogEntry> RefusedBySession { get; } = [];
 
     /// <summary>How far clocks may be off in faults; null for any.</summary>
     public double? MaxClockDrift { get; set; }
@@ -218,6 +225,12 @@ internal sealed class World
                 break;
             case EventKind.ClientTurn:
                 Clients[next.Target].TakeTurn();
+                break;
+            case EventKind.ActingTurn:
+                Acting!.TakeTurn();
+                break;
+            case EventKind.ClientAnswer when _attempts[(int)next.Number - 1].OnAnswer is { } receive:
+                receive((Answer)next.Payload!);
                 break;
             case EventKind.ClientAnswer:
                 if (next.Target == Administrator.Number)

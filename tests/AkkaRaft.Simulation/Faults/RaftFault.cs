@@ -109,4 +109,25 @@ internal enum RaftFault : long
 
     /// <summary>A slow leader hands over to a follower that is almost as slow.</summary>
     HandOverToEquallySlow = 1L << 36,
+
+    /// <summary>The replicated time follows a leader whose clock is behind. This fault and all below are in the shell.</summary>
+    TimeGoesBack = 1L << 37,
+
+    /// <summary>Each entry that fires a timer does so, even if none is due.</summary>
+    FireTimerEarly = 1L << 38,
+
+    /// <summary>A periodic timer fires once for each period that it has missed.</summary>
+    PeriodicTimerCatchesUp = 1L << 39,
+
+    /// <summary>A snapshot leaves out the timers.</summary>
+    SnapshotWithoutTimers = 1L << 40,
+
+    /// <summary>A command that is left out keeps its timers and events.</summary>
+    FailedCommandActs = 1L << 41,
+
+    /// <summary>A handler commits the position of events that it has read, but not handled.</summary>
+    HandlerCommitsAhead = 1L << 42,
+
+    /// <summary>A leader leaves out each command at which a majority has failed.</summary>
+    LeaveOutOnMajority = 1L << 43,
 }

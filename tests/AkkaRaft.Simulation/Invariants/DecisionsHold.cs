@@ -7,14 +7,17 @@ internal sealed class DecisionsHold : Invariant
 {
     public override void OnFirstCommitted(SimulatedServer server, LogEntry entry)
     {
-        World.Statistics.Skips += entry.Payload is SkipEntry ? 1 : 0;
+        World.Statistics.Skips += entry.Payload is SkipEntry { Error: null } ? 1 : 0;
         World.Statistics.Activations += entry.Payload is ActivateRules ? 1 : 0;
     }
 
     public override void BeforeApply(SimulatedServer server, LogEntry entry)
     {
         var index = entry.Index.Value;
-        Require(entry.Payload is NoOp || !Ledger.Skips.ContainsKey(index), server, $"it applies entry {index}, which is skipped");
+
+        // A server may try a failed command before it learns the decision. ActsFollowTheLog checks that it then undoes it.
+        var isSkipped = Ledger.Skips.TryGetValue(index, out var at) && Ledger.EntryAt(at.Value).Payload is SkipEntry { Error: null };
+        Require(entry.Payload is NoOp || !isSkipped, server, $"it applies entry {index}, which is skipped");
         var (used, active) = (server.StateMachine.Rules, Ledger.RulesAfter(index - 1));
         Require(used == active, server, $"it applies entry {index} with version {used} of the rules, and version {active} is active");
     }

@@ -22,6 +22,9 @@ internal sealed class InvariantSet
         Sessions = new SessionLifetime { World = world, History = history };
         Reads = new ReadFreshness { World = world, History = history };
         OlderDisks = new OnlyOlderDisksAreRefused { World = world, History = history };
+        Acts = new ActsFollowTheLog { World = world, History = history };
+        Events = new EventsArriveInOrder { World = world, History = history };
+        Successes = new SuccessIsNotLeftOut { World = world, History = history };
         _all =
         [
             new Monotonic { World = world, History = history },
@@ -53,6 +56,9 @@ internal sealed class InvariantSet
             Sessions,
             Reads,
             OlderDisks,
+            Acts,
+            Events,
+            Successes,
         ];
     }
 
@@ -69,6 +75,12 @@ internal sealed class InvariantSet
     public ReadFreshness Reads { get; }
 
     public OnlyOlderDisksAreRefused OlderDisks { get; }
+
+    public ActsFollowTheLog Acts { get; }
+
+    public EventsArriveInOrder Events { get; }
+
+    public SuccessIsNotLeftOut Successes { get; }
 
     public void AfterStart(SimulatedServer server)
     {

@@ -51,7 +51,7 @@ internal sealed class SnapshotSafety : Invariant
     {
         RequireCommitted(server, snapshot);
         Require(
-            snapshot.LastIncludedIndex.Value > server.StateMachine.LastIndex || server.StateMachine.FailedAt > 0,
+            snapshot.LastIncludedIndex.Value > server.StateMachine.LastIndex || server.StateMachine.FailedAt > 0 || server.MayGoBack,
             server,
             $"it restores {snapshot} over the state after entry {server.StateMachine.LastIndex}");
     }

@@ -6,7 +6,7 @@ internal static class ScenarioCatalog
     public static IReadOnlyList<Scenario> All { get; } =
         [
             .. ElectionScenarios.All, .. ReplicationScenarios.All, .. ClientScenarios.All,
-            .. SessionScenarios.All, .. MembershipScenarios.All, .. DecisionScenarios.All,
+            .. SessionScenarios.All, .. MembershipScenarios.All, .. DecisionScenarios.All, .. FailedCommandScenarios.All,
             .. SnapshotScenarios.All, .. LeadScenarios.All, .. DiskScenarios.All, .. HistoryScenarios.All];
 
     public static Scenario Named(string name) => All.FirstOrDefault(scenario => scenario.Name == name)

@@ -17,12 +17,13 @@ internal sealed class Script(ulong seed, Trace? trace)
     /// <summary>A cluster in the scenario's hands. Its clients ask only what the scenario says, unless they are let loose.</summary>
     public Stage Stage(
         int servers, RaftOptions? options = null, Func<int, RaftOptions>? optionsOf = null, int clients = 4, ulong salt = 0,
-        int spares = 0) =>
+        int spares = 0, bool acts = false) =>
         new(new World(new WorldSettings
         {
             Seed = (seed * 1_000_003) + salt,
             Servers = servers,
             Spares = spares,
+            Acts = acts,
             Clients = clients,
             OptionsOf = optionsOf ?? (_ => options ?? new RaftOptions()),
             Trace = trace,

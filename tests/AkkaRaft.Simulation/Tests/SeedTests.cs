@@ -23,4 +23,24 @@ public class SeedTests
             Assert.True(report.Broken is null, $"{report.Broken?.Message}\nReplay it with:\n  {settings.ReplayCommand}");
         }
     }
+
+    [Fact]
+    public void Seeds_reach_timers_events_and_failing_commands_together_with_other_faults()
+    {
+        var total = new Statistics();
+        for (var seed = 1UL; seed <= 12; seed++)
+        {
+            var report = Run.Of(new RunSettings { Seed = seed, Acts = true, SafetyTime = 30 * Duration.Second });
+            Assert.Null(report.Broken);
+            total.Add(report.Statistics);
+        }
+
+        long[] counts =
+        [
+            total.TimersFired, total.TimersCanceled, total.TimersLeftOut, total.PeriodsMissed, total.StampedAheadOfClock,
+            total.EventsReceived, total.EventsNotKept, total.EventsHandled, total.EventsHandledAgain, total.BacklogRejections,
+            total.LeftOut, total.FailuresSeen, total.MayHaveSucceeded, total.SnapshotsReceived, total.Transfers, total.Wipes,
+        ];
+        Assert.True(counts.All(count => count > 0), $"A path was not reached: {total}");
+    }
 }

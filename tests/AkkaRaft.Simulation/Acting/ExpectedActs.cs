@@ -1,0 +1,120 @@
+using AkkaRaft.Core.Events;
+using AkkaRaft.Core.Log;
+
+namespace AkkaRaft.Simulation;
+
+/// <summary>
+/// What the committed log means for time, timers and events. It uses plain lists and none of the core's tables, so that it can judge them.
+/// </summary>
+internal sealed class ExpectedActs
+{
+    private readonly World _world;
+    private readonly List<PendingTimer> _timers = [];
+    private readonly HashSet<Attempt> _applied = [];
+    private DateTime _now;
+    private long? _handled;
+
+    /// <param name="world">Knows the commands.</param>
+    /// <param name="ledger">The committed entries and decisions.</param>
+    /// <param name="isRefused">Whether the session of the command at an index had expired or forgotten it.</param>
+    public ExpectedActs(World world, Ledger ledger, Func<LogEntry, bool> isRefused)
+    {
+        _world = world;
+        var lineage = 0UL;
+        for (var index = 1; index <= ledger.LastIndex; index++)
+        {
+            var entry = ledger.EntryAt(index);
+            var isLeftOut = ledger.Skips.ContainsKey(index);
+            lineage = isLeftOut ? ActingState.LineageWithout(lineage, index) : lineage;
+            _now = entry.Time > _now ? entry.Time : _now;
+            var wasRegistered = _handled is not null;
+            var fired = isRefused(entry) ? null : Apply(entry, isLeftOut);
+            if (!wasRegistered || index <= ledger.RestoredUpTo)
+            {
+                HandlerBeginsAfter = _handled ?? 0;
+            }
+
+            var firstDue = _timers.Min(timer => (DateTime?)timer.Due);
+            States.Add((index, lineage), new ActingFacts(_now, fired, _timers.Count, firstDue, Events.Count, _handled));
+        }
+    }
+
+    /// <summary>The state after each entry, by index and <see cref="ActingState.Lineage"/>.</summary>
+    public Dictionary<(long Index, ulong Lineage), ActingFacts> States { get; } = [];
+
+    public List<StoredEvent> Events { get; } = [];
+
+    /// <summary>The handler's position when it was registered, or when the history began.</summary>
+    public long HandlerBeginsAfter { get; }
+
+    /// <summary>Returns the name of the timer that has fired, or null.</summary>
+    private string? Apply(LogEntry entry, bool isLeftOut)
+    {
+        switch (entry.Payload)
+        {
+            case FireTimer:
+                return Fire(entry, isLeftOut);
+            case HandlerChange { Action: HandlerAction.Register }:
+                _handled ??= Events.Count;
+                break;
+            case HandlerChange advance when advance.Position > _handled && advance.Position <= Events.Count:
+                _handled = advance.Position;
+                break;
+            case Command or SessionCommand when _world.AttemptOf(entry.Payload) is { Act: { } act } attempt:
+                if (_applied.Add(attempt) && !isLeftOut)
+                {
+                    Run(act, attempt, entry);
+                }
+
+                break;
+        }
+
+        return null;
+    }
+
+    private string? Fire(LogEntry entry, bool isLeftOut)
+    {
+        if (_timers.MinBy(timer => timer.Due) is not { } first || first.Due > _now)
+        {
+            return null;
+        }
+
+        var act = first.StartedBy.Act!;
+        _timers.Remove(first);
+        if (act.Timer == TimerUse.Periodic)
+        {
+            var onTime = first.Due + act.Period;
+            _world.Statistics.PeriodsMissed += onTime > _now ? 0 : 1;
+            _timers.Add(first with { Due = onTime > _now ? onTime : _now + act.Period });
+        }
+
+        _world.Statistics.TimersFired++;
+        _world.Statistics.TimersLeftOut += isLeftOut ? 1 : 0;
+        if (!isLeftOut)
+        {
+            Run(act.Then!, first.StartedBy, entry);
+        }
+
+        return act.TimerName;
+    }
+
+    private void Run(Act act, Attempt attempt, LogEntry entry)
+    {
+        if (act.Timer != TimerUse.None)
+        {
+            _world.Statistics.TimersCanceled += _timers.RemoveAll(timer => timer.StartedBy.Act!.TimerName == act.TimerName);
+        }
+
+        if (act.Timer is TimerUse.Single or TimerUse.Periodic)
+        {
+            _timers.Add(new PendingTimer(attempt, _now + act.Delay));
+        }
+
+        for (var i = 0; i < act.Events; i++)
+        {
+            Events.Add(new StoredEvent(Events.Count + 1, entry.Index, _now, History: 0, ActingState.PayloadOf(attempt.Number)));
+        }
+    }
+
+    private sealed record PendingTimer(Attempt StartedBy, DateTime Due);
+}
