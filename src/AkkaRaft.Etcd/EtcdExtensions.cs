@@ -42,6 +42,7 @@ public static class EtcdExtensions
 
     /// <summary>
     /// Listens for gRPC and JSON on one port. Without <paramref name="https"/>, other machines are served only while authentication is on.
+    /// gRPC clients are accepted once the server has reached a leader.
     /// This also adjusts Kestrel's limits for long-lived streams, which affects all of its endpoints.
     /// </summary>
     public static void ListenEtcd(this KestrelServerOptions kestrel, IPEndPoint endpoint, HttpsConnectionAdapterOptions? https = null)
@@ -60,6 +61,7 @@ public static class EtcdExtensions
         kestrel.RequestHeaderEncodingSelector = name => name == ":authority" ? authority : formerSelector(name);
 
         var limit = Required<ConnectionLimit>(kestrel.ApplicationServices);
+        var server = Required<EtcdServer>(kestrel.ApplicationServices);
         kestrel.Listen(endpoint, listen =>
         {
             listen.Use((ConnectionContext _, Func<Task> next) => limit.ServeAsync(next));
@@ -71,12 +73,14 @@ public static class EtcdExtensions
             {
                 listen.UseHttps(https);
             }
+
+            listen.Use(server.HoldUntilServingAsync);
         });
     }
 
     /// <summary>
-    /// Maps the gRPC services and the JSON gateway. It also maps <c>/version</c>, <c>/health</c> and <c>/metrics</c>, but the host's own
-    /// endpoints with those paths take precedence.
+    /// Maps the gRPC services and the JSON gateway. It also maps <c>/version</c>, <c>/health</c>, <c>/livez</c>, <c>/readyz</c> and
+    /// <c>/metrics</c>, but the host's own endpoints with those paths take precedence.
     /// </summary>
     /// <exception cref="InvalidOperationException"><see cref="AddEtcd"/> was not called.</exception>
     public static IEndpointConventionBuilder MapEtcd(this IEndpointRouteBuilder endpoints)

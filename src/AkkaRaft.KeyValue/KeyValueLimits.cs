@@ -5,6 +5,12 @@ namespace AkkaRaft.KeyValue;
 /// <summary>Cluster-wide limits. They are replicated, so that all servers compact and refuse writes at the same log index.</summary>
 public sealed record KeyValueLimits
 {
+    /// <summary>
+    /// The value of <see cref="HistoryBytes"/> that keeps old versions until a client compacts them, as etcd does. They then count toward
+    /// <see cref="QuotaBytes"/>.
+    /// </summary>
+    public const long UnlimitedHistory = long.MaxValue;
+
     /// <summary>How many bytes of old versions to keep in memory. Above this limit, the oldest revisions are compacted.</summary>
     public long HistoryBytes { get; init; } = 32 << 20;
 

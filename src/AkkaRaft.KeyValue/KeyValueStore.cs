@@ -1,3 +1,4 @@
+using Akka.Configuration;
 using AkkaRaft.Core;
 using AkkaRaft.KeyValue.Auth;
 using AkkaRaft.KeyValue.Client;
@@ -32,9 +33,11 @@ public sealed class KeyValueStore : ISnapshotStateMachine, ITimedStateMachine, I
     public string Digest => State.Digest;
 
     /// <inheritdoc />
-    public bool NeedsTime => State.Leases.Count > 0 || Auth.Tokens.Count > 0 || State.Compactor.NeedsTime;
+    public bool NeedsTime => State.Leases.Count > 0 || Auth.Tokens.Count > 0 || State.Compactor.NeedsTime || State.Import.IsRunning;
 
     int IAttachedStateMachine.StateFormat => StoreSnapshot.Format;
+
+    ServerProblem? IAttachedStateMachine.Problem => State.Compactor.Warning;
 
     /// <summary>
     /// Guards <see cref="State"/> and <see cref="Auth"/>, because other threads read them through <see cref="LocalStore"/>. Other packages
@@ -57,7 +60,7 @@ public sealed class KeyValueStore : ISnapshotStateMachine, ITimedStateMachine, I
     {
         get
         {
-            var usedBytes = State.SizeBytes + State.Keys.OldVersionBytes + ((long)State.Keys.Tree.Count * OverheadBytesPerKey);
+            var usedBytes = State.LiveBytes + State.Keys.OldVersionBytes + ((long)State.Keys.Tree.Count * OverheadBytesPerKey);
 
             // The other half is for the log, requests and garbage.
             return usedBytes > MemoryLimitBytes / 2;
@@ -97,7 +100,7 @@ public sealed class KeyValueStore : ISnapshotStateMachine, ITimedStateMachine, I
 
         // The leader has already hashed the secrets, unless this store runs inside another state machine.
         var request = Hashed(received);
-        if (Auth.IsEnabled || request.Token.Length > 0)
+        if (Auth.IsEnabled || request.Token.Length > 0 || State.Import.IsRunning)
         {
             Auth.Tokens.RenewIfOld(request.Token);
             if (Auth.Check(request.Body, request.Token) is { } refusal)
@@ -169,6 +172,8 @@ public sealed class KeyValueStore : ISnapshotStateMachine, ITimedStateMachine, I
         StoreSnapshot.Read(source, State);
         Auth = new AuthTable(State.Metadata, State.Leases);
     }
+
+    void IAttachedStateMachine.CheckSettings(Config config) => ConfiguredLimits.In(config);
 
     void IAttachedStateMachine.Attach(LocalServer server) => LocalStore.Of(server.System).Attach(this, server);
 

@@ -95,6 +95,7 @@ public sealed class Raft
         // Load the extension here: adding defaults to a system is not thread-safe, and several servers may start at once.
         Akka.Persistence.Persistence.Instance.Apply(system);
         var stateMachines = new StateMachineFactory(stateMachine, new PayloadCodec(system, settings.AllowJsonPayloads));
+        stateMachines.Attached?.CheckSettings(system.Settings.Config);
         return system.ActorOf(RaftSupervisor.PropsOf(settings, stateMachines, discovery), name);
     }
 

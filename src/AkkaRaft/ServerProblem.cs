@@ -89,4 +89,7 @@ public enum ProblemKind
 
     /// <summary>The server's clock is more than a minute behind the state machine's time.</summary>
     ClockBehind,
+
+    /// <summary>The key-value store has compacted its history before a client did, so that client may rely on more than there is.</summary>
+    HistoryTooShort,
 }

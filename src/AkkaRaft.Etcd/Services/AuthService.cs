@@ -96,8 +96,16 @@ internal static class AuthService
         new() { Header = await call.CommitAsync(request) };
 
     public static async ValueTask<AuthRoleGrantPermissionResponse> GrantPermissionAsync(
-        EtcdCall call, AuthRoleGrantPermissionRequest request) =>
-        new() { Header = await call.CommitAsync(request) };
+        EtcdCall call, AuthRoleGrantPermissionRequest request)
+    {
+        if (request.Perm is { } permission && new KeyRange(permission.Key, permission.RangeEnd).IsEmpty)
+        {
+            // This is etcd's error for a range that ends before it begins.
+            throw EtcdErrors.Of(StoreErrors.RootIsNeeded);
+        }
+
+        return new() { Header = await call.CommitAsync(request) };
+    }
 
     public static async ValueTask<AuthRoleRevokePermissionResponse> RevokePermissionAsync(
         EtcdCall call, AuthRoleRevokePermissionRequest request) =>

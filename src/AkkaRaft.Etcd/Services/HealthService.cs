@@ -4,7 +4,7 @@ using static AkkaRaft.Etcd.Proto.HealthCheckResponse.Types;
 
 namespace AkkaRaft.Etcd.Services;
 
-/// <summary>gRPC's service <c>Health</c>, and the content of <c>/health</c> and <c>/metrics</c>.</summary>
+/// <summary>gRPC's service <c>Health</c>, and the content of <c>/health</c>, the probes and <c>/metrics</c>.</summary>
 internal static class HealthService
 {
     /// <summary>How long <c>/health</c> waits for a quorum.</summary>
@@ -38,10 +38,20 @@ internal static class HealthService
         }
     }
 
-    public static async Task<bool> IsHealthyAsync(LocalMember member) =>
-        member.Availability.Refusal is null
-        && await member.Store.TryCatchUpAsync(QuorumTimeout)
-        && !member.Local.Status().IsOutOfSpace;
+    /// <summary>Returns why a restart might help, or null.</summary>
+    public static async Task<string?> WhyNotLiveAsync(LocalMember member)
+    {
+        var status = await member.StatusAsync();
+        return status.Problems.FirstOrDefault(problem => problem.Kind is ProblemKind.Halted or ProblemKind.StateMachineHangs)?.Description;
+    }
+
+    /// <summary>Returns why the member cannot serve a linearizable read, or null.</summary>
+    public static async Task<string?> WhyNotReadyAsync(LocalMember member) =>
+        member.Availability.Refusal ?? (await member.Store.TryCatchUpAsync(QuorumTimeout) ? null : "RAFT NO LEADER");
+
+    /// <summary>Unlike readiness, etcd's health includes the alarms.</summary>
+    public static async Task<string?> WhyUnhealthyAsync(LocalMember member) =>
+        await WhyNotReadyAsync(member) ?? (member.Local.Status().IsOutOfSpace ? "ALARM NOSPACE" : null);
 
     /// <summary>The gauges that etcd's tools and common alerts read.</summary>
     public static async Task<string> MetricsAsync(LocalMember member)

@@ -1,3 +1,4 @@
+using AkkaRaft.Etcd.Proto;
 using AkkaRaft.KeyValue.Proto;
 using AkkaRaft.KeyValue.Store;
 
@@ -16,6 +17,20 @@ internal static class KeyService
         var response = read.As<RangeResponse>();
         response.Header = call.Header(read.Revision);
         return response;
+    }
+
+    public static async Task RangeStreamAsync(EtcdCall call, RangeRequest range, Send<RangeStreamResponse> send)
+    {
+        await foreach (var part in call.Store.RangeInPartsAsync(range, call.Token))
+        {
+            call.Ended.ThrowIfCancellationRequested();
+            if (part.Header is { } last)
+            {
+                part.Header = call.Header(last.Revision);
+            }
+
+            await send(new RangeStreamResponse { RangeResponse = part });
+        }
     }
 
     public static ValueTask<StoreResponse> PutAsync(EtcdCall call, PutRequest put) => call.WriteAsync(put);

@@ -11,11 +11,11 @@ using static AkkaRaft.Etcd.Proto.AlarmRequest.Types;
 
 namespace AkkaRaft.Etcd.Services;
 
-/// <summary>etcd's service <c>Maintenance</c>. As in etcd, Alarm, Defragment and MoveLeader answer without a header.</summary>
+/// <summary>etcd's service <c>Maintenance</c>. As in etcd, Defragment and MoveLeader answer without a header.</summary>
 internal static class MaintenanceService
 {
-    /// <summary>The etcd version to report. Some clients do not use watch progress requests with older versions.</summary>
-    public const string Version = "3.5.13";
+    /// <summary>The etcd version whose responses were recorded for the tests. kubeadm 1.34 refuses versions before 3.5.24.</summary>
+    public const string Version = "3.5.30";
     public const string ClusterVersion = "3.5.0";
 
     public static async ValueTask<StatusResponse> StatusAsync(EtcdCall call, StatusRequest request)
@@ -31,6 +31,9 @@ internal static class MaintenanceService
             Version = Version,
             DbSize = sizeBytes,
             DbSizeInUse = sizeBytes,
+            DbSizeQuota = store.QuotaBytes,
+            StorageVersion = ClusterVersion,
+            DowngradeInfo = new DowngradeInfo(),
             Errors = { ErrorsOf(call.Member, status, store) },
             Leader = status.Leader is { } leader ? LocalMember.IdOf(leader) : 0,
             IsLearner = status.Learners.Contains(status.Server),
@@ -64,7 +67,7 @@ internal static class MaintenanceService
                 return AlarmResponseOf(call, request, wasRaised);
             default:
                 // The request names no alarm that could be raised, so there is nothing to clear.
-                return new AlarmResponse();
+                return AlarmResponseOf(call, request, isListed: false);
         }
     }
 
@@ -88,7 +91,13 @@ internal static class MaintenanceService
     {
         await call.RequireRootAsync();
         var keys = await call.Store.HashKeysAsync(request.Revision, call.Token);
-        return new HashKVResponse { Header = call.Header(keys.Revision), Hash = keys.Hash, CompactRevision = keys.CompactedRevision };
+        return new HashKVResponse
+        {
+            Header = call.Header(keys.Revision),
+            Hash = keys.Hash,
+            CompactRevision = keys.CompactedRevision,
+            HashRevision = request.Revision > 0 ? request.Revision : keys.Revision,
+        };
     }
 
     /// <summary>Streams a backup, then the padding and the SHA-256 that etcdctl expects.</summary>
@@ -106,14 +115,15 @@ internal static class MaintenanceService
             },
             call.Ended);
         await SendAsync(new byte[paddedBytes - sentBytes]);
-        await send(new SnapshotResponse { Blob = ByteString.CopyFrom(hash.GetCurrentHash()) });
+        await send(new SnapshotResponse { Blob = ByteString.CopyFrom(hash.GetCurrentHash()), Version = ClusterVersion });
 
         Task SendAsync(ReadOnlyMemory<byte> blob)
         {
             hash.AppendData(blob.Span);
             sentBytes += blob.Length;
             var remainingBytes = (ulong)(paddedBytes - sentBytes);
-            return send(new SnapshotResponse { RemainingBytes = remainingBytes, Blob = UnsafeByteOperations.UnsafeWrap(blob) });
+            var bytes = UnsafeByteOperations.UnsafeWrap(blob);
+            return send(new SnapshotResponse { RemainingBytes = remainingBytes, Blob = bytes, Version = ClusterVersion });
         }
     }
 
@@ -167,7 +177,7 @@ internal static class MaintenanceService
 
     private static AlarmResponse AlarmResponseOf(EtcdCall call, AlarmRequest request, bool isListed)
     {
-        var response = new AlarmResponse();
+        var response = new AlarmResponse { Header = call.Header(call.Member.Local.Revision) };
         if (isListed)
         {
             var memberId = request.MemberID != 0 ? request.MemberID : call.Member.Id;

@@ -23,6 +23,7 @@ internal static class EtcdMethods
             "KV/DeleteRange", KeyService.DeleteAsync, KeyService.ToDeleteResponse, "kv/deleterange"),
         Unary<TxnRequest, TxnResponse>("KV/Txn", KeyService.TxnAsync, KeyService.ToTxnResponse, "kv/txn"),
         Unary<CompactionRequest, CompactionResponse>("KV/Compact", KeyService.CompactAsync, "kv/compaction"),
+        ServerStream<RangeRequest, RangeStreamResponse>("KV/RangeStream", KeyService.RangeStreamAsync, "kv/rangestream"),
 
         Duplex<WatchRequest, WatchResponse>("Watch/Watch", WatchStream.RunAsync, "watch"),
 

@@ -1,4 +1,5 @@
 using System.Net;
+using System.Net.Security;
 using Akka.Actor;
 using AkkaRaft.Etcd.Services;
 using AkkaRaft.KeyValue.Auth;
@@ -7,10 +8,12 @@ using AkkaRaft.KeyValue.Proto;
 using AkkaRaft.KeyValue.Store;
 using Google.Protobuf;
 using Grpc.Core;
+using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Hosting.Server;
 using Microsoft.AspNetCore.Hosting.Server.Features;
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Server.Kestrel.Core.Features;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
@@ -30,12 +33,15 @@ internal sealed class EtcdServer(IServiceProvider services, EtcdOptions options,
     /// <summary>A token that the store will refuse as invalid.</summary>
     private const string MalformedToken = "malformed";
 
+    private const string BearerPrefix = "Bearer ";
+
     /// <summary>Tokens last five minutes, so this is early enough.</summary>
     private static readonly TimeSpan KeepAliveInterval = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan PublishRetryAfter = TimeSpan.FromSeconds(1);
 
     private readonly ILogger _logger = loggers.CreateLogger(LogCategory);
     private readonly TaskCompletionSource<LocalMember> _member = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource _hasServed = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     public EtcdOptions Options => options;
 
@@ -46,6 +52,27 @@ internal sealed class EtcdServer(IServiceProvider services, EtcdOptions options,
     private LocalMember? Member => _member.Task.IsCompletedSuccessfully ? _member.Task.Result : null;
 
     public Task<LocalMember> MemberAsync() => _member.Task.WaitAsync(LocalClient.Timeout);
+
+    /// <summary>
+    /// A connection middleware. It holds HTTP/2 connections until this member has reached a leader once. A gRPC client meanwhile uses its
+    /// other endpoints, or waits quietly; it would repeat refused calls in a tight loop. Probes and JSON over HTTP/1.1 are answered at
+    /// once, with an error.
+    /// </summary>
+    public async Task HoldUntilServingAsync(ConnectionContext connection, Func<Task> next)
+    {
+        var protocol = connection.Features.Get<ITlsApplicationProtocolFeature>()?.ApplicationProtocol ?? default;
+        if (!_hasServed.Task.IsCompleted && protocol.Span.SequenceEqual(SslApplicationProtocol.Http2.Protocol.Span))
+        {
+            using var ended = CancellationTokenSource.CreateLinkedTokenSource(connection.ConnectionClosed, lifetime.ApplicationStopping);
+            await _hasServed.Task.WaitAsync(ended.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (ended.IsCancellationRequested)
+            {
+                return;
+            }
+        }
+
+        await next();
+    }
 
     /// <summary>Checks that this member may serve a call, and reads the caller's token.</summary>
     public async ValueTask<EtcdCall> AdmitAsync(EtcdMethod method, HttpContext http)
@@ -68,7 +95,15 @@ internal sealed class EtcdServer(IServiceProvider services, EtcdOptions options,
             throw EtcdErrors.NoLeader;
         }
 
-        return new EtcdCall(member, options, TokenOf(http, needsUser), http);
+        var token = TokenOf(http, needsUser);
+        if (token.Length > 0 && !needsUser && !method.ReportsHealth && !member.Local.IsAuthEnabled)
+        {
+            // As in etcd, a token is ignored while authentication is off. But this member may not know yet that it was turned on.
+            await member.Store.CatchUpAsync();
+            token = member.Local.IsAuthEnabled ? token : "";
+        }
+
+        return new EtcdCall(member, options, token, http);
     }
 
     /// <summary>Serves a stream. Every failure becomes an <see cref="RpcException"/>.</summary>
@@ -143,6 +178,11 @@ internal sealed class EtcdServer(IServiceProvider services, EtcdOptions options,
         await local.WhenAttached.WaitAsync(stoppingToken);
         var member = new LocalMember(local);
         _member.SetResult(member);
+        await member.Store.WhenCaughtUpAsync(stoppingToken);
+
+        // A cluster that cannot write its first limits, for example on full disks, must still serve reads.
+        await Task.WhenAny(local.WhenLimited, Task.Delay(LocalClient.Timeout, stoppingToken));
+        _hasServed.SetResult();
         var urls = ClientUrls();
         while (!await TryPublishAsync(member, urls).WaitAsync(stoppingToken))
         {
@@ -161,6 +201,7 @@ internal sealed class EtcdServer(IServiceProvider services, EtcdOptions options,
     private static string TokenOf(HttpContext http, bool needsUser)
     {
         var token = (string?)http.Request.Headers["token"] ?? (string?)http.Request.Headers.Authorization ?? "";
+        token = token.StartsWith(BearerPrefix, StringComparison.Ordinal) ? token[BearerPrefix.Length..] : token;
         if (token.Length == 0)
         {
             return needsUser ? AuthTable.Anonymous : "";

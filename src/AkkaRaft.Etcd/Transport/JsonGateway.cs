@@ -48,6 +48,8 @@ internal static class JsonGateway
         fallback.MapGet("/version", WriteVersionAsync);
         fallback.MapGet("/metrics", http => WriteMetricsAsync(server, http));
         fallback.MapGet("/health", http => WriteHealthAsync(server, http));
+        fallback.MapGet("/livez", http => WriteProbeAsync(http, CheckAsync(server, HealthService.WhyNotLiveAsync)));
+        fallback.MapGet("/readyz", http => WriteProbeAsync(http, CheckServingAsync(server, HealthService.WhyNotReadyAsync)));
     }
 
     private static Task WriteVersionAsync(HttpContext http) =>
@@ -62,16 +64,37 @@ internal static class JsonGateway
 
     private static async Task WriteHealthAsync(EtcdServer server, HttpContext http)
     {
-        var isHealthy = server.IsPublished && await HealthService.IsHealthyAsync(await server.MemberAsync());
-        var status = isHealthy ? Status200OK : Status503ServiceUnavailable;
-        await WriteAsync(http, new() { ["health"] = isHealthy ? "true" : "false" }, status);
+        var why = await CheckServingAsync(server, HealthService.WhyUnhealthyAsync);
+        var status = why is null ? Status200OK : Status503ServiceUnavailable;
+        await WriteAsync(http, new() { ["health"] = why is null ? "true" : "false", ["reason"] = why ?? "" }, status);
+    }
+
+    private static async Task WriteProbeAsync(HttpContext http, Task<string?> check)
+    {
+        var why = await check;
+        await Results.Text($"{why ?? "ok"}\n", statusCode: why is null ? Status200OK : Status503ServiceUnavailable).ExecuteAsync(http);
+    }
+
+    private static async Task<string?> CheckServingAsync(EtcdServer server, Func<LocalMember, Task<string?>> check) =>
+        server.IsPublished ? await CheckAsync(server, check) : "the member has not reached a leader since it started";
+
+    private static async Task<string?> CheckAsync(EtcdServer server, Func<LocalMember, Task<string?>> check)
+    {
+        try
+        {
+            return await check(await server.MemberAsync());
+        }
+        catch (Exception failure) when (failure is RaftRequestException or TimeoutException)
+        {
+            return "the member's server does not respond";
+        }
     }
 
     private static Task RouteAsync(EtcdServer server, Dictionary<string, BoundMethod> byPath, HttpContext http)
     {
         if (!byPath.TryGetValue($"{http.GetRouteValue("path")}", out var bound))
         {
-            return RefuseAsync(http, Status404NotFound);
+            return WriteAsync(http, new() { ["code"] = (int)StatusCode.NotFound, ["message"] = "Not Found" }, Status404NotFound);
         }
 
         if (!HttpMethods.IsPost(http.Request.Method))
@@ -109,6 +132,7 @@ internal static class JsonGateway
         }
         catch (RpcException error)
         {
+            // Newer versions of etcd leave out the field error. Older clients, such as Patroni 3.0, read only that one.
             var text = error.Status.Detail;
             var body = new JsonObject { ["error"] = text, ["message"] = text, ["code"] = (int)error.StatusCode };
             await WriteAsync(http, body, HttpStatusOf(error.StatusCode));
@@ -127,6 +151,7 @@ internal static class JsonGateway
             var status = HttpStatusOf(error.StatusCode);
             var details = new JsonObject
             {
+                ["code"] = (int)error.StatusCode,
                 ["grpc_code"] = (int)error.StatusCode,
                 ["http_code"] = status,
                 ["message"] = error.Status.Detail,
@@ -140,11 +165,10 @@ internal static class JsonGateway
 
     private static int HttpStatusOf(StatusCode code) => code switch
     {
-        StatusCode.InvalidArgument or StatusCode.OutOfRange => Status400BadRequest,
+        StatusCode.InvalidArgument or StatusCode.OutOfRange or StatusCode.FailedPrecondition => Status400BadRequest,
         StatusCode.Unauthenticated => Status401Unauthorized,
         StatusCode.PermissionDenied => Status403Forbidden,
         StatusCode.NotFound => Status404NotFound,
-        StatusCode.FailedPrecondition => Status412PreconditionFailed,
         StatusCode.ResourceExhausted => Status429TooManyRequests,
         StatusCode.Unimplemented => Status501NotImplemented,
         StatusCode.Unavailable => Status503ServiceUnavailable,

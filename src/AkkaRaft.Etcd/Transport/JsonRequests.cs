@@ -1,3 +1,4 @@
+using System.Buffers.Text;
 using System.Collections;
 using System.Runtime.CompilerServices;
 using System.Text.Json;
@@ -75,7 +76,7 @@ internal static class JsonRequests
     {
         (FieldType.Message, JsonValueKind.Object) => ReadMessage(json, field.MessageType),
         (FieldType.String, JsonValueKind.String) => json.GetString()!,
-        (FieldType.Bytes, JsonValueKind.String) when json.TryGetBytesFromBase64(out var bytes) => UnsafeByteOperations.UnsafeWrap(bytes),
+        (FieldType.Bytes, JsonValueKind.String) when BytesOf(json) is { } bytes => UnsafeByteOperations.UnsafeWrap(bytes),
         (FieldType.Bool, JsonValueKind.True or JsonValueKind.False) => json.GetBoolean(),
         (FieldType.Int64, _) when long.TryParse(json.ToString(), out var number) => number,
         (FieldType.UInt64, _) when ulong.TryParse(json.ToString(), out var number) => number,
@@ -85,10 +86,22 @@ internal static class JsonRequests
         _ => throw new FormatException($"{field.Name} must be {ExpectationOf(field)}"),
     };
 
+    /// <summary>Like etcd, this also accepts the alphabet for URLs, and missing padding.</summary>
+    private static byte[]? BytesOf(JsonElement json)
+    {
+        if (json.TryGetBytesFromBase64(out var bytes))
+        {
+            return bytes;
+        }
+
+        var forUrls = json.GetString()!.Replace('+', '-').Replace('/', '_');
+        return Base64Url.IsValid(forUrls) ? Base64Url.DecodeFromChars(forUrls) : null;
+    }
+
     private static string ExpectationOf(FieldDescriptor field) => field.FieldType switch
     {
         FieldType.Enum => $"one of {string.Join(", ", field.EnumType.Values.Select(value => value.Name))}",
-        FieldType.Bytes => "standard base64 with padding",
+        FieldType.Bytes => "base64",
         var other => $"of type {other.ToString().ToLowerInvariant()}",
     };
 

@@ -132,6 +132,11 @@ internal sealed class WatchStream(EtcdCall call, WatchConnection connection, Bur
 
     private async Task<WatchResponse> CreateAsync(WatchCreateRequest request)
     {
+        if (request.StartRevision < 0)
+        {
+            return Refusal(EtcdErrors.Of(StoreErrors.Compacted).Status.Detail);
+        }
+
         var range = new KeyRange(request.Key.IsEmpty ? KeyRange.Zero : request.Key, request.RangeEnd);
         WatchPermit permit;
         try

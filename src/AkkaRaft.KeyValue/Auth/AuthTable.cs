@@ -33,6 +33,17 @@ internal sealed class AuthTable(StoreMetadata metadata, LeaseTable leases)
     /// <summary>Every command, query and direct read passes this check. Returns null if the request is allowed.</summary>
     public StoreError? Check(IMessage request, string tokenId)
     {
+        if (metadata.RunningImport is not null && StoreImport.Blocks(request))
+        {
+            return StoreErrors.Importing;
+        }
+
+        // As in etcd 3.7, a client can ask whether it must log in.
+        if (request is AuthStatusRequest && tokenId is ("" or Anonymous))
+        {
+            return null;
+        }
+
         if (request is HashedLogin or GetSalt)
         {
             return IsEnabled ? null : StoreErrors.AuthIsOff;
@@ -79,6 +90,12 @@ internal sealed class AuthTable(StoreMetadata metadata, LeaseTable leases)
         if (!_state.Roles.TryGetValue(name, out var role))
         {
             return StoreErrors.RoleNotFound;
+        }
+
+        if (name == Root)
+        {
+            var everything = new Permission { PermType = Permission.Types.Type.Readwrite, RangeEnd = KeyRange.Zero };
+            return new AuthRoleGetResponse { Perm = { everything } };
         }
 
         return new AuthRoleGetResponse { Perm = { role.Permissions.OrderBy(permission => permission.Key, KeyComparer.Instance) } };

@@ -19,6 +19,9 @@ internal sealed class LocalClient : IDisposable
     private const int MaxBytesUnderLock = 64 * 1024;
     private const int MaxRevisionsUnderLock = 1000;
 
+    /// <summary>Well below the 4 MiB that gRPC clients accept by default.</summary>
+    private const int MaxPartBytes = 1024 * 1024;
+
     private static readonly TimeSpan RetryAfter = TimeSpan.FromSeconds(1);
 
     private readonly Lock _gate = new();
@@ -39,7 +42,7 @@ internal sealed class LocalClient : IDisposable
             Timeout = Timeout,
             Session = true,
 
-            // This is short, because the leader must keep advancing the replicated clock while any session is open.
+            // This is short, so that the sessions of a member that restarts often do not pile up.
             SessionTimeout = 2 * Timeout,
         };
         RaftClient = RaftClient.Create(server.System, settings, [Contact]);
@@ -85,6 +88,42 @@ internal sealed class LocalClient : IDisposable
         }
 
         return ReadKeysAsync(range, token, range.Serializable, ReadRange);
+    }
+
+    /// <summary>
+    /// Reads a range in parts, so that no message holds all its values. Only the last part has a header, the count and more.
+    /// </summary>
+    /// <exception cref="KeyValueRefusedException">The request is invalid, or its revision is not there.</exception>
+    public async IAsyncEnumerable<RangeResponse> RangeInPartsAsync(RangeRequest range, string token)
+    {
+        using var keys = await ReadLockedAsync(range, token, range.Serializable, static (store, _) => store.State.Keys.Capture())
+            .ConfigureAwait(false);
+        if (RangeReader.Check(keys, range) is { } error)
+        {
+            throw new KeyValueRefusedException(error);
+        }
+
+        var selected = await Task.Run(() => RangeReader.Select(keys, range)).ConfigureAwait(false);
+        var part = new RangeResponse();
+        var sizeBytes = 0;
+        foreach (var record in selected.Records)
+        {
+            var recordBytes = RangeReader.OverheadBytes + (range.KeysOnly ? record.Key.Length : record.Bytes.Length);
+            if (sizeBytes > 0 && sizeBytes + recordBytes > MaxPartBytes)
+            {
+                yield return part;
+                part = new RangeResponse();
+                sizeBytes = 0;
+            }
+
+            part.Kvs.Add(record.ToMessage(range.KeysOnly));
+            sizeBytes += recordBytes;
+        }
+
+        part.Header = new ResponseHeader { Revision = keys.Revision };
+        part.Count = selected.Count;
+        part.More = selected.More;
+        yield return part;
     }
 
     /// <summary>Runs a transaction without writes. As in etcd, it is serializable if it has reads and all of them ask for that.</summary>

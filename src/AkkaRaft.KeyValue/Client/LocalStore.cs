@@ -20,6 +20,9 @@ internal sealed class LocalStore : IExtension
     /// <summary>Wait for this before using the store or the server.</summary>
     public Task WhenAttached => _attached.Task;
 
+    /// <summary>Completes once the cluster has the limits from the configuration, if there are any. Wait for the store first.</summary>
+    public Task WhenLimited { get; private set; } = Task.CompletedTask;
+
     public LocalServer Server { get; private set; } = null!;
 
     /// <summary>This takes no lock, because every write asks, and it reads only one reference.</summary>
@@ -42,11 +45,17 @@ internal sealed class LocalStore : IExtension
             }
 
             // Waking the watchers makes them read again, and so move to the new store.
+            var isFirst = _store is null;
             var former = _store ?? store;
             using var scope = former.Gate.EnterScope();
             Server = server;
             _store = store;
             former.State.Watchers.WakeAll(former.State.Keys.Revision + 1);
+            if (isFirst && ConfiguredLimits.In(server.System.Settings.Config) is { } limits)
+            {
+                WhenLimited = Task.Run(() => ConfiguredLimits.ApplyAsync(this, limits));
+            }
+
             _attached.TrySetResult();
         }
     }
@@ -65,6 +74,14 @@ internal sealed class LocalStore : IExtension
             QuotaBytes = state.Metadata.Limits.QuotaBytes,
             IsOutOfSpace = state.Metadata.IsOutOfSpace,
         };
+    }
+
+    /// <summary>The store's limits, or null if no member has proposed those from its configuration yet.</summary>
+    public KeyValueLimits? InitializedLimits()
+    {
+        using var scope = Enter(out var store);
+        var metadata = store.State.Metadata;
+        return metadata.HasInitialLimits ? KeyValueLimits.Of(metadata.Limits) : null;
     }
 
     /// <summary>The URLs that a member has published for etcd clients, or null if it has not done so yet.</summary>

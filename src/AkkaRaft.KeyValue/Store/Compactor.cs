@@ -16,6 +16,17 @@ internal sealed class Compactor(StoreMetadata metadata, VersionedKeys keys)
     /// <summary>How long watchers have to read a delete that is so large that it would be compacted at once.</summary>
     private const long LargeDeleteLife = 5 * TimeSpan.TicksPerSecond;
 
+    /// <summary>Long enough to last from one compaction of Kubernetes to the next, which come every five minutes.</summary>
+    private const long WarningLifeMilliseconds = 60 * 60 * 1000;
+
+    // These only lead to a warning, so they are not replicated.
+    private long _ownCompaction;
+    private long _requestedCompaction;
+    private volatile Overtaken? _overtaken;
+
+    /// <summary>Set for an hour after a client has tried to compact what the limits had removed already. Any thread can read it.</summary>
+    public ServerProblem? Warning => _overtaken is { } last && Environment.TickCount64 < last.Until ? last.Problem : null;
+
     public bool NeedsTime =>
         keys.NeedsTrim(metadata.Limits.HistoryBytes)
         || metadata.LargeDeletes.Count > 0
@@ -29,11 +40,26 @@ internal sealed class Compactor(StoreMetadata metadata, VersionedKeys keys)
         ? metadata.Limits.HistoryBytes
         : long.CreateSaturating((Int128)metadata.Limits.HistoryBytes + metadata.LargeDeletes.Sum(delete => delete.Bytes));
 
+    /// <summary>Call this when a client asks for a compaction, even if it is refused.</summary>
+    public void OnRequested(long revision)
+    {
+        // A client that repeats its own compaction has missed nothing.
+        if (revision <= _requestedCompaction)
+        {
+            return;
+        }
+
+        _requestedCompaction = revision;
+        _overtaken = revision >= _ownCompaction ? null : new(Describe(revision), Environment.TickCount64 + WarningLifeMilliseconds);
+    }
+
+    public void OnLimitsChanged() => _overtaken = null;
+
     public void AfterCommand(Sizes before)
     {
         KeepIfLargeDelete(before);
         var addedBytes = keys.OldVersionBytes - before.OldVersionBytes;
-        keys.Trim(MaxOldVersionBytes, TrimBytesPerCommand + addedBytes);
+        Trim(TrimBytesPerCommand + addedBytes);
     }
 
     public void AfterTimeEntry(Sizes before)
@@ -45,9 +71,27 @@ internal sealed class Compactor(StoreMetadata metadata, VersionedKeys keys)
             metadata.LargeDeletes.RemoveAt(0);
         }
 
-        var excessBytes = keys.OldVersionBytes - MaxOldVersionBytes;
-        keys.Trim(MaxOldVersionBytes, Math.Clamp(excessBytes, MinTrimBytesPerTimeEntry, MaxTrimBytesPerTimeEntry));
+        // Without a limit, old versions count toward the quota. So a compaction must free them quickly.
+        var isUnlimited = metadata.Limits.HistoryBytes == KeyValueLimits.UnlimitedHistory;
+        var excessBytes = isUnlimited ? keys.OldVersionBytes : keys.OldVersionBytes - MaxOldVersionBytes;
+        Trim(Math.Clamp(excessBytes, MinTrimBytesPerTimeEntry, MaxTrimBytesPerTimeEntry));
     }
+
+    private void Trim(long budgetBytes)
+    {
+        var before = keys.CompactedRevision;
+        keys.Trim(MaxOldVersionBytes, budgetBytes);
+        if (keys.CompactedRevision > before)
+        {
+            _ownCompaction = keys.CompactedRevision;
+        }
+    }
+
+    private ServerProblem Describe(long revision) => new(
+        ProblemKind.HistoryTooShort,
+        $"a client wanted to keep the history from revision {revision}, but the store had already compacted up to {_ownCompaction}, because"
+        + " of its limits. Kubernetes then fails to page and to resume watches. Run: akkaraft limits --history-size unlimited"
+        + " --history-age 0. For a new cluster, set akkaraft.limits.history-size");
 
     /// <summary>
     /// Lets old versions exceed their limit for a few seconds after a large delete, because even watchers that are up to date need time to
@@ -85,10 +129,13 @@ internal sealed class Compactor(StoreMetadata metadata, VersionedKeys keys)
 
         while (checkpoints is [var oldest, ..] && metadata.Now - oldest.Time >= age)
         {
+            _ownCompaction = Math.Max(_ownCompaction, oldest.Revision);
             keys.CompactedRevision = Math.Max(keys.CompactedRevision, oldest.Revision);
             checkpoints.RemoveAt(0);
         }
     }
 
     public readonly record struct Sizes(long LiveBytes, long OldVersionBytes);
+
+    private sealed record Overtaken(ServerProblem Problem, long Until);
 }

@@ -37,6 +37,9 @@ internal sealed class LeaseTable
     /// <summary>The sum of the hashes of all leases.</summary>
     public UInt128 Hash { get; private set; }
 
+    /// <summary>False only in the middle of an import, which brings keys before their leases.</summary>
+    public bool HasAllLeasesOfKeys => _keys.Keys.All(ById.ContainsKey);
+
     /// <summary>Ignores expired leases, whose keys may not all be removed yet.</summary>
     public StoredLease? Find(long id, long now) => ById.TryGetValue(id, out var lease) && lease.ExpiresAt > now ? lease : null;
 
@@ -84,6 +87,14 @@ internal sealed class LeaseTable
             Hash -= HashOf(id, lease);
             _deadlines.Remove(new Deadline(lease.ExpiresAt, id));
         }
+    }
+
+    public void Clear()
+    {
+        ById = ById.Clear();
+        Hash = 0;
+        _deadlines.Clear();
+        _keys.Clear();
     }
 
     /// <summary>Moves a key from one lease to another. The id 0 means no lease.</summary>

@@ -40,6 +40,10 @@ internal static class StoreErrors
     public static StoreError RoleNotFound => Of(FailedPrecondition, "role name not found");
     public static StoreError RoleNotGranted => Of(FailedPrecondition, "role is not granted to the user");
     public static StoreError PermissionNotGranted => Of(FailedPrecondition, "permission is not granted to the role");
+    public static StoreError Importing => Of(FailedPrecondition, "an import is running; try again when it has ended");
+    public static StoreError NotEmpty => Of(FailedPrecondition, "the store has keys or leases; an import needs an empty one");
+    public static StoreError NoImport => Of(FailedPrecondition, "the import is not running; it was canceled, or was silent for too long");
+    public static StoreError ImportDiffers => Of(FailedPrecondition, "the imported keys or leases are invalid, or differ from the source");
     public static StoreError Compacted => Of(OutOfRange, "mvcc: required revision has been compacted");
     public static StoreError FutureRevision => Of(OutOfRange, "mvcc: required revision is a future revision");
     public static StoreError LeaseTooLong => Of(OutOfRange, "too large lease TTL");

@@ -31,8 +31,13 @@ internal sealed class StoreState
     /// <summary>Limits the keys that expire in one step. Removing a million at once would delay heartbeats and cause an election.</summary>
     public int KeysExpiredAtOnce { get; set; } = 20_000;
 
-    /// <summary>The size that counts toward the quota. Old versions have their own limit.</summary>
-    public long SizeBytes => Keys.LiveBytes + ((long)Leases.Count * LeaseTable.LeaseBytes);
+    public StoreImport Import => field ??= new StoreImport(this);
+
+    /// <summary>The size of the current keys and of the leases.</summary>
+    public long LiveBytes => Keys.LiveBytes + ((long)Leases.Count * LeaseTable.LeaseBytes);
+
+    /// <summary>The size that counts toward the quota. Old versions count only if they have no limit of their own.</summary>
+    public long SizeBytes => Metadata.Limits.HistoryBytes == KeyValueLimits.UnlimitedHistory ? LiveBytes + Keys.OldVersionBytes : LiveBytes;
 
     /// <summary>Equal on all servers that have applied the same entries.</summary>
     public string Digest
@@ -83,6 +88,7 @@ internal sealed class StoreState
             return StoreErrors.FutureRevision;
         }
 
+        Compactor.OnRequested(revision);
         if (revision <= Keys.CompactedRevision)
         {
             return StoreErrors.Compacted;
@@ -141,7 +147,16 @@ internal sealed class StoreState
 
         Metadata.Limits = limits;
         Metadata.Checkpoints.Clear();
+        Compactor.OnLimitsChanged();
         return new Ok();
+    }
+
+    /// <summary>Limits that an operator has set win over those in a file, and so do those of the member that was first.</summary>
+    public IMessage SetInitialLimits(StoreLimits? limits)
+    {
+        var areUntouched = !Metadata.HasInitialLimits && KeyValueLimits.Of(Metadata.Limits) == new KeyValueLimits();
+        Metadata.HasInitialLimits = true;
+        return areUntouched && limits is not null ? SetLimits(limits) : new Ok();
     }
 
     public IMessage SetAlarm(bool isRaised)
@@ -160,6 +175,13 @@ internal sealed class StoreState
     public void AdvanceTime(long now)
     {
         Metadata.Now = now;
+        if (Import.IsRunning)
+        {
+            // An imported lease expires only afterwards, because that takes a revision.
+            Import.OnTime(now);
+            return;
+        }
+
         var before = Compactor.CurrentSizes;
         var keysLeft = KeysExpiredAtOnce;
         while (keysLeft > 0 && Leases.NextExpired(now) is { } expired)
@@ -185,10 +207,12 @@ internal sealed class StoreState
         return put.Lease != 0 && Leases.Find(put.Lease, Metadata.Now) is null ? StoreErrors.LeaseNotFound : null;
     }
 
+    public bool HasRoomFor(int addedBytes) => !_isMemoryFull && SizeBytes + addedBytes <= Metadata.Limits.QuotaBytes;
+
     /// <summary>Raises the alarm if a write would exceed the quota. As in etcd, it stays raised until an operator clears it.</summary>
     public bool TryReserve(int addedBytes)
     {
-        if (_isMemoryFull || SizeBytes + addedBytes > Metadata.Limits.QuotaBytes)
+        if (!HasRoomFor(addedBytes))
         {
             Metadata.IsOutOfSpace = true;
         }

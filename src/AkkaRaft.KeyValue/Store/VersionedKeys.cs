@@ -42,6 +42,11 @@ internal sealed class VersionedKeys(long firstChange = 0) : IDisposable
     /// <summary>The sum of the hashes of all versions. It ignores order, so a write updates it in constant time.</summary>
     public UInt128 Hash { get; private set; }
 
+    /// <summary>
+    /// The latest revision of any key that <see cref="Load"/> has added. Only an import, which has no history, may rely on it.
+    /// </summary>
+    public long LatestLoadedRevision { get; private set; }
+
     private bool IsCaptured => Volatile.Read(ref _openCaptures) > 0;
 
     public KeyRecord? Find(ReadOnlySpan<byte> key) => Tree[key] is { } newest ? new KeyRecord(newest) : null;
@@ -90,12 +95,13 @@ internal sealed class VersionedKeys(long firstChange = 0) : IDisposable
         return before;
     }
 
-    /// <summary>Adds a key from a snapshot, without recording a change.</summary>
+    /// <summary>Adds a key from a snapshot or an import, without recording a change.</summary>
     public void Load(byte[] record)
     {
         var head = new KeyRecord(record).Head;
         var tree = head.IsLive ? Tree : Tombstones;
         tree.Slot(KeyRecord.KeyOf(record)) = record;
+        LatestLoadedRevision = Math.Max(LatestLoadedRevision, head.ModRevision);
         Include(record, head);
     }
 

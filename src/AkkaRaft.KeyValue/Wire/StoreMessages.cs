@@ -27,6 +27,11 @@ internal static class StoreMessages
         Command<StoreLimits>("StoreLimits", (state, limits) => state.SetLimits(limits)),
         Command<SetAlarm>("SetAlarm", (state, alarm) => state.SetAlarm(alarm.IsRaised)),
         Command<PublishMember>("PublishMember", (state, member) => state.Publish(member)),
+        Command<InitialLimits>("InitialLimits", (state, initial) => state.SetInitialLimits(initial.Limits)),
+        Command<BeginImport>("BeginImport", (state, begin) => state.Import.Begin(begin.Id)),
+        Command<ImportPart>("ImportPart", (state, part) => state.Import.Add(part)),
+        Command<FinishImport>("FinishImport", (state, finish) => state.Import.Finish(finish)),
+        Command<CancelImport>("CancelImport", (state, cancel) => state.Import.Cancel(cancel.Id)),
 
         // Every request has its token checked before its handler runs, so nothing is left to do.
         Command<CheckToken>("CheckToken", (_, _) => new Ok()) with { Query = (_, _, _) => new Ok() },

@@ -3,6 +3,7 @@ using System.CommandLine.Help;
 using System.CommandLine.Parsing;
 using AkkaRaft.Hosting.Tls;
 using AkkaRaft.Node.Commands.Administration;
+using AkkaRaft.Node.Commands.Import;
 using AkkaRaft.Node.Commands.Keys;
 using AkkaRaft.Node.Commands.Monitoring;
 using AkkaRaft.Node.Configuration;
@@ -77,6 +78,7 @@ internal static class CommandLine
             SnapshotCommands.CreateBackup(),
             RecoveryCommands.CreateRestore(),
             RecoveryCommands.CreateRecover(),
+            ImportCommand.Create(),
             InspectCommand.Create(),
             new HelpOption { Recursive = true },
             new VersionOption(),

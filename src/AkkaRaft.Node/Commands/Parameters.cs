@@ -39,6 +39,14 @@ internal static class Parameters
     public static Option<long?> SizeOption(string name, string description) =>
         new(name) { Description = description, CustomParser = result => Parse<long>(name, result, ToSize, "a size, like 64KiB or 2GiB") };
 
+    /// <summary>The word <c>unlimited</c> stands for <see cref="long.MaxValue"/>.</summary>
+    public static Option<long?> SizeOrUnlimitedOption(string name, string description) => new(name)
+    {
+        Description = description,
+        CustomParser = result => Parse<long>(
+            name, result, text => text == "unlimited" ? long.MaxValue : ToSize(text), "a size, like 64KiB or 2GiB, or unlimited"),
+    };
+
     public static Argument<TimeSpan> Duration(string name, string description) =>
         new(name) { Description = description, CustomParser = result => ParseDuration(name, result) ?? default };
 

@@ -2,6 +2,7 @@ using Akka.Configuration;
 using Akka.Persistence.Sql;
 using AkkaRaft.Journal.Files;
 using AkkaRaft.KeyValue;
+using AkkaRaft.KeyValue.Client;
 using AkkaRaft.Node.Commands;
 using AkkaRaft.Node.Dashboard;
 using AkkaRaft.Node.Hosting;
@@ -44,7 +45,8 @@ internal sealed record NodeSettings(Config Config, RaftSettings Server)
     {
         RefuseMisspelt(
             config, "akkaraft",
-            [DataKey, NodeRemoting.Key, HttpSettings.Key, OtlpSettings.Key, NodeObserver.Key, NodeRepair.Key, EtcdSettings.Key]);
+            [DataKey, NodeRemoting.Key, HttpSettings.Key, OtlpSettings.Key, NodeObserver.Key, NodeRepair.Key, EtcdSettings.Key,
+                ConfiguredLimits.Key]);
         RefuseMisspelt(config, RaftLogJournalSettings.Plugin, KeysOf(RaftLogJournal.DefaultConfig, RaftLogJournalSettings.Plugin));
 
         // Reading a section checks it. Do that now, so that a mistake is reported before anything starts.
@@ -52,6 +54,7 @@ internal sealed record NodeSettings(Config Config, RaftSettings Server)
         HttpSettings.In(config);
         EtcdSettings.In(config);
         OtlpSettings.In(config);
+        ConfiguredLimits.In(config);
         NodeSection.Check(config, $"akkaraft.{NodeObserver.Key}", "pipe");
     }
 

@@ -21,6 +21,7 @@ internal static class BenchmarkCommands
             TargetsCommand.Create(),
             EtcdApiCommand.Create(),
             FailoverCommand.Create(),
+            KubernetesCommand.Create(),
             ShardingCommand.Create(),
             RecoveryCommand.Create(),
             GrowthCommand.Create(),

@@ -6,7 +6,7 @@ using AkkaRaft.EndToEnd.Harness;
 namespace AkkaRaft.EndToEnd.EtcdClients;
 
 /// <summary>
-/// Replays <c>cases.json</c>: requests to an empty etcd 3.4.23, in order, with its responses. <c>$any</c> matches every value, and
+/// Replays <c>cases.json</c>: requests to an empty etcd 3.5.30, in order, with its responses. <c>$any</c> matches every value, and
 /// <c>$remaining</c> a time up to the granted TTL. Any other <c>$name</c> stands for the value that it first meets.
 /// </summary>
 [Trait("Lane", "process")]
@@ -15,11 +15,24 @@ public sealed class RecordedCasesTests : IDisposable
     /// <summary>By case and field. docs/guide/etcd.md gives the reasons.</summary>
     private static readonly string[] KnownDifferences =
     [
+        // A misspelled name of an enum is refused, not ignored.
+        .. Enumerable.Range(70, 2).SelectMany(number => FieldsOf(number, "header", "kvs", "count", "code", "message")),
+        "70 status", "71 status",
+
         // The wording of JSON parse errors.
-        .. Enumerable.Range(68, 6).SelectMany(number => new[] { $"{number} body.error", $"{number} body.message" }),
+        "72 body.message", "73 body.message",
 
         // /v3alpha works.
         "76 status", "76 body",
+
+        // Here etcd answered a progress request before the requests that came earlier.
+        "164 stream[0].result.watch_id", "164 stream[0].result.created", "164 stream[1].result.watch_id", "164 stream[2].result.watch_id",
+        "164 stream[2].result.created",
+
+        // As in etcd 3.7, the status has more fields, and a token may follow "Bearer".
+        .. FieldsOf(178, "storageVersion", "dbSizeQuota", "downgradeInfo"),
+        .. FieldsOf(228, "header", "kvs", "count", "code", "message"),
+        "228 status",
     ];
 
     private readonly HttpClient _http = new();
@@ -87,6 +100,8 @@ public sealed class RecordedCasesTests : IDisposable
         return await _http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, deadline);
     }
 
+    private static IEnumerable<string> FieldsOf(int number, params string[] fields) => fields.Select(field => $"{number} body.{field}");
+
     private string Fill(string text) => Regex.Replace(text, @"\$\w+", name => _bound[name.Value]);
 
     private static JsonNode? Parse(string? text) => text is ['{', ..] ? JsonNode.Parse(text) : JsonValue.Create(text);
@@ -95,6 +110,12 @@ public sealed class RecordedCasesTests : IDisposable
     {
         if (expected is JsonObject fields && actual is JsonObject actualFields)
         {
+            // Older clients need this field, which repeats the message.
+            if (!fields.ContainsKey("error") && JsonNode.DeepEquals(actualFields["error"], actualFields["message"]))
+            {
+                actualFields.Remove("error");
+            }
+
             foreach (var name in fields.Concat(actualFields).Select(pair => pair.Key).Distinct())
             {
                 Compare($"{place}.{name}", fields[name], actualFields[name]);

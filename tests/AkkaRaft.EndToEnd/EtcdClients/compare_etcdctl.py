@@ -29,7 +29,7 @@ NOISE = [
     (r'\d+\.\d+[µm]?s\b|(?<="took":)[\d.]+', 'TIME'),
     (r'\b[\d.]+ [kM]?B\b', 'SIZE'),
     (r'(?s)\[signal SIG.*|goroutine \d+ .*', 'STACK'),
-    (r'\b3\.(4\.\d+|5\.13)\b', 'VERSION'),
+    (r'\b3\.(4\.\d+|5\.30)\b', 'VERSION'),
     (r'-{3,}', '---'),
     (r' +(?=[|<])', ' '),
     (r'\| +', '| '),

@@ -10,6 +10,11 @@ KNOWN_DIFFERENCES = {
     'get a --user certified:p': '^exit 2.*invalid user ID or password',
     'defrag --user u:p': '^exit 1.*etcdserver: permission denied',
 
+    # As in newer versions of etcd.
+    'alarm list -w json': '^exit 0.*"header"',
+    'alarm list -w fields': '^exit 0.*"Revision"',
+    'role get root --user root:secret': '^exit 0.*open ended.*open ended',
+
     # Without a user, while authentication is on.
     'lease timetolive 5': '^exit 2.*user name is empty',
     'lease keep-alive --once {lease}': '^exit 2.*user name is empty',

@@ -1,4 +1,6 @@
+using System.Net;
 using System.Net.Http.Headers;
+using System.Net.Http.Json;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text.Json.Nodes;
@@ -46,13 +48,16 @@ internal sealed class KubeApiServer : IDisposable
     /// <summary>A client for paths such as <c>/api/v1/namespaces</c>.</summary>
     public HttpClient Http { get; }
 
-    /// <summary>Starts the server on an empty store with the etcd API, and waits until it is ready.</summary>
+    /// <summary>Its log so far.</summary>
+    public string Output => _process.Output;
+
+    /// <summary>Starts the server on a store with the etcd API, and waits until it is ready.</summary>
     public static async Task<KubeApiServer> StartAsync(IEnumerable<string> etcdUrls, params string[] flags)
     {
         var server = new KubeApiServer(etcdUrls, flags);
         try
         {
-            await server._process.UntilAsync("kube-apiserver is ready", server.IsReadyAsync);
+            await server.WhenReadyAsync();
             return server;
         }
         catch
@@ -73,6 +78,37 @@ internal sealed class KubeApiServer : IDisposable
             ? JsonNode.Parse(text)!
             : throw new HttpRequestException($"{collection}: {response.Headers.Warning} {text}", inner: null, response.StatusCode);
     }
+
+    /// <summary>Sends JSON, or a merge patch with the method PATCH, and returns the status and the body of the response.</summary>
+    public async Task<(HttpStatusCode Status, JsonNode Body)> TryAsync(HttpMethod method, string path, object? body = null)
+    {
+        var type = new MediaTypeHeaderValue(method == HttpMethod.Patch ? "application/merge-patch+json" : "application/json");
+        using var request = new HttpRequestMessage(method, path) { Content = body is null ? null : JsonContent.Create(body, type) };
+        using var response = await Http.SendAsync(request);
+        return (response.StatusCode, JsonNode.Parse(await response.Content.ReadAsStreamAsync())!);
+    }
+
+    /// <exception cref="HttpRequestException">The server refused the request.</exception>
+    public async Task<JsonNode> SendAsync(HttpMethod method, string path, object? body = null)
+    {
+        var (status, response) = await TryAsync(method, path, body);
+        return status < HttpStatusCode.Ambiguous ? response : throw new HttpRequestException($"{method} {path}: {response}", null, status);
+    }
+
+    public Task<JsonNode> GetAsync(string path) => SendAsync(HttpMethod.Get, path);
+
+    /// <summary>Creates a config map with one value.</summary>
+    public Task<JsonNode> CreateMapAsync(string collection, string name, string text = "") =>
+        SendAsync(HttpMethod.Post, collection, new { metadata = new { name }, data = new { text } });
+
+    /// <summary>Creates a namespace, and returns the path of its config maps.</summary>
+    public async Task<string> CreateNamespaceAsync(string name)
+    {
+        await SendAsync(HttpMethod.Post, "/api/v1/namespaces", new { metadata = new { name } });
+        return $"/api/v1/namespaces/{name}/configmaps";
+    }
+
+    public Task WhenReadyAsync() => _process.UntilAsync("kube-apiserver is ready", IsReadyAsync);
 
     public void Dispose()
     {

@@ -43,11 +43,9 @@ internal sealed class RunningProgram : IDisposable
     /// <summary>Waits for a condition. Fails with the last output if the process exits first.</summary>
     public Task UntilAsync(string what, Func<Task<bool>> condition) => Eventually.IsTrueAsync(
         what,
-        () =>
-        {
-            Assert.False(_process.HasExited, $"The process exited before {what}:\n{string.Join('\n', _lines.TakeLast(40))}");
-            return condition();
-        },
+        () => _process.HasExited
+            ? throw new InvalidOperationException($"The process exited before {what}:\n{string.Join('\n', _lines.TakeLast(40))}")
+            : condition(),
         Patience);
 
     /// <summary>Sends SIGTERM, and returns the exit code.</summary>

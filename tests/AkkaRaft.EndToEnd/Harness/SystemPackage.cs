@@ -55,7 +55,7 @@ internal static class SystemPackages
         IsThere(package) || Environment.GetEnvironmentVariable("AKKARAFT_TEST_ALL") is { Length: > 0 } ? null : package switch
         {
             SystemPackage.DockerCompose => "docker-compose is not on the PATH (conda-forge: docker-compose).",
-            SystemPackage.KubeApiServer => "kube-apiserver is not on the PATH (conda-forge: kubernetes-server).",
+            SystemPackage.KubeApiServer => "kube-apiserver or kubeadm is not on the PATH (conda-forge: kubernetes-server).",
             SystemPackage.Etcd => "etcd 3.4 is not installed (Debian: apt-get install etcd-server etcd-client python3).",
             SystemPackage.Etcd3Gateway => "etcd3gw is not installed (Debian: apt-get install python3-etcd3gw python3-oslotest).",
             SystemPackage.Patroni => "Patroni is not installed (Debian: apt-get install patroni python3-etcd postgresql etcd-client).",
@@ -70,7 +70,7 @@ internal static class SystemPackages
     {
         SystemPackage.Chromium => Browser is not null,
         SystemPackage.DockerCompose => Find("docker-compose") is not null,
-        SystemPackage.KubeApiServer => Find("kube-apiserver") is not null,
+        SystemPackage.KubeApiServer => Find("kube-apiserver") is not null && Find("kubeadm") is not null,
         SystemPackage.Etcd => HasEtcd34() && Find("etcdctl") is not null && File.Exists(Python),
         SystemPackage.Etcd3Gateway => HasModule("etcd3gw") && HasModule("oslotest"),
         SystemPackage.Mount => CanMount.Value,
@@ -98,7 +98,8 @@ internal static class SystemPackages
 /// <summary>A fact that is skipped if a package is not installed.</summary>
 public sealed class FactWithAttribute : FactAttribute
 {
-    public FactWithAttribute(SystemPackage package) => Skip = SystemPackages.WhySkipped(package);
+    public FactWithAttribute(params SystemPackage[] packages) =>
+        Skip = packages.Select(SystemPackages.WhySkipped).FirstOrDefault(reason => reason is not null);
 }
 
 /// <summary>A theory that is skipped if a package is not installed.</summary>

@@ -18,7 +18,8 @@ internal static class SpaceCommands
 
     public static Command CreateLimits()
     {
-        var size = Parameters.SizeOption("--history-size", "Compact the history when it exceeds this size, like 32MiB.");
+        var size = Parameters.SizeOrUnlimitedOption(
+            "--history-size", "Compact the history when it exceeds this size, like 32MiB. With unlimited, it counts toward the quota.");
         var age = Parameters.DurationOption("--history-age", "Compact revisions older than this, like 1h; 0 for no limit.", orZero: true);
         var quota = Parameters.SizeOption("--quota", "Raise an alarm and refuse writes when the store exceeds this size, like 2GiB.");
         var clear = Parameters.Flag("--clear-alarm", "Accept writes again after the store has exceeded its quota.");
@@ -52,9 +53,10 @@ internal static class SpaceCommands
 
             var seconds = limits.HistoryAge.TotalSeconds;
             var ageText = seconds > 0 ? $"{seconds} s" : "no limit";
+            var sizeText = historyBytes == KeyValueLimits.UnlimitedHistory ? "unlimited" : $"{historyBytes} bytes";
             var alarmText = call.Get(clear) ? " The alarm is cleared." : "";
             call.Print(
-                $"History size: {historyBytes} bytes. History age: {ageText}."
+                $"History size: {sizeText}. History age: {ageText}."
                     + $" Quota: {quotaBytes} bytes. Keys per write: {limits.MaxKeysPerWrite}. Tokens: {limits.MaxTokens}."
                     + $" Users, roles and permissions: {limits.MaxAuthEntries}.{alarmText}",
                 new

@@ -19,7 +19,7 @@ internal sealed class ProblemMonitor(
     [
         ProblemKind.JournalStalled, ProblemKind.ApplyLagging, ProblemKind.StateMachineHangs, ProblemKind.Removed, ProblemKind.SecondCluster,
         ProblemKind.CertificateExpires, ProblemKind.StaleMemberList, ProblemKind.AddressChanged, ProblemKind.BackupsFail,
-        ProblemKind.EventHandlerFails, ProblemKind.EventBacklogFull, ProblemKind.ClockBehind,
+        ProblemKind.EventHandlerFails, ProblemKind.EventBacklogFull, ProblemKind.ClockBehind, ProblemKind.HistoryTooShort,
     ];
 
     private static readonly TimeSpan MaxClockLag = TimeSpan.FromMinutes(1);
@@ -138,6 +138,11 @@ internal sealed class ProblemMonitor(
         if (stateMachine.Divergence is { } divergence && !server.Protocol.Unfitness.HasFlag(Unfitness.Diverged))
         {
             yield return new(ProblemKind.StatesDisagree, divergence.ToString());
+        }
+
+        if (stateMachine.ProblemOfState is { } problem)
+        {
+            yield return problem;
         }
 
         var expiring = settings.Certificates.Select(certificate => certificate.Warning(clock.Now)).OfType<string>().ToList();

@@ -60,6 +60,8 @@ internal sealed class StateMachineDriver
 
     public StateDivergence? Divergence => _comparison.Divergence;
 
+    public ServerProblem? ProblemOfState => _reports.ProblemOfState;
+
     public bool Hangs => _hangs.Hangs;
 
     private LogIndex HaltedAt => _poisoned.IsUndecided ? LogIndex.Zero : _reports.FailedAt;

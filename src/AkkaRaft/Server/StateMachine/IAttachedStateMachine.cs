@@ -1,3 +1,5 @@
+using Akka.Configuration;
+
 namespace AkkaRaft.Server.StateMachine;
 
 /// <summary>What the key-value store needs beyond the public interfaces: direct reads in its process, and access control.</summary>
@@ -9,6 +11,15 @@ internal interface IAttachedStateMachine
     /// Changes whenever old entries would no longer replay as they were written. A server refuses a journal with another format.
     /// </summary>
     int StateFormat { get; }
+
+    /// <summary>A warning for the status and the log, or null. Any thread can read this.</summary>
+    ServerProblem? Problem => null;
+
+    /// <summary>Called before the server starts.</summary>
+    /// <exception cref="RaftConfigurationException">A setting of the state machine is invalid.</exception>
+    void CheckSettings(Config config)
+    {
+    }
 
     /// <summary>Called when this instance becomes the server's state.</summary>
     void Attach(LocalServer server);

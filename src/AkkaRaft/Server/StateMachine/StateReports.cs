@@ -31,6 +31,8 @@ internal sealed class StateReports(RaftSettings settings, ServerContext server, 
     /// <summary>The failure as clients see it. It is set once the other members have had time to report.</summary>
     public StateMachineFailure? Failure { get; set; }
 
+    public ServerProblem? ProblemOfState => stateMachines.Attached?.Problem;
+
     public List<StateDigest> Digests { get; } = [];
 
     /// <summary>The end of the log when the role or the leader last changed.</summary>

@@ -1,0 +1,122 @@
+using System.Text.Json.Nodes;
+using AkkaRaft.EndToEnd.Harness;
+using AkkaRaft.KeyValue;
+using AkkaRaft.Testing;
+using static AkkaRaft.EndToEnd.EtcdClients.EtcdTools;
+using static AkkaRaft.EndToEnd.Kubernetes.KubeObjects;
+
+namespace AkkaRaft.EndToEnd.Kubernetes;
+
+/// <summary><c>akkaraft import</c> from a real etcd.</summary>
+[Trait("Lane", "process")]
+public sealed class ImportTests : IDisposable
+{
+    private readonly TemporaryFolder _folder = new();
+    private readonly IReadOnlyList<int> _ports = Ports.Free(3);
+
+    private string Url => $"http://127.0.0.1:{_ports[0]}";
+
+    public void Dispose() => _folder.Dispose();
+
+    [FactWith(SystemPackage.KubeApiServer, SystemPackage.Etcd)]
+    public async Task Kubernetes_finds_every_object_with_its_old_resource_version()
+    {
+        using var etcd = await StartEtcdAsync(Url);
+        List<string> before;
+        using (var server = await KubeApiServer.StartAsync([Url]))
+        {
+            var maps = await server.CreateNamespaceAsync("moving");
+            await InParallelAsync(5000, i => server.CreateMapAsync(maps, $"m{i}", new string('x', 500)));
+            before = await VersionsAsync(server);
+        }
+
+        await using var cluster = await TestCluster.StartWithEtcdAsync(overrides: KubernetesTests.Hocon);
+        (await ImportAsync(cluster, Url)).AssertSucceeded();
+
+        using var moved = await KubeApiServer.StartAsync(cluster.EtcdUrls);
+        Assert.Equal(5000, before.Count);
+        Assert.Equal(before, await VersionsAsync(moved));
+        var created = await moved.CreateMapAsync("/api/v1/namespaces/moving/configmaps", "new");
+        Assert.True(long.Parse(created.Version()) > before.Max(item => long.Parse(item.Split(' ')[1])));
+    }
+
+    [FactWith(SystemPackage.Etcd)]
+    public async Task Keys_and_leases_are_copied_over_TLS_and_users_are_listed()
+    {
+        using var authority = new TestAuthority("etcd CA");
+        using var tls = new TestTls(authority);
+        var url = Url.Replace("http:", "https:");
+        string[] client = ["--cacert", tls.FileOf("ca.pem"), "--cert", tls.FileOf("client.pem"), "--key", tls.FileOf("client.key")];
+        string[] server = ["--cert-file", tls.FileOf("node1.pem"), "--key-file", tls.FileOf("node1.key"), "--trusted-ca-file", client[1]];
+        using var etcd = await StartEtcdAsync(url, server, client);
+        var lease = (await EtcdctlAsync(url, [.. client, "lease", "grant", "3600"])).Split(' ')[1];
+        foreach (var command in new[]
+        {
+            "put a 1", "put gone 1", "put a 2", "del gone", $"put leased 3 --lease {lease}", "user add root:secret", "role add app",
+            "role grant-permission app readwrite app/ --prefix", "auth enable",
+        })
+        {
+            await EtcdctlAsync(url, [.. client, .. command.Split(' ')]);
+        }
+
+        await using var cluster = await TestCluster.StartWithEtcdAsync(nodes: 1, NoElections);
+        string[] options = ["--etcd-cacert", client[1], "--etcd-cert", client[3], "--etcd-key", client[5]];
+        (await ImportAsync(cluster, url, options)).AssertRefused(1, "user name is empty", "Pass --etcd-user");
+        var endpoints = $"127.0.0.1:{_ports[2]},{url}";
+        var printed = (await ImportAsync(cluster, endpoints, [.. options, "--etcd-user", "root:secret"])).AssertSucceeded();
+
+        Assert.Contains("2 keys and 1 leases of revision 6. The store is at revision 7.", printed);
+        Assert.Contains("role app: readwrite from 'app/' to 'app0'", printed);
+        Assert.Contains("user root: root", printed);
+        var expected = await EtcdctlAsync(url, [.. client, "--user=root:secret", "get", "", "--prefix", "-w", "json"]);
+        var actual = await EtcdctlAsync(cluster.EtcdUrls[0], "get", "", "--prefix", "-w", "json");
+        Assert.Equal(JsonNode.Parse(expected)!["kvs"]!.ToJsonString(), JsonNode.Parse(actual)!["kvs"]!.ToJsonString());
+        var copied = await EtcdctlAsync(cluster.EtcdUrls[0], "lease", "timetolive", lease, "--keys");
+        Assert.Matches(@"TTL\(3600s\), remaining\(3\d\d\ds\), attached keys\(\[leased\]\)", copied);
+    }
+
+    [FactWith(SystemPackage.Etcd)]
+    public async Task An_import_that_fails_leaves_nothing_behind_and_can_be_repeated()
+    {
+        await using var cluster = await TestCluster.StartWithEtcdAsync(nodes: 1, NoElections + "akkaraft.limits.quota = 500KiB");
+        var store = cluster.Session.KeyValue;
+        (await ImportAsync(cluster, Url)).AssertRefused(1, "cannot be read", "Check the URL");
+        using var etcd = await StartEtcdAsync(Url);
+        await InParallelAsync(10, i => EtcdctlAsync(Url, "put", $"key{i}", new string('x', 100_000)));
+
+        (await ImportAsync(cluster, Url)).AssertRefused(1, "database space exceeded", "Nothing was imported.");
+        Assert.Empty(await ClusterChecks.ReadAllAsync(cluster));
+
+        await store.SetLimitsAsync(new KeyValueLimits());
+        (await ImportAsync(cluster, Url)).AssertSucceeded();
+        Assert.Equal(10, (await ClusterChecks.ReadAllAsync(cluster)).Count);
+        (await ImportAsync(cluster, Url)).AssertRefused(1, "an import needs an empty one");
+    }
+
+    private static Task<CommandLineRun> ImportAsync(TestCluster cluster, string endpoints, params string[] options) =>
+        CommandLineRun.RunAsync(["import", "--from-etcd", endpoints, .. options, "--timeout", "50", "--contact", .. cluster.Contacts]);
+
+    private static async Task<List<string>> VersionsAsync(KubeApiServer server) =>
+        [.. (await server.GetAsync("/api/v1/namespaces/moving/configmaps")).Items().Select(item => $"{item.Name()} {item.Version()}")];
+
+    private async Task<RunningProgram> StartEtcdAsync(string url, string[]? server = null, string[]? client = null)
+    {
+        var peer = $"http://127.0.0.1:{_ports[1]}";
+        var etcd = new RunningProgram(
+            _folder.Path,
+            [
+                "etcd", $"--listen-client-urls={url}", $"--advertise-client-urls={url}", $"--listen-peer-urls={peer}",
+                $"--initial-advertise-peer-urls={peer}", $"--initial-cluster=default={peer}", "--bcrypt-cost=4", .. server ?? [],
+            ]);
+        try
+        {
+            await etcd.UntilAsync("etcd is ready", async () => (await TryEtcdctlAsync(url, [.. client ?? [], "get", "any"])).ExitCode == 0);
+            return etcd;
+        }
+        catch
+        {
+            etcd.Dispose();
+            throw;
+        }
+    }
+}
