@@ -59,6 +59,7 @@ internal sealed class SnapshotFileReader : ForwardStream
             StateMachine = header.StateMachine,
             IsRestored = header.IsRestored,
             StateMachineTime = header.HasStateMachineTime ? ProtoReader.Time(header.StateMachineTime) : null,
+            LeftOut = header.LeftOut.Count == 0 ? [] : header.LeftOut.Select(ProtoReader.Index).ToArray(),
             Context = context with { Now = ProtoReader.Utc(header.Now) },
         };
         _section = SnapshotBlock.Sessions;

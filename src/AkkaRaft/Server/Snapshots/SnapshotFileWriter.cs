@@ -32,6 +32,7 @@ internal sealed class SnapshotFileWriter(Stream file) : ForwardStream
             StateMachine = header.StateMachine,
             IsRestored = header.IsRestored,
             Now = header.Context.Now.Ticks,
+            LeftOut = { header.LeftOut.Select(index => index.Value) },
         };
         if (header.StateMachineTime is { } time)
         {

@@ -20,6 +20,9 @@ internal sealed record SnapshotHeader(
     /// <summary>The clock of an <see cref="ITimedStateMachine"/>. Null if it equals that of the sessions.</summary>
     public TimeSpan? StateMachineTime { get; init; }
 
+    /// <summary>The entries that were left out, if the entry that decides so comes after the snapshot.</summary>
+    public IReadOnlyList<LogIndex> LeftOut { get; init; } = [];
+
     /// <summary>The time, timers and events. All but the time follow the header in blocks of their own.</summary>
     public ContextCapture Context { get; init; } = ContextCapture.Empty;
 

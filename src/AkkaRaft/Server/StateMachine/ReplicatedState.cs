@@ -12,6 +12,9 @@ namespace AkkaRaft.Server.StateMachine;
 /// <summary>The user's state machine, its timers and events, the client sessions and the position in the log.</summary>
 internal sealed class ReplicatedState(RaftSettings settings, StateMachineFactory stateMachines)
 {
+    /// <summary>The entries that were left out, until the entry with that decision is applied too.</summary>
+    private readonly HashSet<LogIndex> _leftOut = [];
+
     private int _rulesVersion = 1;
     private TimeSpan _stateMachineTime;
     private LogIndex _lastCommand;
@@ -107,6 +110,7 @@ internal sealed class ReplicatedState(RaftSettings settings, StateMachineFactory
             RulesVersion = _rulesVersion,
             StateMachine = stateMachines.Name,
             StateMachineTime = _stateMachineTime,
+            LeftOut = [.. _leftOut.Order()],
             Context = Context.Capture(),
         },
         _sessions.Capture(),
@@ -119,6 +123,8 @@ internal sealed class ReplicatedState(RaftSettings settings, StateMachineFactory
         _sessions = new SessionTable<Answer>(restored.Sessions);
         _stateMachineTime = snapshot.StateMachineTime ?? restored.Sessions.ReplicatedTime;
         Context = new CommandContext(settings, stateMachines, snapshot.Context);
+        _leftOut.Clear();
+        _leftOut.UnionWith(snapshot.LeftOut);
         _lastCommand = snapshot.LastIncludedIndex;
         _lastCompared = LogIndex.Zero;
         Replacement = null;
@@ -142,7 +148,11 @@ internal sealed class ReplicatedState(RaftSettings settings, StateMachineFactory
                 Run(entry.Index, timer.Command, proposal: null, timer);
                 break;
             case FailedEntry failed:
+                _leftOut.Add(entry.Index);
                 return LeaveOut(entry.Index, failed, term);
+            case SkipEntry skip:
+                RequireLeftOut(skip);
+                break;
             case HandlerChange change when Context.Events.Apply(change) is { } why:
                 return new FailureAnswer(0, new Rejection(term, null, RejectionReason.InvalidChange) { Detail = why }, null, []);
             case OpenSession open:
@@ -219,6 +229,20 @@ internal sealed class ReplicatedState(RaftSettings settings, StateMachineFactory
         }
 
         return failure;
+    }
+
+    /// <summary>
+    /// A server with other code can apply a command on which the majority throws, and take a snapshot before it learns of the decision. It
+    /// must not go on: as a leader, it would tell the client that the command has succeeded.
+    /// </summary>
+    private void RequireLeftOut(SkipEntry skip)
+    {
+        if (!_leftOut.Remove(skip.Skipped) && skip.Error is not null)
+        {
+            throw new InvariantViolationException(
+                $"The cluster has left out entry {skip.Skipped}, but the snapshot of this server includes its effect. Run the same code as"
+                + " the other members, and move the data directory aside.");
+        }
     }
 
     private object? Run(LogIndex index, Command command, ClientRequest? proposal, ReplicatedTimer? timer = null)

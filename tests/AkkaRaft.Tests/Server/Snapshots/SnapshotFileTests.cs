@@ -91,6 +91,16 @@ public sealed class SnapshotFileTests
         Assert.Contains("newer", Assert.Throws<InvalidDataException>(() => ReadAll(file)).Message);
     }
 
+    [Fact]
+    public void The_entries_that_wait_for_their_decision_come_back()
+    {
+        var header = new SnapshotHeader("kv", new LogIndex(9), new Term(1), ClusterConfiguration.Empty) { LeftOut = [new LogIndex(7)] };
+        using var file = new MemoryStream();
+        SnapshotFileWriter.Write(file, header, NoSessions(), _ => { });
+
+        Assert.Equal(header.LeftOut, new SnapshotFileReader(new MemoryStream(file.ToArray())).Header.LeftOut);
+    }
+
     private static SessionsCapture<Answer> NoSessions() => new(TimeSpan.Zero, []);
 
     private static object Facts(SessionCapture<Answer> session) =>
