@@ -33,8 +33,14 @@ internal static class KubernetesCommand
     public static Command Create()
     {
         var rounds = Measures.Number("--rounds", "How often each system is measured, each time with a new cluster.", 3, 1);
-        var seconds = Measures.Number("--seconds", "How long the warm-up and the measurement of creates take, each.", 10, 1);
-        var command = new Command(Name, "Creates objects through kube-apiserver, and kills the store's leader.") { rounds, seconds };
+        var seconds = Measures.Number("--seconds", "How long the creates are measured.", 10, 1);
+
+        // Three nodes on two cores spend half a minute of their first load in the JIT compiler.
+        var warmUp = Measures.Number("--warm-up", "How many seconds each system has the same load beforehand.", 40, 1);
+        var command = new Command(Name, "Creates objects through kube-apiserver, and kills the store's leader.")
+        {
+            rounds, seconds, warmUp,
+        };
         var options = new SystemOptions().AddTo(command);
         command.SetAction((parsed, cancellation) => RunAsync(
             [.. options.Systems(parsed).Select(system => system with { ServesEtcd = true, Client = SystemKind.Etcd })],
@@ -44,14 +50,14 @@ internal static class KubernetesCommand
                 Hocon = File.ReadAllText(Path.Combine(Repository.Root, "hocon", "kubernetes.conf")),
             },
             parsed.GetValue(rounds),
-            TimeSpan.FromSeconds(parsed.GetValue(seconds)),
+            new LoadTimes(TimeSpan.FromSeconds(parsed.GetValue(warmUp)), TimeSpan.FromSeconds(parsed.GetValue(seconds))),
             options.Output(parsed),
             cancellation));
         return command;
     }
 
     private static async Task<int> RunAsync(
-        IReadOnlyList<SystemUnderTest> systems, ClusterSettings settings, int rounds, TimeSpan time, ReportFolder output,
+        IReadOnlyList<SystemUnderTest> systems, ClusterSettings settings, int rounds, LoadTimes time, ReportFolder output,
         CancellationToken cancellation)
     {
         List<KubernetesRound> all = [];
@@ -85,13 +91,13 @@ internal static class KubernetesCommand
         Statistics.Median(rounds.Select(round => round.PauseMilliseconds)));
 
     private static async Task<KubernetesRound> MeasureAsync(
-        SystemUnderTest system, ClusterSettings settings, TimeSpan time, CancellationToken cancellation)
+        SystemUnderTest system, ClusterSettings settings, LoadTimes time, CancellationToken cancellation)
     {
         await using var cluster = await BenchmarkCluster.StartAsync(system, settings, cancellation);
         using var server = await StartServerAsync(await cluster.LoadContactsAsync(cancellation));
         var maps = await server.CreateNamespaceAsync("benchmark");
-        await CreateAsync(server, maps, Callers, TimeSpan.Zero, Task.Delay(time, cancellation));
-        var created = await CreateAsync(server, maps, Callers, TimeSpan.Zero, Task.Delay(time, cancellation));
+        await CreateAsync(server, maps, Callers, TimeSpan.Zero, Task.Delay(time.WarmUp, cancellation));
+        var created = await CreateAsync(server, maps, Callers, TimeSpan.Zero, Task.Delay(time.Measured, cancellation));
 
         var leader = await cluster.LeaderAsync(cancellation);
         var steady = await CreateAsync(server, maps, SteadyCallers, SteadyInterval, KillAsync());
@@ -141,4 +147,6 @@ internal static class KubernetesCommand
         await end;
         return [.. times.SelectMany(each => each).Order(), clock.Elapsed];
     }
+
+    private sealed record LoadTimes(TimeSpan WarmUp, TimeSpan Measured);
 }
