@@ -40,7 +40,10 @@ public sealed partial class RecipesTests
     {
         var source = WithoutIndentation(File.ReadAllText(SourceFile()));
         var page = File.ReadAllText(Path.Combine(Path.GetDirectoryName(SourceFile())!, "../../../docs/guide/locks-and-leases.md"));
-        var recipes = Recipe().Matches(page).Select(match => WithoutIndentation(match.Groups[1].Value)).ToList();
+
+        // The last section configures hosts. LeaseDeploymentTests runs those steps.
+        var ofClients = page[..page.IndexOf("### Adding the lease to a running cluster", StringComparison.Ordinal)];
+        var recipes = Recipe().Matches(ofClients).Select(match => WithoutIndentation(match.Groups[1].Value)).ToList();
         Assert.Equal(8, recipes.Count);
         Assert.All(recipes, recipe => Assert.Contains(recipe, source));
     }
