@@ -45,7 +45,7 @@ public sealed partial class DashboardTests(DashboardFixture dashboard) : IClassF
         string[] links = [.. Nodes.Except([first]).Select(other => string.Join(" and ", new[] { first, other }.Order()))];
         foreach (var link in links)
         {
-            await ClickAsync($"Cut the link between {link}");
+            await ClickAsync($"Cut link between {link}");
         }
 
         await Expect(Headline).Not.ToContainTextAsync($"{first} leads");
@@ -53,7 +53,7 @@ public sealed partial class DashboardTests(DashboardFixture dashboard) : IClassF
         await Expect(RowOf(first)).Not.ToContainTextAsync($"follows {second}");
         foreach (var link in links)
         {
-            await ClickAsync($"Mend the link between {link}");
+            await ClickAsync($"Mend link between {link}");
         }
 
         await Expect(RowOf(first)).ToContainTextAsync(LeadsOrFollows());

@@ -78,7 +78,7 @@ export class Ring {
       link.line.classList.toggle('cut', link.isCut);
       link.button.classList.toggle('cut', link.isCut);
       link.button.firstChild.textContent = link.isCut ? 'Mend link' : 'Cut link';
-      link.button.title = `${link.isCut ? 'Mend' : 'Cut'} the link between ${link.names}`;
+      link.button.title = `${link.isCut ? 'Mend' : 'Cut'} link between ${link.names}`;
       link.button.setAttribute('aria-label', link.button.title);
     }
   }
