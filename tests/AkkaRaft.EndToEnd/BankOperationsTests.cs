@@ -156,7 +156,8 @@ public sealed class BankOperationsTests(ITestOutputHelper output) : IAsyncLifeti
         await _hosts[4].PrintsAsync("Application started");
         await AskBothAsync("member", "add", "node4", _hosts.AddressOf(5), "--learner");
 
-        // The new host moves to its final address before it votes.
+        // The new host moves to its final address before it votes. Only a member that has data can move.
+        await AssertMoneyAsync(5);
         _hosts.Kill(4);
         _hosts.Start(4, "--raft:Join=true", $"--raft:Members:node4={_hosts.AddressOf(4)}");
         await _hosts[4].PrintsAsync("Application started");

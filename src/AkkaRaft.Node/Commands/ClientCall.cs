@@ -36,8 +36,8 @@ internal sealed class ClientCall(ParseResult parsed)
 
     public TimeSpan Timeout => TimeoutOr(seconds: 10);
 
-    /// <summary>How long a silent node gets. With TLS, a busy machine can need more than a second to open the connections.</summary>
-    public TimeSpan ConnectPatience => UsesTls ? TimeSpan.FromSeconds(Math.Min(6, Timeout.TotalSeconds)) : StatusReport.Patience;
+    /// <summary>How long a silent node gets. With TLS, a handshake can be slow, or time out and be repeated.</summary>
+    public TimeSpan ConnectPatience => UsesTls ? TimeSpan.FromSeconds(Math.Min(8, Timeout.TotalSeconds)) : StatusReport.Patience;
 
     public bool Json => parsed.GetValue<bool>(JsonOption);
 

@@ -35,7 +35,9 @@ internal sealed class ClusterConnection(ActorSystem system, TlsIdentity? identit
               remote {
                 untrusted-mode = on
                 retry-gate-closed-for = 200 ms
+                # Akka's handshake occasionally gets no answer over TLS. Try again sooner than after the default of 15 s.
                 handshake-timeout = 3 s
+                dot-netty.tcp.connection-timeout = 3 s
                 dot-netty.tcp { hostname = "127.0.0.1", port = 0, enable-ssl = {{(identity is null ? "off" : "on")}} }
               }
             }

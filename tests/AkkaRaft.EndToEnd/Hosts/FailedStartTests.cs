@@ -43,7 +43,7 @@ public sealed class FailedStartTests : IDisposable
 
         Directory.CreateDirectory(Path.Combine(_folder.Path, "data/node3"));
         _folder.File("data/node3/raft.db", new string('x', 8192));
-        await AssertFailsAsync("raft.db is damaged", "--node=3");
+        await AssertFailsAsync("raft.db is damaged", "--node=3", "--raft:Repair=false");
     }
 
     private async Task AssertFailsAsync(string reason, params string[] options)
