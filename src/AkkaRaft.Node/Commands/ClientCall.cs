@@ -50,7 +50,7 @@ internal sealed class ClientCall(ParseResult parsed)
 
     private IReadOnlyList<string> Given => parsed.GetValue<string[]>(ContactOption) is { Length: > 0 } all ? all : ContactPoint.Defaults;
 
-    private bool UsesTls => FileAt(TlsCa) is not null;
+    public bool UsesTls => FileAt(TlsCa) is not null;
 
     /// <summary>The actor system name for addresses that omit it. It comes from the first contact that includes a name.</summary>
     private string SystemName => Given.FirstOrDefault(contact => contact.Contains('@')) is { } named

@@ -15,10 +15,13 @@ internal static class EndpointCommand
     private static async Task HealthAsync(ClientCall call)
     {
         var client = call.Client;
+
+        // Under load, several TLS handshakes in a row can go unanswered. A verdict on health is worth the whole timeout.
+        var patience = call.UsesTls ? call.Timeout : call.ConnectPatience;
         var endpoints = await Task.WhenAll(call.Contacts.Select(async path =>
         {
             var asked = Stopwatch.GetTimestamp();
-            var status = await StatusReport.ReachAsync(client, path, call.ConnectPatience);
+            var status = await StatusReport.ReachAsync(client, path, patience);
 
             // The status request also opens the connection. Leave that out of the time of a node that answers.
             var start = status is null ? asked : Stopwatch.GetTimestamp();
