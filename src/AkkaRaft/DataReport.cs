@@ -2,7 +2,7 @@ using AkkaRaft.Core;
 
 namespace AkkaRaft;
 
-/// <summary>Describes a server's data, as far as it is readable.</summary>
+/// <summary>Describes the readable part of a server's data.</summary>
 public sealed record DataReport
 {
     /// <summary>The cluster that owns the data.</summary>

@@ -63,7 +63,7 @@ public sealed class RaftEventHandler
 
 /// <summary>An event handler, as one server sees it.</summary>
 /// <param name="Name">Its name.</param>
-/// <param name="Position">The last event that it has handled, as far as that is committed.</param>
+/// <param name="Position">The last event whose handling is committed.</param>
 /// <param name="Backlog">The number of events after that.</param>
 public sealed record EventHandlerStatus(string Name, long Position, long Backlog)
 {

@@ -212,7 +212,7 @@ public sealed record StoredEvent(long Position, LogIndex Index, DateTime Time, l
 
 /// <summary>How far an event handler has come.</summary>
 /// <param name="Name">Its name.</param>
-/// <param name="Position">The last event that it has handled, as far as that is committed.</param>
+/// <param name="Position">The last event whose handling is committed.</param>
 /// <param name="Backlog">The number of events after that.</param>
 /// <param name="BacklogBytes">An estimate of their size in memory.</param>
 public sealed record HandlerProgress(string Name, long Position, long Backlog, long BacklogBytes);

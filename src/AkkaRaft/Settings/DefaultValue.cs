@@ -38,7 +38,7 @@ internal sealed class DefaultValue : IHoconElement
     /// so plain defaults would hide what the application appends after <c>WithRaft</c>.
     /// </summary>
     /// <param name="defaults">The values to mark.</param>
-    /// <param name="application">Returns the whole configuration, as far as it is known when a value is read.</param>
+    /// <param name="application">Returns the configuration that is known at the time a value is read.</param>
     public static Config Yielding(Config defaults, Func<Config> application) => new(new HoconRoot(Copy(defaults.Root, [], application)));
 
     /// <summary>Finds the marked values in a section and its subsections.</summary>

@@ -8,7 +8,7 @@ using static AkkaRaft.EndToEnd.Etcd.Stubs;
 
 namespace AkkaRaft.EndToEnd.Etcd;
 
-/// <summary>What etcd has gained after 3.4, as far as the recorded cases do not cover it.</summary>
+/// <summary>Features of etcd after 3.4 that the recorded cases do not cover.</summary>
 [Trait("Lane", "process")]
 public sealed class CurrentEtcdTests : IDisposable
 {
