@@ -15,7 +15,7 @@ public interface IReturns<TResult>;
 /// serialization, snapshots and digests. Keep all data in the state: fields of your class are not replicated.
 /// </summary>
 /// <typeparam name="TState">
-/// The state. If it is immutable, snapshots are written in the background. Otherwise commands wait while it is copied.
+/// The state. Snapshots are written in the background, but commands wait while the mutable parts of the state are copied.
 /// </typeparam>
 /// <typeparam name="TCommand">The base type of the commands. It must list its subtypes with <c>[JsonDerivedType]</c>.</typeparam>
 /// <typeparam name="TQuery">The base type of the queries. It must list its subtypes with <c>[JsonDerivedType]</c>.</typeparam>
@@ -175,7 +175,8 @@ public abstract class StateMachine<TState, TCommand, TQuery>
             return deputy.Capture();
         }
 
-        return JsonShape.Check(typeof(TState)).IsMutable ? new Copied(Write(_state)) : new Shared(_state);
+        // An immutable state is its own copy.
+        return StateCopy.TryCopy(_state, out var copy) ? new Unchanging(copy) : new Serialized(Write(_state));
     }
 
     void ISnapshotStateMachine.Restore(Stream source)
@@ -210,14 +211,14 @@ public abstract class StateMachine<TState, TCommand, TQuery>
 
     private static TState Read(byte[] json) => DeepStack.Run(() => JsonSerializer.Deserialize<TState>(json, RaftJson.States)!);
 
-    private sealed class Shared(TState state) : IStateCapture, IStateDigest
+    private sealed class Unchanging(TState state) : IStateCapture, IStateDigest
     {
         public string Digest => $"{ValueDigest.Of(state, typeof(TState)):x32}";
 
         public void WriteTo(Stream target) => DeepStack.Run(() => JsonSerializer.Serialize(target, state, RaftJson.States));
     }
 
-    private sealed class Copied(byte[] json) : IStateCapture, IStateDigest
+    private sealed class Serialized(byte[] json) : IStateCapture, IStateDigest
     {
         public string Digest => $"{ValueDigest.Of(Read(json), typeof(TState)):x32}";
 

@@ -116,7 +116,7 @@ internal sealed class JsonShape
         ? !type.IsPrimitive && FieldsOf(type).Any(field => HasReferences(field.FieldType))
         : type != typeof(string);
 
-    private static IEnumerable<FieldInfo> FieldsOf(Type? type) =>
+    public static IEnumerable<FieldInfo> FieldsOf(Type? type) =>
         type is null ? [] : [.. type.GetFields(Declared), .. FieldsOf(type.BaseType)];
 
     private static bool IsRestored(FieldInfo field, JsonTypeInfo info)

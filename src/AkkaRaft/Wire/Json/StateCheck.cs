@@ -15,6 +15,8 @@ internal sealed class StateCheck
 {
     private static readonly ConcurrentDictionary<(Type Declared, Type Actual), Kind> Kinds = new();
 
+    private static readonly Type[] PlainTypes = [typeof(string), typeof(decimal), typeof(Guid), typeof(DateTimeOffset), typeof(TimeSpan)];
+
     /// <summary>Where each mutable object was first found.</summary>
     private readonly Dictionary<object, MemberPath> _seen = new(ReferenceEqualityComparer.Instance);
 
@@ -119,6 +121,11 @@ internal sealed class StateCheck
                 + " default comparer. To ignore case, convert the keys to one case.";
         }
 
+        if (kind.HasPlainItems)
+        {
+            return null;
+        }
+
         if (items is IDictionary map)
         {
             foreach (DictionaryEntry entry in map)
@@ -133,7 +140,7 @@ internal sealed class StateCheck
             return null;
         }
 
-        if (element.IsPrimitive || element == typeof(string) || kind.Info.Kind == JsonTypeInfoKind.Dictionary)
+        if (kind.Info.Kind == JsonTypeInfoKind.Dictionary)
         {
             return null;
         }
@@ -176,6 +183,7 @@ internal sealed class StateCheck
         return new Kind(info)
         {
             Element = element,
+            HasPlainItems = IsAlwaysPlain(element, above: []) && (info.KeyType is null || IsAlwaysPlain(info.KeyType, above: [])),
             IsMutable = !actual.IsValueType && actual.Namespace != "System.Collections.Immutable" && !isReadOnly,
             Unset = IsOf(actual, typeof(ImmutableArray<>)) ? Activator.CreateInstance(actual) : null,
             Comparer = comparer,
@@ -185,6 +193,26 @@ internal sealed class StateCheck
                     + " another kind of collection. Declare the member with the type that it has."
                 : null,
         };
+    }
+
+    /// <summary>Whether no value of a type can have a problem: it is a plain value, or a sealed and immutable record of such.</summary>
+    private static bool IsAlwaysPlain(Type type, ImmutableHashSet<Type> above)
+    {
+        type = Nullable.GetUnderlyingType(type) ?? type;
+        if (type.IsPrimitive || type.IsEnum || PlainTypes.Contains(type))
+        {
+            return true;
+        }
+
+        // A type that contains itself can be nested too deeply.
+        if (!type.IsSealed || above.Contains(type))
+        {
+            return false;
+        }
+
+        var info = RaftJson.Commands.GetTypeInfo(type);
+        return info.Kind == JsonTypeInfoKind.Object && !JsonShape.CanChange(info) && info.Properties.All(property =>
+            property.Get is null || (property.CustomConverter is null && IsAlwaysPlain(property.PropertyType, above.Add(type))));
     }
 
     private static Kind DescribeObject(JsonTypeInfo declared, Type actual)
@@ -242,6 +270,9 @@ internal sealed class StateCheck
 
         /// <summary>The type of a collection's items or values; null for anything else.</summary>
         public Type? Element { get; init; }
+
+        /// <summary>Whether the types of a collection's keys and items rule out any problem, so that they need no visit.</summary>
+        public bool HasPlainItems { get; init; }
 
         public object? Unset { get; init; }
 

@@ -1,5 +1,6 @@
 using System.Collections;
 using System.Collections.Concurrent;
+using System.Globalization;
 using System.IO.Hashing;
 using System.Runtime.InteropServices;
 using System.Runtime.Serialization;
@@ -14,6 +15,9 @@ namespace AkkaRaft.Wire.Json;
 /// </summary>
 internal static class ValueDigest
 {
+    /// <summary>The length of the longest <see cref="long"/>, with its sign.</summary>
+    private const int MaxDigits = 20;
+
     private static readonly ConcurrentDictionary<Type, bool> Sets = new();
 
     public static UInt128 Of(object? value, Type declared) => DeepStack.Run(() => Of(value, declared, 0));
@@ -30,8 +34,10 @@ internal static class ValueDigest
                 return 0;
             case string text:
                 return Of(text);
+            case int or long:
+                return OfInteger(Convert.ToInt64(value, CultureInfo.InvariantCulture));
             case decimal number:
-                return Of(number.ToString("G29", System.Globalization.CultureInfo.InvariantCulture));
+                return Of(number.ToString("G29", CultureInfo.InvariantCulture));
             case DateTimeOffset time:
                 return (ulong)time.UtcTicks;
             case not null when depth > DeepStack.MaxDepth:
@@ -48,6 +54,14 @@ internal static class ValueDigest
         return element is not null && value is IEnumerable items ? OfCollection(items, element, depth + 1) : OfJson(value, info);
     }
 
+    /// <summary>Gives the same hash as <see cref="OfJson"/>, without the cost of the serializer.</summary>
+    private static UInt128 OfInteger(long number)
+    {
+        Span<byte> digits = stackalloc byte[MaxDigits];
+        number.TryFormat(digits, out var length, provider: CultureInfo.InvariantCulture);
+        return number == 0 ? 0 : XxHash128.HashToUInt128(digits[..length]);
+    }
+
     private static UInt128 OfJson(object value, JsonTypeInfo info) =>
         JsonSerializer.SerializeToUtf8Bytes(value, info) is not [(byte)'0'] and var json ? XxHash128.HashToUInt128(json) : 0;
 
@@ -55,7 +69,7 @@ internal static class ValueDigest
     {
         var type = value.GetType();
         var info = type == declared.Type ? declared : RaftJson.States.GetTypeInfo(type);
-        var sum = Of($"{declared.PolymorphismOptions?.DerivedTypes.FirstOrDefault(each => each.DerivedType == type).TypeDiscriminator}");
+        var sum = declared.PolymorphismOptions is { } polymorphism ? OfDiscriminator(polymorphism, type) : 0;
         JsonElement? json = null;
         foreach (var property in info.Properties)
         {
@@ -70,6 +84,9 @@ internal static class ValueDigest
 
         return sum;
     }
+
+    private static UInt128 OfDiscriminator(JsonPolymorphismOptions polymorphism, Type type) =>
+        Of($"{polymorphism.DerivedTypes.FirstOrDefault(each => each.DerivedType == type).TypeDiscriminator}");
 
     private static UInt128 OfCollection(IEnumerable items, Type element, int depth)
     {
