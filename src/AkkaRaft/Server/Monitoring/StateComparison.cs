@@ -16,7 +16,7 @@ internal sealed class StateComparison(
 {
     private const int KeptDigests = 8;
 
-    /// <summary>The time between comparisons. Even if a request is lost, states are still compared once a minute.</summary>
+    /// <summary>The time between comparisons. Even if a request is lost, small states are still compared once a minute.</summary>
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(5);
 
@@ -26,6 +26,9 @@ internal sealed class StateComparison(
     private LogIndex _reinstalledAt;
 
     public StateDivergence? Divergence { get; private set; }
+
+    /// <summary>The least time between comparisons, so that the cost of a command does not grow with the state.</summary>
+    private TimeSpan Rest => reports.Applied.HasCheapDigest ? TimeSpan.Zero : server.StateScanInterval;
 
     public void OnDigest(StateDigest digest)
     {
@@ -65,7 +68,8 @@ internal sealed class StateComparison(
         List<RaftInput> inputs = [];
         if (NeedsComparison() && server.Now >= _nextRequest)
         {
-            _nextRequest = server.Now + RetryInterval;
+            // The digest of a large state may take longer than the retry interval.
+            _nextRequest = server.Now + RetryInterval + Rest;
             inputs.AddRange(requests.Decisions.Submit(new ProposeRequest(CompareStates.Instance)));
         }
 
@@ -134,10 +138,12 @@ internal sealed class StateComparison(
     private bool NeedsComparison()
     {
         var applied = reports.Applied;
-        var isAfterSnapshot = LogIndex.Max(server.SnapshotIndex, _reinstalledAt) > applied.LastCompared;
+        var isAfterRepair = _reinstalledAt > applied.LastCompared;
+        var isAfterSnapshot = server.SnapshotIndex > applied.LastCompared;
         var isIntervalOver = server.Role == RaftRole.Leader && server.Now - _comparedAt >= Interval;
         var isPossible = applied.HasDigest && reports.IsCurrent && reports.FailedAt == LogIndex.Zero;
-        return (isAfterSnapshot || isIntervalOver) && isPossible && applied.LastCommand > applied.LastCompared;
+        var isDue = isAfterRepair || ((isAfterSnapshot || isIntervalOver) && server.Now - _comparedAt >= Rest);
+        return isDue && isPossible && applied.LastCommand > applied.LastCompared;
     }
 
     /// <summary>Copies another member's state. The download pauses the state machine, so a leader waits until it has handed over.</summary>

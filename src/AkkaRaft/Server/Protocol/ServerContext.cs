@@ -70,6 +70,12 @@ internal sealed class ServerContext(IActorContext context, RaftSettings settings
     /// <summary>The last entry in the latest snapshot, or 0.</summary>
     public LogIndex SnapshotIndex => Protocol.Snapshot?.LastIncludedIndex ?? LogIndex.Zero;
 
+    /// <summary>
+    /// The least time between two digests of the whole state, and between two checks of it: a second for each 2 MiB of the last snapshot.
+    /// Both read about 200 MB per second, so each takes about 1% of a core, whatever the size of the state.
+    /// </summary>
+    public TimeSpan StateScanInterval => TimeSpan.FromSeconds((Protocol.Snapshot?.SizeBytes ?? 0) / (2 * 1024 * 1024));
+
     public long History => Protocol.History;
 
     public void Open(RaftServer protocol) => _protocol = protocol;

@@ -18,6 +18,7 @@ internal sealed class SnapshotCoordinator
     private volatile DurableFile? _writing;
     private long _failedChunks;
     private bool _isUnsupported;
+    private TimeSpan? _checkedAt;
 
     public SnapshotCoordinator(
         IActorContext context, RaftSettings settings, ServerContext server, PeerTransport peers, IActorRef stateMachine)
@@ -45,7 +46,16 @@ internal sealed class SnapshotCoordinator
     /// <summary>Whether the server could take a snapshot that covers this index, but has none.</summary>
     public bool Lacks(LogIndex index) => TakesSnapshots && _server.SnapshotIndex < index;
 
-    public void Capture(TakeSnapshot take) => Ask(_stateMachine, new CaptureState(take.AtLeast, StoreActor!));
+    public void Capture(TakeSnapshot take)
+    {
+        var withCheck = _checkedAt is not { } last || _server.Now - last >= _server.StateScanInterval;
+        if (withCheck)
+        {
+            _checkedAt = _server.Now;
+        }
+
+        Ask(_stateMachine, new CaptureState(take.AtLeast, StoreActor!, withCheck));
+    }
 
     public void ReadChunk(SendSnapshotChunk chunk) => Ask(StoreActor!, chunk);
 
@@ -136,7 +146,8 @@ internal sealed class SnapshotCoordinator
     }
 }
 
-internal sealed record CaptureState(LogIndex AtLeast, IActorRef Store);
+/// <summary>Asks for a snapshot. <c>WithCheck</c> also checks that the state would come back from it unchanged.</summary>
+internal sealed record CaptureState(LogIndex AtLeast, IActorRef Store, bool WithCheck);
 
 /// <summary>The state machine does not support snapshots.</summary>
 internal sealed record StateNotCaptured : ISnapshotOutcome;

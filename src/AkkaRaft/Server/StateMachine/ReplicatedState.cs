@@ -49,6 +49,7 @@ internal sealed class ReplicatedState(RaftSettings settings, StateMachineFactory
         LastApplied, NeedsTime: Machine is ITimedStateMachine { NeedsTime: true }, _sessions.Count, _rulesVersion, _lastCommand,
         _lastCompared, HasDigest: Machine is IStateDigest or ISnapshotStateMachine)
     {
+        HasCheapDigest = Machine is IStateDigest,
         SessionDeadlines = _sessions.Deadlines,
         Context = Context.Progress,
     };

@@ -309,7 +309,11 @@ internal sealed class StateMachineActor : ReceiveActor, IWithTimers, IWithUnboun
 
         try
         {
-            _checks.Begin(_state.Machine);
+            if (request.WithCheck)
+            {
+                _checks.Begin(_state.Machine);
+            }
+
             request.Store.Tell(_state.Capture(), Context.Parent);
         }
         catch (Exception cause)
@@ -431,6 +435,9 @@ internal sealed record ComparisonFailed(string What, Exception Cause) : IMonitor
 internal sealed record EntriesApplied(
     LogIndex UpTo, bool NeedsTime, int Sessions, int RulesVersion, LogIndex LastCommand, LogIndex LastCompared, bool HasDigest)
 {
+    /// <summary>Whether the state machine keeps its own digest, so that a comparison does not read the whole state.</summary>
+    public bool HasCheapDigest { get; init; }
+
     public SessionDeadlines SessionDeadlines { get; init; }
 
     public ContextProgress Context { get; init; } = ContextProgress.None;
