@@ -17,14 +17,16 @@ internal sealed class ServerState
         Options = options;
         History = new HistoryState(this, identity, persisted);
         Term = new TermState { CurrentTerm = persisted.CurrentTerm, VotedFor = persisted.VotedFor };
-        var atBase = persisted.Snapshots.FirstOrDefault(snapshot => snapshot.LastIncludedIndex == persisted.LastIncludedIndex);
-        Log = new RaftLog(persisted.Entries, persisted.LastIncludedIndex, atBase?.LastIncludedTerm ?? Core.Term.Zero);
-        Configurations.Add(persisted.LastIncludedIndex, atBase?.Configuration ?? persisted.Bootstrap ?? ClusterConfiguration.Empty);
+        var baseIndex = BaseOf(persisted, options);
+        var atBase = persisted.Snapshots.FirstOrDefault(snapshot => snapshot.LastIncludedIndex == baseIndex);
+        var entries = persisted.EntriesAfter(baseIndex);
+        Log = new RaftLog(entries, baseIndex, atBase?.LastIncludedTerm ?? Core.Term.Zero);
+        Configurations.Add(baseIndex, atBase?.Configuration ?? persisted.Bootstrap ?? ClusterConfiguration.Empty);
         Writes = new DurableWrites(this, Log.LastIndex);
         Timer = new ElectionTimer(this, random);
         Fitness = new ServerFitness(this);
         Commits = new CommitState(this, persisted.Snapshot?.LastIncludedIndex ?? LogIndex.Zero);
-        foreach (var entry in persisted.Entries)
+        foreach (var entry in entries)
         {
             TrackConfigurationOrSkip(entry);
         }
@@ -168,6 +170,15 @@ internal sealed class ServerState
             Skips.TrimTo(index);
         }
     }
+
+    /// <summary>
+    /// The index after which the log in memory begins. The entries that the last snapshot covers serve only followers that lag a
+    /// little. They are not loaded if the log has grown far beyond them.
+    /// </summary>
+    private static LogIndex BaseOf(PersistentState persisted, RaftOptions options) =>
+        persisted.Snapshot is { LastIncludedIndex: var last } && persisted.LastIndex - last > 2L * options.SnapshotCatchUpEntries
+            ? last
+            : persisted.LastIncludedIndex;
 
     public void Reject(RequestId? request, RejectionReason reason, string? detail = null)
     {

@@ -1,6 +1,7 @@
 using Akka.Persistence;
 using Akka.Serialization;
 using AkkaRaft.Storage;
+using AkkaRaft.Wire;
 using Microsoft.Data.Sqlite;
 using SQLitePCL;
 
@@ -15,6 +16,12 @@ internal sealed class JournalTable(string connectionString) : IDisposable
     /// <summary>Deletes old rows. It always keeps the last row, because the plugin reads the highest sequence number from it.</summary>
     private const string DeleteUpTo = "DELETE FROM journal WHERE persistence_id = ?1"
         + " AND sequence_number <= min(?2, (SELECT max(sequence_number) - 1 FROM journal WHERE persistence_id = ?1))";
+
+    /// <summary>The plugin marks the last row as deleted instead of removing it, so that row counts here but is not replayed.</summary>
+    private const string SelectHighest = "SELECT max(sequence_number) FROM journal WHERE persistence_id = ?1";
+
+    private const string SelectRange = "SELECT sequence_number, message, identifier, manifest, writer_uuid FROM journal"
+        + " WHERE persistence_id = ?1 AND sequence_number BETWEEN ?2 AND ?3 AND deleted = 0 ORDER BY sequence_number LIMIT ?4";
 
     // A checkpoint blocks writes. Keep it short, and randomize the interval so that servers rarely checkpoint at the same time.
     private const int MinCheckpointPages = 400;
@@ -49,6 +56,27 @@ internal sealed class JournalTable(string connectionString) : IDisposable
         }
     }
 
+    /// <summary>Passes the requested records to a callback in order, and returns the highest sequence number. It takes no lock.</summary>
+    public long Replay(ReplayMessages replay, Serialization serialization, Action<IPersistentRepresentation> replayed)
+    {
+        var highest = HighestOf(replay.PersistenceId);
+        var select = Prepared(SelectRange);
+        Check(raw.sqlite3_bind_text(select, 1, replay.PersistenceId));
+        Check(raw.sqlite3_bind_int64(select, 2, replay.FromSequenceNr));
+        Check(raw.sqlite3_bind_int64(select, 3, Math.Min(replay.ToSequenceNr, highest)));
+        Check(raw.sqlite3_bind_int64(select, 4, replay.Max));
+        while (NextRow(select))
+        {
+            var sequenceNr = raw.sqlite3_column_int64(select, 0);
+            var bytes = raw.sqlite3_column_blob(select, 1).ToArray();
+            var payload = RaftMessageSerializer.ReadForReplay(bytes, raw.sqlite3_column_int(select, 2), TextOf(select, 3), serialization);
+            replayed(new Persistent(payload, sequenceNr, replay.PersistenceId, writerGuid: TextOf(select, 4)));
+        }
+
+        Check(raw.sqlite3_reset(select));
+        return highest;
+    }
+
     public void Delete(string persistenceId, long upTo)
     {
         var delete = Prepared(DeleteUpTo);
@@ -66,6 +94,24 @@ internal sealed class JournalTable(string connectionString) : IDisposable
 
         _connection.Dispose();
         _end?.Dispose();
+    }
+
+    private static string TextOf(sqlite3_stmt row, int column) => raw.sqlite3_column_text(row, column).utf8_to_string() ?? "";
+
+    private long HighestOf(string persistenceId)
+    {
+        var select = Prepared(SelectHighest);
+        Check(raw.sqlite3_bind_text(select, 1, persistenceId));
+        var highest = NextRow(select) ? raw.sqlite3_column_int64(select, 0) : 0;
+        Check(raw.sqlite3_reset(select));
+        return highest;
+    }
+
+    private bool NextRow(sqlite3_stmt statement)
+    {
+        var result = raw.sqlite3_step(statement);
+        Check(result);
+        return result == raw.SQLITE_ROW;
     }
 
     private sqlite3_stmt Prepared(string sql)

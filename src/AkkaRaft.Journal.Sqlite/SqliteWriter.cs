@@ -8,8 +8,8 @@ using AkkaRaft.Storage;
 namespace AkkaRaft.Journal.Sqlite;
 
 /// <summary>
-/// Writes a server's records directly into the table of the Akka.Persistence.Sql plugin, using a single thread and connection. Each batch
-/// is one transaction. Replay requests are forwarded to the plugin.
+/// Writes and replays a server's records directly in the table of the Akka.Persistence.Sql plugin, using a single thread and connection.
+/// Each batch is one transaction. The plugin itself is not started, which saves a second of JIT time at each start.
 /// </summary>
 internal sealed class SqliteWriter(Config config) : WriteJournalBase
 {
@@ -44,9 +44,8 @@ internal sealed class SqliteWriter(Config config) : WriteJournalBase
             case DeleteMessagesTo delete:
                 OnDelete(delete);
                 break;
-            case ReplayMessages:
-                _failure = null;
-                ForwardToPlugin(message);
+            case ReplayMessages replay:
+                OnReplay(replay);
                 break;
             case CloseFiles:
                 CloseTable();
@@ -73,6 +72,19 @@ internal sealed class SqliteWriter(Config config) : WriteJournalBase
         WriteReplies.Send(write, batch, _failure, rejections: null);
     }
 
+    private void OnReplay(ReplayMessages replay)
+    {
+        // Akka's filter fails the replay if two writers have used the journal in turn. It stops itself at the end.
+        var settings = config.GetConfig("replay-filter");
+        var filter = Context.ActorOf(ReplayFilter.Props(
+            replay.PersistentActor, ReplayFilterMode.Fail, settings.GetInt("window-size"), settings.GetInt("max-old-writers"), false));
+        long highest = 0;
+        _failure = Try(() => highest = Table.Replay(replay, Context.System.Serialization, Send));
+        filter.Tell(_failure is null ? new RecoverySuccess(highest) : new ReplayMessagesFailure(_failure));
+
+        void Send(IPersistentRepresentation record) => filter.Tell(new ReplayedMessage(record), ActorRefs.NoSender);
+    }
+
     private void OnDelete(DeleteMessagesTo delete)
     {
         var failure = Try(() => Table.Delete(delete.PersistenceId, delete.ToSequenceNr));
@@ -83,7 +95,7 @@ internal sealed class SqliteWriter(Config config) : WriteJournalBase
 
     private void ForwardToPlugin(object message) => Persistence.Instance.Apply(Context.System).JournalFor(_plugin).Forward(message);
 
-    /// <summary>Runs a change and returns its exception, if any. On failure it closes the connection to roll the change back.</summary>
+    /// <summary>Runs statements and returns their exception, if any. On failure it closes the connection, which rolls back.</summary>
     private Exception? Try(Action change)
     {
         try

@@ -26,6 +26,16 @@ public class SecondClusterTests
     }
 
     [Fact]
+    public void A_founder_polls_again_as_soon_as_it_has_listened()
+    {
+        var options = Settings with { ListenBeforeForming = TimeSpan.FromMilliseconds(30) };
+
+        var scene = new Scene(new PersistentState(), options, Members(1), incarnation: 10, New);
+
+        Assert.Equal(scene.Now + options.ListenBeforeForming, scene.Server.ElectionDeadline);
+    }
+
+    [Fact]
     public void A_message_with_a_history_blocks_forming_even_if_its_sender_falls_silent()
     {
         _scene.Receive(new PreVote(S2, S1, T(3), I(9), T(3)), incarnation: 20, Older);

@@ -31,8 +31,9 @@ internal sealed class ClusterFormation(ServerState state, ServerIdentity identit
     private bool IsWaiting => state.History.Id == 0 && members.Count > 0;
 
     /// <summary>Whether this server has listened for long enough, and has found no cluster.</summary>
-    private bool KnowsOfNoCluster => _found.Count == 0
-        && (state.Now - state.Term.StartedAt >= state.Options.ListenBeforeForming || !state.Hooks.ListensBeforeForming);
+    private bool KnowsOfNoCluster => _found.Count == 0 && (state.Now >= ListensUntil || !state.Hooks.ListensBeforeForming);
+
+    private TimeSpan ListensUntil => state.Term.StartedAt + state.Options.ListenBeforeForming;
 
     /// <summary>The members that must confirm the founder: all except the unresponsive ones that an operator has excluded.</summary>
     private IEnumerable<ServerId> Participants
@@ -88,7 +89,9 @@ internal sealed class ClusterFormation(ServerState state, ServerIdentity identit
             Ask(member);
         }
 
-        state.Timer.SetDeadline(state.Now + (state.Options.ElectionTimeoutMin / 2));
+        // Poll again as soon as the listening ends, because only then can this server confirm a founder.
+        var nextPoll = state.Now + (state.Options.ElectionTimeoutMin / 2);
+        state.Timer.SetDeadline(state.Now < ListensUntil && ListensUntil < nextPoll ? ListensUntil : nextPoll);
         BeginIfConfirmed();
         Report();
         return true;

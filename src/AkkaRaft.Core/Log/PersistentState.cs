@@ -7,7 +7,7 @@ namespace AkkaRaft.Core.Log;
 /// <remarks>A trimmed journal starts in the middle of the log. A later snapshot record covers the missing entries.</remarks>
 public sealed class PersistentState
 {
-    private readonly List<LogEntry> _entries = [];
+    private readonly List<Slot> _entries = [];
     private readonly List<SnapshotMetadata> _snapshots = [];
     private long _history;
 
@@ -39,7 +39,7 @@ public sealed class PersistentState
     public LogIndex LastIndex => LastIncludedIndex + _entries.Count;
 
     /// <summary>The consecutive entries after <see cref="LastIncludedIndex"/>.</summary>
-    public IReadOnlyList<LogEntry> Entries => _entries;
+    public IReadOnlyList<LogEntry> Entries => EntriesAfter(LastIncludedIndex);
 
     /// <summary>Applies the journal's next event.</summary>
     /// <exception cref="InvariantViolationException">The event cannot follow the previous ones; the journal is corrupt.</exception>
@@ -55,8 +55,8 @@ public sealed class PersistentState
                 VotedFor = termAndVote.VotedFor;
                 _history = termAndVote.History;
                 break;
-            case EntriesAppended { Entries: [{ Index: var at }, ..] } appended when CanFollow(at):
-                Append(at, appended.Entries);
+            case EntriesAppended { Entries.Count: > 0 } appended when CanFollow(appended.GetFirstIndex()):
+                Append(appended.GetFirstIndex(), appended.Entries);
                 break;
             case SnapshotRecorded recorded when recorded.Installed || recorded.Snapshot.LastIncludedIndex <= LastIndex || IsEmpty:
                 Record(recorded);
@@ -103,12 +103,17 @@ public sealed class PersistentState
         return true;
     }
 
+    /// <summary>Returns the entries after an index that is at least <see cref="LastIncludedIndex"/>. It decodes only those.</summary>
+    public IReadOnlyList<LogEntry> EntriesAfter(LogIndex index) =>
+        [.. _entries.Skip((int)(index - LastIncludedIndex)).Select(slot => slot.Record[slot.Position])];
+
     private bool IsAnchored => Bootstrap is not null || _snapshots.Exists(snapshot => snapshot.LastIncludedIndex >= LastIncludedIndex);
 
     private bool IsFirstVote(TermAndVote termAndVote) =>
         termAndVote.CurrentTerm == CurrentTerm && (VotedFor is null || termAndVote.VotedFor == VotedFor);
 
-    private static string At(RaftEvent raftEvent) => raftEvent is EntriesAppended { Entries: [{ Index: var at }, ..] } ? $" at {at}" : "";
+    private static string At(RaftEvent raftEvent) =>
+        raftEvent is EntriesAppended { Entries.Count: > 0 } appended ? $" at {appended.GetFirstIndex()}" : "";
 
     private bool CanFollow(LogIndex at) =>
         at >= new LogIndex(1)
@@ -127,7 +132,10 @@ public sealed class PersistentState
 
         var kept = (int)(at.Previous - LastIncludedIndex);
         _entries.RemoveRange(kept, _entries.Count - kept);
-        _entries.AddRange(entries);
+        for (var position = 0; position < entries.Count; position++)
+        {
+            _entries.Add(new Slot(entries, position));
+        }
     }
 
     private void Record(SnapshotRecorded recorded)
@@ -153,4 +161,7 @@ public sealed class PersistentState
             snapshots.RemoveAt(0);
         }
     }
+
+    /// <summary>Refers to an entry in its record, which may not be decoded yet.</summary>
+    private readonly record struct Slot(IReadOnlyList<LogEntry> Record, int Position);
 }

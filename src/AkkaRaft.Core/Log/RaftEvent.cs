@@ -16,7 +16,14 @@ public sealed record Bootstrapped(ClusterConfiguration Configuration) : RaftEven
 public sealed record TermAndVote(Term CurrentTerm, ServerId? VotedFor, long History = 0) : RaftEvent;
 
 /// <summary>One or more consecutive entries. They replace all existing entries at or after their first index.</summary>
-public sealed record EntriesAppended(IReadOnlyList<LogEntry> Entries) : RaftEvent;
+public sealed record EntriesAppended(IReadOnlyList<LogEntry> Entries) : RaftEvent
+{
+    /// <summary>Returns the index of the first entry, without decoding <see cref="StoredEntries"/>.</summary>
+    public LogIndex GetFirstIndex() => Entries is StoredEntries stored ? stored.FirstIndex : Entries[0].Index;
+
+    /// <summary>Returns the approximate size in bytes, without decoding <see cref="StoredEntries"/>.</summary>
+    public long GetSizeBytes() => Entries is StoredEntries stored ? stored.SizeBytes : Entries.Sum(entry => (long)entry.SizeBytes);
+}
 
 /// <summary>Records a durable snapshot. The term, vote and history are rewritten with it, so older records can be trimmed.</summary>
 /// <param name="Snapshot">The snapshot.</param>

@@ -9,10 +9,17 @@ namespace AkkaRaft.Core.Snapshots;
 /// </summary>
 internal sealed class SnapshotKeeper(ServerState state, IEnumerable<SnapshotMetadata> snapshots)
 {
+    /// <summary>After a snapshot, the server rests for this multiple of the time that it took. Snapshots then run a tenth of the time.</summary>
+    private const int RestFactor = 9;
+
+    /// <summary>The rest ends early at this multiple of the required log growth, because the log takes memory and must be replayed.</summary>
+    private const int MaxGrowthFactor = 2;
+
     /// <summary>The snapshots on disk, oldest first; at most two.</summary>
     private readonly List<SnapshotMetadata> _snapshots = [.. snapshots];
 
     private readonly HashSet<SnapshotMetadata> _unreadable = [];
+    private readonly LogIndex _lastIndexAtStart = state.Log.LastIndex;
     private bool _isUnderWay;
     private bool _dropsPending;
     private LogIndex _lastAttempt = state.Commits.CommitIndex;
@@ -21,6 +28,8 @@ internal sealed class SnapshotKeeper(ServerState state, IEnumerable<SnapshotMeta
     private long _recordSequence;
 
     private TimeSpan _replacementNotBefore;
+    private TimeSpan _requestedAt;
+    private TimeSpan _restsUntil;
 
     /// <summary>The followers' progress; null except on the leader. Compaction keeps the snapshots that followers are installing.</summary>
     public ProgressTracker? Followers { get; set; }
@@ -82,9 +91,7 @@ internal sealed class SnapshotKeeper(ServerState state, IEnumerable<SnapshotMeta
 
         var applied = state.Commits.LastApplied;
         var isDue = IsEnoughFor(snapshotCount: 1, LogIndex.Max(LastIndex, _lastAttempt), applied);
-        var hasGrown = Last is not { } last
-            || state.Log.BytesBetween(last.LastIncludedIndex, applied) >= state.Options.SnapshotGrowth * last.SizeBytes;
-        if (isDue && hasGrown)
+        if (isDue && IsWorthItsCost(applied))
         {
             RequestSnapshot();
         }
@@ -93,6 +100,7 @@ internal sealed class SnapshotKeeper(ServerState state, IEnumerable<SnapshotMeta
     public void OnTaken(SnapshotMetadata snapshot)
     {
         _isUnderWay = false;
+        _restsUntil = state.Now + (RestFactor * (state.Now - _requestedAt));
         var index = snapshot.LastIncludedIndex;
         state.Require(
             index <= state.Commits.LastApplied || index <= state.Commits.CommitIndex,
@@ -167,10 +175,29 @@ internal sealed class SnapshotKeeper(ServerState state, IEnumerable<SnapshotMeta
         TakeIfDue();
     }
 
+    /// <summary>Limits how often a large state is rewritten (dissertation, section 5.1.2).</summary>
+    private bool IsWorthItsCost(LogIndex applied)
+    {
+        if (Last is not { } last || state.Options.SnapshotGrowth == 0)
+        {
+            return true;
+        }
+
+        // Clients wait for the replay after a start. A snapshot in the middle of it would slow it down, and be out of date at once.
+        if (applied < LogIndex.Min(_lastIndexAtStart, state.Commits.CommitIndex))
+        {
+            return false;
+        }
+
+        var growth = state.Options.SnapshotGrowth * (state.Now < _restsUntil ? MaxGrowthFactor : 1);
+        return state.Log.BytesBetween(last.LastIncludedIndex, applied) >= growth * last.SizeBytes;
+    }
+
     private void RequestSnapshot()
     {
         _isUnderWay = true;
         _dropsPending = false;
+        _requestedAt = state.Now;
         _lastAttempt = state.Commits.LastApplied;
         state.Emit(new TakeSnapshot(state.Commits.LastApplied));
     }

@@ -5,6 +5,7 @@ using AkkaRaft.Core;
 using AkkaRaft.Core.Identity;
 using AkkaRaft.Core.Log;
 using AkkaRaft.Core.Membership;
+using AkkaRaft.Core.Messages;
 using AkkaRaft.Diagnostics;
 using AkkaRaft.Messages;
 using AkkaRaft.Server.Peers;
@@ -99,6 +100,12 @@ internal sealed class ServerStart(
         peers.AcceptsFrom(peerMessage, sender);
         if (!peers.StartCheck.IsAnsweredBy(OtherVoters))
         {
+            if (peerMessage.Message is StartAnnounced { From: var started })
+            {
+                // That peer was probably down when this server asked it. Ask again now, instead of waiting for the timer.
+                Announce(OtherVoters.Where(voter => voter == started));
+            }
+
             return StartPhase.Asking;
         }
 
@@ -157,8 +164,23 @@ internal sealed class ServerStart(
 
     private StartPhase Begin(int snapshotRules)
     {
+        try
+        {
+            return CreateProtocol(snapshotRules);
+        }
+        catch (SerializationException cause)
+        {
+            // A journal may put off decoding its entries until now (StoredEntries).
+            OnReplayFailed(cause);
+            throw;
+        }
+    }
+
+    private StartPhase CreateProtocol(int snapshotRules)
+    {
         var state = replay.State;
-        var rules = state.Entries.Select(entry => (entry.Payload as ActivateRules)?.Version ?? 1).Append(snapshotRules).Max();
+        var unapplied = state.EntriesAfter(state.Snapshot?.LastIncludedIndex ?? LogIndex.Zero);
+        var rules = unapplied.Select(entry => (entry.Payload as ActivateRules)?.Version ?? 1).Append(snapshotRules).Max();
         if (rules > stateMachines.LatestRulesVersion)
         {
             server.Refuse(new RulesUnsupportedException(rules, stateMachines.LatestRulesVersion));
@@ -189,12 +211,16 @@ internal sealed class ServerStart(
 
     private void Ask(TimeSpan patience)
     {
-        foreach (var announcement in peers.StartCheck.AnnouncementsTo(OtherVoters).ToList())
+        Announce(OtherVoters);
+        server.StartTimer(nameof(AskedLongEnough), new AskedLongEnough(), patience);
+    }
+
+    private void Announce(IEnumerable<ServerId> voters)
+    {
+        foreach (var announcement in peers.StartCheck.AnnouncementsTo(voters).ToList())
         {
             peers.Send(announcement);
         }
-
-        server.StartTimer(nameof(AskedLongEnough), new AskedLongEnough(), patience);
     }
 
     /// <summary>Creates a history id from a timestamp and random bits, so that clients can tell which history is newer.</summary>

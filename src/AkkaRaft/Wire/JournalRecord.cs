@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using AkkaRaft.Core;
 using AkkaRaft.Storage;
 using Google.Protobuf;
 
@@ -15,6 +16,38 @@ internal static class JournalRecord
     private const int ChecksumBytes = sizeof(uint);
 
     public static string ClusterOf(byte[] owner) => Proto.JournalOwner.Parser.ParseFrom(Open(owner, "jo")).ClusterId;
+
+    /// <summary>
+    /// Verifies a record of entries, and returns its first index and the number of entries without decoding them. Returns null for a record
+    /// that only the full decoder can judge, such as one in a newer format.
+    /// </summary>
+    public static (LogIndex First, int Count)? OutlineOf(byte[] record, string manifest)
+    {
+        using var input = new CodedInputStream(record, 0, Open(record, manifest).Length);
+        uint format = 0;
+        long first = 0;
+        var count = 0;
+        while (input.ReadTag() is not 0 and var tag)
+        {
+            switch (WireFormat.GetTagFieldNumber(tag))
+            {
+                case Proto.EntriesAppended.FormatFieldNumber:
+                    format = input.ReadUInt32();
+                    break;
+                case Proto.EntriesAppended.FirstIndexFieldNumber:
+                    first = input.ReadInt64();
+                    break;
+                case Proto.EntriesAppended.EntriesFieldNumber:
+                    input.SkipLastField();
+                    count++;
+                    break;
+                default:
+                    return null;
+            }
+        }
+
+        return format == Format && count > 0 ? (ProtoReader.Index(first), count) : null;
+    }
 
     public static byte[] Seal(IMessage message)
     {

@@ -13,6 +13,8 @@ public sealed class RaftMessageSerializer : SerializerWithStringManifest
     /// <summary>The serializer's identifier, which is part of each message and of each record in a journal.</summary>
     public const int Id = 120;
 
+    private const string EntriesManifest = "je";
+
     private static readonly Format[] InternalFormats =
     [
         Plain<PeerMessage, Proto.PeerMessage>("p", ProtoWriter.Write, ProtoReader.Read),
@@ -36,7 +38,7 @@ public sealed class RaftMessageSerializer : SerializerWithStringManifest
             new ReadBackup(read.Token, ProtoReader.Number(read.Offset), (int)ProtoReader.Number(read.Length))),
         Plain<Raft.StatusReply, Proto.Status>(
             "us", reply => ProtoWriter.Write(reply.Status), read => new Raft.StatusReply(ProtoReader.Read(read))),
-        Stored<EntriesAppended, Proto.EntriesAppended>("je", ProtoWriter.Write, ProtoReader.Read, record => record.Format),
+        Stored<EntriesAppended, Proto.EntriesAppended>(EntriesManifest, ProtoWriter.Write, ProtoReader.Read, record => record.Format),
         Stored<TermAndVote, Proto.TermAndVote>("jt", ProtoWriter.Write, ProtoReader.Read, record => record.Format),
         Stored<Bootstrapped, Proto.Bootstrapped>("jb", ProtoWriter.Write, ProtoReader.Read, record => record.Format),
         Stored<SnapshotRecorded, Proto.SnapshotRecorded>("js", ProtoWriter.Write, ProtoReader.Read, record => record.Format),
@@ -78,6 +80,12 @@ public sealed class RaftMessageSerializer : SerializerWithStringManifest
     /// <exception cref="SerializationException">The manifest is unknown, the bytes are invalid, or a newer version wrote them.</exception>
     public override object FromBinary(byte[] bytes, string manifest) =>
         Read(bytes, manifest, manifest is not null && _byManifest.TryGetValue(manifest, out var format) ? format : null);
+
+    /// <summary>Reads a journal record for a server's replay. Its entries are decoded later, if they are needed.</summary>
+    internal static object ReadForReplay(byte[] bytes, int serializerId, string manifest, Serialization serialization) =>
+        serializerId == Id && manifest == EntriesManifest && JournalRecord.OutlineOf(bytes, manifest) is var (first, count)
+            ? new EntriesAppended(new StoredEntries(first, count, bytes.Length, () => ((EntriesAppended)Read(bytes, manifest)).Entries))
+            : serialization.Deserialize(bytes, serializerId, manifest);
 
     internal static object Read(byte[] bytes, string manifest) =>
         Read(bytes, manifest, Array.Find(InternalFormats, format => format.Manifest == manifest));

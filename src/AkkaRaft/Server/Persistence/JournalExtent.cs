@@ -22,8 +22,9 @@ internal sealed class JournalExtent
     {
         switch (record)
         {
-            case EntriesAppended { Entries: var entries }:
-                _entries.Enqueue(new EntriesRecord(sequenceNr, entries[^1].Index, entries.Sum(entry => (long)entry.SizeBytes)));
+            case EntriesAppended appended:
+                var last = appended.GetFirstIndex().Previous + appended.Entries.Count;
+                _entries.Enqueue(new EntriesRecord(sequenceNr, last, appended.GetSizeBytes()));
                 break;
             case TermAndVote:
                 _lastVote = sequenceNr;
