@@ -1,3 +1,4 @@
 using AkkaRaft.Node.Commands;
 
+using var profile = StartupProfile.Begin(args.FirstOrDefault());
 return await CommandLine.RunAsync(args);
