@@ -21,11 +21,12 @@ internal sealed class NodeProcess : IDisposable
         }
     };
 
-    /// <summary>Starts the process.</summary>
-    public NodeProcess(string program, IEnumerable<string> arguments)
+    /// <summary>Starts the process. If it <paramref name="takesOrders"/>, its standard output is left to <see cref="AskAsync"/>.</summary>
+    public NodeProcess(string program, IEnumerable<string> arguments, bool takesOrders = false, string directory = "")
     {
         var start = new ProcessStartInfo(program, arguments)
         {
+            WorkingDirectory = directory,
             RedirectStandardInput = true,
             RedirectStandardOutput = true,
             RedirectStandardError = true,
@@ -34,8 +35,12 @@ internal sealed class NodeProcess : IDisposable
         _process = Process.Start(start) ?? throw new BenchmarkException($"{program} could not be started.");
         _process.OutputDataReceived += (_, line) => Keep(line.Data);
         _process.ErrorDataReceived += (_, line) => Keep(line.Data);
-        _process.BeginOutputReadLine();
         _process.BeginErrorReadLine();
+        if (!takesOrders)
+        {
+            _process.BeginOutputReadLine();
+        }
+
         Running[this] = true;
     }
 
@@ -47,6 +52,13 @@ internal sealed class NodeProcess : IDisposable
 
     /// <summary>What it printed last, in one line.</summary>
     public string LastOutput => string.Join(" / ", _lastLines);
+
+    /// <summary>Writes a line to the process, and returns the line that it answers.</summary>
+    public async Task<string> AskAsync(string order, CancellationToken cancellation)
+    {
+        await _process.StandardInput.WriteLineAsync(order.AsMemory(), cancellation);
+        return await _process.StandardOutput.ReadLineAsync(cancellation) ?? throw new BenchmarkException($"A host has ended: {LastOutput}");
+    }
 
     /// <summary>Ends the process at once, as <c>kill -9</c> does.</summary>
     public void Kill()

@@ -25,6 +25,7 @@ internal static class BenchmarkCommands
             ShardingCommand.Create(),
             RecoveryCommand.Create(),
             GrowthCommand.Create(),
+            LargeStateCommand.Create(),
             IdleCommand.Create(),
             WatchesCommand.Create(),
             TypedCommand.Create(),

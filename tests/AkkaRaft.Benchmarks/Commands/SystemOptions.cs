@@ -121,7 +121,7 @@ internal sealed class SystemOptions
 
     private static string OwnBuild() => Path.Combine(Repository.Root, "src", "AkkaRaft.Node", "bin", "Release", "net10.0", "akkaraft");
 
-    private static string FindEtcd(string program)
+    public static string FindEtcd(string program)
     {
         var folders = program.Contains('/') ? [""] : (Environment.GetEnvironmentVariable("PATH") ?? "").Split(Path.PathSeparator);
         return folders.Select(folder => Path.Combine(folder, program)).FirstOrDefault(File.Exists)

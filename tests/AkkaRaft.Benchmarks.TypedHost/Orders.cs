@@ -1,0 +1,47 @@
+namespace AkkaRaft.Benchmarks.TypedHost;
+
+/// <summary>A line of JSON on the host's standard input. The host answers each with a <see cref="HostResult"/>.</summary>
+/// <param name="Kind">What to do.</param>
+/// <param name="Records">The number of seats.</param>
+/// <param name="Callers">How many commands are in progress at once.</param>
+/// <param name="Seconds">How long a load runs.</param>
+internal sealed record HostOrder(OrderKind Kind, int Records = 0, int Callers = 0, double Seconds = 0);
+
+internal enum OrderKind
+{
+    /// <summary>Only report the role.</summary>
+    Status,
+
+    /// <summary>Reserve one seat, and keep trying until that succeeds.</summary>
+    FirstWrite,
+
+    /// <summary>Reserve each seat once.</summary>
+    Fill,
+
+    /// <summary>Reserve random seats.</summary>
+    Load,
+
+    /// <summary>Count the seats.</summary>
+    Count,
+}
+
+internal sealed record HostResult
+{
+    public bool IsLeader { get; init; }
+
+    public int Records { get; init; }
+
+    public long Commands { get; init; }
+
+    /// <summary>Commands that were rejected or indeterminate.</summary>
+    public long Failures { get; init; }
+
+    public double Seconds { get; init; }
+
+    public double LongestMilliseconds { get; init; }
+
+    /// <summary>What the host's whole process allocated during the load.</summary>
+    public long AllocatedBytes { get; init; }
+
+    public double CommandsPerSecond => Seconds > 0 ? Commands / Seconds : 0;
+}

@@ -1,0 +1,42 @@
+using System.Collections.Immutable;
+using System.Text.Json.Serialization;
+
+namespace AkkaRaft.Benchmarks.TypedHost;
+
+internal sealed record Seat(string Holder, long Version);
+
+[JsonDerivedType(typeof(Reserve), "reserve")]
+internal abstract record SeatCommand;
+
+/// <summary>Replaces one seat, and returns how often it has been reserved.</summary>
+internal sealed record Reserve(int Number, string Holder) : SeatCommand, IReturns<long>;
+
+[JsonDerivedType(typeof(CountSeats), "count")]
+internal abstract record SeatQuery;
+
+internal sealed record CountSeats : SeatQuery, IReturns<int>;
+
+internal sealed class ImmutableSeats() : StateMachine<ImmutableDictionary<int, Seat>, SeatCommand, SeatQuery>([])
+{
+    public override (ImmutableDictionary<int, Seat> State, object? Result) Apply(ImmutableDictionary<int, Seat> state, SeatCommand command)
+    {
+        var (number, holder) = (Reserve)command;
+        var version = (state.GetValueOrDefault(number)?.Version ?? 0) + 1;
+        return (state.SetItem(number, new Seat(holder, version)), version);
+    }
+
+    public override object? Query(ImmutableDictionary<int, Seat> state, SeatQuery query) => state.Count;
+}
+
+internal sealed class MutableSeats() : StateMachine<Dictionary<int, Seat>, SeatCommand, SeatQuery>([])
+{
+    public override (Dictionary<int, Seat> State, object? Result) Apply(Dictionary<int, Seat> state, SeatCommand command)
+    {
+        var (number, holder) = (Reserve)command;
+        var version = (state.GetValueOrDefault(number)?.Version ?? 0) + 1;
+        state[number] = new Seat(holder, version);
+        return (state, version);
+    }
+
+    public override object? Query(Dictionary<int, Seat> state, SeatQuery query) => state.Count;
+}

@@ -1,0 +1,66 @@
+using System.Diagnostics;
+using System.Formats.Tar;
+
+namespace AkkaRaft.Benchmarks.LargeState;
+
+/// <summary>One version of AkkaRaft, published as a user would publish it. Each program is built when it is first needed.</summary>
+internal sealed class Build(string label, string source, string output)
+{
+    private const string HostProject = "tests/AkkaRaft.Benchmarks.TypedHost";
+
+    public string Label => label;
+
+    /// <summary>The program <c>akkaraft</c>.</summary>
+    public string Node => field ??= Publish("src/AkkaRaft.Node", "node", "AkkaRaft.Node");
+
+    /// <summary>The typed host, with default settings.</summary>
+    public string Host => field ??= Publish(HostProject, "host", "AkkaRaft.Benchmarks.TypedHost");
+
+    /// <summary>The typed host, with the settings that the guide recommends.</summary>
+    public string TunedHost => field ??= Publish(
+        HostProject, "tuned", "AkkaRaft.Benchmarks.TypedHost", "-p:Tuned=true", "-p:PublishReadyToRun=true", "--use-current-runtime");
+
+    public static Build OfCheckout(string folder) => new("this", Repository.Root, Path.Combine(folder, "this"));
+
+    /// <summary>Unpacks a commit of this repository, and adds the host, which older commits lack.</summary>
+    public static Build OfCommit(string commit, string folder)
+    {
+        var output = Directory.CreateDirectory(Path.Combine(folder, commit)).FullName;
+        var source = Path.Combine(output, "source");
+        if (!Directory.Exists(source))
+        {
+            var archive = Path.Combine(output, "source.tar");
+            Run("git", Repository.Root, ["archive", "--output", archive, commit]);
+            TarFile.ExtractToDirectory(archive, Directory.CreateDirectory(source).FullName, overwriteFiles: false);
+            File.Delete(archive);
+        }
+
+        var host = Directory.CreateDirectory(Path.Combine(source, HostProject));
+        foreach (var file in Directory.GetFiles(Path.Combine(Repository.Root, HostProject)))
+        {
+            File.Copy(file, Path.Combine(host.FullName, Path.GetFileName(file)), overwrite: true);
+        }
+
+        return new Build(commit, source, output);
+    }
+
+    /// <summary>Runs a program to its end, and returns its standard output.</summary>
+    public static string Run(string program, string directory, IEnumerable<string> arguments)
+    {
+        var start = new ProcessStartInfo(program, arguments) { WorkingDirectory = directory, RedirectStandardOutput = true };
+        using var process = Process.Start(start) ?? throw new BenchmarkException($"{program} could not be started.");
+        var printed = process.StandardOutput.ReadToEnd();
+        process.WaitForExit();
+        return process.ExitCode == 0
+            ? printed
+            : throw new BenchmarkException($"{program} {string.Join(' ', arguments)} failed with exit code {process.ExitCode}. {printed}");
+    }
+
+    private string Publish(string project, string name, string program, params string[] options)
+    {
+        var folder = Path.Combine(output, name);
+        Console.WriteLine($"Publishing {project} of {label} to {folder} ...");
+        Run("dotnet", source, ["publish", project, "-c", "Release", "-o", folder, "-p:RunAnalyzers=false", .. options]);
+        return Path.Combine(folder, program);
+    }
+}
