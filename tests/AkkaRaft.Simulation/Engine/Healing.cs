@@ -170,7 +170,7 @@ internal sealed class Healing(World world, FaultInjector faults, SimulationRando
         foreach (var server in world.Running)
         {
             server.EndStall();
-            server.HasSlowStores = false;
+            server.SlowStores = 0;
             server.Clock.SetRate(world.Now, 1 - drift + (2 * drift * random.Fraction()));
             if (healed.Contains(server))
             {

@@ -132,6 +132,7 @@ internal sealed class Run
         {
             CommitNoticeDelay = IsSet(60) ? TimeSpan.FromMilliseconds(10) : TimeSpan.Zero,
             SnapshotCatchUpEntries = IsSet(61) ? int.MaxValue : IsSet(62) ? 10 : 0,
+            SnapshotGrowth = IsSet(59) && coreFaults == RaftFault.None ? 0.25 : 0,
             PreVote = common.PreVote ^ (mixed && IsSet(index)),
             SnapshotEntries = haveDifferentSnapshots && IsSet(index + 40) ? 0 : common.SnapshotEntries,
             Priority = hasPriorities ? (int)(differing >> (2 * index) & 3) : 0,
@@ -182,12 +183,15 @@ internal sealed class Run
 
         var batchTime = random.Pick([0, 0, 5 * Duration.Millisecond, 40 * Duration.Millisecond]);
         var hasSlowStores = random.Chance(0.3) || IsOfSnapshots(_settings.CoreFaults);
+
+        // This fault shows only if another leader's entries overtake a snapshot while its last chunk is being stored.
+        var slowStores = _settings.CoreFaults == RaftFault.InstallOverNewerCommit ? 0.5 : 0.05;
         var hasLateTimers = random.Chance(0.2);
         foreach (var server in _world.Servers)
         {
             server.BatchTime = batchTime;
             server.HasLateTimers = hasLateTimers;
-            server.HasSlowStores = hasSlowStores;
+            server.SlowStores = hasSlowStores ? slowStores : 0;
             server.Disk.MeanLatency = random.Between(200 * Duration.Microsecond, 6 * Duration.Millisecond);
             server.MeanSnapshotTime = random.Between(Duration.Millisecond, 60 * Duration.Millisecond);
             server.MeanApplyTime = random.Between(50 * Duration.Microsecond, 3 * Duration.Millisecond);
