@@ -96,11 +96,12 @@ internal sealed record StoreSnapshot(
     private static byte[] ReadBytes(BinaryReader reader)
     {
         var length = reader.Read7BitEncodedInt();
-        byte[] bytes = [];
+        var bytes = GC.AllocateUninitializedArray<byte>(Math.Clamp(length, 0, BufferBytes));
+        reader.BaseStream.ReadExactly(bytes);
         while (bytes.Length < length)
         {
             var filled = bytes.Length;
-            Array.Resize(ref bytes, (int)Math.Min(length, Math.Max(BufferBytes, 2L * filled)));
+            Array.Resize(ref bytes, (int)Math.Min(length, 2L * filled));
             reader.BaseStream.ReadExactly(bytes.AsSpan(filled));
         }
 
