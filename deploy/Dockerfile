@@ -4,10 +4,10 @@
 FROM mcr.microsoft.com/dotnet/sdk:10.0 AS build
 WORKDIR /source
 COPY . .
-RUN dotnet build src/AkkaRaft.Node -c Release
+RUN dotnet publish src/AkkaRaft.Node -o /app
 
 FROM mcr.microsoft.com/dotnet/aspnet:10.0
-COPY --from=build /source/src/AkkaRaft.Node/bin/Release/net10.0 /opt/akkaraft
+COPY --from=build /app /opt/akkaraft
 # The node runs as the image's non-root user and stores its data in /var/lib/akkaraft/data/ID.
 RUN mkdir /var/lib/akkaraft && chown "$APP_UID" /var/lib/akkaraft
 USER $APP_UID
