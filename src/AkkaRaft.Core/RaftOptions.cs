@@ -85,7 +85,7 @@ public sealed record RaftOptions
 
     /// <summary>
     /// Delays a snapshot until the log has grown by this multiple of the last snapshot's size. This limits how often a large state is
-    /// rewritten. While snapshots take more than a tenth of the time, the log may grow twice as much. 0 disables the delay.
+    /// rewritten. It also delays a snapshot until the replay after a start has ended. 0 disables both delays.
     /// </summary>
     public double SnapshotGrowth { get; init; }
 

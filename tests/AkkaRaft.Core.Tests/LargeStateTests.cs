@@ -9,20 +9,15 @@ public class LargeStateTests
 {
     private static readonly RaftOptions Paced = Settings with { SnapshotEntries = 1, SnapshotGrowth = 1, SnapshotCatchUpEntries = 0 };
 
-    [Theory]
-    [InlineData(0, 0, 4)]
-    [InlineData(10, 89, 8)]
-    [InlineData(10, 90, 4)]
-    public void After_a_snapshot_the_server_rests_nine_times_as_long_or_until_the_log_has_grown_twice_as_much(
-        int tookMilliseconds, int restedMilliseconds, int entries)
+    [Fact]
+    public void A_snapshot_waits_until_the_log_has_grown_in_proportion_to_the_last_one()
     {
+        const int entries = 4;
         var scene = Scene.Follower(options: Paced);
         Assert.Single(AppendAndApply(scene).OfType<TakeSnapshot>());
         var entryBytes = scene.Server.EntryAt(I(1))!.SizeBytes;
-        scene.Pass(tookMilliseconds);
-        scene.Step(new SnapshotTaken(scene.Now, Snapshot(1, 1, Members(3), size: 4 * entryBytes)));
+        scene.Step(new SnapshotTaken(scene.Now, Snapshot(1, 1, Members(3), size: entries * entryBytes)));
         scene.DiskCatchesUp();
-        scene.Pass(restedMilliseconds);
 
         for (var entry = 1; entry < entries; entry++)
         {

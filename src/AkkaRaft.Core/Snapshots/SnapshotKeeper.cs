@@ -9,12 +9,6 @@ namespace AkkaRaft.Core.Snapshots;
 /// </summary>
 internal sealed class SnapshotKeeper(ServerState state, IEnumerable<SnapshotMetadata> snapshots)
 {
-    /// <summary>After a snapshot, the server rests for this multiple of the time that it took. Snapshots then run a tenth of the time.</summary>
-    private const int RestFactor = 9;
-
-    /// <summary>The rest ends early at this multiple of the required log growth, because the log takes memory and must be replayed.</summary>
-    private const int MaxGrowthFactor = 2;
-
     /// <summary>The snapshots on disk, oldest first; at most two.</summary>
     private readonly List<SnapshotMetadata> _snapshots = [.. snapshots];
 
@@ -28,8 +22,6 @@ internal sealed class SnapshotKeeper(ServerState state, IEnumerable<SnapshotMeta
     private long _recordSequence;
 
     private TimeSpan _replacementNotBefore;
-    private TimeSpan _requestedAt;
-    private TimeSpan _restsUntil;
 
     /// <summary>The followers' progress; null except on the leader. Compaction keeps the snapshots that followers are installing.</summary>
     public ProgressTracker? Followers { get; set; }
@@ -100,7 +92,6 @@ internal sealed class SnapshotKeeper(ServerState state, IEnumerable<SnapshotMeta
     public void OnTaken(SnapshotMetadata snapshot)
     {
         _isUnderWay = false;
-        _restsUntil = state.Now + (RestFactor * (state.Now - _requestedAt));
         var index = snapshot.LastIncludedIndex;
         state.Require(
             index <= state.Commits.LastApplied || index <= state.Commits.CommitIndex,
@@ -189,15 +180,13 @@ internal sealed class SnapshotKeeper(ServerState state, IEnumerable<SnapshotMeta
             return false;
         }
 
-        var growth = state.Options.SnapshotGrowth * (state.Now < _restsUntil ? MaxGrowthFactor : 1);
-        return state.Log.BytesBetween(last.LastIncludedIndex, applied) >= growth * last.SizeBytes;
+        return state.Log.BytesBetween(last.LastIncludedIndex, applied) >= state.Options.SnapshotGrowth * last.SizeBytes;
     }
 
     private void RequestSnapshot()
     {
         _isUnderWay = true;
         _dropsPending = false;
-        _requestedAt = state.Now;
         _lastAttempt = state.Commits.LastApplied;
         state.Emit(new TakeSnapshot(state.Commits.LastApplied));
     }
