@@ -21,7 +21,6 @@ internal sealed class StoreTable(IReadOnlyList<SystemUnderTest> systems, Figures
     private static readonly Row Start = new("Empty cluster: start to the first write, s", 0.5);
     private static readonly Row StartAtOnce = new("The same with listen-before-forming = 1ms, s");
     private static readonly Row Memory = new("20,000 keys: memory of the leader under load, MB", 1, Reference: EtcdLabel);
-    private static readonly Row Rate = new("20,000 keys: sets/s, 64 clients");
     private static readonly Row Get = new("get, whole process, s", 0.4);
 
     public async Task MeasureAsync(CancellationToken cancellation)
@@ -48,13 +47,14 @@ internal sealed class StoreTable(IReadOnlyList<SystemUnderTest> systems, Figures
         foreach (var system in systems)
         {
             await MeasureMemoryAsync(system, cancellation);
-            await MeasureRestartsAsync(system, cancellation);
         }
+
+        await MeasureRestartsAsync(cancellation);
     }
 
     public void Print() => figures.Print(
         $"akkaraft, three nodes: medians of {repeats}",
-        [Restart, Start, StartAtOnce, Memory, Rate, Get],
+        [Restart, Start, StartAtOnce, Memory, Get],
         [.. systems.Select(system => system.Label)]);
 
     private static async Task<double> SecondsToWriteAsync(BenchmarkCluster cluster, CancellationToken cancellation)
@@ -84,10 +84,13 @@ internal sealed class StoreTable(IReadOnlyList<SystemUnderTest> systems, Figures
             : throw new BenchmarkException($"{cluster.System.Label} printed '{printed}' instead of the value.");
     }
 
-    private static async Task<LoadResult> RunAsync(LoadProcess load, LoadOrder order, CancellationToken cancellation)
+    private static async Task RunAsync(LoadProcess load, LoadOrder order, CancellationToken cancellation)
     {
         var result = await load.RunAsync(order, () => { }, () => { }, cancellation);
-        return result.Errors == 0 ? result : throw new BenchmarkException($"{result.Errors} writes failed: {result.FirstErrors[0]}");
+        if (result.Errors > 0)
+        {
+            throw new BenchmarkException($"{result.Errors} writes failed: {result.FirstErrors[0]}");
+        }
     }
 
     private async Task MeasureEmptyAsync(SystemUnderTest system, CancellationToken cancellation)
@@ -107,26 +110,45 @@ internal sealed class StoreTable(IReadOnlyList<SystemUnderTest> systems, Figures
         await using var load = await LoadProcess.StartAsync(cluster, FewKeys, ValueBytes, cancellation);
         for (var repeat = 0; repeat < repeats; repeat++)
         {
-            var result = await RunAsync(load, new LoadOrder(Workload.Sets, 64, WarmUpSeconds: 0, loadSeconds), cancellation);
+            await RunAsync(load, new LoadOrder(Workload.Sets, 64, WarmUpSeconds: 0, loadSeconds), cancellation);
             var leader = cluster.ProcessIds[await cluster.LeaderAsync(cancellation)];
             figures.Add(Memory, system.Label, ProcessFigures.Of(leader).ResidentBytes / Figures.Megabyte);
-            figures.Add(Rate, system.Label, result.Throughput);
         }
     }
 
-    private async Task MeasureRestartsAsync(SystemUnderTest system, CancellationToken cancellation)
+    /// <summary>The systems take turns, because the speed of a shared machine changes within minutes.</summary>
+    private async Task MeasureRestartsAsync(CancellationToken cancellation)
     {
-        await using var cluster = await BenchmarkCluster.StartAsync(system, new ClusterSettings(), cancellation);
-        await using (var load = await LoadProcess.StartAsync(cluster, ManyKeys, ValueBytes, cancellation))
+        List<BenchmarkCluster> clusters = [];
+        try
         {
-            await RunAsync(load, new LoadOrder(Workload.Fill, 512, WarmUpSeconds: 0, Seconds: 0, ManyKeys), cancellation);
+            foreach (var system in systems)
+            {
+                var cluster = await BenchmarkCluster.StartAsync(system, new ClusterSettings(), cancellation);
+                clusters.Add(cluster);
+                await using var load = await LoadProcess.StartAsync(cluster, ManyKeys, ValueBytes, cancellation);
+                await RunAsync(load, new LoadOrder(Workload.Fill, 512, WarmUpSeconds: 0, Seconds: 0, ManyKeys), cancellation);
+                await KillAsync(cluster);
+            }
+
+            for (var repeat = 0; repeat < repeats; repeat++)
+            {
+                foreach (var cluster in clusters)
+                {
+                    figures.Add(Restart, cluster.System.Label, await SecondsToWriteAsync(cluster, cancellation));
+                    await KillAsync(cluster);
+                }
+            }
+        }
+        finally
+        {
+            foreach (var cluster in clusters)
+            {
+                await cluster.DisposeAsync();
+            }
         }
 
-        for (var repeat = 0; repeat < repeats; repeat++)
-        {
-            await cluster.WaitUntilAppliedAsync(cancellation);
-            await Task.WhenAll(Enumerable.Range(0, ClusterSettings.Nodes).Select(cluster.KillAsync));
-            figures.Add(Restart, system.Label, await SecondsToWriteAsync(cluster, cancellation));
-        }
+        static Task KillAsync(BenchmarkCluster cluster) =>
+            Task.WhenAll(Enumerable.Range(0, ClusterSettings.Nodes).Select(cluster.KillAsync));
     }
 }
