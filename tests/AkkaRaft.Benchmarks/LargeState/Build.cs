@@ -16,7 +16,7 @@ internal sealed class Build(string label, string source, string output)
     /// <summary>The typed host, with default settings.</summary>
     public string Host => field ??= Publish(HostProject, "host", "AkkaRaft.Benchmarks.TypedHost");
 
-    /// <summary>The typed host, with the settings that the guide recommends.</summary>
+    /// <summary>The typed host, with the settings that the guide describes.</summary>
     public string TunedHost => field ??= Publish(
         HostProject, "tuned", "AkkaRaft.Benchmarks.TypedHost", "-p:Tuned=true", "-p:PublishReadyToRun=true", "--use-current-runtime");
 
