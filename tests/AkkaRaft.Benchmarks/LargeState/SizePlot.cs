@@ -39,7 +39,7 @@ internal sealed class SizePlot(string program, Figures figures)
         await cluster.FillAsync(cancellation);
         await cluster.LoadAsync(Callers, WarmUpSeconds, cancellation);
 
-        // Snapshots of a larger state are rarer. Each measurement must be long enough to include one.
+        // Snapshots of a larger state are rarer, so its measurement takes longer.
         var load = await cluster.LoadAsync(Callers, seconds: 15 + (records / 50_000), cancellation);
         var kind = isMutable ? "Dictionary" : "ImmutableDictionary";
         _points.Add(new Point(kind, records, load.Result));

@@ -72,7 +72,7 @@ internal sealed class ServerContext(IActorContext context, RaftSettings settings
 
     /// <summary>
     /// The least time between two digests of the whole state, and between two checks of it: a second for each 2 MiB of the last snapshot.
-    /// Both read about 200 MB per second, so each takes about 1% of a core, whatever the size of the state.
+    /// Their cost grows with the state, so this keeps their share of the CPU time constant.
     /// </summary>
     public TimeSpan StateScanInterval => TimeSpan.FromSeconds((Protocol.Snapshot?.SizeBytes ?? 0) / (2 * 1024 * 1024));
 
