@@ -53,6 +53,12 @@ public sealed record RaftSettings
     /// <summary>The free disk space in bytes below which the server refuses entries; 0 disables the check.</summary>
     public required long MinFreeDiskBytes { get; init; }
 
+    /// <summary>
+    /// Whether a busy process with a large heap starts a background garbage collection every 15 seconds, so that .NET 10 does not fall back
+    /// to a blocking one (<c>keep-background-gc-alive</c>).
+    /// </summary>
+    public bool KeepBackgroundGcAlive { get; init; }
+
     /// <summary>The protocol's settings.</summary>
     public required RaftOptions Protocol { get; init; }
 
@@ -175,6 +181,7 @@ public sealed record RaftSettings
             MaxEventBacklogBytes = reader.Size("akka-raft.max-event-backlog"),
             DiskDirectory = reader.Text("akka-raft.disk-directory"),
             MinFreeDiskBytes = reader.Size("akka-raft.min-free-disk", min: 0, max: 1024 * SettingsReader.TiB),
+            KeepBackgroundGcAlive = reader.Switch("akka-raft.keep-background-gc-alive"),
             Protocol = ReadProtocol(reader),
             JournalPluginId = reader.Text("akka-raft.journal-plugin-id"),
             SnapshotDirectory = reader.Text("akka-raft.snapshot-directory"),

@@ -82,6 +82,7 @@ internal static class NodeHost
         CancellationToken stop)
     {
         // Avoid blocking full garbage collections. With a large state, they take longer than an election timeout.
+        // BackgroundGcKeeper prevents those that this mode does not.
         GCSettings.LatencyMode = GCLatencyMode.SustainedLowLatency;
         await using var dashboard = await NodeObserver.ConnectAsync(config);
         var system = CreateSystem(config, identity);

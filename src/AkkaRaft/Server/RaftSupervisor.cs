@@ -92,6 +92,11 @@ internal sealed class RaftSupervisor : ReceiveActor, IWithTimers
 
         var bareMessages = new BareMessages(settings.ServerId, _logger);
         Receive<object>(BareMessages.IsBare, message => bareMessages.Reject(message, Sender));
+        if (settings.KeepBackgroundGcAlive)
+        {
+            BackgroundGcKeeper.Start();
+        }
+
         if (discovery?.Finder is { } finder)
         {
             Context.ActorOf(finder, "discovery");

@@ -1,0 +1,51 @@
+using AkkaRaft.Server;
+
+namespace AkkaRaft.Tests.Server;
+
+public sealed class BackgroundGcKeeperTests
+{
+    private static readonly GcState AfterCollection = new(
+        Now: TimeSpan.Zero, LastBackgroundCollection: 7, Collections: 7, HeapBytes: 350 << 20, IsConcurrent: true);
+
+    private readonly BackgroundGcKeeper _keeper = new();
+
+    public BackgroundGcKeeperTests() => _keeper.ShouldCollect(AfterCollection);
+
+    [Fact]
+    public void A_busy_process_collects_once_before_the_thread_ends() =>
+        Assert.Equal([15], Enumerable.Range(1, 60).Where(second => _keeper.ShouldCollect(BusyAt(second))));
+
+    [Fact]
+    public void The_wait_begins_again_when_a_collection_has_ended()
+    {
+        var collecting = Enumerable.Range(1, 60)
+            .Where(second => _keeper.ShouldCollect(BusyAt(second) with { LastBackgroundCollection = second < 10 ? 7 : 17 }));
+
+        Assert.Equal([25], collecting);
+    }
+
+    [Fact]
+    public void An_idle_process_does_not_collect() =>
+        Assert.False(_keeper.ShouldCollect(AfterCollection with { Now = TimeSpan.FromSeconds(16) }));
+
+    [Fact]
+    public void Once_the_thread_may_have_ended_no_collection_is_started() => Assert.False(_keeper.ShouldCollect(BusyAt(19)));
+
+    [Fact]
+    public void Before_the_first_background_collection_there_is_no_thread_to_keep()
+    {
+        var keeper = new BackgroundGcKeeper();
+
+        Assert.DoesNotContain(
+            Enumerable.Range(0, 60), second => keeper.ShouldCollect(BusyAt(second) with { LastBackgroundCollection = 0 }));
+    }
+
+    [Fact]
+    public void A_small_heap_is_left_alone() => Assert.False(_keeper.ShouldCollect(BusyAt(16) with { HeapBytes = 10 << 20 }));
+
+    [Fact]
+    public void A_collection_that_would_block_is_not_started() =>
+        Assert.False(_keeper.ShouldCollect(BusyAt(16) with { IsConcurrent = false }));
+
+    private static GcState BusyAt(int second) => AfterCollection with { Now = TimeSpan.FromSeconds(second), Collections = 7 + second };
+}
