@@ -28,6 +28,23 @@ public sealed class StartupProfileTests : IDisposable
         (await RunAsync(cache: profile)).AssertSucceeded();
     }
 
+    [Theory]
+    [InlineData(-30, false)]
+    [InlineData(3600, true)]
+    [InlineData(-3600, true)]
+    public async Task Only_a_profile_that_is_not_recent_is_recorded_again(int ageSeconds, bool isRecorded)
+    {
+        var folder = _cache.CreateSubdirectory("akkaraft");
+        var profile = Path.Combine(folder.FullName, "get.profile");
+        await File.WriteAllTextAsync(profile, "earlier");
+        File.SetLastWriteTimeUtc(profile, DateTime.UtcNow.AddSeconds(-ageSeconds));
+
+        (await RunAsync(_cache.FullName)).AssertSucceeded();
+
+        Assert.Equal(isRecorded && Environment.ProcessorCount > 1, await File.ReadAllTextAsync(profile) != "earlier");
+        Assert.Empty(folder.GetDirectories());
+    }
+
     public void Dispose() => _cache.Delete(recursive: true);
 
     private static Task<CommandLineRun> RunAsync(string cache) =>

@@ -27,6 +27,8 @@ internal sealed class ClusterConnection(ActorSystem system, TlsIdentity? identit
               loglevel = OFF
               stdout-loglevel = OFF
               log-dead-letters = off
+              # A client has no shutdown tasks, and running the empty phases takes time.
+              coordinated-shutdown.run-by-actor-system-terminate = off
               actor {
                 provider = remote
                 serializers.json = "AkkaRaft.Wire.RefusedJsonSerializer, AkkaRaft"

@@ -1,4 +1,5 @@
 using Akka.Actor;
+using Akka.Actor.Internal;
 using Akka.Actor.Setup;
 using Akka.Configuration;
 using AkkaRaft.Hosting.Tls;
@@ -19,6 +20,9 @@ internal static class TlsSetup
             setups = setups.And(tls).And(tls.Certificates);
         }
 
-        return ActorSystem.Create(name, setups);
+        // ActorSystem.Create does the same, but first looks for an App.config that it does not use. That loads the whole XML stack.
+        var system = new ActorSystemImpl(name, whole, setups);
+        system.Start();
+        return system;
     }
 }
