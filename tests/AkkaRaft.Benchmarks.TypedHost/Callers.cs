@@ -3,7 +3,7 @@ using System.Diagnostics;
 namespace AkkaRaft.Benchmarks.TypedHost;
 
 /// <summary>Proposes commands in the host's process. Each caller waits for its result before it proposes again.</summary>
-internal sealed class Callers(RaftClient client)
+internal sealed class Callers(Func<Reserve, Task> propose)
 {
     private const int HolderLength = 100;
 
@@ -69,7 +69,7 @@ internal sealed class Callers(RaftClient client)
     {
         try
         {
-            await client.ProposeAsync(new Reserve(seat, Random.Shared.GetHexString(HolderLength)));
+            await propose(new Reserve(seat, Random.Shared.GetHexString(HolderLength)));
             return true;
         }
         catch (RaftRequestException)

@@ -1,6 +1,5 @@
 // Arguments: immutable|mutable FOLDER NODE PORT1 PORT2 PORT3, where NODE is 1, 2 or 3. The host ends when its standard input does.
 using System.Globalization;
-using System.Text.Json;
 using Akka.Hosting;
 using AkkaRaft;
 using AkkaRaft.Benchmarks.TypedHost;
@@ -12,9 +11,7 @@ using Microsoft.Extensions.Hosting;
 var node = int.Parse(args[2], CultureInfo.InvariantCulture);
 var addresses = args[3..].Select(port => $"127.0.0.1:{port}").ToList();
 
-// Standard output is for the results, so the log goes to standard error.
-await using var results = new StreamWriter(Console.OpenStandardOutput()) { AutoFlush = true };
-Console.SetOut(Console.Error);
+using var desk = new OrderDesk();
 
 var builder = Host.CreateApplicationBuilder();
 builder.Services.AddRaftClient().AddAkka("seats", akka =>
@@ -36,21 +33,15 @@ using var host = builder.Build();
 await host.StartAsync();
 
 var client = host.Services.GetRequiredService<RaftClient>();
-var callers = new Callers(client);
-while (await ReadLineAsync() is { } line)
+var callers = new Callers(reserve => client.ProposeAsync(reserve));
+await desk.ServeAsync(async order => order.Kind switch
 {
-    var order = JsonSerializer.Deserialize<HostOrder>(line)!;
-    var result = order.Kind switch
-    {
-        OrderKind.FirstWrite => await callers.FirstWriteAsync(),
-        OrderKind.Fill => await callers.FillAsync(order.Records, order.Callers),
-        OrderKind.Load => await callers.LoadAsync(order.Records, order.Callers, TimeSpan.FromSeconds(order.Seconds)),
-        OrderKind.Count => new HostResult { Records = await client.QueryAsync(new CountSeats()) },
-        _ => new HostResult { IsLeader = await IsLeaderAsync() },
-    };
-    await results.WriteLineAsync(JsonSerializer.Serialize(result));
-}
-
+    OrderKind.FirstWrite => await callers.FirstWriteAsync(),
+    OrderKind.Fill => await callers.FillAsync(order.Records, order.Callers),
+    OrderKind.Load => await callers.LoadAsync(order.Records, order.Callers, TimeSpan.FromSeconds(order.Seconds)),
+    OrderKind.Count => new HostResult { Records = await client.QueryAsync(new CountSeats()) },
+    _ => new HostResult { IsLeader = await IsLeaderAsync() },
+});
 await host.StopAsync();
 
 void Configure(RaftServerOptions raft)
@@ -65,7 +56,3 @@ async Task<bool> IsLeaderAsync()
     var status = await client.StatusAsync($"akka.tcp://seats@{addresses[node - 1]}");
     return status.Role == RaftRole.Leader;
 }
-
-// Reading blocks its thread, which must not be one of the pool that the host needs.
-static Task<string?> ReadLineAsync() =>
-    Task.Factory.StartNew(Console.ReadLine, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);

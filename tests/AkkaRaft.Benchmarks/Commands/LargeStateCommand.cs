@@ -64,7 +64,9 @@ internal sealed class LargeStateCommand
         var baseline = Build.OfCommit(parsed.GetRequiredValue(_baseline), Path.Combine(folder, "builds"));
         var hosts = HostsOf(parts, current, baseline);
         var typed = hosts.Count == 0 ? null : new TypedTable(hosts, figures, repeats, seconds);
-        var store = etcd is null ? null : new StoreTable(SystemsOf(current, baseline, etcd), figures, repeats, loadSeconds: seconds / 5);
+        var store = etcd is null
+            ? null
+            : new StoreTable(SystemsOf(current, baseline, etcd), current.PrecompiledBareHost, figures, repeats, loadSeconds: seconds / 5);
         var sizes = parts.Contains(Part.Sizes) ? new SizePlot(current.Host, figures) : null;
 
         if (store is not null)
@@ -97,13 +99,14 @@ internal sealed class LargeStateCommand
 
         if (parts.Contains(Part.Tuned))
         {
-            hosts.Add(new HostProgram("tuned", current.TunedHost));
+            hosts.Add(new HostProgram("tuned", current.TunedHost, IsBrief: true));
         }
 
         // The table compares its first column with its second.
         if (hosts.Count > 0)
         {
             hosts.Insert(1, new HostProgram(baseline.Label, baseline.Host));
+            hosts.Add(new HostProgram("no Raft", current.BareHost, IsBrief: true));
         }
 
         return hosts;

@@ -7,6 +7,7 @@ namespace AkkaRaft.Benchmarks.LargeState;
 internal sealed class Build(string label, string source, string output)
 {
     private const string HostProject = "tests/AkkaRaft.Benchmarks.TypedHost";
+    private const string BareProject = "tests/AkkaRaft.Benchmarks.BareHost";
 
     public string Label => label;
 
@@ -19,6 +20,13 @@ internal sealed class Build(string label, string source, string output)
     /// <summary>The typed host, with the settings that the guide describes.</summary>
     public string TunedHost => field ??= Publish(
         HostProject, "tuned", "AkkaRaft.Benchmarks.TypedHost", "-p:Tuned=true", "-p:PublishReadyToRun=true", "--use-current-runtime");
+
+    /// <summary>The typed host's work without Raft, with default settings.</summary>
+    public string BareHost => field ??= Publish(BareProject, "bare", "AkkaRaft.Benchmarks.BareHost");
+
+    /// <summary>The same program, precompiled like <see cref="Node"/>.</summary>
+    public string PrecompiledBareHost => field ??= Publish(
+        BareProject, "bare-precompiled", "AkkaRaft.Benchmarks.BareHost", "-p:PublishReadyToRun=true", "--use-current-runtime");
 
     public static Build OfCheckout(string folder) => new("this", Repository.Root, Path.Combine(folder, "this"));
 

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Akka.Actor;
 using AkkaRaft.Benchmarks.Clusters;
 using AkkaRaft.Benchmarks.Load;
 using AkkaRaft.Benchmarks.Machine;
@@ -6,22 +7,26 @@ using AkkaRaft.Benchmarks.Reports;
 
 namespace AkkaRaft.Benchmarks.LargeState;
 
-/// <summary>Measures how soon <c>akkaraft</c> and etcd start, and how much memory they use.</summary>
-internal sealed class StoreTable(IReadOnlyList<SystemUnderTest> systems, Figures figures, int repeats, double loadSeconds)
+/// <summary>Measures how soon <c>akkaraft</c> and etcd start, and how much memory they use. Indented rows are lower bounds.</summary>
+internal sealed class StoreTable(IReadOnlyList<SystemUnderTest> systems, string bareHost, Figures figures, int repeats, double loadSeconds)
 {
     public const string EtcdLabel = "etcd";
 
     private const int ManyKeys = 1_000_000;
     private const int FewKeys = 20_000;
     private const int ValueBytes = 256;
-    private const int GetsPerRepeat = 5;
+    private const int GetsPerRepeat = 9;
     private const string Key = "first";
 
     private static readonly Row Restart = new("1,000,000 keys: kill -9 of all to the next write, s", 0.5, Reference: EtcdLabel);
+    private static readonly Row RestartEmpty = new("  the same with one key, s");
+    private static readonly Row ReadSnapshot = new("  three programs only read and hash the snapshot, s");
     private static readonly Row Start = new("Empty cluster: start to the first write, s", 0.5);
-    private static readonly Row StartAtOnce = new("The same with listen-before-forming = 1ms, s");
+    private static readonly Row StartAtOnce = new("  the same with listen-before-forming = 1ms, s");
     private static readonly Row Memory = new("20,000 keys: memory of the leader under load, MB", 1, Reference: EtcdLabel);
+    private static readonly Row IdleMemory = new("  an idle node with one key, MB");
     private static readonly Row Get = new("get, whole process, s", 0.4);
+    private static readonly Row Ping = new("  a program that only waits for a remote actor's reply, s");
 
     public async Task MeasureAsync(CancellationToken cancellation)
     {
@@ -34,11 +39,7 @@ internal sealed class StoreTable(IReadOnlyList<SystemUnderTest> systems, Figures
 
         for (var repeat = 0; repeat < repeats; repeat++)
         {
-            foreach (var system in systems)
-            {
-                await MeasureEmptyAsync(system, cancellation);
-            }
-
+            await WithClustersAsync(clusters => MeasureEmptyAsync(clusters, cancellation));
             var settings = new ClusterSettings { Hocon = "akka-raft.listen-before-forming = 1ms" };
             await using var cluster = BenchmarkCluster.Create(systems[0], settings);
             figures.Add(StartAtOnce, systems[0].Label, await SecondsToWriteAsync(cluster, cancellation));
@@ -49,12 +50,12 @@ internal sealed class StoreTable(IReadOnlyList<SystemUnderTest> systems, Figures
             await MeasureMemoryAsync(system, cancellation);
         }
 
-        await MeasureRestartsAsync(cancellation);
+        await WithClustersAsync(clusters => MeasureRestartsAsync(clusters, cancellation));
     }
 
     public void Print() => figures.Print(
         $"akkaraft, three nodes: medians of {repeats}",
-        [Restart, Start, StartAtOnce, Memory, Get],
+        [Restart, RestartEmpty, ReadSnapshot, Start, StartAtOnce, Memory, IdleMemory, Get, Ping],
         [.. systems.Select(system => system.Label)]);
 
     private static async Task<double> SecondsToWriteAsync(BenchmarkCluster cluster, CancellationToken cancellation)
@@ -93,14 +94,72 @@ internal sealed class StoreTable(IReadOnlyList<SystemUnderTest> systems, Figures
         }
     }
 
-    private async Task MeasureEmptyAsync(SystemUnderTest system, CancellationToken cancellation)
-    {
-        await using var cluster = BenchmarkCluster.Create(system, new ClusterSettings());
-        figures.Add(Start, system.Label, await SecondsToWriteAsync(cluster, cancellation));
+    private static Task KillAsync(BenchmarkCluster cluster) =>
+        Task.WhenAll(Enumerable.Range(0, ClusterSettings.Nodes).Select(cluster.KillAsync));
 
-        // New nodes go on compiling for a few seconds, which would slow the command down.
-        await Task.Delay(TimeSpan.FromSeconds(3), cancellation);
-        figures.Add(Get, system.Label, Statistics.Median(Enumerable.Range(0, GetsPerRepeat).Select(_ => SecondsToGet(cluster))));
+    /// <summary>Creates a cluster of each system. They take turns, because the speed of a shared machine changes within minutes.</summary>
+    private async Task WithClustersAsync(Func<List<BenchmarkCluster>, Task> measure)
+    {
+        var clusters = systems.Select(system => BenchmarkCluster.Create(system, new ClusterSettings())).ToList();
+        try
+        {
+            await measure(clusters);
+        }
+        finally
+        {
+            foreach (var cluster in clusters)
+            {
+                await cluster.DisposeAsync();
+            }
+        }
+    }
+
+    private async Task MeasureEmptyAsync(List<BenchmarkCluster> clusters, CancellationToken cancellation)
+    {
+        foreach (var cluster in clusters)
+        {
+            figures.Add(Start, cluster.System.Label, await SecondsToWriteAsync(cluster, cancellation));
+            await KillAsync(cluster);
+        }
+
+        foreach (var cluster in clusters)
+        {
+            figures.Add(RestartEmpty, cluster.System.Label, await SecondsToWriteAsync(cluster, cancellation));
+
+            // New nodes go on compiling for a few seconds, which would slow down the next measurement.
+            await Task.Delay(TimeSpan.FromSeconds(3), cancellation);
+            figures.Add(IdleMemory, cluster.System.Label, ProcessFigures.Of(cluster.ProcessIds[0]).ResidentBytes / Figures.Megabyte);
+        }
+
+        var turns = Enumerable.Range(0, GetsPerRepeat)
+            .Select(_ => (Gets: clusters.ConvertAll(SecondsToGet), Ping: SecondsToPing(clusters[0])))
+            .ToList();
+        foreach (var (column, cluster) in clusters.Index())
+        {
+            figures.Add(Get, cluster.System.Label, Statistics.Median(turns.Select(turn => turn.Gets[column])));
+        }
+
+        figures.Add(Ping, systems[0].Label, Statistics.Median(turns.Select(turn => turn.Ping)));
+    }
+
+    private double SecondsToPing(BenchmarkCluster cluster)
+    {
+        var watch = Stopwatch.StartNew();
+        Build.Run(bareHost, cluster.Folder, ["ping", $"{ActorPath.Parse(cluster.Contacts[0]).Address}/user/raft"]);
+        return watch.Elapsed.TotalSeconds;
+    }
+
+    private double SecondsToReadSnapshot(BenchmarkCluster cluster)
+    {
+        var snapshot = new DirectoryInfo(cluster.Folder).GetFiles("*.snapshot", SearchOption.AllDirectories).MaxBy(file => file.Length)
+            ?? throw new BenchmarkException($"{cluster.System.Label} has taken no snapshot.");
+        var watch = Stopwatch.StartNew();
+        var readers = Enumerable.Range(0, ClusterSettings.Nodes)
+            .Select(_ => Task.Factory.StartNew(Read, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default));
+        Task.WaitAll(readers);
+        return watch.Elapsed.TotalSeconds;
+
+        void Read() => Build.Run(bareHost, cluster.Folder, ["read", snapshot.FullName, $"{ManyKeys}"]);
     }
 
     /// <summary>The repeats follow each other in one cluster, so the median is the memory after more than one period of load.</summary>
@@ -116,39 +175,25 @@ internal sealed class StoreTable(IReadOnlyList<SystemUnderTest> systems, Figures
         }
     }
 
-    /// <summary>The systems take turns, because the speed of a shared machine changes within minutes.</summary>
-    private async Task MeasureRestartsAsync(CancellationToken cancellation)
+    private async Task MeasureRestartsAsync(List<BenchmarkCluster> clusters, CancellationToken cancellation)
     {
-        List<BenchmarkCluster> clusters = [];
-        try
+        foreach (var cluster in clusters)
         {
-            foreach (var system in systems)
-            {
-                var cluster = await BenchmarkCluster.StartAsync(system, new ClusterSettings(), cancellation);
-                clusters.Add(cluster);
-                await using var load = await LoadProcess.StartAsync(cluster, ManyKeys, ValueBytes, cancellation);
-                await RunAsync(load, new LoadOrder(Workload.Fill, 512, WarmUpSeconds: 0, Seconds: 0, ManyKeys), cancellation);
-                await KillAsync(cluster);
-            }
-
-            for (var repeat = 0; repeat < repeats; repeat++)
-            {
-                foreach (var cluster in clusters)
-                {
-                    figures.Add(Restart, cluster.System.Label, await SecondsToWriteAsync(cluster, cancellation));
-                    await KillAsync(cluster);
-                }
-            }
+            await SecondsToWriteAsync(cluster, cancellation);
+            await using var load = await LoadProcess.StartAsync(cluster, ManyKeys, ValueBytes, cancellation);
+            await RunAsync(load, new LoadOrder(Workload.Fill, 512, WarmUpSeconds: 0, Seconds: 0, ManyKeys), cancellation);
+            await KillAsync(cluster);
         }
-        finally
+
+        for (var repeat = 0; repeat < repeats; repeat++)
         {
             foreach (var cluster in clusters)
             {
-                await cluster.DisposeAsync();
+                figures.Add(Restart, cluster.System.Label, await SecondsToWriteAsync(cluster, cancellation));
+                await KillAsync(cluster);
             }
-        }
 
-        static Task KillAsync(BenchmarkCluster cluster) =>
-            Task.WhenAll(Enumerable.Range(0, ClusterSettings.Nodes).Select(cluster.KillAsync));
+            figures.Add(ReadSnapshot, systems[0].Label, SecondsToReadSnapshot(clusters[0]));
+        }
     }
 }

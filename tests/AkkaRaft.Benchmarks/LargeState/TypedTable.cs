@@ -1,6 +1,7 @@
 namespace AkkaRaft.Benchmarks.LargeState;
 
-internal sealed record HostProgram(string Label, string Path);
+/// <summary>A column of the table. If it <c>IsBrief</c>, it has no target, and its long load takes only a third of the time.</summary>
+internal sealed record HostProgram(string Label, string Path, bool IsBrief = false);
 
 /// <summary>Measures the typed host with a small and with a large state. The programs take turns, so that they share the noise.</summary>
 internal sealed class TypedTable(IReadOnlyList<HostProgram> programs, Figures figures, int repeats, double longSeconds)
@@ -11,7 +12,11 @@ internal sealed class TypedTable(IReadOnlyList<HostProgram> programs, Figures fi
 
     /// <summary>The JIT needs about this long to optimize the path of a command.</summary>
     private const double WarmUpSeconds = 15;
-    private const double ShortSeconds = 5;
+    private const double CatchUpSeconds = 5;
+
+    /// <summary>The speed of a shared machine changes within seconds, so a small state is loaded in many short turns.</summary>
+    private const double TurnSeconds = 1.5;
+    private const int Turns = 4;
 
     private static readonly int[] CallerCounts = [1, 64, 256];
     private static readonly Row Rate = new("1,000,000 records: commands/s, 64 callers", 2, IsHigherBetter: true);
@@ -26,22 +31,34 @@ internal sealed class TypedTable(IReadOnlyList<HostProgram> programs, Figures fi
     {
         for (var repeat = 0; repeat < repeats; repeat++)
         {
-            foreach (var program in programs)
-            {
-                await MeasureSmallAsync(program, cancellation);
-            }
+            await WithClustersAsync(SmallRecords, clusters => MeasureSmallAsync(clusters, cancellation));
         }
 
-        var clusters = programs.Select(program => new HostCluster(program.Path, LargeRecords)).ToList();
-        try
+        await WithClustersAsync(LargeRecords, async clusters =>
         {
             for (var repeat = 0; repeat < repeats; repeat++)
             {
                 foreach (var (program, cluster) in programs.Zip(clusters))
                 {
-                    await MeasureLargeAsync(program.Label, cluster, isEmpty: repeat == 0, cancellation);
+                    await MeasureLargeAsync(program, cluster, isEmpty: repeat == 0, cancellation);
                 }
             }
+        });
+    }
+
+    public void Print() => figures.Print(
+        $"Typed host, three processes: medians of {repeats}, with {longSeconds} s of load on the large state",
+        [.. CallerCounts.Select(SmallRate), Rate, Longest, Restart, Memory, Cpu, Allocated, Failures],
+        [.. programs.Select(program => program.Label)]);
+
+    private static Row SmallRate(int callers) => new($"20,000 records: commands/s, callers: {callers}", 1.5, IsHigherBetter: true);
+
+    private async Task WithClustersAsync(int records, Func<List<HostCluster>, Task> measure)
+    {
+        var clusters = programs.Select(program => new HostCluster(program.Path, records)).ToList();
+        try
+        {
+            await measure(clusters);
         }
         finally
         {
@@ -52,28 +69,37 @@ internal sealed class TypedTable(IReadOnlyList<HostProgram> programs, Figures fi
         }
     }
 
-    public void Print() => figures.Print(
-        $"Typed host, three processes: medians of {repeats}, with {longSeconds} s of load on the large state",
-        [.. CallerCounts.Select(SmallRate), Rate, Longest, Restart, Memory, Cpu, Allocated, Failures],
-        [.. programs.Select(program => program.Label)]);
-
-    private static Row SmallRate(int callers) => new($"20,000 records: commands/s, callers: {callers}", 1.5, IsHigherBetter: true);
-
-    private async Task MeasureSmallAsync(HostProgram program, CancellationToken cancellation)
+    private async Task MeasureSmallAsync(List<HostCluster> clusters, CancellationToken cancellation)
     {
-        await using var cluster = new HostCluster(program.Path, SmallRecords);
-        await cluster.StartAsync(cancellation);
-        await cluster.FillAsync(cancellation);
-        await cluster.LoadAsync(Callers, WarmUpSeconds, cancellation);
+        foreach (var cluster in clusters)
+        {
+            await cluster.StartAsync(cancellation);
+            await cluster.FillAsync(cancellation);
+            await cluster.LoadAsync(Callers, WarmUpSeconds, cancellation);
+            await cluster.LoadAsync(callers: 1, 2 * TurnSeconds, cancellation);
+        }
+
         foreach (var callers in CallerCounts)
         {
-            var load = await cluster.LoadAsync(callers, ShortSeconds, cancellation);
-            figures.Add(SmallRate(callers), program.Label, load.Result.CommandsPerSecond);
+            var rates = new double[clusters.Count];
+            for (var turn = 0; turn < Turns; turn++)
+            {
+                for (var column = 0; column < clusters.Count; column++)
+                {
+                    var load = await clusters[column].LoadAsync(callers, TurnSeconds, cancellation);
+                    rates[column] += load.Result.CommandsPerSecond / Turns;
+                }
+            }
+
+            foreach (var (program, rate) in programs.Zip(rates))
+            {
+                figures.Add(SmallRate(callers), program.Label, rate);
+            }
         }
     }
 
     /// <summary>Leaves the cluster killed. The next repeat continues with its data.</summary>
-    private async Task MeasureLargeAsync(string label, HostCluster cluster, bool isEmpty, CancellationToken cancellation)
+    private async Task MeasureLargeAsync(HostProgram program, HostCluster cluster, bool isEmpty, CancellationToken cancellation)
     {
         await cluster.StartAsync(cancellation);
         if (isEmpty)
@@ -82,8 +108,9 @@ internal sealed class TypedTable(IReadOnlyList<HostProgram> programs, Figures fi
         }
 
         // The first write needs only the leader. Let the followers finish their restore too.
-        await cluster.LoadAsync(Callers, ShortSeconds, cancellation);
-        var load = await cluster.LoadAsync(Callers, longSeconds, cancellation);
+        await cluster.LoadAsync(Callers, CatchUpSeconds, cancellation);
+        var load = await cluster.LoadAsync(Callers, program.IsBrief ? longSeconds / 3 : longSeconds, cancellation);
+        var label = program.Label;
         figures.Add(Rate, label, load.Result.CommandsPerSecond);
         figures.Add(Longest, label, load.Result.LongestMilliseconds);
         figures.Add(Memory, label, load.LeaderBytes / Figures.Megabyte);
