@@ -72,6 +72,19 @@ public sealed class AbsentMemberTests
     }
 
     [Fact]
+    public async Task Form_waits_for_a_node_that_does_not_answer_at_first()
+    {
+        await using var cluster = TestCluster.Prepare(new TestClusterOptions());
+        cluster.StartNode(1);
+        var patient = RunAsync(cluster, "form", "--without", "node3");
+        Assert.Equal(1, (await CommandLineRun.RunAsync("status", "--contact", cluster.Contacts[0])).ExitCode);
+
+        cluster.StartNode(0);
+
+        Assert.Contains("was formed without node3", await patient);
+    }
+
+    [Fact]
     public async Task A_membership_change_that_cannot_commit_ends_in_doubt_at_the_timeout()
     {
         // The leader must outlast the client's timeout without a quorum.

@@ -60,14 +60,12 @@ internal static class AdministrationCommands
     {
         var client = call.Client;
         using var deadline = new CancellationTokenSource(call.Timeout);
-        var reports = await StatusReport.AskAllAsync(client, call.Contacts, deadline.Token);
-        if (reports.FirstOrDefault(report => report.Status is { History: not 0 })?.Status is { } formed)
+        var waiting = await call.NewView().FounderAsync();
+        if (waiting.Status is { History: not 0 } formed)
         {
             throw new NodeException($"{formed.Server} already belongs to a cluster. Nothing was changed.", ExitCodes.Failure);
         }
 
-        var waiting = reports.FirstOrDefault(report => report.Status is { Formation: not null })
-            ?? throw reports.Failure($"No node is waiting to form a cluster; tried {string.Join(", ", call.Contacts)}.");
         try
         {
             ServerId[] absent = [.. without.Select(name => new ServerId(name))];
