@@ -7,12 +7,12 @@ namespace AkkaRaft.Server;
 /// </summary>
 /// <remarks>
 /// The workstation collector ends that thread after 20 s without a full collection. The next collection starts a new thread, but does not
-/// wait for it, and often runs as a blocking collection instead. With a heap of 350 MB, that stops the server for longer than an election
+/// wait for it, and may run as a blocking collection instead. With a heap of 350 MB, that stops the server for longer than an election
 /// timeout. No latency mode prevents it. .NET 11 has a fix (dotnet/runtime#119383).
 /// </remarks>
 internal sealed class BackgroundGcKeeper
 {
-    /// <summary>A blocking collection of a smaller heap takes about a tenth of the default election timeout, or less.</summary>
+    /// <summary>A smaller heap is left alone, because the pause grows with the heap: about 4 ms for each megabyte.</summary>
     private const long LargeHeapBytes = 64 << 20;
 
     /// <summary>The checks are a second apart, and may be late. This leaves them time before the thread ends.</summary>
