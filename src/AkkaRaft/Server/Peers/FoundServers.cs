@@ -8,13 +8,6 @@ namespace AkkaRaft.Server.Peers;
 internal sealed record FoundServers(ImmutableSortedDictionary<ServerId, FoundServer> Servers)
 {
     /// <summary>
-    /// Returns a server's address, preferring the discovered one to the one in the log. If all nodes have moved, they must find each other
-    /// before they can commit their new addresses.
-    /// </summary>
-    public string? AddressOf(ServerId id, string? logged) =>
-        Servers.TryGetValue(id, out var found) && (found.IsPresent || logged is null) ? found.Address : logged;
-
-    /// <summary>
     /// Returns the next change that brings the membership in line with discovery, or null. It never removes a member. <c>turn</c> selects
     /// among the possible changes in rotation, so that a rejected change does not block the others.
     /// </summary>

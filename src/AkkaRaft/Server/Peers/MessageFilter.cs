@@ -21,11 +21,22 @@ internal sealed class MessageFilter(RaftSettings settings, ServerContext server,
                 + $" this server supports up to version {ProtocolVersion.Current}; upgrade it");
         }
 
-        return Accepts(WhyDropped(received.ClusterId, message.From, message.To, sender, mayBeStranger));
+        if (!Accepts(WhyDropped(received.ClusterId, message.From, message.To, mayBeStranger)))
+        {
+            return false;
+        }
+
+        // A majority has elected the sender of these messages, so it is no impostor.
+        if (message is AppendEntries or InstallSnapshot && message.Term >= server.CurrentTerm)
+        {
+            directory.NoteLeader(message.From, sender);
+        }
+
+        return directory.IsAt(message.From, sender) || Accepts($"that claims to be from {message.From} but came from {sender.Path}");
     }
 
     public bool Accepts(Forwarding forwarding) => Accepts(
-        WhyDropped(forwarding.ClusterId, forwarding.From, forwarding.To, sender: null, mayBeStranger: false));
+        WhyDropped(forwarding.ClusterId, forwarding.From, forwarding.To, mayBeStranger: false));
 
     private bool Accepts(string? whyDropped)
     {
@@ -44,12 +55,19 @@ internal sealed class MessageFilter(RaftSettings settings, ServerContext server,
         return false;
     }
 
-    private string? WhyDropped(string clusterId, ServerId from, ServerId to, IActorRef? sender, bool mayBeStranger) => sender switch
+    private string? WhyDropped(string clusterId, ServerId from, ServerId to, bool mayBeStranger)
     {
-        _ when clusterId != settings.ClusterId => $"from cluster '{clusterId}'",
-        _ when to != settings.ServerId => $"for {to}",
-        _ when to == from || !(mayBeStranger || server.Configuration.IsMember(from)) => $"from {from}, which is not a peer",
-        not null when !directory.IsAt(from, sender) => $"that claims to be from {from} but came from {sender.Path}",
-        _ => null,
-    };
+        if (clusterId != settings.ClusterId)
+        {
+            return $"from cluster '{clusterId}'";
+        }
+
+        if (to != settings.ServerId)
+        {
+            return $"for {to}";
+        }
+
+        var isPeer = from != to && (mayBeStranger || server.Configuration.IsMember(from));
+        return isPeer ? null : $"from {from}, which is not a peer";
+    }
 }

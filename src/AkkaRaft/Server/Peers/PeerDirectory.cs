@@ -25,6 +25,7 @@ internal sealed class PeerDirectory(IActorContext context, RaftSettings settings
     private const int MaxStrangers = 64;
 
     private readonly Dictionary<ServerId, Peer> _peers = [];
+    private readonly AddressChoice _addresses = new();
     private readonly Associations _associations = Associations.Of(context.System, settings.LiftQuarantine);
     private ClusterConfiguration? _known;
     private FoundServers? _found;
@@ -37,7 +38,7 @@ internal sealed class PeerDirectory(IActorContext context, RaftSettings settings
         var logged = LoggedAddressOf(id);
         if (discovery is not null)
         {
-            return discovery.Found.AddressOf(id, logged);
+            return _addresses.AddressOf(id, discovery.Found, logged);
         }
 
         return settings.UseConfiguredAddresses ? ConfiguredAddressOf(id) ?? logged : logged ?? ConfiguredAddressOf(id);
@@ -91,8 +92,29 @@ internal sealed class PeerDirectory(IActorContext context, RaftSettings settings
 
     public bool IsUnheard(ServerId id) => _peers.TryGetValue(id, out var peer) && peer.Watch.IsUnheard;
 
-    public bool IsAt(ServerId id, IActorRef sender) =>
-        PeerOf(id)?.Address is not { HasGlobalScope: true } address || address == sender.Path.Address || !server.Configuration.IsMember(id);
+    /// <summary>Whether a message from this sender may be that server's. Only the address of a member is checked.</summary>
+    public bool IsAt(ServerId id, IActorRef sender)
+    {
+        if (PeerOf(id) is not { Address.HasGlobalScope: true } peer || !server.Configuration.IsMember(id))
+        {
+            return true;
+        }
+
+        var address = sender.Path.Address;
+        return address == peer.Address || address == peer.LeadsFrom;
+    }
+
+    /// <summary>
+    /// Accepts a leader at another address than the known one. It may have moved while this server was down, and only its
+    /// entries can say so.
+    /// </summary>
+    public void NoteLeader(ServerId id, IActorRef sender)
+    {
+        if (PeerOf(id) is { } peer)
+        {
+            peer.LeadsFrom = sender.Path.Address;
+        }
+    }
 
     public bool IsOn(ServerId id, Address node) => PeerOf(id)?.Address == node;
 
@@ -174,6 +196,9 @@ internal sealed class PeerDirectory(IActorContext context, RaftSettings settings
         public string? Where => where;
 
         public Address? Address => path?.Address;
+
+        /// <summary>The address from which the peer last spoke as the leader.</summary>
+        public Address? LeadsFrom { get; set; }
 
         public ContactGapWatch Watch { get; } = new(patience);
 

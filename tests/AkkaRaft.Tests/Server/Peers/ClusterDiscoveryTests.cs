@@ -55,11 +55,7 @@ public sealed class ClusterDiscoveryTests
         await cluster.StopAsync(1, 3);
         cluster.StartNode(3);
         await cluster.Client.SetAsync("with the votes of", "node2 and node3");
-        var port = RemoteCluster.FreePorts(1)[0];
-        cluster.StartNode(1, $$"""
-            akka.remote.dot-netty.tcp.port = {{port}}
-            akka-raft { discovery = static, members = [{ id = node1, address = "akka.tcp://app@127.0.0.1:{{port}}" }] }
-            """);
+        StartWithoutDiscovery(cluster);
         await cluster.AwaitStatusAsync(
             1, "where node3 is", status => status.Members.Any(member => member.Id.Value == "node3" && member.Address == cluster.AddressOf(3)));
 
@@ -71,6 +67,26 @@ public sealed class ClusterDiscoveryTests
         await cluster.AwaitStatusAsync(
             1, "who votes", status => status.Members.Count == 3 && status.Members.All(member => member.Id.Value != "node4"));
         await cluster.AwaitStatusAsync(4, "that it does not lead", status => status.Role != RaftRole.Leader);
+    }
+
+    [Fact]
+    public async Task A_server_follows_a_leader_that_moved_while_it_was_down()
+    {
+        await using var cluster = new DiscoveryCluster();
+        cluster.StartNodes(1, 2, 3);
+        var node3 = new ServerId("node3");
+        var client = cluster.Client.RaftClient;
+        await cluster.Client.SetAsync("before", "the move");
+        await AwaitLoggedAddressesAsync(cluster);
+        await cluster.StopAsync(1, 3);
+        cluster.StartNode(3);
+        await cluster.Client.SetAsync("after", "the move");
+        await AkkaClusterSystems.EventuallyAsync(
+            "node3 to lead", async () => await Record.ExceptionAsync(() => client.TransferLeadershipAsync(node3)) is null);
+
+        StartWithoutDiscovery(cluster);
+
+        await cluster.AwaitStatusAsync(1, "that it follows", status => status.Leader == node3 && status.LastApplied > LogIndex.Zero);
     }
 
     [Fact]
@@ -98,6 +114,24 @@ public sealed class ClusterDiscoveryTests
         await cluster.AwaitStatusAsync(1, "who votes", HasFourVoters);
 
         static bool HasFourVoters(RaftStatus status) => status.Members.Count == 4 && status.Learners.Count == 0;
+    }
+
+    /// <summary>Starts node1 with its own address only, so that it depends on its log for the others.</summary>
+    private static void StartWithoutDiscovery(DiscoveryCluster cluster)
+    {
+        var port = RemoteCluster.FreePorts(1)[0];
+        cluster.StartNode(1, $$"""
+            akka.remote.dot-netty.tcp.port = {{port}}
+            akka-raft { discovery = static, members = [{ id = node1, address = "akka.tcp://app@127.0.0.1:{{port}}" }] }
+            """);
+    }
+
+    /// <summary>Waits until node1 has the addresses of all members on its disk.</summary>
+    private static async Task AwaitLoggedAddressesAsync(DiscoveryCluster cluster)
+    {
+        await AkkaClusterSystems.EventuallyAsync(
+            "the addresses to be in the log", async () => (await cluster.ConfigurationOfAsync(1)).Addresses.Count == 3);
+        await cluster.AwaitStatusAsync(1, "that it has written them", status => status.PendingWrites == 0);
     }
 
     private static async Task AssertNobodyIsFoundAsync(ActorSystem system)

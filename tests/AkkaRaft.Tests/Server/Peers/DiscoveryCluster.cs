@@ -1,5 +1,7 @@
 using Akka.Actor;
+using AkkaRaft.Core.Membership;
 using AkkaRaft.KeyValue;
+using AkkaRaft.Server.Protocol;
 using AkkaRaft.Tests.Coordination;
 using AkkaCluster = Akka.Cluster.Cluster;
 
@@ -87,6 +89,10 @@ internal sealed class DiscoveryCluster : IAsyncDisposable
             () => $"node{node} to say {what}; it says {last} with {string.Join(", ", last!.Members)}",
             async () => condition(last = await Client.RaftClient.StatusAsync(AddressOf(node))));
     }
+
+    /// <summary>Returns the latest configuration in a server's log.</summary>
+    public Task<ClusterConfiguration> ConfigurationOfAsync(int node) => _nodes[node].ActorSelection("/user/raft/server")
+        .Ask<ClusterConfiguration>(new ReadCore(core => core.Configuration), TimeSpan.FromSeconds(60));
 
     public async ValueTask DisposeAsync()
     {

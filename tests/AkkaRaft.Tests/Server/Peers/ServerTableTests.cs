@@ -17,6 +17,8 @@ public sealed class ServerTableTests
     private readonly ServerTable _table = new(
         new RaftMember(new ServerId("node1"), "akka.tcp://app@10.0.0.9:5001"), "kv", TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(3));
 
+    private readonly AddressChoice _addresses = new();
+
     private FoundServer? Found => _table.Found.Servers.GetValueOrDefault(Other);
 
     [Fact]
@@ -47,16 +49,19 @@ public sealed class ServerTableTests
     }
 
     [Fact]
-    public void The_logs_address_counts_for_a_server_whose_node_has_left_and_only_for_that()
+    public void The_address_of_a_node_that_has_left_counts_until_the_log_has_a_newer_one()
     {
+        const string older = "akka.tcp://app@10.0.0.3:5001";
+        const string newer = "akka.tcp://app@10.0.0.4:5001";
         _table.Update([First]);
         Answer(First, 0);
-        Assert.Equal($"{First.Address}", AddressOf(logged: "akka.tcp://app@10.0.0.3:5001"));
+        Assert.Equal($"{First.Address}", AddressOf(logged: older));
 
         _table.Update([]);
 
-        Assert.Equal("akka.tcp://app@10.0.0.3:5001", AddressOf(logged: "akka.tcp://app@10.0.0.3:5001"));
+        Assert.Equal($"{First.Address}", AddressOf(logged: older));
         Assert.Equal($"{First.Address}", AddressOf(logged: null));
+        Assert.Equal(newer, AddressOf(logged: newer));
     }
 
     [Fact]
@@ -105,5 +110,5 @@ public sealed class ServerTableTests
     private void Answer(ServerNode node, double seconds) => _table.OnAnswer(
         node.Address, new() { ClusterId = "kv", Server = Other }, $"{node.Address}", TimeSpan.FromSeconds(seconds));
 
-    private string? AddressOf(string? logged) => _table.Found.AddressOf(Other, logged);
+    private string? AddressOf(string? logged) => _addresses.AddressOf(Other, _table.Found, logged);
 }

@@ -1,0 +1,30 @@
+using AkkaRaft.Core;
+
+namespace AkkaRaft.Server.Peers;
+
+/// <summary>Chooses between the address that discovery found for a server and the one in the log. The newer one wins.</summary>
+internal sealed class AddressChoice
+{
+    /// <summary>What the log said while discovery still saw each server's node.</summary>
+    private readonly Dictionary<ServerId, string?> _outdated = [];
+
+    public string? AddressOf(ServerId id, FoundServers servers, string? logged)
+    {
+        if (!servers.Servers.TryGetValue(id, out var found))
+        {
+            _outdated.Remove(id);
+            return logged;
+        }
+
+        // If all nodes have moved, they must find each other before they can commit their new addresses.
+        if (found.IsPresent)
+        {
+            _outdated[id] = logged;
+            return found.Address;
+        }
+
+        // A server may still run on a node that Akka.Cluster has forgotten, and a downed node forgets all others.
+        var logIsOlder = logged is null || _outdated.GetValueOrDefault(id) == logged;
+        return logIsOlder ? found.Address : logged;
+    }
+}
