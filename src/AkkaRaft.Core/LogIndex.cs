@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization;
+
 namespace AkkaRaft.Core;
 
 /// <summary>A position in the log. The first entry has index 1; 0 is the position before it (Raft paper, figure 2).</summary>
@@ -7,9 +9,11 @@ public readonly record struct LogIndex(long Value) : IComparable<LogIndex>
     public static readonly LogIndex Zero = new(0);
 
     /// <summary>The following position.</summary>
+    [JsonIgnore]
     public LogIndex Next => new(Value + 1);
 
     /// <summary>The preceding position.</summary>
+    [JsonIgnore]
     public LogIndex Previous => new(Value - 1);
 
     /// <summary>The larger of two positions.</summary>

@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization;
+
 namespace AkkaRaft.Core;
 
 /// <summary>A logical clock that increases with each election (Raft paper, section 5.1). The first election is in term 1.</summary>
@@ -7,6 +9,7 @@ public readonly record struct Term(long Value) : IComparable<Term>
     public static readonly Term Zero = new(0);
 
     /// <summary>The following term.</summary>
+    [JsonIgnore]
     public Term Next => new(Value + 1);
 
     /// <inheritdoc />
