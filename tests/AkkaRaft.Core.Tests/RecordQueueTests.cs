@@ -33,7 +33,14 @@ public sealed class RecordQueueTests
     [Fact]
     public void Removing_past_the_end_skips_numbers_and_reuses_memory()
     {
-        var queue = new RecordQueue(5);
+        var queue = new RecordQueue(0);
+
+        // The first chunks are smaller, and are not reused.
+        for (var chunk = 0; chunk < 5; chunk++)
+        {
+            queue.Append(20_000);
+        }
+
         var removed = queue.Append(10);
         queue.RemoveBefore(9);
         Assert.True(queue.Append(7).Overlaps(removed));

@@ -17,6 +17,9 @@ internal sealed class RecordQueue(long first)
     private readonly List<Chunk> _chunks = [];
     private int _lastOffset;
 
+    /// <summary>The size of the next chunk. It starts small, because a node may hold thousands of nearly empty logs.</summary>
+    private int _chunkBytes = 1024;
+
     public long First { get; private set; } = first;
 
     public long Next { get; private set; } = first;
@@ -38,7 +41,8 @@ internal sealed class RecordQueue(long first)
     {
         if (!HasRoomFor(length))
         {
-            AddChunk(Math.Max(ChunkBytes, length + sizeof(int)));
+            AddChunk(Math.Max(_chunkBytes, length + sizeof(int)));
+            _chunkBytes = Math.Min(2 * _chunkBytes, ChunkBytes);
         }
 
         var chunk = _chunks[^1];
