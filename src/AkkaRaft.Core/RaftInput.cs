@@ -130,6 +130,24 @@ public sealed record StateMachineChanged(TimeSpan Now, bool HasFailed, bool HasD
 /// <summary>The connection to a peer has closed, so the peer may have crashed. A follower may start an election early.</summary>
 public sealed record PeerDisconnected(TimeSpan Now, ServerId Peer) : RaftInput(Now);
 
+/// <summary>
+/// Gives a server without data its first configuration, including the history and all incarnations. It replaces the formation of a
+/// cluster, for members that were chosen elsewhere. A server with data ignores it.
+/// </summary>
+public sealed record Bootstrap(TimeSpan Now, ClusterConfiguration Initial) : RaftInput(Now);
+
+/// <summary>
+/// For <see cref="RaftOptions.Sleeps"/>: the peers whose nodes have a working link to this one. The server relies on those links instead
+/// of heartbeats. With any other peer, it uses its timeouts as usual.
+/// </summary>
+public sealed record LinksChanged(TimeSpan Now, IReadOnlySet<ServerId> Linked) : RaftInput(Now);
+
+/// <summary>For <see cref="RaftOptions.Sleeps"/>: the leader's node says that it does not lead this group in the given term.</summary>
+public sealed record LeaderGone(TimeSpan Now, Term Term) : RaftInput(Now);
+
+/// <summary>For <see cref="RaftOptions.Sleeps"/>: a member does not follow this server, and asks for a heartbeat.</summary>
+public sealed record LeaderMissed(TimeSpan Now) : RaftInput(Now);
+
 /// <summary>A server's timers. At most one of each kind is pending.</summary>
 public enum RaftTimer
 {

@@ -119,6 +119,18 @@ public sealed record RaftOptions
     /// <summary>The maximum number of local reads waiting for a read index or for entries. Further reads are rejected.</summary>
     public int MaxLocalReads { get; init; } = 64 * 1024;
 
+    /// <summary>
+    /// Whether an idle group stops its heartbeats and timers. The shell must then watch the other nodes for it, and report
+    /// <see cref="LinksChanged"/>, <see cref="LeaderGone"/> and <see cref="LeaderMissed"/>. <see cref="Links.NodeLinks"/> decides when.
+    /// </summary>
+    public bool Sleeps { get; init; }
+
+    /// <summary>
+    /// Shuffles the order in which followers succeed a lost leader. With 0, they go by name. Give each group of a node another seed, or one
+    /// survivor would inherit all leaderships.
+    /// </summary>
+    public long SuccessionSeed { get; init; }
+
     internal void Check()
     {
         ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(HeartbeatInterval, TimeSpan.Zero);
@@ -142,6 +154,11 @@ public sealed record RaftOptions
         ArgumentOutOfRangeException.ThrowIfLessThan(MaxSnapshotChunksInFlight, 1);
         ArgumentOutOfRangeException.ThrowIfNegative(MaxClockDrift);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(MaxClockDrift, 0.5);
+        if (Sleeps && (LeaseReads || !CheckQuorum || !PreVote))
+        {
+            throw new ArgumentException("A group that sleeps needs check-quorum and pre-vote, and has no heartbeats to renew a lease.");
+        }
+
         if (LeaseReads && !CheckQuorum)
         {
             throw new ArgumentException(

@@ -156,6 +156,12 @@ public sealed class RaftServer
     /// <summary>On a leader, the other members sorted by name; otherwise empty.</summary>
     public IReadOnlyList<MemberStatus> Progress => Followers?.Statuses() ?? [];
 
+    /// <summary>Whether the server has stopped its election timer and its heartbeats. See <see cref="RaftOptions.Sleeps"/>.</summary>
+    public bool IsAsleep => Options.Sleeps && _role.IsAsleep;
+
+    /// <summary>Whether this follower relies on the link to its leader's node. If so, the shell must check that node's claims.</summary>
+    public bool ReliesOnLink => _state.Links.VouchForLeader;
+
     internal ProtocolRules Rules
     {
         get => _state.Rules;
@@ -187,6 +193,8 @@ public sealed class RaftServer
 
         _state.Fitness.Observe();
 
+        (_role as LeaderState)?.WakeFor(input);
+
         // Check the quorum first, so that a paused leader does not count the replies that queued up during the pause.
         if (_role is LeaderState leader && (leader.HasExpired() || leader.MustYieldToStall))
         {
@@ -216,7 +224,11 @@ public sealed class RaftServer
         }
 
         // A follower keeps its election timer running: a higher term alone must not delay its campaign.
-        if (_role is not FollowerState)
+        if (_role is FollowerState && IsAsleep)
+        {
+            _state.Timer.Reset();
+        }
+        else if (_role is not FollowerState)
         {
             _lastHeartbeatSequence = Followers?.Sequence ?? _lastHeartbeatSequence;
             var transfer = (_role as LeaderState)?.Leave();
@@ -303,6 +315,12 @@ public sealed class RaftServer
                 _state.Timer.Fired();
                 _role.Handle(input);
                 break;
+            case Bootstrap bootstrap:
+                BeginIfNew(bootstrap.Initial);
+                break;
+            case LinksChanged changed:
+                OnLinksChanged(changed);
+                break;
             case FormCluster form:
                 _formation.OnFormCluster(form);
                 break;
@@ -363,6 +381,22 @@ public sealed class RaftServer
 
         _state.Timer.Reset();
         _formation.Continue();
+    }
+
+    private void BeginIfNew(ClusterConfiguration initial)
+    {
+        if (_state.History.IsNew)
+        {
+            _state.History.BeginLog(initial, initial.History);
+        }
+    }
+
+    private void OnLinksChanged(LinksChanged changed)
+    {
+        _state.Require(Options.Sleeps, $"only a group that sleeps has links");
+        var reliedOnLink = ReliesOnLink;
+        _state.Links.Linked = changed.Linked;
+        _role.Handle(reliedOnLink && !ReliesOnLink ? new LeaderGone(changed.Now, CurrentTerm) : changed);
     }
 
     private void OnMessage(MessageReceived received)

@@ -25,6 +25,7 @@ internal sealed class ServerState
         Writes = new DurableWrites(this, Log.LastIndex);
         Timer = new ElectionTimer(this, random);
         Fitness = new ServerFitness(this);
+        Links = new PeerLinks(this);
         Commits = new CommitState(this, persisted.Snapshot?.LastIncludedIndex ?? LogIndex.Zero);
         foreach (var entry in entries)
         {
@@ -61,6 +62,8 @@ internal sealed class ServerState
     public ElectionTimer Timer { get; }
 
     public ServerFitness Fitness { get; }
+
+    public PeerLinks Links { get; }
 
     public LogIndex SettledIndex => LogIndex.Max(Commits.CommitIndex, Log.LastIncludedIndex);
 
@@ -101,6 +104,13 @@ internal sealed class ServerState
         { IsJoint: true } joint when joint.IsVoter(Id) && !joint.OutgoingVoters.Contains(Id) => MembershipStatus.Joining,
         var configuration => configuration.IsVoter(Id) ? MembershipStatus.Voter : MembershipStatus.Learner,
     };
+
+    /// <summary>Whether one server comes before another in the order of succession. All members have the same order.</summary>
+    public bool Precedes(ServerId one, ServerId other) =>
+        RankOf(one) == RankOf(other) ? one.CompareTo(other) < 0 : RankOf(one) < RankOf(other);
+
+    public ulong RankOf(ServerId id) =>
+        Options.SuccessionSeed == 0 ? 0 : new SeededRandom(StableHash.Empty.Add(Options.SuccessionSeed).Add(id.Value).Value).Next();
 
     public long IncarnationOf(ServerId id) => Configuration.Incarnations.GetValueOrDefault(id);
 

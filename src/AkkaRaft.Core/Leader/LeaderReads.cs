@@ -13,6 +13,8 @@ internal sealed class LeaderReads(ServerState state, ProgressTracker progress, R
     private readonly Queue<Heartbeat> _leaseHeartbeats = new();
     private TimeSpan _leaseUntil;
 
+    public bool ArePending => _waiting.Count + _outstanding.Count > 0;
+
     private bool HasLease => state.Options.LeaseReads && state.Rules.IsLeaseValid(state.Now, _leaseUntil);
 
     public void OnRead(PendingRead read, bool mayUseLease)

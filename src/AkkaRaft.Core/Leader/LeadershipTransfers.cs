@@ -98,6 +98,7 @@ internal sealed class LeadershipTransfers(ServerState state, ProgressTracker pro
         .OrderBy(peer => peer.Contact.Fitness)
         .ThenByDescending(peer => peer.Contact.Priority)
         .ThenByDescending(peer => peer.MatchIndex)
+        .ThenBy(peer => state.RankOf(peer.Id))
         .FirstOrDefault();
 
     /// <summary>The voter most likely to win an immediate election.</summary>

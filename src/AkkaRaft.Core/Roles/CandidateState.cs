@@ -61,12 +61,13 @@ internal sealed class CandidateState(ServerState state, RaftServer server, bool 
     }
 
     /// <summary>
-    /// Yields to a rival pre-candidate whose name sorts first. Otherwise, after the leader disconnects, both could win the pre-vote and
-    /// then split the real vote. The rival sends its own request before it answers ours, so we yield before we can count its pre-vote.
+    /// Yields to a rival pre-candidate that comes first in the order of succession. Otherwise, after the leader disconnects, both could
+    /// win the pre-vote and then split the real vote. The rival sends its own request before it answers ours, so we yield before we can
+    /// count its pre-vote.
     /// </summary>
     protected override void OnPreVoteGranted(ServerId asking)
     {
-        if (isPreVote && State.Timer.IsHurried && asking.CompareTo(State.Id) < 0)
+        if (isPreVote && State.Timer.IsHurried && State.Precedes(asking, State.Id))
         {
             Server.BecomeFollower(State.CurrentTerm, null);
             State.Timer.Hurry(2 * State.Options.HeartbeatInterval, 2 * State.Options.HeartbeatInterval);

@@ -11,6 +11,8 @@ internal sealed class ElectionTimer(ServerState state, SeededRandom random)
 
     public TimeSpan Deadline { get; private set; }
 
+    public bool IsSet => _due is not null;
+
     /// <summary>True for one election timeout after the leader disconnects. Elections use shorter timeouts during that time.</summary>
     public bool IsHurried => state.Now < _hurriedUntil;
 

@@ -16,6 +16,8 @@ internal sealed class FollowerState(
     /// <summary>A transfer that this server began as leader, and whose outcome is still unknown.</summary>
     public LeadershipTransfer? Transfer { get; set; }
 
+    public override bool IsAsleep => !State.Timer.IsSet;
+
     private bool MayTakeOver => State.Configuration.IsVoter(State.Id) && !State.HasStaleIncarnation && State.Fitness.Level != Fitness.Unfit;
 
     public override void Handle(RaftInput input)
@@ -37,6 +39,12 @@ internal sealed class FollowerState(
                 break;
             case PeerDisconnected disconnected:
                 OnPeerDisconnected(disconnected.Peer);
+                break;
+            case TimerElapsed { Timer: RaftTimer.Election } when State.Links.VouchForLeader:
+                // The follower falls asleep. The leader's next message sets the timer again.
+                break;
+            case LeaderGone gone when gone.Term == State.CurrentTerm && State.Term.Leader is { } leader:
+                OnPeerDisconnected(leader);
                 break;
             default:
                 base.Handle(input);
@@ -67,7 +75,7 @@ internal sealed class FollowerState(
 
     /// <summary>
     /// Schedules an early pre-vote when the leader's connection closes. If the leader is still alive, the other voters refuse
-    /// (dissertation, section 9.6). Delays are staggered by server name to avoid split votes.
+    /// (dissertation, section 9.6). Delays follow the order of succession, to avoid split votes.
     /// </summary>
     private void OnPeerDisconnected(ServerId peer)
     {
@@ -77,9 +85,14 @@ internal sealed class FollowerState(
         }
 
         State.Term.LastLeaderContact = null;
+        if (IsAsleep)
+        {
+            State.Timer.Reset();
+        }
+
         if (MayCampaign)
         {
-            var before = State.OtherVoters.Count(voter => voter != peer && voter.CompareTo(State.Id) < 0);
+            var before = State.OtherVoters.Count(voter => voter != peer && State.Precedes(voter, State.Id));
             State.Timer.Hurry(before * State.Options.HeartbeatInterval, State.Options.HeartbeatInterval / 2);
         }
     }

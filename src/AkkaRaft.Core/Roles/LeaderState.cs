@@ -21,6 +21,7 @@ internal sealed class LeaderState : RoleState
     private readonly LeaderReads _reads;
     private readonly LeadershipTransfers _transfers;
     private readonly MembershipChanges _membership;
+    private readonly LeaderSleep _sleep;
 
     public LeaderState(ServerState state, RaftServer server, SnapshotKeeper keeper, long lastSequence) : base(state, server)
     {
@@ -32,11 +33,14 @@ internal sealed class LeaderState : RoleState
         _transfers = new LeadershipTransfers(state, Followers, _replicator, _proposals);
         _reads = new LeaderReads(state, Followers, _replicator, _proposals);
         _membership = new MembershipChanges(state, Followers, _transfers, _proposals);
+        _sleep = new LeaderSleep(state, Followers);
     }
 
     public ProgressTracker Followers { get; }
 
-    public override bool HasLiveLeader => State.Now - Followers.LastQuorumContact < State.Options.ElectionTimeoutMin;
+    public override bool HasLiveLeader => IsAsleep || State.Now - Followers.LastQuorumContact < State.Options.ElectionTimeoutMin;
+
+    public override bool IsAsleep => _sleep.IsAsleep;
 
     /// <summary>Whether this leader's removal is committed. It keeps leading until then (dissertation, section 4.2.2).</summary>
     public bool IsRemoved => _proposals.HasCommittedInItsTerm && !State.IsChangingMembers && !State.Configuration.IsVoter(State.Id);
@@ -75,13 +79,31 @@ internal sealed class LeaderState : RoleState
     /// <summary>Check-quorum: true if no quorum has replied for an election timeout (dissertation, section 6.2).</summary>
     public bool HasExpired()
     {
-        if (!State.Rules.StepsDownWithoutQuorum(State.Options) || State.Now < State.Timer.Deadline)
+        if (IsAsleep || !State.Rules.StepsDownWithoutQuorum(State.Options) || State.Now < State.Timer.Deadline)
         {
             return false;
         }
 
         State.Timer.Postpone(Followers.LastQuorumContact + State.Options.ElectionTimeoutMax);
         return State.Now >= State.Timer.Deadline;
+    }
+
+    /// <summary>Call this before each input. It wakes a sleeping leader for everything that may need heartbeats or replies.</summary>
+    public void WakeFor(RaftInput input)
+    {
+        if (!IsAsleep)
+        {
+            return;
+        }
+
+        _sleep.RefreshContact();
+        var needsFollowers = input is Propose or TransferLeadership or ChangeMembers or EntryFailed
+            or Read { Consistency: not (ReadConsistency.Local or ReadConsistency.AtIndex) }
+            or MessageReceived { Message: ReadIndexRequest or AppendEntriesReply { Success: false } };
+        if (needsFollowers)
+        {
+            _sleep.Wake();
+        }
     }
 
     public void AnnounceCommitNow() => _replicator.SendHeartbeats();
@@ -117,6 +139,13 @@ internal sealed class LeaderState : RoleState
             case Read read:
                 OnRead(new PendingRead(read.Request));
                 break;
+            case TimerElapsed { Timer: RaftTimer.Election or RaftTimer.Heartbeat } when IsAsleep:
+                break;
+            case LinksChanged when IsAsleep && !(_sleep.IsSettled && _sleep.IsLastHeartbeatAnswered):
+            case LeaderMissed:
+                _sleep.Wake();
+                _replicator.SendHeartbeats();
+                break;
             case TimerElapsed { Timer: RaftTimer.Election }:
                 var deadline = State.Timer.Deadline;
                 State.Timer.SetDeadline(deadline > State.Now ? deadline : State.Now + State.Options.ElectionTimeoutMax);
@@ -134,6 +163,7 @@ internal sealed class LeaderState : RoleState
                 AppendConfiguration(_membership.Accept(change), change.Request);
                 break;
             case DiskSpaceChanged or StateMachineChanged:
+                _sleep.Wake();
                 _transfers.BeginIfUnfit();
                 break;
             case SnapshotUnreadable unreadable:
@@ -157,6 +187,11 @@ internal sealed class LeaderState : RoleState
 
     private void OnHeartbeatTimer()
     {
+        if (State.Options.Sleeps && _sleep.TryFallAsleep(hasRequests: _transfers.Current is not null || _reads.ArePending))
+        {
+            return;
+        }
+
         State.Emit(new SetTimer(RaftTimer.Heartbeat, State.Options.HeartbeatInterval));
         if (_transfers.GiveUpIfLate() is { Proposals.Count: > 0 } heldBack)
         {

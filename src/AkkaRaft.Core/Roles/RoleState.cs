@@ -10,8 +10,11 @@ internal abstract class RoleState(ServerState state, RaftServer server)
     protected RaftServer Server { get; } = server;
 
     /// <summary>Whether the leader was recently active. If so, the server refuses to vote (dissertation, sections 4.2.3 and 6.2).</summary>
-    public virtual bool HasLiveLeader =>
-        State.Term.Leader is not null && State.Now - State.Term.LastLeaderContact < State.Options.ElectionTimeoutMin;
+    public virtual bool HasLiveLeader => State.Links.VouchForLeader
+        || (State.Term.Leader is not null && State.Now - State.Term.LastLeaderContact < State.Options.ElectionTimeoutMin);
+
+    /// <summary>Whether the role has no timer running, and leaves it to the links to notice a failure.</summary>
+    public virtual bool IsAsleep => false;
 
     protected bool MayCampaign =>
         State.MayBeNeededAsLeader && !State.Writes.HasStalled && !State.HasStaleIncarnation && State.Options.Priority >= 0
@@ -53,7 +56,7 @@ internal abstract class RoleState(ServerState state, RaftServer server)
             case MessageReceived { Message: TimeoutNow or ReadIndexRequest or ReadIndexReply }:
             case TimerElapsed { Timer: RaftTimer.Heartbeat or RaftTimer.CommitNotice }:
             case Persisted or PeerDisconnected or TransferLeadership or SnapshotUnreadable or SnapshotFailed:
-            case DiskSpaceChanged or StateMachineChanged:
+            case DiskSpaceChanged or StateMachineChanged or LinksChanged or LeaderGone or LeaderMissed:
                 // Ignore inputs that are meant for another role or come from a former member.
                 break;
             default:

@@ -86,7 +86,7 @@ internal sealed class ServerFitness(ServerState state)
         get
         {
             var silence = state.Now - (state.Term.LastLeaderContact ?? state.Term.StartedAt);
-            if (state.Term.Role == RaftRole.Leader || silence < state.Options.ElectionTimeoutMin)
+            if (state.Term.Role == RaftRole.Leader || silence < state.Options.ElectionTimeoutMin || state.Links.VouchForLeader)
             {
                 return false;
             }
