@@ -8,10 +8,12 @@ namespace AkkaRaft.Dashboard;
 internal static class DashboardPage
 {
     private const int MaxContentLength = 200;
+    private const int MaxGroups = 20;
 
-    public static string Render(IReadOnlyList<ClusterView> clusters, string path)
+    public static string Render(IReadOnlyList<ClusterView> clusters, IReadOnlyList<RegionStatus> regions, string path)
     {
-        var sections = clusters.Count > 0 ? string.Concat(clusters.Select(Section)) : "<p>This host runs no state machine.</p>";
+        var sections = string.Concat(
+            clusters.Select(Section).Concat(regions.Select(Section)).DefaultIfEmpty("<p>This host runs no state machine.</p>"));
         return $"""
             <!doctype html>
             <html lang="en">
@@ -37,6 +39,33 @@ internal static class DashboardPage
             ? Summary(cluster, own) + Problems(cluster) + Members(cluster, own) + Events(cluster, own) + Entries(cluster, own)
             : """<p class="bad">This host's server does not answer. It may be reading its journal, or waiting for its database.</p>""";
         return $"""<section aria-label="{name}"><h2>{name}</h2>{content}</section>""";
+    }
+
+    private static string Section(RegionStatus region)
+    {
+        var name = Text(region.Name);
+        var content = region.WhyWaiting is { } why ? $"""<p class="bad">Waiting: {Text(why)}.</p>""" : Nodes(region) + Groups(region);
+        return $"""<section aria-label="{name}"><h2>{name}</h2>{content}</section>""";
+    }
+
+    private static string Nodes(RegionStatus region)
+    {
+        var moving = region.Groups.Count(group => group.IsMoving);
+        var troubled = region.Groups.Count(group => group.Problem is not null);
+        var rows = region.Nodes.Select(node => Row(
+            node.IsReachable ? "" : "bad", node.Id, node.State, node.IsReachable ? "yes" : "no", region.ReplicasOn(node.Id),
+            region.LeadersOn(node.Id), node.Address));
+        return $"<p>{region.EntityGroups.Count()} groups, {moving} moving, {troubled} with a problem. This host is {Text(region.Node)}.</p>"
+            + Table("Nodes", ["Node", "State", "Reachable", "Replicas", "Leaders", "Address"], rows);
+    }
+
+    private static string Groups(RegionStatus region)
+    {
+        var listed = region.Groups.Where(group => group.IsMoving || group.Problem is not null).OrderBy(group => group.Problem is null);
+        var rows = listed.Take(MaxGroups).Select(group => Row(
+            group.Problem is null ? "" : "bad", group.Number == RegionGroup.Placement ? "placement" : group.Number, group.Term,
+            group.Leader ?? "none", string.Join(' ', group.Nodes), group.Problem ?? "moving")).ToList();
+        return rows.Count == 0 ? "" : Table("Groups with a problem or a move", ["Group", "Term", "Leader", "Nodes", "Note"], rows);
     }
 
     private static string Summary(ClusterView cluster, RaftStatus own)

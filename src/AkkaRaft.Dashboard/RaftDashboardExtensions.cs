@@ -12,7 +12,7 @@ public static class RaftDashboardExtensions
 {
     /// <summary>
     /// Serves a read-only page with the roles, terms, lag, problems and latest entries of every state machine that the host runs with
-    /// <c>WithRaft</c>.
+    /// <c>WithRaft</c>. For a region, it shows the nodes, and the groups that have a problem or are moving.
     /// </summary>
     /// <param name="endpoints">The application.</param>
     /// <param name="pattern">The page's path.</param>
@@ -28,8 +28,9 @@ public static class RaftDashboardExtensions
 
         // The actor system does not exist until the host starts.
         var clusters = new Lazy<ClusterReader>(() => new ClusterReader(endpoints.ServiceProvider.GetRequiredService<ActorSystem>()));
+        var regions = new Lazy<RegionReader>(() => new RegionReader(endpoints.ServiceProvider.GetRequiredService<ActorSystem>()));
         var group = endpoints.MapGroup(pattern);
-        group.MapGet("/", Guarded(context => ServePageAsync(context, clusters.Value)));
+        group.MapGet("/", Guarded(context => ServePageAsync(context, clusters.Value, regions.Value)));
         group.MapGet("/dashboard.css", Guarded(context => ServeFileAsync(context, "dashboard.css", "text/css")));
         group.MapGet("/dashboard.js", Guarded(context => ServeFileAsync(context, "dashboard.js", "text/javascript")));
         return group;
@@ -52,12 +53,14 @@ public static class RaftDashboardExtensions
         await context.Response.WriteAsync(DashboardAccess.Advice, context.RequestAborted).ConfigureAwait(false);
     };
 
-    private static async Task ServePageAsync(HttpContext context, ClusterReader clusters)
+    private static async Task ServePageAsync(HttpContext context, ClusterReader clusters, RegionReader regions)
     {
+        var reading = regions.ReadAsync();
         var views = await clusters.ReadAsync().WaitAsync(context.RequestAborted).ConfigureAwait(false);
+        var statuses = await reading.WaitAsync(context.RequestAborted).ConfigureAwait(false);
         var path = (context.Request.PathBase + context.Request.Path).ToUriComponent().TrimEnd('/');
         context.Response.ContentType = "text/html; charset=utf-8";
-        await context.Response.WriteAsync(DashboardPage.Render(views, path), context.RequestAborted).ConfigureAwait(false);
+        await context.Response.WriteAsync(DashboardPage.Render(views, statuses, path), context.RequestAborted).ConfigureAwait(false);
     }
 
     private static async Task ServeFileAsync(HttpContext context, string name, string type)

@@ -142,7 +142,7 @@ internal sealed class HostedServer(RaftServerOptions options, Type type, Func<IS
 
     private static ILoggingAdapter LogOf(ActorSystem system) => Logging.GetLogger(system, typeof(HostedServer));
 
-    private static bool IsRefusal(Exception cause) => cause
+    public static bool IsRefusal(Exception cause) => cause
         is RaftConfigurationException or RaftJournalException or DataDamagedException or RulesUnsupportedException
         or SerializationException or IOException or UnauthorizedAccessException;
 

@@ -20,6 +20,9 @@ internal sealed class HostedServers : Setup
 
     public IReadOnlyList<HostedServer> All => _servers;
 
+    /// <summary>The names of the regions that AkkaRaft.Sharding has added.</summary>
+    public List<string> Regions { get; } = [];
+
     public bool HasDefault => _servers.Exists(server => server.Options.Name is null);
 
     public StateMachineList Listed => new([.. _servers.Select(server => new ListedStateMachine(server.Name, server.ActorPath))]);
@@ -85,6 +88,8 @@ internal sealed class HostedServers : Setup
 
     public IEnumerable<HostedHandler> HandlersOf(HostedServer server) => _handlers.Where(handler => handler.BelongsTo(server));
 
+    public IEnumerable<HostedHandler> HandlersOf(string region) => _handlers.Where(handler => handler.StateMachine == region);
+
     public void AddClient(string? name, RaftClientOptions options) => _clients[name ?? ""] = options;
 
     public RaftClientOptions? ClientOptionsOf(string? name) => _clients.GetValueOrDefault(name ?? "");
@@ -118,9 +123,11 @@ internal sealed class HostedServers : Setup
         return null;
     }
 
+    private bool IsOrphan(HostedHandler handler) => !_servers.Exists(handler.BelongsTo) && !Regions.Contains(handler.StateMachine ?? "");
+
     private Task Start(ActorSystem system, IActorRegistry registry, IDependencyResolver resolver)
     {
-        if (_handlers.Find(handler => !_servers.Exists(handler.BelongsTo)) is { } orphan)
+        if (_handlers.Find(IsOrphan) is { } orphan)
         {
             var missing = orphan.StateMachine is { } name ? $"no state machine named '{name}'" : "no default state machine";
             _refusal ??= $"The event handler '{orphan.Name}' cannot run, because this host has {missing}. A handler runs next to a server.";

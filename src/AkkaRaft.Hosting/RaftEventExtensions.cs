@@ -18,7 +18,7 @@ public static class RaftEventExtensions
     /// <param name="name">
     /// The name under which the cluster records the progress. With a new name, a handler starts at the next event.
     /// </param>
-    /// <param name="stateMachine">The name of the state machine, or null for the host's default one.</param>
+    /// <param name="stateMachine">The name of the state machine or region, or null for the host's default one.</param>
     /// <exception cref="ArgumentException">The name is invalid; see <see cref="RaftEventHandler.Create"/>.</exception>
     public static AkkaConfigurationBuilder WithRaftEventHandler<TEvent, THandler>(
         this AkkaConfigurationBuilder akka, string name, string? stateMachine = null)

@@ -12,7 +12,7 @@ public static class RaftHostingExtensions
     /// <summary>Akka.NET reserves the lower ids for its own serializers.</summary>
     private const int FirstUserSerializerId = 100;
 
-    private static readonly Lazy<Config> Reference = new(() =>
+    internal static readonly Lazy<Config> Reference = new(() =>
         ConfigurationFactory.FromResource("AkkaRaft.Hosting.reference.conf", typeof(RaftHostingExtensions).Assembly)
             .WithFallback(Raft.DefaultConfig));
 

@@ -8,10 +8,12 @@ public static class SqliteExtensions
     /// <summary>Keeps the journal in <c>raft.db</c> and the snapshots in <c>snapshots</c>, both in one directory.</summary>
     /// <param name="options">The server's options.</param>
     /// <param name="directory">The server's own directory. It is created if it does not exist.</param>
-    public static RaftServerOptions UseSqlite(this RaftServerOptions options, string directory)
+    public static TOptions UseSqlite<TOptions>(this TOptions options, string directory)
+        where TOptions : class, IJournalOptions
     {
         ArgumentNullException.ThrowIfNull(options);
         ArgumentException.ThrowIfNullOrWhiteSpace(directory);
-        return options.UseJournal(SqliteRaftJournal.In(Path.GetFullPath(directory)), directory);
+        options.UseJournal(SqliteRaftJournal.In(Path.GetFullPath(directory)), directory);
+        return options;
     }
 }

@@ -54,6 +54,9 @@ public abstract class MigratedStateMachine<TOldState, TState, TCommand, TQuery> 
         (Deputy as IVersionedStateMachine)?.UseRules(version);
     }
 
+    private protected override TState StateBefore(int version, object? state) =>
+        version == _firstVersion ? Migrate((TOldState)state!) : (TState)state!;
+
     private protected override TState StateBefore(int version)
     {
         if (version != _firstVersion)

@@ -12,4 +12,8 @@ namespace AkkaRaft;
 /// <param name="Id">Identifies the event for deduplication. It is the same in every delivery, and no other event has it.</param>
 /// <param name="Index">The entry that published it. Query with <see cref="Consistency.AtIndex"/> to see a state that includes it.</param>
 /// <param name="Time">The state machine's time at that entry.</param>
-public sealed record Published<TEvent>(TEvent Event, long Position, string Id, LogIndex Index, DateTimeOffset Time);
+public sealed record Published<TEvent>(TEvent Event, long Position, string Id, LogIndex Index, DateTimeOffset Time)
+{
+    /// <summary>The id of the entity that published the event; null unless the state machine runs in a region.</summary>
+    public string? Entity { get; init; }
+}

@@ -4,7 +4,6 @@ using Akka.Actor;
 using Akka.Configuration;
 using AkkaRaft.Client;
 using AkkaRaft.Core;
-using AkkaRaft.Core.Identity;
 using AkkaRaft.Core.Log;
 using AkkaRaft.Diagnostics;
 using AkkaRaft.Messages;
@@ -23,26 +22,16 @@ public sealed class RaftClient : IDisposable
 {
     private static readonly TimeSpan SnapshotPollInterval = TimeSpan.FromMilliseconds(50);
 
-    private static long _clients;
-
     private readonly RaftClientSettings _settings;
     private readonly PayloadCodec _codec;
-    private readonly IActorRef _actor;
-    private readonly KnownLeader _leader;
-    private readonly CallQueue _calls = new();
+    private readonly ICallRoute _route;
 
-    private RaftClient(ActorSystem system, RaftClientSettings settings, IReadOnlyList<string> contactPoints, IServerNodes? nodes)
+    internal RaftClient(ActorSystem system, RaftClientSettings settings, PayloadCodec codec, ICallRoute route)
     {
         System = system;
         _settings = settings;
-        _codec = new PayloadCodec(system, settings.AllowJsonPayloads);
-
-        // A history counts as gone only after a reconnect and several probes have had their chance.
-        var patience = TimeSpan.FromTicks(Math.Max(settings.ReconnectAfter.Ticks, 3 * settings.ProbeInterval.Ticks));
-        _leader = new KnownLeader(new HistoryChoice(patience, settings.Home));
-        var props = Props.Create(() => new ClientActor(settings, contactPoints, nodes, _leader, _calls))
-            .WithDispatcher(settings.Dispatcher);
-        _actor = system.ActorOf(props, $"raft-client-{Interlocked.Increment(ref _clients)}");
+        _codec = codec;
+        _route = route;
     }
 
     /// <summary>
@@ -50,7 +39,7 @@ public sealed class RaftClient : IDisposable
     /// recovered or formed again. Log indexes from before such a change are no longer valid. A client never leaves a history that still
     /// has a leader, and a client in a server's own process always uses that server's history.
     /// </summary>
-    public long History => _leader.History;
+    public long History => _route.History;
 
     internal ActorSystem System { get; }
 
@@ -62,7 +51,7 @@ public sealed class RaftClient : IDisposable
 
     internal PayloadCodec Codec => _codec;
 
-    internal IActorRef Actor => _actor;
+    internal IActorRef Actor => _route.Actor;
 
     internal string Token { get; set; } = "";
 
@@ -85,7 +74,7 @@ public sealed class RaftClient : IDisposable
     public static RaftClient Create(ActorSystem system, RaftClientSettings settings, IEnumerable<string> contactPoints)
     {
         var name = settings.StateMachine;
-        string[] paths = [.. contactPoints.Select(contact => PathOf(contact, name)).Distinct()];
+        string[] paths = [.. contactPoints.Select(contact => ClientActorRoute.PathOf(contact, name)).Distinct()];
         IServerNodes? nodes = null;
         var own = ((ExtendedActorSystem)system).Provider.DefaultAddress;
         var usesOwnCluster = paths.Length == 0 || paths.Any(path => ActorPath.Parse(path).Address == own);
@@ -97,7 +86,7 @@ public sealed class RaftClient : IDisposable
         if (paths.Length == 0)
         {
             var known = KnownServers.Of(system, name);
-            paths = [.. known.ContactPoints.Select(contact => PathOf(contact, name))];
+            paths = [.. known.ContactPoints.Select(contact => ClientActorRoute.PathOf(contact, name))];
             nodes = known.Nodes;
             if (settings.ClusterId.Length == 0)
             {
@@ -132,7 +121,8 @@ public sealed class RaftClient : IDisposable
         }
 
         Raft.Prepare(system);
-        return new RaftClient(system, settings, paths, nodes);
+        var codec = new PayloadCodec(system, settings.AllowJsonPayloads);
+        return new RaftClient(system, settings, codec, new ClientActorRoute(system, settings, paths, nodes));
     }
 
     /// <summary>Proposes a command, and returns its typed result once it is committed and applied.</summary>
@@ -211,25 +201,8 @@ public sealed class RaftClient : IDisposable
     /// <exception cref="QueryFailedException">There was no answer in time, or the state machine threw an exception.</exception>
     /// <exception cref="SerializationException">The query or its result type cannot be serialized. Nothing was sent.</exception>
     public async Task<T> QueryAsync<T>(
-        object query, Consistency consistency, string? contactPoint = null, CancellationToken cancellationToken = default)
-    {
-        ArgumentNullException.ThrowIfNull(query);
-        var payload = _codec.Encode(query);
-        if (WhyTooLarge(payload) is { } why)
-        {
-            throw new QueryFailedException(why, RequestFacts.None, RejectionReason.TooLarge) { IsFinal = true };
-        }
-
-        var outcome = await CallAsync(new QueryRequest(payload, consistency), cancellationToken, contactPoint).ConfigureAwait(false);
-        try
-        {
-            return Decode<T>(outcome.Result, query);
-        }
-        catch (SerializationException cause)
-        {
-            throw new QueryFailedException($"its result cannot be read: {cause.Message}", outcome.Facts, cause: cause) { IsFinal = true };
-        }
-    }
+        object query, Consistency consistency, string? contactPoint = null, CancellationToken cancellationToken = default) =>
+        (await ReadAsync<T>(query, consistency, contactPoint, cancellationToken).ConfigureAwait(false)).Result;
 
     /// <summary>Gets one server's status.</summary>
     /// <param name="contactPoint">The server: <c>akka.tcp://system@host:port/user/raft</c>, or the address without the path.</param>
@@ -310,10 +283,28 @@ public sealed class RaftClient : IDisposable
         new BackupDownload(this, contactPoint).WriteToAsync(target, written: null, cancellationToken);
 
     /// <summary>Stops the client. Pending requests fail, and new ones throw <see cref="ObjectDisposedException"/>.</summary>
-    public void Dispose()
+    public void Dispose() => _route.Dispose();
+
+    /// <summary>Runs a query, and also returns the last entry that the state machine had applied.</summary>
+    internal async Task<(LogIndex Index, T Result)> ReadAsync<T>(
+        object query, Consistency consistency, string? contactPoint = null, CancellationToken cancellationToken = default)
     {
-        _calls.Close();
-        System.Stop(_actor);
+        ArgumentNullException.ThrowIfNull(query);
+        var payload = _codec.Encode(query);
+        if (WhyTooLarge(payload) is { } why)
+        {
+            throw new QueryFailedException(why, RequestFacts.None, RejectionReason.TooLarge) { IsFinal = true };
+        }
+
+        var outcome = await CallAsync(new QueryRequest(payload, consistency), cancellationToken, contactPoint).ConfigureAwait(false);
+        try
+        {
+            return (outcome.Index, Decode<T>(outcome.Result, query));
+        }
+        catch (SerializationException cause)
+        {
+            throw new QueryFailedException($"its result cannot be read: {cause.Message}", outcome.Facts, cause: cause) { IsFinal = true };
+        }
     }
 
     internal Task<CallResult> CallAsync(ClientRequest request, CancellationToken cancellationToken, string? contactPoint = null)
@@ -324,12 +315,12 @@ public sealed class RaftClient : IDisposable
             request = request with { Token = Token };
         }
 
-        return CallAsync(new Call(request, contactPoint is null ? null : PathOf(contactPoint, StateMachine)), cancellationToken);
+        return CallAsync(new Call(request, contactPoint is null ? null : _route.PathOf(contactPoint)), cancellationToken);
     }
 
     internal Task<CallResult> CallAsync(Call call, CancellationToken cancellationToken)
     {
-        if (!_calls.TryAdd(call, _actor))
+        if (!_route.TryAdd(call))
         {
             return Task.FromException<CallResult>(new ObjectDisposedException(typeof(RaftClient).FullName));
         }
@@ -339,7 +330,7 @@ public sealed class RaftClient : IDisposable
 
     private async Task<CallResult> WaitOrCancelAsync(Call call, CancellationToken cancellationToken)
     {
-        using var registration = cancellationToken.Register(() => _actor.Tell(new CancelCall(call), ActorRefs.NoSender));
+        using var registration = cancellationToken.Register(() => Actor.Tell(new CancelCall(call), ActorRefs.NoSender));
         return await call.Task.WaitAsync(cancellationToken).ConfigureAwait(false);
     }
 
@@ -362,15 +353,6 @@ public sealed class RaftClient : IDisposable
 
     private static string? OwnServerId(Config config, string? name) =>
         config.GetString($"{NamedSettings.SectionOf(name)}.server-id") ?? config.GetString("akka-raft.server-id");
-
-    private static string PathOf(string contactPoint, string? name)
-    {
-        var path = NodeAddress.Normal(new RaftMember(default, NamedSettings.WithPath(contactPoint, name)).ContactPath);
-        return ActorPath.TryParse(path, out _)
-            ? path
-            : throw new ArgumentException(
-                $"'{contactPoint}' is not a contact point. Use the form akka.tcp://raft@127.0.0.1:5001/user/raft.", nameof(contactPoint));
-    }
 
     private T Decode<T>(Payload? payload, object request)
     {

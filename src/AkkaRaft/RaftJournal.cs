@@ -99,12 +99,14 @@ public class RaftJournal(string plugin, Config settings, Config defaults)
     }
 
     /// <summary>Returns the id of the journal plugin, or of its <c>direct</c> subsection if <c>direct-writes</c> is on.</summary>
-    internal static string WriterOf(ActorSystem system, RaftSettings server)
+    internal static string WriterOf(ActorSystem system, RaftSettings server) => WriterOf(system, server.JournalPluginId);
+
+    internal static string WriterOf(ActorSystem system, string plugin)
     {
         var config = system.Settings.Config;
-        var id = server.JournalPluginId.Length > 0 ? server.JournalPluginId : config.GetString("akka.persistence.journal.plugin");
+        var id = plugin.Length > 0 ? plugin : config.GetString("akka.persistence.journal.plugin");
         var writesDirectly = config.HasPath($"{id}.direct") && config.GetBoolean($"{id}.direct-writes");
-        return writesDirectly ? $"{id}.direct" : server.JournalPluginId;
+        return writesDirectly ? $"{id}.direct" : plugin;
     }
 
     /// <summary>Lists the strings and lists in a section, each with the rest of its path.</summary>

@@ -6,7 +6,7 @@ namespace AkkaRaft;
 /// The options of a server, for <c>WithRaft</c> in AkkaRaft.Hosting. A property that is set takes precedence over HOCON; one that is null
 /// is read from HOCON. The journal packages add <c>UseSqlite</c>, <c>UsePostgreSql</c> and <c>UseRaftLog</c>.
 /// </summary>
-public sealed record RaftServerOptions
+public sealed record RaftServerOptions : IJournalOptions
 {
     /// <summary><c>akka-raft.cluster-id</c>: the cluster's permanent name. The default is the name of the actor system.</summary>
     public string? ClusterId { get; set; }
@@ -140,6 +140,8 @@ public sealed record RaftServerOptions
         DataDirectory = Path.GetFullPath(directory);
         return this;
     }
+
+    void IJournalOptions.UseJournal(RaftJournal journal, string directory) => UseJournal(journal, directory);
 
     /// <summary>The options that further state machines inherit from a named one.</summary>
     internal HoconLines SharedHocon() => new HoconLines()

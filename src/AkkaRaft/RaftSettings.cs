@@ -126,7 +126,7 @@ public sealed record RaftSettings
 
     internal int MaxPendingRequests { get; init; } = 100_000;
 
-    internal string SnapshotDispatcher { get; } = "akka-raft.default-snapshot-dispatcher";
+    internal string SnapshotDispatcher { get; init; } = "akka-raft.default-snapshot-dispatcher";
 
     /// <summary>Seeds the election timeouts. Tests replace it.</summary>
     internal Func<ulong> Seed { get; init; } = () => (ulong)Random.Shared.NextInt64();
@@ -144,6 +144,19 @@ public sealed record RaftSettings
 
     /// <summary>All state machines of the host, including this one. Empty without Akka.Hosting.</summary>
     internal StateMachineList InHost { get; init; } = new([]);
+
+    /// <summary>The node of a server that is one of many; null for all others.</summary>
+    internal IGroupHost? Group { get; init; }
+
+    /// <summary>Names the server's records in its journal. Servers that share a journal need more than their id.</summary>
+    internal string PersistenceId
+    {
+        get => field ?? ServerId.Value;
+        init;
+    }
+
+    /// <summary>Runs the long work on a state: snapshots, restores, digests and checks. By default each gets a thread.</summary>
+    internal TaskScheduler Background { get; init; } = TaskScheduler.Default;
 
     internal IInterceptor? Interceptor { get; init; }
 

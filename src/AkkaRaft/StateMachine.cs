@@ -21,7 +21,7 @@ public interface IReturns<TResult>;
 /// <typeparam name="TQuery">The base type of the queries. It must list its subtypes with <c>[JsonDerivedType]</c>.</typeparam>
 public abstract class StateMachine<TState, TCommand, TQuery>
     : IStateMachine<TCommand, TQuery>, ISnapshotStateMachine, IVersionedStateMachine, IHistoryStateMachine, IWithContext,
-        ICheckedStateMachine
+        ICheckedStateMachine, IStateRules
 {
     private IStateMachineContext? _context;
     private TState _state;
@@ -76,10 +76,16 @@ public abstract class StateMachine<TState, TCommand, TQuery>
 
     bool IStateMachine.ApplyIsAtomic => Deputy?.ApplyIsAtomic ?? !JsonShape.Check(typeof(TState)).IsMutable;
 
+    Type IStateRules.StateType => DeputyRules?.StateType ?? typeof(TState);
+
+    object? IStateRules.Initial => DeputyRules is { } deputy ? deputy.Initial : _state;
+
     internal TState CurrentState => _state;
 
     /// <summary>The state machine of earlier rules, while they are active. It then does all the work that depends on the state.</summary>
     private protected virtual IStateMachine<TCommand, TQuery>? Deputy => null;
+
+    private IStateRules? DeputyRules => Deputy as IStateRules;
 
     private IStateMachineContext Context => _context ?? throw new InvalidOperationException(
         $"{GetType().Name} is not running in a server, so it has no time, timers or events. Test it with RaftTestKit, or set"
@@ -127,6 +133,9 @@ public abstract class StateMachine<TState, TCommand, TQuery>
 
     /// <summary>Returns the state with which a version of the rules begins.</summary>
     private protected virtual TState StateBefore(int version) => _state;
+
+    /// <summary>The same for a state that is kept elsewhere.</summary>
+    private protected virtual TState StateBefore(int version, object? state) => (TState)state!;
 
     void IHistoryStateMachine.BeginHistory(LogIndex index, HistoryStart history)
     {
@@ -206,6 +215,36 @@ public abstract class StateMachine<TState, TCommand, TQuery>
         var problem = StateCheck.ProblemOf(state, typeof(TState));
         return () => problem;
     }
+
+    object? IStateRules.Copy(object? state)
+    {
+        if (DeputyRules is { } deputy)
+        {
+            return deputy.Copy(state);
+        }
+
+        return StateCopy.TryCopy((TState)state!, out var copy) ? copy : Read(Write((TState)state!));
+    }
+
+    (object? State, object? Result) IStateRules.Apply(LogIndex index, object? state, object command)
+    {
+        if (DeputyRules is { } deputy)
+        {
+            return deputy.Apply(index, state, command);
+        }
+
+        Index = index;
+        return Apply((TState)state!, (TCommand)command);
+    }
+
+    object? IStateRules.Query(object? state, object query) =>
+        DeputyRules is { } deputy ? deputy.Query(state, query) : Query((TState)state!, (TQuery)query);
+
+    object? IStateRules.Migrate(object? state) =>
+        DeputyRules is { } deputy ? deputy.Migrate(state) : Migrate(StateBefore(RulesVersion, state), RulesVersion);
+
+    object? IStateRules.BeginHistory(object? state, HistoryStart history) =>
+        DeputyRules is { } deputy ? deputy.BeginHistory(state, history) : BeginHistory((TState)state!, history);
 
     private static byte[] Write(TState state) => DeepStack.Run(() => JsonSerializer.SerializeToUtf8Bytes(state, RaftJson.States));
 

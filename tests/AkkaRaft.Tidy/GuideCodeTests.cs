@@ -19,7 +19,7 @@ public partial class GuideCodeTests
         using Akka.Actor; using Akka.Configuration; using Akka.Hosting; using Akka.Remote.Hosting;
         using AkkaRaft; using AkkaRaft.Core; using AkkaRaft.Hosting; using AkkaRaft.KeyValue; using AkkaRaft.TestKit;
         using Microsoft.Extensions.DependencyInjection; using Microsoft.Extensions.Hosting; using Microsoft.Extensions.Logging;
-        using AkkaRaft.Coordination; using MessagePack; using Xunit;
+        using Akka.Cluster.Sharding; using AkkaRaft.Coordination; using AkkaRaft.Sharding; using MessagePack; using Xunit;
 
         """;
 

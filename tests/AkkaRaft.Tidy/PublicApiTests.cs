@@ -12,9 +12,8 @@ public class PublicApiTests
     public static TheoryData<string> Packages =>
     [
         "AkkaRaft.Core", "AkkaRaft", "AkkaRaft.Coordination", "AkkaRaft.Dashboard", "AkkaRaft.Etcd", "AkkaRaft.Hosting",
-        "AkkaRaft.Journal.Files",
-        "AkkaRaft.Journal.PostgreSql",
-        "AkkaRaft.Journal.Sqlite", "AkkaRaft.KeyValue", "AkkaRaft.Remote", "AkkaRaft.TestKit", "AkkaRaft.TestKit.Xunit2",
+        "AkkaRaft.Journal.Files", "AkkaRaft.Journal.PostgreSql", "AkkaRaft.Journal.Sqlite", "AkkaRaft.KeyValue", "AkkaRaft.Remote",
+        "AkkaRaft.Sharding", "AkkaRaft.TestKit", "AkkaRaft.TestKit.Xunit2",
     ];
 
     [Theory]

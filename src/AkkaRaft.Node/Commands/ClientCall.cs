@@ -58,7 +58,8 @@ internal sealed class ClientCall(ParseResult parsed)
         : ContactPoint.SystemName;
 
     /// <summary>Creates a command with its own parameters and the shared options.</summary>
-    public static Command Define(string name, string description, Symbol[] parameters, Func<ClientCall, Task> run)
+    public static Command Define(
+        string name, string description, Symbol[] parameters, Func<ClientCall, Task> run, bool needsStateMachine = true)
     {
         var command = new Command(name, description);
         foreach (var argument in parameters.OfType<Argument>())
@@ -71,7 +72,7 @@ internal sealed class ClientCall(ParseResult parsed)
             command.Options.Add(option);
         }
 
-        command.SetAction((result, _) => new ClientCall(result).RunAsync(run));
+        command.SetAction((result, _) => new ClientCall(result).RunAsync(run, needsStateMachine));
         return command;
     }
 
@@ -177,11 +178,15 @@ internal sealed class ClientCall(ParseResult parsed)
         AnsiConsole.Create(new AnsiConsoleSettings { Out = new AnsiConsoleOutput(Console.Error), Interactive = InteractionSupport.Yes })
             .Prompt(new TextPrompt<string>($"Password for {Markup.Escape(name)}:").Secret(mask: null));
 
-    private async Task<int> RunAsync(Func<ClientCall, Task> run)
+    private async Task<int> RunAsync(Func<ClientCall, Task> run, bool needsStateMachine)
     {
         try
         {
-            await ChooseStateMachineAsync();
+            if (needsStateMachine)
+            {
+                await ChooseStateMachineAsync();
+            }
+
             await run(this);
             return Failed ? ExitCodes.Failure : ExitCodes.Success;
         }

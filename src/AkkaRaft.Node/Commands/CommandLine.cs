@@ -66,6 +66,7 @@ internal static class CommandLine
             SpaceCommands.CreateCompact(),
             SpaceCommands.CreateLimits(),
             StatusCommand.Create(),
+            GroupsCommand.Create(),
             LogCommand.Create(),
             EndpointCommand.Create(),
             AdministrationCommands.CreateForm(),

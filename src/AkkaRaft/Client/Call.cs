@@ -15,6 +15,9 @@ internal sealed class Call(ClientRequest request, string? contactPath = null)
 
     public Task<CallResult> Task => _completion.Task;
 
+    /// <summary>The group that the call is for, if one actor sends the calls of many.</summary>
+    public int Group { get; set; }
+
     public long Id { get; set; }
 
     public TimeSpan AskedAt { get; set; }

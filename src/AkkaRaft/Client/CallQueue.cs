@@ -24,12 +24,12 @@ internal sealed class CallQueue : INoSerializationVerificationNeeded
     /// <summary>Suppresses wake-up messages until the next <see cref="MoveTo"/>. Returns false if one is already pending.</summary>
     public bool TryGather() => !Interlocked.Exchange(ref _isAnnounced, true);
 
-    public void MoveTo(PendingCalls pending)
+    public void MoveTo(Action<Call> add)
     {
         Interlocked.Exchange(ref _isAnnounced, false);
         for (var left = _calls.Reader.Count; left > 0 && _calls.Reader.TryRead(out var call); left--)
         {
-            pending.Add(call);
+            add(call);
         }
     }
 

@@ -15,9 +15,6 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
     private const int FastProbePeriod = 10;
     private const int FastProbeFactor = 4;
 
-    /// <summary>How often the delay before a resend doubles.</summary>
-    private const int MaxDoublings = 3;
-
     private readonly RaftClientSettings _settings;
     private readonly CallQueue _arrivals;
     private readonly Contacts _contacts;
@@ -27,7 +24,6 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
     private TimeSpan? _lastProbe;
     private TimeSpan? _askedForMembers;
     private TimeSpan? _disconnectedAt;
-    private long _lastId;
 
     public ClientActor(
         RaftClientSettings settings, IReadOnlyList<string> contactPaths, IServerNodes? nodes, KnownLeader leader, CallQueue arrivals)
@@ -66,7 +62,7 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
     protected override void PostStop()
     {
         _arrivals.Close();
-        _arrivals.MoveTo(_calls);
+        _arrivals.MoveTo(_calls.Add);
         FailAll();
     }
 
@@ -89,7 +85,7 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
 
     private void OnCallsArrived()
     {
-        _arrivals.MoveTo(_calls);
+        _arrivals.MoveTo(_calls.Add);
         SendWaiting();
         if (!Timers.IsTimerActive(nameof(CheckDeadlines)))
         {
@@ -146,19 +142,9 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
             return false;
         }
 
-        // Keep the id if a late answer to an earlier attempt can still complete the call. That of a former leader must not: see RetriedIn.
-        var keepsId = call.Id != 0 && (call.InSession is null ? call.Request is ServerRequest : call.Attempt.Term == Leader.Term);
-        if (!keepsId)
-        {
-            _lastId++;
-            call.Id = _lastId;
-        }
-
         var path = call.NeedsLeader ? null : call.ContactPath ?? _contacts.PathToRead(call.Attempt.Count);
         var server = path is null ? LeaderFor(call, now) : _contacts[path];
-        call.BeginAttempt(now, path, Leader);
-        _calls.Sent.Add(call.Id, call);
-        var request = RequestOf(call, now);
+        var request = _calls.BeginAttempt(call, now, path);
         if (request is ServerRequest)
         {
             server.Tell(request, Self);
@@ -184,21 +170,6 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
         && now - last.At < _settings.ProbeInterval
             ? last.Server
             : _contacts[Leader.Path!];
-
-    private ClientRequest RequestOf(Call call, TimeSpan now) => call.Request switch
-    {
-        ProposeRequest { Entry: Command command } proposal when call.InSession is var (session, sequence) => proposal with
-        {
-            Id = call.Id,
-            MaxAnswerBytes = _settings.MaxAnswerBytes,
-            Entry = new SessionCommand(session.Id, sequence, session.Acknowledged, command),
-            RetriedIn = call.MayBeInLog ? call.Attempt.Term : Term.Zero,
-        },
-
-        // Reserve a tenth of the remaining time for the answer to arrive.
-        ChangeMembersRequest change when call.Deadline > now => change with { Id = call.Id, ProbeTime = (call.Deadline - now) * 0.9 },
-        var request => request with { Id = call.Id, MaxAnswerBytes = _settings.MaxAnswerBytes },
-    };
 
     private void OnAnswers(Answers answers)
     {
@@ -280,14 +251,14 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
     private void OnCheckDeadlines()
     {
         var now = Now;
-        _arrivals.MoveTo(_calls);
+        _arrivals.MoveTo(_calls.Add);
         _calls.Expire(now);
         if (_calls.Count == 0)
         {
             return;
         }
 
-        _calls.Abandon(call => call.IsRepeatable && !call.WaitsAtServer && now - call.Attempt.SentAt >= ResendAfter(call));
+        _calls.ResendOverdue(now);
         SendWaiting();
 
         // Blocking queries cause no traffic, so a change of leader would go unnoticed without probes.
@@ -328,11 +299,6 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
     }
 
     private void ScheduleCheck() => Timers.StartSingleTimer(nameof(CheckDeadlines), new CheckDeadlines(), ProbeInterval);
-
-    /// <summary>How long to wait before resending. The delay grows with each attempt, to avoid overloading a slow server.</summary>
-    private TimeSpan ResendAfter(Call call) => call.Request is ServerRequest
-        ? _settings.ProbeInterval * (1 << Math.Min(call.Attempt.Count, MaxDoublings))
-        : _settings.QueryResendAfter * (1 << Math.Min(call.Attempt.Count - 1, MaxDoublings));
 
     private static bool HasPassed(TimeSpan interval, TimeSpan? since) => since is not { } start || Now - start >= interval;
 

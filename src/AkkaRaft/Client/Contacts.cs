@@ -7,7 +7,7 @@ using AkkaRaft.Settings;
 namespace AkkaRaft.Client;
 
 /// <summary>The client's contact points, and the members that they reported.</summary>
-internal sealed class Contacts
+internal sealed class Contacts : IServerView
 {
     private const int MaxContacts = 64;
 

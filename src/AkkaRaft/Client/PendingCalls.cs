@@ -5,10 +5,13 @@ using AkkaRaft.Messages;
 namespace AkkaRaft.Client;
 
 /// <summary>Holds a client's calls until they end, and decides whether a call succeeds, fails or is sent again.</summary>
-internal sealed class PendingCalls(RaftClientSettings settings, Contacts contacts, Func<TimeSpan> clock)
+internal sealed class PendingCalls(RaftClientSettings settings, IServerView contacts, Func<TimeSpan> clock)
 {
     private const double MinBackoffMilliseconds = 20;
     private const double MaxBackoffMilliseconds = 500;
+
+    /// <summary>How often the delay before a resend doubles.</summary>
+    private const int MaxDoublings = 3;
 
     private ClientSession? _session;
     private Call? _opening;
@@ -19,6 +22,9 @@ internal sealed class PendingCalls(RaftClientSettings settings, Contacts contact
     public Dictionary<long, Call> Sent { get; } = [];
 
     public int Count => Waiting.Count + Sent.Count;
+
+    /// <summary>The id of the latest attempt.</summary>
+    public long LastId { get; set; }
 
     public SessionId? Session => _session?.Id;
 
@@ -58,6 +64,26 @@ internal sealed class PendingCalls(RaftClientSettings settings, Contacts contact
 
         return !NeedsSession(call);
     }
+
+    /// <summary>Records that a call is sent to a path, or to the leader if the path is null. Returns the request to send.</summary>
+    public ClientRequest BeginAttempt(Call call, TimeSpan now, string? path)
+    {
+        // Keep the id if a late answer to an earlier attempt can still complete the call. That of a former leader must not: see RetriedIn.
+        var keepsId = call.Id != 0 && (call.InSession is null ? call.Request is ServerRequest : call.Attempt.Term == contacts.Leader.Term);
+        if (!keepsId)
+        {
+            LastId++;
+            call.Id = LastId;
+        }
+
+        call.BeginAttempt(now, path, contacts.Leader);
+        Sent.Add(call.Id, call);
+        return RequestOf(call, now);
+    }
+
+    /// <summary>Prepares to resend the calls that have gone unanswered for too long, if that is safe.</summary>
+    public void ResendOverdue(TimeSpan now) =>
+        Abandon(call => call.IsRepeatable && !call.WaitsAtServer && now - call.Attempt.SentAt >= ResendAfter(call));
 
     public void OnAnswer(Answers answers, Answer answer, TimeSpan now)
     {
@@ -171,6 +197,26 @@ internal sealed class PendingCalls(RaftClientSettings settings, Contacts contact
             Fail(call, $"{unanswered}the client was stopped", Sent.ContainsKey(call.Id) ? IndeterminateReason.TimedOut : null);
         }
     }
+
+    private ClientRequest RequestOf(Call call, TimeSpan now) => call.Request switch
+    {
+        ProposeRequest { Entry: Command command } proposal when call.InSession is var (session, sequence) => proposal with
+        {
+            Id = call.Id,
+            MaxAnswerBytes = settings.MaxAnswerBytes,
+            Entry = new SessionCommand(session.Id, sequence, session.Acknowledged, command),
+            RetriedIn = call.MayBeInLog ? call.Attempt.Term : Term.Zero,
+        },
+
+        // Reserve a tenth of the remaining time for the answer to arrive.
+        ChangeMembersRequest change when call.Deadline > now => change with { Id = call.Id, ProbeTime = (call.Deadline - now) * 0.9 },
+        var request => request with { Id = call.Id, MaxAnswerBytes = settings.MaxAnswerBytes },
+    };
+
+    /// <summary>How long to wait before resending. The delay grows with each attempt, to avoid overloading a slow server.</summary>
+    private TimeSpan ResendAfter(Call call) => call.Request is ServerRequest
+        ? settings.ProbeInterval * (1 << Math.Min(call.Attempt.Count, MaxDoublings))
+        : settings.QueryResendAfter * (1 << Math.Min(call.Attempt.Count - 1, MaxDoublings));
 
     private bool NeedsSession(Call call) => settings.Session && call is { InSession: null, IsCommand: true };
 

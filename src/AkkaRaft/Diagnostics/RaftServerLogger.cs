@@ -29,16 +29,14 @@ internal sealed class RaftServerLogger(ILoggingAdapter log, RaftSettings setting
             "{Server} term {Term}: falling back to {Snapshot} and the entries after it: {Fault}", _server, term.Value, snapshot, fault);
 
     public void SnapshotTaken(Term term, SnapshotMetadata snapshot, TimeSpan took) =>
-        At(snapshot.LastIncludedIndex).Info(
-            "{Server} term {Term}: took {Snapshot} in {Milliseconds} ms", _server, term.Value, snapshot, Milliseconds(took));
+        Info(At(snapshot.LastIncludedIndex), term, "took {Snapshot} in {Milliseconds} ms", snapshot, Milliseconds(took));
 
     public void SnapshotFailed(Term term, string why) => Warning(term, "no snapshot was taken: {Why}", why);
 
     public void CannotSnapshot(Term term) => Info(term, "keeping the whole log: the state machine does not support snapshots");
 
     public void SnapshotReceived(Term term, SnapshotMetadata snapshot, ServerId? leader) =>
-        At(snapshot.LastIncludedIndex).Info(
-            "{Server} term {Term}: received {Snapshot} from {Leader}", _server, term.Value, snapshot, NameOf(leader));
+        Info(At(snapshot.LastIncludedIndex), term, "received {Snapshot} from {Leader}", snapshot, NameOf(leader));
 
     public void ChunkFailed(Term term, string why, long count) => Warning(term, "{Why} ({Count} such failures so far)", why, count);
 
@@ -164,7 +162,20 @@ internal sealed class RaftServerLogger(ILoggingAdapter log, RaftSettings setting
     public void Refused(Exception cause) =>
         _log.Error(cause, "{Server} term unknown: cannot run and will not be restarted: {Why}", _server, cause.Message);
 
-    private void Info(Term term, string template, params object[] fields) => _log.Info(Prefix + template, WithPrefix(term, fields));
+    private void Info(Term term, string template, params object[] fields) => Info(_log, term, template, fields);
+
+    private void Info(ILoggingAdapter target, Term term, string template, params object[] fields)
+    {
+        // The ordinary events of a thousand groups would bury everything else.
+        if (settings.Group is null)
+        {
+            target.Info(Prefix + template, WithPrefix(term, fields));
+        }
+        else
+        {
+            target.Debug(Prefix + template, WithPrefix(term, fields));
+        }
+    }
 
     private void Warning(Term term, string template, params object[] fields) => _log.Warning(Prefix + template, WithPrefix(term, fields));
 

@@ -1,5 +1,3 @@
-using System.Diagnostics.Metrics;
-using System.Text.Json;
 using AkkaRaft.Core;
 using AkkaRaft.Core.Log;
 using AkkaRaft.Core.Messages;
@@ -14,34 +12,21 @@ internal sealed class ServerDiagnostics : IDisposable
     private static readonly TimeSpan PublishInterval = TimeSpan.FromMilliseconds(100);
 
     private readonly TimeSpan _maxWriteStall;
-    private readonly KeyValuePair<string, object?>[][] _byRejection;
-    private readonly KeyValuePair<string, object?>[][] _byDoubt;
-    private readonly KeyValuePair<string, object?>[][] _byConsistency;
+    private readonly MetricSeries _series;
     private TimeSpan _publishedAt = TimeSpan.MinValue;
     private Leadership? _knownLeader;
     private Download? _receiving;
     private bool _isStalled;
 
-    public ServerDiagnostics(string clusterId, ServerId server, TimeSpan maxWriteStall)
+    public ServerDiagnostics(MetricSeries series, TimeSpan maxWriteStall)
     {
+        _series = series;
         _maxWriteStall = maxWriteStall;
-        Attributes = [new("raft.cluster.id", clusterId), new("raft.server.id", server.Value)];
-        _byRejection = StartSeries<RejectionReason>(RaftMetrics.ProposalsRejected, "raft.rejection.reason");
-        _byDoubt = StartSeries<IndeterminateReason>(RaftMetrics.ProposalsIndeterminate, "raft.indeterminate.reason");
-        _byConsistency = StartSeries<ReadConsistency>(RaftMetrics.Reads, "raft.read.consistency");
         Traces = new WriteTraces(this);
         RaftMetrics.Starts.Add(1, Attributes);
-
-        // Counters start at 0, so that rates and alerts see the first increment.
-        RaftMetrics.ElectionsStarted.Add(0, Attributes);
-        RaftMetrics.ElectionsWon.Add(0, Attributes);
-        RaftMetrics.LeaderChanges.Add(0, Attributes);
-        RaftMetrics.WriteStalls.Add(0, Attributes);
-        RaftMetrics.SnapshotSent.Add(0, Attributes);
-        RaftMetrics.CommandsFailed.Add(0, Attributes);
     }
 
-    public KeyValuePair<string, object?>[] Attributes { get; }
+    public KeyValuePair<string, object?>[] Attributes => _series.Attributes;
 
     public WriteTraces Traces { get; }
 
@@ -96,10 +81,10 @@ internal sealed class ServerDiagnostics : IDisposable
         switch (failure)
         {
             case Rejection rejected:
-                RaftMetrics.ProposalsRejected.Add(1, _byRejection[(int)rejected.Reason]);
+                RaftMetrics.ProposalsRejected.Add(1, _series.ByRejection[(int)rejected.Reason]);
                 break;
             case UnknownOutcome indeterminate:
-                RaftMetrics.ProposalsIndeterminate.Add(1, _byDoubt[(int)indeterminate.Reason]);
+                RaftMetrics.ProposalsIndeterminate.Add(1, _series.ByDoubt[(int)indeterminate.Reason]);
                 break;
         }
     }
@@ -108,7 +93,8 @@ internal sealed class ServerDiagnostics : IDisposable
 
     public void HandlerFailed(string name) => RaftMetrics.HandlerFailures.Add(1, AttributesWith("raft.event_handler.name", name));
 
-    public void ReadsServed(ReadConsistency consistency, int count) => RaftMetrics.Reads.Add(count, _byConsistency[(int)consistency]);
+    public void ReadsServed(ReadConsistency consistency, int count) =>
+        RaftMetrics.Reads.Add(count, _series.ByConsistency[(int)consistency]);
 
     public void Written(Persist persist, TimeSpan took)
     {
@@ -158,8 +144,7 @@ internal sealed class ServerDiagnostics : IDisposable
         _receiving = null;
     }
 
-    public KeyValuePair<string, object?>[] AttributesWith(string key, object value) =>
-        [.. Attributes, new(key, value is Enum choice ? JsonNamingPolicy.SnakeCaseLower.ConvertName(choice.ToString()) : value)];
+    public KeyValuePair<string, object?>[] AttributesWith(string key, object value) => _series.AttributesWith(key, value);
 
     private static long SizeOf(IReadOnlyList<LogEntry> entries)
     {
@@ -177,15 +162,6 @@ internal sealed class ServerDiagnostics : IDisposable
         var attributes = AttributesWith("raft.snapshot.operation", operation);
         RaftMetrics.SnapshotDuration.Record(took.TotalSeconds, attributes);
         RaftMetrics.SnapshotSize.Record(snapshot.SizeBytes, attributes);
-    }
-
-    /// <summary>Starts one series per enum value and returns their attributes, indexed by value. The values must be 0, 1, 2...</summary>
-    private KeyValuePair<string, object?>[][] StartSeries<T>(Counter<long> counter, string key)
-        where T : struct, Enum
-    {
-        var series = Array.ConvertAll(Enum.GetValues<T>(), value => AttributesWith(key, value));
-        Array.ForEach(series, attributes => counter.Add(0, attributes));
-        return series;
     }
 
     private sealed record Download(SnapshotMetadata Snapshot, TimeSpan Since);

@@ -11,8 +11,7 @@ namespace AkkaRaft.Server;
 [SuppressMessage("Design", "CA1001", Justification = "The token source has no timer and no wait handle, so canceling it frees everything.")]
 internal sealed class EventHandlerHost : ReceiveActor
 {
-    private readonly string _contact = Context.Parent.Path.ToStringWithAddress(
-        ((ExtendedActorSystem)Context.System).Provider.DefaultAddress);
+    private readonly string _contact;
     private readonly IReadOnlyDictionary<string, Func<StoredEvent, CancellationToken, Task>> _handlers;
     private readonly RaftClient _client;
     private CancellationTokenSource? _term;
@@ -21,12 +20,9 @@ internal sealed class EventHandlerHost : ReceiveActor
         RaftSettings settings, MemberTokens tokens, IReadOnlyDictionary<string, Func<StoredEvent, CancellationToken, Task>> handlers)
     {
         _handlers = handlers;
-        var ofServer = RaftClientSettings.From(Context.System.Settings.Config) with
-        {
-            ClusterId = settings.ClusterId,
-            Home = settings.ServerId,
-        };
-        _client = RaftClient.Create(Context.System, ofServer, [_contact]);
+        var address = ((ExtendedActorSystem)Context.System).Provider.DefaultAddress;
+        _contact = settings.Group is null ? Context.Parent.Path.ToStringWithAddress(address) : settings.ServerId.Value;
+        _client = settings.Group?.CreateClient() ?? CreateClient(settings);
         _client.Token = tokens.Own;
         Receive<LeadershipGained>(_ => Start());
         Receive<LeadershipLost>(_ => Stop());
@@ -64,6 +60,16 @@ internal sealed class EventHandlerHost : ReceiveActor
 
     private static RaftConfigurationException Refusal(RaftEventHandler handler, string why) =>
         new("An event handler's name", $"'{handler.Name}'", why);
+
+    private RaftClient CreateClient(RaftSettings settings)
+    {
+        var ofServer = RaftClientSettings.From(Context.System.Settings.Config) with
+        {
+            ClusterId = settings.ClusterId,
+            Home = settings.ServerId,
+        };
+        return RaftClient.Create(Context.System, ofServer, [_contact]);
+    }
 
     private void Start()
     {

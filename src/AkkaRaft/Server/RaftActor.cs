@@ -34,15 +34,18 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
     private readonly StatusReporter _status;            // Reports the server's status.
     private readonly LogReader _logReader;              // Shows the log to operators.
     private readonly LeadershipAnnouncer _leadership;   // Tells the application when this server gains or loses leadership.
+    private readonly GroupReporter _group;              // Keeps a server that is one of many in step with its node.
     private readonly ServerStart _start;                // Prepares the protocol after the replay.
 
     private readonly RaftOptions _options;
+    private readonly IGroupHost? _node;
     private bool _isFinishing;
 
     public RaftActor(
         RaftSettings settings, StateMachineFactory stateMachines, ClusterDiscovery? discovery, LeadershipFeed leadership,
         ServerAvailability availability, string? lastFailure)
     {
+        PersistenceId = settings.PersistenceId;
         JournalPluginId = RaftJournal.WriterOf(Context.System, settings);
         SnapshotPluginId = settings.SnapshotPluginId;
         _options = settings.Protocol;
@@ -52,7 +55,11 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
         _disk = new DiskMonitor(settings, _server);
         _leadership = new LeadershipAnnouncer(_server, leadership);
 
-        var directory = new PeerDirectory(Context, settings, _server, discovery);
+        _node = settings.Group;
+        _node?.Attach(Self);
+        _group = new GroupReporter(_node, _server);
+        IPeerDirectory directory =
+            _node is null ? new PeerDirectory(Context, settings, _server, discovery) : new GroupDirectory(_node, _server);
         _peers = new PeerTransport(settings, _server, directory, _journal);
 
         var reports = new StateReports(settings, _server, _peers, stateMachines);
@@ -76,7 +83,7 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
         Opening();
     }
 
-    public override string PersistenceId => _server.Id.Value;
+    public override string PersistenceId { get; }
 
     /// <summary>Akka's snapshot store is not used: a Raft snapshot is a file that can be sent to a peer in chunks.</summary>
     public override Recovery Recovery => new(SnapshotSelectionCriteria.None);
@@ -166,6 +173,11 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
         Command<ReviewMembers>(review => Step(_requests.Members.OnReview(review, Sender)));
         Command<AskedLongEnough>(_ => _start.AskAgain());
 
+        // From the node, if the server is one of many.
+        Command<NodeChanged>(_ => OnNodeChanged());
+        Command<LeaderGone>(Step);
+        Command<LeaderMissed>(Step);
+
         // Any other tick belongs to a former role.
         Command<ReadsTimeout>(OnTimer);
         Command<TimerTick>(_ => { });
@@ -193,6 +205,8 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
         {
             Deliver(received);
         }
+
+        _start.AskIfStarted(received);
     }
 
     private void Deliver(PeerMessage received)
@@ -204,21 +218,37 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
 
     private void OnTimer(TimerTick tick)
     {
-        if (_protocolTimers.Accept(tick))
+        SubmitGathered();
+        if (_protocolTimers.Accept(tick) && !_group.MustAwaitTurn(tick))
         {
             Step(new TimerElapsed(_server.Now, tick.Timer));
         }
     }
 
+    private void OnNodeChanged()
+    {
+        Step(_group.OnNodeChanged());
+        _start.AskAgain();
+    }
+
     private void OnClientMessage(ClientMessage message)
     {
         Step(_requests.Receive(message, Sender));
-        if (_requests.IsBatchComplete)
+        if (_requests.IsBatchComplete && !_group.Gathers(_requests.CanWait))
         {
             SubmitBatch();
         }
 
         _requests.Pending.Flush();
+        _stateMachine.EndRestIfNeeded();
+    }
+
+    private void SubmitGathered()
+    {
+        if (_group.EndGathering())
+        {
+            SubmitBatch();
+        }
     }
 
     private void SubmitBatch()
@@ -271,6 +301,7 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
         Step(_requests.EventHandlers.RegisterIfDue());
         Step(_stateMachine.OnApplied(applied));
         _leadership.AnnounceIfReady();
+        SubmitGathered();
         ReportIfFinished();
     }
 
@@ -278,7 +309,8 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
     private void OnMonitorMessage(IMonitorMessage message)
     {
         Step(_stateMachine.OnMessage(message));
-        _problems.LogChanges();
+        _group.OnProblems(_problems.LogChanges());
+        _stateMachine.EndRestIfNeeded();
     }
 
     // From inputs to effects.
@@ -304,6 +336,7 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
             throw;
         }
 
+        _group.ReportIfChanged();
         for (var i = 0; i < effects.Count; i++)
         {
             CarryOut(effects[i]);
@@ -312,6 +345,7 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
         // The effects only collect their replies, so that each client gets one message.
         _requests.Pending.Flush();
         _problems.UpdateAvailability();
+        _stateMachine.EndRestIfNeeded();
         _status.PublishMetricsIfDue();
     }
 
@@ -504,8 +538,17 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
     private void StartProtocol()
     {
         Become(Follower);
-        Context.System.EventStream.Subscribe(Self, typeof(ConnectionEnded));
         Step(new Started(_server.Now));
+        if (_node is null)
+        {
+            Context.System.EventStream.Subscribe(Self, typeof(ConnectionEnded));
+        }
+        else
+        {
+            Step(_group.OnStarted());
+            _start.AskAgain();
+        }
+
         _start.OnStarted();
         _disk.Measure();
         if (_start.HasUnfinishedTrim)
@@ -577,6 +620,7 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
 
     protected override void PostStop()
     {
+        _node?.Attach(server: null);
         _protocolTimers.CancelAll();
         _leadership.End();
         _server.Diagnostics.Dispose();

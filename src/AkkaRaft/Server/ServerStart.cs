@@ -113,10 +113,26 @@ internal sealed class ServerStart(
         return StartPhase.Ready;
     }
 
+    /// <summary>
+    /// Asks a peer that has just started, if it has not answered yet. A group does this instead of polling, so that it can sleep while a
+    /// peer is down.
+    /// </summary>
+    public void AskIfStarted(PeerMessage peerMessage)
+    {
+        if (settings.Group is not null && peerMessage.Message is StartAnnounced { From: var started })
+        {
+            Announce([started]);
+        }
+    }
+
     /// <summary>Asks the voters that have not answered yet. Any one of them may hold the only evidence of a disk rollback.</summary>
     public void AskAgain()
     {
-        if (!peers.StartCheck.IsAnsweredBy(OtherVoters))
+        if (settings.Group is not null)
+        {
+            Announce(OtherVoters);
+        }
+        else if (!peers.StartCheck.IsAnsweredBy(OtherVoters))
         {
             Ask(settings.Protocol.ElectionTimeoutMax);
         }
@@ -198,7 +214,10 @@ internal sealed class ServerStart(
 
         var options = snapshots is null ? settings.Protocol with { SnapshotEntries = 0, SnapshotBytes = 0 } : settings.Protocol;
         var onDisk = new Promise(state.CurrentTerm, state.LastIndex);
-        peers.StartCheck = new StartCheck(settings.ServerId, UnixMilliseconds(), onDisk, state.IsEmpty);
+
+        // A group's member has the incarnation of its node. So an empty journal does not make it a newcomer: the node may be an old copy.
+        var isNew = state.IsEmpty && settings.Group is null;
+        peers.StartCheck = new StartCheck(settings.ServerId, UnixMilliseconds(), onDisk, isNew);
         var founders = settings.Join ? [] : settings.Members.Select(member => member.Id);
         server.Open(new RaftServer(settings.ServerId, founders, state, options, settings.Seed(), journal.Incarnation, NewHistory()));
 

@@ -28,9 +28,19 @@ internal sealed class EventReader<TEvent>
     }
 
     /// <summary>Returns null for an event of another type.</summary>
-    public Published<TEvent>? Read(StoredEvent stored) => Decode(stored.Payload) is TEvent value
-        ? new Published<TEvent>(value, stored.Position, $"{stored.History:x}-{stored.Position}", stored.Index, stored.Time)
-        : null;
+    public Published<TEvent>? Read(StoredEvent stored)
+    {
+        var isOfEntity = stored.Payload.SerializerId == EntityPayload.SerializerId;
+        var (entity, payload) = isOfEntity ? EntityPayload.Unwrap(stored.Payload) : (null, stored.Payload);
+        if (Decode(payload) is not TEvent value)
+        {
+            return null;
+        }
+
+        // Positions repeat in other groups, but an entity is in only one.
+        var id = $"{stored.History:x}-{stored.Position}{(isOfEntity ? $"-{entity}" : "")}";
+        return new Published<TEvent>(value, stored.Position, id, stored.Index, stored.Time) { Entity = entity };
+    }
 
     private object? Decode(Command payload)
     {

@@ -37,6 +37,11 @@ internal sealed class PayloadCodec(ActorSystem system, bool allowJson)
 
     public Command Encode(object request)
     {
+        if (request is EntityMessage entity)
+        {
+            return EntityPayload.Wrap(entity.Id, Encode(entity.Message));
+        }
+
         var format = FormatOf(request.GetType());
         var (id, manifest, data) = Write(request, format.Serializer, request.GetType(), format.Name, RaftJson.Commands);
         return new Command(id, manifest, data);
@@ -58,6 +63,7 @@ internal sealed class PayloadCodec(ActorSystem system, bool allowJson)
 
     public Payload EncodeResult(object result, object? request)
     {
+        request = (request as EntityMessage)?.Message ?? request;
         var declared = request is null ? null : FormatOf(request.GetType()).Result;
         var type = declared?.IsInstanceOfType(result) == true ? declared : result.GetType();
         var serializer = SerializerFor(result, declared);

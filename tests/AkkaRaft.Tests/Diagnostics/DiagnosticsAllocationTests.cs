@@ -29,7 +29,7 @@ public sealed class DiagnosticsAllocationTests
         listener.SetMeasurementEventCallback<long>((_, _, _, _) => measured++);
         listener.SetMeasurementEventCallback<double>((_, _, _, _) => measured++);
         listener.Start();
-        using var server = new ServerDiagnostics("allocation", new ServerId("node1"), TimeSpan.FromSeconds(3));
+        using var server = new ServerDiagnostics(new MetricSeries("allocation", new ServerId("node1")), TimeSpan.FromSeconds(3));
         var (first, second) = (new ServerId("node1"), new ServerId("node2"));
         LogEntry[] entries = [new(new LogIndex(1), new Term(1), NoOp.Instance), new(new LogIndex(2), new Term(1), NoOp.Instance)];
         var append = new AppendEntries(first, second, new Term(1), LogIndex.Zero, Term.Zero, entries, LogIndex.Zero, 1);

@@ -10,9 +10,10 @@ namespace AkkaRaft.Server.Backups;
 internal static class BackupRestore
 {
     /// <summary>Returns false, and changes nothing, if the journal has records.</summary>
-    public static async Task<bool> RunAsync(ActorSystem system, IStateMachine machine, RaftSettings settings, string file)
+    /// <remarks>With <c>history</c> 0, the server chooses one when it forms its cluster.</remarks>
+    public static async Task<bool> RunAsync(ActorSystem system, IStateMachine machine, RaftSettings settings, string file, long history = 0)
     {
-        var journal = new JournalAccess(system, settings.ServerId.Value, RaftJournal.WriterOf(system, settings));
+        var journal = new JournalAccess(system, settings.PersistenceId, RaftJournal.WriterOf(system, settings));
         await using var closing = journal.ConfigureAwait(false);
         if (await journal.ReplayAsync((_, _) => { }).ConfigureAwait(false) > 0)
         {
@@ -32,7 +33,7 @@ internal static class BackupRestore
         // The snapshot comes first, and the records are one atomic write. After a crash in between, the restore runs again.
         var seed = new ClusterSeed(settings, (machine as IAttachedStateMachine)?.StateFormat ?? 0);
         var snapshot = WriteSnapshot(seed, restorable, file);
-        await journal.WriteAsync([seed.Owner, .. seed.RecordsAfter(snapshot)]).ConfigureAwait(false);
+        await journal.WriteAsync([seed.Owner, .. seed.RecordsAfter(snapshot, history)]).ConfigureAwait(false);
         return true;
     }
 

@@ -25,12 +25,12 @@ internal sealed class ClusterSeed(RaftSettings settings, int stateFormat)
     };
 
     /// <summary>The records that follow <see cref="Owner"/> if the cluster starts from a backup.</summary>
-    public object[] RecordsAfter(SnapshotMetadata restored)
+    public object[] RecordsAfter(SnapshotMetadata restored, long history = 0)
     {
         var term = restored.LastIncludedTerm.Next;
         return
         [
-            new TermAndVote(term, null),
+            new TermAndVote(term, null, history),
             new SnapshotRecorded(restored, Installed: false),
             NewMembers(restored.LastIncludedIndex, term, restored.Configuration.History),
         ];

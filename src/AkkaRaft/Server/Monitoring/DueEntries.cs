@@ -11,13 +11,13 @@ namespace AkkaRaft.Server.Monitoring;
 /// <summary>On the leader, proposes an entry when a timer or the expiry of a session is due, and at no other time.</summary>
 internal sealed class DueEntries(ServerContext server, StateReports reports, ClientRequestHandler requests)
 {
-    /// <summary>The driver's tick finds anything that is further away. That also follows a clock that is set forward.</summary>
-    private static readonly TimeSpan Horizon = 2 * StateReports.Interval;
-
     private readonly OwnEntries _timers = new(server, requests.Pending, reports);
     private readonly OwnEntries _sessionTime = new(server, requests.Pending, reports);
     private SessionClock? _sessions;
     private TimeSpan? _alarmAt;
+
+    /// <summary>The driver's tick finds anything that is further away. That also follows a clock that is set forward.</summary>
+    private TimeSpan Horizon => 2 * (server.Protocol.Options.Sleeps ? StateReports.RestingInterval : StateReports.Interval);
 
     public void OnRoleChanged() => _sessions = server.Role == RaftRole.Leader ? new SessionClock(server.Now) : null;
 

@@ -11,8 +11,8 @@ namespace AkkaRaft.Server.Monitoring;
 /// Lists the server's lasting problems, logs when each begins and ends, and sends clients away while the server is unfit.
 /// </summary>
 internal sealed class ProblemMonitor(
-    RaftSettings settings, ServerContext server, PeerDirectory directory, StateMachineDriver stateMachine, ServerAvailability availability,
-    ITimeProvider clock)
+    RaftSettings settings, ServerContext server, IPeerDirectory directory, StateMachineDriver stateMachine,
+    ServerAvailability availability, ITimeProvider clock)
 {
     /// <summary>The kinds that are logged here. The code that detects any other kind logs it, with the exception or the evidence.</summary>
     private static readonly ProblemKind[] LoggedHere =
@@ -53,9 +53,11 @@ internal sealed class ProblemMonitor(
         stateMachine.Queue.Tell(new EndWaitingQueries(why));
     }
 
-    public void LogChanges()
+    /// <summary>Logs the problems that have begun or ended, and returns all current ones.</summary>
+    public IReadOnlyList<ServerProblem> LogChanges()
     {
-        var current = Current().Where(problem => LoggedHere.Contains(problem.Kind)).ToList();
+        var all = Current();
+        var current = all.Where(problem => LoggedHere.Contains(problem.Kind)).ToList();
         foreach (var problem in current.Where(problem => !_logged.Contains(problem.Kind)))
         {
             server.Logger.ProblemBegan(server.CurrentTerm, problem);
@@ -68,6 +70,7 @@ internal sealed class ProblemMonitor(
         }
 
         _logged = kinds;
+        return all;
     }
 
     /// <summary>Describes the protocol's verdict, with the gravest reason last.</summary>

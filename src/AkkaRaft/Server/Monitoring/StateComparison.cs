@@ -12,7 +12,7 @@ namespace AkkaRaft.Server.Monitoring;
 /// <summary>Requests <see cref="CompareStates"/> entries and compares the members' digests at those entries.</summary>
 internal sealed class StateComparison(
     RaftSettings settings, ServerContext server, StateReports reports, StateMachineQueue queue, ClientRequestHandler requests,
-    PeerDirectory directory)
+    IPeerDirectory directory)
 {
     private const int KeptDigests = 8;
 
@@ -26,6 +26,9 @@ internal sealed class StateComparison(
     private LogIndex _reinstalledAt;
 
     public StateDivergence? Divergence { get; private set; }
+
+    public bool AwaitsDigests => reports.Digests is [.., var last] && server.Now - _comparedAt < Interval
+        && reports.OtherMembers.Any(member => DigestOf(member, last.Index) is null);
 
     /// <summary>The least time between comparisons, so that the cost of a command does not grow with the state.</summary>
     private TimeSpan Rest => reports.Applied.HasCheapDigest ? TimeSpan.Zero : server.StateScanInterval;
@@ -74,8 +77,7 @@ internal sealed class StateComparison(
         }
 
         // Ask again for missing digests, because reports can be lost.
-        if (reports.Digests is [.., var last] && server.Now - _comparedAt < Interval
-            && reports.OtherMembers.Any(member => DigestOf(member, last.Index) is null))
+        if (AwaitsDigests)
         {
             reports.Exchange();
         }

@@ -32,10 +32,11 @@ internal sealed class StateMachineDriver
     private readonly FailedCommands _failedCommands;
     private readonly DueEntries _due;
     private bool _isFailureCheckSet;
+    private bool _isResting;
     private string? _stateProblem;
 
     public StateMachineDriver(
-        IActorRef actor, RaftSettings settings, ServerContext server, PeerDirectory directory, StateReports reports,
+        IActorRef actor, RaftSettings settings, ServerContext server, IPeerDirectory directory, StateReports reports,
         ClientRequestHandler requests)
     {
         _server = server;
@@ -66,7 +67,24 @@ internal sealed class StateMachineDriver
 
     private LogIndex HaltedAt => _poisoned.IsUndecided ? LogIndex.Zero : _reports.FailedAt;
 
-    public void Start() => _server.StartTimer(nameof(StateMachineDriver), new Tick(), StateReports.Interval);
+    /// <summary>Whether the tick has nothing to watch. A thousand sleeping groups would otherwise keep their node busy.</summary>
+    private bool MayRest => _server.Protocol is { IsAsleep: true, UnappliedEntries: 0, Unfitness: Unfitness.None }
+        && _reports.FailedAt == LogIndex.Zero && Divergence is null && !_decisions.IsOpen && !_comparison.AwaitsDigests;
+
+    public void Start()
+    {
+        _isResting = MayRest;
+        _server.StartTimer(nameof(StateMachineDriver), new Tick(), _isResting ? StateReports.RestingInterval : StateReports.Interval);
+    }
+
+    /// <summary>Call this whenever the server has handled a message.</summary>
+    public void EndRestIfNeeded()
+    {
+        if (_isResting && !MayRest)
+        {
+            Start();
+        }
+    }
 
     /// <summary>Queues committed entries. <c>requests</c> has the client's request for each entry, or null.</summary>
     public void Apply(IReadOnlyList<LogEntry> entries, ClientRequest?[] requests) =>

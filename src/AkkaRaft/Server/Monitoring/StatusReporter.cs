@@ -48,7 +48,8 @@ internal sealed class StatusReporter(
     public void PublishMetricsIfDue()
     {
         // Checking for a listener first saves reading the clock in every step.
-        if (RaftMetrics.Term.Enabled && server.Diagnostics.MustPublish(server.Now))
+        // A node with many groups has gauges of its own, because a time series per group would be too many.
+        if (RaftMetrics.Term.Enabled && settings.Group is null && server.Diagnostics.MustPublish(server.Now))
         {
             server.Diagnostics.Publish(server.Now, stateMachine.AddTo(Collect()), journal.PendingWrites, journal.Waited);
         }
@@ -92,7 +93,7 @@ internal sealed class StatusReporter(
             LastIncludedIndex = protocol.LastIncludedIndex,
             SnapshotWork = snapshots.Work + journal.TrimWork,
             LongestLeaderContactGap = server.Role == RaftRole.Leader ? TimeSpan.Zero : peers.LongestContactGap,
-            IsDiskFull = disk.IsFull,
+            IsDiskFull = protocol.Unfitness.HasFlag(Unfitness.DiskFull),
             FreeDiskBytes = disk.FreeBytes,
             LastFailure = server.Now - _startedAt <= settings.RestartBackoffMax ? lastFailure : null,
             Progress = protocol.Progress,

@@ -7,7 +7,7 @@ using AkkaRaft.Server.Protocol;
 namespace AkkaRaft.Server.Peers;
 
 /// <summary>Drops messages of other clusters, for other servers, or from impostors, and counts them.</summary>
-internal sealed class MessageFilter(RaftSettings settings, ServerContext server, PeerDirectory directory)
+internal sealed class MessageFilter(RaftSettings settings, ServerContext server, IPeerDirectory directory)
 {
     public long Dropped { get; private set; }
 

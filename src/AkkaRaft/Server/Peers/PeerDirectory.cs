@@ -15,6 +15,7 @@ namespace AkkaRaft.Server.Peers;
 /// would not work: the remote node caches the lookup, and keeps delivering to the old actor after a restart.
 /// </summary>
 internal sealed class PeerDirectory(IActorContext context, RaftSettings settings, ServerContext server, ClusterDiscovery? discovery)
+    : IPeerDirectory
 {
     private static readonly TimeSpan ReportInterval = TimeSpan.FromMinutes(1);
 
@@ -31,7 +32,7 @@ internal sealed class PeerDirectory(IActorContext context, RaftSettings settings
     private FoundServers? _found;
 
     /// <summary>The protocol of this node, such as <c>akka.ssl.tcp</c>. It can reach no other.</summary>
-    public string Protocol { get; } = ((ExtendedActorSystem)context.System).Provider.DefaultAddress.Protocol;
+    private string Protocol { get; } = ((ExtendedActorSystem)context.System).Provider.DefaultAddress.Protocol;
 
     public string? AddressOf(ServerId id)
     {

@@ -11,14 +11,14 @@ using AkkaRaft.Server.Protocol;
 namespace AkkaRaft.Server.Peers;
 
 /// <summary>Sends the protocol's messages to peers, and checks what arrives before the protocol sees it.</summary>
-internal sealed class PeerTransport(RaftSettings settings, ServerContext server, PeerDirectory directory, ServerJournal journal)
+internal sealed class PeerTransport(RaftSettings settings, ServerContext server, IPeerDirectory directory, ServerJournal journal)
 {
     private readonly List<PeerMessage> _heldVotes = [];
     private Leadership? _lastHeard;
     private TimeSpan _lastHeardAt;
     private Leadership? _lost;
 
-    public PeerDirectory Directory => directory;
+    public IPeerDirectory Directory => directory;
 
     public MessageFilter Filter { get; } = new(settings, server, directory);
 

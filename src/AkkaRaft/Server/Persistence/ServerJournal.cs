@@ -23,7 +23,7 @@ internal sealed class ServerJournal(RaftSettings settings, ServerContext server,
     private int _pendingTrims;
 
     /// <summary>The data directory's random id. It must be durable before the server sends it to any peer.</summary>
-    public long Incarnation { get; set; } = Random.Shared.NextInt64(1, ProtoReader.MaxNumber);
+    public long Incarnation { get; set; } = settings.Group?.Incarnation ?? Random.Shared.NextInt64(1, ProtoReader.MaxNumber);
 
     /// <inheritdoc cref="JournalOwner.StateFormat" />
     public int StateFormat => stateFormat;

@@ -36,7 +36,8 @@ internal sealed class ServerContext(IActorContext context, RaftSettings settings
 
     public RaftServerLogger Logger { get; } = new(context.GetLogger(), settings);
 
-    public ServerDiagnostics Diagnostics { get; } = new(settings.ClusterId, settings.ServerId, settings.Protocol.MaxWriteStall)
+    public ServerDiagnostics Diagnostics { get; } = new(
+        settings.Group?.Metrics ?? new MetricSeries(settings.ClusterId, settings.ServerId), settings.Protocol.MaxWriteStall)
     {
         CertificateExpiry = settings.Certificates.Min(certificate => (DateTimeOffset?)certificate.NotAfter),
     };

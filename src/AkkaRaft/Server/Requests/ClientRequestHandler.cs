@@ -20,6 +20,8 @@ internal sealed class ClientRequestHandler(
     IActorContext context, RaftSettings settings, ServerContext server, PeerTransport peers, StateMachineFactory stateMachines,
     StateReports reports)
 {
+    private const int SmallBatch = 8;
+
     private readonly List<ProposeRequest> _proposals = [];
     private readonly List<QueryRequest> _queries = [];
     private int _received;
@@ -43,6 +45,9 @@ internal sealed class ClientRequestHandler(
 
     /// <summary>Whether to submit the batch now, because it is full or no further request is waiting.</summary>
     public bool IsBatchComplete => _received >= settings.Protocol.MaxBatchEntries || !GuardedMessageQueue.HasRequests(context);
+
+    /// <summary>Whether the batch has only a few proposals. A query, or a batch of a busy group, would gain nothing by waiting.</summary>
+    public bool CanWait => _received < SmallBatch && _queries.Count == 0;
 
     /// <summary>Adds proposals and queries to the batch. Returns the inputs for the other requests, which do not wait.</summary>
     public IReadOnlyList<RaftInput> Receive(ClientMessage message, IActorRef client)

@@ -10,7 +10,7 @@ namespace AkkaRaft.Server.Requests;
 
 /// <summary>Handles membership changes. The leader asks each new member for its status before it appends the change.</summary>
 internal sealed class MemberChanges(
-    IActorContext context, RaftSettings settings, ServerContext server, PeerDirectory directory, PendingRequests pending,
+    IActorContext context, RaftSettings settings, ServerContext server, IPeerDirectory directory, PendingRequests pending,
     StateReports reports)
 {
     private readonly Dictionary<ServerId, RaftStatus> _answers = [];
@@ -24,7 +24,9 @@ internal sealed class MemberChanges(
     public IReadOnlyList<RaftInput> Submit(ChangeMembersRequest request)
     {
         RaftMember[] candidates = [.. request.Changes.Select(MemberChecks.Candidate).OfType<RaftMember>()];
-        if (candidates.Length == 0 || server.Role != RaftRole.Leader)
+
+        // Placement has already checked the nodes of a group's members.
+        if (candidates.Length == 0 || server.Role != RaftRole.Leader || settings.Group is not null)
         {
             return [new ChangeMembers(server.Now, pending.Add(request), request.Changes, request.IsForwarded)];
         }
@@ -97,7 +99,8 @@ internal sealed class MemberChanges(
         return _unanswered.Count == 0 ? Decide() : [];
     }
 
-    private string? WhyNoAddress(RaftMember candidate) => MemberChecks.WhyNoAddress(candidate, KnownMembers, directory.Protocol);
+    private string? WhyNoAddress(RaftMember candidate) =>
+        MemberChecks.WhyNoAddress(candidate, KnownMembers, ((ExtendedActorSystem)context.System).Provider.DefaultAddress.Protocol);
 
     private IReadOnlyList<RaftInput> Decide()
     {

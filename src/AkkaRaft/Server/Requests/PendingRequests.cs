@@ -9,7 +9,7 @@ using AkkaRaft.Server.Protocol;
 namespace AkkaRaft.Server.Requests;
 
 /// <summary>Holds each request until the protocol decides its outcome. The state machine's actor sends the results.</summary>
-internal sealed class PendingRequests(RaftSettings settings, ServerContext server, PeerDirectory directory)
+internal sealed class PendingRequests(RaftSettings settings, ServerContext server, IPeerDirectory directory)
 {
     private readonly Dictionary<RequestId, ClientRequest> _requests = [];
     private readonly Dictionary<RequestId, List<QueryRequest>> _reads = [];

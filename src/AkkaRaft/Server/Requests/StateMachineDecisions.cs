@@ -1,3 +1,4 @@
+using Akka.Actor;
 using AkkaRaft.Core;
 using AkkaRaft.Core.Log;
 using AkkaRaft.Messages;
@@ -16,6 +17,10 @@ internal sealed class StateMachineDecisions(RaftSettings settings, ServerContext
 
     /// <summary>The round that last asked for versions. Earlier reports do not count: a member may have been downgraded since.</summary>
     private long? _rulesRound;
+
+    /// <summary>Whether a decision waits for the members' reports, or could be made if they all supported it.</summary>
+    public bool IsOpen =>
+        _pending is not null || (server.Role == RaftRole.Leader && reports.LatestRulesVersion > reports.Applied.RulesVersion);
 
     public IReadOnlyList<RaftInput> Submit(ProposeRequest request)
     {
@@ -64,7 +69,9 @@ internal sealed class StateMachineDecisions(RaftSettings settings, ServerContext
 
     private void ForwardOrRefuse(ProposeRequest request)
     {
-        if (server.Leader is { } leader && !request.IsForwarded)
+        // A link between nodes cannot carry the answer to a forwarded request. The server's own requests need none.
+        var mayForward = !request.IsForwarded && (settings.Group is null || request.Client.IsNobody());
+        if (server.Leader is { } leader && mayForward)
         {
             requests.Forward(request, leader);
             requests.Flush();

@@ -13,6 +13,7 @@ internal sealed class SnapshotCoordinator
     private readonly ServerContext _server;
     private readonly PeerTransport _peers;
     private readonly IActorRef _stateMachine;
+    private readonly IGroupHost? _node;
 
     /// <summary>The snapshot that is being written. The writing thread sets it.</summary>
     private volatile DurableFile? _writing;
@@ -26,6 +27,7 @@ internal sealed class SnapshotCoordinator
         _server = server;
         _peers = peers;
         _stateMachine = stateMachine;
+        _node = settings.Group;
         if (settings.SnapshotDirectory.Length > 0)
         {
             StoreActor = context.ActorOf(SnapshotStoreActor.PropsOf(settings, file => _writing = file), "snapshots");
@@ -57,7 +59,13 @@ internal sealed class SnapshotCoordinator
         Ask(_stateMachine, new CaptureState(take.AtLeast, StoreActor!, withCheck));
     }
 
-    public void ReadChunk(SendSnapshotChunk chunk) => Ask(StoreActor!, chunk);
+    public void ReadChunk(SendSnapshotChunk chunk)
+    {
+        if (_node is null || _node.MaySend(chunk))
+        {
+            Ask(StoreActor!, chunk);
+        }
+    }
 
     public void Store(StoreSnapshotChunk chunk)
     {

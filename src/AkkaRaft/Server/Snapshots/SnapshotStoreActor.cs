@@ -13,6 +13,7 @@ namespace AkkaRaft.Server.Snapshots;
 internal sealed class SnapshotStoreActor : ReceiveActor
 {
     private readonly Action<DurableFile?> _onWriting;
+    private readonly TaskScheduler _background;
     private readonly StopSignal _stopped = new();
     private readonly Dictionary<SnapshotMetadata, FileStream> _sent = [];
 
@@ -23,8 +24,9 @@ internal sealed class SnapshotStoreActor : ReceiveActor
     private Task _writing = Task.CompletedTask;
     private PartialSnapshot? _received;
 
-    public SnapshotStoreActor(string path, string clusterId, Action<DurableFile?> onWriting)
+    public SnapshotStoreActor(string path, string clusterId, TaskScheduler background, Action<DurableFile?> onWriting)
     {
+        _background = background;
         _onWriting = onWriting;
         Receive<WriteSnapshot>(request => StartWriting(request, Context.Parent));
         Reply<OpenSnapshots>(open => Open(path, clusterId, open), (_, why) => new SnapshotsOpened(why, []));
@@ -44,7 +46,7 @@ internal sealed class SnapshotStoreActor : ReceiveActor
     private SnapshotFolder Folder => _folder ?? throw new InvalidOperationException("The snapshot folder is not open.");
 
     public static Props PropsOf(RaftSettings settings, Action<DurableFile?> onWriting) =>
-        Props.Create(() => new SnapshotStoreActor(settings.SnapshotDirectory, settings.ClusterId, onWriting))
+        Props.Create(() => new SnapshotStoreActor(settings.SnapshotDirectory, settings.ClusterId, settings.Background, onWriting))
             .WithDispatcher(settings.SnapshotDispatcher).WithMailbox(GuardedMailbox.Id);
 
     protected override void PostStop()
@@ -86,7 +88,7 @@ internal sealed class SnapshotStoreActor : ReceiveActor
 
     private void StartWriting(WriteSnapshot request, IActorRef server) => _writing = Task.Factory.StartNew(
         () => server.Tell(Write(request), ActorRefs.NoSender),
-        CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+        CancellationToken.None, TaskCreationOptions.LongRunning, _background);
 
     /// <summary>Writes a snapshot file. This runs on another thread, so it must not change the actor's fields.</summary>
     private ISnapshotOutcome Write(WriteSnapshot request)

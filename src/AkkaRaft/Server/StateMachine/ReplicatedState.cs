@@ -309,6 +309,7 @@ internal sealed class ReplicatedState(RaftSettings settings, StateMachineFactory
 
     private string TextFor(EntryPayload payload) => (_command, payload) switch
     {
+        (EntityMessage entity, _) => $"{entity.Message.GetType().Name} of the entity '{entity.Id}'",
         ({ } decoded, _) => decoded.GetType().Name,
         (_, Command command) => $"a command with serializer {command.SerializerId}, manifest '{command.Manifest}'",
         (_, SessionCommand { Command: var command }) => TextFor(command),

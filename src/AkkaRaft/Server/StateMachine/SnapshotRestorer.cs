@@ -34,8 +34,8 @@ internal sealed class SnapshotRestorer(RaftSettings settings, StateMachineFactor
 
     public void Stop() => _stopped.Stop();
 
-    private static Task<StateRestored> InBackground(Func<StateRestored> read) =>
-        Task.Factory.StartNew(read, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+    private Task<StateRestored> InBackground(Func<StateRestored> read) =>
+        Task.Factory.StartNew(read, CancellationToken.None, TaskCreationOptions.LongRunning, settings.Background);
 
     private StateRestored Restore(SnapshotMetadata snapshot)
     {

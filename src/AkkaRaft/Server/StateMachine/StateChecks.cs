@@ -7,7 +7,7 @@ namespace AkkaRaft.Server.StateMachine;
 internal sealed record StateChecked(string? Problem) : IMonitorMessage;
 
 /// <summary>Checks the state when a snapshot is taken, and tells the server. A finding never stops the snapshot.</summary>
-internal sealed class StateChecks(IActorRef server)
+internal sealed class StateChecks(IActorRef server, TaskScheduler background)
 {
     private Task _running = Task.CompletedTask;
 
@@ -22,6 +22,6 @@ internal sealed class StateChecks(IActorRef server)
         var finish = checkable.BeginCheck();
         _running = Task.Factory.StartNew(
             () => server.Tell(new StateChecked(finish()), ActorRefs.NoSender),
-            CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+            CancellationToken.None, TaskCreationOptions.LongRunning, background);
     }
 }

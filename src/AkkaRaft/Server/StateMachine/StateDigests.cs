@@ -7,7 +7,7 @@ using AkkaRaft.Wire.Json;
 namespace AkkaRaft.Server.StateMachine;
 
 /// <summary>Computes state digests. Captured states are hashed in the background, one at a time.</summary>
-internal sealed class StateDigests(IActorRef server)
+internal sealed class StateDigests(IActorRef server, TaskScheduler background)
 {
     private const int MaxDigestLength = 64;
 
@@ -36,7 +36,7 @@ internal sealed class StateDigests(IActorRef server)
                 _ => Guarded(() => server.Tell(new StateDigest(index, Shorten(Join(Consume(capture), ofContext))), ActorRefs.NoSender)),
                 CancellationToken.None,
                 TaskContinuationOptions.LongRunning,
-                TaskScheduler.Default);
+                background);
         }
     });
 

@@ -21,8 +21,8 @@ internal sealed class StateMachineActor : ReceiveActor, IWithTimers, IWithUnboun
 {
     private readonly ServerDiagnostics _diagnostics;
     private readonly LocalServer _server;
-    private readonly StateDigests _digests = new(Context.Parent);
-    private readonly StateChecks _checks = new(Context.Parent);
+    private readonly StateDigests _digests;
+    private readonly StateChecks _checks;
     private readonly ReplicatedState _state;
     private readonly ReplyBatcher _replies;
     private readonly QueryRunner _queries;
@@ -42,6 +42,8 @@ internal sealed class StateMachineActor : ReceiveActor, IWithTimers, IWithUnboun
     {
         var self = Self;
         _diagnostics = diagnostics;
+        _digests = new StateDigests(Context.Parent, settings.Background);
+        _checks = new StateChecks(Context.Parent, settings.Background);
         _state = new ReplicatedState(settings, stateMachines);
         _replies = new ReplyBatcher(settings, Context.Parent);
         var backups = new BackupService(settings, _state, () => self.Tell(new RunDueQueries(), self));

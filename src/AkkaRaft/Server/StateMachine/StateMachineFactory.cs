@@ -12,12 +12,14 @@ internal sealed class StateMachineFactory
     private readonly Func<IStateMachine> _create;
     private readonly TypeSet _commands;
     private readonly TypeSet _queries;
+    private readonly bool _hasEntities;
     private volatile IStateMachine _latest;
     private IStateMachine? _first;
 
     /// <summary>Creates the first state machine immediately, so that mistakes in it surface at startup.</summary>
-    public StateMachineFactory(Func<IStateMachine> create, PayloadCodec codec)
+    public StateMachineFactory(Func<IStateMachine> create, PayloadCodec codec, bool hasEntities = false)
     {
+        _hasEntities = hasEntities;
         _create = create;
         Codec = codec;
         _first = create();
@@ -86,13 +88,23 @@ internal sealed class StateMachineFactory
     }
 
     /// <summary>Serializes a timer's command. A wrong type must fail now, in the command that starts the timer.</summary>
-    public Command EncodeOwn(object command) => _commands.BaseType.IsInstanceOfType(command)
-        ? Codec.Encode(command)
-        : throw new ArgumentException(
-            $"A timer needs a command of this state machine, but {command.GetType().Name} is no {_commands.BaseType.Name}.");
+    public Command EncodeOwn(object command)
+    {
+        var own = (command as EntityMessage)?.Message ?? command;
+        return _commands.BaseType.IsInstanceOfType(own)
+            ? Codec.Encode(command)
+            : throw new ArgumentException(
+                $"A timer needs a command of this state machine, but {own.GetType().Name} is no {_commands.BaseType.Name}.");
+    }
 
     public object Decode(Command serialized, bool isCommand)
     {
+        if (_hasEntities && serialized.SerializerId == EntityPayload.SerializerId)
+        {
+            var (id, payload) = EntityPayload.Unwrap(serialized);
+            return new EntityMessage(id, Decode(payload, isCommand));
+        }
+
         var (serializerId, manifest, data) = serialized;
         var expected = isCommand ? _commands : _queries;
         var other = isCommand ? _queries : _commands;

@@ -12,6 +12,9 @@ internal sealed class StateReports(RaftSettings settings, ServerContext server, 
     /// <summary>How often the members are checked, and how long they get to answer.</summary>
     public static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
 
+    /// <summary>How often a server checks itself while its group sleeps and nothing is wrong.</summary>
+    public static readonly TimeSpan RestingInterval = TimeSpan.FromSeconds(30);
+
     private readonly Dictionary<ServerId, ReceivedReport> _received = [];
 
     /// <summary>The last term whose leader has sent its token. A leader that restarts has a new token, and a new term.</summary>

@@ -11,6 +11,9 @@ internal static class DeepStack
     /// <summary>About 10 kB for each level. This is address space: only the part that is used takes memory.</summary>
     private const int StackBytes = 512 * 1024 * 1024;
 
+    [ThreadStatic]
+    private static bool _isDeep;
+
     public static T Run<T>(Func<T> work)
     {
         T result = default!;
@@ -20,6 +23,13 @@ internal static class DeepStack
 
     public static void Run(Action work)
     {
+        // Work on the states of many entities needs only one thread for all of them.
+        if (_isDeep)
+        {
+            work();
+            return;
+        }
+
         ExceptionDispatchInfo? failure = null;
         var thread = new Thread(RunAndKeepFailure, StackBytes) { IsBackground = true, Name = "state" };
         thread.Start();
@@ -30,6 +40,7 @@ internal static class DeepStack
         {
             try
             {
+                _isDeep = true;
                 work();
             }
             catch (Exception cause)

@@ -1,0 +1,126 @@
+using System.CommandLine;
+using System.Diagnostics;
+using Akka.Actor;
+using AkkaRaft.Messages;
+using AkkaRaft.Node.Hosting;
+using AkkaRaft.Settings;
+
+namespace AkkaRaft.Node.Commands.Monitoring;
+
+/// <summary>The command <c>groups</c>, which shows the nodes and groups of an application's region, and removes a node from it.</summary>
+internal static class GroupsCommand
+{
+    /// <summary>An outage gives hundreds of groups the same problem.</summary>
+    private const int MaxListed = 20;
+
+    private static readonly TimeSpan AskAgainAfter = TimeSpan.FromSeconds(1);
+
+    public static Command Create()
+    {
+        var region = Parameters.Text("REGION", "The name that the application passes to WithRaftRegion.");
+        var all = Parameters.Flag("--all", "List all groups, and not only those with a problem or a move.");
+        var remove = Parameters.TextOption("--remove-node", "Move all replicas off the node with this id, which may be running or gone.");
+        const string description = "Shows the placement, leaders and problems of a region. Exits with 1 if a group has a problem.";
+        return ClientCall.Define(
+            "groups", description, [region, all, remove], call => RunAsync(call, call.Get(region), call.Get(all), call.Get(remove)),
+            needsStateMachine: false);
+    }
+
+    private static async Task RunAsync(ClientCall call, string region, bool all, string? remove)
+    {
+        if (NamedSettings.WhyInvalid(region) is not null)
+        {
+            throw new NodeException($"'{region}' cannot name a region. Use lower-case letters, digits and '-'.", ExitCodes.WrongUse);
+        }
+
+        var (status, refusal) = await AskAsync(call, region, new RegionRequest(remove ?? ""));
+        if ((refusal ?? status.WhyWaiting) is { } why)
+        {
+            throw new NodeException($"{char.ToUpperInvariant(why[0])}{why[1..].TrimEnd('.')}.", ExitCodes.Failure);
+        }
+
+        call.Print(string.Join(Environment.NewLine, LinesOf(status, all)), JsonOf(status));
+        call.Failed = remove is null && status.Groups.Any(group => group.Problem is not null);
+    }
+
+    /// <summary>Asks one contact after the other, and takes the first answer. The request is safe to repeat.</summary>
+    private static async Task<RegionAnswer> AskAsync(ClientCall call, string region, RegionRequest request)
+    {
+        var system = call.Client.System;
+        var contacts = call.Contacts;
+        using var over = new CancellationTokenSource();
+        List<Task<RegionAnswer>> asked = [];
+        for (var waited = Stopwatch.StartNew(); waited.Elapsed < call.Timeout;)
+        {
+            var address = ActorPath.Parse(contacts[asked.Count % contacts.Count]).Address;
+            var target = system.ActorSelection($"{address}/user/{RegionRequest.ActorNameOf(region)}");
+            asked.Add(target.Ask<RegionAnswer>(request, call.Timeout, over.Token));
+            await Task.WhenAny([.. asked.Where(answer => !answer.IsFaulted), Task.Delay(AskAgainAfter)]);
+            if (asked.Find(answer => answer.IsCompletedSuccessfully) is { } answered)
+            {
+                await over.CancelAsync();
+                return await answered;
+            }
+        }
+
+        throw new NodeException($"No region named '{region}' answers. Check that name.", ExitCodes.Failure) { Unresponsive = contacts };
+    }
+
+    private static IEnumerable<string> LinesOf(RegionStatus status, bool all)
+    {
+        var moving = status.Groups.Count(group => group.IsMoving);
+        var troubled = status.Groups.Count(group => group.Problem is not null);
+        yield return $"{status.Name}: {status.EntityGroups.Count()} groups, {moving} moving, {troubled} with a problem";
+        yield return "";
+        yield return "NODE      STATE                  REPLICAS  LEADERS  ADDRESS";
+        foreach (var node in status.Nodes)
+        {
+            yield return $"{node.Id}  {StateOf(node),-21}  {status.ReplicasOn(node.Id),8}  {status.LeadersOn(node.Id),7}  {node.Address}";
+        }
+
+        var listed = status.Groups.Where(group => all || group.IsMoving || group.Problem is not null).ToList();
+        if (listed.Count == 0)
+        {
+            yield break;
+        }
+
+        yield return "";
+        yield return "GROUP      TERM  LEADER    NODES";
+        foreach (var group in all ? listed : listed.OrderBy(group => group.Problem is null).Take(MaxListed))
+        {
+            var note = group.Problem ?? (group.IsMoving ? "moving" : "");
+            var name = group.Number == RegionGroup.Placement ? "placement" : $"{group.Number}";
+            yield return $"{name,-9}  {group.Term,4}  {group.Leader ?? "none",-8}  {string.Join(' ', group.Nodes)}  {note}".TrimEnd();
+        }
+
+        if (!all && listed.Count > MaxListed)
+        {
+            yield return $"{listed.Count - MaxListed} more; --all lists them.";
+        }
+    }
+
+    private static string StateOf(RegionNode node) => $"{node.State}".ToLowerInvariant() + (node.IsReachable ? "" : ", unreachable");
+
+    private static object JsonOf(RegionStatus status) => new
+    {
+        region = status.Name,
+        nodes = status.Nodes.Select(node => new
+        {
+            id = node.Id,
+            address = node.Address,
+            state = $"{node.State}".ToLowerInvariant(),
+            reachable = node.IsReachable,
+            replicas = status.ReplicasOn(node.Id),
+            leaders = status.LeadersOn(node.Id),
+        }),
+        groups = status.Groups.Select(group => new
+        {
+            group = group.Number,
+            term = group.Term.Value,
+            leader = group.Leader,
+            nodes = group.Nodes,
+            moving = group.IsMoving,
+            problem = group.Problem,
+        }),
+    };
+}

@@ -1,0 +1,155 @@
+using AkkaRaft.Client;
+using AkkaRaft.Core;
+using AkkaRaft.Core.Identity;
+using AkkaRaft.Core.Sessions;
+using AkkaRaft.Messages;
+using AkkaRaft.Sharding.Links;
+using AkkaRaft.Sharding.Placement;
+
+namespace AkkaRaft.Sharding.Client;
+
+/// <summary>
+/// This node's client of one group: its session, its calls and the leader that it knows. It never probes. Without a leader it asks any
+/// replica, and the rejection names the leader.
+/// </summary>
+internal sealed class GroupCalls : IServerView
+{
+    private readonly int _group;
+    private readonly RegionClient _region;
+    private readonly RaftClientSettings _settings;
+
+    /// <summary>The node that last got calls for the leader.</summary>
+    private NodeId? _target;
+    private int _guesses;
+
+    public GroupCalls(int group, RegionClient region, RaftClientSettings settings)
+    {
+        _group = group;
+        _region = region;
+        _settings = settings;
+
+        // An answer for this node's previous process must not match a call of this one.
+        Calls = new PendingCalls(settings, this, () => region.Peers.Now) { LastId = Random.Shared.NextInt64(SessionLimits.HighestId / 2) };
+    }
+
+    public PendingCalls Calls { get; }
+
+    public KnownLeader Leader { get; } = new(new HistoryChoice(patience: TimeSpan.Zero));
+
+    public string? WhyNobody => _region.WhyWaiting();
+
+    public bool AreAllForeign => false;
+
+    private PeerNodes Peers => _region.Peers;
+
+    private IEnumerable<NodeId> Nodes => _region.Map?[_group].Replicas.Select(replica => replica.Node) ?? [];
+
+    private NodeId? LeaderNode =>
+        Leader is { Path: not null, Id: { } leader } && NodeId.In(leader.Value) is var node && Peers.IsUp(node) ? node : null;
+
+    public void SendWaiting(TimeSpan now)
+    {
+        if (Calls.Waiting.Count == 0 || _region.Map is null)
+        {
+            return;
+        }
+
+        Calls.OpenSessionIfNeeded();
+        var target = LeaderNode ?? Guess();
+        List<ClientRequest> forLeader = [];
+        Calls.Waiting.RemoveAll(call => call.IsDone || TrySend(call, target, now, forLeader));
+        if (forLeader.Count > 0)
+        {
+            _target = target;
+            foreach (var message in ClientMessage.Split(forLeader, _settings.MaxBatchBytes, clusterId: "", history: 0))
+            {
+                _region.Outbox.Add(target!.Value, _group, message);
+            }
+        }
+    }
+
+    public void OnAnswers(Answers answers, TimeSpan now)
+    {
+        foreach (var answer in answers.Items)
+        {
+            var isFromLeader = answer is ResultAnswer && Calls.Sent.TryGetValue(answer.Id, out var call) && call.NeedsLeader;
+            if (isFromLeader && (Leader.Path is null || Leader.Term < answers.Term))
+            {
+                Leader.Learn(answers.Server, answers.Term, answers.Server, answers.Server.Value, []);
+            }
+
+            Calls.OnAnswer(answers, answer, now);
+        }
+    }
+
+    /// <summary>Call this when the replica on this node has a leader. Calls that are backing off need not wait any longer.</summary>
+    public void OnLeader(ServerId replica, Term term, ServerId leader)
+    {
+        Leader.Learn(replica, term, leader, leader.Value, []);
+        Calls.Waiting.ForEach(call => call.Backoff = default);
+    }
+
+    /// <summary>Gives up on the calls that were sent to a node that is now unreachable. Those that are safe to repeat wait again.</summary>
+    public void OnLinksChanged()
+    {
+        if (_target is { } target && !Peers.IsUp(target))
+        {
+            _target = null;
+            Calls.Abandon(call => call.Attempt.SentTo is null);
+        }
+    }
+
+    public void OnFailure(Answers answers, FailureAnswer answer) =>
+        Leader.Learn(answers.Server, answer.Failure.Term, answer.Failure.Leader, answer.LeaderAddress, answer.UnresponsiveMembers);
+
+    public RequestFacts Facts(TimeSpan askedAt, TimeSpan now) => new(
+        Leader.LastAnswer, Leader.Term, Leader.Id, [.. Nodes.Where(node => !Peers.IsUp(node)).Select(node => $"{node}")], now - askedAt);
+
+    private bool TrySend(Call call, NodeId? target, TimeSpan now, List<ClientRequest> forLeader)
+    {
+        var node = call.NeedsLeader ? target : NodeToRead(call, target);
+        if (node is null || call.Backoff.Until > now || !Calls.TryJoinSession(call))
+        {
+            return false;
+        }
+
+        if (call.NeedsLeader)
+        {
+            forLeader.Add(Calls.BeginAttempt(call, now, path: null));
+            return true;
+        }
+
+        var request = Calls.BeginAttempt(call, now, $"{node}");
+        _region.Outbox.Add(node.Value, _group, request is ServerRequest ? request : new ClientMessage(request));
+        return true;
+    }
+
+    /// <summary>A read that needs no leader goes to the replica on this node first.</summary>
+    private NodeId? NodeToRead(Call call, NodeId? leader)
+    {
+        if (call.ContactPath is { } contact)
+        {
+            return NodeId.In(contact);
+        }
+
+        return call.Attempt.Count == 0 && Nodes.Contains(_region.Self) ? _region.Self : leader;
+    }
+
+    /// <summary>Tries the reachable replicas in turn, beginning with the preferred leader.</summary>
+    private NodeId? Guess()
+    {
+        var reachable = Nodes.Where(Peers.IsUp).ToList();
+        if (reachable.Count == 0)
+        {
+            return null;
+        }
+
+        // The turn passes only once the previous guess has been used.
+        if (_target == reachable[_guesses % reachable.Count])
+        {
+            _guesses = (_guesses + 1) % reachable.Count;
+        }
+
+        return reachable[_guesses % reachable.Count];
+    }
+}

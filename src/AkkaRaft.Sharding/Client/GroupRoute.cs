@@ -1,0 +1,29 @@
+using Akka.Actor;
+using AkkaRaft.Client;
+using AkkaRaft.Sharding.Placement;
+
+namespace AkkaRaft.Sharding.Client;
+
+/// <summary>Passes the calls of one group's <see cref="RaftClient"/> to the node's actor. A contact point is the id of a node.</summary>
+internal sealed class GroupRoute(IActorRef node, CallQueue calls, int group) : ICallRoute
+{
+    /// <summary>The links admit only one history, so the client has none to choose.</summary>
+    public long History => 0;
+
+    public IActorRef Actor => node;
+
+    public string PathOf(string contactPoint) => NodeId.In(contactPoint) != default
+        ? contactPoint
+        : throw new ArgumentException($"'{contactPoint}' is not the id of a node. The region's status lists them.", nameof(contactPoint));
+
+    public bool TryAdd(Call call)
+    {
+        call.Group = group;
+        return calls.TryAdd(call, node);
+    }
+
+    /// <summary>Does nothing, because the actor belongs to the region.</summary>
+    public void Dispose()
+    {
+    }
+}

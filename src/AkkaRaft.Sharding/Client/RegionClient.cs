@@ -1,0 +1,144 @@
+using AkkaRaft.Client;
+using AkkaRaft.Messages;
+using AkkaRaft.Sharding.Links;
+using AkkaRaft.Sharding.Placement;
+using AkkaRaft.Sharding.Replicas;
+
+namespace AkkaRaft.Sharding.Client;
+
+/// <summary>Sends this node's calls to all groups. It visits only the groups that have calls.</summary>
+internal sealed class RegionClient(NodeSetup setup, PeerNodes peers, Outbox outbox, ReplicaTable replicas, Func<string?> whyWaiting)
+{
+    /// <summary>Each group gets its share of the pending requests, but enough for one that is much busier than the others.</summary>
+    private const int MinPendingPerGroup = 4096;
+
+    private readonly Dictionary<int, GroupCalls> _groups = [];
+    private readonly HashSet<GroupCalls> _active = [];
+
+    /// <summary>The groups that may have something to send now.</summary>
+    private readonly HashSet<GroupCalls> _due = [];
+
+    private readonly RaftClientSettings _settings = setup.ClientSettings with
+    {
+        MaxPendingRequests = Math.Min(
+            setup.ClientSettings.MaxPendingRequests, Math.Max(setup.ClientSettings.MaxPendingRequests / setup.Groups, MinPendingPerGroup)),
+    };
+
+    public PeerNodes Peers => peers;
+
+    public Outbox Outbox => outbox;
+
+    public NodeId Self => setup.Self;
+
+    public PlacementMap? Map { get; set; }
+
+    /// <summary>Whether a call is backing off, or has no node to go to. Call <see cref="Retry"/> soon.</summary>
+    public bool NeedsRetry { get; private set; }
+
+    public string? WhyWaiting() => whyWaiting();
+
+    public void Add(Call call)
+    {
+        if (!_groups.TryGetValue(call.Group, out var group))
+        {
+            group = new GroupCalls(call.Group, this, _settings);
+            _groups.Add(call.Group, group);
+            if (replicas.Of(call.Group) is { } replica)
+            {
+                OnReplicaChanged(replica);
+            }
+        }
+
+        group.Calls.Add(call);
+        _active.Add(group);
+        _due.Add(group);
+    }
+
+    public void Cancel(Call call)
+    {
+        call.Fail(cause: null);
+        _groups.GetValueOrDefault(call.Group)?.Calls.Sent.Remove(call.Id);
+    }
+
+    public void OnAnswer(int number, object message)
+    {
+        if (!_groups.TryGetValue(number, out var group))
+        {
+            return;
+        }
+
+        if (message is Answers answers)
+        {
+            group.OnAnswers(answers, peers.Now);
+        }
+        else
+        {
+            group.Calls.OnStatus((StatusAnswer)message);
+        }
+
+        _due.Add(group);
+    }
+
+    public void OnReplicaChanged(Replica replica)
+    {
+        if (replica.State is { Leader: { } leader } state && _groups.TryGetValue(replica.Group, out var group))
+        {
+            group.OnLeader(replica.Id.Name, state.Term, leader);
+            _due.Add(group);
+        }
+    }
+
+    public void OnLinksChanged()
+    {
+        foreach (var group in _active)
+        {
+            group.OnLinksChanged();
+            _due.Add(group);
+        }
+    }
+
+    public void OnTick()
+    {
+        var now = peers.Now;
+        _active.RemoveWhere(group => group.Calls.Count == 0);
+        foreach (var group in _active)
+        {
+            group.Calls.Expire(now);
+            group.Calls.ResendOverdue(now);
+        }
+
+        Retry();
+    }
+
+    public void Retry()
+    {
+        NeedsRetry = false;
+        _due.UnionWith(_active.Where(group => group.Calls.Waiting.Count > 0));
+    }
+
+    /// <summary>Call this after each message of the node's actor.</summary>
+    public void SendDue()
+    {
+        if (_due.Count == 0)
+        {
+            return;
+        }
+
+        var now = peers.Now;
+        foreach (var group in _due)
+        {
+            group.SendWaiting(now);
+            NeedsRetry |= group.Calls.Waiting.Count > 0;
+        }
+
+        _due.Clear();
+    }
+
+    public void FailAll()
+    {
+        foreach (var group in _active)
+        {
+            group.Calls.FailAll();
+        }
+    }
+}

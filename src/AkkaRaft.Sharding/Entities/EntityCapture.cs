@@ -1,0 +1,59 @@
+using System.Text;
+using System.Text.Json;
+using AkkaRaft.Wire.Json;
+
+namespace AkkaRaft.Sharding.Entities;
+
+/// <summary>
+/// The entities of a group at one moment. The snapshot has a format number and a count, and then each entity's id, the length of its state,
+/// and that state as JSON. <see cref="BinaryWriter"/> writes these values.
+/// </summary>
+internal sealed class EntityCapture(KeyValuePair<string, object?>[] entities, Type stateType) : IStateCapture, IStateDigest
+{
+    private const int Format = 1;
+
+    /// <summary>A sum, because servers may hold their entities in different orders.</summary>
+    public string Digest => DeepStack.Run(() => $"{entities.Aggregate(UInt128.Zero, (sum, entity) => sum + DigestOf(entity)):x32}");
+
+    public static Dictionary<string, object?> Read(Stream source, Type stateType) => DeepStack.Run(() =>
+    {
+        using var reader = new BinaryReader(new BufferedStream(source), Encoding.UTF8, leaveOpen: true);
+        var format = reader.ReadInt32();
+        if (format != Format)
+        {
+            throw new InvalidDataException($"the entities are in format {format}, and this version of AkkaRaft reads format {Format}");
+        }
+
+        Dictionary<string, object?> entities = [];
+        for (var left = reader.ReadInt32(); left > 0; left--)
+        {
+            var id = reader.ReadString();
+            entities.Add(id, JsonSerializer.Deserialize(reader.ReadBytes(reader.ReadInt32()), stateType, RaftJson.States));
+        }
+
+        return entities;
+    });
+
+    public void WriteTo(Stream target) => DeepStack.Run(() =>
+    {
+        using var writer = new BinaryWriter(new BufferedStream(target), Encoding.UTF8, leaveOpen: true);
+        writer.Write(Format);
+        writer.Write(entities.Length);
+        foreach (var (id, state) in entities)
+        {
+            var json = JsonSerializer.SerializeToUtf8Bytes(state, stateType, RaftJson.States);
+            writer.Write(id);
+            writer.Write(json.Length);
+            writer.Write(json);
+        }
+    });
+
+    /// <summary>Returns why a state would not come back from a snapshot as it is, or null.</summary>
+    public string? FirstProblem() => DeepStack.Run(() => entities.Select(ProblemOf).FirstOrDefault(problem => problem is not null));
+
+    private UInt128 DigestOf(KeyValuePair<string, object?> entity) =>
+        ValueDigest.Combine(ValueDigest.Of(entity.Key), ValueDigest.Of(entity.Value, stateType));
+
+    private string? ProblemOf(KeyValuePair<string, object?> entity) =>
+        StateCheck.ProblemOf(entity.Value, stateType) is { } problem ? $"in the entity '{entity.Key}', {problem}" : null;
+}

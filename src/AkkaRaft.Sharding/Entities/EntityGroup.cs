@@ -1,0 +1,133 @@
+using AkkaRaft.Core;
+using AkkaRaft.Messages;
+using AkkaRaft.Server.StateMachine;
+using AkkaRaft.Wire.Json;
+
+namespace AkkaRaft.Sharding.Entities;
+
+/// <summary>The state machine of one group: a state for each entity, and one instance of the user's class for all of them.</summary>
+/// <param name="sample">An instance that all groups share, for what does not depend on a state.</param>
+/// <param name="create">Creates this group's instance. An unused group has none.</param>
+internal sealed class EntityGroup(IStateRules sample, Func<IStateRules> create)
+    : ISnapshotStateMachine, IVersionedStateMachine, IHistoryStateMachine, IWithContext, ICheckedStateMachine
+{
+    private readonly EntityContext _context = new();
+    private Dictionary<string, object?> _states = [];
+    private IStateRules? _rules;
+    private int _version = 1;
+
+    public Type CommandType => sample.CommandType;
+
+    public Type QueryType => sample.QueryType;
+
+    public string StateMachineName => $"{sample.StateMachineName} entities";
+
+    public int LatestRulesVersion => sample.LatestRulesVersion;
+
+    public bool ApplyIsAtomic => Rules.ApplyIsAtomic;
+
+    public IStateMachineContext Context
+    {
+        get => _context.Group;
+        set => _context.Group = value;
+    }
+
+    private IStateRules Rules => _rules ??= CreateRules();
+
+    public Acceptance Accepts(object command) => command is EntityMessage entity
+        ? sample.Accepts(entity.Message)
+        : Acceptance.No("a group of a region takes only commands for an entity. Send it through the region");
+
+    public int RulesFor(object command) => command is EntityMessage entity ? sample.RulesFor(entity.Message) : 1;
+
+    public object? Apply(LogIndex index, object command)
+    {
+        var (id, message) = (EntityMessage)command;
+        var (state, result) = Rules.Apply(index, StateOf(id, isForQuery: false), message);
+        _states[id] = state;
+        return result;
+    }
+
+    public object? Query(object query) => query is EntityMessage(var id, var message)
+        ? Rules.Query(StateOf(id, isForQuery: true), message)
+        : throw new ArgumentException("A group of a region takes only queries for an entity. Send it through the region.");
+
+    public void UseRules(int version)
+    {
+        _version = version;
+        _rules?.UseRules(version);
+    }
+
+    public void Migrate(int version) => ChangeAll(state => Rules.Migrate(state));
+
+    public void BeginHistory(LogIndex index, HistoryStart history) => ChangeAll(state => Rules.BeginHistory(state, history));
+
+    public IStateCapture Capture() =>
+        new EntityCapture([.. _states.Select(entity => KeyValuePair.Create(entity.Key, Rules.Copy(entity.Value)))], Rules.StateType);
+
+    public void Restore(Stream source) => _states = EntityCapture.Read(source, Rules.StateType);
+
+    public Func<string?> BeginCheck()
+    {
+        var entities = new EntityCapture([.. _states], Rules.StateType);
+        if (!JsonShape.Check(Rules.StateType).IsMutable)
+        {
+            return entities.FirstProblem;
+        }
+
+        var problem = entities.FirstProblem();
+        return () => problem;
+    }
+
+    private IStateRules CreateRules()
+    {
+        var rules = create();
+        rules.Context = _context;
+        rules.UseRules(_version);
+        return rules;
+    }
+
+    private object? StateOf(string id, bool isForQuery)
+    {
+        _context.Entity = id;
+        if (_states.TryGetValue(id, out var state))
+        {
+            return state;
+        }
+
+        _context.IsMuted = isForQuery;
+        try
+        {
+            return NewState();
+        }
+        finally
+        {
+            _context.IsMuted = false;
+            Rules.UseRules(_version);
+        }
+    }
+
+    /// <summary>A new entity goes through all versions of the rules, as the state of a new cluster does.</summary>
+    private object? NewState()
+    {
+        Rules.UseRules(1);
+        var state = Rules.Copy(Rules.Initial);
+        for (var version = 2; version <= _version; version++)
+        {
+            Rules.UseRules(version);
+            state = Rules.Migrate(state);
+        }
+
+        return state;
+    }
+
+    /// <summary>Goes in the order of the ids, because all servers must publish their events in the same order.</summary>
+    private void ChangeAll(Func<object?, object?> change)
+    {
+        foreach (var id in _states.Keys.Order(StringComparer.Ordinal).ToList())
+        {
+            _context.Entity = id;
+            _states[id] = change(_states[id]);
+        }
+    }
+}

@@ -1,0 +1,151 @@
+using Akka;
+using Akka.Actor;
+using Akka.Cluster;
+using Akka.Cluster.Sharding;
+using Akka.DependencyInjection;
+using Akka.Event;
+using Akka.Hosting;
+using AkkaRaft.Client;
+using AkkaRaft.Dispatch;
+using AkkaRaft.Hosting;
+using AkkaRaft.Hosting.Tls;
+using AkkaRaft.Messages;
+using AkkaRaft.Remoting;
+using AkkaRaft.Server;
+using AkkaRaft.Server.StateMachine;
+using AkkaRaft.Sharding.Entities;
+using AkkaRaft.Sharding.Journal;
+using AkkaRaft.Sharding.Links;
+using AkkaRaft.Sharding.Node;
+using AkkaRaft.Wire;
+using ServerId = AkkaRaft.Core.ServerId;
+
+namespace AkkaRaft.Sharding.Hosting;
+
+/// <summary>Starts a host's part of a region, and stops it with the host.</summary>
+internal sealed class HostedRegion(
+    string name, Type type, Func<IServiceProvider, IStateMachine> stateMachine, IMessageExtractor extractor, RaftRegionOptions options)
+{
+    /// <summary>Akka gives the phase ten seconds, and does not cancel a late task.</summary>
+    private static readonly TimeSpan HandOverPatience = TimeSpan.FromSeconds(8);
+
+    private volatile RunningRegion? _running;
+
+    public string Name => name;
+
+    public IMessageExtractor Extractor => extractor;
+
+    public int Groups => options.Groups ?? 0;
+
+    public RegionConfig Config { get; } = new(name, options);
+
+    public RunningRegion Running => _running
+        ?? throw new InvalidOperationException($"The region '{name}' has not started yet. It starts with the host's actor system.");
+
+    public async Task StartAsync(ActorSystem system, IActorRegistry registry, IDependencyResolver resolver)
+    {
+        HostedTls.Check(system, isServer: true);
+        NodeSetup setup;
+        try
+        {
+            setup = await RegionData.OpenAsync(system, Prepare(system, resolver.GetService<IServiceProvider>())).ConfigureAwait(false);
+        }
+        catch (Exception cause) when (HostedServer.IsRefusal(cause))
+        {
+            var advice = cause is DataDamagedException ? " Move the directory aside: the other nodes have the data." : "";
+            throw new HostFailures(system).CannotStart($"{name}: {cause.Message}{advice}", cause);
+        }
+
+        var calls = new CallQueue();
+        var started = new TaskCompletionSource<IActorRef>(TaskCreationOptions.RunContinuationsAsynchronously);
+        var node = Props.Create(() => new NodeActor(setup, calls)).WithDispatcher(Config.Dispatcher).WithMailbox(GuardedMailbox.Id);
+        var region = new RaftRegion(this);
+        var queryType = setup.CreateEntities().QueryType;
+        var props = Props.Create(() => new RegionActor(region, extractor, queryType, setup.ClientSettings, node, started));
+        var actor = system.ActorOf(props.WithMailbox(GuardedMailbox.Id), RegionRequest.ActorNameOf(name));
+        _running = new RunningRegion(system, setup, calls, actor, await started.Task.ConfigureAwait(false));
+        actor.Tell(new RegionStarted());
+        registry.TryRegister(type, actor);
+
+        // Neither task waits for an event of Akka.Cluster: after SIGTERM the member is still up, and a downed one gets no events.
+        var shutdown = CoordinatedShutdown.Get(system);
+        shutdown.AddTask(CoordinatedShutdown.PhaseClusterShardingShutdownRegion, actor.Path.Name, () => AskAsync(new HandOver()));
+        shutdown.AddTask(CoordinatedShutdown.PhaseBeforeActorSystemTerminate, actor.Path.Name, () => AskAsync(new StopReplicas()));
+    }
+
+    private NodeSetup Prepare(ActorSystem system, IServiceProvider services)
+    {
+        options.Check();
+        RequireCluster(system);
+        Raft.Prepare(system);
+
+        // From now on this node answers the others' connection checks, even while it reads its journal.
+        Associations.Of(system);
+        var handlers = HostedServers.Of(system).HandlersOf(name).Select(handler => handler.Create(services));
+        var settings = Config.Read(system) with { EventHandlers = [.. handlers] };
+        var codec = new PayloadCodec(system, settings.AllowJsonPayloads);
+        var sample = CreateRules(services);
+        if (ReferenceEquals(sample, CreateRules(services)))
+        {
+            throw new RaftConfigurationException(type.Name, "a singleton", "each group needs a new instance");
+        }
+
+        // Mistakes in the commands and the handlers must stop the start, and not each group.
+        EventHandlerHost.PropsOf(settings, new StateMachineFactory(CreateEntities, codec, hasEntities: true));
+        RegionData.Lock(system, options.DataDirectory!, Config.Storage!);
+        Config.Storage!.Prepare(system, new ServerId(SharedJournal.PersistenceId));
+        return new NodeSetup
+        {
+            Name = name,
+            Self = default,
+            Options = options,
+            Settings = settings,
+            ClientSettings = RaftClientSettings.From(system.Settings.Config),
+            Codec = codec,
+            CreateEntities = CreateEntities,
+            RulesVersion = sample.LatestRulesVersion,
+            Journal = Akka.Persistence.Persistence.Instance.Apply(system).JournalFor(Config.SharedJournalId),
+        };
+
+        IStateMachine CreateEntities() => new EntityGroup(sample, () => CreateRules(services));
+    }
+
+    private IStateRules CreateRules(IServiceProvider services) => stateMachine(services) as IStateRules
+        ?? throw new RaftConfigurationException(
+            "The entity's class", type.Name, "it must derive from StateMachine<TState, TCommand, TQuery>, which keeps no state in fields");
+
+    private void RequireCluster(ActorSystem system)
+    {
+        if (((ExtendedActorSystem)system).Provider is not IClusterActorRefProvider)
+        {
+            throw new RaftConfigurationException("akka.actor.provider", "not 'cluster'", "a region needs one. Call WithClustering");
+        }
+
+        if (options.Role is { } role && !Cluster.Get(system).SelfRoles.Contains(role))
+        {
+            throw RaftRegionOptions.Wrong(nameof(options.Role), $"'{role}'", "this node does not have that role in akka.cluster.roles");
+        }
+    }
+
+    private async Task<Done> AskAsync(object request)
+    {
+        using var over = new CancellationTokenSource(HandOverPatience);
+        var node = Running.Node;
+
+        // A node that has failed is gone already.
+        await Task.WhenAny(node.Ask<Done>(request, timeout: null, over.Token), node.WatchAsync(over.Token)).ConfigureAwait(false);
+        if (over.IsCancellationRequested)
+        {
+            Running.System.Log.Warning("{Region}: stopping without waiting longer for its groups. The other nodes elect new leaders", name);
+        }
+
+        await over.CancelAsync().ConfigureAwait(false);
+        return Done.Instance;
+    }
+}
+
+internal sealed record RunningRegion(ActorSystem System, NodeSetup Setup, CallQueue Calls, IActorRef Region, IActorRef Node)
+{
+    /// <summary>A client for each group, once it has been used. Two threads may create one each, which does no harm.</summary>
+    public RaftClient?[] Clients { get; } = new RaftClient?[Setup.Groups];
+}

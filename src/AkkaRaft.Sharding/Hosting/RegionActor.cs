@@ -1,0 +1,160 @@
+using Akka.Actor;
+using Akka.Cluster.Sharding;
+using Akka.Event;
+using AkkaRaft.Core;
+using AkkaRaft.Hosting;
+using AkkaRaft.Messages;
+
+namespace AkkaRaft.Sharding.Hosting;
+
+/// <summary>
+/// The actor that stands for a region, like a shard region. Each message gets one <see cref="Raft.Reply"/>. It runs the user's extractor,
+/// so it stays off the thread of the groups.
+/// </summary>
+/// <remarks>
+/// Akka keeps the order of one sender's messages. A retry after a failover could change it, so a sender's next message for an entity waits
+/// for the outcome of the previous one.
+/// </remarks>
+internal sealed class RegionActor : ReceiveActor, IWithUnboundedStash
+{
+    private readonly RaftRegion _region;
+    private readonly EntityRequests _requests;
+    private readonly int _maxPending;
+    private readonly ILoggingAdapter _log = Context.GetLogger();
+
+    /// <summary>For each sender and entity with a request under way, the requests after it.</summary>
+    private readonly Dictionary<Lane, Queue<EntityRequest>> _lanes = [];
+    private int _pending;
+    private long _unheardFailures;
+
+    public RegionActor(
+        RaftRegion region, IMessageExtractor extractor, Type queryType, RaftClientSettings settings, Props node,
+        TaskCompletionSource<IActorRef> started)
+    {
+        _region = region;
+        _requests = new EntityRequests(region, extractor, queryType);
+        _maxPending = settings.MaxPendingRequests;
+        started.SetResult(Context.ActorOf(node, "node"));
+        Receive<RegionStarted>(_ =>
+        {
+            Become(Running);
+            Stash.UnstashAll();
+        });
+        ReceiveAny(_ => Stash.Stash());
+    }
+
+    public IStash Stash { get; set; } = null!;
+
+    /// <summary>A node that does not take part in its groups must not look healthy, so its failure stops the host.</summary>
+    protected override SupervisorStrategy SupervisorStrategy() => new OneForOneStrategy(cause =>
+    {
+        _log.Error(cause, "{Region}: the region has stopped on this node: {Why}", _region.Name, cause.Message);
+        new HostFailures(Context.System).Fail(stopsHost: true);
+        return Directive.Stop;
+    });
+
+    private void Running()
+    {
+        Receive<RequestEnded>(OnEnded);
+        Receive<RegionRequest>(request => AnswerAsync(request).PipeTo(Sender));
+
+        // Answering a reply would start an endless exchange.
+        Receive<Raft.Reply>(Unhandled);
+        ReceiveAny(OnMessage);
+    }
+
+    private void OnMessage(object message)
+    {
+        if (_pending >= _maxPending)
+        {
+            var why = $"{_pending} messages are pending. Reduce the load, or raise akka-raft.client.max-pending-requests.";
+            Reply(Sender, EntityRequests.Reject(RejectionReason.Overloaded, why));
+            return;
+        }
+
+        EntityRequest request;
+        try
+        {
+            request = _requests.Extract(message);
+        }
+        catch (Exception cause)
+        {
+            // The extractor is the user's code. Its exception must fail only this request.
+            Reply(Sender, EntityRequests.Reject(RejectionReason.InvalidCommand, $"{cause.GetType().Name}: {cause.Message}"));
+            return;
+        }
+
+        _pending++;
+        var lane = new Lane(Sender, request.Message.Id);
+        if (_lanes.TryGetValue(lane, out var later))
+        {
+            later.Enqueue(request);
+            return;
+        }
+
+        _lanes.Add(lane, []);
+        Send(lane, request);
+    }
+
+    private void Send(Lane lane, EntityRequest request) => _requests.SendAsync(request).PipeTo(
+        Self, success: reply => new RequestEnded(lane, reply), failure: cause => new RequestEnded(lane, new Status.Failure(cause)));
+
+    private void OnEnded(RequestEnded ended)
+    {
+        _pending--;
+        Reply(ended.Lane.Sender, ended.Reply);
+        if (_lanes[ended.Lane].TryDequeue(out var next))
+        {
+            Send(ended.Lane, next);
+        }
+        else
+        {
+            _lanes.Remove(ended.Lane);
+        }
+    }
+
+    private void Reply(IActorRef sender, object reply)
+    {
+        if (!sender.IsNobody() && !sender.Equals(Context.System.DeadLetters))
+        {
+            sender.Tell(reply);
+            return;
+        }
+
+        if (reply is Raft.Committed or Raft.Answered)
+        {
+            return;
+        }
+
+        // Powers of two keep a flood of failures out of the log.
+        _unheardFailures++;
+        if (long.IsPow2(_unheardFailures))
+        {
+            _log.Warning("{Region}: a message without a sender failed ({Count} so far): {Reply}", _region.Name, _unheardFailures, reply);
+        }
+    }
+
+    private async Task<RegionAnswer> AnswerAsync(RegionRequest request)
+    {
+        string? refusal = null;
+        try
+        {
+            if (request.NodeToRemove.Length > 0)
+            {
+                await _region.RemoveNodeAsync(request.NodeToRemove).ConfigureAwait(false);
+            }
+        }
+        catch (Exception cause) when (cause is InvalidOperationException or RaftRequestException)
+        {
+            refusal = cause.Message;
+        }
+
+        return new RegionAnswer(await _region.StatusAsync().ConfigureAwait(false), refusal);
+    }
+
+    private readonly record struct Lane(IActorRef Sender, string Entity);
+
+    private sealed record RequestEnded(Lane Lane, object Reply) : IDeadLetterSuppression;
+}
+
+internal sealed record RegionStarted;

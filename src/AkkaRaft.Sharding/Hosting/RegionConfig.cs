@@ -1,0 +1,84 @@
+using Akka.Actor;
+using Akka.Configuration;
+using AkkaRaft.Core;
+using AkkaRaft.Dispatch;
+using AkkaRaft.Settings;
+using AkkaRaft.Sharding.Journal;
+
+namespace AkkaRaft.Sharding.Hosting;
+
+/// <summary>Gives a region its own journal plugin and threads, and derives what the settings of its groups have in common.</summary>
+internal sealed class RegionConfig(string name, RaftRegionOptions options)
+{
+    /// <summary>Enough to overlap the wait for one snapshot's sync with the work on another.</summary>
+    private const int SnapshotThreads = 2;
+
+    private readonly string _section = $"akka-raft-regions.{name}";
+
+    /// <summary>The user's journal under a plugin id of its own, so that no other actor shares its breaker or its order.</summary>
+    public RaftJournal? Storage { get; } = options.Journal?.CopyFor($"region-{name}");
+
+    /// <summary>One thread runs the node's actor, its servers and their journal. Their messages then need no thread switch.</summary>
+    public string Dispatcher => $"{_section}.servers";
+
+    public string SharedJournalId => $"{_section}.journal";
+
+    public Config ToHocon()
+    {
+        var lines = new HoconLines();
+        AddDispatcher("servers", threads: 1);
+        AddDispatcher("state-machines", Math.Max(1, options.StateMachineThreads));
+        AddDispatcher("snapshots", SnapshotThreads);
+        return lines
+            .Add($"{SharedJournalId}.class", $"{typeof(SharedJournal).FullName}, AkkaRaft.Sharding")
+            .Add($"{SharedJournalId}.plugin-dispatcher", Dispatcher)
+            .Add($"{SharedJournalId}.storage", Storage?.Plugin)
+            .ToConfig();
+
+        void AddDispatcher(string key, int threads) => lines
+            .Add($"{_section}.{key}.type", $"{typeof(SharedThreadsDispatcher).FullName}, AkkaRaft")
+            .Add($"{_section}.{key}.threads", threads);
+    }
+
+    /// <summary>Reads <c>akka-raft</c> as if for a single server on this node, which also checks the journal and the network.</summary>
+    /// <exception cref="RaftConfigurationException">A setting is invalid.</exception>
+    public RaftSettings Read(ActorSystem system)
+    {
+        var self = new RaftMember(new ServerId(SharedJournal.PersistenceId), $"{((ExtendedActorSystem)system).Provider.DefaultAddress}");
+        var own = new HoconLines()
+            .Add("akka.actor.provider", system.Settings.ProviderClass)
+            .Add("akka-raft.cluster-id", name)
+            .Add("akka-raft.server-id", self.Id.Value)
+            .Add("akka-raft.members", new[] { self })
+            .Add("akka-raft.discovery", MemberDiscovery.Static)
+            .Add("akka-raft.auto-join", false)
+            .Add("akka-raft.backup-directory", "")
+            .Add("akka-raft.disk-directory", options.DataDirectory)
+            .Add("akka-raft.journal-plugin-id", Storage!.Plugin);
+        var single = RaftSettings.From(own.ToConfig().WithFallback(system.Settings.Config));
+        PluginChecks.CheckPackages(system, single);
+        return single with
+        {
+            Join = true,
+            JournalPluginId = SharedJournalId,
+            Dispatcher = Dispatcher,
+            StateMachineDispatcher = $"{_section}.state-machines",
+            SnapshotDispatcher = $"{_section}.snapshots",
+            Background = new ConcurrentExclusiveSchedulerPair(TaskScheduler.Default, SnapshotThreads).ConcurrentScheduler,
+            ReinstallDivergedState = false,
+
+            Protocol = single.Protocol with
+            {
+                Sleeps = true,
+                LeaseReads = false,
+
+                // The node's client finds the leader itself, and the placement chooses that leader.
+                ForwardToLeader = false,
+                Priority = 0,
+
+                // Each group gets only a part of the commands. With the usual delay, most would be followed by a message of their own.
+                CommitNoticeDelay = single.Protocol.HeartbeatInterval,
+            },
+        };
+    }
+}

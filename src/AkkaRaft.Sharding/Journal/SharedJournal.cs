@@ -1,0 +1,350 @@
+using Akka.Actor;
+using Akka.Configuration;
+using Akka.Event;
+using Akka.Persistence;
+using AkkaRaft.Diagnostics;
+using AkkaRaft.Sharding.Wire;
+using AkkaRaft.Storage;
+using AkkaRaft.Wire;
+using Proto = AkkaRaft.Sharding.Wire.Proto;
+
+namespace AkkaRaft.Sharding.Journal;
+
+/// <summary>
+/// The journal plugin of a node's groups. It collects their writes while the disk works, and stores them as one record of another plugin.
+/// So all groups share one sync, on any journal, and that journal's checks for damage still see a single stream.
+/// </summary>
+/// <remarks>After a failed write, it reads the journal again: the record may or may not be there.</remarks>
+internal sealed class SharedJournal : UntypedActor, IWithTimers, IWithUnboundedStash
+{
+    /// <summary>The persistence id of the batches.</summary>
+    public const string PersistenceId = "region";
+
+    /// <summary>A larger batch would delay the votes behind it. A single write may exceed it.</summary>
+    private const int MaxBatchBytes = 2 * 1024 * 1024;
+
+    /// <summary>One step of trimming. It delays the next write, so it is small.</summary>
+    private const int TrimBytes = 512 * 1024;
+
+    private static readonly TimeSpan IdleTrimInterval = TimeSpan.FromMilliseconds(50);
+
+    private readonly IActorRef _storage;
+    private readonly RaftMessageSerializer _serializer = new((ExtendedActorSystem)Context.System);
+    private readonly ILoggingAdapter _log = Context.GetLogger();
+    private readonly Queue<GroupWrite> _waiting = new();
+    private readonly List<GroupWrite> _writing = [];
+    private readonly List<(long Position, Proto.Batch Batch)> _loaded = [];
+
+    /// <summary>Replays that wait for a write of the stream's former actor.</summary>
+    private readonly List<ReplayMessages> _deferred = [];
+    private GroupStreams _streams = new();
+    private Exception? _loadFailure;
+    private string _writerId = "";
+    private long _deletedUpTo;
+    private bool _isFlushQueued;
+
+    /// <summary>When the write that is under way began; null if there is none.</summary>
+    private TimeSpan? _writingSince;
+
+    /// <param name="config">The plugin's section. Its key <c>storage</c> names the plugin that stores the batches.</param>
+    public SharedJournal(Config config) =>
+        _storage = Persistence.Instance.Apply(Context.System).JournalFor(RaftJournal.WriterOf(Context.System, config.GetString("storage")));
+
+    public ITimerScheduler Timers { get; set; } = null!;
+
+    public IStash Stash { get; set; } = null!;
+
+    private static TimeSpan Now => Context.System.Scheduler.HighResMonotonicClock;
+
+    /// <summary>The journal is closed: it has not been read yet, or not since a failure. The next request opens it.</summary>
+    protected override void OnReceive(object message)
+    {
+        switch (message)
+        {
+            case WriteMessages or ReplayMessages or DeleteMessagesTo or ListStreams or RemoveStream:
+                Stash.Stash();
+                _storage.Tell(new ReplayMessages(1, long.MaxValue, long.MaxValue, PersistenceId, Self));
+                Become(Loading);
+                break;
+            case CheckJournal:
+                Sender.Tell(new JournalChecked(Waited: TimeSpan.Zero));
+                break;
+        }
+    }
+
+    private void Loading(object message)
+    {
+        switch (message)
+        {
+            case ReplayedMessage { Persistent: { Payload: JournalBatch record } replayed }:
+                _loaded.Add((replayed.SequenceNr, record.Batch));
+                break;
+            case RecoverySuccess success:
+                EndLoad(success.HighestSequenceNr);
+                break;
+            case ReplayMessagesFailure failure:
+                FailLoad(failure.Cause);
+                break;
+            case ReplayedMessage or CheckJournal:
+                // A record of another type shows as a gap.
+                break;
+            default:
+                Stash.Stash();
+                break;
+        }
+    }
+
+    private void Open(object message)
+    {
+        switch (message)
+        {
+            case WriteMessages write:
+                OnWrite(write);
+                break;
+            case Flush:
+                _isFlushQueued = false;
+                BeginWrite();
+                break;
+            case WriteMessageSuccess:
+                OnWritten();
+                break;
+            case WriteMessageFailure failure:
+                OnWriteFailed(failure.Cause);
+                break;
+            case WriteMessageRejected rejected:
+                OnWriteFailed(rejected.Cause);
+                break;
+            case ReplayMessages replay:
+                OnReplay(replay);
+                break;
+            case DeleteMessagesTo delete:
+                _streams.DeleteUpTo(delete.PersistenceId, delete.ToSequenceNr);
+                delete.PersistentActor.Tell(new DeleteMessagesSuccess(delete.ToSequenceNr));
+                ScheduleTrim();
+                break;
+            case DeleteMessagesFailure failure:
+                // The next deletion covers these records too.
+                _log.Warning("The region's journal could not be trimmed: {Why}", FailureText.Of(failure.Cause));
+                break;
+            case RemoveStream remove:
+                _streams.Remove(remove.Name);
+                ScheduleTrim();
+                break;
+            case ListStreams:
+                Sender.Tell(new StreamList([.. _streams.Names]));
+                break;
+            case CheckJournal:
+                Sender.Tell(new JournalChecked(Now - _writingSince ?? TimeSpan.Zero));
+                break;
+        }
+    }
+
+    /// <summary>Fails the requests that have waited for a load, so that they share one attempt.</summary>
+    private void Failing(object message)
+    {
+        var cause = _loadFailure!;
+        switch (message)
+        {
+            case WriteMessages write:
+                WriteReplies.Send(write, [.. write.Messages.OfType<AtomicWrite>()], cause, rejections: null);
+                break;
+            case ReplayMessages replay:
+                replay.PersistentActor.Tell(new ReplayMessagesFailure(cause));
+                break;
+            case DeleteMessagesTo delete:
+                delete.PersistentActor.Tell(new DeleteMessagesFailure(cause, delete.ToSequenceNr));
+                break;
+            case ListStreams:
+                Sender.Tell(new Status.Failure(cause));
+                break;
+            case TryAgain:
+                Become(OnReceive);
+                break;
+        }
+    }
+
+    private void EndLoad(long highest)
+    {
+        try
+        {
+            _streams = GroupStreams.Load(_loaded, highest);
+        }
+        catch (Exception cause) when (cause is DataDamagedException or System.Runtime.Serialization.SerializationException)
+        {
+            FailLoad(cause);
+            return;
+        }
+
+        _loaded.Clear();
+        _loaded.TrimExcess();
+        _writerId = Guid.NewGuid().ToString();
+        _deletedUpTo = 0;
+        _isFlushQueued = false;
+        Become(Open);
+        Stash.UnstashAll();
+    }
+
+    private void FailLoad(Exception cause)
+    {
+        _loaded.Clear();
+        _loadFailure = cause;
+        Become(Failing);
+        Stash.UnstashAll();
+        Self.Tell(new TryAgain());
+    }
+
+    private void OnWrite(WriteMessages write)
+    {
+        List<AtomicWrite> batch = [.. write.Messages.OfType<AtomicWrite>()];
+        if (batch is [var first, ..] && first.LowestSequenceNr != _streams.HighestOf(first.PersistenceId) + 1)
+        {
+            var gap = new IOException($"Record {first.LowestSequenceNr} of '{first.PersistenceId}' does not follow its last record.");
+            WriteReplies.Send(write, batch, gap, rejections: null);
+            return;
+        }
+
+        List<StoredRecord> records = [];
+        foreach (var record in batch.SelectMany(atomic => (IEnumerable<IPersistentRepresentation>)atomic.Payload))
+        {
+            var manifest = _serializer.Manifest(record.Payload);
+            records.Add(_streams.Append(record.PersistenceId, record.SequenceNr, manifest, _serializer.ToBinary(record.Payload)));
+        }
+
+        _waiting.Enqueue(new GroupWrite(write, batch, records));
+        QueueFlush();
+    }
+
+    /// <summary>The message lets the other groups on this thread add their writes first.</summary>
+    private void QueueFlush()
+    {
+        if (!_isFlushQueued && _writingSince is null)
+        {
+            _isFlushQueued = true;
+            Self.Tell(Flush.Instance);
+        }
+    }
+
+    private void BeginWrite()
+    {
+        if (_writingSince is not null || (_waiting.Count == 0 && !_streams.NeedsTrimming))
+        {
+            return;
+        }
+
+        var sizeBytes = 0L;
+        while (sizeBytes < MaxBatchBytes && _waiting.TryDequeue(out var write))
+        {
+            _writing.Add(write);
+            sizeBytes += write.Records.Sum(record => record.SizeBytes);
+        }
+
+        // Up to half of what is trimmed comes back as copies, so trimming must be twice as fast as writing.
+        var batch = _streams.NextBatch(_writing.SelectMany(write => write.Records), TrimBytes + (2 * sizeBytes));
+        var record = new Persistent(new JournalBatch(batch), _streams.LastPosition, PersistenceId, writerGuid: _writerId);
+        _writingSince = Now;
+        _storage.Tell(new WriteMessages([new AtomicWrite(record)], Self, actorInstanceId: 1));
+    }
+
+    private void OnWritten()
+    {
+        Reply(_writing, failure: null);
+        _writing.Clear();
+        _writingSince = null;
+        if (_streams.TrimmedUpTo > _deletedUpTo)
+        {
+            _deletedUpTo = _streams.TrimmedUpTo;
+            _storage.Tell(new DeleteMessagesTo(PersistenceId, _deletedUpTo, Self));
+        }
+
+        RetryDeferred();
+        if (_waiting.Count > 0)
+        {
+            BeginWrite();
+        }
+        else
+        {
+            ScheduleTrim();
+        }
+    }
+
+    private void OnWriteFailed(Exception cause)
+    {
+        Reply(_writing.Concat(_waiting), cause);
+        _writing.Clear();
+        _waiting.Clear();
+        _writingSince = null;
+        RetryDeferred();
+        Become(OnReceive);
+    }
+
+    private static void Reply(IEnumerable<GroupWrite> writes, Exception? failure)
+    {
+        foreach (var write in writes)
+        {
+            WriteReplies.Send(write.Request, write.Batch, failure, rejections: null);
+        }
+    }
+
+    private void RetryDeferred()
+    {
+        _deferred.ForEach(Self.Tell);
+        _deferred.Clear();
+    }
+
+    private void ScheduleTrim()
+    {
+        if (_streams.NeedsTrimming && !Timers.IsTimerActive(nameof(Flush)))
+        {
+            Timers.StartSingleTimer(nameof(Flush), Flush.Instance, IdleTrimInterval);
+        }
+    }
+
+    private void OnReplay(ReplayMessages replay)
+    {
+        // A server must not start from records that are not durable yet.
+        if (_writing.Concat(_waiting).Any(write => write.Batch is [var first, ..] && first.PersistenceId == replay.PersistenceId))
+        {
+            _deferred.Add(replay);
+            return;
+        }
+
+        var serialization = Context.System.Serialization;
+        try
+        {
+            foreach (var record in _streams.RecordsOf(replay.PersistenceId))
+            {
+                var bytes = record.Data.ToByteArray();
+                var payload = RaftMessageSerializer.ReadForReplay(bytes, RaftMessageSerializer.Id, record.Manifest, serialization);
+                replay.PersistentActor.Tell(new ReplayedMessage(new Persistent(payload, record.Number, record.Stream)), ActorRefs.NoSender);
+            }
+
+            replay.PersistentActor.Tell(new RecoverySuccess(_streams.HighestOf(replay.PersistenceId)));
+        }
+        catch (Exception cause)
+        {
+            // Only this group is affected.
+            replay.PersistentActor.Tell(new ReplayMessagesFailure(cause));
+        }
+    }
+
+    private sealed record GroupWrite(WriteMessages Request, List<AtomicWrite> Batch, List<StoredRecord> Records);
+
+    private sealed record Flush
+    {
+        public static readonly Flush Instance = new();
+    }
+
+    private sealed record TryAgain;
+}
+
+internal sealed record ListStreams;
+
+internal sealed record StreamList(IReadOnlyList<string> Names);
+
+/// <summary>Forgets the records of a replica that has stopped for good.</summary>
+internal sealed record RemoveStream(string Name);
+
+internal sealed record CheckJournal : IDeadLetterSuppression;
+
+/// <summary>How long the write that is under way has taken so far.</summary>
+internal sealed record JournalChecked(TimeSpan Waited) : IDeadLetterSuppression;

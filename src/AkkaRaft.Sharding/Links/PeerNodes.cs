@@ -1,0 +1,236 @@
+using Akka.Actor;
+using Akka.Event;
+using AkkaRaft.Core.Links;
+using AkkaRaft.Remoting;
+using AkkaRaft.Sharding.Placement;
+using AkkaRaft.Sharding.Wire;
+using Proto = AkkaRaft.Sharding.Wire.Proto;
+
+namespace AkkaRaft.Sharding.Links;
+
+/// <summary>
+/// This node's links to the other nodes. It finds them at the addresses in the placement and in Akka.Cluster, so a restarted node does not
+/// wait until Akka.Cluster admits it. It never uses DeathWatch, because a failed remote watch quarantines the node.
+/// </summary>
+/// <param name="context">The node's actor. The other nodes run theirs at the same path.</param>
+/// <param name="setup">The node's id and settings.</param>
+/// <param name="addNews">Adds what this node has to say, apart from its claims, to a beat.</param>
+internal sealed class PeerNodes(IActorContext context, NodeSetup setup, Action<Proto.Beat> addNews)
+{
+    /// <summary>Limits the nodes that are not in the placement, because a sender can claim any id.</summary>
+    private const int MaxStrangers = 256;
+
+    private static readonly TimeSpan ForgetStrangerAfter = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan ComplaintInterval = TimeSpan.FromMinutes(1);
+
+    private readonly Dictionary<NodeId, Peer> _peers = [];
+    private readonly Associations _associations = Associations.Of(context.System, setup.Settings.LiftQuarantine);
+    private readonly ILoggingAdapter _log = context.GetLogger();
+    private readonly string _path = context.Self.Path.ToStringWithoutAddress();
+    private PlacementMap? _map;
+    private TimeSpan _nextComplaint;
+    private long _sent;
+
+    public NodeLinks Links { get; } = new(setup.Settings.Protocol);
+
+    public ClusterMembers Cluster { get; } = new(context.System, setup.Options.Role);
+
+    public IEnumerable<Peer> All => _peers.Values;
+
+    /// <summary>
+    /// Whether to send no beats. A node whose journal has stalled must look dead, or its sleeping groups would keep their leaders.
+    /// </summary>
+    public bool IsSilent { get; set; }
+
+    /// <summary>How many envelopes this node has sent. Any thread may read it.</summary>
+    public long Sent => Volatile.Read(ref _sent);
+
+    public TimeSpan Now => context.System.Scheduler.HighResMonotonicClock;
+
+    private long History => _map?.History ?? 0;
+
+    public Peer? Find(NodeId node) => _peers.GetValueOrDefault(node);
+
+    public bool IsUp(NodeId node) => node == setup.Self || Find(node) is { IsUp: true };
+
+    public void OnMap(PlacementMap map)
+    {
+        foreach (var node in map.Nodes.Where(node => node.Id != setup.Self && node.Address != _map?.Find(node.Id)?.Address))
+        {
+            var address = Address.Parse(node.Address);
+            var peer = Find(node.Id) ?? Add(node.Id, address);
+            peer.Address = peer.IsUp ? peer.Address : address;
+        }
+
+        _map = map;
+    }
+
+    /// <summary>Whether an envelope comes from a node of this region, or from one that has none yet.</summary>
+    public bool Accepts(Proto.Envelope envelope, IActorRef sender)
+    {
+        var from = new NodeId(envelope.From);
+        if (envelope.Version != RegionSerializer.Format)
+        {
+            Complain(sender, $"it uses version {envelope.Version} of the messages, and this node version {RegionSerializer.Format}");
+            return false;
+        }
+
+        if (History != 0 && envelope.History != 0 && envelope.History != History)
+        {
+            Complain(sender, "it belongs to a region of the same name that was formed separately. Both keep their data; stop one of them");
+            return false;
+        }
+
+        var isOwnAddress = !sender.Path.Address.HasGlobalScope;
+        var isCopy = from == setup.Self || (Find(from) is { IsUp: true } peer && peer.Address != sender.Path.Address);
+        if (isCopy && !isOwnAddress)
+        {
+            Complain(sender, $"another node already runs with the id {from}. Never start a copy of a data directory");
+        }
+
+        return !isCopy && !isOwnAddress && from != default;
+    }
+
+    /// <summary>Returns the inputs for the groups that must wake.</summary>
+    public IReadOnlyList<GroupInput> OnBeat(Proto.Envelope envelope, IActorRef sender)
+    {
+        var id = new NodeId(envelope.From);
+        if (Find(id) is null && _peers.Count >= MaxStrangers + (_map?.Nodes.Length ?? 0))
+        {
+            return [];
+        }
+
+        var peer = Find(id) ?? Add(id, sender.Path.Address);
+        peer.Address = sender.Path.Address;
+        peer.Speaker = sender;
+        peer.Watch.RecordContact();
+        if (envelope.To != setup.Self.Value)
+        {
+            // It does not know yet which node is here. Our next beat tells it.
+            return [];
+        }
+
+        peer.Beat = envelope.Beat;
+        if (peer.Watch.KeepsReporting(!peer.Beat.HearsReceiver && !IsSilent, Now))
+        {
+            _associations.RenewUnanswered(peer.Address, setup.Settings.ReconnectAfter);
+        }
+
+        var inputs = Links.OnBeat(id.Name, BeatFormat.Read(peer.Beat), Now);
+        if (Links.HasNewsFor(id.Name))
+        {
+            SendBeat(peer);
+        }
+
+        return inputs;
+    }
+
+    public void OnConnectionEnded(Address address)
+    {
+        foreach (var peer in All.Where(peer => peer.Address == address))
+        {
+            Links.OnDisconnected(peer.Id.Name);
+        }
+    }
+
+    public void OnTick()
+    {
+        Links.OnTick(Now);
+        foreach (var peer in All)
+        {
+            var isPlaced = _map?.Find(peer.Id) is not null;
+            if (!isPlaced && !peer.IsUp && Now - peer.Since >= ForgetStrangerAfter)
+            {
+                _peers.Remove(peer.Id);
+                continue;
+            }
+
+            // A node that was replaced at its address stays silent, but the connection is in use.
+            if (!IsSilent && isPlaced && (peer.IsUp || !IsUpAt(peer.Address)))
+            {
+                _associations.NoteRequest(peer.Watch, peer.Address, Now);
+            }
+
+            SendBeat(peer);
+        }
+
+        foreach (var address in Cluster.Others().Where(address => All.All(peer => peer.Address != address)))
+        {
+            context.ActorSelection(address + _path).Tell(Stamp(new Proto.Envelope { Beat = new Proto.Beat() }, to: default), context.Self);
+        }
+    }
+
+    /// <summary>Takes note of the links that have gone up or down, and returns whether there were any.</summary>
+    public bool UpdateLinks()
+    {
+        var changed = All.Where(peer => peer.IsUp != Links.IsUp(peer.Id.Name)).ToList();
+        foreach (var peer in changed)
+        {
+            peer.IsUp = !peer.IsUp;
+            peer.Since = Now;
+            LogLink(peer);
+
+            // The other end must count the link as up before the groups' messages arrive, or it would drop its replies.
+            SendBeat(peer);
+        }
+
+        return changed.Count > 0;
+    }
+
+    public void SendBeat(Peer peer)
+    {
+        if (!IsSilent)
+        {
+            var beat = BeatFormat.Write(Links.BeatFor(peer.Id.Name));
+            addNews(beat);
+            Send(peer, new Proto.Envelope { Beat = beat });
+        }
+    }
+
+    public void Send(Peer peer, Proto.Envelope envelope)
+    {
+        ICanTell target = peer.IsUp ? peer.Speaker : context.ActorSelection(peer.Address + _path);
+        target.Tell(Stamp(envelope, peer.Id), context.Self);
+    }
+
+    public LinkMessage Stamp(Proto.Envelope envelope, NodeId to)
+    {
+        Interlocked.Increment(ref _sent);
+        envelope.Version = RegionSerializer.Format;
+        envelope.From = setup.Self.Value;
+        envelope.To = to.Value;
+        envelope.History = History;
+        return new LinkMessage(envelope);
+    }
+
+    /// <summary>Logs why a sender is ignored. It repeats itself ten times a second, so the log gets one line a minute.</summary>
+    public void Complain(IActorRef sender, string why)
+    {
+        if (Now >= _nextComplaint)
+        {
+            _nextComplaint = Now + ComplaintInterval;
+            _log.Error("{Region}: ignoring a message from {Sender}, because {Why}", setup.Name, sender.Path.Address, why);
+        }
+    }
+
+    private void LogLink(Peer peer)
+    {
+        if (peer.IsUp)
+        {
+            _log.Info("{Region}: the node {Node} at {Address} is reachable", setup.Name, peer.Id, peer.Address);
+        }
+        else
+        {
+            _log.Warning("{Region}: the node {Node} at {Address} is unreachable", setup.Name, peer.Id, peer.Address);
+        }
+    }
+
+    private bool IsUpAt(Address address) => All.Any(peer => peer.IsUp && peer.Address == address);
+
+    private Peer Add(NodeId id, Address address)
+    {
+        var peer = new Peer(id, address, new ContactGapWatch(setup.Settings.ReconnectAfter), Now);
+        _peers.Add(id, peer);
+        return peer;
+    }
+}

@@ -1,0 +1,105 @@
+using Akka.Actor;
+using AkkaRaft.Core;
+using AkkaRaft.Sharding.Placement;
+using AkkaRaft.Sharding.Replicas;
+using AkkaRaft.Sharding.Wire;
+using Proto = AkkaRaft.Sharding.Wire.Proto;
+
+namespace AkkaRaft.Sharding.Node;
+
+/// <summary>Collects the status of a region with one request to each node. It wakes no group.</summary>
+internal static class RegionSurvey
+{
+    /// <summary>The problems of all nodes must fit into one frame. A node's log has them all.</summary>
+    private const int MaxProblems = 20;
+    private const int MaxProblemLength = 400;
+
+    /// <summary>A node that does not answer within this time is shown as unreachable.</summary>
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
+
+    public static Proto.Report ReportOf(IEnumerable<Replica> replicas)
+    {
+        var report = new Proto.Report();
+        var problems = 0;
+        foreach (var replica in replicas)
+        {
+            if (replica.State is not { } state)
+            {
+                continue;
+            }
+
+            var problem = state.Problem ?? "";
+            if (problem.Length > 0)
+            {
+                problems++;
+                problem = problems <= MaxProblems ? string.Concat(problem.Take(MaxProblemLength)) : "see that node's log";
+            }
+
+            report.Replicas.Add(
+                new Proto.ReplicaReport { Group = replica.Group, Term = state.Term.Value, Leads = replica.Leads, Problem = problem });
+        }
+
+        return report;
+    }
+
+    public static async Task<RegionStatus> RunAsync(string name, NodeView view, CancellationToken cancellationToken)
+    {
+        if (view.Map is not { } map)
+        {
+            return new RegionStatus(name, $"{view.Self}", [], []) { WhyWaiting = view.WhyWaiting };
+        }
+
+        var answers = await Task.WhenAll(view.Peers.Select(peer => AskAsync(peer, cancellationToken))).ConfigureAwait(false);
+        var reports = answers.OfType<Proto.Envelope>().DistinctBy(answer => answer.From)
+            .ToDictionary(answer => new NodeId(answer.From), answer => ByGroup(answer.Report));
+        reports[view.Self] = ByGroup(view.Own);
+        var nodes = map.Nodes.OrderBy(node => node.Id.Value)
+            .Select(node => new RegionNode($"{node.Id}", node.Address, node.State, reports.ContainsKey(node.Id)));
+        return new RegionStatus(name, $"{view.Self}", [.. nodes], [.. map.Numbers.Select(group => GroupOf(group, map[group], reports))]);
+    }
+
+    private static ILookup<int, Proto.ReplicaReport> ByGroup(Proto.Report report) => report.Replicas.ToLookup(replica => replica.Group);
+
+    private static async Task<Proto.Envelope?> AskAsync(PeerRequest peer, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return (await peer.Target.Ask<LinkMessage>(peer.Request, Patience, cancellationToken).ConfigureAwait(false)).Envelope;
+        }
+        catch (AskTimeoutException)
+        {
+            return null;
+        }
+    }
+
+    private static RegionGroup GroupOf(int number, GroupPlacement placement, Dictionary<NodeId, ILookup<int, Proto.ReplicaReport>> reports)
+    {
+        var reachable = placement.All.Where(replica => reports.ContainsKey(replica.Node))
+            .Select(replica => (replica.Node, Report: reports[replica.Node][number].FirstOrDefault()))
+            .ToList();
+        var term = reachable.Max(replica => replica.Report?.Term) ?? 0;
+        var leader = reachable.Where(replica => replica.Report is { Leads: true } report && report.Term == term)
+            .Select(replica => $"{replica.Node}")
+            .FirstOrDefault();
+
+        // During a move, a replica may be just starting or stopping.
+        var problems = reachable.Select(replica => replica.Report switch
+        {
+            null when !placement.IsMoving => $"its replica on {replica.Node} is not running; see that node's log",
+            { Problem.Length: > 0 } report => $"on {replica.Node}: {report.Problem}",
+            _ => null,
+        });
+        return new RegionGroup(number, [.. placement.Replicas.Select(replica => $"{replica.Node}")], leader, new Term(term))
+        {
+            IsMoving = placement.IsMoving,
+            Problem = problems.OfType<string>().FirstOrDefault() ?? (leader is null ? "it has no leader" : null),
+        };
+    }
+}
+
+internal sealed record GetNodeView;
+
+/// <summary>What a node knows without asking the others, and how to ask them.</summary>
+internal sealed record NodeView(NodeId Self, PlacementMap? Map, string? WhyWaiting, Proto.Report Own, IReadOnlyList<PeerRequest> Peers);
+
+internal sealed record PeerRequest(IActorRef Target, LinkMessage Request);

@@ -1,0 +1,84 @@
+using System.Collections.Immutable;
+
+namespace AkkaRaft.Sharding.Placement;
+
+/// <summary>
+/// Which node holds which replica. The placement group commits each version after the first. Every node keeps a copy and passes it on, so
+/// the other groups start and run without that group.
+/// </summary>
+/// <param name="History">Identifies the region: it is chosen when the region is formed or restored.</param>
+/// <param name="Version">Starts at 1, and rises by one with each change.</param>
+/// <param name="Nodes">The nodes.</param>
+/// <param name="Groups">The placement group, and then the groups of entities.</param>
+internal sealed record PlacementMap(long History, long Version, ImmutableArray<PlacedNode> Nodes, ImmutableArray<GroupPlacement> Groups)
+{
+    public const int ReplicasPerGroup = 3;
+
+    /// <summary>The number of the replica that a restore fills. It follows those that would begin an empty group.</summary>
+    public const int RestoredReplica = ReplicasPerGroup + 1;
+
+    /// <summary>The number of groups of entities.</summary>
+    public int GroupCount => Groups.Length - 1;
+
+    public IEnumerable<int> Numbers => Enumerable.Range(RegionGroup.Placement, Groups.Length);
+
+    public GroupPlacement this[int group] => Groups[group - RegionGroup.Placement];
+
+    /// <summary>Spreads the replicas and the leaders of a new region evenly.</summary>
+    /// <param name="history">The region's history.</param>
+    /// <param name="nodes">At least three nodes.</param>
+    /// <param name="groups">The number of groups of entities.</param>
+    /// <param name="restoredOn">The node that has restored all groups from a backup, or null.</param>
+    public static PlacementMap First(long history, IReadOnlyList<PlacedNode> nodes, int groups, NodeId? restoredOn)
+    {
+        var ofEntities = Enumerable.Range(0, groups).Select(group => restoredOn is { } seed ? Restored(group, seed) : Empty(group));
+        return new PlacementMap(history, Version: 1, [.. nodes], [Empty(group: 0), .. ofEntities]);
+
+        IEnumerable<NodeId> NodesOf(int group) => Enumerable.Range(group, ReplicasPerGroup).Select(at => nodes[at % nodes.Count].Id);
+
+        GroupPlacement Empty(int group) => new([.. NodesOf(group).Select((node, at) => new ReplicaId(node, at + 1))], []);
+
+        GroupPlacement Restored(int group, NodeId seed)
+        {
+            var restored = new ReplicaId(seed, RestoredReplica);
+            var replicas = NodesOf(group).Select((node, at) => node == seed ? restored : new ReplicaId(node, RestoredReplica + 1 + at));
+            return new GroupPlacement([.. replicas], NodesOf(group).Contains(seed) ? [] : [restored]);
+        }
+    }
+
+    public PlacedNode? Find(NodeId id) => Nodes.FirstOrDefault(node => node.Id == id);
+
+    public PlacementMap With(int group, GroupPlacement placement) =>
+        this with { Groups = Groups.SetItem(group - RegionGroup.Placement, placement) };
+
+    public PlacementMap With(PlacedNode node) =>
+        this with { Nodes = Find(node.Id) is { } former ? Nodes.Replace(former, node) : Nodes.Add(node) };
+}
+
+internal sealed record PlacedNode(NodeId Id, string Address, RegionNodeState State);
+
+/// <summary>The replicas of a group.</summary>
+/// <param name="Replicas">The members that it should have, with the preferred leader first.</param>
+/// <param name="Leaving">Former replicas. They keep running until the group has committed a configuration without them.</param>
+internal sealed record GroupPlacement(ImmutableArray<ReplicaId> Replicas, ImmutableArray<ReplicaId> Leaving)
+{
+    public bool IsMoving => !Leaving.IsEmpty;
+
+    /// <summary>The replica that was placed last. Its number identifies this set of replicas.</summary>
+    public ReplicaId Newest => Replicas.MaxBy(replica => replica.Number);
+
+    public IEnumerable<ReplicaId> All => Replicas.Concat(Leaving);
+
+    /// <summary>The replicas that began the group. Once one has been dropped, the group has a log and the list is not needed.</summary>
+    public IReadOnlyList<ReplicaId>? Founders =>
+        All.Where(replica => replica.Number <= PlacementMap.ReplicasPerGroup).ToList() is { Count: PlacementMap.ReplicasPerGroup } all
+            ? all
+            : null;
+
+    public ReplicaId? On(NodeId node) => All.Where(replica => replica.Node == node).Cast<ReplicaId?>().FirstOrDefault();
+
+    public GroupPlacement Move(ReplicaId from, NodeId to) =>
+        new(Replicas.Replace(from, new ReplicaId(to, Newest.Number + 1)), Leaving.Add(from));
+
+    public GroupPlacement Prefer(ReplicaId leader) => this with { Replicas = [leader, .. Replicas.Remove(leader)] };
+}

@@ -1,0 +1,191 @@
+using System.Globalization;
+using System.Text;
+using Akka.Actor;
+using Akka.Cluster.Sharding;
+using AkkaRaft.Core;
+using AkkaRaft.Messages;
+using AkkaRaft.Sharding.Client;
+using AkkaRaft.Sharding.Hosting;
+using AkkaRaft.Sharding.Node;
+using AkkaRaft.Sharding.Placement;
+using AkkaRaft.Wire;
+
+namespace AkkaRaft.Sharding;
+
+/// <summary>
+/// The client of a region of replicated entities. It reaches any entity from any node of the region, and applies each command exactly once.
+/// The history of one entity is linearizable. There are no transactions across entities. The client is thread-safe.
+/// </summary>
+public sealed class RaftRegion
+{
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(20);
+    private static readonly UTF8Encoding StrictUtf8 = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
+
+    private readonly HostedRegion _hosted;
+
+    internal RaftRegion(HostedRegion hosted) => _hosted = hosted;
+
+    /// <summary>The region's name.</summary>
+    public string Name => _hosted.Name;
+
+    /// <summary>The number of Raft groups that hold its entities.</summary>
+    public int Groups => _hosted.Groups;
+
+    /// <summary>
+    /// The actor that takes a <see cref="ShardingEnvelope"/>, or any message that the extractor knows. It answers with a
+    /// <see cref="Raft.Reply"/>. Akka.Hosting's registry has it under the entity's class.
+    /// </summary>
+    public IActorRef Actor => _hosted.Running.Region;
+
+    /// <summary>Returns a region that <c>WithRaftRegion</c> has added to the system.</summary>
+    /// <param name="system">The host's actor system.</param>
+    /// <param name="name">The region's name; null if the host has only one.</param>
+    /// <exception cref="InvalidOperationException">The host has no such region.</exception>
+    public static RaftRegion Get(ActorSystem system, string? name = null)
+    {
+        ArgumentNullException.ThrowIfNull(system);
+        var regions = system.Settings.Setup.Get<HostedRegions>().GetOrElse(new HostedRegions()).ByName;
+        var known = regions.Count == 0 ? "Call WithRaftRegion" : $"Specify one of {string.Join(", ", regions.Keys)}";
+        var found = name is null && regions.Count == 1 ? regions.Values.Single() : regions.GetValueOrDefault(name ?? "");
+        return new RaftRegion(found ?? throw new InvalidOperationException($"The host has no region named '{name}'. {known}."));
+    }
+
+    /// <summary>Proposes a command for an entity, and returns its result once it is committed and applied.</summary>
+    /// <param name="entityId">Any text of 1 to 1,024 bytes in UTF-8. An entity begins with the initial state at its first command.</param>
+    /// <param name="command">The command.</param>
+    /// <param name="cancellationToken">Cancels the wait. The command may still be committed.</param>
+    /// <exception cref="ArgumentException">The id is invalid, or the extractor maps it to no group.</exception>
+    /// <exception cref="RaftRequestException">As for <see cref="RaftClient.ProposeAsync{T}(object, CancellationToken)"/>.</exception>
+    public async Task<T> ProposeAsync<T>(string entityId, IReturns<T> command, CancellationToken cancellationToken = default)
+    {
+        var proposal = ClientFor(entityId, command).ProposeAsync<T>(new EntityMessage(entityId, command), cancellationToken);
+        return (await proposal.ConfigureAwait(false)).Result;
+    }
+
+    /// <summary>Proposes a command that declares no result, and returns its index in the log of the entity's group.</summary>
+    /// <inheritdoc cref="ProposeAsync{T}(string, IReturns{T}, CancellationToken)" />
+    public Task<LogIndex> ProposeAsync(string entityId, object command, CancellationToken cancellationToken = default) =>
+        ClientFor(entityId, command).ProposeAsync(new EntityMessage(entityId, command), cancellationToken);
+
+    /// <summary>Runs a linearizable query on an entity. One that has had no command answers from the initial state.</summary>
+    /// <exception cref="ArgumentException">The id is invalid, or the extractor maps it to no group.</exception>
+    /// <exception cref="QueryFailedException">There was no answer in time, or the state machine threw an exception.</exception>
+    public Task<T> QueryAsync<T>(string entityId, IReturns<T> query, CancellationToken cancellationToken = default) =>
+        QueryAsync(entityId, query, Consistency.Linearizable, cancellationToken);
+
+    /// <summary>Runs a query with a given consistency. If it needs no leader, a replica on this node answers first.</summary>
+    /// <inheritdoc cref="QueryAsync{T}(string, IReturns{T}, CancellationToken)" />
+    public Task<T> QueryAsync<T>(
+        string entityId, IReturns<T> query, Consistency consistency, CancellationToken cancellationToken = default) =>
+        ClientFor(entityId, query).QueryAsync<T>(new EntityMessage(entityId, query), consistency, contactPoint: null, cancellationToken);
+
+    /// <summary>Streams the events of one entity, each once and in order. Positions count all events of its group.</summary>
+    /// <typeparam name="TEvent">An event type, or the base type of several.</typeparam>
+    /// <param name="entityId">The entity.</param>
+    /// <param name="after">The position to continue after; 0 for all events. Null starts when you ask for the first event.</param>
+    /// <param name="cancellationToken">Ends the subscription.</param>
+    /// <exception cref="EventsNotKeptException">The group no longer keeps the events after the position.</exception>
+    public IAsyncEnumerable<Published<TEvent>> SubscribeAsync<TEvent>(
+        string entityId, long? after = null, CancellationToken cancellationToken = default) =>
+        ClientOf(GroupOf(entityId)).SubscribeAsync<TEvent>(after, contactPoint: null, cancellationToken)
+            .Where(published => published.Entity == entityId);
+
+    /// <summary>Returns the group that holds an entity. It is the shard id that the extractor gives it.</summary>
+    /// <exception cref="ArgumentException">The id is invalid, or the extractor maps it to no group.</exception>
+    public int GroupOf(string entityId) => GroupOf(entityId, message: null);
+
+    /// <summary>
+    /// Returns the client of one group, to subscribe to all its events, skip an entry or take its status. Its contact points are the ids of
+    /// nodes. It needs no disposal, and it cannot send commands or queries to entities.
+    /// </summary>
+    /// <exception cref="ArgumentOutOfRangeException">There is no such group.</exception>
+    public RaftClient ClientOf(int group)
+    {
+        ArgumentOutOfRangeException.ThrowIfNegative(group);
+        ArgumentOutOfRangeException.ThrowIfGreaterThanOrEqual(group, Groups);
+        return _hosted.Running.Clients[group] ??= CreateClient(group);
+    }
+
+    /// <summary>Waits until this node is part of the region, and each of its replicas has a leader.</summary>
+    public async Task WhenReadyAsync(CancellationToken cancellationToken = default)
+    {
+        while (!await AskNodeAsync<bool>(new IsReady(), cancellationToken).ConfigureAwait(false))
+        {
+            await Task.Delay(PollInterval, cancellationToken).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>Returns the placement, the leaders and the problems of all groups. It asks each node once, and wakes no group.</summary>
+    public async Task<RegionStatus> StatusAsync(CancellationToken cancellationToken = default)
+    {
+        var view = await AskNodeAsync<NodeView>(new GetNodeView(), cancellationToken).ConfigureAwait(false);
+        return await RegionSurvey.RunAsync(Name, view, cancellationToken).ConfigureAwait(false);
+    }
+
+    /// <summary>
+    /// Moves all replicas off a node, whether it is running or gone for good. The task ends when that decision is committed. Keep a running
+    /// node up until the status shows no moves. It gets replicas again only with an empty data directory.
+    /// </summary>
+    /// <param name="node">The node's id or address, as in <see cref="RegionStatus.Nodes"/>.</param>
+    /// <param name="cancellationToken">Cancels the wait. The node may still be removed.</param>
+    /// <exception cref="InvalidOperationException">The node is unknown, or fewer than three nodes would remain.</exception>
+    /// <exception cref="RaftRequestException">The group that stores the placement has no leader.</exception>
+    public async Task RemoveNodeAsync(string node, CancellationToken cancellationToken = default)
+    {
+        ArgumentException.ThrowIfNullOrEmpty(node);
+        var view = await AskNodeAsync<NodeView>(new GetNodeView(), cancellationToken).ConfigureAwait(false);
+        var known = view.Map ?? throw new InvalidOperationException($"No node can be removed, because {view.WhyWaiting}.");
+        var map = await new PlacementClient(CreateClient(RegionGroup.Placement)).RemoveAsync(known, node, cancellationToken)
+            .ConfigureAwait(false);
+        _hosted.Running.Node.Tell(new MapCommitted(map));
+    }
+
+    /// <summary>
+    /// Writes a backup of all groups, one after the other, for <see cref="RaftRegionOptions.RestoreFrom"/>. It includes every command that
+    /// was committed before the call. It is consistent within each group, but not across groups.
+    /// </summary>
+    /// <param name="target">Receives a ZIP file.</param>
+    /// <param name="cancellationToken">Cancels the backup.</param>
+    /// <exception cref="QueryFailedException">A group did not answer. The output is incomplete, and cannot be restored.</exception>
+    /// <exception cref="InvalidOperationException">The region is not formed yet.</exception>
+    public Task BackupAsync(Stream target, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(target);
+        return RegionBackup.WriteAsync(this, target, cancellationToken);
+    }
+
+    internal int GroupOf(string entityId, object? message)
+    {
+        // Half of a surrogate pair would become another character in the log, and so name another entity. The encoder refuses it.
+        ArgumentException.ThrowIfNullOrEmpty(entityId);
+        if (StrictUtf8.GetByteCount(entityId) > EntityPayload.MaxIdBytes)
+        {
+            throw new ArgumentException($"An entity's id may have up to {EntityPayload.MaxIdBytes} bytes in UTF-8.", nameof(entityId));
+        }
+
+        var shard = _hosted.Extractor.ShardId(entityId, message);
+        if (!int.TryParse(shard, NumberStyles.None, CultureInfo.InvariantCulture, out var group) || group >= Groups)
+        {
+            throw new ArgumentException(
+                $"The extractor maps '{entityId}' to the shard '{shard}', but the groups are 0 to {Groups - 1}.", nameof(entityId));
+        }
+
+        return group;
+    }
+
+    private RaftClient ClientFor(string entityId, object message)
+    {
+        ArgumentNullException.ThrowIfNull(message);
+        return ClientOf(GroupOf(entityId, new ShardingEnvelope(entityId, message)));
+    }
+
+    private RaftClient CreateClient(int group)
+    {
+        var running = _hosted.Running;
+        var route = new GroupRoute(running.Node, running.Calls, group);
+        return new RaftClient(running.System, running.Setup.ClientSettings, running.Setup.Codec, route);
+    }
+
+    private Task<T> AskNodeAsync<T>(object request, CancellationToken cancellationToken) =>
+        _hosted.Running.Node.Ask<T>(request, _hosted.Running.Setup.ClientSettings.Timeout, cancellationToken);
+}

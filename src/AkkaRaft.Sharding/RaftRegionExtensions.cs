@@ -1,0 +1,106 @@
+using Akka.Cluster.Sharding;
+using Akka.Configuration;
+using Akka.Hosting;
+using AkkaRaft.Hosting;
+using AkkaRaft.Settings;
+using AkkaRaft.Sharding.Hosting;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.DependencyInjection.Extensions;
+
+namespace AkkaRaft.Sharding;
+
+/// <summary>Adds regions of replicated entities to Akka.Hosting.</summary>
+public static class RaftRegionExtensions
+{
+    private static readonly Lazy<Config> Reference = new(() =>
+        ConfigurationFactory.FromResource("AkkaRaft.Sharding.reference.conf", typeof(RaftRegionExtensions).Assembly));
+
+    /// <summary>
+    /// Runs a region in the host: many Raft groups with three replicas each, spread over the nodes of the Akka.Cluster. Each entity has a
+    /// state of its own. Get the region's actor with <c>IRequiredActor&lt;TEntity&gt;</c>, and its client with <see cref="AddRaftRegion"/>.
+    /// </summary>
+    /// <typeparam name="TEntity">
+    /// A <see cref="StateMachine{TState, TCommand, TQuery}"/>. It is created from the host's services, once for each group.
+    /// </typeparam>
+    /// <param name="akka">The system's builder. It also needs <c>WithClustering</c>.</param>
+    /// <param name="name">Up to 32 lower-case letters, digits and hyphens. The data belongs to this name, so it must never change.</param>
+    /// <param name="extractor">Maps an entity to its group, as it would to a shard. That mapping must never change.</param>
+    /// <param name="configure">Sets the options. It must select a journal.</param>
+    /// <remarks>If an option is invalid or the data is unusable, starting the host throws <see cref="RaftStartException"/>.</remarks>
+    /// <exception cref="ArgumentException">The name is invalid, or the host already has a region of that name.</exception>
+    public static AkkaConfigurationBuilder WithRaftRegion<TEntity>(
+        this AkkaConfigurationBuilder akka, string name, IMessageExtractor extractor, Action<RaftRegionOptions> configure)
+        where TEntity : IStateMachine =>
+        akka.WithRaftRegion(name, services => ActivatorUtilities.CreateInstance<TEntity>(services), extractor, configure);
+
+    /// <summary>Runs a region in the host. The factory must return a new instance each time.</summary>
+    public static AkkaConfigurationBuilder WithRaftRegion<TEntity>(
+        this AkkaConfigurationBuilder akka, string name, Func<IServiceProvider, TEntity> entity, IMessageExtractor extractor,
+        Action<RaftRegionOptions> configure)
+        where TEntity : IStateMachine
+    {
+        ArgumentNullException.ThrowIfNull(akka);
+        ArgumentNullException.ThrowIfNull(entity);
+        ArgumentNullException.ThrowIfNull(extractor);
+        ArgumentNullException.ThrowIfNull(configure);
+        NamedSettings.CheckName(name);
+        FailedStart.ExitIfUnhandled();
+        var options = new RaftRegionOptions();
+        configure(options);
+        options.Groups = (extractor as HashCodeMessageExtractor)?.MaxNumberOfShards ?? options.Groups;
+        var region = new HostedRegion(name, typeof(TEntity), services => entity(services), extractor, options);
+        if (!RegionsOf(akka).ByName.TryAdd(name, region))
+        {
+            throw new ArgumentException($"WithRaftRegion was called twice for '{name}'. Give each region its own name.", nameof(name));
+        }
+
+        HostedServers.Of(akka).Regions.Add(name);
+        AddSettings(akka, region.Config);
+        return akka.WithActors(new ActorStarterWithResolver(region.StartAsync));
+    }
+
+    /// <summary>
+    /// Adds the <see cref="RaftRegion"/> of the host's only region, and a keyed one for each name. Ask for those with
+    /// <c>[FromKeyedServices("accounts")]</c>. Call this outside the <c>AddAkka</c> delegate, which runs too late to add services.
+    /// </summary>
+    public static IServiceCollection AddRaftRegion(this IServiceCollection services)
+    {
+        ArgumentNullException.ThrowIfNull(services);
+        ActorSystemStart.AddTo(services);
+        services.TryAddSingleton(provider => RaftRegion.Get(ActorSystemStart.SystemOf(provider)));
+        services.TryAddKeyedSingleton(
+            KeyedService.AnyKey, (provider, key) => RaftRegion.Get(ActorSystemStart.SystemOf(provider), $"{key}"));
+        return services;
+    }
+
+    private static HostedRegions RegionsOf(AkkaConfigurationBuilder akka)
+    {
+        if (akka.Setups.OfType<HostedRegions>().FirstOrDefault() is { } existing)
+        {
+            return existing;
+        }
+
+        // Without Sharding's configuration, a node drops a ShardingEnvelope from another.
+        var regions = new HostedRegions();
+        akka.AddSetup(regions);
+        akka.AddHocon(Reference.Value, HoconAddMode.Append).AddHocon(ClusterSharding.DefaultConfig(), HoconAddMode.Append);
+        akka.AddDefaults(RaftHostingExtensions.Reference.Value);
+        return regions;
+    }
+
+    private static void AddSettings(AkkaConfigurationBuilder akka, RegionConfig config)
+    {
+        akka.AddHocon(config.ToHocon(), HoconAddMode.Append);
+        if (config.Storage is not { } journal)
+        {
+            // The start reports the missing journal.
+            return;
+        }
+
+        akka.AddHocon(journal.Settings, HoconAddMode.Prepend).AddHocon(journal.Defaults, HoconAddMode.Append);
+        if (journal.SetupFor(akka.Setups) is { } setup)
+        {
+            akka.AddSetup(setup);
+        }
+    }
+}

@@ -1,0 +1,104 @@
+using AkkaRaft.Sharding.Placement;
+
+namespace AkkaRaft.Sharding;
+
+/// <summary>
+/// The options of a region, for <c>WithRaftRegion</c>. Select a journal with <c>UseSqlite</c> or <c>UseRaftLog</c>.
+/// Timeouts and the other settings of its groups come from <c>akka-raft</c> in HOCON.
+/// </summary>
+public sealed class RaftRegionOptions : IJournalOptions
+{
+    /// <summary>The placement and the status of a region must each fit into Akka's default frame.</summary>
+    private const int MaxGroups = 4096;
+
+    /// <summary>
+    /// The number of groups, from 1 to 4,096. It can never change. A <c>HashCodeMessageExtractor</c> sets it to its number of shards. Any
+    /// other extractor needs this option, and must return shard ids from <c>"0"</c> to one less than it.
+    /// </summary>
+    public int? Groups { get; set; }
+
+    /// <summary>The Akka.Cluster role of the nodes that run this region. By default, all nodes must run it.</summary>
+    public string? Role { get; set; }
+
+    /// <summary>How many nodes must be present before a new region is formed; at least 3. It has no effect afterwards.</summary>
+    public int InitialNodes { get; set; } = PlacementMap.ReplicasPerGroup;
+
+    /// <summary>
+    /// Whether a node without data only waits for an existing region. Otherwise, enough empty nodes form a new region if none of the old
+    /// nodes is in their Akka.Cluster. Turn it on once the region exists.
+    /// </summary>
+    public bool Join { get; set; }
+
+    /// <summary>
+    /// How long a node may be unreachable before its replicas are rebuilt on other nodes. The default of ten minutes outlasts a reboot.
+    /// </summary>
+    public TimeSpan ReplaceAfter { get; set; } = TimeSpan.FromMinutes(10);
+
+    /// <summary>
+    /// How long a node must have been reachable before leaderships move to it. The default lets it catch up and compile its code first.
+    /// </summary>
+    public TimeSpan BalanceLeadersAfter { get; set; } = TimeSpan.FromSeconds(10);
+
+    /// <summary>How many groups of the region may move a replica at the same time.</summary>
+    public int MaxMoves { get; set; } = 4;
+
+    /// <summary>How many snapshots a node sends at the same time.</summary>
+    public int MaxSnapshotTransfers { get; set; } = 2;
+
+    /// <summary>
+    /// About how many bytes of memory the logs of a node's groups may take together; at least 1 MiB. Each group gets an equal share, and
+    /// takes snapshots often enough to stay within it. A large state waits until its log has an eighth of its size.
+    /// </summary>
+    public long LogMemoryBytes { get; set; } = 512L << 20;
+
+    /// <summary>The most threads that run the state machines of a node's groups. A state machine that blocks occupies one.</summary>
+    public int StateMachineThreads { get; set; } = 32;
+
+    /// <summary>
+    /// The path of a file from <see cref="RaftRegion.BackupAsync"/>. It is used only if this node has no data. Set it on one of the nodes
+    /// that form the region; the others start empty and receive the data from it.
+    /// </summary>
+    public string? RestoreFrom { get; set; }
+
+    internal RaftJournal? Journal { get; private set; }
+
+    internal string? DataDirectory { get; private set; }
+
+    /// <summary>Selects the journal that the node's groups share. The journal packages call this method.</summary>
+    /// <param name="journal">The plugin and its settings. No other node may use the same storage.</param>
+    /// <param name="directory">This region's own directory on this node. It is created if it does not exist.</param>
+    public void UseJournal(RaftJournal journal, string directory)
+    {
+        ArgumentNullException.ThrowIfNull(journal);
+        ArgumentException.ThrowIfNullOrWhiteSpace(directory);
+        Journal = journal;
+        DataDirectory = Path.GetFullPath(directory);
+    }
+
+    /// <exception cref="RaftConfigurationException">An option makes no sense.</exception>
+    internal void Check()
+    {
+        const string positive = "at least 1 is expected";
+        Require(Journal is not null, nameof(Journal), null, "a region needs one. Call UseSqlite, from AkkaRaft.Journal.Sqlite");
+        Require(Groups is > 0 and <= MaxGroups, nameof(Groups), Groups, $"a number from 1 to {MaxGroups} is expected");
+        Require(InitialNodes >= PlacementMap.ReplicasPerGroup, nameof(InitialNodes), InitialNodes, "each group needs 3 nodes");
+        Require(ReplaceAfter > TimeSpan.Zero, nameof(ReplaceAfter), ReplaceAfter, "a positive time is expected");
+        Require(BalanceLeadersAfter >= TimeSpan.Zero, nameof(BalanceLeadersAfter), BalanceLeadersAfter, "it cannot be negative");
+        Require(MaxMoves > 0, nameof(MaxMoves), MaxMoves, positive);
+        Require(MaxSnapshotTransfers > 0, nameof(MaxSnapshotTransfers), MaxSnapshotTransfers, positive);
+        Require(StateMachineThreads > 0, nameof(StateMachineThreads), StateMachineThreads, positive);
+        Require(LogMemoryBytes >= 1 << 20, nameof(LogMemoryBytes), LogMemoryBytes, "at least 1 MiB is expected");
+        Require(!Join || RestoreFrom is null, nameof(Join), Join, $"{nameof(RestoreFrom)} begins a new region. Choose one of them");
+    }
+
+    internal static RaftConfigurationException Wrong(string property, object? value, string expected) =>
+        new($"{nameof(RaftRegionOptions)}.{property}", $"{value ?? "not set"}", expected);
+
+    private static void Require(bool isValid, string property, object? value, string expected)
+    {
+        if (!isValid)
+        {
+            throw Wrong(property, value, expected);
+        }
+    }
+}

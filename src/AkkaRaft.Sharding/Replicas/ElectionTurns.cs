@@ -1,0 +1,105 @@
+using Akka.Actor;
+using AkkaRaft.Core;
+using AkkaRaft.Server.Protocol;
+using AkkaRaft.Sharding.Placement;
+
+namespace AkkaRaft.Sharding.Replicas;
+
+/// <summary>
+/// Lets a limited number of a node's replicas campaign at once. Those with requests go first. A replica that could not reach a majority
+/// waits for a change of the links, and takes no turn from the others.
+/// </summary>
+/// <param name="isUp">Whether a node is reachable.</param>
+/// <param name="patience">How long a campaign keeps its turn if no leader comes of it.</param>
+internal sealed class ElectionTurns(Func<NodeId, bool> isUp, TimeSpan patience)
+{
+    /// <summary>Enough to fill the journal's batches, and few enough that their votes are answered within a heartbeat interval.</summary>
+    public const int MaxCampaigns = 64;
+
+    private readonly Dictionary<Replica, ElectionTimeout> _waiting = [];
+    private readonly Dictionary<Replica, TimeSpan> _campaigning = [];
+
+    /// <summary>The order of the turns. An item counts only while its replica is in <see cref="_waiting"/>.</summary>
+    private readonly LinkedList<Replica> _order = [];
+    private readonly HashSet<Replica> _hurried = [];
+
+    /// <summary>Whether to hold back all campaigns, because the node is stopping.</summary>
+    public bool IsClosed { get; set; }
+
+    public void OnWanted(Replica replica, ElectionTimeout timeout, TimeSpan now)
+    {
+        _campaigning.Remove(replica);
+        _waiting[replica] = timeout;
+        _order.AddLast(replica);
+        OnChanged(replica, now);
+    }
+
+    /// <summary>Moves a replica to the front, because a client is waiting for its group.</summary>
+    public void Hurry(Replica replica)
+    {
+        if (_waiting.ContainsKey(replica) && _hurried.Add(replica))
+        {
+            _order.AddFirst(replica);
+        }
+    }
+
+    /// <summary>Ends the turn or the wait of a replica that has found a leader, or has stopped.</summary>
+    public void OnChanged(Replica replica, TimeSpan now)
+    {
+        if (replica.State is not { Leader: null })
+        {
+            _campaigning.Remove(replica);
+            Release(replica);
+        }
+
+        Grant(now);
+    }
+
+    public void OnLinksChanged(TimeSpan now)
+    {
+        foreach (var replica in _waiting.Keys.Except(_order).ToList())
+        {
+            _order.AddLast(replica);
+        }
+
+        Grant(now);
+    }
+
+    public void OnTick(TimeSpan now)
+    {
+        foreach (var (replica, _) in _campaigning.Where(pair => now - pair.Value >= patience))
+        {
+            _campaigning.Remove(replica);
+        }
+
+        Grant(now);
+    }
+
+    private void Grant(TimeSpan now)
+    {
+        while (!IsClosed && _campaigning.Count < MaxCampaigns && _order.First?.Value is { } replica)
+        {
+            _order.RemoveFirst();
+            if (_waiting.ContainsKey(replica) && CouldWin(replica))
+            {
+                _campaigning[replica] = now;
+                Release(replica);
+            }
+        }
+    }
+
+    /// <summary>The server must get its timeout back in any case, because it sets no other while that one is pending.</summary>
+    private void Release(Replica replica)
+    {
+        _hurried.Remove(replica);
+        if (_waiting.Remove(replica, out var timeout) && replica.State is not null)
+        {
+            replica.Server?.Tell(timeout, ActorRefs.NoSender);
+        }
+    }
+
+    private bool CouldWin(Replica replica) => replica.State?.Configuration is { } configuration
+        && ReachesMajority(configuration.Voters) && (!configuration.IsJoint || ReachesMajority(configuration.OutgoingVoters));
+
+    private bool ReachesMajority(IReadOnlyList<ServerId> voters) => voters.Count(voter => isUp(NodeId.In(voter.Value))) > voters.Count / 2;
+}

@@ -1,0 +1,127 @@
+using Akka.Actor;
+using AkkaRaft.Core;
+using AkkaRaft.Core.Membership;
+using AkkaRaft.Messages;
+using AkkaRaft.Sharding.Links;
+using AkkaRaft.Sharding.Placement;
+
+namespace AkkaRaft.Sharding.Replicas;
+
+/// <summary>
+/// Carries out the placement in the groups that this node leads: changes their members, and passes their leadership on. It looks only at
+/// groups that differ from the placement, so idle ones cost nothing. It ignores the servers' answers, and asks again instead.
+/// </summary>
+internal sealed class LeaderDuties(IActorRef self, NodeSetup setup, PeerNodes peers)
+{
+    /// <summary>Each transfer is an election, so they are spread over the ticks. A node that is stopping has less time.</summary>
+    private const int TransfersPerTick = 16;
+    private const int TransfersPerTickWhenStopping = ElectionTurns.MaxCampaigns;
+
+    /// <summary>A transfer that fails holds back the group's commands for an election timeout, so it is rarely repeated.</summary>
+    private static readonly TimeSpan BalanceRetryInterval = TimeSpan.FromSeconds(30);
+
+    private readonly Dictionary<Replica, Duty> _duties = [];
+    private int _transfersLeft;
+
+    public bool IsStopping { get; set; }
+
+    /// <summary>Whether a stopping node still leads a group that another node could take over.</summary>
+    public bool HasLeadershipToPass => _duties.Keys.Any(replica => SuccessorOf(replica) is not null);
+
+    /// <summary>The moves that are complete, but still in the placement.</summary>
+    public IEnumerable<SettledMove> Settled =>
+        from pair in _duties
+        where pair.Value.IsPlaced && pair.Key.Placement.IsMoving
+        select new SettledMove(pair.Key.Group, pair.Key.Placement.Newest.Number);
+
+    /// <summary>Call this when a replica's state or placement has changed.</summary>
+    public void Review(Replica replica)
+    {
+        var placement = replica.Placement;
+        if (replica.State is not { Role: RaftRole.Leader } state)
+        {
+            _duties.Remove(replica);
+            return;
+        }
+
+        var isPlaced = state.IsSettled && MemberSteps.IsComplete(placement, state.Configuration);
+        if (isPlaced && !placement.IsMoving && placement.Replicas[0] == replica.Id && !IsStopping)
+        {
+            _duties.Remove(replica);
+            return;
+        }
+
+        var duty = new Duty(isPlaced) { TransferredAt = _duties.GetValueOrDefault(replica)?.TransferredAt };
+        _duties[replica] = duty;
+        Perform(replica, duty);
+    }
+
+    public void OnTick()
+    {
+        _transfersLeft = IsStopping ? TransfersPerTickWhenStopping : TransfersPerTick;
+        foreach (var (replica, duty) in _duties)
+        {
+            Perform(replica, duty);
+        }
+    }
+
+    private void Perform(Replica replica, Duty duty)
+    {
+        var retryInterval = 2 * setup.Settings.Protocol.ElectionTimeoutMax;
+        if (IsStopping)
+        {
+            Transfer(replica, duty, SuccessorOf(replica), retryInterval);
+        }
+        else if (duty.IsPlaced)
+        {
+            var preferred = replica.Placement.Replicas[0];
+            Transfer(replica, duty, IsReadyToLead(preferred) && !replica.Placement.IsMoving ? preferred : null, BalanceRetryInterval);
+        }
+        else if (replica.State is { IsSettled: true } state && MemberSteps.Next(replica.Placement, state.Configuration) is { } change)
+        {
+            if (change is RemoveMember && change.Id == replica.Id.Name)
+            {
+                // The next leader removes this replica. That is quicker than an election after the removal.
+                Transfer(replica, duty, SuccessorOf(replica), retryInterval);
+            }
+            else if (duty.ChangedAt is not { } last || peers.Now - last >= setup.Settings.Protocol.HeartbeatInterval)
+            {
+                duty.ChangedAt = peers.Now;
+                Ask(replica, new ChangeMembersRequest([change]));
+            }
+        }
+    }
+
+    private void Transfer(Replica replica, Duty duty, ReplicaId? target, TimeSpan retryInterval)
+    {
+        var isTooSoon = duty.TransferredAt is { } last && peers.Now - last < retryInterval;
+        if (target is { } successor && _transfersLeft > 0 && !isTooSoon)
+        {
+            _transfersLeft--;
+            duty.TransferredAt = peers.Now;
+
+            // When stopping, the protocol chooses: it knows which follower responds. Its order also spreads the groups over the nodes.
+            Ask(replica, new TransferRequest(IsStopping ? null : successor.Name));
+        }
+    }
+
+    private void Ask(Replica replica, ClientRequest request) => replica.Server?.Tell(new ClientMessage(request), self);
+
+    private bool IsReadyToLead(ReplicaId replica) =>
+        Staying(replica) is { } peer && peers.Now - peer.Since >= setup.Options.BalanceLeadersAfter;
+
+    private Peer? Staying(ReplicaId replica) => peers.Find(replica.Node) is { IsUp: true, Beat.IsStopping: false } peer ? peer : null;
+
+    private ReplicaId? SuccessorOf(Replica replica) => replica.Placement.Replicas
+        .Where(other => Staying(other) is not null && replica.State!.Configuration.IsVoter(other.Name))
+        .Cast<ReplicaId?>()
+        .FirstOrDefault();
+
+    /// <summary><c>IsPlaced</c> says whether the group's committed members are those of the placement.</summary>
+    private sealed record Duty(bool IsPlaced)
+    {
+        public TimeSpan? ChangedAt { get; set; }
+
+        public TimeSpan? TransferredAt { get; set; }
+    }
+}

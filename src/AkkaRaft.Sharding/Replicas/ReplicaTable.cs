@@ -1,0 +1,193 @@
+using Akka.Actor;
+using Akka.Event;
+using AkkaRaft.Server;
+using AkkaRaft.Server.Protocol;
+using AkkaRaft.Server.StateMachine;
+using AkkaRaft.Sharding.Journal;
+using AkkaRaft.Sharding.Links;
+using AkkaRaft.Sharding.Placement;
+
+namespace AkkaRaft.Sharding.Replicas;
+
+/// <summary>
+/// Starts the replicas that the placement puts on this node, and deletes those that it has dropped. Nothing else ever creates or deletes
+/// one. The placement is on disk first, so a crash at any point cannot bring a deleted replica back.
+/// </summary>
+internal sealed class ReplicaTable(IActorContext context, NodeSetup setup, PeerNodes peers, NodeServices services)
+{
+    /// <summary>The node's actor must send its beats between such batches.</summary>
+    private const int StartsAtOnce = 32;
+
+    private readonly Replica?[] _replicas = new Replica?[setup.Groups - RegionGroup.Placement];
+    private readonly Queue<Replica> _unstarted = new();
+    private readonly Dictionary<IActorRef, Replica> _dropped = [];
+    private readonly ILoggingAdapter _log = context.GetLogger();
+    private bool _hasMap;
+
+    /// <summary>Other threads may read this for the metrics. They then see each replica either before or after a change.</summary>
+    public IEnumerable<Replica> All => _replicas.OfType<Replica>();
+
+    public Replica? Of(int group) => _replicas.ElementAtOrDefault(group - RegionGroup.Placement);
+
+    /// <summary>Returns the replicas whose placement has changed, including the dropped ones.</summary>
+    public IReadOnlyList<Replica> Adopt(PlacementMap map)
+    {
+        if (!_hasMap)
+        {
+            _hasMap = true;
+            DeleteLeftovers(map);
+        }
+
+        List<Replica> changed = [];
+        foreach (var group in map.Numbers)
+        {
+            var placement = map[group];
+            var wanted = placement.On(setup.Self);
+            if (Of(group) is { } former && former.Id != wanted)
+            {
+                Drop(former);
+                changed.Add(former);
+            }
+
+            if (Of(group) is { } kept && !kept.Placement.All.SequenceEqual(placement.All))
+            {
+                kept.Placement = placement;
+                UpdateLinks(kept);
+                changed.Add(kept);
+            }
+            else if (Of(group) is null && wanted is { } id)
+            {
+                Add(new Replica(group, id, placement, map.History, services));
+            }
+        }
+
+        StartSome();
+        return changed;
+    }
+
+    /// <summary>The placement group comes first, so it never waits for the others' recoveries.</summary>
+    public void StartSome()
+    {
+        for (var started = 0; started < StartsAtOnce && _unstarted.TryDequeue(out var replica); started++)
+        {
+            if (Of(replica.Group) == replica)
+            {
+                Start(replica);
+            }
+        }
+
+        if (_unstarted.Count > 0)
+        {
+            context.Self.Tell(new StartReplicas());
+        }
+    }
+
+    public void OnLinksChanged()
+    {
+        foreach (var replica in All)
+        {
+            UpdateLinks(replica);
+        }
+    }
+
+    public void SetDiskFull(bool isFull)
+    {
+        services.IsDiskFull = isFull;
+        foreach (var replica in All)
+        {
+            replica.Server?.Tell(new NodeChanged(), context.Self);
+        }
+    }
+
+    public void OnStopped(IActorRef supervisor)
+    {
+        if (_dropped.Remove(supervisor, out var replica))
+        {
+            Delete(NodeSetup.StreamOf(replica.Group, replica.Id));
+        }
+    }
+
+    /// <summary>Lets all replicas finish their writes. The task ends when they have stopped.</summary>
+    public Task StopAllAsync()
+    {
+        _unstarted.Clear();
+        return Task.WhenAll(All.Select(replica => replica.Supervisor).OfType<IActorRef>().Select(raft => Raft.StopAsync(raft)).ToList());
+    }
+
+    private void Add(Replica replica)
+    {
+        _replicas[replica.Group - RegionGroup.Placement] = replica;
+        replica.UpdateLinks(peers);
+        _unstarted.Enqueue(replica);
+    }
+
+    private void Start(Replica replica)
+    {
+        var settings = GroupSettings.Of(setup, replica.Group, replica.Id) with { Group = replica };
+        var stateMachines = replica.Group == RegionGroup.Placement
+            ? new StateMachineFactory(() => new PlacementRegister(), setup.Codec)
+            : new StateMachineFactory(setup.CreateEntities, setup.Codec, hasEntities: true);
+        replica.Supervisor = context.ActorOf(RaftSupervisor.PropsOf(settings, stateMachines, discovery: null), settings.PersistenceId);
+    }
+
+    private void UpdateLinks(Replica replica)
+    {
+        if (replica.UpdateLinks(peers))
+        {
+            replica.Server?.Tell(new NodeChanged(), context.Self);
+        }
+    }
+
+    private void Drop(Replica replica)
+    {
+        _replicas[replica.Group - RegionGroup.Placement] = null;
+        replica.State = null;
+        if (replica.Supervisor is { } supervisor)
+        {
+            _dropped.Add(supervisor, replica);
+            context.Watch(supervisor);
+            context.Stop(supervisor);
+        }
+        else
+        {
+            Delete(NodeSetup.StreamOf(replica.Group, replica.Id));
+        }
+    }
+
+    private void DeleteLeftovers(PlacementMap map)
+    {
+        var placed =
+            from number in map.Numbers
+            from replica in map[number].All
+            where replica.Node == setup.Self
+            select NodeSetup.StreamOf(number, replica);
+        foreach (var stream in setup.Stored.Except(placed))
+        {
+            Delete(stream);
+        }
+    }
+
+    private void Delete(string stream)
+    {
+        setup.Journal.Tell(new RemoveStream(stream), context.Self);
+        var folder = Path.Combine(setup.GroupsDirectory, stream);
+        Task.Factory.StartNew(() => DeleteFolder(folder), CancellationToken.None, TaskCreationOptions.None, setup.Settings.Background);
+    }
+
+    private void DeleteFolder(string folder)
+    {
+        try
+        {
+            if (Directory.Exists(folder))
+            {
+                Directory.Delete(folder, recursive: true);
+            }
+        }
+        catch (Exception cause) when (cause is IOException or UnauthorizedAccessException)
+        {
+            _log.Warning("{Region}: {Folder} cannot be deleted. The next start tries again. {Why}", setup.Name, folder, cause.Message);
+        }
+    }
+}
+
+internal sealed record StartReplicas : IDeadLetterSuppression;

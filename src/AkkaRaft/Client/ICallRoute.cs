@@ -1,0 +1,20 @@
+using Akka.Actor;
+
+namespace AkkaRaft.Client;
+
+/// <summary>Carries the calls of a <see cref="RaftClient"/> to the actor that sends them. Thread-safe.</summary>
+internal interface ICallRoute : IDisposable
+{
+    /// <inheritdoc cref="RaftClient.History" />
+    long History { get; }
+
+    /// <summary>The actor that sends the calls. It also takes <see cref="CancelCall"/>.</summary>
+    IActorRef Actor { get; }
+
+    /// <summary>Turns a user's contact point into <see cref="Call.ContactPath"/>.</summary>
+    /// <exception cref="ArgumentException">The contact point is invalid.</exception>
+    string PathOf(string contactPoint);
+
+    /// <summary>Returns false if the actor has stopped.</summary>
+    bool TryAdd(Call call);
+}

@@ -1,0 +1,60 @@
+using AkkaRaft.Core;
+
+namespace AkkaRaft;
+
+/// <summary>The nodes and groups of a region of entities (AkkaRaft.Sharding), as one node sees them.</summary>
+/// <param name="Name">The region's name.</param>
+/// <param name="Node">The id of the node that answers.</param>
+/// <param name="Nodes">The nodes, sorted by id. Empty until the region is formed.</param>
+/// <param name="Groups">The group that stores the placement, and then the groups of entities in order.</param>
+public sealed record RegionStatus(string Name, string Node, IReadOnlyList<RegionNode> Nodes, IReadOnlyList<RegionGroup> Groups)
+{
+    /// <summary>Why the node is not part of a region yet, or null.</summary>
+    public string? WhyWaiting { get; init; }
+
+    /// <summary>The groups that hold entities.</summary>
+    public IEnumerable<RegionGroup> EntityGroups => Groups.Where(group => group.Number != RegionGroup.Placement);
+
+    /// <summary>How many groups of entities have a replica on a node, or are moving one there.</summary>
+    public int ReplicasOn(string node) => EntityGroups.Count(group => group.Nodes.Contains(node));
+
+    /// <summary>How many groups of entities a node leads.</summary>
+    public int LeadersOn(string node) => EntityGroups.Count(group => group.Leader == node);
+}
+
+/// <summary>A node of a region.</summary>
+/// <param name="Id">Eight hexadecimal digits. The id belongs to the data directory, and stays the same if the address changes.</param>
+/// <param name="Address">The last known address of its actor system.</param>
+/// <param name="State">Whether it should hold replicas.</param>
+/// <param name="IsReachable">Whether the answering node has a working link to it.</param>
+public sealed record RegionNode(string Id, string Address, RegionNodeState State, bool IsReachable);
+
+/// <summary>Whether a node of a region should hold replicas.</summary>
+public enum RegionNodeState
+{
+    /// <summary>It holds its share.</summary>
+    Active,
+
+    /// <summary>It has been unreachable for too long, and its replicas are being replaced. It becomes active if it returns.</summary>
+    Lost,
+
+    /// <summary>An operator has removed it. Its replicas move to other nodes, and it gets no new ones.</summary>
+    Removed,
+}
+
+/// <summary>A Raft group of a region.</summary>
+/// <param name="Number">The shard id of its entities, or <see cref="Placement"/>.</param>
+/// <param name="Nodes">The ids of the nodes that should hold its replicas, with the preferred leader first.</param>
+/// <param name="Leader">The id of the leader's node; null if no reachable node leads it.</param>
+/// <param name="Term">The highest term among its reachable replicas.</param>
+public sealed record RegionGroup(int Number, IReadOnlyList<string> Nodes, string? Leader, Term Term)
+{
+    /// <summary>The number of the group that stores the placement.</summary>
+    public const int Placement = -1;
+
+    /// <summary>Whether one of its replicas is being replaced.</summary>
+    public bool IsMoving { get; init; }
+
+    /// <summary>What is wrong with it, or null. An unreachable node is not listed here while the group has a leader.</summary>
+    public string? Problem { get; init; }
+}

@@ -1,0 +1,35 @@
+using Akka.Actor;
+using AkkaRaft.Core;
+
+namespace AkkaRaft.Server.Peers;
+
+/// <summary>How a server reaches its peers, and what it knows about them.</summary>
+internal interface IPeerDirectory
+{
+    string? AddressOf(ServerId id);
+
+    /// <summary>Returns both addresses if the log has another one for this server than it listens at.</summary>
+    (string Logged, string Actual)? OutdatedOwnAddress();
+
+    void Tell(ServerId id, object message, IActorRef sender);
+
+    /// <summary>Whether recent requests to a peer got no reply.</summary>
+    bool IsUnheard(ServerId id);
+
+    /// <summary>Whether a message from this sender may be that server's.</summary>
+    bool IsAt(ServerId id, IActorRef sender);
+
+    bool IsOn(ServerId id, Address node);
+
+    /// <summary>Records that a peer has spoken as the leader from this sender's address.</summary>
+    void NoteLeader(ServerId id, IActorRef sender);
+
+    void RecordContact(ServerId id, IActorRef sender, bool reportsNoReplies);
+
+    IReadOnlyList<ServerId> Unresponsive();
+
+    /// <summary>The members that have been silent for too long to be restarting.</summary>
+    IReadOnlyList<ServerId> Lost();
+
+    IReadOnlyList<RaftMember> Members();
+}

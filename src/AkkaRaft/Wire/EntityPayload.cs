@@ -1,0 +1,44 @@
+using System.Buffers.Binary;
+using System.Runtime.Serialization;
+using System.Text;
+using AkkaRaft.Core.Log;
+
+namespace AkkaRaft.Wire;
+
+/// <summary>
+/// A payload together with the id of its entity. It keeps the payload's manifest. The data is the payload's serializer id (four bytes), the
+/// length of the entity's id (two bytes), that id in UTF-8, and the payload's data. Numbers are little-endian.
+/// </summary>
+internal static class EntityPayload
+{
+    public const int SerializerId = 21067;
+
+    public const int MaxIdBytes = 1024;
+
+    private const int HeaderBytes = sizeof(int) + sizeof(ushort);
+
+    public static Command Wrap(string id, Command payload)
+    {
+        var idBytes = Encoding.UTF8.GetByteCount(id);
+        var data = new byte[HeaderBytes + idBytes + payload.Data.Length];
+        BinaryPrimitives.WriteInt32LittleEndian(data, payload.SerializerId);
+        BinaryPrimitives.WriteUInt16LittleEndian(data.AsSpan(sizeof(int)), checked((ushort)idBytes));
+        Encoding.UTF8.GetBytes(id, data.AsSpan(HeaderBytes));
+        payload.Data.Span.CopyTo(data.AsSpan(HeaderBytes + idBytes));
+        return new Command(SerializerId, payload.Manifest, data);
+    }
+
+    /// <exception cref="SerializationException">The data is too short, or wraps another such payload.</exception>
+    public static (string Id, Command Payload) Unwrap(Command wrapped)
+    {
+        var data = wrapped.Data.Span;
+        var idBytes = data.Length < HeaderBytes ? 0 : BinaryPrimitives.ReadUInt16LittleEndian(data[sizeof(int)..]);
+        if (idBytes == 0 || data.Length < HeaderBytes + idBytes || BinaryPrimitives.ReadInt32LittleEndian(data) == SerializerId)
+        {
+            throw new SerializationException($"The payload '{wrapped.Manifest}' does not begin with the id of one entity.");
+        }
+
+        var payload = new Command(BinaryPrimitives.ReadInt32LittleEndian(data), wrapped.Manifest, wrapped.Data[(HeaderBytes + idBytes)..]);
+        return (Encoding.UTF8.GetString(data.Slice(HeaderBytes, idBytes)), payload);
+    }
+}

@@ -1,0 +1,80 @@
+using AkkaRaft.Core;
+using AkkaRaft.Messages;
+
+namespace AkkaRaft.Wire;
+
+/// <summary>Converts the status of a region to and from its message.</summary>
+internal static class RegionFormat
+{
+    public static Proto.RegionAnswer Write(RegionAnswer answer)
+    {
+        var status = answer.Status;
+        var nodes = status.Nodes.Select(node => node.Id).ToList();
+        var problems = status.Groups.Select(group => group.Problem).OfType<string>().Distinct().ToList();
+        var written = new Proto.RegionAnswer
+        {
+            Name = status.Name,
+            Node = status.Node,
+            Nodes = { status.Nodes.Select(Write) },
+            Groups = { status.Groups.Select(group => Write(group, nodes, problems)) },
+            Problems = { problems },
+        };
+        if (status.WhyWaiting is { } why)
+        {
+            written.WhyWaiting = why;
+        }
+
+        if (answer.Refusal is { } refusal)
+        {
+            written.Refusal = refusal;
+        }
+
+        return written;
+    }
+
+    /// <exception cref="ArgumentException">A position is outside its list.</exception>
+    public static RegionAnswer Read(Proto.RegionAnswer read)
+    {
+        var nodes = read.Nodes.Select(node => new RegionNode(node.Id, node.Address, (RegionNodeState)node.State, node.IsReachable));
+        var groups = read.Groups.Select((group, position) => Read(group, position + RegionGroup.Placement, read));
+        var status = new RegionStatus(read.Name, read.Node, [.. nodes], [.. groups])
+        {
+            WhyWaiting = read.HasWhyWaiting ? read.WhyWaiting : null,
+        };
+        return new RegionAnswer(status, read.HasRefusal ? read.Refusal : null);
+    }
+
+    private static Proto.RegionNode Write(RegionNode node) =>
+        new() { Id = node.Id, Address = node.Address, State = (int)node.State, IsReachable = node.IsReachable };
+
+    private static Proto.RegionGroup Write(RegionGroup group, List<string> nodes, List<string> problems)
+    {
+        var written = new Proto.RegionGroup
+        {
+            Nodes = { group.Nodes.Select(node => (uint)nodes.IndexOf(node)) },
+            Term = group.Term.Value,
+            IsMoving = group.IsMoving,
+        };
+        if (group.Leader is { } leader)
+        {
+            written.Leader = (uint)nodes.IndexOf(leader);
+        }
+
+        if (group.Problem is { } problem)
+        {
+            written.Problem = (uint)problems.IndexOf(problem);
+        }
+
+        return written;
+    }
+
+    private static RegionGroup Read(Proto.RegionGroup group, int number, Proto.RegionAnswer answer)
+    {
+        var leader = group.HasLeader ? answer.Nodes[(int)group.Leader].Id : null;
+        return new RegionGroup(number, [.. group.Nodes.Select(node => answer.Nodes[(int)node].Id)], leader, new Term(group.Term))
+        {
+            IsMoving = group.IsMoving,
+            Problem = group.HasProblem ? answer.Problems[(int)group.Problem] : null,
+        };
+    }
+}

@@ -1,0 +1,77 @@
+using System.Collections.Concurrent;
+using AkkaRaft.EndToEnd.Harness;
+using AkkaRaft.RegionHost;
+using AkkaRaft.Testing;
+
+namespace AkkaRaft.EndToEnd.Regions;
+
+/// <summary>Up to five host processes with one region. A node keeps its port and its directory.</summary>
+internal sealed class RegionProcesses(int groups) : IDisposable
+{
+    /// <summary>The guide recommends this. The split-brain resolver would down all healthy hosts in some of the steps.</summary>
+    private const string Hocon = "akka.cluster.downing-provider-class = \"\"";
+
+    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(4);
+
+    private readonly TemporaryFolder _folder = new();
+    private readonly int[] _ports = [.. Ports.Free(5)];
+    private readonly ConcurrentDictionary<int, HostProcess> _running = new();
+
+    /// <summary>The options of the nodes that are started afterwards.</summary>
+    public Dictionary<string, string?> Options { get; } = new() { ["BalanceLeadersAfter"] = "00:00:02" };
+
+    public HostProcess this[int node] => _running[node];
+
+    public IReadOnlyList<HostProcess> Running => [.. _running.Values];
+
+    public async Task StartAsync(params int[] nodes)
+    {
+        foreach (var node in nodes)
+        {
+            var settings = new HostSettings(_ports[node - 1], _ports, _folder.Path, groups) { RegionOptions = Options, Hocon = Hocon };
+            _running[node] = new HostProcess(settings);
+        }
+
+        await Task.WhenAll(nodes.Select(node => this[node].RunAsync(new AwaitReady()))).WaitAsync(Patience);
+    }
+
+    /// <summary>Sends SIGTERM, and waits for the exit.</summary>
+    public async Task StopAsync(int node)
+    {
+        var host = this[node];
+        Signals.Terminate(host.Process.Id);
+        await host.Process.WaitForExitAsync().WaitAsync(Patience);
+        Assert.Equal(0, host.Process.ExitCode);
+        _running.TryRemove(node, out _);
+    }
+
+    /// <summary>Sends SIGKILL to all of them before it waits for any.</summary>
+    public void Kill(params int[] nodes)
+    {
+        Array.ForEach(nodes, node => this[node].Process.Kill());
+        foreach (var node in nodes)
+        {
+            this[node].Dispose();
+            _running.TryRemove(node, out _);
+        }
+    }
+
+    public Task<RegionStatus> StatusAsync(int node) => this[node].AskAsync<RegionStatus>(new GetStatus());
+
+    public Task<RegionStatus> AwaitAsync(string what, Func<RegionStatus, bool> condition) => Eventually.GetAsync(
+        what,
+        async () =>
+        {
+            // A status asks every node about every group, so it should not be the main load.
+            await Task.Delay(TimeSpan.FromMilliseconds(500));
+            var status = await StatusAsync(_running.Keys.Min());
+            return condition(status) ? status : null;
+        },
+        Patience);
+
+    public void Dispose()
+    {
+        Kill([.. _running.Keys]);
+        _folder.Dispose();
+    }
+}

@@ -1,0 +1,62 @@
+using System.Text.Json;
+using System.Text.Json.Serialization;
+
+namespace AkkaRaft.RegionHost;
+
+/// <summary>How a host is started. It gets this as JSON in its only argument.</summary>
+public sealed record HostSettings(int Port, IReadOnlyList<int> Seeds, string Folder, int Groups)
+{
+    /// <summary>Runs Akka.Cluster.Sharding with persistent entities on one shared SQLite file, instead of a region.</summary>
+    public bool UsesSharding { get; init; }
+
+    public bool UsesRaftLog { get; init; }
+
+    public Dictionary<string, string?> RegionOptions { get; init; } = [];
+
+    public string Hocon { get; init; } = "";
+}
+
+/// <summary>A line of a host's standard input. Orders run at the same time, and each gets an <see cref="Outcome"/> with its id.</summary>
+[JsonDerivedType(typeof(AwaitReady), "ready"), JsonDerivedType(typeof(GetStatus), "status"), JsonDerivedType(typeof(RemoveNode), "remove")]
+[JsonDerivedType(typeof(AddOne), "add"), JsonDerivedType(typeof(ReadCount), "read"), JsonDerivedType(typeof(RunLoad), "load")]
+[JsonDerivedType(typeof(SetApplyWait), "wait"), JsonDerivedType(typeof(SetHang), "hang"), JsonDerivedType(typeof(KillAndTime), "kill")]
+[JsonDerivedType(typeof(CountMessages), "messages"), JsonDerivedType(typeof(TouchAllGroups), "touch")]
+public abstract record Order
+{
+    public long Id { get; init; }
+}
+
+public sealed record AwaitReady : Order;
+
+/// <summary>Returns a <see cref="RegionStatus"/>.</summary>
+public sealed record GetStatus : Order;
+
+public sealed record RemoveNode(string Node) : Order;
+
+/// <summary>Returns the entity's new count.</summary>
+public sealed record AddOne(string Entity) : Order;
+
+public sealed record ReadCount(string Entity) : Order;
+
+/// <summary>Sends one command to an entity of each group.</summary>
+public sealed record TouchAllGroups : Order;
+
+/// <summary>Sends commands to random entities in a closed loop, and returns a <see cref="LoadResult"/>.</summary>
+public sealed record RunLoad(int Callers, double Seconds, int? AvoidedGroup = null) : Order;
+
+public sealed record LoadResult(long Commands, long Errors, double Seconds, double P99Milliseconds);
+
+/// <summary>Makes each <c>Apply</c> in this process sleep.</summary>
+public sealed record SetApplyWait(int Milliseconds) : Order;
+
+/// <summary>Makes <c>Apply</c> of <see cref="Counter.HangingGroup"/> block in this process, or releases it.</summary>
+public sealed record SetHang(bool Hangs) : Order;
+
+/// <summary>Kills another host. Returns the seconds until each group that it led answers, or with Sharding one of its entities.</summary>
+public sealed record KillAndTime(int Process, int Port) : Order;
+
+/// <summary>Returns how many messages the region has sent to other nodes.</summary>
+public sealed record CountMessages : Order;
+
+/// <summary>A line of a host's standard output. <c>Error</c> is the type and message of an exception.</summary>
+public sealed record Outcome(long Id, JsonElement Result, string? Error);

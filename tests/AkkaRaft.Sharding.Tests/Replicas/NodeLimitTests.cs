@@ -1,0 +1,109 @@
+using Akka.Actor;
+using AkkaRaft.Core;
+using AkkaRaft.Core.Membership;
+using AkkaRaft.Core.Snapshots;
+using AkkaRaft.Diagnostics;
+using AkkaRaft.Server.Protocol;
+using AkkaRaft.Sharding.Placement;
+using AkkaRaft.Sharding.Replicas;
+
+namespace AkkaRaft.Sharding.Tests.Replicas;
+
+/// <summary>What the groups of a node may do at the same time is limited.</summary>
+public sealed class NodeLimitTests() : Akka.TestKit.Xunit2.TestKit(
+    """
+    akka { loglevel = OFF, test.single-expect-default = 30s }
+    pool { type = "AkkaRaft.Dispatch.SharedThreadsDispatcher, AkkaRaft", threads = 3 }
+    """)
+{
+    private static readonly TimeSpan Second = TimeSpan.FromSeconds(1);
+
+    [Fact]
+    public void The_campaigns_are_limited_and_one_with_a_request_is_next()
+    {
+        var turns = new ElectionTurns(_ => true, patience: Second);
+        var replicas = Enumerable.Range(0, ElectionTurns.MaxCampaigns + 10).Select(ReplicaOf).ToList();
+        replicas.ForEach(replica => turns.OnWanted(replica, TimeoutOf(replica), TimeSpan.Zero));
+        ReceiveN(ElectionTurns.MaxCampaigns);
+        ExpectNoMsg(TimeSpan.Zero);
+
+        turns.Hurry(replicas[^1]);
+        replicas[0].State = replicas[0].State! with { Leader = replicas[0].Id.Name };
+        turns.OnChanged(replicas[0], TimeSpan.Zero);
+        ExpectMsg(TimeoutOf(replicas[^1]));
+        ExpectNoMsg(TimeSpan.Zero);
+
+        turns.OnTick(Second);
+        ReceiveN(9);
+    }
+
+    [Fact]
+    public void A_replica_without_a_reachable_majority_waits_for_the_links()
+    {
+        var isConnected = false;
+        var turns = new ElectionTurns(node => isConnected || node.Value == 1, patience: Second);
+        var replica = ReplicaOf(0);
+
+        turns.OnWanted(replica, TimeoutOf(replica), TimeSpan.Zero);
+        turns.OnTick(Second);
+        ExpectNoMsg(TimeSpan.Zero);
+
+        isConnected = true;
+        turns.OnLinksChanged(Second);
+        ExpectMsg(TimeoutOf(replica));
+    }
+
+    [Fact]
+    public void A_snapshot_waits_until_another_has_ended_or_has_stopped_making_progress()
+    {
+        var permits = new SnapshotPermits(limit: 1, patience: Second);
+
+        Assert.True(permits.TryUse(0, ChunkAt(0), TimeSpan.Zero));
+        Assert.False(permits.TryUse(1, ChunkAt(0), TimeSpan.Zero));
+        Assert.True(permits.TryUse(0, ChunkAt(90), TimeSpan.Zero));
+        Assert.True(permits.TryUse(1, ChunkAt(0), TimeSpan.Zero));
+        Assert.True(permits.TryUse(1, ChunkAt(0), Second / 2));
+        Assert.True(permits.TryUse(2, ChunkAt(0), Second));
+
+        static SendSnapshotChunk ChunkAt(long offset) => new(
+            new ServerId("b"), new SnapshotMetadata(new(1), new(1), ClusterConfiguration.Empty, 100, ""), offset, 10, new(1), 1);
+    }
+
+    [Fact]
+    public void Actors_that_block_get_a_thread_each_up_to_the_limit()
+    {
+        using var gate = new ManualResetEventSlim();
+        for (var actor = 0; actor < 20; actor++)
+        {
+            Sys.ActorOf(Props.Create(() => new Blocker(gate)).WithDispatcher("pool")).Tell("go");
+        }
+
+        var threads = ReceiveN(3).ToList();
+        gate.Set();
+        threads.AddRange(ReceiveN(17));
+
+        Assert.Equal(3, threads.Take(3).Distinct().Count());
+        Assert.Equal(3, threads.Distinct().Count());
+    }
+
+    private static ElectionTimeout TimeoutOf(Replica replica) => new(TimeSpan.FromTicks(replica.Group));
+
+    private Replica ReplicaOf(int group)
+    {
+        var placement = new GroupPlacement([.. Enumerable.Range(1, 3).Select(node => new ReplicaId(new NodeId((uint)node), node))], []);
+        var node = new NodeServices(ActorRefs.Nobody, null!, null!, new MetricSeries("c", new ServerId("s")), Sys.Scheduler, null!);
+        var replica = new Replica(group, placement.Replicas[0], placement, history: 1, node);
+        replica.Attach(TestActor);
+        replica.State = new GroupReport(RaftRole.Follower, Term.Zero, Leader: null, replica.Initial!, IsSettled: true, Problem: null);
+        return replica;
+    }
+
+    private sealed class Blocker(ManualResetEventSlim gate) : UntypedActor
+    {
+        protected override void OnReceive(object message)
+        {
+            Sender.Tell(Environment.CurrentManagedThreadId);
+            gate.Wait();
+        }
+    }
+}

@@ -1,0 +1,136 @@
+using Akka.Cluster.Sharding;
+using AkkaRaft.Hosting;
+using AkkaRaft.Testing;
+
+namespace AkkaRaft.Sharding.Tests;
+
+/// <summary>A region is formed once, and a node refuses to start on data that it would harm.</summary>
+public sealed class StartTests
+{
+    [Fact]
+    public async Task Entities_map_to_groups_as_Sharding_maps_them_to_shards()
+    {
+        await using var cluster = new RegionCluster(groups: 256);
+        await cluster.LaunchAsync(1);
+        string[] ids = ["a", "1", "42", "order-1", "order-2", "Order-1", "user/42", "3f2504e0-4f89-11d3-9a0c-0305e82c3301", "ü", "日本語"];
+
+        Assert.Equal([225, 198, 103, 97, 27, 184, 242, 74, 13, 23], ids.Select(id => cluster[1].GroupOf(id)));
+    }
+
+    [Fact]
+    public async Task Two_nodes_form_no_region_and_say_why()
+    {
+        await using var cluster = new RegionCluster { Hocon = "akka-raft.client.timeout = 2s" };
+        await cluster.LaunchAsync(1);
+        await cluster.LaunchAsync(2);
+        await cluster.AwaitAsync(1, "the second node", status => status.WhyWaiting!.EndsWith("and has 2", StringComparison.Ordinal));
+
+        var failure = await Assert.ThrowsAsync<ProposalRejectedException>(() => cluster[1].ProposeAsync("ann", new Deposit(1m)));
+
+        Assert.Contains("the region 'wallets' is not formed yet", failure.Message);
+    }
+
+    [Fact]
+    public async Task One_old_node_among_empty_ones_prevents_a_second_region()
+    {
+        await using var cluster = new RegionCluster();
+        await cluster.StartAsync(1, 2, 3);
+        await cluster.DepositEverywhereAsync(1);
+        await cluster.KillAsync(1, 2, 3);
+
+        foreach (var node in new[] { 3, 4, 5, 6 })
+        {
+            await cluster.LaunchAsync(node);
+        }
+
+        var status = await cluster.AwaitAsync(6, "the placement", status => status.WhyWaiting is null);
+        Assert.All(status.Groups, group => Assert.Null(group.Leader));
+
+        // It returns at another address.
+        cluster.PortOf.TryRemove(1, out _);
+        await cluster.StartAsync(1);
+        Assert.All(await cluster.BalancesAsync(6), balance => Assert.Equal(1m, balance));
+    }
+
+    [Fact]
+    public async Task Another_number_of_groups_is_refused_by_an_old_node_and_by_a_new_one()
+    {
+        await using var cluster = new RegionCluster();
+        await cluster.StartAsync(1, 2, 3);
+        await cluster.KillAsync(3);
+        cluster.Extractor = HashCodeMessageExtractor.Create(16, _ => null);
+        const string refusal = "The number of groups of 'wallets' is 16, but the region was formed with 8. It can never change";
+
+        var old = await Assert.ThrowsAsync<RaftStartException>(() => cluster.LaunchAsync(3));
+        await cluster.LaunchAsync(4);
+
+        Assert.Contains(refusal, old.Message);
+        Assert.Equal(1, await cluster.ExitCode.Task.WaitAsync(TimeSpan.FromSeconds(60)));
+        await Eventually.IsTrueAsync("the error", () => Task.FromResult(cluster.Log.Any(line => line.Contains(refusal))));
+    }
+
+    [Theory]
+    [InlineData("raft.db", "The journal in")]
+    [InlineData("placement", "The file 'placement' is missing")]
+    public async Task A_directory_that_has_lost_a_file_is_reported_as_damaged(string file, string error)
+    {
+        await using var cluster = new RegionCluster(groups: 1);
+        await cluster.StartAsync(1, 2, 3);
+        await cluster.DepositEverywhereAsync(3);
+        await cluster.KillAsync(3);
+        Array.ForEach(Directory.GetFiles(cluster.DirectoryOf(3), $"{file}*"), File.Delete);
+
+        var failure = await Assert.ThrowsAsync<RaftStartException>(() => cluster.LaunchAsync(3));
+
+        Assert.IsType<DataDamagedException>(failure.InnerException);
+        Assert.Contains(error, failure.Message);
+    }
+
+    [Theory]
+    [InlineData(nameof(RaftRegionOptions.InitialNodes), "InitialNodes is 2, but each group needs 3 nodes")]
+    [InlineData(nameof(RaftRegionOptions.Role), "Role is 'wallets', but this node does not have that role")]
+    [InlineData(nameof(RaftRegionOptions.RestoreFrom), "it cannot be restored")]
+    public async Task A_wrong_option_is_named(string option, string error)
+    {
+        await using var cluster = new RegionCluster();
+        cluster.Configure = (region, _) =>
+        {
+            region.InitialNodes = option == nameof(region.InitialNodes) ? 2 : 3;
+            region.Role = option == nameof(region.Role) ? "wallets" : null;
+            region.RestoreFrom = option == nameof(region.RestoreFrom) ? cluster.PathOf("missing.zip") : null;
+        };
+
+        Assert.Contains(error, (await Assert.ThrowsAsync<RaftStartException>(() => cluster.LaunchAsync(1))).Message);
+    }
+
+    [Fact]
+    public async Task A_backup_is_restored_on_other_nodes_with_another_journal()
+    {
+        await using var cluster = new RegionCluster();
+        await cluster.StartAsync(1, 2, 3);
+        await cluster.DepositEverywhereAsync(1, 5m);
+        await using (var file = File.Create(cluster.PathOf("backup.zip")))
+        {
+            await cluster[2].BackupAsync(file);
+        }
+
+        await cluster.DepositEverywhereAsync(1, 100m);
+        await cluster.KillAsync(1, 2, 3);
+        cluster.Configure = (region, node) =>
+        {
+            region.UseRaftLog(cluster.DirectoryOf(node));
+            region.InitialNodes = 4;
+            region.RestoreFrom = node == 5 ? cluster.PathOf("backup.zip") : null;
+        };
+        await cluster.StartAsync(4, 5, 6, 7);
+
+        Assert.All(await cluster.DepositEverywhereAsync(4), balance => Assert.Equal(6m, balance));
+        await cluster.AwaitAsync(4, "three replicas", status => status.Groups.All(group => !group.IsMoving && group.Problem is null));
+        await cluster.KillAsync(5);
+        Assert.All(await cluster.DepositEverywhereAsync(6), balance => Assert.Equal(7m, balance));
+
+        // The option acts only once.
+        await cluster.StartAsync(5);
+        Assert.All(await cluster.BalancesAsync(5), balance => Assert.Equal(7m, balance));
+    }
+}
