@@ -23,6 +23,7 @@ internal static class BenchmarkCommands
             FailoverCommand.Create(),
             KubernetesCommand.Create(),
             ShardingCommand.Create(),
+            GroupsCommand.Create(),
             RecoveryCommand.Create(),
             GrowthCommand.Create(),
             LargeStateCommand.Create(),

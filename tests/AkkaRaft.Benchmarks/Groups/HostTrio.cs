@@ -1,0 +1,66 @@
+using System.Diagnostics;
+using AkkaRaft.Benchmarks.Clusters;
+using AkkaRaft.RegionHost;
+
+namespace AkkaRaft.Benchmarks.Groups;
+
+/// <summary>Three processes with a region, or with Sharding.</summary>
+internal sealed class HostTrio : IDisposable
+{
+    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(3);
+
+    private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("akkaraft-groups-");
+
+    public List<HostProcess> Hosts { get; } = [];
+
+    public async Task StartAsync(int groups, bool usesSharding = false)
+    {
+        // The lowest address leads an Akka.Cluster. Sorting gives that job to the same host in every run.
+        var ports = Ports.Free(ClusterSettings.Nodes).Order().ToList();
+        foreach (var port in ports)
+        {
+            Hosts.Add(new HostProcess(new HostSettings(port, ports, _folder.FullName, groups) { UsesSharding = usesSharding }));
+        }
+
+        await AllAsync(new AwaitReady());
+    }
+
+    public Task AllAsync(Order order) => Task.WhenAll(Hosts.Select(host => host.RunAsync(order))).WaitAsync(Patience);
+
+    public Task<RegionStatus> StatusAsync(int host = 0) => Hosts[host].AskAsync<RegionStatus>(new GetStatus());
+
+    /// <summary>Waits until each group is led by its preferred node, and returns that status.</summary>
+    public async Task<RegionStatus> AwaitEvenLeadersAsync()
+    {
+        for (var waited = Stopwatch.StartNew(); waited.Elapsed < Patience; await Task.Delay(TimeSpan.FromMilliseconds(500)))
+        {
+            var status = await StatusAsync();
+            if (status.Groups.All(group => group.Leader == group.Nodes[0]))
+            {
+                return status;
+            }
+        }
+
+        throw new BenchmarkException("The leaders were not spread evenly in time.");
+    }
+
+    /// <summary>Divides the callers among the hosts. The p99 is that of the slowest host.</summary>
+    public async Task<(double PerSecond, double P99Milliseconds)> LoadAsync(int callers, double seconds, int? avoidedGroup = null)
+    {
+        var results = await Task.WhenAll(Hosts.Select(
+            (host, at) => host.AskAsync<LoadResult>(new RunLoad((callers + at) / Hosts.Count, seconds, avoidedGroup))));
+        if (results.Sum(result => result.Errors) is > 0 and var errors)
+        {
+            Console.WriteLine($"  {errors} commands failed, and are not counted");
+        }
+
+        var perSecond = results.Sum(result => result.Commands) / results.Max(result => result.Seconds);
+        return (perSecond, results.Max(result => result.P99Milliseconds));
+    }
+
+    public void Dispose()
+    {
+        Hosts.ForEach(host => host.Dispose());
+        _folder.Delete(recursive: true);
+    }
+}
