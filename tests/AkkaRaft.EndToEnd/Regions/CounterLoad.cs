@@ -14,8 +14,8 @@ internal sealed class CounterLoad : IAsyncDisposable
     private const int Callers = 16;
     private const int Entities = 2000;
 
-    /// <summary>Leaves some of the two cores to the other tests.</summary>
-    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(40);
+    /// <summary>Leaves most of the two cores to the starts and the moves.</summary>
+    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
 
     private readonly History<Order, long> _history = new();
     private readonly Stopwatch _clock = Stopwatch.StartNew();

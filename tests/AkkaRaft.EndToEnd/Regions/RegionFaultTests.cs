@@ -5,7 +5,10 @@ using Xunit.Abstractions;
 namespace AkkaRaft.EndToEnd.Regions;
 
 /// <summary>A region with 256 groups under load, while its processes come and go. One history covers all steps.</summary>
+/// <remarks>It runs alone, because five hosts keep both cores busy.</remarks>
 [Trait("Lane", "process")]
+[Collection(nameof(RegionFaultTests))]
+[CollectionDefinition(nameof(RegionFaultTests), DisableParallelization = true)]
 public sealed class RegionFaultTests(ITestOutputHelper output) : IDisposable
 {
     private const int Groups = 256;

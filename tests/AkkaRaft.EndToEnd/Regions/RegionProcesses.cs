@@ -8,8 +8,15 @@ namespace AkkaRaft.EndToEnd.Regions;
 /// <summary>Up to five host processes with one region. A node keeps its port and its directory.</summary>
 internal sealed class RegionProcesses(int groups) : IDisposable
 {
-    /// <summary>The guide recommends this. The split-brain resolver would down all healthy hosts in some of the steps.</summary>
-    private const string Hocon = "akka.cluster.downing-provider-class = \"\"";
+    /// <summary>
+    /// The guide recommends no split-brain resolver, which would down all healthy hosts in some of the steps. The timeout only shortens a
+    /// wait in vain: nobody can leave an Akka.Cluster while a member is unreachable.
+    /// </summary>
+    private const string Hocon =
+        """
+        akka.cluster.downing-provider-class = ""
+        akka.coordinated-shutdown.phases.cluster-exiting.timeout = 2s
+        """;
 
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(4);
 
@@ -18,7 +25,7 @@ internal sealed class RegionProcesses(int groups) : IDisposable
     private readonly ConcurrentDictionary<int, HostProcess> _running = new();
 
     /// <summary>The options of the nodes that are started afterwards.</summary>
-    public Dictionary<string, string?> Options { get; } = new() { ["BalanceLeadersAfter"] = "00:00:02" };
+    public Dictionary<string, string?> Options { get; } = new() { ["BalanceLeadersAfter"] = "00:00:02", ["MaxMoves"] = "16" };
 
     public HostProcess this[int node] => _running[node];
 
@@ -63,7 +70,7 @@ internal sealed class RegionProcesses(int groups) : IDisposable
         async () =>
         {
             // A status asks every node about every group, so it should not be the main load.
-            await Task.Delay(TimeSpan.FromMilliseconds(500));
+            await Task.Delay(TimeSpan.FromSeconds(1));
             var status = await StatusAsync(_running.Keys.Min());
             return condition(status) ? status : null;
         },
