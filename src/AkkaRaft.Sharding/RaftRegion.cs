@@ -109,7 +109,7 @@ public sealed class RaftRegion
     /// <summary>Waits until this node is part of the region, and each of its replicas has a leader.</summary>
     public async Task WhenReadyAsync(CancellationToken cancellationToken = default)
     {
-        while (!await AskNodeAsync<bool>(new IsReady(), cancellationToken).ConfigureAwait(false))
+        while (!await IsReadyAsync(cancellationToken).ConfigureAwait(false))
         {
             await Task.Delay(PollInterval, cancellationToken).ConfigureAwait(false);
         }
@@ -184,6 +184,19 @@ public sealed class RaftRegion
         var running = _hosted.Running;
         var route = new GroupRoute(running.Node, running.Calls, group);
         return new RaftClient(running.System, running.Setup.ClientSettings, running.Setup.Codec, route);
+    }
+
+    private async Task<bool> IsReadyAsync(CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await AskNodeAsync<bool>(new IsReady(), cancellationToken).ConfigureAwait(false);
+        }
+        catch (AskTimeoutException)
+        {
+            // A node that is starting thousands of replicas on a busy machine may answer late.
+            return false;
+        }
     }
 
     private Task<T> AskNodeAsync<T>(object request, CancellationToken cancellationToken) =>

@@ -13,6 +13,12 @@ internal sealed class RegionConfig(string name, RaftRegionOptions options)
     /// <summary>Enough to overlap the wait for one snapshot's sync with the work on another.</summary>
     private const int SnapshotThreads = 2;
 
+    /// <summary>
+    /// The node's actor gets messages from all its replicas, and waits for all of them between its turns. With Akka's 30 messages per turn,
+    /// its beats would be seconds late whenever many groups wake, and the lost links would wake them again.
+    /// </summary>
+    private const int MessagesPerTurn = 10_000;
+
     private readonly string _section = $"akka-raft-regions.{name}";
 
     /// <summary>The user's journal under a plugin id of its own, so that no other actor shares its breaker or its order.</summary>
@@ -30,6 +36,7 @@ internal sealed class RegionConfig(string name, RaftRegionOptions options)
         AddDispatcher("state-machines", Math.Max(1, options.StateMachineThreads));
         AddDispatcher("snapshots", SnapshotThreads);
         return lines
+            .Add($"{Dispatcher}.throughput", MessagesPerTurn)
             .Add($"{SharedJournalId}.class", $"{typeof(SharedJournal).FullName}, AkkaRaft.Sharding")
             .Add($"{SharedJournalId}.plugin-dispatcher", Dispatcher)
             .Add($"{SharedJournalId}.storage", Storage?.Plugin)

@@ -78,7 +78,8 @@ internal sealed class ReplicaTable(IActorContext context, NodeSetup setup, PeerN
 
         if (_unstarted.Count > 0)
         {
-            context.Self.Tell(new StartReplicas());
+            // A message to itself would be handled in the same turn, before any of these replicas has run.
+            context.System.Scheduler.ScheduleTellOnce(TimeSpan.FromMilliseconds(1), context.Self, new StartReplicas(), context.Self);
         }
     }
 
