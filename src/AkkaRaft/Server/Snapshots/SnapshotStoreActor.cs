@@ -45,9 +45,15 @@ internal sealed class SnapshotStoreActor : ReceiveActor
 
     private SnapshotFolder Folder => _folder ?? throw new InvalidOperationException("The snapshot folder is not open.");
 
-    public static Props PropsOf(RaftSettings settings, Action<DurableFile?> onWriting) =>
-        Props.Create(() => new SnapshotStoreActor(settings.SnapshotDirectory, settings.ClusterId, settings.Background, onWriting))
+    public static Props PropsOf(RaftSettings settings, Action<DurableFile?> onWriting)
+    {
+        // Props.Create compiles code for each argument that is not a plain variable. That slows down a node with a thousand servers.
+        var path = settings.SnapshotDirectory;
+        var clusterId = settings.ClusterId;
+        var background = settings.Background;
+        return Props.Create(() => new SnapshotStoreActor(path, clusterId, background, onWriting))
             .WithDispatcher(settings.SnapshotDispatcher).WithMailbox(GuardedMailbox.Id);
+    }
 
     protected override void PostStop()
     {
