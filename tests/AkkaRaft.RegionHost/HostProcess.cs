@@ -117,7 +117,8 @@ public sealed class HostProcess : IDisposable
         {
             if (_open.TryRemove(id, out var waiting))
             {
-                waiting.SetResult(new Outcome(id, default, $"The host at port {Settings.Port} has ended. It logged: {_log.LastOrDefault()}"));
+                var error = $"The host at port {Settings.Port} has ended. It logged: {_log.LastOrDefault()}";
+                waiting.SetResult(new Outcome(id, default, error));
             }
         }
     }

@@ -186,7 +186,8 @@ public sealed class EntityTests(EntityTests.Shared shared) : IClassFixture<Entit
 
     private (string First, string Second) TwoInOneGroup(string prefix)
     {
-        var ids = Enumerable.Range(0, 100).Select(number => $"{prefix}{number}").GroupBy(id => Cluster[1].GroupOf(id)).First(ids => ids.Count() > 1);
+        var ids = Enumerable.Range(0, 100).Select(number => $"{prefix}{number}")
+            .GroupBy(id => Cluster[1].GroupOf(id)).First(ids => ids.Count() > 1);
         return (ids.First(), ids.Last());
     }
 

@@ -123,7 +123,10 @@ internal sealed class RegionCluster(int groups = 8) : IAsyncDisposable
 
     /// <summary>Returns the id of one entity in each group.</summary>
     public string[] EntityPerGroup(int node = 1) =>
-        [.. Enumerable.Range(0, int.MaxValue).Select(number => $"e{number}").DistinctBy(id => this[node].GroupOf(id)).Take(this[node].Groups)];
+    [
+        .. Enumerable.Range(0, int.MaxValue).Select(number => $"e{number}")
+            .DistinctBy(id => this[node].GroupOf(id)).Take(this[node].Groups),
+    ];
 
     public Task<decimal[]> DepositEverywhereAsync(int node, decimal amount = 1) =>
         Task.WhenAll(EntityPerGroup(node).Select(entity => this[node].ProposeAsync(entity, new Deposit(amount))));
