@@ -6,7 +6,7 @@ using AkkaRaft.Diagnostics;
 
 namespace AkkaRaft.Tests.Diagnostics;
 
-/// <summary>Measuring is on the way of each proposal, and must cost no garbage there. It runs alone: listeners of other specs allocate.</summary>
+/// <summary>Measuring a proposal must not allocate. This class runs alone, because the listeners of other specs do.</summary>
 [Collection(Alone.Name)]
 public sealed class DiagnosticsAllocationTests
 {
