@@ -23,7 +23,7 @@ host.Services.AddAkka("bank", akka => akka
     .WithClustering(new ClusterOptions { SeedNodes = seeds })
     .WithRaftRegion<Account>("accounts", extractor, region =>
     {
-        region.UseSqlite($"data/node{node}");
+        region.UseSqlite($"data/accounts/node{node}");
 
         // The command line can set any option, such as --region:ReplaceAfter 00:01:00.
         host.Configuration.Bind("region", region);
