@@ -1,4 +1,6 @@
+using Akka.Actor;
 using Akka.Cluster;
+using AkkaRaft.Sharding.Node;
 using AkkaRaft.Testing;
 
 namespace AkkaRaft.Sharding.Tests;
@@ -6,6 +8,8 @@ namespace AkkaRaft.Sharding.Tests;
 /// <summary>Nodes come and go. The end-to-end tests do the same with processes, more groups and load.</summary>
 public sealed class NodeTests
 {
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+
     [Fact]
     public async Task A_node_that_is_downed_or_leaves_takes_no_data_with_it_and_returns_without_Akka_Cluster()
     {
@@ -41,9 +45,9 @@ public sealed class NodeTests
         var stopping = await cluster.IdOfAsync(3);
         await cluster.AwaitAsync(1, "leaders on node 3", status => status.LeadersOn(stopping) >= 2);
         RegionStatus? whenLeaving = null;
-        var shutdown = Akka.Actor.CoordinatedShutdown.Get(cluster.SystemOf(3));
+        var shutdown = CoordinatedShutdown.Get(cluster.SystemOf(3));
         var region = cluster[3];
-        shutdown.AddTask(Akka.Actor.CoordinatedShutdown.PhaseClusterExiting, "look", async () =>
+        shutdown.AddTask(CoordinatedShutdown.PhaseClusterExiting, "look", async () =>
         {
             whenLeaving = await region.StatusAsync();
             return Akka.Done.Instance;
@@ -52,6 +56,72 @@ public sealed class NodeTests
         await cluster.StopAsync(3);
 
         Assert.Equal(0, whenLeaving!.LeadersOn(stopping));
+    }
+
+    [Fact]
+    public async Task A_node_that_has_handed_over_takes_no_leadership_back()
+    {
+        await using var cluster = new RegionCluster(groups: 1);
+        await cluster.StartAsync(1, 2, 3);
+        var stopping = await cluster.IdOfAsync(3);
+        var group = cluster[1].ClientOf(0);
+        var replica = (await group.StatusAsync(stopping)).Server;
+
+        await cluster.SystemOf(3).ActorSelection("/user/raft-region-wallets/node").Ask<Akka.Done>(new HandOver(), Patience);
+
+        await Assert.ThrowsAnyAsync<RaftRequestException>(() => group.TransferLeadershipAsync(replica));
+        Assert.Equal(0, (await cluster[3].StatusAsync()).LeadersOn(stopping));
+    }
+
+    [Fact]
+    public async Task A_node_that_cannot_hand_over_stops_waiting_before_the_phase_ends()
+    {
+        await using var cluster = new RegionCluster(groups: 1);
+        await cluster.StartAsync(1, 2, 3);
+        using var gate = new ManualResetEventSlim();
+        cluster.SystemOf(3).Dispatchers.Lookup("akka-raft-regions.wallets.servers").Schedule(() => gate.Wait(Patience));
+
+        var stopped = cluster.StopAsync(3);
+
+        await Eventually.IsTrueAsync("the warning", () => Task.FromResult(cluster.Log.Any(line => line.Contains("without waiting"))));
+        gate.Set();
+        await stopped;
+        Assert.Equal(1m, Assert.Single(await cluster.DepositEverywhereAsync(1)));
+    }
+
+    [Fact]
+    public async Task A_subscription_fails_when_its_node_stops()
+    {
+        await using var cluster = new RegionCluster(groups: 1);
+        await cluster.StartAsync(1, 2, 3);
+        await cluster[1].ProposeAsync("ann", new Deposit(1m));
+        await using var events = cluster[3].SubscribeAsync<Deposited>("ann", after: 0).GetAsyncEnumerator();
+        Assert.True(await events.MoveNextAsync());
+        var next = events.MoveNextAsync().AsTask();
+
+        await cluster.KillAsync(3);
+
+        await Eventually.IsTrueAsync("the failure", () => Task.FromResult(next.IsFaulted));
+    }
+
+    /// <summary>After a pause, Akka's scheduler delivers all missed ticks at once. The scheduler of the event loop does not.</summary>
+    [Theory]
+    [InlineData("Akka.Actor.HashedWheelTimerScheduler, Akka")]
+    [InlineData("AkkaRaft.Remote.DeadlineScheduler, AkkaRaft.Remote")]
+    public async Task The_groups_of_a_paused_node_move_on_and_it_catches_up(string scheduler)
+    {
+        await using var cluster = new RegionCluster { Hocon = $"akka.scheduler.implementation = \"{scheduler}\"" };
+        await cluster.StartAsync(1, 2, 3);
+        var paused = await cluster.IdOfAsync(3);
+        await cluster.AwaitAsync(1, "a leader on node 3", status => status.LeadersOn(paused) > 0);
+        using var gate = new ManualResetEventSlim();
+        cluster.SystemOf(3).Dispatchers.Lookup("akka-raft-regions.wallets.servers").Schedule(() => gate.Wait(2 * Patience));
+
+        await cluster.DepositEverywhereAsync(1);
+        gate.Set();
+        await cluster.KillAsync(2);
+
+        Assert.All(await cluster.DepositEverywhereAsync(3), balance => Assert.Equal(2m, balance));
     }
 
     [Fact]

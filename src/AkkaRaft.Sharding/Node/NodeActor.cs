@@ -4,6 +4,7 @@ using Akka.Event;
 using AkkaRaft.Client;
 using AkkaRaft.Core;
 using AkkaRaft.Core.Links;
+using AkkaRaft.Core.Messages;
 using AkkaRaft.Diagnostics;
 using AkkaRaft.Messages;
 using AkkaRaft.Remoting;
@@ -221,6 +222,9 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
         var replica = _replicas.Of(group);
         switch (message)
         {
+            case PeerMessage { Message: TimeoutNow } when _duties.IsStopping:
+                // The leader began this transfer before it knew of the stop. It gives up after an election timeout.
+                break;
             case PeerMessage or StateReport:
                 replica?.Server?.Tell(message);
                 break;
@@ -288,7 +292,7 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
         _duties.OnTick();
         _client.OnTick();
         _setup.Journal.Tell(new CheckJournal());
-        if (_awaitsHandOver is { } waiting && !_duties.HasLeadershipToPass)
+        if (_awaitsHandOver is { } waiting && _duties.HasHandedOver(_replicas.All))
         {
             _awaitsHandOver = null;
             waiting.Tell(Akka.Done.Instance);
@@ -376,7 +380,14 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
     {
         _awaitsHandOver = Sender;
         _turns.IsClosed = true;
-        _duties.IsStopping = true;
+        _duties.BeginStop();
+
+        // The others must know first. They would otherwise send each leadership back to this node, which the placement prefers.
+        foreach (var peer in _peers.All)
+        {
+            _peers.SendBeat(peer);
+        }
+
         foreach (var replica in _replicas.All)
         {
             _duties.Review(replica);

@@ -22,17 +22,24 @@ internal sealed class LeaderDuties(IActorRef self, NodeSetup setup, PeerNodes pe
 
     private readonly Dictionary<Replica, Duty> _duties = [];
     private int _transfersLeft;
+    private TimeSpan? _stoppingSince;
 
-    public bool IsStopping { get; set; }
-
-    /// <summary>Whether a stopping node still leads a group that another node could take over.</summary>
-    public bool HasLeadershipToPass => _duties.Keys.Any(replica => SuccessorOf(replica) is not null);
+    public bool IsStopping => _stoppingSince is not null;
 
     /// <summary>The moves that are complete, but still in the placement.</summary>
     public IEnumerable<SettledMove> Settled =>
         from pair in _duties
         where pair.Value.IsPlaced && pair.Key.Placement.IsMoving
         select new SettledMove(pair.Key.Group, pair.Key.Placement.Newest.Number);
+
+    public void BeginStop() => _stoppingSince = peers.Now;
+
+    /// <summary>
+    /// Whether a stopping node neither leads nor campaigns in any group that another node could lead. It waits for one interval, because a
+    /// replica may not have reported yet that it has just taken over.
+    /// </summary>
+    public bool HasHandedOver(IEnumerable<Replica> replicas) => peers.Now - _stoppingSince >= setup.Settings.Protocol.HeartbeatInterval
+        && replicas.All(replica => replica.State is null or { Role: RaftRole.Follower } || SuccessorOf(replica) is null);
 
     /// <summary>Call this when a replica's state or placement has changed.</summary>
     public void Review(Replica replica)
@@ -100,8 +107,9 @@ internal sealed class LeaderDuties(IActorRef self, NodeSetup setup, PeerNodes pe
             _transfersLeft--;
             duty.TransferredAt = peers.Now;
 
-            // When stopping, the protocol chooses: it knows which follower responds. Its order also spreads the groups over the nodes.
-            Ask(replica, new TransferRequest(IsStopping ? null : successor.Name));
+            // The protocol knows which follower responds, and its order spreads the groups. It does not know who else is stopping.
+            var isAnyFine = IsStopping && replica.Placement.All.All(other => other == replica.Id || Staying(other) is not null);
+            Ask(replica, new TransferRequest(isAnyFine ? null : successor.Name));
         }
     }
 
