@@ -1,4 +1,6 @@
+using Akka.Actor;
 using Akka.Cluster.Sharding;
+using Akka.Persistence;
 using AkkaRaft.Hosting;
 using AkkaRaft.Testing;
 
@@ -7,6 +9,8 @@ namespace AkkaRaft.Sharding.Tests;
 /// <summary>A region is formed once, and a node refuses to start on data that it would harm.</summary>
 public sealed class StartTests
 {
+    private const string PinnedDispatcher = "akka.persistence.dispatchers.default-plugin-dispatcher";
+
     [Fact]
     public async Task Entities_map_to_groups_as_Sharding_maps_them_to_shards()
     {
@@ -50,6 +54,27 @@ public sealed class StartTests
         cluster.PortOf.TryRemove(1, out _);
         await cluster.StartAsync(1);
         Assert.All(await cluster.BalancesAsync(6), balance => Assert.Equal(1m, balance));
+    }
+
+    [Fact]
+    public async Task The_placement_group_does_not_wait_for_the_recoveries_of_the_others()
+    {
+        await using var cluster = new RegionCluster { Hocon = "akka.persistence.max-concurrent-recoveries = 1" };
+        using var gate = new ManualResetEventSlim();
+        foreach (var node in new[] { 1, 2 })
+        {
+            await cluster.LaunchAsync(node);
+            var isRecovering = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+            cluster.SystemOf(node).ActorOf(Props.Create(() => new SlowRecovery(isRecovering, gate)).WithDispatcher(PinnedDispatcher));
+            await isRecovering.Task.WaitAsync(TimeSpan.FromSeconds(60));
+        }
+
+        await cluster.LaunchAsync(3);
+        var status = await cluster.AwaitAsync(1, "a leader", status => status.Groups.Any(group => group.Leader is not null));
+        gate.Set();
+
+        Assert.All(status.EntityGroups, group => Assert.Null(group.Leader));
+        Assert.All(await cluster.DepositEverywhereAsync(1), balance => Assert.Equal(1m, balance));
     }
 
     [Fact]
@@ -132,5 +157,23 @@ public sealed class StartTests
         // The option acts only once.
         await cluster.StartAsync(5);
         Assert.All(await cluster.BalancesAsync(5), balance => Assert.Equal(7m, balance));
+    }
+
+    /// <summary>Holds a recovery permit of the groups' journal until the gate opens.</summary>
+    private sealed class SlowRecovery : ReceivePersistentActor
+    {
+        public SlowRecovery(TaskCompletionSource isRecovering, ManualResetEventSlim gate)
+        {
+            JournalPluginId = "akka-raft-regions.wallets.journal";
+            Recover<RecoveryCompleted>(_ =>
+            {
+                isRecovering.SetResult();
+                gate.Wait(TimeSpan.FromMinutes(2));
+            });
+        }
+
+        public override string PersistenceId => "slow";
+
+        public override Recovery Recovery => new(SnapshotSelectionCriteria.None);
     }
 }

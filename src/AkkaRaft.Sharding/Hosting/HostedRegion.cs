@@ -105,6 +105,7 @@ internal sealed class HostedRegion(
             CreateEntities = CreateEntities,
             RulesVersion = sample.LatestRulesVersion,
             Journal = Akka.Persistence.Persistence.Instance.Apply(system).JournalFor(Config.SharedJournalId),
+            PlacementJournalId = Config.PlacementJournalId,
         };
 
         IStateMachine CreateEntities() => new EntityGroup(sample, () => CreateRules(services));

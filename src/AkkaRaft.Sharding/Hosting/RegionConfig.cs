@@ -29,6 +29,9 @@ internal sealed class RegionConfig(string name, RaftRegionOptions options)
 
     public string SharedJournalId => $"{_section}.journal";
 
+    /// <summary>The placement group reaches the same journal through this plugin.</summary>
+    public string PlacementJournalId => $"{_section}.placement-journal";
+
     public Config ToHocon()
     {
         var lines = new HoconLines();
@@ -40,6 +43,9 @@ internal sealed class RegionConfig(string name, RaftRegionOptions options)
             .Add($"{SharedJournalId}.class", $"{typeof(SharedJournal).FullName}, AkkaRaft.Sharding")
             .Add($"{SharedJournalId}.plugin-dispatcher", Dispatcher)
             .Add($"{SharedJournalId}.storage", Storage?.Plugin)
+            .Add($"{PlacementJournalId}.class", $"{typeof(JournalAlias).FullName}, AkkaRaft.Sharding")
+            .Add($"{PlacementJournalId}.plugin-dispatcher", Dispatcher)
+            .Add($"{PlacementJournalId}.journal", SharedJournalId)
             .ToConfig();
 
         void AddDispatcher(string key, int threads) => lines

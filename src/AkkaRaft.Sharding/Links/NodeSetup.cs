@@ -26,6 +26,8 @@ internal sealed record NodeSetup
 
     public required IActorRef Journal { get; init; }
 
+    public required string PlacementJournalId { get; init; }
+
     /// <summary>The node's copy of the placement; null if it is not in a region yet.</summary>
     public PlacementMap? Map { get; init; }
 

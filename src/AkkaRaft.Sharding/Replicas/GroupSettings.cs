@@ -27,6 +27,7 @@ internal static class GroupSettings
             ServerId = replica.Name,
             Members = [new RaftMember(replica.Name, "")],
             PersistenceId = stream,
+            JournalPluginId = isPlacement ? setup.PlacementJournalId : common.JournalPluginId,
             SnapshotDirectory = Path.Combine(setup.GroupsDirectory, stream),
             DiskDirectory = "",
             Protocol = ProtocolOf(common.Protocol, group, share),

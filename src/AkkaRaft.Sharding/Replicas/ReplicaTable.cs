@@ -65,7 +65,7 @@ internal sealed class ReplicaTable(IActorContext context, NodeSetup setup, PeerN
         return changed;
     }
 
-    /// <summary>The placement group comes first, so it never waits for the others' recoveries.</summary>
+    /// <summary>Starts the next batch. The placement group is in the first.</summary>
     public void StartSome()
     {
         for (var started = 0; started < StartsAtOnce && _unstarted.TryDequeue(out var replica); started++)
