@@ -47,10 +47,13 @@ internal sealed class OrderRunner(ActorSystem system, HostSettings settings)
             case CountMessages:
                 return SentMessages();
             case AwaitReady:
-                await (settings.UsesSharding ? AwaitClusterAsync() : Region.WhenReadyAsync());
+                await (settings.UsesSharding ? AwaitClusterAsync(settings.Seeds.Count) : Region.WhenReadyAsync());
                 break;
             case RemoveNode remove:
                 await Region.RemoveNodeAsync(remove.Node);
+                break;
+            case LeaveCluster leave:
+                await LeaveAsync(leave);
                 break;
             case TouchAllGroups:
                 await Parallel.ForEachAsync(
@@ -79,11 +82,32 @@ internal sealed class OrderRunner(ActorSystem system, HostSettings settings)
     private Task<long> AskShardAsync(string entity, object message, TimeSpan timeout) =>
         ClusterSharding.Get(system).ShardRegion(Hosts.RegionName).Ask<long>(new ShardingEnvelope(entity, message), timeout);
 
-    private async Task AwaitClusterAsync()
+    private async Task AwaitClusterAsync(int members)
     {
-        while (Cluster.Get(system).State.Members.Count(member => member.Status == MemberStatus.Up) < settings.Seeds.Count)
+        while (Cluster.Get(system).State.Members.Count(member => member.Status == MemberStatus.Up) < members)
         {
             await Task.Delay(Interval);
+        }
+    }
+
+    private async Task LeaveAsync(LeaveCluster leave)
+    {
+        await AwaitClusterAsync(leave.Members);
+        CoordinatedShutdown.Get(system).AddTask(CoordinatedShutdown.PhaseClusterExiting, "count-leaders", async () =>
+        {
+            var status = await Region.StatusAsync();
+            Console.WriteLine($"It exits with {status.LeadersOn(status.Node)} leaders.");
+            return Akka.Done.Instance;
+        });
+
+        var cluster = Cluster.Get(system);
+        if (leave.IsDowned)
+        {
+            cluster.Down(cluster.SelfAddress);
+        }
+        else
+        {
+            cluster.Leave(cluster.SelfAddress);
         }
     }
 

@@ -21,6 +21,7 @@ public sealed record HostSettings(int Port, IReadOnlyList<int> Seeds, string Fol
 [JsonDerivedType(typeof(AddOne), "add"), JsonDerivedType(typeof(ReadCount), "read"), JsonDerivedType(typeof(RunLoad), "load")]
 [JsonDerivedType(typeof(SetApplyWait), "wait"), JsonDerivedType(typeof(SetHang), "hang"), JsonDerivedType(typeof(KillAndTime), "kill")]
 [JsonDerivedType(typeof(CountMessages), "messages"), JsonDerivedType(typeof(TouchAllGroups), "touch")]
+[JsonDerivedType(typeof(LeaveCluster), "leave")]
 public abstract record Order
 {
     public long Id { get; init; }
@@ -32,6 +33,11 @@ public sealed record AwaitReady : Order;
 public sealed record GetStatus : Order;
 
 public sealed record RemoveNode(string Node) : Order;
+
+/// <summary>
+/// Makes the host leave its Akka.Cluster, or downs it, once <c>Members</c> are up. While it shuts down, it logs how many groups it leads.
+/// </summary>
+public sealed record LeaveCluster(int Members, bool IsDowned) : Order;
 
 /// <summary>Returns the entity's new count.</summary>
 public sealed record AddOne(string Entity) : Order;

@@ -75,6 +75,14 @@ public sealed class ArchitectureTests
         Assert.Empty(ours.Except(allowed));
     }
 
+    [Theory]
+    [InlineData("AkkaRaft")]
+    [InlineData("AkkaRaft.Hosting")]
+    [InlineData("AkkaRaft.TestKit")]
+    public void A_single_group_needs_no_Sharding(string package) => Assert.DoesNotContain(
+        Assembly.Load(package).GetReferencedAssemblies(),
+        reference => reference.Name!.StartsWith("Akka.Cluster.", StringComparison.Ordinal));
+
     [Fact]
     public void The_kit_knows_no_test_framework() => Assert.DoesNotContain(
         Assembly.Load("AkkaRaft.TestKit").GetReferencedAssemblies(),

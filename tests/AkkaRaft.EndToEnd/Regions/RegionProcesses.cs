@@ -45,11 +45,17 @@ internal sealed class RegionProcesses(int groups) : IDisposable
     /// <summary>Sends SIGTERM, and waits for the exit.</summary>
     public async Task StopAsync(int node)
     {
+        Signals.Terminate(this[node].Process.Id);
+        Assert.Equal(0, await AwaitExitAsync(node));
+    }
+
+    /// <summary>Returns the exit code.</summary>
+    public async Task<int> AwaitExitAsync(int node)
+    {
         var host = this[node];
-        Signals.Terminate(host.Process.Id);
         await host.Process.WaitForExitAsync().WaitAsync(Patience);
-        Assert.Equal(0, host.Process.ExitCode);
         _running.TryRemove(node, out _);
+        return host.Process.ExitCode;
     }
 
     /// <summary>Sends SIGKILL to all of them before it waits for any.</summary>
