@@ -39,6 +39,7 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
 
     private readonly RaftOptions _options;
     private readonly IGroupHost? _node;
+    private RaftRole _behavior = RaftRole.Follower;
     private bool _isFinishing;
 
     public RaftActor(
@@ -101,7 +102,7 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
         Command<PeerMessage<TimeoutNow>>(OnPeerMessage);
         Command<PeerMessage<ReadIndexReply>>(OnPeerMessage);
         Command<ElectionTimeout>(OnTimer);
-        InEveryRole();
+        CommandAny(InEveryRole);
     }
 
     /// <summary>Asks whether it could win an election, without raising its term (dissertation, section 9.6).</summary>
@@ -113,7 +114,7 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
         Command<PeerMessage<PreVote>>(OnPeerMessage);
         Command<PeerMessage<RequestVote>>(OnPeerMessage);
         Command<ElectionTimeout>(OnTimer);
-        InEveryRole();
+        CommandAny(InEveryRole);
     }
 
     private void Candidate()
@@ -124,7 +125,7 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
         Command<PeerMessage<PreVote>>(OnPeerMessage);
         Command<PeerMessage<RequestVote>>(OnPeerMessage);
         Command<ElectionTimeout>(OnTimer);
-        InEveryRole();
+        CommandAny(InEveryRole);
     }
 
     private void Leader()
@@ -143,49 +144,105 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
         // In this term, these would mean that there are two leaders. The protocol then stops the server.
         Command<PeerMessage<AppendEntries>>(OnPeerMessage);
         Command<PeerMessage<InstallSnapshot>>(OnPeerMessage);
-        InEveryRole();
+        CommandAny(InEveryRole);
     }
 
-    private void InEveryRole()
+    /// <summary>This is a switch, because <c>Become</c> builds each <c>Command</c> again. A node may hold hundreds of elections.</summary>
+    private void InEveryRole(object message)
     {
-        // From clients.
-        Command<ClientMessage>(OnClientMessage);
-        Command<GetStatus>(request => _status.OnGetStatus(request, Sender));
-        Command<TakeSnapshotRequest>(OnTakeSnapshot);
-        Command<FormClusterRequest>(OnFormCluster);
-        Command<ReadLogRequest>(OnReadLog);
+        switch (message)
+        {
+            // From clients.
+            case ClientMessage requests:
+                OnClientMessage(requests);
+                break;
+            case GetStatus request:
+                _status.OnGetStatus(request, Sender);
+                break;
+            case TakeSnapshotRequest request:
+                OnTakeSnapshot(request);
+                break;
+            case FormClusterRequest request:
+                OnFormCluster(request);
+                break;
+            case ReadLogRequest request:
+                OnReadLog(request);
+                break;
 
-        // From the state machine, the snapshot store and the journal.
-        Command<EntriesApplied>(OnApplied);
-        Command<IMonitorMessage>(OnMonitorMessage);
-        Command<Terminated>(_ => throw new InvalidOperationException("The state machine's actor has stopped."));
-        Command<ISnapshotOutcome>(outcome => Step(_snapshots.OnOutcome(outcome)));
-        Command<DeleteMessagesSuccess>(_ => OnDeleted());
-        Command<DeleteMessagesFailure>(_journal.OnNotDeleted);
-        Command<DiskMeasured>(disk => Step(_disk.OnMeasured(disk)));
-        Command<MeasureDisk>(_ => _disk.Measure());
+            // From the state machine, the snapshot store and the journal.
+            case EntriesApplied applied:
+                OnApplied(applied);
+                break;
+            case IMonitorMessage monitored:
+                OnMonitorMessage(monitored);
+                break;
+            case Terminated:
+                throw new InvalidOperationException("The state machine's actor has stopped.");
+            case ISnapshotOutcome outcome:
+                Step(_snapshots.OnOutcome(outcome));
+                break;
+            case DeleteMessagesSuccess:
+                OnDeleted();
+                break;
+            case DeleteMessagesFailure failure:
+                _journal.OnNotDeleted(failure);
+                break;
+            case DiskMeasured disk:
+                Step(_disk.OnMeasured(disk));
+                break;
+            case MeasureDisk:
+                _disk.Measure();
+                break;
 
-        // From peers, and from servers that are about to become peers.
-        Command<PeerMessage>(OnOtherPeerMessage);
-        Command<ConnectionEnded>(ended => Step(_peers.OnConnectionEnded(ended)));
-        Command<StatusAnswer>(answer => Step(_requests.Members.OnStatus(answer)));
-        Command<ProbeAgain>(_ => Step(_requests.Members.Probe()));
-        Command<ReviewMembers>(review => Step(_requests.Members.OnReview(review, Sender)));
-        Command<AskedLongEnough>(_ => _start.AskAgain());
+            // From peers, and from servers that are about to become peers.
+            case PeerMessage received:
+                OnOtherPeerMessage(received);
+                break;
+            case ConnectionEnded ended:
+                Step(_peers.OnConnectionEnded(ended));
+                break;
+            case StatusAnswer answer:
+                Step(_requests.Members.OnStatus(answer));
+                break;
+            case ProbeAgain:
+                Step(_requests.Members.Probe());
+                break;
+            case ReviewMembers review:
+                Step(_requests.Members.OnReview(review, Sender));
+                break;
+            case AskedLongEnough:
+                _start.AskAgain();
+                break;
 
-        // From the node, if the server is one of many.
-        Command<NodeChanged>(_ => OnNodeChanged());
-        Command<LeaderGone>(Step);
-        Command<LeaderMissed>(Step);
+            // From the node, if the server is one of many.
+            case NodeChanged:
+                OnNodeChanged();
+                break;
+            case LeaderGone or LeaderMissed:
+                Step((RaftInput)message);
+                break;
 
-        // Any other tick belongs to a former role.
-        Command<ReadsTimeout>(OnTimer);
-        Command<TimerTick>(_ => { });
+            // Any other tick belongs to a former role.
+            case ReadsTimeout timeout:
+                OnTimer(timeout);
+                break;
+            case TimerTick:
+                break;
 
-        // From the supervisor and the dashboard.
-        Command<PrepareToStop>(_ => BeginStop());
-        Command<TransferEnded>(_ => FinishWrites());
-        Command<ReadCore>(request => Sender.Tell(request.Read(_server.Protocol)));
+            // From the supervisor and the dashboard.
+            case PrepareToStop:
+                BeginStop();
+                break;
+            case TransferEnded:
+                FinishWrites();
+                break;
+            case ReadCore request:
+                Sender.Tell(request.Read(_server.Protocol));
+                break;
+            default:
+                Unhandled(message);
+                break;
+        }
     }
 
     // From messages to inputs.
@@ -419,11 +476,14 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
         _protocolTimers.OnRoleChanged();
         _leadership.OnRoleChanged(changed);
         _stateMachine.OnRoleChanged();
-        if (_isFinishing)
+
+        // Become builds all handlers again. A follower that only learns of a new leader can keep its own.
+        if (_isFinishing || changed.Role == _behavior)
         {
             return;
         }
 
+        _behavior = changed.Role;
         Become(changed.Role switch
         {
             RaftRole.Follower => Follower,
