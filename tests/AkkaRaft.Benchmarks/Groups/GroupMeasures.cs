@@ -145,7 +145,7 @@ internal sealed class GroupMeasures(int rounds, double seconds)
         return new KillRound(Statistics.Median(times), times.Max(), ready, risen);
     }
 
-    private static double Median(List<KillRound> kills, Func<KillRound, double> figure) => Statistics.Median(kills.Select(figure));
+    private static double Median<T>(List<T> results, Func<T, double> figure) => Statistics.Median(results.Select(figure));
 
     private static async Task<Usage> UsageAsync(HostTrio trio)
     {
@@ -158,15 +158,23 @@ internal sealed class GroupMeasures(int rounds, double seconds)
 
     private async Task CompareAsync(string name, HostTrio measured, HostTrio baseline, int callers, double target)
     {
-        List<double> values = [];
-        List<double> baselines = [];
+        List<TrioLoad> loads = [];
+        List<TrioLoad> baselines = [];
         for (var round = 0; round < rounds; round++)
         {
-            values.Add((await measured.LoadAsync(callers, seconds)).PerSecond);
-            baselines.Add((await baseline.LoadAsync(callers, seconds)).PerSecond);
+            loads.Add(await measured.LoadAsync(callers, seconds));
+            baselines.Add(await baseline.LoadAsync(callers, seconds));
         }
 
-        Add(new GroupFigure(name, Statistics.Median(values), Statistics.Median(baselines), target, IsMinimum: true));
+        var baselineRate = Median(baselines, load => load.PerSecond);
+        Add(new GroupFigure(name, Median(loads, load => load.PerSecond), baselineRate, target, IsMinimum: true));
+
+        // All hosts share this machine, so its cores limit the CPU time that a command may take.
+        var allowed = 1e6 * Environment.ProcessorCount / (target * baselineRate);
+        Console.WriteLine(
+            $"  CPU time per command: {Median(loads, load => load.CpuMicroseconds):0} us, "
+            + $"{Median(loads, load => load.BusiestThreadsMicroseconds):0} of them in each host's busiest thread together. "
+            + $"The baseline takes {Median(baselines, load => load.CpuMicroseconds):0}, and the target allows {allowed:0}");
     }
 
     private void AtMost(string name, double value, double baseline, double target) =>

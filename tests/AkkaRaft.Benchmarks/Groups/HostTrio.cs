@@ -4,6 +4,9 @@ using AkkaRaft.RegionHost;
 
 namespace AkkaRaft.Benchmarks.Groups;
 
+/// <summary>The result of a load. The CPU times are per command, and are sums over the three hosts.</summary>
+internal sealed record TrioLoad(double PerSecond, double P99Milliseconds, double CpuMicroseconds, double BusiestThreadsMicroseconds);
+
 /// <summary>Three processes with a region, or with Sharding.</summary>
 internal sealed class HostTrio : IDisposable
 {
@@ -45,17 +48,24 @@ internal sealed class HostTrio : IDisposable
     }
 
     /// <summary>Divides the callers among the hosts. The p99 is that of the slowest host.</summary>
-    public async Task<(double PerSecond, double P99Milliseconds)> LoadAsync(int callers, double seconds, int? avoidedGroup = null)
+    public async Task<TrioLoad> LoadAsync(int callers, double seconds, int? avoidedGroup = null)
     {
+        var processes = Hosts.ConvertAll(host => host.Process);
+        var before = CpuUse.Of(processes);
         var results = await Task.WhenAll(Hosts.Select(
             (host, at) => host.AskAsync<LoadResult>(new RunLoad((callers + at) / Hosts.Count, seconds, avoidedGroup))));
+        var after = CpuUse.Of(processes);
         if (results.Sum(result => result.Errors) is > 0 and var errors)
         {
             Console.WriteLine($"  {errors} commands failed, and are not counted");
         }
 
-        var perSecond = results.Sum(result => result.Commands) / results.Max(result => result.Seconds);
-        return (perSecond, results.Max(result => result.P99Milliseconds));
+        var commands = results.Sum(result => result.Commands);
+        return new TrioLoad(
+            PerSecond: commands / results.Max(result => result.Seconds),
+            P99Milliseconds: results.Max(result => result.P99Milliseconds),
+            CpuMicroseconds: 1e6 * (after.Seconds - before.Seconds) / commands,
+            BusiestThreadsMicroseconds: 1e6 * after.BusiestThreadsSince(before) / commands);
     }
 
     public void Dispose()
