@@ -14,7 +14,7 @@ internal sealed class RegionConfig(string name, RaftRegionOptions options)
     private const int SnapshotThreads = 2;
 
     /// <summary>
-    /// The node's actor gets messages from all its replicas, and waits for all of them between its turns. With Akka's 30 messages per turn,
+    /// The node's actor gets messages from all its replicas, and waits for many of them between its turns. With Akka's 30 messages per turn,
     /// its beats would be seconds late whenever many groups wake, and the lost links would wake them again.
     /// </summary>
     private const int MessagesPerTurn = 10_000;
@@ -38,6 +38,7 @@ internal sealed class RegionConfig(string name, RaftRegionOptions options)
         AddDispatcher("servers", threads: 1);
         AddDispatcher("state-machines", Math.Max(1, options.StateMachineThreads));
         AddDispatcher("snapshots", SnapshotThreads);
+        AddDispatcher("background", SnapshotThreads);
         return lines
             .Add($"{Dispatcher}.throughput", MessagesPerTurn)
             .Add($"{SharedJournalId}.class", $"{typeof(SharedJournal).FullName}, AkkaRaft.Sharding")
@@ -77,7 +78,7 @@ internal sealed class RegionConfig(string name, RaftRegionOptions options)
             Dispatcher = Dispatcher,
             StateMachineDispatcher = $"{_section}.state-machines",
             SnapshotDispatcher = $"{_section}.snapshots",
-            Background = new ConcurrentExclusiveSchedulerPair(TaskScheduler.Default, SnapshotThreads).ConcurrentScheduler,
+            Background = new DispatcherTasks(system.Dispatchers.Lookup($"{_section}.background")),
             ReinstallDivergedState = false,
 
             Protocol = single.Protocol with

@@ -53,6 +53,9 @@ internal sealed class PeerNodes(IActorContext context, NodeSetup setup, Action<P
 
     public bool IsUp(NodeId node) => node == setup.Self || Find(node) is { IsUp: true };
 
+    /// <summary>Whether another node has replicas that it has not started yet.</summary>
+    public bool IsStarting(NodeId node) => Find(node) is { Beat.IsStarting: true };
+
     public void OnMap(PlacementMap map)
     {
         foreach (var node in map.Nodes.Where(node => node.Id != setup.Self && node.Address != _map?.Find(node.Id)?.Address))

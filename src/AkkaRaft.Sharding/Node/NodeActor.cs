@@ -6,6 +6,7 @@ using AkkaRaft.Core;
 using AkkaRaft.Core.Links;
 using AkkaRaft.Core.Messages;
 using AkkaRaft.Diagnostics;
+using AkkaRaft.Dispatch;
 using AkkaRaft.Messages;
 using AkkaRaft.Remoting;
 using AkkaRaft.Server.Persistence;
@@ -109,6 +110,8 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
 
     protected override void PreStart()
     {
+        // Late beats would take the links down, which wakes all groups and delays the next beats even more.
+        GuardedMessageQueue.MakeUrgent(Context);
         Context.System.EventStream.Subscribe(Self, typeof(ConnectionEnded));
         Self.Tell(new Tick());
         Self.Tell(new MeasureDisk());
@@ -182,8 +185,15 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
 
     private void OnBeat(Proto.Envelope envelope)
     {
+        var from = new NodeId(envelope.From);
+        var wasStarting = _peers.IsStarting(from);
         var inputs = _peers.OnBeat(envelope, Sender);
         UpdateLinks();
+        if (wasStarting && !_peers.IsStarting(from))
+        {
+            _replicas.OnLinksChanged();
+        }
+
         foreach (var (group, input) in inputs)
         {
             _replicas.Of(group)?.Server?.Tell(input);
@@ -195,6 +205,7 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
         beat.MapVersion = _maps.Latest?.Version ?? 0;
         beat.Groups = _setup.Groups;
         beat.RulesVersion = _setup.RulesVersion;
+        beat.IsStarting = _replicas.IsStarting;
         beat.IsStopping = _duties.IsStopping;
         beat.View = _maps.Latest is null ? _formation.View : 0;
         beat.HasBackup = _setup.HasBackup;
@@ -225,8 +236,8 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
             case PeerMessage { Message: TimeoutNow } when _duties.IsStopping:
                 // The leader began this transfer before it knew of the stop. It gives up after an election timeout.
                 break;
-            case PeerMessage or StateReport:
-                replica?.Server?.Tell(message);
+            case PeerMessage or StateReport when replica is not null:
+                _replicas.Deliver(replica, from, message);
                 break;
             case Answers or StatusAnswer:
                 _client.OnAnswer(group, message);

@@ -116,7 +116,7 @@ internal sealed class LeaderDuties(IActorRef self, NodeSetup setup, PeerNodes pe
     private void Ask(Replica replica, ClientRequest request) => replica.Server?.Tell(new ClientMessage(request), self);
 
     private bool IsReadyToLead(ReplicaId replica) =>
-        Staying(replica) is { } peer && peers.Now - peer.Since >= setup.Options.BalanceLeadersAfter;
+        Staying(replica) is { Beat.IsStarting: false } peer && peers.Now - peer.Since >= setup.Options.BalanceLeadersAfter;
 
     private Peer? Staying(ReplicaId replica) => peers.Find(replica.Node) is { IsUp: true, Beat.IsStopping: false } peer ? peer : null;
 

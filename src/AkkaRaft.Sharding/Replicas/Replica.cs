@@ -43,13 +43,19 @@ internal sealed class Replica(int group, ReplicaId id, GroupPlacement placement,
 
     public MetricSeries Metrics => node.Metrics;
 
-    /// <summary>Returns whether the linked members have changed.</summary>
-    public bool UpdateLinks(PeerNodes peers)
+    /// <summary>
+    /// Returns whether the linked members have changed. A member on a starting node counts only once it has sent something. Otherwise all
+    /// sleeping leaders would wake at once, and their heartbeats would take the CPU time that the node needs to start its replicas.
+    /// </summary>
+    public bool UpdateLinks(Func<NodeId, bool> isUp, Func<NodeId, bool> isStarting, NodeId? heard = null)
     {
-        var linked = Placement.All.Where(other => other != id && peers.IsUp(other.Node)).Select(other => other.Name).ToHashSet();
+        var linked = Placement.All.Where(IsLinked).Select(other => other.Name).ToHashSet();
         var hasChanged = !linked.SetEquals(_linked);
         _linked = linked;
         return hasChanged;
+
+        bool IsLinked(ReplicaId other) =>
+            other != id && isUp(other.Node) && (!isStarting(other.Node) || other.Node == heard || _linked.Contains(other.Name));
     }
 
     public ClientRef ClientOn(NodeId client)

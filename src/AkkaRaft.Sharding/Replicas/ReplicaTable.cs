@@ -15,8 +15,8 @@ namespace AkkaRaft.Sharding.Replicas;
 /// </summary>
 internal sealed class ReplicaTable(IActorContext context, NodeSetup setup, PeerNodes peers, NodeServices services)
 {
-    /// <summary>The node's actor must send its beats between such batches.</summary>
-    private const int StartsAtOnce = 32;
+    /// <summary>With more, a started replica would answer so late that its leader repeats its heartbeats.</summary>
+    private const int StartsAtOnce = 16;
 
     private readonly Replica?[] _replicas = new Replica?[setup.Groups - RegionGroup.Placement];
     private readonly Queue<Replica> _unstarted = new();
@@ -26,6 +26,8 @@ internal sealed class ReplicaTable(IActorContext context, NodeSetup setup, PeerN
 
     /// <summary>Other threads may read this for the metrics. They then see each replica either before or after a change.</summary>
     public IEnumerable<Replica> All => _replicas.OfType<Replica>();
+
+    public bool IsStarting => _unstarted.Count > 0;
 
     public Replica? Of(int group) => _replicas.ElementAtOrDefault(group - RegionGroup.Placement);
 
@@ -78,8 +80,9 @@ internal sealed class ReplicaTable(IActorContext context, NodeSetup setup, PeerN
 
         if (_unstarted.Count > 0)
         {
-            // A message to itself would be handled in the same turn, before any of these replicas has run.
-            context.System.Scheduler.ScheduleTellOnce(TimeSpan.FromMilliseconds(1), context.Self, new StartReplicas(), context.Self);
+            // The next batch waits until all actors that have work now have had their turn. So a busy node starts its replicas slowly.
+            var self = context.Self;
+            context.Dispatcher.Schedule(() => self.Tell(new StartReplicas(), self));
         }
     }
 
@@ -88,6 +91,16 @@ internal sealed class ReplicaTable(IActorContext context, NodeSetup setup, PeerN
         foreach (var replica in All)
         {
             UpdateLinks(replica);
+        }
+    }
+
+    /// <summary>Passes on a message from another member.</summary>
+    public void Deliver(Replica replica, NodeId from, object message)
+    {
+        replica.Server?.Tell(message, context.Self);
+        if (peers.IsStarting(from))
+        {
+            UpdateLinks(replica, heard: from);
         }
     }
 
@@ -118,7 +131,7 @@ internal sealed class ReplicaTable(IActorContext context, NodeSetup setup, PeerN
     private void Add(Replica replica)
     {
         _replicas[replica.Group - RegionGroup.Placement] = replica;
-        replica.UpdateLinks(peers);
+        replica.UpdateLinks(peers.IsUp, peers.IsStarting);
         _unstarted.Enqueue(replica);
     }
 
@@ -131,9 +144,9 @@ internal sealed class ReplicaTable(IActorContext context, NodeSetup setup, PeerN
         replica.Supervisor = context.ActorOf(RaftSupervisor.PropsOf(settings, stateMachines, discovery: null), settings.PersistenceId);
     }
 
-    private void UpdateLinks(Replica replica)
+    private void UpdateLinks(Replica replica, NodeId? heard = null)
     {
-        if (replica.UpdateLinks(peers))
+        if (replica.UpdateLinks(peers.IsUp, peers.IsStarting, heard))
         {
             replica.Server?.Tell(new NodeChanged(), context.Self);
         }

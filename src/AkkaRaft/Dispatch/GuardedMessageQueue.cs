@@ -15,6 +15,11 @@ internal sealed class GuardedMessageQueue : IMessageQueue, IUnboundedDequeBasedM
 
     public int Count => _queue.Count;
 
+    /// <summary>Whether <see cref="SharedThreadsDispatcher"/> lets the actor pass a long line of others.</summary>
+    public bool IsUrgent { get; private set; }
+
+    public static void MakeUrgent(IActorContext actor) => ((GuardedMessageQueue)((ActorCell)actor).Mailbox!.MessageQueue).IsUrgent = true;
+
     public static bool HasRequests(IActorContext actor) =>
         ((ActorCell)actor).Mailbox?.MessageQueue is GuardedMessageQueue queue && Volatile.Read(ref queue._requests) > 0;
 

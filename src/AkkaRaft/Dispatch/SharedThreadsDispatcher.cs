@@ -4,7 +4,7 @@ using Akka.Dispatch;
 namespace AkkaRaft.Dispatch;
 
 /// <summary>
-/// Runs all its actors on up to <c>threads</c> threads of its own, in the order in which they got work. Threads start on demand and never
+/// Runs all its actors on up to <c>threads</c> threads of its own, in the order of a <see cref="RunQueue"/>. They start on demand and never
 /// spin. Only one is woken at a time, so short work stays on few threads, while actors that block soon get one each.
 /// </summary>
 internal sealed class SharedThreadsDispatcher : MessageDispatcherConfigurator
@@ -31,7 +31,7 @@ internal sealed class SharedThreadsDispatcher : MessageDispatcherConfigurator
     private sealed class Pool(string id, int maxThreads) : ExecutorService(id)
     {
         private readonly Lock _gate = new();
-        private readonly Queue<IRunnable> _work = new();
+        private readonly RunQueue _work = new();
         private readonly Stack<Worker> _idle = new();
         private int _threads;
 
@@ -70,7 +70,7 @@ internal sealed class SharedThreadsDispatcher : MessageDispatcherConfigurator
 
         private Worker? NextToWake()
         {
-            if (_waking is not null || _work.Count == 0)
+            if (_waking is not null || _work.IsEmpty)
             {
                 return null;
             }

@@ -3,7 +3,9 @@ using AkkaRaft.Core;
 using AkkaRaft.Core.Membership;
 using AkkaRaft.Core.Snapshots;
 using AkkaRaft.Diagnostics;
+using AkkaRaft.Dispatch;
 using AkkaRaft.Server.Protocol;
+using AkkaRaft.Sharding.Hosting;
 using AkkaRaft.Sharding.Placement;
 using AkkaRaft.Sharding.Replicas;
 
@@ -14,6 +16,8 @@ public sealed class NodeLimitTests() : Akka.TestKit.Xunit2.TestKit(
     """
     akka { loglevel = OFF, test.single-expect-default = 30s }
     pool { type = "AkkaRaft.Dispatch.SharedThreadsDispatcher, AkkaRaft", threads = 3 }
+    thread { type = "AkkaRaft.Dispatch.SharedThreadsDispatcher, AkkaRaft", threads = 1 }
+    guarded.mailbox-type = "AkkaRaft.Dispatch.GuardedMailbox, AkkaRaft"
     """)
 {
     private static readonly TimeSpan Second = TimeSpan.FromSeconds(1);
@@ -54,6 +58,24 @@ public sealed class NodeLimitTests() : Akka.TestKit.Xunit2.TestKit(
     }
 
     [Fact]
+    public void A_starting_node_wakes_a_group_only_once_its_replica_is_heard_or_it_has_started_all()
+    {
+        var (heard, silent) = (ReplicaOf(0), ReplicaOf(1));
+        var starting = heard.Placement.Replicas[2];
+        heard.UpdateLinks(node => node != starting.Node, isStarting: _ => false);
+        silent.UpdateLinks(node => node != starting.Node, isStarting: _ => false);
+
+        Assert.False(heard.UpdateLinks(_ => true, node => node == starting.Node));
+        Assert.True(heard.UpdateLinks(_ => true, node => node == starting.Node, starting.Node));
+        Assert.False(heard.UpdateLinks(_ => true, node => node == starting.Node));
+        Assert.Contains(starting.Name, heard.Linked);
+
+        Assert.DoesNotContain(starting.Name, silent.Linked);
+        Assert.True(silent.UpdateLinks(_ => true, isStarting: _ => false));
+        Assert.Contains(starting.Name, silent.Linked);
+    }
+
+    [Fact]
     public void A_snapshot_waits_until_another_has_ended_or_has_stopped_making_progress()
     {
         var permits = new SnapshotPermits(limit: 1, patience: Second);
@@ -86,6 +108,40 @@ public sealed class NodeLimitTests() : Akka.TestKit.Xunit2.TestKit(
         Assert.Equal(3, threads.Distinct().Count());
     }
 
+    [Theory]
+    [InlineData(5, 5)]
+    [InlineData(1000, RunQueue.MaxBeforeUrgent)]
+    public void An_urgent_actor_keeps_its_place_in_a_short_line_and_passes_a_long_one(int waiting, int place)
+    {
+        var thread = Sys.Dispatchers.Lookup("thread");
+        var urgent = Sys.ActorOf(Props.Create(() => new Urgent()).WithDispatcher("thread").WithMailbox("guarded"));
+        urgent.Tell("started");
+        ExpectMsg("started");
+        var probe = TestActor;
+
+        // Nothing else runs meanwhile, because this has the only thread.
+        thread.Schedule(() =>
+        {
+            for (var other = 0; other < waiting; other++)
+            {
+                thread.Schedule(() => probe.Tell("other", ActorRefs.NoSender));
+            }
+
+            urgent.Tell("urgent", probe);
+        });
+
+        Assert.Equal(place, ReceiveN(waiting + 1).ToList().IndexOf("urgent"));
+    }
+
+    [Fact]
+    public async Task Background_work_stays_off_the_thread_pool()
+    {
+        var background = new DispatcherTasks(Sys.Dispatchers.Lookup("pool"));
+
+        Assert.False(await Task.Factory.StartNew(
+            () => Thread.CurrentThread.IsThreadPoolThread, CancellationToken.None, TaskCreationOptions.None, background));
+    }
+
     private static ElectionTimeout TimeoutOf(Replica replica) => new(TimeSpan.FromTicks(replica.Group));
 
     private Replica ReplicaOf(int group)
@@ -96,6 +152,13 @@ public sealed class NodeLimitTests() : Akka.TestKit.Xunit2.TestKit(
         replica.Attach(TestActor);
         replica.State = new GroupReport(RaftRole.Follower, Term.Zero, Leader: null, replica.Initial!, IsSettled: true, Problem: null);
         return replica;
+    }
+
+    private sealed class Urgent : UntypedActor
+    {
+        protected override void PreStart() => GuardedMessageQueue.MakeUrgent(Context);
+
+        protected override void OnReceive(object message) => Sender.Tell(message);
     }
 
     private sealed class Blocker(ManualResetEventSlim gate) : UntypedActor
