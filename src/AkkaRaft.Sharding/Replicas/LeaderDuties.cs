@@ -13,14 +13,17 @@ namespace AkkaRaft.Sharding.Replicas;
 /// </summary>
 internal sealed class LeaderDuties(IActorRef self, NodeSetup setup, PeerNodes peers)
 {
-    /// <summary>Each transfer is an election, so they are spread over the ticks. A node that is stopping has less time.</summary>
-    private const int TransfersPerTick = 16;
-    private const int TransfersPerTickWhenStopping = ElectionTurns.MaxCampaigns;
+    /// <summary>Each transfer is an election, so only a few begin at each tick. A node that is stopping has less time.</summary>
+    private const int MaxTransfers = 16;
+    private const int MaxTransfersWhenStopping = ElectionTurns.MaxCampaigns;
 
     /// <summary>A transfer that fails holds back the group's commands for an election timeout, so it is rarely repeated.</summary>
     private static readonly TimeSpan BalanceRetryInterval = TimeSpan.FromSeconds(30);
 
     private readonly Dictionary<Replica, Duty> _duties = [];
+
+    /// <summary>When each unfinished transfer began. They count toward the limit, or a busy node would begin more than it ends.</summary>
+    private readonly Dictionary<Replica, TimeSpan> _transfers = [];
     private int _transfersLeft;
     private TimeSpan? _stoppingSince;
 
@@ -31,6 +34,9 @@ internal sealed class LeaderDuties(IActorRef self, NodeSetup setup, PeerNodes pe
         from pair in _duties
         where pair.Value.IsPlaced && pair.Key.Placement.IsMoving
         select new SettledMove(pair.Key.Group, pair.Key.Placement.Newest.Number);
+
+    /// <summary>After this time, a transfer has either ended or failed.</summary>
+    private TimeSpan TransferPatience => 2 * setup.Settings.Protocol.ElectionTimeoutMax;
 
     public void BeginStop() => _stoppingSince = peers.Now;
 
@@ -48,6 +54,11 @@ internal sealed class LeaderDuties(IActorRef self, NodeSetup setup, PeerNodes pe
         if (replica.State is not { Role: RaftRole.Leader } state)
         {
             _duties.Remove(replica);
+            if (replica.State is not { Leader: null })
+            {
+                _transfers.Remove(replica);
+            }
+
             return;
         }
 
@@ -65,7 +76,12 @@ internal sealed class LeaderDuties(IActorRef self, NodeSetup setup, PeerNodes pe
 
     public void OnTick()
     {
-        _transfersLeft = IsStopping ? TransfersPerTickWhenStopping : TransfersPerTick;
+        foreach (var (replica, _) in _transfers.Where(pair => peers.Now - pair.Value >= TransferPatience))
+        {
+            _transfers.Remove(replica);
+        }
+
+        _transfersLeft = (IsStopping ? MaxTransfersWhenStopping : MaxTransfers) - _transfers.Count;
         foreach (var (replica, duty) in _duties)
         {
             Perform(replica, duty);
@@ -74,10 +90,9 @@ internal sealed class LeaderDuties(IActorRef self, NodeSetup setup, PeerNodes pe
 
     private void Perform(Replica replica, Duty duty)
     {
-        var retryInterval = 2 * setup.Settings.Protocol.ElectionTimeoutMax;
         if (IsStopping)
         {
-            Transfer(replica, duty, SuccessorOf(replica), retryInterval);
+            Transfer(replica, duty, SuccessorOf(replica), TransferPatience);
         }
         else if (duty.IsPlaced)
         {
@@ -89,7 +104,7 @@ internal sealed class LeaderDuties(IActorRef self, NodeSetup setup, PeerNodes pe
             if (change is RemoveMember && change.Id == replica.Id.Name)
             {
                 // The next leader removes this replica. That is quicker than an election after the removal.
-                Transfer(replica, duty, SuccessorOf(replica), retryInterval);
+                Transfer(replica, duty, SuccessorOf(replica), TransferPatience);
             }
             else if (duty.ChangedAt is not { } last || peers.Now - last >= setup.Settings.Protocol.HeartbeatInterval)
             {
@@ -105,6 +120,7 @@ internal sealed class LeaderDuties(IActorRef self, NodeSetup setup, PeerNodes pe
         if (target is { } successor && _transfersLeft > 0 && !isTooSoon)
         {
             _transfersLeft--;
+            _transfers[replica] = peers.Now;
             duty.TransferredAt = peers.Now;
 
             // The protocol knows which follower responds, and its order spreads the groups. It does not know who else is stopping.
