@@ -14,7 +14,7 @@ internal sealed class RegionConfig(string name, RaftRegionOptions options)
     private const int SnapshotThreads = 2;
 
     /// <summary>
-    /// The node's actor gets messages from all its replicas, and waits for many of them between its turns. With Akka's 30 messages per turn,
+    /// The node's actor gets messages from all its replicas, and waits for many between its turns. With Akka's 30 messages per turn,
     /// its beats would be seconds late whenever many groups wake, and the lost links would wake them again.
     /// </summary>
     private const int MessagesPerTurn = 10_000;
