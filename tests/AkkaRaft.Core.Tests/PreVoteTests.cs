@@ -132,6 +132,27 @@ public class PreVoteTests
         scene.Receive(Ask(S3, 3)).ShouldBe("to s3: pre-vote yes for 3, term 3");
     }
 
+    /// <summary>Otherwise followers with a longer election timeout would keep a leader that has stepped down from coming back.</summary>
+    [Fact]
+    public void A_follower_elects_its_own_leader_again_without_waiting_for_a_timeout()
+    {
+        var scene = Scene.FollowerOf(S2, term: 3);
+
+        scene.Receive(Ask(S2, 3)).ShouldBe("to s2: pre-vote yes for 3, term 3");
+        scene.Receive(new RequestVote(S2, S1, T(4), I(0), T(0), false));
+
+        Assert.Equal((T(4), S2), (scene.Server.CurrentTerm, scene.Server.VotedFor));
+    }
+
+    [Fact]
+    public void A_delayed_pre_vote_from_before_the_leaders_election_does_not_weaken_it()
+    {
+        var scene = Scene.FollowerOf(S2, term: 3);
+
+        scene.Receive(Ask(S2, 2)).ShouldBe("to s2: pre-vote no for 2, term 3");
+        scene.Receive(Ask(S3, 3)).ShouldBe("to s3: pre-vote no for 3, term 3");
+    }
+
     [Fact]
     public void A_pre_candidate_follows_a_leader_that_contacts_it()
     {

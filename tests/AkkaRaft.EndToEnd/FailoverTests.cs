@@ -33,8 +33,16 @@ public sealed class FailoverTests
             await ClusterChecks.AssertNodesAgreeAsync(cluster);
         }
 
+        // A leader that hears from neither follower steps down. They must elect it again, although their timeouts have not expired.
         await AwaitFirstNodeLeadsAsync(cluster);
+        cluster.Pause(1);
+        cluster.Pause(2);
+        await Eventually.IsTrueAsync("the leader to step down", async () =>
+            await ClusterChecks.TryStatusAsync(cluster, cluster.Nodes[0].Contact) is { Leader: null });
+        cluster.Resume(1);
+        cluster.Resume(2);
         await ClusterChecks.AssertNodesAgreeAsync(cluster);
+        await AwaitFirstNodeLeadsAsync(cluster);
 
         await cluster.KillAsync(0);
 

@@ -37,6 +37,11 @@ internal sealed class FollowerState(
             case MessageReceived { Message: ReadIndexReply reply }:
                 localReads.OnReadIndexReply(reply, this);
                 break;
+            case MessageReceived { Message: PreVote request } when request.Term >= State.CurrentTerm:
+                // If this comes from the leader, it has stepped down or restarted. An older term would mean a delayed message.
+                TryDoubtLeader(request.From);
+                base.Handle(input);
+                break;
             case PeerDisconnected disconnected:
                 OnPeerDisconnected(disconnected.Peer);
                 break;
@@ -79,9 +84,19 @@ internal sealed class FollowerState(
     /// </summary>
     private void OnPeerDisconnected(ServerId peer)
     {
+        if (TryDoubtLeader(peer) && MayCampaign)
+        {
+            var before = State.OtherVoters.Count(voter => voter != peer && State.Precedes(voter, State.Id));
+            State.Timer.Hurry(before * State.Options.HeartbeatInterval, State.Options.HeartbeatInterval / 2);
+        }
+    }
+
+    /// <summary>If the peer is the live leader, stops refusing votes for its sake and returns true.</summary>
+    private bool TryDoubtLeader(ServerId peer)
+    {
         if (State.Term.Leader != peer || State.Term.LastLeaderContact is null || !State.Rules.MayDoubtLeader(State.Options))
         {
-            return;
+            return false;
         }
 
         State.Term.LastLeaderContact = null;
@@ -90,11 +105,7 @@ internal sealed class FollowerState(
             State.Timer.Reset();
         }
 
-        if (MayCampaign)
-        {
-            var before = State.OtherVoters.Count(voter => voter != peer && State.Precedes(voter, State.Id));
-            State.Timer.Hurry(before * State.Options.HeartbeatInterval, State.Options.HeartbeatInterval / 2);
-        }
+        return true;
     }
 
     protected override void OnPreVoteGranted(ServerId asking)
