@@ -79,7 +79,7 @@ internal sealed class HostedRegion(
         RequireCluster(system);
         Raft.Prepare(system);
 
-        // From now on this node answers the others' connection checks, even while it reads its journal.
+        // The other nodes connect while this one reads its journal, and those connections must be known later.
         Associations.Of(system);
         var handlers = HostedServers.Of(system).HandlersOf(name).Select(handler => handler.Create(services));
         var settings = Config.Read(system) with { EventHandlers = [.. handlers] };

@@ -20,7 +20,7 @@ internal sealed class Associations : IExtension
 {
     private const int MaxRemembered = 256;
 
-    /// <summary>The actor that answers connection checks. Every AkkaRaft node runs it, even while its server is down.</summary>
+    /// <summary>Do not rename this actor: nodes with an earlier version send their connection checks to it.</summary>
     private const string ListenerName = "akka-raft-associations";
 
     /// <summary>A uid that matches no actor system, because real uids are never negative.</summary>
@@ -66,14 +66,18 @@ internal sealed class Associations : IExtension
 
     public bool HasAliasOf(Address node) => _established.Keys.Any(other => NodeAddress.IsAlias(node, other));
 
+    /// <summary>The number of connection checks that a node has answered.</summary>
+    public int EchoesOf(Address node) => _echoes.GetValueOrDefault(node);
+
     /// <summary>Records a request to a node. Reconnects only if the whole node is silent: other actors share the connection.</summary>
     public void NoteRequest(ContactGapWatch watch, Address node, TimeSpan now)
     {
-        switch (watch.Asked(now, _echoes.GetValueOrDefault(node)))
+        switch (watch.Asked(now, EchoesOf(node)))
         {
             case ContactGap.Short:
+                // Ask the guardian, which every actor system has: in a rolling deployment, the node may not run AkkaRaft yet.
                 // Use a reference, because a node in untrusted mode drops selections.
-                _provider?.ResolveActorRef($"{node}/system/{ListenerName}").Tell(new Identify(null), _listener);
+                _provider?.ResolveActorRef($"{node}/user").Tell(new Identify(null), _listener);
                 break;
             case not ContactGap.None and var gap:
                 Renew(node, gap);
@@ -155,7 +159,7 @@ internal sealed class Associations : IExtension
                 break;
             case ActorIdentity { Subject.Path.Address: { } node }:
                 // Require a subject, because Akka answers an undeliverable Identify with an empty ActorIdentity.
-                Remember(_echoes, node, _echoes.GetValueOrDefault(node) + 1);
+                Remember(_echoes, node, EchoesOf(node) + 1);
                 break;
             case QuarantinedEvent banned when banned.Uid != NoUid:
                 Remember(_banned, banned.Address, Now);

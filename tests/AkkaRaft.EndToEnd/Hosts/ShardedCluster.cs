@@ -34,6 +34,10 @@ internal sealed class ShardedCluster : IAsyncDisposable
         """
         akka { stdout-loglevel = OFF, loggers = [], log-dead-letters = off }
         akka.remote.retry-gate-closed-for = 200ms
+
+        # If a restarted node and its peer connect to each other at the same moment, Akka.Remote 1.5.75 can leave them with a connection
+        # that works in one direction only. The node then never joins. With a connection for each direction, that does not happen.
+        akka.remote.use-passive-connections = off
         akka.cluster {
           gossip-interval = 100ms, leader-actions-interval = 100ms, periodic-tasks-initial-delay = 100ms
           seed-node-timeout = 1s, retry-unsuccessful-join-after = 1s

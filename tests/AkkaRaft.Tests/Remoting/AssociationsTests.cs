@@ -126,6 +126,26 @@ public sealed class AssociationsTests : IAsyncLifetime
         Assert.False(associations.RenewUnanswered(There, patience));
     }
 
+    /// <summary>The first deployment of AkkaRaft once closed these connections, and so lost the messages of the user's actors.</summary>
+    [Fact]
+    public async Task The_connection_to_a_node_that_does_not_run_AkkaRaft_yet_stays_open()
+    {
+        var associations = Associations.Of(_here);
+        var watch = new ContactGapWatch(patience: TimeSpan.FromSeconds(2));
+        await EchoAsync(Patience);
+
+        associations.NoteRequest(watch, There, now: TimeSpan.Zero);
+        associations.NoteRequest(watch, There, now: TimeSpan.FromSeconds(1));
+        var began = Stopwatch.GetTimestamp();
+        while (associations.EchoesOf(There) == 0)
+        {
+            Assert.True(Stopwatch.GetElapsedTime(began) < Patience, "The connection check was not answered.");
+            await Task.Delay(10);
+        }
+
+        Assert.Equal(ContactGap.None, watch.Asked(TimeSpan.FromSeconds(2), associations.EchoesOf(There)));
+    }
+
     private static int UidOf(ActorSystem system) => AddressUidExtension.Uid(system);
 
     private bool Renew(Address node) => Associations.Of(_here).Renew(node, ContactGap.VeryLong);
