@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Runtime.Serialization;
 using AkkaRaft.Core;
 using AkkaRaft.Server.StateMachine;
@@ -16,7 +17,8 @@ internal sealed class DeterminismCheck(Func<IStateMachine> code, PayloadCodec co
     /// <summary>Each step copies the whole state, so only the start of a long test is checked.</summary>
     private const int MaxSteps = 200;
 
-    private readonly List<Step> _steps = [];
+    /// <summary>A server may still add steps during the check, for example if the test has just released its state machine.</summary>
+    private readonly ConcurrentQueue<Step> _steps = [];
 
     public int Steps => _steps.Count;
 
@@ -86,7 +88,7 @@ internal sealed class DeterminismCheck(Func<IStateMachine> code, PayloadCodec co
     {
         if (_steps.Count < MaxSteps)
         {
-            _steps.Add(step);
+            _steps.Enqueue(step);
         }
     }
 

@@ -279,11 +279,6 @@ public abstract class RaftTestKitBase : VirtualTimeTestKit
         }
 
         base.AfterAll();
-        if (_snapshotRoot is { } root)
-        {
-            Directory.Delete(root, recursive: true);
-        }
-
         if (_servers.Values.Select(server => server.Record.StateProblem).OfType<string>().FirstOrDefault() is { } problem)
         {
             throw new RaftTestException(problem);
@@ -297,6 +292,23 @@ public abstract class RaftTestKitBase : VirtualTimeTestKit
         if (ComparesStates && _invariants.Divergence is { } divergence)
         {
             throw new RaftTestException(divergence);
+        }
+    }
+
+    /// <inheritdoc />
+    protected override void Dispose(bool disposing)
+    {
+        try
+        {
+            base.Dispose(disposing);
+        }
+        finally
+        {
+            // The servers may write snapshots until their actor system has terminated.
+            if (Directory.Exists(_snapshotRoot))
+            {
+                Directory.Delete(_snapshotRoot, recursive: true);
+            }
         }
     }
 

@@ -1,7 +1,9 @@
 using System.Collections.Immutable;
 using System.Text.Json;
+using Akka.Actor;
 using AkkaRaft.Core;
 using AkkaRaft.TestKit;
+using AkkaRaft.Wire;
 
 namespace AkkaRaft.Tests.Server.StateMachine;
 
@@ -30,6 +32,19 @@ public sealed class DeterminismTests
     {
         await FirstTests.Run(() => new Names(names => names.Min()));
         await Assert.ThrowsAsync<RaftTestException>(() => FirstTests.Run(() => new Names(names => names.First())));
+    }
+
+    [Fact]
+    public async Task A_server_may_still_apply_commands_while_the_check_runs()
+    {
+        var system = ActorSystem.Create("app", Raft.DefaultConfig);
+        var check = new DeterminismCheck(() => new EchoStateMachine(), new PayloadCodec(system, allowJson: false));
+        check.Add(_ => check.Add(new LogIndex(2), "late", answers: null), rules: null, answers: null);
+
+        var failure = Record.Exception(check.Run);
+
+        await system.Terminate();
+        Assert.Null(failure);
     }
 
     private sealed class FirstTests(Func<IStateMachine> code) : RaftTestKit(stateMachine: code)
