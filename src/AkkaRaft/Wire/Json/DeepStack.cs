@@ -11,6 +11,13 @@ internal static class DeepStack
     /// <summary>About 10 kB for each level. This is address space: only the part that is used takes memory.</summary>
     private const int StackBytes = 512 * 1024 * 1024;
 
+    /// <summary>A thread waits this long for more work. Then it ends, which frees the stack that a deep state has used.</summary>
+    private static readonly TimeSpan IdleTime = TimeSpan.FromSeconds(1);
+
+    /// <summary>The work that no thread has taken yet. It is also the lock for <see cref="_idleThreads"/>.</summary>
+    private static readonly Queue<Job> Waiting = new();
+    private static int _idleThreads;
+
     [ThreadStatic]
     private static bool _isDeep;
 
@@ -23,30 +30,81 @@ internal static class DeepStack
 
     public static void Run(Action work)
     {
-        // Work on the states of many entities needs only one thread for all of them.
         if (_isDeep)
         {
             work();
             return;
         }
 
-        ExceptionDispatchInfo? failure = null;
-        var thread = new Thread(RunAndKeepFailure, StackBytes) { IsBackground = true, Name = "state" };
-        thread.Start();
-        thread.Join();
-        failure?.Throw();
+        using var job = new Job(work);
+        lock (Waiting)
+        {
+            // Starting a thread costs more than the work on a small state. But a job never waits for another, which may take minutes.
+            if (_idleThreads <= Waiting.Count)
+            {
+                new Thread(RunJobs, StackBytes) { IsBackground = true, Name = "state" }.UnsafeStart();
+            }
 
-        void RunAndKeepFailure()
+            Waiting.Enqueue(job);
+            Monitor.Pulse(Waiting);
+        }
+
+        job.Wait();
+    }
+
+    private static void RunJobs()
+    {
+        _isDeep = true;
+        while (TryRunNext())
+        {
+        }
+    }
+
+    /// <summary>A method of its own, so that an idle thread keeps no reference to its last job's state.</summary>
+    private static bool TryRunNext()
+    {
+        Job? job;
+        lock (Waiting)
+        {
+            if (Waiting.Count == 0)
+            {
+                _idleThreads++;
+                Monitor.Wait(Waiting, IdleTime);
+                _idleThreads--;
+            }
+
+            Waiting.TryDequeue(out job);
+        }
+
+        job?.Run();
+        return job is not null;
+    }
+
+    private sealed class Job(Action work) : IDisposable
+    {
+        private readonly ManualResetEventSlim _done = new(initialState: false, spinCount: 0);
+        private ExceptionDispatchInfo? _failure;
+
+        public void Run()
         {
             try
             {
-                _isDeep = true;
                 work();
             }
             catch (Exception cause)
             {
-                failure = ExceptionDispatchInfo.Capture(cause);
+                _failure = ExceptionDispatchInfo.Capture(cause);
             }
+
+            _done.Set();
         }
+
+        public void Wait()
+        {
+            _done.Wait();
+            _failure?.Throw();
+        }
+
+        public void Dispose() => _done.Dispose();
     }
 }
