@@ -27,8 +27,9 @@ internal sealed class StateComparison(
 
     public StateDivergence? Divergence { get; private set; }
 
+    /// <summary>A member that is down is not asked again and again. It sends its digests when it is back.</summary>
     public bool AwaitsDigests => reports.Digests is [.., var last] && server.Now - _comparedAt < Interval
-        && reports.OtherMembers.Any(member => DigestOf(member, last.Index) is null);
+        && reports.OtherMembers.Any(member => DigestOf(member, last.Index) is null && !directory.Unresponsive().Contains(member));
 
     /// <summary>The least time between comparisons, so that the cost of a command does not grow with the state.</summary>
     private TimeSpan Rest => reports.Applied.HasCheapDigest ? TimeSpan.Zero : server.StateScanInterval;
