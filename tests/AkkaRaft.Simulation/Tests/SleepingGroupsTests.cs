@@ -83,11 +83,18 @@ public class SleepingGroupsTests
     public void Random_faults_end_in_one_sleeping_leader_for_each_group() => ForSeeds(300, RandomFaults);
 
     [Theory]
-    [InlineData(LinkFault.IgnoresLeaderGone)]
     [InlineData(LinkFault.IgnoresLeaderMissed)]
     [InlineData(LinkFault.IgnoresLinkDown)]
     public void The_random_faults_find_a_missing_part_of_the_links(LinkFault fault) =>
         Assert.Throws<InvalidOperationException>(() => ForSeeds(300, RandomFaults, fault));
+
+    [Fact]
+    public void A_leader_that_stays_down_on_a_live_node_is_replaced() => ForSeeds(50, LeaderStopsAlone);
+
+    /// <summary>The random faults miss this one. They restart each stopped leader, whose pre-vote then wakes its followers.</summary>
+    [Fact]
+    public void Only_the_links_tell_followers_that_their_leader_stays_down() =>
+        Assert.Throws<InvalidOperationException>(() => ForSeeds(1, LeaderStopsAlone, LinkFault.IgnoresLeaderGone));
 
     private static void ForSeeds(int count, Action<GroupWorld> story, LinkFault fault = LinkFault.None)
     {
@@ -135,6 +142,16 @@ public class SleepingGroupsTests
 
         world.RequireRest();
         Assert.Equal(terms, TermsOf(world));
+    }
+
+    private static void LeaderStopsAlone(GroupWorld world)
+    {
+        var former = LeaderOf(world, group: 0);
+
+        former.Replicas[0].Stop();
+        world.Run(RecoverySeconds);
+
+        Assert.NotEqual(former, LeaderOf(world, group: 0));
     }
 
     private static void LeaderRestartsAlone(GroupWorld world) => LeaderRestartsAlone(world, thenEndsLoss: false);
