@@ -1,3 +1,5 @@
+using AkkaRaft.Diagnostics;
+
 namespace AkkaRaft;
 
 /// <summary>
@@ -24,5 +26,5 @@ public sealed class CommandFailedException : RaftRequestException
 
     /// <summary>The form in which the log and the wire carry an exception.</summary>
     internal static string ErrorOf(Exception cause) =>
-        cause.GetType().FullName + Separator + Diagnostics.FailureText.Shortened(cause.Message);
+        FailureText.Shortened($"{cause.GetType().FullName}") + Separator + FailureText.MessageOf(cause);
 }

@@ -7,6 +7,9 @@ public readonly record struct HistoryStart(long Id)
     /// <summary>How many of the id's low bits are random. The others are Unix time in milliseconds.</summary>
     internal const int RandomBits = 20;
 
+    /// <summary>A time in the year 2109. A later one would make an id that is too large for journals and messages.</summary>
+    private const long MaxMilliseconds = (long.MaxValue / 2) >> RandomBits;
+
     private const long NumbersPerMillisecond = 1_000;
     private const long JumpIfClockIsBehind = 1_000_000_000;
 
@@ -23,5 +26,12 @@ public readonly record struct HistoryStart(long Id)
     {
         var byTime = Time.ToUnixTimeMilliseconds() * NumbersPerMillisecond;
         return byTime > last ? byTime : last + JumpIfClockIsBehind;
+    }
+
+    /// <summary>Creates an id that begins with the time, so that a newer history has a higher id. Any clock gives a valid id.</summary>
+    internal static long NewId(DateTimeOffset now, long random)
+    {
+        var milliseconds = Math.Clamp(now.ToUnixTimeMilliseconds(), 1, MaxMilliseconds);
+        return (milliseconds << RandomBits) | (random & ((1 << RandomBits) - 1));
     }
 }

@@ -76,6 +76,7 @@ public sealed class Raft
     public static IActorRef Start(ActorSystem system, Func<IStateMachine> stateMachine, RaftSettings settings, string name = "raft")
     {
         Prepare(system);
+        SettingsChecks.CheckStoredNames(settings);
         ClusterDiscovery? discovery = null;
         if (settings.Discovery == MemberDiscovery.Cluster)
         {
@@ -118,6 +119,7 @@ public sealed class Raft
         ArgumentNullException.ThrowIfNull(settings);
         ArgumentException.ThrowIfNullOrWhiteSpace(backupFile);
         Prepare(system);
+        SettingsChecks.CheckStoredNames(settings);
         PluginChecks.CheckPackages(system, settings);
         return BackupRestore.RunAsync(system, stateMachine(), settings, Path.GetFullPath(backupFile));
     }
@@ -149,6 +151,7 @@ public sealed class Raft
         ArgumentNullException.ThrowIfNull(settings);
         RaftData.RequireJournal(survivor);
         Prepare(system);
+        SettingsChecks.CheckStoredNames(settings);
         PluginChecks.CheckPackages(system, settings);
         return SurvivorRecovery.RunAsync(system, stateMachine(), settings, survivor);
     }

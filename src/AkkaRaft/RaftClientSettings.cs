@@ -10,6 +10,8 @@ namespace AkkaRaft;
 /// </summary>
 public sealed record RaftClientSettings
 {
+    private const int MaxSessionDays = 365;
+
     /// <summary>The client's cluster; empty to use the cluster of the first server that answers.</summary>
     public string ClusterId { get; init; } = "";
 
@@ -37,8 +39,16 @@ public sealed record RaftClientSettings
     /// <summary>Whether commands use a session, which ensures that each is applied exactly once.</summary>
     public bool Session { get; init; } = true;
 
-    /// <summary>How long an idle session lives. Time without a leader does not count.</summary>
-    public TimeSpan SessionTimeout { get; init; } = TimeSpan.FromMinutes(10);
+    /// <summary>How long an idle session lives, up to 365 days. Time without a leader does not count.</summary>
+    /// <exception cref="RaftConfigurationException">The value is not positive, or too long.</exception>
+    public TimeSpan SessionTimeout
+    {
+        get;
+        init => field = value > TimeSpan.Zero && value <= TimeSpan.FromDays(MaxSessionDays)
+            ? value
+            : throw new RaftConfigurationException(
+                nameof(SessionTimeout), $"{value}", $"a positive time of up to {MaxSessionDays} days is expected");
+    } = TimeSpan.FromMinutes(10);
 
     /// <summary>Whether to probe only one contact point at first. This saves a short-lived client from opening many connections.</summary>
     internal bool AsksOneFirst { get; init; }
@@ -94,7 +104,7 @@ public sealed record RaftClientSettings
             LiftQuarantine = reader.Switch("akka-raft.lift-quarantine"),
             QueryResendAfter = reader.Time("akka-raft.client.query-resend-after"),
             Session = reader.Switch("akka-raft.client.session"),
-            SessionTimeout = reader.Time("akka-raft.client.session-timeout", maxDays: 365),
+            SessionTimeout = reader.Time("akka-raft.client.session-timeout", maxDays: MaxSessionDays),
             MaxPendingRequests = reader.Number("akka-raft.client.max-pending-requests"),
             Dispatcher = PluginChecks.ReadDispatcher(reader, "akka-raft.client.dispatcher"),
             MaxCommandBytes = SettingsChecks.CommandBytes(reader),

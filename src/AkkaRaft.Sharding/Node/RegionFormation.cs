@@ -49,8 +49,7 @@ internal sealed class RegionFormation(NodeSetup setup, PeerNodes peers)
     }
 
     /// <summary>As for a single group, the time is in the upper bits, and <see cref="HistoryStart"/> reads it from there.</summary>
-    public static long NewHistory(DateTimeOffset utcNow) =>
-        (utcNow.ToUnixTimeMilliseconds() << HistoryStart.RandomBits) | Random.Shared.NextInt64(1 << HistoryStart.RandomBits);
+    public static long NewHistory(DateTimeOffset utcNow) => HistoryStart.NewId(utcNow, Random.Shared.NextInt64());
 
     private string? WhyNot(List<string> silent, List<Peer> others)
     {

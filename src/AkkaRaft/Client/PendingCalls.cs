@@ -1,6 +1,7 @@
 using AkkaRaft.Core;
 using AkkaRaft.Core.Log;
 using AkkaRaft.Messages;
+using AkkaRaft.Wire;
 
 namespace AkkaRaft.Client;
 
@@ -32,6 +33,14 @@ internal sealed class PendingCalls(RaftClientSettings settings, IServerView cont
     {
         call.AskedAt = clock();
         call.Deadline = call.AskedAt + settings.Timeout;
+
+        // A remote server could not read such a request, and would drop the other requests of its message too.
+        if (RequestRanges.WhyNotStorable(call.Request) is { } why)
+        {
+            Fail(call, new Refusal(RejectionReason.InvalidChange, why, Detail: why));
+            return;
+        }
+
         if (Count < settings.MaxPendingRequests || call.IsOpening || call.Request is ServerRequest)
         {
             Waiting.Add(call);

@@ -1,3 +1,5 @@
+using AkkaRaft.Messages;
+
 namespace AkkaRaft.Diagnostics;
 
 /// <summary>Turns exceptions into short phrases for log lines and replies.</summary>
@@ -27,8 +29,32 @@ internal static class FailureText
         return noticed.Contains(root, StringComparison.Ordinal) ? noticed : $"{noticed}: {root}";
     }
 
-    /// <summary>Truncates text from user code so that it fits in a message.</summary>
-    public static string Shortened(string text) => text.Length <= MaxLength ? text : $"{text[..MaxLength]} …";
+    /// <summary>
+    /// Truncates text from user code so that it fits in a message. The result is valid Unicode, so it is the same after it was stored.
+    /// </summary>
+    public static string Shortened(string text)
+    {
+        if (text.Length <= MaxLength)
+        {
+            return StoredText.Of(text);
+        }
 
-    private static string LineOf(Exception failure) => Shortened(failure.Message).ReplaceLineEndings(" ").TrimEnd('.');
+        var length = char.IsHighSurrogate(text[MaxLength - 1]) ? MaxLength - 1 : MaxLength;
+        return $"{StoredText.Of(text[..length])} …";
+    }
+
+    /// <summary>Returns the shortened message. The user's exception may override that property, so it may be null or throw.</summary>
+    public static string MessageOf(Exception failure)
+    {
+        try
+        {
+            return Shortened(failure.Message ?? "");
+        }
+        catch (Exception cause) when (cause is not OutOfMemoryException)
+        {
+            return $"(its Message threw {cause.GetType().Name})";
+        }
+    }
+
+    private static string LineOf(Exception failure) => MessageOf(failure).ReplaceLineEndings(" ").TrimEnd('.');
 }

@@ -242,9 +242,7 @@ internal sealed class ServerStart(
         }
     }
 
-    /// <summary>Creates a history id from a timestamp and random bits, so that clients can tell which history is newer.</summary>
-    private long NewHistory() =>
-        (UnixMilliseconds() << HistoryStart.RandomBits) | (settings.NewId() & ((1 << HistoryStart.RandomBits) - 1));
+    private long NewHistory() => HistoryStart.NewId(context.System.Scheduler.Now, settings.NewId());
 
     private long UnixMilliseconds() => context.System.Scheduler.Now.ToUnixTimeMilliseconds();
 }

@@ -3,6 +3,7 @@ using Akka.Actor;
 using Akka.Configuration;
 using Akka.Configuration.Hocon;
 using AkkaRaft.Core;
+using AkkaRaft.Messages;
 
 namespace AkkaRaft.Settings;
 
@@ -72,6 +73,25 @@ internal static class SettingsChecks
             $"it must be at least twice akka-raft.heartbeat-interval, which is {SettingsReader.ToText(protocol.HeartbeatInterval)}");
         PluginChecks.CheckJournal(reader.Config, settings);
         CheckNetwork(reader, settings);
+    }
+
+    /// <summary>Code can change the settings after they were checked. A server must still recognize these names in its journal.</summary>
+    public static void CheckStoredNames(RaftSettings settings)
+    {
+        RequireUnicode(nameof(settings.ClusterId), settings.ClusterId);
+        RequireUnicode(nameof(settings.ServerId), settings.ServerId.Value);
+        foreach (var member in settings.Members)
+        {
+            RequireUnicode("An id in Members", member.Id.Value);
+        }
+
+        static void RequireUnicode(string property, string name)
+        {
+            if (!StoredText.IsValid(name))
+            {
+                throw new RaftConfigurationException(property, "null or not valid Unicode", $"{NameText} is expected");
+            }
+        }
     }
 
     public static bool HasRemoting(SettingsReader reader) => HasProvider(reader, "remote") || HasProvider(reader, "cluster");

@@ -7,6 +7,7 @@ using Akka.Actor;
 using Akka.Serialization;
 using AkkaRaft.Core;
 using AkkaRaft.Core.Log;
+using AkkaRaft.Diagnostics;
 using AkkaRaft.Messages;
 using AkkaRaft.Settings;
 using AkkaRaft.Wire.Json;
@@ -57,7 +58,7 @@ internal sealed class PayloadCodec(ActorSystem system, bool allowJson)
         }
         catch (SerializationException cause)
         {
-            return new NoResultAnswer(0, index, cause.Message);
+            return new NoResultAnswer(0, index, FailureText.MessageOf(cause));
         }
     }
 
@@ -118,7 +119,7 @@ internal sealed class PayloadCodec(ActorSystem system, bool allowJson)
         catch (Exception cause) when (cause is not SerializationException)
         {
             throw new SerializationException(
-                $"A payload of serializer {serializerId}, '{manifest}', cannot be read: {cause.Message}", cause);
+                $"A payload of serializer {serializerId}, '{manifest}', cannot be read: {FailureText.MessageOf(cause)}", cause);
         }
     }
 
@@ -130,7 +131,7 @@ internal sealed class PayloadCodec(ActorSystem system, bool allowJson)
         }
         catch (Exception cause)
         {
-            throw new SerializationException($"{JsonShape.NameOf(type)} cannot be read: {cause.Message}", cause);
+            throw new SerializationException($"{JsonShape.NameOf(type)} cannot be read: {FailureText.MessageOf(cause)}", cause);
         }
     }
 
@@ -156,11 +157,17 @@ internal sealed class PayloadCodec(ActorSystem system, bool allowJson)
 
             var bytes = system.Serialization.Serialize(value);
             var manifest = Akka.Serialization.Serialization.ManifestFor(serializer, value);
+            if (!StoredText.IsValid(manifest))
+            {
+                throw new SerializationException(
+                    $"{serializer.GetType().Name} gives {value.GetType()} a manifest that is null or not valid Unicode.");
+            }
+
             return new Payload(serializer.Identifier, manifest, ReferenceEquals(bytes, value) ? bytes.AsSpan().ToArray() : bytes);
         }
         catch (Exception cause) when (cause is not SerializationException)
         {
-            throw new SerializationException($"{value.GetType()} cannot be serialized: {cause.Message}", cause);
+            throw new SerializationException($"{value.GetType()} cannot be serialized: {FailureText.MessageOf(cause)}", cause);
         }
     }
 
@@ -185,7 +192,7 @@ internal sealed class PayloadCodec(ActorSystem system, bool allowJson)
             }
             catch (SerializationException cause)
             {
-                throw new SerializationException($"The result of {type.Name} cannot be serialized. {cause.Message}", cause);
+                throw new SerializationException($"The result of {type.Name} cannot be serialized. {FailureText.MessageOf(cause)}", cause);
             }
         }
 

@@ -74,7 +74,7 @@ internal static partial class ProtoReader
         new(Number(stored.Position), Index(stored.Index), Utc(stored.Time), Number(stored.History), Read(Present(stored.Payload)));
 
     public static ReplicatedTimer Read(Proto.SnapshotTimer timer, long number) =>
-        new(timer.Name, Read(Present(timer.Command)), Utc(timer.Due), Time(timer.Period), number);
+        new(timer.Name, Read(Present(timer.Command)), Utc(timer.Due), Period(timer.Period), number);
 
     public static ClusterConfiguration Read(Proto.Configuration members) => new(
         members.Voters.Select(Server), members.OutgoingVoters.Select(Server), members.Learners.Select(Server),
@@ -240,6 +240,10 @@ internal static partial class ProtoReader
 
     private static RequestFailure Read(Proto.Failure failure) =>
         failure.IsIndeterminate ? ReadUnknownOutcome(failure) : ReadRejection(failure);
+
+    /// <summary>A period may be as long as <see cref="TimeSpan.MaxValue"/>, because adding it to a time stops at the year 9999.</summary>
+    [UserMapping(Ignore = true)]
+    private static TimeSpan Period(long ticks) => ticks > MaxNumber ? TimeSpan.FromTicks(ticks) : Time(ticks);
 
     private static ReadOnlyMemory<byte> Read(ByteString data) => data.Memory;
 

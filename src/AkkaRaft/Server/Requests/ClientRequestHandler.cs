@@ -9,6 +9,7 @@ using AkkaRaft.Messages;
 using AkkaRaft.Server.Peers;
 using AkkaRaft.Server.Protocol;
 using AkkaRaft.Server.StateMachine;
+using AkkaRaft.Wire;
 
 namespace AkkaRaft.Server.Requests;
 
@@ -145,7 +146,7 @@ internal sealed class ClientRequestHandler(
 
     private IReadOnlyList<RaftInput> Add(ClientRequest request, ClientMessage message)
     {
-        if ((WhyNotHere(message) ?? Access.WhyDenied(request)) is { } denial)
+        if ((WhyNotHere(message) ?? Access.WhyDenied(request) ?? WhyNotStorable(request)) is { } denial)
         {
             Pending.Refuse(request, denial.Reason, denial.Detail);
             return [];
@@ -192,6 +193,9 @@ internal sealed class ClientRequestHandler(
 
         return IsClosed ? new(RejectionReason.ShuttingDown) : null;
     }
+
+    private static Denial? WhyNotStorable(ClientRequest request) =>
+        RequestRanges.WhyNotStorable(request) is { } why ? new Denial(RejectionReason.InvalidChange, why) : null;
 
     private Activity? StartReplicationSpan(ProposeRequest request) => RaftTracing.Read(request.TraceParent) is { } parent
         ? RaftTracing.Start("raft.replicate", ActivityKind.Server, parent, server.Diagnostics)

@@ -17,7 +17,7 @@ internal sealed class SnapshotFileReader : ForwardStream
 {
     private readonly byte[] _block = new byte[BlockHeadBytes + MaxContentBytes + ChecksumBytes];
     private readonly Stream _file;
-    private SnapshotBlock _section = SnapshotBlock.Context;
+    private SnapshotBlock _section = SnapshotBlock.Header;
     private ReadOnlyMemory<byte> _unread;
     private long _blocks;
     private long _readBytes;
@@ -46,8 +46,8 @@ internal sealed class SnapshotFileReader : ForwardStream
             throw new InvalidDataException($"The snapshot begins with a block of kind {Kind} instead of its header.");
         }
 
-        var header = Wire.Proto.SnapshotHeader.Parser.ParseFrom(_unread.Span);
-        ReadBlock();
+        var header = Wire.Proto.SnapshotHeader.Parser.ParseFrom(this);
+        _section = SnapshotBlock.Context;
         var context = Kind == SnapshotBlock.Context ? ReadContext() : ContextCapture.Empty;
         Header = new SnapshotHeader(
             header.ClusterId,

@@ -39,7 +39,7 @@ internal sealed class SnapshotFileWriter(Stream file) : ForwardStream
             stored.StateMachineTime = time.Ticks;
         }
 
-        writer.WriteBlock(SnapshotBlock.Header, stored.ToByteArray());
+        writer.WriteSection(SnapshotBlock.Header, stored.WriteTo);
         if (header.Context.NeedsBlocks)
         {
             writer.WriteSection(SnapshotBlock.Context, section => WriteContext(header.Context, section));

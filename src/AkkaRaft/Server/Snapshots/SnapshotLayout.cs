@@ -5,7 +5,7 @@ using AkkaRaft.Core.Timers;
 
 namespace AkkaRaft.Server.Snapshots;
 
-/// <summary>The first block of a snapshot file: whose state it is, and as of which entry.</summary>
+/// <summary>The first section of a snapshot file: whose state it is, and as of which entry.</summary>
 internal sealed record SnapshotHeader(
     string ClusterId, LogIndex LastIncludedIndex, Term LastIncludedTerm, ClusterConfiguration Configuration)
 {

@@ -3,6 +3,7 @@ using Akka.Actor;
 using AkkaRaft.Core;
 using AkkaRaft.Core.Sessions;
 using AkkaRaft.Core.Snapshots;
+using AkkaRaft.Diagnostics;
 using AkkaRaft.Dispatch;
 using AkkaRaft.Messages;
 using AkkaRaft.Storage;
@@ -115,7 +116,7 @@ internal sealed class SnapshotStoreActor : ReceiveActor
         catch (Exception cause)
         {
             // The server can continue without this snapshot, whatever the cause.
-            return new SnapshotNotWritten(cause.Message);
+            return new SnapshotNotWritten(FailureText.MessageOf(cause));
         }
         finally
         {

@@ -1,6 +1,7 @@
 using System.Runtime.Serialization;
 using Akka.Actor;
 using AkkaRaft.Core;
+using AkkaRaft.Diagnostics;
 using AkkaRaft.Messages;
 using AkkaRaft.Remoting;
 using AkkaRaft.Settings;
@@ -36,7 +37,7 @@ internal sealed class QueryRunner(
         }
         catch (SerializationException cause)
         {
-            replies.Add(query, new NoResultAnswer(0, state.LastApplied, cause.Message));
+            replies.Add(query, new NoResultAnswer(0, state.LastApplied, FailureText.MessageOf(cause)));
         }
     }
 
@@ -103,7 +104,7 @@ internal sealed class QueryRunner(
         catch (Exception cause)
         {
             // A query changes nothing, so only its client is affected.
-            return new NoResultAnswer(0, state.LastApplied, $"the state machine threw {cause.GetType().Name}: {cause.Message}");
+            return new NoResultAnswer(0, state.LastApplied, $"the state machine threw {cause.GetType().Name}: {FailureText.MessageOf(cause)}");
         }
 
         return result is BlockingQuery ? result : state.Encode(state.LastApplied, result, query);

@@ -24,7 +24,9 @@ internal sealed class StateMachineFactory
         Codec = codec;
         _first = create();
         _latest = _first;
-        Name = _first.StateMachineName;
+        Name = StoredText.IsValid(_first.StateMachineName)
+            ? _first.StateMachineName
+            : throw new SerializationException($"The StateMachineName of {_first.GetType().Name} is null or not valid Unicode.");
         UsesContext = _first is IWithContext;
         Attached = _first as IAttachedStateMachine;
         _commands = TypeSet.Of(_first.CommandType);
@@ -87,14 +89,22 @@ internal sealed class StateMachineFactory
         }
     }
 
-    /// <summary>Serializes a timer's command. A wrong type must fail now, in the command that starts the timer.</summary>
+    /// <summary>
+    /// Serializes a timer's command, and reads it back. A wrong type or an unreadable value must fail now, in the command that starts the
+    /// timer. When the timer fires, it would halt the state machine.
+    /// </summary>
     public Command EncodeOwn(object command)
     {
         var own = (command as EntityMessage)?.Message ?? command;
-        return _commands.BaseType.IsInstanceOfType(own)
-            ? Codec.Encode(command)
-            : throw new ArgumentException(
+        if (!_commands.BaseType.IsInstanceOfType(own))
+        {
+            throw new ArgumentException(
                 $"A timer needs a command of this state machine, but {own.GetType().Name} is no {_commands.BaseType.Name}.");
+        }
+
+        var serialized = Codec.Encode(command);
+        Decode(serialized, isCommand: true);
+        return serialized;
     }
 
     public object Decode(Command serialized, bool isCommand)
