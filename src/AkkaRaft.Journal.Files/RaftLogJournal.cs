@@ -21,7 +21,6 @@ public sealed class RaftLogJournal(Config config) : WriteJournalBase
     private readonly RaftLogJournalSettings _settings =
         RaftLogJournalSettings.Of(config.WithFallback(DefaultConfig.GetConfig(RaftLogJournalSettings.Plugin)));
 
-    private readonly Serialization _serialization = Context.System.Serialization;
     private readonly Dictionary<string, SegmentedLog> _logs = [];
 
     /// <summary>Persistence ids whose last write failed. To avoid a gap in the log, their writes fail until the next replay.</summary>
@@ -31,6 +30,9 @@ public sealed class RaftLogJournal(Config config) : WriteJournalBase
     /// <summary>The plugin's defaults. Add them as a fallback to the system's configuration.</summary>
     public static Config DefaultConfig { get; } =
         ConfigurationFactory.FromResource("AkkaRaft.Journal.Files.reference.conf", typeof(RaftLogJournal).Assembly);
+
+    /// <summary>Do not cache this. Akka replaces it when an extension adds configuration, and the old one lacks new bindings.</summary>
+    private static Serialization Serializers => Context.System.Serialization;
 
     /// <inheritdoc />
     protected override bool Receive(object message)
@@ -116,7 +118,7 @@ public sealed class RaftLogJournal(Config config) : WriteJournalBase
             {
                 foreach (var message in messages)
                 {
-                    StoredRecord.Write(_records, message, _serialization);
+                    StoredRecord.Write(_records, message, Serializers);
                 }
 
                 accepted.AddRange(messages);
@@ -161,7 +163,7 @@ public sealed class RaftLogJournal(Config config) : WriteJournalBase
             return;
         }
 
-        var messages = log.Read(from).SelectMany(frame => StoredRecord.Read(frame, replay.PersistenceId, _serialization))
+        var messages = log.Read(from).SelectMany(frame => StoredRecord.Read(frame, replay.PersistenceId, Serializers))
             .SkipWhile(message => message.SequenceNr < from)
             .TakeWhile(message => message.SequenceNr <= replay.ToSequenceNr)
             .Take(int.CreateSaturating(replay.Max));
