@@ -85,6 +85,11 @@ public sealed class KeyValueStore : ISnapshotStateMachine, ITimedStateMachine, I
             return Acceptance.No("a read is a query, not a command. Send it with Raft.Query or QueryAsync");
         }
 
+        if (request.Body is ImportPart part && part.Keys.Any(StoreImport.IsOutOfRange))
+        {
+            return Acceptance.No($"an imported key has a revision or a version above {StoreImport.MaxNumber}");
+        }
+
         return StoreMessages.Find(request.Body) is { IsAccepted: true } ? Acceptance.Yes : NoCommand(request.Body);
     }
 

@@ -15,10 +15,16 @@ internal sealed class StoreImport(StoreState state)
     /// <summary>An imported version has no entry in the undo log.</summary>
     private const long NoChange = -1;
 
+    /// <summary>The highest revision or version. It leaves room for all later writes.</summary>
+    public const long MaxNumber = long.MaxValue / 2;
+
     public bool IsRunning => state.Metadata.RunningImport is not null;
 
     /// <summary>The hash that a key adds to <see cref="VersionedKeys.Hash"/> when it is imported.</summary>
     public static UInt128 HashOf(Proto.KeyValue key) => new KeyRecord(RecordOf(key)).Hash;
+
+    /// <summary>Whether a later write could overflow a key's numbers. A negative version would turn the key into a tombstone.</summary>
+    public static bool IsOutOfRange(Proto.KeyValue key) => key.Version > MaxNumber || key.ModRevision > MaxNumber;
 
     /// <summary>Whether a request must wait for the end of the import.</summary>
     public static bool Blocks(IMessage request) => request
@@ -85,7 +91,7 @@ internal sealed class StoreImport(StoreState state)
 
         var keys = state.Keys;
         var isSame = keys.Tree.Count == finish.KeyCount && $"{keys.Hash:x32}" == finish.Hash;
-        if (!isSame || finish.Revision is < 0 or > long.MaxValue / 2 || !state.Leases.HasAllLeasesOfKeys)
+        if (!isSame || finish.Revision is < 0 or > MaxNumber || !state.Leases.HasAllLeasesOfKeys)
         {
             return Fail(StoreErrors.ImportDiffers);
         }
