@@ -316,7 +316,10 @@ internal sealed class PendingCalls(RaftClientSettings settings, IServerView cont
     private void Fail(Call call, Refusal refusal)
     {
         call.Refusal = refusal;
-        Fail(call, refusal.Text);
+
+        // Even a final rejection speaks only for this attempt. An earlier leader may have run other code, and accepted the command.
+        var earlier = call.MayBeInLog ? "an earlier attempt may have been applied, and the retry was rejected: " : "";
+        Fail(call, earlier + refusal.Text);
     }
 
     private void Fail(Call call, string why, IndeterminateReason? unknown = null)

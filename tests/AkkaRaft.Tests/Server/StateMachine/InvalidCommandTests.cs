@@ -32,7 +32,29 @@ public sealed class InvalidCommandTests() : RaftTestKit(stateMachine: () => new 
         Assert.Equal(1, (await Await(client.ProposeAsync<long>(1L))).Result);
     }
 
-    private sealed class Counter : IStateMachine
+    [Fact]
+    public async Task A_retry_that_the_next_leader_rejects_is_indeterminate_because_the_first_attempt_may_apply()
+    {
+        var leader = await AwaitLeader();
+        foreach (var follower in Servers.Where(server => server != leader))
+        {
+            await Upgrade(follower, () => new Counter(limit: 10));
+        }
+
+        using var client = CreateClient();
+        await Await(client.ProposeAsync<long>(1L));
+        HoldStateMachine(leader);
+        var proposal = client.ProposeAsync<long>(100L);
+        await Await(() => Status(leader).CommitIndex > Status(leader).LastApplied, "the command to be committed and held");
+
+        await Crash(leader);
+
+        var failure = await Assert.ThrowsAsync<ProposalIndeterminateException>(() => Await(proposal));
+        Assert.Matches("earlier attempt may have been applied.*above the limit", failure.Message);
+        Assert.Equal(101, await Await(client.QueryAsync<long>("value")));
+    }
+
+    private sealed class Counter(long limit = long.MaxValue) : IStateMachine
     {
         private long _value;
 
@@ -40,6 +62,7 @@ public sealed class InvalidCommandTests() : RaftTestKit(stateMachine: () => new 
 
         public Acceptance Accepts(object command) => command switch
         {
+            long number when number > limit => Acceptance.No("it is above the limit"),
             long => Acceptance.Yes,
             string => throw new NotSupportedException("no text, please"),
             _ => Acceptance.No($"a long is expected, not {command.GetType()}"),
