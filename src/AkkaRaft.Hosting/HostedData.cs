@@ -153,7 +153,8 @@ internal sealed class HostedData(RaftServerOptions options, ActorSystem system, 
         var others = journals.Select(name => Path.Combine(directory, name)).Except(files.PathsOf(owner.Server));
         if (others.FirstOrDefault(Path.Exists) is { } other)
         {
-            const string advice = "Select that one. To switch journals, start this server with an empty data directory";
+            const string advice = "Select that one. To switch journals, give one server at a time an empty data directory, while a majority"
+                + " of the others runs. If the other members have the same error, keep the files of all of them";
             throw new RaftConfigurationException("The data directory", $"'{directory}'", $"its journal is {other}. {advice}");
         }
 

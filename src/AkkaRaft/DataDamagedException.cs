@@ -8,7 +8,8 @@ public class DataDamagedException : Exception
 {
     internal const string Advice =
         "Nothing was changed. Once a majority of the other members runs with the cluster's data, move this server's files aside and"
-        + " start it with an empty data directory: it gets its data from them. Until then its files may hold the only copy of some writes.";
+        + " start it with an empty data directory: it gets its data from them. Until then its files may hold the only copy of some writes."
+        + " If the other members have the same error, keep the files of all of them.";
 
     /// <summary>Creates the exception with a description of the damage.</summary>
     public DataDamagedException(string message, Exception? cause = null)

@@ -109,6 +109,7 @@ public sealed class StartTests
 
         Assert.IsType<DataDamagedException>(failure.InnerException);
         Assert.Contains(error, failure.Message);
+        Assert.Contains("If the other nodes have the same error, keep the directories", failure.Message);
     }
 
     [Theory]

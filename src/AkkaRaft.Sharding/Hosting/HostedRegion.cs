@@ -26,6 +26,11 @@ namespace AkkaRaft.Sharding.Hosting;
 internal sealed class HostedRegion(
     string name, Type type, Func<IServiceProvider, IStateMachine> stateMachine, IMessageExtractor extractor, RaftRegionOptions options)
 {
+    private const string DamageAdvice =
+        "If the other nodes run and each group has a leader without this node, move the directory aside and start the node again: it gets"
+        + " its data from them. Until then the directory may hold the only copy of some writes. If the other nodes have the same error,"
+        + " keep the directories of all of them.";
+
     /// <summary>Akka gives the phase ten seconds, and does not cancel a late task.</summary>
     private static readonly TimeSpan HandOverPatience = TimeSpan.FromSeconds(8);
 
@@ -52,7 +57,7 @@ internal sealed class HostedRegion(
         }
         catch (Exception cause) when (HostedServer.IsRefusal(cause))
         {
-            var advice = cause is DataDamagedException ? " Move the directory aside: the other nodes have the data." : "";
+            var advice = cause is DataDamagedException ? $" {DamageAdvice}" : "";
             throw new HostFailures(system).CannotStart($"{name}: {cause.Message}{advice}", cause);
         }
 

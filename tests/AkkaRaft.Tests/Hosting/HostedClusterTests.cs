@@ -109,6 +109,33 @@ public sealed class HostedClusterTests : IDisposable
     private static List<string> RolesOf(HostedNode node) =>
         [.. node.ServerLines.Where(line => line.ContainsKey("Role")).Select(line => $"{line["Role"]}")];
 
+    [Fact]
+    public async Task No_host_sets_its_files_aside_if_all_have_the_same_damage()
+    {
+        await RunAllAsync(nodes => Task.WhenAll(nodes.Select(node => HostedNode.EventuallyAsync(
+            "the node to be ready", async () => (await node.HealthAsync("ready")).Status == HealthStatus.Healthy))));
+        var segments = Directory.GetFiles(_folder, "*.segment", SearchOption.AllDirectories);
+        Array.ForEach(segments, segment => File.WriteAllText(segment, "damage"));
+
+        await RunAllAsync(nodes => Task.WhenAll(nodes.Select(async node =>
+        {
+            await node.PrintsAsync("will repair itself once a majority");
+            Assert.Contains("waiting to repair itself", (await node.StatusAsync()).Down);
+        })));
+
+        Assert.Empty(Directory.GetFileSystemEntries(_folder, "*.damaged-*", SearchOption.AllDirectories));
+    }
+
+    private async Task RunAllAsync(Func<IReadOnlyList<HostedNode>, Task> run)
+    {
+        await using var first = NodeOf(0);
+        await using var second = NodeOf(1);
+        await using var third = NodeOf(2);
+        HostedNode[] nodes = [first, second, third];
+        await Task.WhenAll(nodes.Select(node => node.StartAsync()));
+        await run(nodes);
+    }
+
     private HostedNode NodeOf(int node) => new(
         akka => akka.WithRaftHealthChecks().WithRaftClient(client => client.Timeout = _clientTimeout).WithRaft(
             _ => new Tally(new Step(2)),

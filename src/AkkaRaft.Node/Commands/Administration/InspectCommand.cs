@@ -78,7 +78,7 @@ internal static class InspectCommand
                 : $"Log: entries {state.Entries[0].Index} to {state.LastIndex}; the last is from term {state.Entries[^1].Term}.",
             $"Members: {journal.Configuration?.ToString() ?? "not known"}.",
             .. inspection.Snapshots.Select(ToText),
-            .. inspection.Faults.Select(fault => $"DAMAGED {fault}"),
+            .. inspection.Faults.Select(fault => $"{LabelOf(inspection.IsDamaged)} {fault}"),
             inspection.Faults.Count == 0 ? "All checksums are valid." : $"{inspection.Faults.Count} faults.",
         ];
         return string.Join(Environment.NewLine, lines.OfType<string>());
@@ -86,17 +86,20 @@ internal static class InspectCommand
 
     private static string ToText(InspectedSnapshot snapshot)
     {
+        var label = LabelOf(isDamaged: !snapshot.IsOnlyUnreadable);
         if (snapshot.Header is not { } header)
         {
-            return $"{snapshot.Name}: {snapshot.SizeBytes} bytes, DAMAGED: {snapshot.Fault}";
+            return $"{snapshot.Name}: {snapshot.SizeBytes} bytes, {label}: {snapshot.Fault}";
         }
 
         var digest = snapshot.Digest is null ? "" : $"digest {snapshot.Digest}, ";
-        var verdict = snapshot.Fault is { } fault ? $"DAMAGED: {fault}" : $"{digest}SHA-256 {snapshot.Checksum}.";
+        var verdict = snapshot.Fault is { } fault ? $"{label}: {fault}" : $"{digest}SHA-256 {snapshot.Checksum}.";
         var machine = header.StateMachine.Length > 0 ? $" of {header.StateMachine}" : "";
         return $"{snapshot.Name}: {snapshot.SizeBytes} bytes{machine}, from cluster '{header.ClusterId}', up to entry"
             + $" {header.LastIncludedIndex} of term {header.LastIncludedTerm}, {header.Configuration}, {verdict}";
     }
+
+    private static string LabelOf(bool isDamaged) => isDamaged ? "DAMAGED" : "UNREADABLE";
 
     private static object ToJson(InspectedSnapshot snapshot) => new
     {

@@ -59,7 +59,7 @@ internal static class SnapshotCommands
         var read = SnapshotInspection.Of(path, progress);
         if (read.Fault is not null)
         {
-            throw new NodeException($"{path} is damaged: {read.Fault}", ExitCodes.Failure);
+            throw new NodeException($"{path} is {(read.IsOnlyUnreadable ? "unreadable" : "damaged")}: {read.Fault}", ExitCodes.Failure);
         }
 
         return (summary, read.Digest);

@@ -83,7 +83,8 @@ internal sealed class LogCommand
         await PrintAsync(call, identity.Server, entries.ToAsyncEnumerable(), status: null);
         if (journal.Faults is [var fault, ..])
         {
-            throw new NodeException($"The journal is damaged, so entries may be missing: {fault}", ExitCodes.Failure);
+            var verdict = journal.IsOnlyUnreadable ? "unreadable" : "damaged";
+            throw new NodeException($"The journal is {verdict}, so entries may be missing: {fault}", ExitCodes.Failure);
         }
     }
 

@@ -14,6 +14,9 @@ internal sealed record InspectedDirectory(
 
     public IReadOnlyList<string> Faults => [.. Journal.Faults, .. SnapshotFaults()];
 
+    /// <summary>Whether a fault is damage, and not only something that this program cannot decode.</summary>
+    public bool IsDamaged => Faults.Count > Snapshots.Count(file => file.IsOnlyUnreadable) + (Journal.IsOnlyUnreadable ? 1 : 0);
+
     /// <summary>The newest intact snapshot that the journal refers to.</summary>
     public InspectedSnapshot? UsableSnapshot => Journal.State.Snapshots
         .SelectMany(recorded => Snapshots.Where(file => file.Checksum == recorded.Checksum && file.Fault is null)).LastOrDefault();

@@ -1,4 +1,5 @@
 using System.Data.Common;
+using System.Runtime.Serialization;
 using Akka.Configuration;
 using AkkaRaft.Core;
 using AkkaRaft.Core.Log;
@@ -31,6 +32,9 @@ internal sealed class InspectedJournal(DirectoryIdentity identity)
     public long FirstRecord => Records == 0 ? 0 : LastRecord - Records + 1;
 
     public List<string> Faults { get; } = [];
+
+    /// <summary>Whether the only fault is a record that this program cannot decode, although it found no damage.</summary>
+    public bool IsOnlyUnreadable { get; private set; }
 
     public ClusterConfiguration? Configuration =>
         State.Entries.Select(entry => entry.Payload).OfType<ConfigurationChange>().LastOrDefault()?.Configuration
@@ -104,6 +108,7 @@ internal sealed class InspectedJournal(DirectoryIdentity identity)
         }
         catch (Exception fault) when (fault is RaftJournalException or DataDamagedException or InvariantViolationException)
         {
+            IsOnlyUnreadable = Faults.Count == 0 && fault.InnerException is SerializationException && !IsDamage(fault);
             var place = fault is RaftJournalException && Records > 0 ? $", record {LastRecord + 1}" : "";
             return $"{source.Name}{place}: {fault.Message}";
         }
@@ -129,6 +134,10 @@ internal sealed class InspectedJournal(DirectoryIdentity identity)
         Records++;
         LastRecord = number;
     }
+
+    /// <summary>A journal plugin may wrap the exception of the serializer.</summary>
+    private static bool IsDamage(Exception? fault) =>
+        fault is DataDamagedException || (fault is not null && IsDamage(fault.InnerException));
 
     private static void Require(bool condition, string fault)
     {

@@ -1,5 +1,8 @@
+using System.Runtime.Serialization;
 using System.Security.Cryptography;
+using AkkaRaft.Diagnostics;
 using AkkaRaft.Server.Snapshots;
+using Google.Protobuf;
 
 namespace AkkaRaft.Server.Inspection;
 
@@ -11,6 +14,9 @@ internal sealed record InspectedSnapshot(
     string Path, long SizeBytes, string Checksum, SnapshotHeader? Header, string? Digest, string? Fault)
 {
     public string Name => System.IO.Path.GetFileName(Path);
+
+    /// <summary>Whether this program cannot decode the file, although it found no damage. All servers may have such a file.</summary>
+    public bool IsOnlyUnreadable { get; private init; }
 
     /// <param name="path">The file.</param>
     /// <param name="machineFor">Returns an empty state machine that reads the state, or null to verify only the checksums.</param>
@@ -47,8 +53,28 @@ internal sealed record InspectedSnapshot(
         }
         catch (Exception fault)
         {
-            // Damaged bytes can cause any exception.
-            return new InspectedSnapshot(path, sizeBytes, checksum, header, null, fault.Message);
+            // The user's Restore can throw anything.
+            return new InspectedSnapshot(path, sizeBytes, checksum, header, null, FailureText.MessageOf(fault))
+            {
+                IsOnlyUnreadable = !IsDamagedOrMissing(path),
+            };
+        }
+    }
+
+    /// <summary>Reads the file again without a state machine, whose exceptions look the same as those about damage.</summary>
+    private static bool IsDamagedOrMissing(string path)
+    {
+        try
+        {
+            using var source = SnapshotFolder.OpenToRead(path);
+            new SnapshotFileReader(source).ReadState(_ => { });
+            return false;
+        }
+        catch (Exception fault)
+        {
+            // The reader decodes a block only after it has verified the checksum.
+            return fault is InvalidDataException { InnerException: not SerializationException }
+                or (IOException and not InvalidProtocolBufferException);
         }
     }
 }

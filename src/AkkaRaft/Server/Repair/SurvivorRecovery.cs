@@ -66,7 +66,7 @@ internal static class SurvivorRecovery
     {
         var first = survivor.UsableSnapshot?.Header?.LastIncludedIndex ?? LogIndex.Zero;
         return survivor.Journal.Faults.Count > 0 || first < survivor.Journal.State.LastIncludedIndex
-            ? $"is damaged: {survivor.Faults[0]}. Use another survivor's data or a backup"
+            ? $"is {(survivor.IsDamaged ? "damaged" : "unreadable")}: {survivor.Faults[0]}. Use another survivor's data or a backup"
             : null;
     }
 

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.Runtime.Serialization;
 using System.Security.Cryptography;
 using AkkaRaft.Core.Events;
 using AkkaRaft.Core.Sessions;
@@ -35,9 +36,11 @@ internal sealed class SnapshotFileReader : ForwardStream
         var version = BinaryPrimitives.ReadInt32LittleEndian(head[Magic.Length..]);
         if (version is < 1 or > FormatVersion)
         {
-            throw new InvalidDataException(
-                $"The snapshot is in format {version}, but this version of AkkaRaft reads up to {FormatVersion}: "
-                + "it was written by a newer version.");
+            var why = $"The snapshot is in format {version}, but this version of AkkaRaft reads up to {FormatVersion}: "
+                + "it was written by a newer version.";
+
+            // The inner exception tells an inspection that this is no damage.
+            throw new InvalidDataException(why, new SerializationException(why));
         }
 
         ReadBlock();

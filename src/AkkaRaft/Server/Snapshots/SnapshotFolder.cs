@@ -53,8 +53,9 @@ internal sealed class SnapshotFolder(string directory, FileStream lockFile) : ID
             if (journalIsEmpty)
             {
                 return $"the journal is empty, but the folder contains the snapshot {file}. Check that the journal's"
-                    + " settings point to this server's journal. If the journal is lost, move the snapshots aside: the server gets"
-                    + " its data from the other members. Keep the snapshots until then, as they may be the last copy";
+                    + " settings point to this server's journal. If only this journal is lost and a majority of the other members runs,"
+                    + " move the snapshots aside: the server gets its data from them. Keep the snapshots until then, as they may be the"
+                    + " last copy. If the other members have the same error, keep the files of all of them";
             }
 
             if (ClusterOf(file) is { } found && found != clusterId)

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Runtime.Serialization;
 using Akka.Actor;
 using AkkaRaft.Core;
 using AkkaRaft.Core.Sessions;
@@ -7,6 +8,7 @@ using AkkaRaft.Diagnostics;
 using AkkaRaft.Dispatch;
 using AkkaRaft.Messages;
 using AkkaRaft.Storage;
+using Google.Protobuf;
 
 namespace AkkaRaft.Server.Snapshots;
 
@@ -89,8 +91,25 @@ internal sealed class SnapshotStoreActor : ReceiveActor
         _folder.DeleteOrphans(open.Known);
         var faults = open.Known.Reverse().Select(_folder.WhatIsWrongWith).TakeWhile(why => why is not null).OfType<string>().ToList();
         var latest = open.Known.SkipLast(faults.Count).LastOrDefault();
-        using var file = latest is null ? null : SnapshotFolder.OpenToRead(_folder.PathOf(latest));
-        return new SnapshotsOpened(null, faults, file is null ? null : new SnapshotFileReader(file).Header);
+        return new SnapshotsOpened(null, faults, latest is null ? null : HeaderOf(_folder.PathOf(latest)));
+    }
+
+    /// <summary>The file has the checksum that the journal recorded. So a failure is no damage, and a repair would not help.</summary>
+    private static SnapshotHeader HeaderOf(string path)
+    {
+        using var file = SnapshotFolder.OpenToRead(path);
+        try
+        {
+            return new SnapshotFileReader(file).Header;
+        }
+        catch (Exception cause) when (cause
+            is InvalidDataException or SerializationException or InvalidProtocolBufferException or ArgumentException)
+        {
+            throw new InvalidDataException(
+                $"this version of AkkaRaft cannot read {path}, although its checksum is valid: {FailureText.Of(cause)}. Keep the files of"
+                + " all members, and run a version that can read them",
+                cause);
+        }
     }
 
     private void StartWriting(WriteSnapshot request, IActorRef server) => _writing = Task.Factory.StartNew(

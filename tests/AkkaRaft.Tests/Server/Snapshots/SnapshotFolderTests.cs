@@ -31,7 +31,7 @@ public sealed class SnapshotFolderTests : IDisposable
 
         var why = folder.WhyForeign("spec", [], journalIsEmpty: true);
 
-        Assert.Matches("Check that the journal's settings .* move the snapshots aside.* last copy", why);
+        Assert.Matches("Check that the journal's settings .* move the snapshots aside.* last copy.* same error, keep the files", why);
     }
 
     private static SnapshotMetadata Write(SnapshotFolder folder, long index, char digit)

@@ -147,6 +147,7 @@ public sealed class SnapshotTests : RaftTestKit
         Assert.Contains("is missing", Status(Node3).Down);
         Assert.Contains("is damaged", Status(Node3).Down);
         Assert.Contains("with an empty data directory", Status(Node3).Down);
+        Assert.Contains("If the other members have the same error, keep the files", Status(Node3).Down);
         await WriteAsync(1);
     }
 
@@ -196,6 +197,7 @@ public sealed class SnapshotTests : RaftTestKit
 
         Assert.Contains("were written, but the last readable record is", Status(Node3).Down);
         Assert.Contains("with an empty data directory", Status(Node3).Down);
+        Assert.Contains("If the other members have the same error, keep the files", Status(Node3).Down);
     }
 
     [Fact]
