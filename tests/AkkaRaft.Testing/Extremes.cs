@@ -9,7 +9,8 @@ public static class Extremes
     /// <summary>One more than a block of a snapshot holds, and more than a length of two bytes can count.</summary>
     private const int Long = (64 * 1024) + 1;
 
-    private static readonly string[] ValidPieces = ["a", "Z9", " ", "\0", "\r\n", "\"", ": ", "/", "..", "ü", "日本", "😀", "\ufeff", "\uffff"];
+    private static readonly string[] ValidPieces =
+        ["a", "Z9", " ", "\0", "\r\n", "\"", ": ", "/", "..", "ü", "日本", "😀", "\ufeff", "\uffff"];
 
     public static Gen<bool> Flag { get; } = Gen.Elements(false, true);
 

@@ -104,7 +104,8 @@ internal sealed class QueryRunner(
         catch (Exception cause)
         {
             // A query changes nothing, so only its client is affected.
-            return new NoResultAnswer(0, state.LastApplied, $"the state machine threw {cause.GetType().Name}: {FailureText.MessageOf(cause)}");
+            var why = $"the state machine threw {cause.GetType().Name}: {FailureText.MessageOf(cause)}";
+            return new NoResultAnswer(0, state.LastApplied, why);
         }
 
         return result is BlockingQuery ? result : state.Encode(state.LastApplied, result, query);
