@@ -34,6 +34,32 @@ internal class FaultHooks
 
     public virtual bool LeaseEndsWithTransfer => true;
 
+    public virtual bool KeepsTimeMonotonic => true;
+
+    public virtual bool WaitsUntilTimersAreDue => true;
+
+    public virtual bool SkipsMissedPeriods => true;
+
+    public virtual bool CapturesSessions => true;
+
+    public virtual bool CapturesRules => true;
+
+    public virtual bool CapturesTimers => true;
+
+    public virtual bool CapturesLeaderCode => true;
+
+    public virtual bool DiscardsFailedCommands => true;
+
+    public virtual bool RebuildsChangedState => true;
+
+    public virtual bool IgnoresRepeatedDecisions => true;
+
+    public virtual bool ProtectsSuccesses => true;
+
+    public virtual bool HeedsLeadersProgress => true;
+
+    public virtual bool AsksAllForRules => true;
+
     public virtual ServerId Voter(
         ServerId from, bool granted, IReadOnlyDictionary<ServerId, bool> votes, ClusterConfiguration configuration) => from;
 

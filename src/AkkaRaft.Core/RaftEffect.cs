@@ -2,6 +2,7 @@ using AkkaRaft.Core.Identity;
 using AkkaRaft.Core.Log;
 using AkkaRaft.Core.Membership;
 using AkkaRaft.Core.Messages;
+using AkkaRaft.Core.Replicated;
 using AkkaRaft.Core.Snapshots;
 
 namespace AkkaRaft.Core;
@@ -27,11 +28,35 @@ public sealed record Send(RaftMessage Message) : RaftEffect;
 /// <param name="Requests">For each entry, the request that waits for its result on this server, or null.</param>
 public sealed record Apply(IReadOnlyList<LogEntry> Entries, IReadOnlyList<RequestId?> Requests) : RaftEffect;
 
-/// <summary>
-/// An entry of an earlier <see cref="Apply"/> is left out. If the state machine has not run it, or has failed at it without a change,
-/// continue with a <see cref="FailedEntry"/> in its place. Otherwise report <see cref="EntryNotLeftOut"/>, and wait for the restore.
-/// </summary>
-public sealed record FailEntry(LogIndex Index, string Error) : RaftEffect;
+/// <summary>An entry of an earlier <see cref="Apply"/> is left out. Pass this to <see cref="Applier{TAnswer}.LeaveOut"/>.</summary>
+/// <param name="Index">The entry.</param>
+/// <param name="Error">The error for its client, or null if an operator has skipped it.</param>
+public sealed record FailEntry(LogIndex Index, string? Error) : RaftEffect;
+
+/// <summary>Answers <see cref="RebuildWanted"/>. Read the snapshot, and pass it to <see cref="Applier{TAnswer}.Rebuild"/>.</summary>
+/// <param name="Number">The request's number.</param>
+/// <param name="Snapshot">A complete local snapshot. Index 0 has no file and means the initial state.</param>
+/// <param name="Entries">The entries to apply after it.</param>
+public sealed record RebuildState(long Number, SnapshotMetadata Snapshot, IReadOnlyList<LogEntry> Entries) : RaftEffect;
+
+/// <summary>Send a report to a member. Delivery is not guaranteed.</summary>
+public sealed record SendReport(StateReport Report) : RaftEffect;
+
+/// <summary>Report that a command has thrown on this server, and that the servers have left it out.</summary>
+public sealed record CommandLeftOut(EntryFailure Failure) : RaftEffect;
+
+/// <summary>Report that the state machine has halted, and call <see cref="Applier{TAnswer}.Halt"/>. Repeated if the facts change.</summary>
+/// <param name="Failure">The exception.</param>
+/// <param name="Servers">The servers that have failed at the same entry.</param>
+/// <param name="Members">The number of members.</param>
+/// <param name="MayHaveSucceeded">Whether the command is kept only because a client may have seen it succeed.</param>
+public sealed record StateMachineHalted(EntryFailure Failure, IReadOnlyList<ServerId> Servers, int Members, bool MayHaveSucceeded)
+    : RaftEffect;
+
+/// <summary>Stop the server, and start it again later: a majority has applied an entry at which it has failed.</summary>
+/// <param name="Failure">The exception.</param>
+/// <param name="AppliedBy">The voters that have applied the entry.</param>
+public sealed record FaultIsLocal(EntryFailure Failure, IReadOnlyList<ServerId> AppliedBy) : RaftEffect;
 
 /// <summary>Answer a read. Emitted after the <see cref="Apply"/> effects for all entries up to the read index.</summary>
 public sealed record Serve(RequestId Request, LogIndex ReadIndex) : RaftEffect;

@@ -1,6 +1,7 @@
 using AkkaRaft.Core.Log;
 using AkkaRaft.Core.Membership;
 using AkkaRaft.Core.Messages;
+using AkkaRaft.Core.Replicated;
 using AkkaRaft.Core.Snapshots;
 
 namespace AkkaRaft.Core;
@@ -29,25 +30,42 @@ public sealed record TimerElapsed(TimeSpan Now, RaftTimer Timer) : RaftInput(Now
 public sealed record Persisted(TimeSpan Now, long UpTo) : RaftInput(Now);
 
 /// <summary>The state machine has applied all entries up to and including an index.</summary>
-public sealed record Applied(TimeSpan Now, LogIndex UpTo) : RaftInput(Now);
+public sealed record Applied(TimeSpan Now, LogIndex UpTo) : RaftInput(Now)
+{
+    /// <summary>The replicated state at that index.</summary>
+    public StateSummary State { get; init; } = StateSummary.Initial;
+}
 
 /// <summary>Clients propose commands, which enter the log in the given order.</summary>
 public sealed record Propose(TimeSpan Now, IReadOnlyList<Proposal> Proposals) : RaftInput(Now);
 
 /// <summary>One payload of a <see cref="Propose"/>. A proposal is forwarded at most once.</summary>
-public readonly record struct Proposal(RequestId Request, EntryPayload Payload, bool Forwarded)
-{
-    /// <summary>The time in UTC for <see cref="LogEntry.Time"/>, or the default value if the state machine needs none.</summary>
-    public DateTime Time { get; init; }
-}
+public readonly record struct Proposal(RequestId Request, EntryPayload Payload, bool Forwarded);
+
+/// <summary>A client has sent a command again to the leader of a term. From now on, it ignores the answers of earlier leaders.</summary>
+public sealed record CommandRetried(TimeSpan Now, SessionId Session, long Sequence, Term Term) : RaftInput(Now);
 
 /// <summary>
-/// The state machine has failed at an entry. A leader lets its followers try that entry at once, to learn if they fail too.
+/// An operator requests a <see cref="SkipEntry"/> or <see cref="ActivateRules"/>. The leader appends it once every member has agreed. It is
+/// never forwarded.
 /// </summary>
-public sealed record EntryFailed(TimeSpan Now) : RaftInput(Now);
+public sealed record Decide(TimeSpan Now, RequestId Request, EntryPayload Decision) : RaftInput(Now);
 
-/// <summary>The state machine cannot carry out a <see cref="FailEntry"/>. The server restores it from a snapshot.</summary>
-public sealed record EntryNotLeftOut(TimeSpan Now, LogIndex Index) : RaftInput(Now);
+/// <summary>The state machine has thrown at the entry after the last applied one, and waits for a <see cref="FailEntry"/>.</summary>
+public sealed record EntryFailed(TimeSpan Now, EntryFailure Failure) : RaftInput(Now);
+
+/// <summary>The state can no longer be trusted, and the state machine waits for a <see cref="RebuildState"/>.</summary>
+/// <param name="Now">Monotonic time.</param>
+/// <param name="Number">Identifies the request.</param>
+/// <param name="UpTo">The last entry to apply again.</param>
+/// <param name="Undone">An entry that has changed the state although it is left out, or null.</param>
+public sealed record RebuildWanted(TimeSpan Now, long Number, LogIndex UpTo, LogIndex? Undone) : RaftInput(Now);
+
+/// <summary>A member's report on its state machine has arrived.</summary>
+public sealed record ReportReceived(TimeSpan Now, StateReport Report) : RaftInput(Now);
+
+/// <summary>The server is about to stop. It no longer appends entries for timers and sessions.</summary>
+public sealed record Stopping(TimeSpan Now) : RaftInput(Now);
 
 /// <summary>A client requests a read (dissertation, section 6.4). Each attempt has its own id and is forwarded at most once.</summary>
 public sealed record Read(TimeSpan Now, RequestId Request, bool Forwarded) : RaftInput(Now)
@@ -121,11 +139,8 @@ public sealed record FormCluster(TimeSpan Now, IReadOnlyList<ServerId> Absent) :
 /// <summary>The disk is full, or has space again. A server with a full disk accepts no new commands but keeps running.</summary>
 public sealed record DiskSpaceChanged(TimeSpan Now, bool IsFull) : RaftInput(Now);
 
-/// <summary>The state machine has failed or diverged, or is sound again. See <see cref="Unfitness"/>.</summary>
-/// <param name="Now">Monotonic time.</param>
-/// <param name="HasFailed">Whether it cannot apply an entry.</param>
-/// <param name="HasDiverged">Whether its state differs from that of a majority.</param>
-public sealed record StateMachineChanged(TimeSpan Now, bool HasFailed, bool HasDiverged) : RaftInput(Now);
+/// <summary>The state differs from that of a majority, or agrees with it again. See <see cref="Unfitness.Diverged"/>.</summary>
+public sealed record DivergenceChanged(TimeSpan Now, bool HasDiverged) : RaftInput(Now);
 
 /// <summary>The connection to a peer has closed, so the peer may have crashed. A follower may start an election early.</summary>
 public sealed record PeerDisconnected(TimeSpan Now, ServerId Peer) : RaftInput(Now);
@@ -162,4 +177,7 @@ public enum RaftTimer
 
     /// <summary>Leader: send the commit index to idle followers.</summary>
     CommitNotice,
+
+    /// <summary>Any server: a replicated timer or a session is due, or the members must be asked about their state machines.</summary>
+    Alarm,
 }

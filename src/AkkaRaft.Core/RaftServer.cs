@@ -1,8 +1,10 @@
+using AkkaRaft.Core.Events;
 using AkkaRaft.Core.Identity;
 using AkkaRaft.Core.Leader;
 using AkkaRaft.Core.Log;
 using AkkaRaft.Core.Membership;
 using AkkaRaft.Core.Messages;
+using AkkaRaft.Core.Replicated;
 using AkkaRaft.Core.Roles;
 using AkkaRaft.Core.Snapshots;
 
@@ -27,7 +29,7 @@ public sealed class RaftServer
     private bool _started;
     private long _lastHeartbeatSequence;
     private RoleState _role;
-    private RoleChanged? _reportedRole;
+    private RoleChanged? _knownRole;
 
     /// <summary>Creates a server from its replayed journal. The first input must be <see cref="Started"/>.</summary>
     /// <param name="id">The server's name.</param>
@@ -37,10 +39,11 @@ public sealed class RaftServer
     /// <param name="seed">Seeds all randomness, such as election timeouts.</param>
     /// <param name="incarnation">The data directory's id. It must be durable.</param>
     /// <param name="newHistory">The history id to use if this server founds the cluster; larger than any earlier one.</param>
+    /// <param name="stateMachine">The state machine's code and settings. Without it, every exception halts the state machine.</param>
     /// <exception cref="ArgumentOutOfRangeException">A setting is out of range.</exception>
     public RaftServer(
         ServerId id, IEnumerable<ServerId> members, PersistentState state, RaftOptions options, ulong seed, long incarnation = 0,
-        long newHistory = 0)
+        long newHistory = 0, StateMachineProfile? stateMachine = null)
     {
         options.Check();
         state.Complete();
@@ -48,7 +51,8 @@ public sealed class RaftServer
 
         // The shift leaves room to count up without leaving the range of numbers that messages can carry.
         var firstReadContext = (long)(random.Next() >> 2);
-        _state = new ServerState(new ServerIdentity(id, incarnation, newHistory), options, state, random);
+        var identity = new ServerIdentity(id, incarnation, newHistory);
+        _state = new ServerState(identity, options, stateMachine ?? new StateMachineProfile(), state, random);
         _snapshots = new SnapshotKeeper(_state, state.Snapshots);
         _state.TrimLogTo(_snapshots.MemoryBase);
         _receiver = new SnapshotReceiver(_state, _snapshots);
@@ -162,6 +166,29 @@ public sealed class RaftServer
     /// <summary>Whether this follower relies on the link to its leader's node. If so, the shell must check that node's claims.</summary>
     public bool ReliesOnLink => _state.Links.VouchForLeader;
 
+    /// <summary>The replicated state, as the state machine last reported it.</summary>
+    public StateSummary State => _state.Machine.Summary;
+
+    /// <summary>Whether the state machine has applied the entries that were in the log when the role or the leader last changed.</summary>
+    public bool IsStateCurrent => _state.Machine.IsCurrent;
+
+    /// <summary>The entry at which the state machine has thrown and is waiting, or 0.</summary>
+    public LogIndex FailedAt => _state.Failures.FailedAt;
+
+    /// <summary>Whether the state machine has thrown, and expects the servers to leave the entry out.</summary>
+    public bool AwaitsDecision => _state.Failures is { Current: not null, HasHalted: false };
+
+    /// <summary>Why the state machine has halted, or null. It is set once the other members have had time to report.</summary>
+    public StateMachineHalted? Halt => _state.Failures.Halt;
+
+    /// <summary>
+    /// The first event handler whose backlog has reached <see cref="StateMachineProfile.MaxEventBacklogBytes"/>, or null.
+    /// </summary>
+    public HandlerProgress? OverloadedHandler => _state.Machine.OverloadedHandler;
+
+    /// <summary>How far this server's wall clock was behind the replicated time at the last input; zero if it was not.</summary>
+    public TimeSpan ClockLag => _state.Machine.EntryTime - _state.Machine.UtcNow;
+
     internal ProtocolRules Rules
     {
         get => _state.Rules;
@@ -173,16 +200,25 @@ public sealed class RaftServer
     /// <summary>The entry at an index, or null when the log does not hold it.</summary>
     public LogEntry? EntryAt(LogIndex index) => _state.Log.HasEntry(index) ? _state.Log[index] : null;
 
-    /// <summary>Whether the log has a <see cref="SkipEntry"/> for an entry. It need not be committed.</summary>
-    public bool HasDecisionOn(LogIndex index) => _state.Skips.About(index) is not null;
+    /// <summary>Returns this server's report on its state machine, for a shell that asks the members on its own account.</summary>
+    public StateReport ReportTo(ServerId member, bool wantsReply) => _state.Reports.To(member, wantsReply);
+
+    /// <summary>Returns a member's latest report, or null.</summary>
+    public StateReport? ReportOf(ServerId member) => _state.Reports.Of(member);
+
+    /// <summary>Whether a report comes from a member of this history. <see cref="ReportReceived"/> ignores any other.</summary>
+    public bool Accepts(StateReport report) => _state.Reports.Accepts(report);
 
     /// <summary>Why a new cluster cannot be formed without some members (<see cref="FormCluster"/>), or null if it can.</summary>
     public string? WhyNotFormWithout(IReadOnlyList<ServerId> absent) => _formation.WhyNotWithout(absent);
 
     /// <summary>Processes one input and returns the effects to run, in order.</summary>
+    /// <param name="input">The input.</param>
+    /// <param name="utcNow">The server's wall clock. Only a state machine that uses the time needs it.</param>
     /// <exception cref="InvariantViolationException">The server's state violates the protocol. The server must be stopped.</exception>
-    public IReadOnlyList<RaftEffect> Step(RaftInput input)
+    public IReadOnlyList<RaftEffect> Step(RaftInput input, DateTime utcNow = default)
     {
+        _state.Machine.UtcNow = utcNow;
         var before = new Before(CurrentTerm, VotedFor, CommitIndex, LastApplied);
         if (input.Now > _state.Now)
         {
@@ -207,9 +243,11 @@ public sealed class RaftServer
             StepDown(removed, handsOver: true);
         }
 
-        _state.Commits.LeaveOutSkipped(_snapshots);
+        var newRole = NoteRoleChange();
+        _state.Failures.AskIfDue();
+        (_role as LeaderState)?.AppendOwnEntries();
         AssertInvariants(before);
-        return DrainEffects();
+        return DrainEffects(newRole);
     }
 
     /// <summary>Switches to the follower role. Roles change only through the four Become methods (Raft paper, figure 4).</summary>
@@ -300,6 +338,8 @@ public sealed class RaftServer
                 break;
             case Applied applied:
                 _state.Commits.NoteApplied(applied.UpTo);
+                _state.Machine.OnApplied(applied);
+                _state.Failures.OnApplied(applied.UpTo);
                 _snapshots.TakeIfDue();
                 break;
             case Read read when IsAnsweredHere(read) && !_state.Fitness.Serves:
@@ -315,6 +355,9 @@ public sealed class RaftServer
                 _state.Timer.Fired();
                 _role.Handle(input);
                 break;
+            case TimerElapsed { Timer: RaftTimer.Alarm }:
+                _state.Alarm.Fired();
+                break;
             case Bootstrap bootstrap:
                 BeginIfNew(bootstrap.Initial);
                 break;
@@ -328,15 +371,22 @@ public sealed class RaftServer
                 _state.Writes.DiskIsFull = space.IsFull;
                 _role.Handle(input);
                 break;
-            case StateMachineChanged changed:
-                _state.Fitness.OnStateMachineChanged(changed);
+            case DivergenceChanged changed:
+                _state.Fitness.HasDiverged = changed.HasDiverged;
                 _role.Handle(input);
                 break;
-            case EntryFailed:
-                (_role as LeaderState)?.AnnounceCommitNow();
+            case EntryFailed failed:
+                _state.Failures.OnFailed(failed.Failure);
+                _role.Handle(input);
                 break;
-            case EntryNotLeftOut kept:
-                _state.Commits.MustUndo(kept.Index);
+            case RebuildWanted wanted:
+                OnRebuildWanted(wanted);
+                break;
+            case ReportReceived { Report: var report }:
+                OnReport(report);
+                break;
+            case Stopping:
+                _state.IsStopping = true;
                 break;
             case SnapshotWanted:
                 _snapshots.OnWanted();
@@ -388,6 +438,26 @@ public sealed class RaftServer
         if (_state.History.IsNew)
         {
             _state.History.BeginLog(initial, initial.History);
+        }
+    }
+
+    private void OnRebuildWanted(RebuildWanted wanted)
+    {
+        // The state machine tries the failed entry again, because it may have failed only on top of the undone one.
+        if (wanted.Undone is not null)
+        {
+            _state.Failures.Clear();
+        }
+
+        _state.Commits.Rebuild(wanted, _snapshots);
+    }
+
+    private void OnReport(StateReport report)
+    {
+        if (_state.Reports.Accepts(report))
+        {
+            _state.Reports.Add(report);
+            _state.Failures.Review();
         }
     }
 
@@ -460,14 +530,27 @@ public sealed class RaftServer
         Followers?.AssertInvariants();
     }
 
+    /// <summary>Returns the role, the term and the leader if this step has changed one of them.</summary>
+    private RoleChanged? NoteRoleChange()
+    {
+        if (_knownRole is { } known && known.Role == Role && known.Term == CurrentTerm && known.Leader == Leader)
+        {
+            return null;
+        }
+
+        _knownRole = new RoleChanged(Role, CurrentTerm, Leader);
+        _state.Machine.InheritedUpTo = LastLogIndex;
+        _state.Failures.OnLeaderChanged();
+        return _knownRole;
+    }
+
     /// <summary>Returns this step's effects. The role change and the journal write come first, before any message is sent.</summary>
-    private IReadOnlyList<RaftEffect> DrainEffects()
+    private IReadOnlyList<RaftEffect> DrainEffects(RoleChanged? newRole)
     {
         _state.Writes.Issue(CurrentTerm, VotedFor, History);
-        if (_reportedRole is not { } reported || reported.Role != Role || reported.Term != CurrentTerm || reported.Leader != Leader)
+        if (newRole is not null)
         {
-            _reportedRole = new RoleChanged(Role, CurrentTerm, Leader);
-            _state.EmitFirst(_reportedRole);
+            _state.EmitFirst(newRole);
         }
 
         return _state.DrainEffects();

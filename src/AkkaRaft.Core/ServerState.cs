@@ -1,8 +1,10 @@
 using System.Runtime.CompilerServices;
+using AkkaRaft.Core.Decisions;
 using AkkaRaft.Core.Identity;
 using AkkaRaft.Core.Log;
 using AkkaRaft.Core.Membership;
 using AkkaRaft.Core.Messages;
+using AkkaRaft.Core.Replicated;
 using AkkaRaft.Core.Roles;
 
 namespace AkkaRaft.Core;
@@ -12,7 +14,8 @@ internal sealed class ServerState
 {
     private List<RaftEffect>? _effects;
 
-    public ServerState(ServerIdentity identity, RaftOptions options, PersistentState persisted, SeededRandom random)
+    public ServerState(
+        ServerIdentity identity, RaftOptions options, StateMachineProfile stateMachine, PersistentState persisted, SeededRandom random)
     {
         Options = options;
         History = new HistoryState(this, identity, persisted);
@@ -27,9 +30,13 @@ internal sealed class ServerState
         Fitness = new ServerFitness(this);
         Links = new PeerLinks(this);
         Commits = new CommitState(this, persisted.Snapshot?.LastIncludedIndex ?? LogIndex.Zero);
+        Alarm = new Alarm(this);
+        Machine = new StateMachineView(this, stateMachine);
+        Reports = new StateReports(this);
+        Failures = new PoisonedEntry(this);
         foreach (var entry in entries)
         {
-            TrackConfigurationOrSkip(entry);
+            Track(entry);
         }
     }
 
@@ -64,6 +71,21 @@ internal sealed class ServerState
     public ServerFitness Fitness { get; }
 
     public PeerLinks Links { get; }
+
+    public Alarm Alarm { get; }
+
+    public StateMachineView Machine { get; }
+
+    public StateReports Reports { get; }
+
+    public PoisonedEntry Failures { get; }
+
+    public bool IsStopping { get; set; }
+
+    /// <summary>
+    /// The highest <see cref="LogEntry.LeaderApplied"/> that this server has seen. It stays true if its entry is truncated.
+    /// </summary>
+    public LogIndex LeaderApplied { get; private set; }
 
     public LogIndex SettledIndex => LogIndex.Max(Commits.CommitIndex, Log.LastIncludedIndex);
 
@@ -156,7 +178,7 @@ internal sealed class ServerState
                 entry.Term >= Log.LastTerm && entry.Term <= Term.CurrentTerm,
                 $"entry {entry.Index} of term {entry.Term} cannot be appended after an entry of term {Log.LastTerm}");
             Log.Append(entry);
-            TrackConfigurationOrSkip(entry);
+            Track(entry);
         }
 
         Writes.WriteEntries(entries, Log.LastIndex);
@@ -232,8 +254,9 @@ internal sealed class ServerState
     public InvariantViolationException Broken(string facts) => new(
         $"{Id} ({Term.Role}, term {Term.CurrentTerm}, last index {Log.LastIndex}, commit index {Commits.CommitIndex}): {facts}.");
 
-    private void TrackConfigurationOrSkip(LogEntry entry)
+    private void Track(LogEntry entry)
     {
+        LeaderApplied = LogIndex.Max(LeaderApplied, entry.LeaderApplied);
         if (entry.Payload is ConfigurationChange change)
         {
             Configurations.Add(entry.Index, change.Configuration);

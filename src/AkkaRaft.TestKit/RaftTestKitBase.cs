@@ -5,6 +5,7 @@ using AkkaRaft.Core.Log;
 using AkkaRaft.Core.Membership;
 using AkkaRaft.Core.Messages;
 using AkkaRaft.Messages;
+using AkkaRaft.Server.Monitoring;
 using AkkaRaft.Server.StateMachine;
 using AkkaRaft.TestKit.Time;
 using AkkaRaft.Wire;
@@ -22,11 +23,12 @@ namespace AkkaRaft.TestKit;
 public abstract class RaftTestKitBase : VirtualTimeTestKit
 {
     /// <summary>A leader looks at its clock once a second, and then sets an alarm for a timer that is near.</summary>
-    private static readonly TimeSpan RunUp = 1.5 * StateReports.Interval;
+    private static readonly TimeSpan RunUp = 1.5 * StateMachineDriver.Interval;
 
     private readonly Dictionary<ServerId, TestServer> _servers;
     private readonly ClusterInvariants _invariants = new();
     private readonly Func<IStateMachine> _stateMachine;
+    private readonly Dictionary<Func<IStateMachine>, long> _builds = [];
     private readonly SpecClient _client;
     private readonly List<RaftClient> _clients = [];
     private readonly List<IActorRef> _others = [];
@@ -208,7 +210,10 @@ public abstract class RaftTestKitBase : VirtualTimeTestKit
         await Settle().ConfigureAwait(false);
     }
 
-    /// <summary>Restarts a server with a new state machine factory, which later restarts use too.</summary>
+    /// <summary>
+    /// Restarts a server with a new state machine factory, which later restarts use too. Each factory counts as another build, so pass the
+    /// same delegate for servers that run the same code.
+    /// </summary>
     protected async Task Upgrade(ServerId server, Func<IStateMachine> stateMachine)
     {
         await Settle().ConfigureAwait(false);
@@ -217,7 +222,9 @@ public abstract class RaftTestKitBase : VirtualTimeTestKit
             await Stop(server).ConfigureAwait(false);
         }
 
+        _builds.TryAdd(stateMachine, _builds.Count + 2);
         _servers[server].Record.Code = stateMachine;
+        _servers[server].Record.Build = stateMachine == _stateMachine ? 1 : _builds[stateMachine];
         await Restart(server).ConfigureAwait(false);
     }
 
@@ -331,7 +338,7 @@ public abstract class RaftTestKitBase : VirtualTimeTestKit
 
     /// <summary>An overdue timer is waiting for a leader, so it does not count.</summary>
     private DateTimeOffset? NextTimer() => Running()
-        .Select(server => (DateTimeOffset?)server.Record.Context?.Progress.FirstDue)
+        .Select(server => (DateTimeOffset?)server.Record.Context?.FirstDue)
         .Where(due => due > UtcNow)
         .Min();
 

@@ -8,7 +8,8 @@ public sealed record AppliedCommand(LogIndex Index, object Command);
 
 /// <summary>Wraps a test's state machine to record its commands, and forwards each optional interface that it implements.</summary>
 internal class RecordingStateMachine(IStateMachine inner, StateMachineRecord record, DeterminismCheck? check)
-    : ITimedStateMachine, IHistoryStateMachine, IVersionedStateMachine, IStateDigest, ICheckedStateMachine, IWithContext
+    : ITimedStateMachine, IHistoryStateMachine, IVersionedStateMachine, IStateDigest, ICheckedStateMachine, IWithContext,
+        IStateMachineWrapper
 {
     private string? _digest;
     private RecordingContext? _context;
@@ -19,10 +20,12 @@ internal class RecordingStateMachine(IStateMachine inner, StateMachineRecord rec
         set
         {
             _context = new RecordingContext(value);
-            record.Context = value as CommandContext;
+            record.Context = value as StateMachineContext;
             (inner as IWithContext)?.Context = _context;
         }
     }
+
+    public long Code => record.Build;
 
     public bool ApplyIsAtomic => inner.ApplyIsAtomic;
 

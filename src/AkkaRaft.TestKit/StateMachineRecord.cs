@@ -12,13 +12,18 @@ internal sealed class StateMachineRecord
 
     public Func<IStateMachine>? Code { get; set; }
 
+    /// <summary>
+    /// Stands for the fingerprint of <see cref="Code"/>. A test's versions are all in one assembly, and would have the same.
+    /// </summary>
+    public long Build { get; set; } = 1;
+
     public ConcurrentQueue<DeterminismCheck> Checks { get; } = [];
 
     /// <summary>The first state that would not have come back from a snapshot as it was. It is kept across restarts.</summary>
     public string? StateProblem { get; set; }
 
     /// <summary>The server's timers and events. Read it only while the server is idle.</summary>
-    public CommandContext? Context { get; set; }
+    public StateMachineContext? Context { get; set; }
 
     public bool IsHeld => Volatile.Read(ref _hold) is not null;
 

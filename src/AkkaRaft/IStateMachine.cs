@@ -23,13 +23,14 @@ public interface IStateMachine
     string StateMachineName => GetType().Name;
 
     /// <summary>
-    /// Whether <see cref="Apply"/> leaves the state unchanged if it throws. An exception then fails only its command
-    /// (<see cref="CommandFailedException"/>). Otherwise it halts the state machine (<see cref="StateMachineFailure"/>).
+    /// Whether <see cref="Apply"/> leaves the state unchanged if it throws. If not, each exception makes every server rebuild the state
+    /// from its last snapshot and the log, while later commands wait.
     /// </summary>
     bool ApplyIsAtomic => false;
 
     /// <summary>
-    /// Applies a committed command. Report expected failures in the result; see <see cref="ApplyIsAtomic"/> for exceptions.
+    /// Applies a committed command. Report expected failures in the result. An exception fails only the command
+    /// (<see cref="CommandFailedException"/>); see <see cref="ApplyIsAtomic"/> for what that costs.
     /// </summary>
     /// <param name="index">The command's log index. It increases from call to call, with gaps.</param>
     /// <param name="command">The deserialized command.</param>

@@ -80,7 +80,7 @@ public sealed record RaftSettings
     /// <summary>The maximum size of an answer in bytes, limited by the frame size.</summary>
     public required int MaxAnswerBytes { get; init; }
 
-    /// <summary>What happens when <c>Apply</c> throws and leaves the state unchanged.</summary>
+    /// <summary>What happens when <c>Apply</c> throws.</summary>
     public OnException OnException { get; init; }
 
     /// <summary>How many bytes of events this server keeps for subscribers that lag or reconnect.</summary>
@@ -268,21 +268,14 @@ public sealed record RaftSettings
     private static double SnapshotGrowthOf(int entries) => 0.125 * (entries is > 0 and < 100_000 ? entries / 100_000.0 : 1);
 }
 
-/// <summary>
-/// What happens when <c>Apply</c> throws. It concerns only a state machine whose <see cref="IStateMachine.ApplyIsAtomic"/>.
-/// </summary>
+/// <summary>What happens when <c>Apply</c> throws.</summary>
 public enum OnException
 {
     /// <summary>
-    /// The command fails and is left out, unless a client may have seen it succeed. In that case, the state machine halts.
+    /// The command fails and is left out. The state machine halts only if a client may have seen the command succeed, which takes a change
+    /// of code or an <c>Apply</c> that is not deterministic.
     /// </summary>
     FailCommand,
-
-    /// <summary>
-    /// The same, but a command also fails if its leader and its client are both gone, and a majority fails at its first attempt. This
-    /// trusts that the leader ran the same deterministic code.
-    /// </summary>
-    TrustMajority,
 
     /// <summary>The state machine halts until fixed code is deployed or an operator skips the entry.</summary>
     Halt,

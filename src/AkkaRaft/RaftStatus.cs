@@ -175,10 +175,15 @@ public sealed record RaftStatus
 /// <param name="Members">The number of members in the cluster.</param>
 public sealed record StateMachineFailure(LogIndex Index, string Error, IReadOnlyList<ServerId> Servers, int Members)
 {
+    private const string NotLeftOut = ". It is not left out automatically, because a client may have seen it succeed";
+
     /// <inheritdoc />
     public override string ToString() =>
         $"the state machine failed on {Servers.Count} of {Members} servers at entry {Index}: {Error}. Deploy code that can apply the"
         + $" entry, or skip it with: akkaraft skip {Index}";
+
+    internal static StateMachineFailure Of(StateMachineHalted halt) =>
+        new(halt.Failure.Index, halt.Failure.Description + (halt.MayHaveSucceeded ? NotLeftOut : ""), halt.Servers, halt.Members);
 }
 
 /// <summary>Servers have different states after applying the same entries.</summary>

@@ -92,8 +92,8 @@ public abstract class StateMachine<TState, TCommand, TQuery>
         + $" {nameof(IWithContext)}.{nameof(IWithContext.Context)}.");
 
     /// <summary>
-    /// Applies a committed command. Report expected failures in the result. An exception fails the command if the state is immutable, and
-    /// halts the state machine otherwise.
+    /// Applies a committed command. Report expected failures in the result. An exception fails only the command. If the state is mutable,
+    /// every server must then rebuild it from its last snapshot and the log.
     /// </summary>
     /// <param name="state">The current state.</param>
     /// <param name="command">The deserialized command.</param>

@@ -29,7 +29,7 @@ public class FitnessTests
         Report(scene, S2, Fitness.Unfit);
         Report(scene, S3, Fitness.Strained);
 
-        scene.Step(new StateMachineChanged(scene.Now, HasFailed: false, HasDiverged: true)).ShouldBe("to s3: campaign now, term 2");
+        scene.Step(new DivergenceChanged(scene.Now, HasDiverged: true)).ShouldBe("to s3: campaign now, term 2");
     }
 
     [Fact]
@@ -38,7 +38,7 @@ public class FitnessTests
         var scene = Scene.ReadyLeader();
         Report(scene, S2, Fitness.Unfit);
         Report(scene, S3, Fitness.Unfit);
-        scene.Step(new StateMachineChanged(scene.Now, HasFailed: false, HasDiverged: true));
+        scene.Step(new DivergenceChanged(scene.Now, HasDiverged: true));
 
         scene.Propose(1).ShouldBe("reject #1: Unfit, leader s1");
         scene.Read(2).ShouldBe("reject #2: Unfit, leader s1");
@@ -77,7 +77,7 @@ public class FitnessTests
 
         scene.Receive(scene.Append(S2, 4, 1, LogFrom(5, 1), commit: 4)).ShouldBe();
 
-        scene.Step(new StateMachineChanged(scene.Now, HasFailed: true, HasDiverged: false));
+        scene.Step(new EntryFailed(scene.Now, Failure(1)));
         Assert.Single(scene.Receive(scene.Append(S2, 4, 1, LogFrom(5, 1), commit: 4)).Written<EntriesAppended>());
     }
 

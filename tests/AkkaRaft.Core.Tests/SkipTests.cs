@@ -12,16 +12,30 @@ public class SkipTests
     private static readonly RaftOptions Snapshots = Settings with { SnapshotEntries = 1, SnapshotGrowth = 0, SnapshotCatchUpEntries = 0 };
 
     [Fact]
-    public void A_failed_state_machine_begins_again_from_the_last_snapshot_and_gets_the_activation_again()
+    public void A_rebuild_begins_at_the_last_snapshot_and_has_the_committed_decisions()
     {
         var scene = FailedFollower(Snapshots);
         scene.Step(new SnapshotTaken(scene.Now, Snapshot(1, 1, Members(3))));
         Append(scene, commit: 3, new ActivateRules(2));
+        Assert.Contains(new FailEntry(I(2), Error: null), Append(scene, commit: 4, Skip));
 
-        var effects = Append(scene, commit: 4, Skip);
+        var rebuild = Assert.Single(Undo(scene, upTo: 3).OfType<RebuildState>());
 
-        Assert.Equal(I(1), Assert.Single(effects.OfType<RestoreSnapshot>()).Snapshot.LastIncludedIndex);
-        Assert.Equal([NoOp.Instance, new ActivateRules(2), Skip], Payloads(effects));
+        Assert.Equal(I(1), rebuild.Snapshot.LastIncludedIndex);
+        Assert.Equal([NoOp.Instance, new ActivateRules(2)], rebuild.Entries.Select(entry => entry.Payload));
+    }
+
+    [Theory]
+    [InlineData(999, false)]
+    [InlineData(1000, true)]
+    public void A_long_rebuild_causes_a_snapshot_so_that_the_next_one_is_short(int entries, bool takesSnapshot)
+    {
+        var log = Enumerable.Repeat(1L, entries).ToArray();
+        var scene = Scene.ReadyFollower(log: log, commit: entries, options: Settings with { SnapshotEntries = 100_000 });
+
+        var effects = scene.Step(new RebuildWanted(scene.Now, Number: 1, I(entries), Undone: null));
+
+        Assert.Equal(takesSnapshot, effects.OfType<TakeSnapshot>().Any());
     }
 
     [Fact]
@@ -45,7 +59,10 @@ public class SkipTests
         scene.Receive(new RequestVoteReply(S2, S1, T(2), Granted: true));
         scene.DiskCatchesUp();
 
-        Assert.Equal([Put("1/1"), NoOp.Instance, Skip, NoOp.Instance], Payloads(scene.Accept(S2, 4)));
+        var effects = scene.Accept(S2, 4);
+
+        Assert.Contains(new FailEntry(I(2), Error: null), effects);
+        Assert.Equal([Skip, NoOp.Instance], Payloads(effects));
     }
 
     [Fact]
@@ -86,7 +103,7 @@ public class SkipTests
 
         var effects = Append(scene, commit: 7, Skip);
 
-        Assert.Empty(effects.OfType<RestoreSnapshot>());
+        Assert.Empty(effects.OfType<FailEntry>());
         Assert.Equal([I(7)], effects.Applied());
     }
 
@@ -95,6 +112,7 @@ public class SkipTests
     {
         var scene = Scene.ReadyFollower(log: [1, 1], commit: 2, options: Snapshots);
         Append(scene, commit: 3, Skip);
+        Undo(scene, upTo: 2);
 
         Assert.Empty(scene.Step(new SnapshotTaken(scene.Now, Snapshot(2, 1, Members(3)))).Written<SnapshotRecorded>());
 
@@ -107,8 +125,9 @@ public class SkipTests
     {
         var scene = Scene.ReadyFollower(log: [1, 1], commit: 2, options: Snapshots);
         scene.Step(new SnapshotTaken(scene.Now, Snapshot(2, 1, Members(3))));
+        Append(scene, commit: 3, Skip);
 
-        Assert.Contains("skip entry 2", Assert.Throws<InvariantViolationException>(() => Append(scene, commit: 3, Skip)).Message);
+        Assert.Contains("left out entry 2", Assert.Throws<InvariantViolationException>(() => Undo(scene, upTo: 2)).Message);
     }
 
     [Fact]
@@ -155,6 +174,9 @@ public class SkipTests
         var last = scene.Server.LastLogIndex;
         return scene.Receive(scene.Append(S2, last.Value, 1, [new LogEntry(last.Next, T(1), payload)], commit));
     }
+
+    private static IReadOnlyList<RaftEffect> Undo(Scene scene, long upTo) =>
+        scene.Step(new RebuildWanted(scene.Now, Number: 1, I(upTo), Undone: I(2)));
 
     private static void Propose(Scene scene, EntryPayload decision) =>
         scene.Step(new Propose(scene.Now, [new Proposal(R(9), decision, Forwarded: false)]));

@@ -32,7 +32,7 @@ internal sealed class Campaign(RunSettings settings, ulong first, int seeds, Tim
 
             if (report.Statistics.EndedAtKnownLimit > 0)
             {
-                output.WriteLine($"Seed {seed} ended early: a command was left out after a minority had shown its effect.");
+                output.WriteLine($"Seed {seed} ended early: a command was left out after other code had shown its effect.");
             }
 
             if (_clock.Elapsed >= _nextProgress)

@@ -17,7 +17,6 @@ internal sealed class ProposalTracker(ServerState state) : IProposers
     {
         List<LogEntry> entries = new(propose.Proposals.Count);
         var unappliedBytes = state.Commits.UnappliedBytes(state.Log.LastIndex);
-        DateTime lastTime = default;
         foreach (var proposal in propose.Proposals)
         {
             if (proposal.Payload.SizeBytes > state.Options.MaxCommandBytes)
@@ -39,20 +38,34 @@ internal sealed class ProposalTracker(ServerState state) : IProposers
                 continue;
             }
 
-            var entry = new LogEntry(state.Log.LastIndex + (entries.Count + 1), state.Term.CurrentTerm, proposal.Payload)
-            {
-                Time = proposal.Time == lastTime ? default : proposal.Time,
-            };
-            if (proposal.Payload is not SkipEntry && (!HasRoomFor(entry) || !StateMachineKeepsUp(entry, unappliedBytes)))
+            var entry = NextEntry(proposal.Payload, entries);
+            if (!Fits(entry, unappliedBytes))
             {
                 state.Reject(proposal.Request, RejectionReason.Overloaded);
                 continue;
             }
 
             entries.Add(entry);
-            lastTime = proposal.Time;
             unappliedBytes += entry.SizeBytes;
             Track(entry, proposal.Request);
+        }
+
+        return entries;
+    }
+
+    /// <summary>
+    /// Returns as many of the leader's own entries as fit. The limit on a command's size is not meant for them: the decision about a failed
+    /// command may be larger, and nothing can go on without it.
+    /// </summary>
+    public List<LogEntry> OwnEntries(EntryPayload payload, int count)
+    {
+        List<LogEntry> entries = [];
+        var unappliedBytes = state.Commits.UnappliedBytes(state.Log.LastIndex);
+        while (entries.Count < count && !state.Writes.DiskIsFull && NextEntry(payload, entries) is var entry && Fits(entry, unappliedBytes))
+        {
+            entries.Add(entry);
+            unappliedBytes += entry.SizeBytes;
+            Track(entry, request: null);
         }
 
         return entries;
@@ -84,6 +97,13 @@ internal sealed class ProposalTracker(ServerState state) : IProposers
             state.ReportIndeterminate(waiting.Request);
         }
     }
+
+    private LogEntry NextEntry(EntryPayload payload, List<LogEntry> batch) =>
+        new(state.Log.LastIndex + (batch.Count + 1), state.CurrentTerm, payload);
+
+    /// <summary>A decision always fits, because the entries that fill the log are waiting for it.</summary>
+    private bool Fits(LogEntry entry, long unappliedBytes) =>
+        entry.Payload is SkipEntry || (HasRoomFor(entry) && StateMachineKeepsUp(entry, unappliedBytes));
 
     /// <summary>Checks the limits on uncommitted entries. Ignores entries from earlier terms, which may already be committed.</summary>
     private bool HasRoomFor(LogEntry entry) =>

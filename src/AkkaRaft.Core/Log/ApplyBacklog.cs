@@ -17,7 +17,7 @@ internal sealed class ApplyBacklog(ServerState state)
     /// therefore never reaches them. A failed state machine has no limit, because it waits for the entry that skips the poisoned one.
     /// </summary>
     public bool IsFull => (_entries / 2 >= state.Options.MaxUnappliedEntries || _sizeBytes / 2 >= state.Options.MaxUnappliedBytes)
-        && !state.Fitness.HasFailed;
+        && state.Failures.Current is null;
 
     public void Add(LogIndex last, long entries, long sizeBytes)
     {

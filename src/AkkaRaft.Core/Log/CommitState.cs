@@ -13,14 +13,6 @@ internal sealed class CommitState(ServerState state, LogIndex commitIndex)
     /// <summary>The index of the snapshot that the state machine started from.</summary>
     private LogIndex _applyBase = commitIndex;
 
-    /// <summary>The highest value that LastIssued has had. LastIssued moves back when the state machine restarts from a snapshot.</summary>
-    private LogIndex _highestIssued = commitIndex;
-
-    /// <summary>A skipped entry that the state machine had already received when the skip was committed.</summary>
-    private LogIndex? _skippedLate;
-
-    private IProposers? _waitingProposers;
-
     public LogIndex CommitIndex { get; private set; } = commitIndex;
 
     /// <summary>The last entry passed to the state machine. It trails the commit index while a SkipEntry is uncommitted.</summary>
@@ -32,6 +24,9 @@ internal sealed class CommitState(ServerState state, LogIndex commitIndex)
         LogIndex.Max(LastApplied, _restoring.Count == 0 ? LogIndex.Zero : _restoring[^1].LastIncludedIndex);
 
     public IReadOnlyList<SnapshotMetadata> Restoring => _restoring;
+
+    /// <summary>The snapshot from which the state machine is being rebuilt, or null.</summary>
+    public SnapshotMetadata? RebuildingFrom { get; private set; }
 
     public ApplyBacklog Backlog { get; } = new(state);
 
@@ -54,58 +49,40 @@ internal sealed class CommitState(ServerState state, LogIndex commitIndex)
         }
 
         CommitIndex = index;
-        if (_skippedLate is null)
-        {
-            Issue(proposers);
-        }
-        else
-        {
-            _waitingProposers = proposers;
-        }
+        Issue(proposers);
     }
 
-    /// <summary>Notes that the state machine must go back to before an entry, unless it has been restored to a later one.</summary>
-    public void MustUndo(LogIndex skipped)
+    /// <summary>Gives the state machine the last snapshot and the entries after it again, with all decisions that are committed.</summary>
+    public void Rebuild(RebuildWanted wanted, SnapshotKeeper snapshots)
     {
-        if (WasIssued(skipped))
-        {
-            _skippedLate = LogIndex.Min(_skippedLate ?? skipped, skipped);
-        }
-    }
-
-    /// <summary>Restarts the state machine from a snapshot if it has already received an entry that is now skipped.</summary>
-    public void LeaveOutSkipped(SnapshotKeeper snapshots)
-    {
-        if (_skippedLate is not { } skipped)
+        // A snapshot from the leader is already on its way to the state machine.
+        if (wanted.UpTo < _applyBase)
         {
             return;
         }
 
         var begin = snapshots.Last ?? new SnapshotMetadata(LogIndex.Zero, Term.Zero, state.Configurations.At(LogIndex.Zero), 0, "");
-        state.Require(
-            begin.LastIncludedIndex < skipped,
-            $"the cluster has decided to skip entry {skipped}, but {begin} already includes it: move the data directory aside");
-        _skippedLate = null;
-        snapshots.DropPending();
-        Backlog.Clear();
-        LastIssued = begin.LastIncludedIndex;
-        _applyBase = begin.LastIncludedIndex;
-        Restore(begin);
-        Issue(_waitingProposers);
-        _waitingProposers = null;
-    }
+        if (wanted.Undone is { } undone)
+        {
+            state.Require(begin.LastIncludedIndex < undone, $"{SkipDecisions.IncludedInSnapshot(undone)}");
+            snapshots.DropPending();
+        }
 
-    private bool WasIssued(LogIndex index) => index > _applyBase && index <= LastIssued;
+        var entries = new LogEntry[Math.Max(0, wanted.UpTo - begin.LastIncludedIndex)];
+        for (var i = 0; i < entries.Length; i++)
+        {
+            entries[i] = ToApply(state.Log[begin.LastIncludedIndex + (i + 1)]);
+        }
+
+        RebuildingFrom = snapshots.Last;
+        state.Emit(new RebuildState(wanted.Number, begin, entries));
+        snapshots.ShortenNextRebuild();
+    }
 
     private void OnDecided(SkipDecision decision)
     {
-        if (decision.Error is null)
+        if (decision.Skipped > _applyBase && decision.Skipped <= LastIssued)
         {
-            MustUndo(decision.Skipped);
-        }
-        else if (WasIssued(decision.Skipped))
-        {
-            // The state machine is probably waiting at that entry with its state intact, and can continue without a restore.
             state.Emit(new FailEntry(decision.Skipped, decision.Error));
         }
     }
@@ -131,7 +108,6 @@ internal sealed class CommitState(ServerState state, LogIndex commitIndex)
         CommitIndex = snapshot.LastIncludedIndex;
         LastIssued = CommitIndex;
         _applyBase = CommitIndex;
-        _highestIssued = CommitIndex;
         Restore(snapshot);
         ServeReads();
     }
@@ -145,7 +121,10 @@ internal sealed class CommitState(ServerState state, LogIndex commitIndex)
 
     public void NoteApplied(LogIndex upTo)
     {
-        state.Require(upTo <= _highestIssued, $"entry {upTo} was reported as applied, but the last entry issued is {_highestIssued}");
+        state.Require(upTo <= LastIssued, $"entry {upTo} was reported as applied, but the last entry issued is {LastIssued}");
+
+        // The state machine reports no progress while it waits for a rebuild.
+        RebuildingFrom = null;
         LastApplied = LogIndex.Max(LastApplied, upTo);
         Backlog.RemoveUpTo(upTo);
         state.Log.PackUpTo(LastApplied);
@@ -197,15 +176,16 @@ internal sealed class CommitState(ServerState state, LogIndex commitIndex)
         for (var i = 0; i < entries.Length; i++)
         {
             var entry = state.Log[first + i];
-            requests[i] = entry.Index > _highestIssued ? proposers?.RemoveRequest(entry) : null;
-            entries[i] = state.Skips.About(entry.Index) is { } decision && decision.At <= CommitIndex
-                ? entry with { Payload = decision.Replace(entry.Payload) }
-                : entry;
+            requests[i] = proposers?.RemoveRequest(entry);
+            entries[i] = ToApply(entry);
         }
 
-        _highestIssued = LogIndex.Max(_highestIssued, last);
         return new Apply(entries, requests);
     }
+
+    private LogEntry ToApply(LogEntry entry) => state.Skips.About(entry.Index) is { } decision && decision.At <= CommitIndex
+        ? entry with { Payload = FailedEntry.InPlaceOf(entry.Payload, decision.Error) }
+        : entry;
 
     private readonly record struct ReadAtIndex(LogIndex Index, WaitingRead Read);
 }

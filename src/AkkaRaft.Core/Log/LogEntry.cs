@@ -13,6 +13,12 @@ public sealed record LogEntry(LogIndex Index, Term Term, EntryPayload Payload)
     /// </summary>
     public DateTime Time { get; init; }
 
+    /// <summary>
+    /// The last entry that the leader had applied when it appended this one, or 0 if an earlier entry already says so. The servers never
+    /// leave out such an entry by themselves, because a client may have seen it succeed.
+    /// </summary>
+    public LogIndex LeaderApplied { get; init; }
+
     /// <summary>The size that counts against byte limits: the payload plus a fixed overhead.</summary>
     public int SizeBytes => Payload.SizeBytes + OverheadBytes;
 }
@@ -31,8 +37,11 @@ public abstract record EntryPayload
 /// <summary>The empty entry that a new leader appends, to learn which entries are committed (Raft paper, section 8).</summary>
 public sealed record NoOp : EntryPayload
 {
-    /// <summary>The shared instance.</summary>
+    /// <summary>The shared instance, without a leader's code.</summary>
     public static readonly NoOp Instance = new();
+
+    /// <summary>The <see cref="StateMachineProfile.Code"/> of the leader of this term, or 0 if it is unknown.</summary>
+    public long LeaderCode { get; init; }
 
     /// <inheritdoc />
     public override int SizeBytes => 0;
@@ -179,17 +188,25 @@ public enum HandlerAction
 /// <param name="Error">The type and message of the exception.</param>
 public sealed record FailedEntry(EntryPayload Original, string Error) : EntryPayload
 {
+    private const string ByOperator = "an operator skipped the entry";
+
     /// <inheritdoc />
     public override int SizeBytes => Original.SizeBytes;
+
+    /// <summary>Returns what the state machine receives for an entry, given the <see cref="SkipEntry.Error"/> of its decision.</summary>
+    internal static EntryPayload InPlaceOf(EntryPayload original, string? error) =>
+        error is null && original is not FireTimer ? NoOp.Instance : new FailedEntry(original, error ?? ByOperator);
 }
 
-/// <summary>Skips an entry that the state machine cannot apply. Every server skips it, including on replay.</summary>
+/// <summary>
+/// Skips an entry that the state machine cannot apply. Every server skips it, including on replay. Only the first decision about an entry
+/// counts, and a later one changes nothing.
+/// </summary>
 /// <param name="Skipped">The entry to skip. It is committed, and no server has applied it.</param>
 public sealed record SkipEntry(LogIndex Skipped) : EntryPayload
 {
     /// <summary>
-    /// The error for the command's client, if the servers decided to fail the command (<see cref="FailedCommandRule"/>). Null if an
-    /// operator skips the entry.
+    /// The error for the command's client, if the servers decided to fail the command. Null if an operator skips the entry.
     /// </summary>
     public string? Error { get; init; }
 

@@ -85,7 +85,8 @@ internal sealed class RaftLog
 
             var manifest = MemoryMarshal.AsBytes(command.Manifest.AsSpan());
             var record = _packed.Append(PackedHead.Size + manifest.Length + command.Data.Length);
-            var head = new PackedHead(session, sequence, acknowledged, slot.Entry.Time, command.SerializerId, manifest.Length);
+            var head = new PackedHead(
+                session, sequence, acknowledged, slot.Entry.Time, slot.Entry.LeaderApplied, command.SerializerId, manifest.Length);
             MemoryMarshal.Write(record, head);
             manifest.CopyTo(record[PackedHead.Size..]);
             command.Data.Span.CopyTo(record[^command.Data.Length..]);
@@ -141,17 +142,21 @@ internal sealed class RaftLog
     private LogEntry Unpack(LogIndex index)
     {
         var record = _packed[index.Value].Span;
-        var (session, sequence, acknowledged, time, serializer, manifestBytes) = MemoryMarshal.Read<PackedHead>(record);
+        var (session, sequence, acknowledged, time, applied, serializer, manifestBytes) = MemoryMarshal.Read<PackedHead>(record);
         var manifest = new string(MemoryMarshal.Cast<byte, char>(record.Slice(PackedHead.Size, manifestBytes)));
         var command = new Command(serializer, manifest, record[(PackedHead.Size + manifestBytes)..].ToArray());
-        return new LogEntry(index, TermAt(index), new SessionCommand(session, sequence, acknowledged, command)) { Time = time };
+        return new LogEntry(index, TermAt(index), new SessionCommand(session, sequence, acknowledged, command))
+        {
+            Time = time,
+            LeaderApplied = applied,
+        };
     }
 
     /// <summary><c>Entry</c> is null once it has been packed. <c>BytesUpTo</c> is the running total of the entries' sizes.</summary>
     private readonly record struct Slot(LogEntry? Entry, Term Term, long BytesUpTo);
 
     private readonly record struct PackedHead(
-        SessionId Session, long Sequence, long Acknowledged, DateTime Time, int SerializerId, int ManifestBytes)
+        SessionId Session, long Sequence, long Acknowledged, DateTime Time, LogIndex LeaderApplied, int SerializerId, int ManifestBytes)
     {
         public static int Size => Unsafe.SizeOf<PackedHead>();
     }

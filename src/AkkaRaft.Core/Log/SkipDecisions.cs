@@ -11,6 +11,11 @@ internal sealed class SkipDecisions
     private readonly Dictionary<LogIndex, SkipDecision> _bySkipped = [];
     private LogIndex _lastSkippedInSnapshot;
 
+    /// <summary>Why a server must stop if it has applied an entry that the others have left out, and cannot undo that.</summary>
+    public static string IncludedInSnapshot(LogIndex skipped) =>
+        $"The cluster has left out entry {skipped}, but the snapshot of this server includes its effect. If a majority of the members is"
+        + " healthy, run their code on this server, and move its data directory aside. If not, keep all data directories";
+
     public void Add(LogIndex at, SkipEntry skip)
     {
         // A client that retries can put the same decision into the log twice. Only the first one counts.
@@ -83,11 +88,4 @@ internal sealed class SkipDecisions
 }
 
 /// <summary>The SkipEntry at <c>At</c> skips the entry at <c>Skipped</c>.</summary>
-internal sealed record SkipDecision(LogIndex At, LogIndex Skipped, string? Error)
-{
-    private const string ByOperator = "an operator skipped the entry";
-
-    /// <summary>Returns what the state machine receives for the skipped entry.</summary>
-    public EntryPayload Replace(EntryPayload original) =>
-        Error is null && original is not FireTimer ? NoOp.Instance : new FailedEntry(original, Error ?? ByOperator);
-}
+internal sealed record SkipDecision(LogIndex At, LogIndex Skipped, string? Error);

@@ -1,18 +1,20 @@
+using AkkaRaft.Core.Decisions;
 using AkkaRaft.Core.Leader;
 using AkkaRaft.Core.Log;
 using AkkaRaft.Core.Membership;
 using AkkaRaft.Core.Messages;
+using AkkaRaft.Core.Replicated;
 using AkkaRaft.Core.Snapshots;
 
 namespace AkkaRaft.Core.Roles;
 
 /// <summary>Accepts, replicates and commits commands (Raft paper, sections 5.3 and 5.4).</summary>
 /// <remarks>
-/// This class passes each input to its components, which emit effects or return entries but never call back. Only this class appends and
-/// commits. It never steps down by itself: <see cref="RaftServer"/> checks <see cref="HasExpired"/> before each input, and
+/// This class passes each input to its components, which emit effects, return entries or call <see cref="TryAppend"/>. Only this class
+/// appends and commits. It never steps down by itself: <see cref="RaftServer"/> checks <see cref="HasExpired"/> before each input, and
 /// <see cref="IsRemoved"/> after it.
 /// </remarks>
-internal sealed class LeaderState : RoleState
+internal sealed class LeaderState : RoleState, IOwnEntries
 {
     private readonly SnapshotKeeper _keeper;
     private readonly SnapshotSender _snapshots;
@@ -22,6 +24,9 @@ internal sealed class LeaderState : RoleState
     private readonly LeadershipTransfers _transfers;
     private readonly MembershipChanges _membership;
     private readonly LeaderSleep _sleep;
+    private readonly FailedCommands _failedCommands;
+    private readonly StateMachineDecisions _decisions;
+    private readonly DueEntries _due;
 
     public LeaderState(ServerState state, RaftServer server, SnapshotKeeper keeper, long lastSequence) : base(state, server)
     {
@@ -34,6 +39,9 @@ internal sealed class LeaderState : RoleState
         _reads = new LeaderReads(state, Followers, _replicator, _proposals);
         _membership = new MembershipChanges(state, Followers, _transfers, _proposals);
         _sleep = new LeaderSleep(state, Followers);
+        _failedCommands = new FailedCommands(state, Followers, this);
+        _decisions = new StateMachineDecisions(state, this);
+        _due = new DueEntries(state, this);
     }
 
     public ProgressTracker Followers { get; }
@@ -56,7 +64,7 @@ internal sealed class LeaderState : RoleState
     {
         State.Timer.SetDeadline(State.Now + State.Options.ElectionTimeoutMax);
         State.Emit(new SetTimer(RaftTimer.Heartbeat, State.Options.HeartbeatInterval));
-        Append([new LogEntry(State.Log.LastIndex.Next, State.CurrentTerm, NoOp.Instance)]);
+        Append([new LogEntry(State.Log.LastIndex.Next, State.CurrentTerm, new NoOp { LeaderCode = State.Machine.Profile.Code })]);
         AppendConfiguration(_membership.WithCurrentHistory(), null);
     }
 
@@ -71,6 +79,7 @@ internal sealed class LeaderState : RoleState
         }
 
         _membership.Abandon();
+        _decisions.Abandon();
         _proposals.Abandon();
         _reads.Abandon();
         return transfer;
@@ -106,7 +115,32 @@ internal sealed class LeaderState : RoleState
         }
     }
 
-    public void AnnounceCommitNow() => _replicator.SendHeartbeats();
+    /// <summary>Appends the entries that no client asks for. Call this after each input, so that none of them can be missed.</summary>
+    public void AppendOwnEntries()
+    {
+        _failedCommands.DecideIfAllowed();
+        if (_decisions.TakeAgreed() is { } agreed)
+        {
+            _sleep.Wake();
+            OnPropose(new Propose(State.Now, [agreed]));
+        }
+
+        _due.AppendDue();
+        _decisions.ActivateIfSupported();
+    }
+
+    public bool TryAppend(EntryPayload payload, int count = 1)
+    {
+        // The target of a transfer must catch up with the log. If it takes over, it appends these entries itself.
+        if (_transfers.Current is not null || _proposals.OwnEntries(payload, count) is not { Count: > 0 } entries)
+        {
+            return false;
+        }
+
+        _sleep.Wake();
+        Append(entries);
+        return true;
+    }
 
     public void HandOver() => _transfers.AskToCampaign(_transfers.Successor());
 
@@ -162,7 +196,17 @@ internal sealed class LeaderState : RoleState
             case ChangeMembers change:
                 AppendConfiguration(_membership.Accept(change), change.Request);
                 break;
-            case DiskSpaceChanged or StateMachineChanged:
+            case Decide decide:
+                _decisions.OnRequest(decide);
+                break;
+            case CommandRetried retry:
+                _failedCommands.OnRetried(retry);
+                break;
+            case EntryFailed:
+                // Let the followers try the entry at once, to learn whether they fail too.
+                _replicator.SendHeartbeats();
+                break;
+            case DiskSpaceChanged or DivergenceChanged:
                 _sleep.Wake();
                 _transfers.BeginIfUnfit();
                 break;
@@ -209,8 +253,11 @@ internal sealed class LeaderState : RoleState
         if (_transfers.Current is { } transfer)
         {
             transfer.HoldBack(propose);
+            return;
         }
-        else if (_proposals.EntriesOf(propose) is { Count: > 0 } entries)
+
+        _due.BeforeProposals();
+        if (_proposals.EntriesOf(propose) is { Count: > 0 } entries)
         {
             Append(entries);
         }
@@ -289,8 +336,9 @@ internal sealed class LeaderState : RoleState
         _reads.ServeConfirmed();
     }
 
-    private void Append(IReadOnlyList<LogEntry> entries)
+    private void Append(List<LogEntry> entries)
     {
+        State.Machine.Stamp(entries);
         State.Append(entries);
         Followers.Update();
         _replicator.SendEntries();

@@ -52,11 +52,14 @@ internal abstract class RoleState(ServerState state, RaftServer server)
             case ChangeMembers change:
                 State.ForwardOrReject(change.Request, change.Forwarded);
                 break;
+            case Decide decide:
+                State.ForwardOrReject(decide.Request, forwarded: true);
+                break;
             case MessageReceived { Message: PreVoteReply or RequestVoteReply or AppendEntriesReply or InstallSnapshotReply }:
             case MessageReceived { Message: TimeoutNow or ReadIndexRequest or ReadIndexReply }:
             case TimerElapsed { Timer: RaftTimer.Heartbeat or RaftTimer.CommitNotice }:
             case Persisted or PeerDisconnected or TransferLeadership or SnapshotUnreadable or SnapshotFailed:
-            case DiskSpaceChanged or StateMachineChanged or LinksChanged or LeaderGone or LeaderMissed:
+            case DiskSpaceChanged or DivergenceChanged or EntryFailed or CommandRetried or LinksChanged or LeaderGone or LeaderMissed:
                 // Ignore inputs that are meant for another role or come from a former member.
                 break;
             default:

@@ -13,12 +13,11 @@ internal sealed class ServerFitness(ServerState state)
     /// <summary>Reasons that load can cause on all members at once.</summary>
     private const Unfitness Slowness = Unfitness.JournalStalled | Unfitness.ApplyLagging;
 
-    private TimeSpan? _failedAt;
     private TimeSpan? _strainedAt;
 
-    public bool HasFailed => _failedAt is not null;
+    public bool HasFailed => state.Failures.HasHalted;
 
-    public bool HasDiverged { get; private set; }
+    public bool HasDiverged { get; set; }
 
     /// <summary>
     /// Whether a member has said that this server is not one. A server that is removed while it is down learns it only this way.
@@ -44,7 +43,7 @@ internal sealed class ServerFitness(ServerState state)
     {
         get
         {
-            if (!IsFit && state.Hooks.DeclinesWhenUnfit)
+            if (!IsFit && !OnlyWaitsForDecision && state.Hooks.DeclinesWhenUnfit)
             {
                 return Fitness.Unfit;
             }
@@ -95,11 +94,23 @@ internal sealed class ServerFitness(ServerState state)
         }
     }
 
+    /// <summary>
+    /// Whether the state machine lags only because the log lacks the decision about a failed command. That says nothing about this server.
+    /// It must be able to take over from a leader whose state machine hangs, because only a leader that has failed too can decide.
+    /// </summary>
+    private bool OnlyWaitsForDecision => state.Failures.Current is { } failure && state.Skips.About(failure.Index) is null
+        && (Reasons & ~Unfitness.ApplyLagging) == Unfitness.None;
+
     /// <summary>Whether a follower would do better than this server, which is an unfit leader.</summary>
     public bool IsWorseThan(Fitness follower)
     {
         // The followers reach a failing entry after the leader. Give them time to report that they have failed too.
-        if (_failedAt is { } failedAt && state.Now - failedAt < state.Options.ElectionTimeoutMin)
+        if (HasFailed && state.Now - state.Failures.Since < state.Options.ElectionTimeoutMin)
+        {
+            return false;
+        }
+
+        if (OnlyWaitsForDecision)
         {
             return false;
         }
@@ -108,28 +119,14 @@ internal sealed class ServerFitness(ServerState state)
         return follower == Fitness.Fit || (follower == Fitness.Strained && !isOnlySlow);
     }
 
-    public void OnStateMachineChanged(StateMachineChanged changed)
-    {
-        if (changed.HasFailed)
-        {
-            _failedAt ??= state.Now;
-        }
-        else
-        {
-            _failedAt = null;
-        }
-
-        HasDiverged = changed.HasDiverged;
-    }
-
     /// <summary>
     /// Call this before each input. A server counts as strained from half the delay that makes it unfit. So a slow leader hands over only
     /// to a follower that is twice as fast, and leadership does not go round in circles when all members are equally slow.
     /// </summary>
     public void Observe()
     {
-        if (2 * state.Commits.Backlog.Delay.Ticks >= state.Options.MaxApplyDelay.Ticks
-            || 2 * state.Writes.Waited.Ticks >= state.Options.MaxWriteStall.Ticks)
+        var appliesSlowly = 2 * state.Commits.Backlog.Delay.Ticks >= state.Options.MaxApplyDelay.Ticks && !OnlyWaitsForDecision;
+        if (appliesSlowly || 2 * state.Writes.Waited.Ticks >= state.Options.MaxWriteStall.Ticks)
         {
             _strainedAt = state.Now;
         }

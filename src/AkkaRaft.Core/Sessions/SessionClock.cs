@@ -7,7 +7,7 @@ namespace AkkaRaft.Core.Sessions;
 /// per timeout, to tell the sessions that are in use from the others. All times are on the leader's monotonic clock.
 /// </summary>
 /// <param name="electedAt">When the server became leader. Earlier time does not count.</param>
-public sealed class SessionClock(TimeSpan electedAt)
+internal sealed class SessionClock(TimeSpan electedAt)
 {
     private const int EntriesPerTimeout = 10;
 
@@ -34,14 +34,15 @@ public sealed class SessionClock(TimeSpan electedAt)
         return expiry < active ? expiry : active;
     }
 
-    /// <summary>Returns the entry to propose. If it is lost, so is its time, and sessions live longer.</summary>
-    public TimeEntry Advance(TimeSpan now)
+    /// <summary>Returns the entry to append.</summary>
+    public TimeEntry EntryAt(TimeSpan now)
     {
         var idleSince = _lastUse > _countedUpTo ? _lastUse : _countedUpTo;
-        var entry = new TimeEntry(now - _countedUpTo) { Part = TimedPart.Sessions, Idle = now - idleSince };
-        _countedUpTo = now;
-        return entry;
+        return new TimeEntry(now - _countedUpTo) { Part = TimedPart.Sessions, Idle = now - idleSince };
     }
+
+    /// <summary>Call this once that entry is in the log. If it is never committed, its time is lost, and sessions live longer.</summary>
+    public void CountUpTo(TimeSpan now) => _countedUpTo = now;
 }
 
 /// <summary>When sessions can expire. Both values are null if there are none.</summary>

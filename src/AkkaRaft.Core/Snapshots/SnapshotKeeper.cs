@@ -9,6 +9,9 @@ namespace AkkaRaft.Core.Snapshots;
 /// </summary>
 internal sealed class SnapshotKeeper(ServerState state, IEnumerable<SnapshotMetadata> snapshots)
 {
+    /// <summary>Replaying fewer entries takes less time than the syncs of a snapshot.</summary>
+    private const int EntriesWorthASnapshot = 1000;
+
     /// <summary>The snapshots on disk, oldest first; at most two.</summary>
     private readonly List<SnapshotMetadata> _snapshots = [.. snapshots];
 
@@ -62,6 +65,21 @@ internal sealed class SnapshotKeeper(ServerState state, IEnumerable<SnapshotMeta
     public void OnWanted()
     {
         if (MayTake && state.Commits.LastApplied > LastIndex)
+        {
+            RequestSnapshot();
+        }
+    }
+
+    /// <summary>
+    /// Takes a snapshot early if a rebuild has more to replay than to restore. Otherwise each exception on a mutable state would cost more
+    /// than the one before, until the next regular snapshot.
+    /// </summary>
+    public void ShortenNextRebuild()
+    {
+        var applied = state.Commits.LastApplied;
+        var isLong = applied - LogIndex.Max(LastIndex, _lastAttempt) >= EntriesWorthASnapshot
+            && state.Log.BytesBetween(LastIndex, applied) >= (Last?.SizeBytes ?? 0);
+        if (isLong && MayTake && (state.Options.SnapshotEntries > 0 || state.Options.SnapshotBytes > 0))
         {
             RequestSnapshot();
         }
@@ -162,7 +180,8 @@ internal sealed class SnapshotKeeper(ServerState state, IEnumerable<SnapshotMeta
 
         var upTo = LogIndex.Min(StartBase, FirstIndexNeeded);
         state.TrimLogTo(LogIndex.Min(MemoryBase, FirstIndexNeeded));
-        state.Emit(new Compact(upTo, [.. _snapshots.Concat(state.Commits.Restoring).Concat(Installing).Distinct()]));
+        var inUse = state.Commits.Restoring.Append(state.Commits.RebuildingFrom).OfType<SnapshotMetadata>().Concat(Installing);
+        state.Emit(new Compact(upTo, [.. _snapshots.Concat(inUse).Distinct()]));
         TakeIfDue();
     }
 

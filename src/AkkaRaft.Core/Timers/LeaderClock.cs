@@ -5,7 +5,7 @@ namespace AkkaRaft.Core.Timers;
 /// from there, a little slower than real time, until the own clock has caught up. So timers keep firing under a leader whose clock is
 /// behind, and one wrong clock does not shift the cluster's time for good.
 /// </summary>
-public sealed class LeaderClock
+internal sealed class LeaderClock
 {
     private const double CatchUpRate = 0.9;
 

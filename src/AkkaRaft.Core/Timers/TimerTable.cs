@@ -7,7 +7,7 @@ namespace AkkaRaft.Core.Timers;
 /// The replicated timers. Only log entries change the table, so all servers have the same table at the same index. No operation visits all
 /// timers, not even a capture.
 /// </summary>
-public sealed class TimerTable
+internal sealed class TimerTable
 {
     /// <summary>Timers that are due at the same time fire in the order in which they were started.</summary>
     private static readonly Comparer<ReplicatedTimer> ByDueTime = Comparer<ReplicatedTimer>.Create(

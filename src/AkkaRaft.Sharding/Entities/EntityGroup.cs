@@ -9,7 +9,7 @@ namespace AkkaRaft.Sharding.Entities;
 /// <param name="sample">An instance that all groups share, for what does not depend on a state.</param>
 /// <param name="create">Creates this group's instance. An unused group has none.</param>
 internal sealed class EntityGroup(IStateRules sample, Func<IStateRules> create)
-    : ISnapshotStateMachine, IVersionedStateMachine, IHistoryStateMachine, IWithContext, ICheckedStateMachine
+    : ISnapshotStateMachine, IVersionedStateMachine, IHistoryStateMachine, IWithContext, ICheckedStateMachine, IStateMachineWrapper
 {
     private readonly EntityContext _context = new();
     private Dictionary<string, object?> _states = [];
@@ -23,6 +23,8 @@ internal sealed class EntityGroup(IStateRules sample, Func<IStateRules> create)
     public string StateMachineName => $"{sample.StateMachineName} entities";
 
     public int LatestRulesVersion => sample.LatestRulesVersion;
+
+    public long Code => CodeFingerprint.Of(sample.GetType());
 
     public bool ApplyIsAtomic => Rules.ApplyIsAtomic;
 

@@ -236,7 +236,7 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
             case PeerMessage { Message: TimeoutNow } when _duties.IsStopping:
                 // The leader began this transfer before it knew of the stop. It gives up after an election timeout.
                 break;
-            case PeerMessage or StateReport when replica is not null:
+            case PeerMessage or ReportMessage when replica is not null:
                 _replicas.Deliver(replica, from, message);
                 break;
             case Answers or StatusAnswer:

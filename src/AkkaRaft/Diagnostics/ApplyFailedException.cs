@@ -1,16 +1,11 @@
 using AkkaRaft.Core;
+using AkkaRaft.Core.Replicated;
 
 namespace AkkaRaft.Diagnostics;
 
-/// <summary>The user's state machine threw while applying an entry.</summary>
-internal sealed class ApplyFailedException(LogIndex index, string what, Exception cause) : Exception(null, cause)
+/// <summary>Stops a server whose state machine has thrown at an entry that a majority has applied.</summary>
+internal sealed class ApplyFailedException(EntryFailure failure)
+    : Exception($"the state machine failed at entry {failure.Index}: {failure.Description}", failure.Cause)
 {
-    public string Error { get; } = $"{cause.GetType().Name}: {FailureText.Of(cause)} (applying {what})";
-
-    public LogIndex Index => index;
-
-    /// <summary>Whether the state is intact, so that the state machine can continue if the servers leave the entry out.</summary>
-    public bool CanContinue { get; init; }
-
-    public override string Message => $"the state machine failed at entry {index}: {Error}";
+    public LogIndex Index => failure.Index;
 }

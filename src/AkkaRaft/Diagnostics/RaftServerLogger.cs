@@ -3,6 +3,7 @@ using Akka.Event;
 using AkkaRaft.Core;
 using AkkaRaft.Core.Identity;
 using AkkaRaft.Core.Membership;
+using AkkaRaft.Core.Replicated;
 using AkkaRaft.Core.Snapshots;
 
 namespace AkkaRaft.Diagnostics;
@@ -128,13 +129,13 @@ internal sealed class RaftServerLogger(ILoggingAdapter log, RaftSettings setting
     public void StateMachineFailed(Term term, StateMachineFailure failure, Exception cause) =>
         At(failure.Index).Error(cause, "{Server} term {Term}: {Failure}", _server, term.Value, failure.ToString());
 
-    public void CommandFailed(Term term, ApplyFailedException failure, long unlogged) => At(failure.Index).Error(
-        failure.InnerException,
+    public void CommandFailed(Term term, EntryFailure failure, long unlogged) => At(failure.Index).Error(
+        failure.Cause,
         "{Server} term {Term}: the command at entry {Entry} failed and was left out: {Error}{More}",
         _server,
         term.Value,
         failure.Index.Value,
-        failure.Error,
+        failure.Description,
         unlogged > 0 ? $". Since the last such line, {unlogged} others have failed" : "");
 
     public void HandlerFailed(Term term, string handler, long position, Exception cause) => _log.Warning(

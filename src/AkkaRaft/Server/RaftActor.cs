@@ -27,6 +27,7 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
     private readonly ServerJournal _journal;            // Tracks what is being written, and what can be trimmed.
     private readonly DiskMonitor _disk;                 // Notices a full disk before the journal does.
     private readonly PeerTransport _peers;              // Sends messages to other servers, and checks theirs.
+    private readonly ReportTransport _reports;          // Carries the members' reports on their state machines.
     private readonly ClientRequestHandler _requests;    // Batches client requests, and holds them until the protocol decides.
     private readonly StateMachineDriver _stateMachine;  // Passes committed entries and queries to the user's code.
     private readonly SnapshotCoordinator _snapshots;    // Takes, sends and stores snapshots.
@@ -41,6 +42,9 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
     private readonly IGroupHost? _node;
     private RaftRole _behavior = RaftRole.Follower;
     private bool _isFinishing;
+
+    /// <summary>The commit index when the server began to finish its work.</summary>
+    private LogIndex _lastToApply;
 
     public RaftActor(
         RaftSettings settings, StateMachineFactory stateMachines, ClusterDiscovery? discovery, LeadershipFeed leadership,
@@ -63,13 +67,13 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
             _node is null ? new PeerDirectory(Context, settings, _server, discovery) : new GroupDirectory(_node, _server);
         _peers = new PeerTransport(settings, _server, directory, _journal);
 
-        var reports = new StateReports(settings, _server, _peers, stateMachines);
-        _requests = new ClientRequestHandler(Context, settings, _server, _peers, stateMachines, reports);
+        _reports = new ReportTransport(settings, _server, _peers, stateMachines);
+        _requests = new ClientRequestHandler(Context, settings, _server, _peers, stateMachines);
 
         var props = StateMachineActor.PropsOf(settings, stateMachines, _server.Diagnostics, availability);
         var machine = Context.ActorOf(props, "state-machine");
         Context.Watch(machine);
-        _stateMachine = new StateMachineDriver(machine, settings, _server, directory, reports, _requests);
+        _stateMachine = new StateMachineDriver(machine, settings, _server, directory, stateMachines, _reports, _requests);
         _snapshots = new SnapshotCoordinator(Context, settings, _server, _peers, machine);
         _problems = new ProblemMonitor(settings, _server, directory, _stateMachine, availability, Context.System.Scheduler);
         _status = new StatusReporter(settings, _server, _journal, _disk, _peers, _stateMachine, _snapshots, _problems, lastFailure);
@@ -170,8 +174,11 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
                 break;
 
             // From the state machine, the snapshot store and the journal.
-            case EntriesApplied applied:
+            case Applied applied:
                 OnApplied(applied);
+                break;
+            case EntryFailed or RebuildWanted:
+                OnStuck((RaftInput)message);
                 break;
             case IMonitorMessage monitored:
                 OnMonitorMessage(monitored);
@@ -223,8 +230,8 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
                 break;
 
             // Any other tick belongs to a former role.
-            case ReadsTimeout timeout:
-                OnTimer(timeout);
+            case ReadsTimeout or AlarmDue:
+                OnTimer((TimerTick)message);
                 break;
             case TimerTick:
                 break;
@@ -310,7 +317,6 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
 
     private void SubmitBatch()
     {
-        Step(_requests.EventHandlers.RegisterIfDue());
         if (_requests.TakeProposals() is { } batch)
         {
             _server.Diagnostics.Traces.Begin(batch.Traces, first: _server.LastLogIndex.Next);
@@ -350,13 +356,18 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
         _status.Answer(request, Sender, refusal);
     }
 
-    private void OnApplied(EntriesApplied applied)
+    private void OnStuck(RaftInput input)
+    {
+        Step(input with { Now = _server.Now });
+        _stateMachine.OnStuck();
+    }
+
+    private void OnApplied(Applied applied)
     {
         // The batches that were held back come first, so that a snapshot from this step includes them.
-        _stateMachine.ReleaseUpTo(applied.UpTo);
-        Step(new Applied(_server.Now, applied.UpTo));
-        Step(_requests.EventHandlers.RegisterIfDue());
-        Step(_stateMachine.OnApplied(applied));
+        _stateMachine.BeforeApplied(applied);
+        Step(applied with { Now = _server.Now });
+        Step(_stateMachine.AfterApplied());
         _leadership.AnnounceIfReady();
         SubmitGathered();
         ReportIfFinished();
@@ -385,7 +396,7 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
         IReadOnlyList<RaftEffect> effects;
         try
         {
-            effects = _server.Protocol.Step(input);
+            effects = _server.Protocol.Step(input, _server.UtcNow);
         }
         catch (InvariantViolationException cause)
         {
@@ -419,8 +430,20 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
             case Apply apply:
                 _stateMachine.Apply(apply.Entries, _requests.Pending.Commit(apply));
                 break;
-            case FailEntry decision:
-                _stateMachine.Fail(decision);
+            case FailEntry or RestoreSnapshot or RebuildState:
+                _stateMachine.Queue.Tell(effect);
+                break;
+            case SendReport send:
+                _reports.Send(send.Report);
+                break;
+            case CommandLeftOut leftOut:
+                _stateMachine.OnLeftOut(leftOut.Failure);
+                break;
+            case StateMachineHalted halt:
+                _stateMachine.OnHalted(halt);
+                break;
+            case FaultIsLocal fault:
+                _stateMachine.OnLocalFault(fault);
                 break;
             case Serve serve:
                 _stateMachine.Serve(serve.ReadIndex, _requests.Serve(serve.Request));
@@ -442,9 +465,6 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
                 break;
             case TakeSnapshot take:
                 _snapshots.Capture(take);
-                break;
-            case RestoreSnapshot restore:
-                _stateMachine.Restore(restore.Snapshot);
                 break;
             case SendSnapshotChunk chunk:
                 _snapshots.ReadChunk(chunk);
@@ -475,7 +495,7 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
         _server.OnRoleChanged(changed);
         _protocolTimers.OnRoleChanged();
         _leadership.OnRoleChanged(changed);
-        _stateMachine.OnRoleChanged();
+        _reports.AskForLeaderToken();
 
         // Become builds all handlers again. A follower that only learns of a new leader can keep its own.
         if (_isFinishing || changed.Role == _behavior)
@@ -632,6 +652,7 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
         _server.Logger.StopsOnPurpose(_server.CurrentTerm);
         SubmitBatch();
         _requests.Close();
+        Step(new Stopping(_server.Now));
         if (_server.Role != RaftRole.Leader)
         {
             FinishWrites();
@@ -648,6 +669,7 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
     private void FinishWrites()
     {
         _isFinishing = true;
+        _lastToApply = _server.CommitIndex;
         Timers.StartSingleTimer(nameof(PrepareToStop), new WritesTakeTooLong(), _options.MaxWriteStall);
         Become(Finishing);
         ReportIfFinished();
@@ -656,7 +678,14 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
     /// <summary>Completes pending work before stopping. Write confirmations need no handler: Akka.Persistence processes them.</summary>
     private void Finishing()
     {
-        Command<EntriesApplied>(OnApplied);
+        Command<Applied>(OnApplied);
+
+        // The next leader may run other code. It can then leave out a command of this server's term only if this server vouches for it.
+        Command<RaftInput>(OnStuck, input => input is EntryFailed or RebuildWanted);
+        Command<PeerMessage>(OnPeerMessage, _ => _server.Protocol.AwaitsDecision);
+        Command<ReportMessage>(OnMonitorMessage);
+        Command<AlarmDue>(OnTimer);
+
         Command<GetStatus>(request => _status.OnGetStatus(request, Sender));
         Command<ServerRequest>(request => _status.Answer(request, Sender, "it is stopping"));
         Command<ClientMessage>(OnClientMessage);
@@ -666,7 +695,7 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
 
     private void ReportIfFinished()
     {
-        if (_isFinishing && _journal.PendingWrites == 0 && _server.LastApplied == _server.CommitIndex)
+        if (_isFinishing && _journal.PendingWrites == 0 && _server.LastApplied >= _lastToApply)
         {
             Context.Parent.Tell(new ReadyToStop());
         }

@@ -219,7 +219,8 @@ internal sealed class ServerStart(
         var isNew = state.IsEmpty && settings.Group is null;
         peers.StartCheck = new StartCheck(settings.ServerId, UnixMilliseconds(), onDisk, isNew);
         var founders = settings.Join ? [] : settings.Members.Select(member => member.Id);
-        server.Open(new RaftServer(settings.ServerId, founders, state, options, settings.Seed(), journal.Incarnation, NewHistory()));
+        server.Open(new RaftServer(
+            settings.ServerId, founders, state, options, settings.Seed(), journal.Incarnation, NewHistory(), StateMachineProfile()));
 
         // The protocol has the entries now. A second reference would keep them in memory after a trim.
         replay.State = new PersistentState();
@@ -227,6 +228,18 @@ internal sealed class ServerStart(
         // Peers identify the server by its incarnation (the id of its data directory), so persist that id before sending any message.
         return replay.HasOwner ? AskForPromises() : StartPhase.WritingOwner;
     }
+
+    private StateMachineProfile StateMachineProfile() => new()
+    {
+        Code = stateMachines.Code,
+        FailsCommands = settings.OnException == OnException.FailCommand,
+        LatestRulesVersion = stateMachines.LatestRulesVersion,
+        ActivatesRules = settings.ActivateRules,
+        UsesTime = stateMachines.UsesContext,
+        TimeEntryInterval = settings.TimeEntryInterval,
+        EventHandlers = [.. settings.EventHandlers.Select(handler => handler.Name)],
+        MaxEventBacklogBytes = settings.MaxEventBacklogBytes,
+    };
 
     private void Ask(TimeSpan patience)
     {

@@ -13,7 +13,7 @@ internal sealed class SettingsReader(Config config, Func<string, string>? pathOf
     private static readonly Dictionary<string, string[]> Choices = new()
     {
         ["akka-raft.discovery"] = ["static", "cluster"],
-        ["akka-raft.on-exception"] = ["fail-command", "trust-majority", "halt"],
+        ["akka-raft.on-exception"] = ["fail-command", "halt"],
     };
 
     public Config Config { get; } = config;

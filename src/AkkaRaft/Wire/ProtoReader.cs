@@ -24,7 +24,6 @@ internal static partial class ProtoReader
 
     public static partial StatusAnswer Read(Proto.StatusAnswer answer);
     public static partial RaftStatus Read(Proto.Status status);
-    public static partial StateReport Read(Proto.StateReport report);
     public static partial StateMachineList Read(Proto.StateMachineList list);
     public static partial BackupTaken Read(Proto.BackupTaken taken);
     public static partial BackupPart Read(Proto.BackupPart part);
@@ -61,6 +60,15 @@ internal static partial class ProtoReader
         History = Number(message.History),
         Forwarding = message.Forwarding is { } route ? Read(route) : null,
     };
+
+    public static ReportMessage Read(Proto.StateReport report)
+    {
+        var route = Read(Present(report.Route));
+        return new ReportMessage(route.ClusterId, Read(report, route.From, route.To), [.. report.Digests.Select(Read)])
+        {
+            Token = report.Token,
+        };
+    }
 
     public static Answers Read(Proto.Answers answers) =>
         new(Server(answers.Server), Term(answers.Term), [.. answers.Items.Select(Read)], answers.ClusterId, Number(answers.History));
@@ -171,6 +179,8 @@ internal static partial class ProtoReader
     private static partial JoinRequest Read(Proto.JoinRequest message, ServerId from, ServerId to, Term term);
     private static partial JoinReply Read(Proto.JoinReply message, ServerId from, ServerId to, Term term);
     private static partial StartAcknowledged Read(Proto.StartAcknowledged message, ServerId from, ServerId to, Term term, Promise promised);
+    private static partial StateReport Read(Proto.StateReport report, ServerId from, ServerId to);
+    private static partial StateDigest Read(Proto.StateDigest digest);
     private static partial FailureAnswer Read(Proto.FailureAnswer answer, long id);
     private static partial Rejection ReadRejection(Proto.Failure failure);
     private static partial UnknownOutcome ReadUnknownOutcome(Proto.Failure failure);
@@ -194,15 +204,18 @@ internal static partial class ProtoReader
 
     private static LogEntry[] Read(IList<Proto.Entry> entries, long firstIndex) =>
     [
-        .. entries.Select((entry, position) =>
-            new LogEntry(Index(firstIndex + position), Term(entry.Term), Read(entry)) { Time = Utc(entry.Time) }),
+        .. entries.Select((entry, position) => new LogEntry(Index(firstIndex + position), Term(entry.Term), Read(entry))
+        {
+            Time = Utc(entry.Time),
+            LeaderApplied = Index(entry.LeaderApplied),
+        }),
     ];
 
     private static EntryPayload Read(Proto.Entry entry) => entry switch
     {
         { SessionCommand: { } command } => Read(command),
         { Command: { } command } => Read(command),
-        { HasNoOp: true } => NoOp.Instance,
+        { HasNoOp: true } => new NoOp { LeaderCode = Number(entry.LeaderCode) },
         { Configuration: { } configuration } => new ConfigurationChange(Read(configuration)),
         { OpenSession: { } open } => new OpenSession(Time(open.Timeout), open.Id == 0 ? null : Session(open.Id)),
         { HasCloseSession: true } => new CloseSession(Session(entry.CloseSession)),

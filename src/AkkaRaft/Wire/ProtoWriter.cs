@@ -19,7 +19,6 @@ internal static partial class ProtoWriter
     public static partial Proto.Answers Write(Answers answers);
     public static partial Proto.StatusAnswer Write(StatusAnswer answer);
     public static partial Proto.Status Write(RaftStatus status);
-    public static partial Proto.StateReport Write(StateReport report);
     public static partial Proto.StateMachineList Write(StateMachineList list);
     public static partial Proto.ReadEvents Write(ReadEvents query);
     public static partial Proto.BackupTaken Write(BackupTaken taken);
@@ -38,6 +37,9 @@ internal static partial class ProtoWriter
 
     public static Proto.EntriesAppended Write(EntriesAppended record, uint format) =>
         new() { Format = format, FirstIndex = record.Entries[0].Index.Value, Entries = { record.Entries.Select(Write) } };
+
+    public static Proto.StateReport Write(ReportMessage message) =>
+        Write(message.Report, message.Route, message.Digests, message.Token);
 
     public static Proto.EventPage Write(EventPage page) =>
         new() { Events = { page.Events.Select(Write) }, Oldest = page.Oldest, Last = page.Last };
@@ -135,6 +137,7 @@ internal static partial class ProtoWriter
         _ => throw NoSchema(answer),
     };
 
+    private static partial Proto.StateReport Write(StateReport report, Forwarding route, IReadOnlyList<StateDigest> digests, string token);
     private static partial Proto.AppendEntries Write(AppendEntries message);
     private static partial Proto.AppendEntriesReply Write(AppendEntriesReply message);
     private static partial Proto.PreVote Write(PreVote message);
@@ -163,6 +166,7 @@ internal static partial class ProtoWriter
         var result = Write(entry.Payload);
         result.Term = entry.Term.Value;
         result.Time = entry.Time.Ticks;
+        result.LeaderApplied = entry.LeaderApplied.Value;
         return result;
     }
 
@@ -170,7 +174,7 @@ internal static partial class ProtoWriter
     {
         SessionCommand command => new() { SessionCommand = ContentOf(command) },
         Command command => new() { Command = ContentOf(command) },
-        NoOp => new() { NoOp = true },
+        NoOp noOp => new() { NoOp = true, LeaderCode = noOp.LeaderCode },
         ConfigurationChange change => new() { Configuration = Write(change.Configuration) },
         OpenSession open => new() { OpenSession = new() { Timeout = open.Timeout.Ticks, Id = open.Id?.Value ?? 0 } },
         CloseSession close => new() { CloseSession = close.SessionId.Value },

@@ -22,7 +22,7 @@ public sealed class RaftMessageSerializer : SerializerWithStringManifest
         Plain<Answers, Proto.Answers>("a", ProtoWriter.Write, ProtoReader.Read),
         Plain<ServerRequest, Proto.ClientRequest>("s", ProtoWriter.Write, ProtoReader.Read),
         Plain<StatusAnswer, Proto.StatusAnswer>("sa", ProtoWriter.Write, ProtoReader.Read),
-        Plain<StateReport, Proto.StateReport>("r", ProtoWriter.Write, ProtoReader.Read),
+        Plain<ReportMessage, Proto.StateReport>("r", ProtoWriter.Write, ProtoReader.Read),
         Plain<ListStateMachines, Proto.ListStateMachines>("l", _ => new(), _ => new ListStateMachines()),
         Plain<StateMachineList, Proto.StateMachineList>("la", ProtoWriter.Write, ProtoReader.Read),
         Plain<RegionRequest, Proto.RegionRequest>(

@@ -11,9 +11,9 @@ internal sealed class Scene
     private long _issued;
 
     public Scene(PersistentState disk, RaftOptions? options = null, ClusterConfiguration? members = null, long incarnation = 0,
-        long newHistory = 0)
+        long newHistory = 0, StateMachineProfile? stateMachine = null)
     {
-        Server = new RaftServer(S1, members?.Members ?? [], disk, options ?? Settings, seed: 1, incarnation, newHistory);
+        Server = new RaftServer(S1, members?.Members ?? [], disk, options ?? Settings, seed: 1, incarnation, newHistory, stateMachine);
         Opening = Step(new Started(Now));
     }
 

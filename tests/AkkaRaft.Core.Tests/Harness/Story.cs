@@ -1,6 +1,7 @@
 using AkkaRaft.Core.Log;
 using AkkaRaft.Core.Membership;
 using AkkaRaft.Core.Messages;
+using AkkaRaft.Core.Replicated;
 using AkkaRaft.Core.Snapshots;
 
 namespace AkkaRaft.Core.Tests.Harness;
@@ -38,6 +39,8 @@ internal static class Story
     public static RequestId R(long request) => new(request);
 
     public static Command Put(string text) => new(1, "put", System.Text.Encoding.UTF8.GetBytes(text));
+
+    public static EntryFailure Failure(long index) => new(I(index), new InvalidOperationException(), "it threw", "it threw");
 
     /// <summary>A log with an entry for each term given, from index 1 on.</summary>
     public static IReadOnlyList<LogEntry> LogOfTerms(params long[] terms) => LogFrom(1, terms);

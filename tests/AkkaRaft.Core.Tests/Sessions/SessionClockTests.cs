@@ -29,8 +29,8 @@ public class SessionClockTests
     {
         _clock.NoteUse(At(1003));
 
-        Assert.Equal(new TimeEntry(At(10)) { Part = TimedPart.Sessions, Idle = At(7) }, _clock.Advance(At(1010)));
-        Assert.Equal(new TimeEntry(At(5)) { Part = TimedPart.Sessions, Idle = At(5) }, _clock.Advance(At(1015)));
+        Assert.Equal(new TimeEntry(At(10)) { Part = TimedPart.Sessions, Idle = At(7) }, Advance(At(1010)));
+        Assert.Equal(new TimeEntry(At(5)) { Part = TimedPart.Sessions, Idle = At(5) }, Advance(At(1015)));
     }
 
     [Fact]
@@ -61,10 +61,17 @@ public class SessionClockTests
         _table.Judge(new SessionCommand(new SessionId(session), Sequence: 1, Acknowledged: 0, Put("x")), out _);
     }
 
+    private TimeEntry Advance(TimeSpan now)
+    {
+        var entry = _clock.EntryAt(now);
+        _clock.CountUpTo(now);
+        return entry;
+    }
+
     private TimeSpan AdvanceWhenDue()
     {
         var due = _clock.DueAt(_table.Deadlines)!.Value;
-        var entry = _clock.Advance(due);
+        var entry = Advance(due);
         _table.AdvanceTime(entry.Elapsed, entry.Idle);
         return due;
     }

@@ -59,6 +59,9 @@ public sealed class WireSamples : IDisposable
         new(new LogIndex(11), Term, new SkipEntry(Index) { Error = "System.Exception: no" }),
     ];
 
+    private static readonly LogEntry[] LeaderEntries = [new(new LogIndex(8), Term, new NoOp { LeaderCode = 21 }) { LeaderApplied = Index }];
+    private static readonly StateReport Report = new(A, B, 13, Index, new LogIndex(8), 2, WantsReply: false);
+
     private readonly ActorSystem _system =
         ActorSystem.Create("wire", ConfigurationFactory.ParseString("akka { loglevel = OFF, stdout-loglevel = OFF }").WithKeyValue());
 
@@ -82,8 +85,7 @@ public sealed class WireSamples : IDisposable
         ["start-acknowledged"] = Peer(new StartAcknowledged(A, B, Term, 20, 21, new Promise(Earlier, Index))),
         ["join"] = Peer(new JoinRequest(A, B, Term, [A, B, C], [C], 5, Index)),
         ["join-reply"] = Peer(new JoinReply(A, B, Term, Members, Index)),
-        ["state-report"] =
-            new StateReport(new Forwarding("app", A, B), 13, Index, new LogIndex(8), 2, [new(new LogIndex(6), "abc")], WantsReply: true),
+        ["state-report"] = new ReportMessage("app", Report with { WantsReply = true }, [new(new LogIndex(6), "abc")]),
         ["requests"] = new ClientMessage(
         [
             new ProposeRequest(new SessionCommand(new SessionId(11), 5, 4, Command)) { Id = 1, MaxAnswerBytes = 1000 },
@@ -134,11 +136,11 @@ public sealed class WireSamples : IDisposable
         ["backup-taken"] = new BackupTaken(Index, Term, 70_000, new string('a', 64)),
         ["backup-part"] = new BackupPart("part"u8.ToArray()),
         ["timed-entries"] = Peer(new AppendEntries(A, B, Term, Index, Earlier, TimedEntries, new LogIndex(6), 99)),
-        ["failure-report"] = new StateReport(new Forwarding("app", A, B), 13, Index, new LogIndex(8), 2, [], WantsReply: false)
-        {
-            CommitIndex = new LogIndex(9),
-            Witness = new FailureWitness(A, IsFirstAttempt: true, [Earlier, Term]),
-        },
+        ["failure-report"] = new ReportMessage(
+            "app", Report with { CommitIndex = new LogIndex(9), Witness = new FailureWitness(A, IsFirstAttempt: true, Code: 0) }, []),
+        ["halt-report"] = new ReportMessage(
+            "app", Report with { FirstLeftOut = Index, HasHalted = true, Witness = new FailureWitness(A, IsFirstAttempt: false, 21) }, []),
+        ["leader-entries"] = Peer(new AppendEntries(A, B, Term, Index, Earlier, LeaderEntries, new LogIndex(6), 99)),
         ["read-events"] = new ReadEvents(After: -1, MaxBytes: 1000) { Handler = "mail" },
         ["event-page"] = new EventPage([new StoredEvent(5, Index, Time, 13, Command)], Oldest: 2, Last: 6),
         ["propose-typed"] = new Raft.Propose(new Invite("ann")) { ClusterId = "app" },

@@ -1,3 +1,6 @@
+using System.Buffers.Binary;
+using AkkaRaft.Core.Log;
+
 namespace AkkaRaft.Simulation;
 
 /// <summary>What a command does with a timer.</summary>
@@ -14,16 +17,21 @@ internal enum Bug
 {
     None,
     Everywhere,
-    OnSomeServers,
-    InSomeRuns,
+    InSomeBuilds,
 
-    /// <summary>A bad deployment: on each server that has started since the command was sent.</summary>
-    AfterRestart,
+    /// <summary>A bad deployment: in each build that is newer than the command.</summary>
+    InLaterBuilds,
+
+    /// <summary>The command is not deterministic. Each run of a server draws its own outcome.</summary>
+    InSomeRuns,
 }
 
 /// <summary>A command that uses timers and events, and may throw. It leaves the registers alone.</summary>
 internal sealed class Act
 {
+    private const int TimerSerializer = 2;
+    private const int EventSerializer = 3;
+
     public TimerUse Timer { get; init; }
 
     public string TimerName { get; init; } = "";
@@ -37,25 +45,39 @@ internal sealed class Act
     /// <summary>How many events it publishes.</summary>
     public int Events { get; init; }
 
-    /// <summary>Fixed code sets it to <see cref="Bug.None"/>.</summary>
-    public Bug Bug { get; set; }
+    public Bug Bug { get; init; }
 
-    /// <summary>Chooses the servers or the runs.</summary>
+    /// <summary>Chooses the builds or the runs.</summary>
     public ulong Salt { get; init; }
 
-    public long SentAt { get; init; }
+    /// <summary>The latest build when the command was sent.</summary>
+    public long SentInBuild { get; init; }
 
-    /// <summary>Whether it ever had a bug, so that it may be left out.</summary>
-    public bool IsRisky { get; init; }
+    /// <summary>The first build without the bug.</summary>
+    public long FixedInBuild { get; set; } = long.MaxValue;
 
     public TimeSpan Period => Timer == TimerUse.Periodic ? Delay : TimeSpan.Zero;
 
-    public bool ThrowsOn(SimulatedServer server) => Bug switch
+    /// <summary>A timer carries the number of the attempt that started it.</summary>
+    public static Command TimerOf(long attempt) => PayloadOf(TimerSerializer, attempt);
+
+    public static Command EventOf(long attempt) => PayloadOf(EventSerializer, attempt);
+
+    public static bool IsOfTimer(Command command) => command.SerializerId == TimerSerializer;
+
+    public bool ThrowsOn(SimulatedServer server) => server.Build.Number < FixedInBuild && Bug switch
     {
         Bug.Everywhere => true,
-        Bug.OnSomeServers => new SimulationRandom(Salt + (ulong)server.Index).Chance(0.6),
+        Bug.InSomeBuilds => new SimulationRandom(Salt + (ulong)server.Build.Number).Chance(0.6),
+        Bug.InLaterBuilds => server.Build.Number > SentInBuild,
         Bug.InSomeRuns => new SimulationRandom(Salt + (ulong)server.Index + (16 * (ulong)server.Life)).Chance(0.6),
-        Bug.AfterRestart => server.StartedAt > SentAt,
         _ => false,
     };
+
+    private static Command PayloadOf(int serializer, long attempt)
+    {
+        var data = new byte[sizeof(long)];
+        BinaryPrimitives.WriteInt64LittleEndian(data, attempt);
+        return new Command(serializer, "", data);
+    }
 }

@@ -4,74 +4,96 @@ using AkkaRaft.Core.Log;
 namespace AkkaRaft.Simulation;
 
 /// <summary>
-/// Sends one <see cref="Act"/> at a time. Like the library's client, it sends a command again when the leader changes, and then ignores the
-/// answers of earlier terms.
+/// Sends a few <see cref="Act"/>s at a time. Like the library's client, it sends all unanswered ones again when the leader changes, and
+/// then ignores the answers of earlier terms.
 /// </summary>
-internal sealed class ActingClient(World world, SimulationRandom random, bool usesSession)
+/// <param name="world">Where it is.</param>
+/// <param name="random">Its source.</param>
+/// <param name="usesSession">Whether it has a session. Without one, it never sends a command again.</param>
+/// <param name="host">The server in whose process it runs and with which it dies, or null.</param>
+internal sealed class ActingClient(World world, SimulationRandom random, bool usesSession, SimulatedServer? host = null)
 {
     private const long Patience = 500 * Duration.Millisecond;
     private const int MaxTries = 12;
 
+    private readonly List<Attempt> _pending = [];
     private ClusterHistory? _history;
-    private ClientSession? _session;
-    private Attempt? _pending;
+    private int? _hostLife;
+    private SessionId? _session;
+    private long _sequence;
     private ServerId? _leader;
     private Term _term;
     private Term _sentIn;
     private long _sentAt;
-    private bool _mayBeInLog;
 
     /// <summary>The answer to the last command, or null.</summary>
     public Answer? LastAnswer { get; private set; }
 
-    /// <param name="next">Gives the next command, or null.</param>
-    public void TakeTurn(Func<Act?> next)
+    /// <param name="next">Gives the next commands.</param>
+    public void TakeTurn(Func<IEnumerable<Act>> next)
     {
         FindLeader();
-        if (_leader is null)
+        if (_leader is null || host is { Process: not ProcessState.Running })
         {
             return;
         }
 
-        if (_pending is not null && (_sentIn != _term || world.Now - _sentAt >= Patience))
+        if (_pending.Count > 0)
         {
-            _pending = _pending is { Payload: SessionCommand, Tries: < MaxTries } ? _pending : null;
-            _mayBeInLog = true;
-            if (_pending is not null)
-            {
-                Send(world.TryAgain(_pending));
-            }
+            RetryIfDue();
         }
-        else if (_pending is null && usesSession && _session is null)
+        else if (usesSession && _session is null)
         {
             Begin(act: null).MakeOpenSession(TimeSpan.FromSeconds(20), new SessionId(random.Between(1, long.MaxValue / 4)));
         }
-        else if (_pending is null && next() is { } act)
+        else
         {
-            Propose(act);
+            Propose(next());
         }
     }
 
-    private void Propose(Act act)
+    private void RetryIfDue()
     {
-        var attempt = Begin(act);
-        if (_session is null)
+        if (_sentIn == _term && world.Now - _sentAt < Patience)
         {
-            attempt.MakeCommand(padding: 0);
+            return;
         }
-        else
+
+        _pending.RemoveAll(attempt => attempt is not { Payload: SessionCommand, Tries: < MaxTries });
+        world.Statistics.BatchesRetried += _pending.Count > 1 ? 1 : 0;
+        foreach (var attempt in _pending)
         {
-            _session.Number(attempt, padding: 0);
+            var again = world.TryAgain(attempt);
+            again.RetriedIn = _term;
+            Send(again);
+        }
+    }
+
+    private void Propose(IEnumerable<Act> acts)
+    {
+        var acknowledged = _sequence;
+        foreach (var act in acts)
+        {
+            var attempt = Begin(act);
+            if (_session is { } session)
+            {
+                _sequence++;
+                attempt.MakeSessionCommand(session, _sequence, acknowledged, padding: 0);
+            }
+            else
+            {
+                attempt.MakeCommand(padding: 0);
+            }
         }
     }
 
     private Attempt Begin(Act? act)
     {
         LastAnswer = null;
-        _mayBeInLog = false;
-        _pending = world.NewAttempt(number => new Attempt(number, Administrator.Number, null) { Act = act });
-        Send(_pending);
-        return _pending;
+        var attempt = world.NewAttempt(number => new Attempt(number, Administrator.Number, null) { Act = act });
+        _pending.Add(attempt);
+        Send(attempt);
+        return attempt;
     }
 
     private void Send(Attempt attempt)
@@ -79,10 +101,9 @@ internal sealed class ActingClient(World world, SimulationRandom random, bool us
         var term = _term;
         _sentIn = term;
         _sentAt = world.Now;
-        attempt.RetriedIn = _mayBeInLog ? term : Term.Zero;
         attempt.OnAnswer = answer =>
         {
-            if (attempt.First == _pending && term == _sentIn)
+            if (_pending.Contains(attempt.First) && term == _sentIn && _hostLife == host?.Life)
             {
                 Receive(attempt.First, answer);
             }
@@ -95,7 +116,8 @@ internal sealed class ActingClient(World world, SimulationRandom random, bool us
         switch (answer.Failure)
         {
             case null when attempt.Payload is OpenSession open:
-                _session = new ClientSession(open.Id!.Value, random);
+                _session = open.Id;
+                _sequence = 0;
                 break;
             case null:
                 attempt.History!.Invariants.Successes.OnSeen(attempt);
@@ -112,16 +134,17 @@ internal sealed class ActingClient(World world, SimulationRandom random, bool us
                 return;
         }
 
-        _pending = null;
+        _pending.Remove(attempt);
     }
 
     private void FindLeader()
     {
-        if (_history != world.Histories.Latest)
+        if (_history != world.Histories.Latest || _hostLife != host?.Life)
         {
             _history = world.Histories.Latest;
+            _hostLife = host?.Life;
             _session = null;
-            _pending = null;
+            _pending.Clear();
             _leader = null;
             _term = Term.Zero;
         }

@@ -1,33 +1,65 @@
 using AkkaRaft.Core;
 using AkkaRaft.Core.Events;
 using AkkaRaft.Core.Log;
+using AkkaRaft.Core.Replicated;
 
 namespace AkkaRaft.Simulation;
 
+/// <summary>How the user's code behaves during a run.</summary>
+internal enum CodeChanges
+{
+    /// <summary>All servers run one deterministic build. Its bugs stay, and no operator helps.</summary>
+    Never,
+
+    /// <summary>Servers get new builds when they start. Each build is deterministic.</summary>
+    WithBuilds,
+
+    /// <summary>In addition, some commands are not deterministic.</summary>
+    AtRandom,
+}
+
 /// <summary>
-/// Drives a run with timers, events and failing commands: its clients and subscribers, the jumps of wall clocks, and an operator who
-/// deploys fixed code to a server that stays stuck.
+/// Drives a run with timers, events and failing commands: its clients, subscribers and event handlers, the jumps of wall clocks, and an
+/// operator who deploys fixed code to a server that has halted.
 /// </summary>
-internal sealed class ActingWorkload(World world, SimulationRandom random)
+internal sealed class ActingWorkload(World world, SimulationRandom random, CodeChanges code)
 {
     private const long Bound = 30 * Duration.Second;
     private const int TimerNames = 6;
 
-    private readonly ActingClient[] _clients = [.. new[] { true, true, false }.Select(each => new ActingClient(world, random, each))];
+    private readonly ActingClient[] _clients =
+    [
+        new(world, random, usesSession: true),
+        new(world, random, usesSession: false),
+        .. world.Servers.Take(Math.Min(3, world.InitialServers)).Select(host => new ActingClient(world, random, usesSession: true, host)),
+    ];
+
     private readonly Subscriber _fast = new(world, random);
     private readonly Subscriber _slow = new(world, random);
     private readonly double _bugs = random.Pick([0, 0.03, 0.1, 0.2]);
-    private readonly Bug[] _kinds = random.Pick<Bug[]>(
-        [[Bug.Everywhere], [Bug.Everywhere, Bug.AfterRestart], [Bug.Everywhere, Bug.OnSomeServers, Bug.InSomeRuns, Bug.AfterRestart]]);
     private readonly double _handlerFailures = random.Pick([0, 0.2, 0.9]);
-    private readonly long _operatorDelay = random.Pick([700, 3000]) * Duration.Millisecond;
+    private readonly long _operatorDelay = random.Pick([300, 2000]) * Duration.Millisecond;
+    private readonly Dictionary<SimulatedServer, SimulatedHandler> _handlers = [];
+    private readonly List<Act> _buggy = [];
     private readonly HashSet<(LogIndex Index, Term Term)> _shown = [];
     private readonly HashSet<(LogIndex Index, Term Term)> _leftOut = [];
 
-    /// <summary>Whether the faults have ended. Nothing throws any longer, and no new command is sent.</summary>
+    public CodeChanges Code => code;
+
+    /// <summary>Whether a command that throws leaves the state changed.</summary>
+    public bool HasMutableState { get; } = random.Chance(0.5);
+
+    /// <summary>Whether the faults have ended. No new command is sent.</summary>
     public bool IsOver { get; private set; }
 
     public long MaxBacklogBytes { get; } = random.Pick([3000, 30_000]);
+
+    private Bug[] Kinds => code switch
+    {
+        CodeChanges.Never => [Bug.Everywhere],
+        CodeChanges.WithBuilds => [Bug.Everywhere, Bug.InSomeBuilds, Bug.InLaterBuilds],
+        _ => [Bug.Everywhere, Bug.InSomeBuilds, Bug.InLaterBuilds, Bug.InSomeRuns, Bug.InSomeRuns],
+    };
 
     public void Begin()
     {
@@ -39,18 +71,25 @@ internal sealed class ActingWorkload(World world, SimulationRandom random)
         TakeTurn();
     }
 
+    /// <summary>Where code changes, all servers now get a build without bugs.</summary>
     public void End()
     {
         IsOver = true;
-        foreach (var server in world.Servers.Where(server => server.Held is { Act: not null }))
+        if (code == CodeChanges.Never)
         {
-            Deploy(server);
+            return;
+        }
+
+        Release(_buggy);
+        foreach (var server in world.Servers)
+        {
+            server.Stop("it gets the final build", restartAfter: Duration.Millisecond);
         }
     }
 
     public void TakeTurn()
     {
-        random.Pick(_clients).TakeTurn(() => IsOver ? null : Draw());
+        random.Pick(_clients).TakeTurn(DrawBatch);
         if (random.Chance(0.15))
         {
             _fast.TakeTurn();
@@ -61,18 +100,26 @@ internal sealed class ActingWorkload(World world, SimulationRandom random)
             _slow.TakeTurn();
         }
 
-        var server = random.Pick(world.Servers);
-        if (!IsOver && random.Chance(0.01))
+        if (random.Chance(0.5))
         {
-            SetClock(server);
+            RunHandlers();
         }
 
-        if (server.Held is { Act: not null } held && world.Now - held.Since > _operatorDelay)
+        if (!IsOver)
         {
-            Deploy(server);
+            Disturb(random.Pick(world.Servers));
         }
 
         world.Schedule(world.Now + random.Exponential(25 * Duration.Millisecond), new SimulatedEvent(EventKind.ActingTurn, 0));
+    }
+
+    /// <summary>Releases a build that can apply an entry at which a server has failed.</summary>
+    public void Fix(LogEntry entry, SimulatedServer server)
+    {
+        world.Statistics.Deployments++;
+        var act = world.AttemptOf(entry.Payload)?.Act;
+        var timers = server.StateMachine.State.Context.Timers.Capture();
+        Release(act is not null ? [act] : timers.Select(timer => world.AttemptOf(timer.Command)!.Act!.Then!));
     }
 
     public bool HandlerFails(SimulationRandom source) => !IsOver && source.Chance(_handlerFailures);
@@ -89,9 +136,10 @@ internal sealed class ActingWorkload(World world, SimulationRandom random)
     /// <summary>The effect of a server's entries up to an index leaves its state machine, so a restore can no longer undo it.</summary>
     public void NoteShown(SimulatedServer server, LogIndex upTo, string where)
     {
-        var unshown = server.StateMachine.Acts!.Unshown;
-        foreach (var entry in unshown.Where(entry => entry.Index <= upTo))
+        var unshown = server.StateMachine.Unshown;
+        foreach (var index in unshown.Where(index => index <= upTo))
         {
+            var entry = server.History.Ledger.EntryAt(index.Value);
             _shown.Add((entry.Index, entry.Term));
             if (_leftOut.Contains((entry.Index, entry.Term)))
             {
@@ -99,7 +147,7 @@ internal sealed class ActingWorkload(World world, SimulationRandom random)
             }
         }
 
-        unshown.RemoveAll(entry => entry.Index <= upTo);
+        unshown.RemoveAll(index => index <= upTo);
     }
 
     public void NoteLeftOut(LogEntry entry)
@@ -114,14 +162,14 @@ internal sealed class ActingWorkload(World world, SimulationRandom random)
     /// <summary>After healing, each pending timer fires, and the handler and a subscriber get each event.</summary>
     public void RequireProgress()
     {
-        var state = world.Leader!.StateMachine.Acts!;
+        var state = world.Leader!.StateMachine.State.Context;
         var timers = state.Timers.Capture().Select(timer => (timer.Name, timer.Due)).ToHashSet();
         var last = state.Events.Last;
         Await(() => !Leading().Timers.Capture().Any(timer => timers.Contains((timer.Name, timer.Due))), "a timer has not fired");
-        Await(() => Leading().Events.PositionOf(ActingState.Handler) >= last, $"the handler has not reached event {last}");
+        Await(() => Leading().Events.PositionOf(SimulatedHandler.Name) >= last, $"the handler has not reached event {last}");
         Await(() => _fast.Position >= last, $"the subscriber has not reached event {last}");
 
-        ActingState Leading() => world.Leader?.StateMachine.Acts ?? state;
+        CommandContext Leading() => world.Leader is { IsReadable: true } leader ? leader.StateMachine.State.Context : state;
     }
 
     private void Await(Func<bool> condition, string otherwise)
@@ -132,11 +180,59 @@ internal sealed class ActingWorkload(World world, SimulationRandom random)
         }
     }
 
-    private void Deploy(SimulatedServer server)
+    private void RunHandlers()
     {
-        world.Statistics.Deployments++;
-        server.Held!.Act!.Bug = Bug.None;
-        server.Stop("it gets fixed code", restartAfter: Duration.Millisecond);
+        foreach (var leader in world.Servers.Where(server => server.IsLeader))
+        {
+            if (_handlers.GetValueOrDefault(leader) is not { IsLeading: true })
+            {
+                _handlers[leader] = new SimulatedHandler(world, leader, random);
+            }
+
+            _handlers[leader].TakeTurn();
+        }
+    }
+
+    private void Disturb(SimulatedServer server)
+    {
+        if (random.Chance(0.01))
+        {
+            SetClock(server);
+        }
+
+        if (code != CodeChanges.Never && random.Chance(0.005))
+        {
+            Release([]);
+        }
+
+        if (server is { IsLeader: true, Process: ProcessState.Running } && random.Chance(0.03))
+        {
+            RepeatLastDecision(server);
+        }
+
+        if (server.Core is { Halt: { } halt } && world.Now - server.HaltedAt > _operatorDelay)
+        {
+            Fix(server.History.Ledger.EntryAt(halt.Failure.Index.Value), server);
+            server.Stop("it gets fixed code", restartAfter: Duration.Millisecond);
+        }
+    }
+
+    /// <summary>Earlier versions could log a decision several times, and their logs must still replay.</summary>
+    private static void RepeatLastDecision(SimulatedServer leader)
+    {
+        if (leader.Log.Entries.LastOrDefault(entry => entry.Payload is SkipEntry) is { } decision)
+        {
+            leader.ProposeUnchecked(decision.Payload);
+        }
+    }
+
+    private void Release(IEnumerable<Act> fixes)
+    {
+        world.LatestBuild = world.LatestBuild.Next;
+        foreach (var act in fixes)
+        {
+            act.FixedInBuild = Math.Min(act.FixedInBuild, world.LatestBuild.Number);
+        }
     }
 
     private void SetClock(SimulatedServer server)
@@ -145,6 +241,8 @@ internal sealed class ActingWorkload(World world, SimulationRandom random)
         server.WallClockError = random.Between(-range, range);
         world.Statistics.ClockJumps++;
     }
+
+    private IEnumerable<Act> DrawBatch() => [.. Enumerable.Range(0, IsOver ? 0 : random.Pick([0, 1, 1, 1, 4])).Select(_ => Draw())];
 
     private Act Draw()
     {
@@ -155,8 +253,8 @@ internal sealed class ActingWorkload(World world, SimulationRandom random)
 
     private Act Draw(TimerUse timer, Act? then)
     {
-        var bug = random.Chance(_bugs) ? random.Pick(_kinds) : Bug.None;
-        return new Act
+        var bug = random.Chance(_bugs) ? random.Pick(Kinds) : Bug.None;
+        var act = new Act
         {
             Timer = timer,
             TimerName = $"timer{random.Below(TimerNames)}",
@@ -164,9 +262,14 @@ internal sealed class ActingWorkload(World world, SimulationRandom random)
             Then = then,
             Events = random.Below(3),
             Bug = bug,
-            IsRisky = bug != Bug.None,
             Salt = random.NextULong(),
-            SentAt = world.Now,
+            SentInBuild = world.LatestBuild.Number,
         };
+        if (bug != Bug.None)
+        {
+            _buggy.Add(act);
+        }
+
+        return act;
     }
 }

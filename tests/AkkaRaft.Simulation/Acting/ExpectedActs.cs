@@ -3,6 +3,15 @@ using AkkaRaft.Core.Log;
 
 namespace AkkaRaft.Simulation;
 
+/// <summary>A server's acts, time, timers and events after an entry.</summary>
+/// <param name="Now">The replicated time.</param>
+/// <param name="Tally">A hash of the acts that have run.</param>
+/// <param name="Timers">How many timers are pending.</param>
+/// <param name="FirstDue">When the first of them is due.</param>
+/// <param name="LastEvent">The position of the last event.</param>
+/// <param name="Handled">The handler's position, if it is registered.</param>
+internal readonly record struct ActingFacts(DateTime Now, ulong Tally, int Timers, DateTime? FirstDue, long LastEvent, long? Handled);
+
 /// <summary>
 /// What the committed log means for time, timers and events. It uses plain lists and none of the core's tables, so that it can judge them.
 /// </summary>
@@ -12,6 +21,7 @@ internal sealed class ExpectedActs
     private readonly List<PendingTimer> _timers = [];
     private readonly HashSet<Attempt> _applied = [];
     private DateTime _now;
+    private ulong _tally;
     private long? _handled;
 
     /// <param name="world">Knows the commands.</param>
@@ -25,21 +35,25 @@ internal sealed class ExpectedActs
         {
             var entry = ledger.EntryAt(index);
             var isLeftOut = ledger.Skips.ContainsKey(index);
-            lineage = isLeftOut ? ActingState.LineageWithout(lineage, index) : lineage;
+            lineage = isLeftOut ? LineageWithout(lineage, index) : lineage;
             _now = entry.Time > _now ? entry.Time : _now;
             var wasRegistered = _handled is not null;
-            var fired = isRefused(entry) ? null : Apply(entry, isLeftOut);
+            if (!isRefused(entry))
+            {
+                Apply(entry, isLeftOut);
+            }
+
             if (!wasRegistered || index <= ledger.RestoredUpTo)
             {
                 HandlerBeginsAfter = _handled ?? 0;
             }
 
             var firstDue = _timers.Min(timer => (DateTime?)timer.Due);
-            States.Add((index, lineage), new ActingFacts(_now, fired, _timers.Count, firstDue, Events.Count, _handled));
+            States.Add((index, lineage), new ActingFacts(_now, _tally, _timers.Count, firstDue, Events.Count, _handled));
         }
     }
 
-    /// <summary>The state after each entry, by index and <see cref="ActingState.Lineage"/>.</summary>
+    /// <summary>The state after each entry, by index and lineage.</summary>
     public Dictionary<(long Index, ulong Lineage), ActingFacts> States { get; } = [];
 
     public List<StoredEvent> Events { get; } = [];
@@ -47,13 +61,17 @@ internal sealed class ExpectedActs
     /// <summary>The handler's position when it was registered, or when the history began.</summary>
     public long HandlerBeginsAfter { get; }
 
-    /// <summary>Returns the name of the timer that has fired, or null.</summary>
-    private string? Apply(LogEntry entry, bool isLeftOut)
+    public static ulong LineageWithout(ulong lineage, long index) => (lineage + (ulong)index) * 1099511628211;
+
+    public static ulong TallyWith(ulong tally, long index, long attempt) => LineageWithout(LineageWithout(tally, index), attempt);
+
+    private void Apply(LogEntry entry, bool isLeftOut)
     {
         switch (entry.Payload)
         {
             case FireTimer:
-                return Fire(entry, isLeftOut);
+                Fire(entry, isLeftOut);
+                break;
             case HandlerChange { Action: HandlerAction.Register }:
                 _handled ??= Events.Count;
                 break;
@@ -68,15 +86,13 @@ internal sealed class ExpectedActs
 
                 break;
         }
-
-        return null;
     }
 
-    private string? Fire(LogEntry entry, bool isLeftOut)
+    private void Fire(LogEntry entry, bool isLeftOut)
     {
         if (_timers.MinBy(timer => timer.Due) is not { } first || first.Due > _now)
         {
-            return null;
+            return;
         }
 
         var act = first.StartedBy.Act!;
@@ -94,12 +110,11 @@ internal sealed class ExpectedActs
         {
             Run(act.Then!, first.StartedBy, entry);
         }
-
-        return act.TimerName;
     }
 
     private void Run(Act act, Attempt attempt, LogEntry entry)
     {
+        _tally = TallyWith(_tally, entry.Index.Value, attempt.Number);
         if (act.Timer != TimerUse.None)
         {
             _world.Statistics.TimersCanceled += _timers.RemoveAll(timer => timer.StartedBy.Act!.TimerName == act.TimerName);
@@ -112,7 +127,7 @@ internal sealed class ExpectedActs
 
         for (var i = 0; i < act.Events; i++)
         {
-            Events.Add(new StoredEvent(Events.Count + 1, entry.Index, _now, History: 0, ActingState.PayloadOf(attempt.Number)));
+            Events.Add(new StoredEvent(Events.Count + 1, entry.Index, _now, History: 0, Act.EventOf(attempt.Number)));
         }
     }
 

@@ -32,9 +32,9 @@ internal sealed class Developer(World world, SimulationRandom random)
 
     public void TakeTurn()
     {
-        foreach (var server in world.Servers.Where(server => server is { Process: ProcessState.Running, StateMachine.FailedAt: > 0 }))
+        foreach (var server in world.Servers.Where(server => server is { Process: ProcessState.Running, Core.FailedAt.Value: > 0 }))
         {
-            Repair(server, server.StateMachine.FailedAt);
+            Repair(server, server.Core!.FailedAt.Value);
         }
 
         FixSkipped();
@@ -76,8 +76,24 @@ internal sealed class Developer(World world, SimulationRandom random)
         }
         else if (random.Chance(0.02))
         {
-            Propose(leader, random.Chance(0.5) ? new ActivateRules(leader.StateMachine.Rules + 1) : CompareStates.Instance);
+            Propose(leader, random.Chance(0.5) ? new ActivateRules(leader.Build.LatestRules) : CompareStates.Instance);
         }
+        else if (random.Chance(0.02))
+        {
+            UpgradeOneServer(leader);
+        }
+    }
+
+    /// <summary>The next version of the rules is released once the last one is active.</summary>
+    private void UpgradeOneServer(SimulatedServer leader)
+    {
+        if (leader.StateMachine.Rules == world.LatestBuild.LatestRules)
+        {
+            world.LatestBuild = world.LatestBuild.Next with { LatestRules = world.LatestBuild.LatestRules + 1 };
+        }
+
+        var outdated = world.Servers.FirstOrDefault(server => server.IsUp && server.Build != world.LatestBuild);
+        outdated?.Stop("it gets new rules", restartAfter: Duration.Millisecond);
     }
 
     private void Repair(SimulatedServer server, long index)
@@ -89,8 +105,21 @@ internal sealed class Developer(World world, SimulationRandom random)
         }
         else if (server.IsLeader && random.Chance(0.3))
         {
-            // Also while an earlier request is in progress, like a client that retries.
-            Propose(server, new SkipEntry(new LogIndex(index)));
+            Skip(server, new SkipEntry(new LogIndex(index)));
+        }
+    }
+
+    /// <summary>It also asks while an earlier request is in progress, like a client that retries.</summary>
+    private void Skip(SimulatedServer leader, SkipEntry skip)
+    {
+        // The leader refuses while a member is absent. An operator would remove that member, which would leave few of the other faults.
+        if (world.Now - leader.HaltedAt > Duration.Second)
+        {
+            leader.ProposeUnchecked(skip);
+        }
+        else
+        {
+            Propose(leader, skip);
         }
     }
 

@@ -68,7 +68,7 @@ internal sealed class SimulatedNetwork(World world, int servers, SimulationRando
         Transmit(from, to, new SimulatedEvent(EventKind.ForwardedRequest, to, 0, attempt), mayBeDuplicated: false);
 
     public void Report(StateReport report, int from, int to) =>
-        Transmit(from, to, new SimulatedEvent(EventKind.StateReport, to, 0, report), mayBeDuplicated: false);
+        Transmit(from, to, new SimulatedEvent(EventKind.StateReport, to, 0, report), mayBeDuplicated: true);
 
     public void Request(Attempt attempt, int to) => TransmitClient(to, new SimulatedEvent(EventKind.Request, to, 0, attempt));
 

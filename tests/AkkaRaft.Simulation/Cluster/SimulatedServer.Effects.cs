@@ -1,7 +1,6 @@
 using AkkaRaft.Core;
 using AkkaRaft.Core.Log;
 using AkkaRaft.Core.Messages;
-using AkkaRaft.Core.Sessions;
 
 namespace AkkaRaft.Simulation;
 
@@ -10,19 +9,19 @@ internal sealed partial class SimulatedServer
 {
     private readonly Dictionary<long, Attempt> _requests = [];
     private readonly List<Proposal> _batch = [];
-    private readonly Queue<RaftEffect> _forStateMachine = new();
     private readonly long[] _timerSettings = new long[Enum.GetValues<RaftTimer>().Length];
     private long _nextRequest;
     private long _nextTimerSetting;
-
-    /// <summary>How long the state machine usually takes to get to what is handed to it.</summary>
-    public long MeanApplyTime { get; set; } = 300 * Duration.Microsecond;
 
     /// <summary>How long proposals are gathered to be handed in together; 0 for not at all.</summary>
     public long BatchTime { get; set; }
 
     /// <summary>Some timers that were set again meanwhile fire all the same, as they may.</summary>
     public bool HasLateTimers { get; set; }
+
+    /// <summary>Proposes an entry that nobody waits for, and that the server does not check.</summary>
+    public void ProposeUnchecked(EntryPayload payload) =>
+        Step(new Propose(LocalTime, [new Proposal(new RequestId(++_nextRequest), payload, Forwarded: true)]));
 
     private void OnMessage(Letter letter)
     {
@@ -38,7 +37,7 @@ internal sealed partial class SimulatedServer
 
     private void OnTimer(long number)
     {
-        var timer = (RaftTimer)(number & 3);
+        var timer = (RaftTimer)(number & 7);
         if (_timerSettings[(int)timer] == number || (HasLateTimers && _random.Chance(0.3)))
         {
             Step(new TimerElapsed(LocalTime, timer));
@@ -47,9 +46,9 @@ internal sealed partial class SimulatedServer
 
     private void OnRequest(Attempt attempt, bool isForwarded)
     {
-        if (attempt.History != History)
+        if (attempt.History != History || _isStopping)
         {
-            // A client accepts no answer from another history than its own.
+            // A client accepts no answer from another history than its own, and a stopping server takes no requests.
             return;
         }
 
@@ -75,7 +74,24 @@ internal sealed partial class SimulatedServer
             return;
         }
 
-        if (!Admit(attempt, request))
+        if (attempt.Payload is SkipEntry or ActivateRules)
+        {
+            Step(new Decide(LocalTime, new RequestId(request), attempt.Payload));
+            return;
+        }
+
+        if (attempt.RetriedIn != Term.Zero && attempt.Payload is SessionCommand retry)
+        {
+            Step(new CommandRetried(LocalTime, retry.SessionId, retry.Sequence, attempt.RetriedIn));
+        }
+        else if (attempt.Act is not null && IsLeader && Core!.OverloadedHandler is not null)
+        {
+            _world.Statistics.BacklogRejections++;
+            OnReply(new Reply(new RequestId(request), new Rejection(Core.CurrentTerm, Id, RejectionReason.EventBacklog)));
+            return;
+        }
+
+        if (!IsUp)
         {
             return;
         }
@@ -93,13 +109,8 @@ internal sealed partial class SimulatedServer
 
     private void ProposeBatch()
     {
-        _duties?.BeforeProposals();
-        if (!IsUp)
-        {
-            return;
-        }
-
-        Proposal[] proposals = [.. _batch.Select(WithTime)];
+        _world.Statistics.StampedAheadOfClock += IsLeader && Core!.ClockLag > TimeSpan.Zero ? 1 : 0;
+        Proposal[] proposals = [.. _batch];
         _batch.Clear();
         Step(new Propose(LocalTime, proposals));
     }
@@ -111,7 +122,7 @@ internal sealed partial class SimulatedServer
         IReadOnlyList<RaftEffect> effects;
         try
         {
-            effects = core.Step(input);
+            effects = core.Step(input, WallClock);
         }
         catch (Exception failure) when (failure is InvariantViolationException or ArgumentException or InvalidOperationException)
         {
@@ -198,8 +209,17 @@ internal sealed partial class SimulatedServer
             case Send send:
                 Send(send.Message);
                 break;
-            case Apply or FailEntry or Serve or TakeSnapshot or RestoreSnapshot:
+            case Apply or FailEntry or Serve or TakeSnapshot or RestoreSnapshot or RebuildState:
                 HandToStateMachine(effect);
+                break;
+            case StateMachineHalted halt:
+                OnHalted(halt);
+                break;
+            case FaultIsLocal fault:
+                OnLocalFault(fault);
+                break;
+            case SendReport { Report: var report }:
+                _world.Network.Report(report, Index, _world.IndexOf(report.To));
                 break;
             case Reply reply:
                 OnReply(reply);
@@ -226,13 +246,10 @@ internal sealed partial class SimulatedServer
             case Compact compact:
                 StartCompacting(compact);
                 break;
-            case RoleChanged changed:
-                OnRoleChanged(changed);
-                break;
             case Joined joined:
-                StateMachine = NewStateMachine(joined.Configuration);
+                StateMachine.State.Configuration = joined.Configuration;
                 break;
-            case FormationChanged or OtherHistoryFound:
+            case RoleChanged or CommandLeftOut or FormationChanged or OtherHistoryFound:
                 break;
             default:
                 throw new InvariantBrokenException("CoreAssertion", $"{Id}: the shell does not know {effect}");
@@ -275,7 +292,7 @@ internal sealed partial class SimulatedServer
     private void Set(SetTimer timer)
     {
         // The number names the setting, and in its lowest bits the timer.
-        var number = (++_nextTimerSetting << 2) | (long)timer.Timer;
+        var number = (++_nextTimerSetting << 3) | (long)timer.Timer;
         _timerSettings[(int)timer.Timer] = number;
         _world.Schedule(_world.Now + Clock.RealTime(timer.After), new SimulatedEvent(EventKind.Timer, Index, Life, null, number));
     }
@@ -300,161 +317,5 @@ internal sealed partial class SimulatedServer
             _world.Statistics.Transfers++;
             _world.Network.Answer(Index, attempt, new Answer(default, null, 0));
         }
-    }
-
-    private void HandToStateMachine(RaftEffect effect)
-    {
-        if (effect is Apply)
-        {
-            EntriesWaitSince ??= LocalTime;
-        }
-        else if (effect is RestoreSnapshot)
-        {
-            // The snapshot makes the entries before it unnecessary.
-            EntriesWaitSince = null;
-        }
-
-        _forStateMachine.Enqueue(effect);
-        if (_forStateMachine.Count == 1)
-        {
-            ScheduleStateMachine();
-        }
-    }
-
-    private void ScheduleStateMachine() => _world.Schedule(
-        _world.Now + (20 * Duration.Microsecond) + _random.Exponential((long)(MeanApplyTime * ApplySlowness)),
-        new SimulatedEvent(EventKind.StateMachine, Index, Life));
-
-    private void RunStateMachine()
-    {
-        if (StateMachineHangs)
-        {
-            return;
-        }
-
-        var life = Life;
-        LogIndex? applied = null;
-        EntriesWaitSince = null;
-        while (_forStateMachine.TryDequeue(out var effect))
-        {
-            applied = Perform(effect) ?? applied;
-        }
-
-        if (applied is { } upTo && Life == life)
-        {
-            Step(new Applied(LocalTime, upTo));
-        }
-
-        if (Life == life)
-        {
-            AfterActsApplied();
-            ReportFailureIfChanged();
-        }
-    }
-
-    /// <summary>Returns how far the state machine has come, or null if it has applied nothing.</summary>
-    private LogIndex? Perform(RaftEffect effect)
-    {
-        switch (effect)
-        {
-            case RestoreSnapshot restore:
-                return Restore(restore.Snapshot);
-            case FailEntry decision:
-                return OnFailEntry(decision);
-            case var _ when Held is { } held:
-                held.Effects.Add(effect);
-                break;
-            case Apply apply:
-                return ApplyAll(apply);
-            case TakeSnapshot take:
-                Capture(take);
-                break;
-            case Serve serve when _requests.Remove(serve.Request.Value, out var attempt) && StateMachine.FailedAt == 0:
-                History.Invariants.Reads.OnServe(this, attempt, serve);
-                var answer = new Answer(StateMachine.Read(attempt.Input!.Key), null, StateMachine.LastIndex) { Page = PageFor(attempt) };
-                _world.Network.Answer(Index, attempt, answer);
-                break;
-        }
-
-        return null;
-    }
-
-    private LogIndex ApplyAll(Apply apply)
-    {
-        foreach (var (issued, waiting) in apply.Entries.Zip(apply.Requests))
-        {
-            var entry = _leftOut.Remove(issued.Index, out var error)
-                ? issued with { Payload = new FailedEntry(issued.Payload, error) }
-                : issued;
-            var origin = _world.AttemptOf((entry.Payload as FailedEntry)?.Original ?? entry.Payload);
-            if (StateMachine.FailedAt > 0 || (origin?.Remedy is not null && !_world.Developer.HasFixed(this, entry.Index.Value)))
-            {
-                StateMachine.Fail();
-                break;
-            }
-
-            History.Invariants.BeforeApply(this, entry);
-            var act = StateMachine.Prepare(entry, origin);
-            if (!TryBegin(entry, act, apply))
-            {
-                break;
-            }
-
-            var outcome = StateMachine.Apply(entry, origin?.Input);
-            StateMachine.Acts?.Apply(entry, act);
-            NoteSession(entry, origin, outcome);
-            History.Invariants.AfterApply(this, entry);
-            if (waiting is { } request && _requests.Remove(request.Value, out var attempt))
-            {
-                _world.Network.Answer(Index, attempt, AnswerTo(attempt, entry, outcome));
-            }
-        }
-
-        return new LogIndex(StateMachine.LastIndex);
-    }
-
-    private void NoteSession(LogEntry entry, Attempt? origin, Outcome outcome)
-    {
-        if (entry.Payload is not SessionCommand command)
-        {
-            return;
-        }
-
-        History.Invariants.Sessions.OnUse(this, entry, command, outcome.Verdict == SessionVerdict.Expired);
-        if (origin?.Act is not null && outcome.Verdict is not (SessionVerdict.New or SessionVerdict.Answered))
-        {
-            _world.RefusedBySession.Add(entry);
-        }
-
-        if (outcome.Verdict == SessionVerdict.New && origin?.Act is null)
-        {
-            History.Invariants.Once.OnEffect(this, origin!, entry, outcome.Output);
-        }
-    }
-
-    private Answer AnswerTo(Attempt attempt, LogEntry entry, Outcome outcome)
-    {
-        if (outcome.Verdict is not (null or SessionVerdict.New or SessionVerdict.Answered))
-        {
-            return new Answer(default, new Rejection(Core!.CurrentTerm, Core.Leader, RejectionReason.SessionExpired), 0);
-        }
-
-        if (attempt.First.Act is not null)
-        {
-            var failure = outcome.Output.Value is null ? null : new Rejection(Term.Zero, null, RejectionReason.CommandFailed);
-            return new Answer(default, failure, entry.Index.Value);
-        }
-
-        if (attempt.Input is not null)
-        {
-            History.Invariants.OnAcknowledged(this, attempt, entry);
-        }
-
-        if (outcome.Verdict is not null)
-        {
-            History.Invariants.Once.OnSessionAnswer(this, attempt, outcome.Output);
-        }
-
-        return new Answer(outcome.Output, null, entry.Index.Value);
     }
 }

@@ -6,7 +6,6 @@ namespace AkkaRaft.Simulation;
 internal sealed partial class SimulatedServer
 {
     private bool _hasDiverged;
-    private bool _hasFailed;
 
     /// <summary>The factor by which the state machine is slower than usual.</summary>
     public double ApplySlowness { get; set; } = 1;
@@ -35,14 +34,5 @@ internal sealed partial class SimulatedServer
         Schedule(EventKind.StatesCompared, after: 0);
     }
 
-    private void ReportFailureIfChanged()
-    {
-        if (IsUp && _hasFailed != (StateMachine.FailedAt > 0 || _failedCommands?.HasHalted == true))
-        {
-            _hasFailed = !_hasFailed;
-            ReportStateMachine();
-        }
-    }
-
-    private void ReportStateMachine() => Step(new StateMachineChanged(LocalTime, _hasFailed, _hasDiverged));
+    private void ReportDivergence() => Step(new DivergenceChanged(LocalTime, _hasDiverged));
 }

@@ -25,12 +25,6 @@ internal sealed partial class SimulatedServer
 
     private void Capture(TakeSnapshot asked)
     {
-        if (StateMachine.FailedAt > 0 || (MayGoBack && StateMachine.LastIndex < asked.AtLeast.Value))
-        {
-            Schedule(EventKind.SnapshotFailed, Duration.Millisecond);
-            return;
-        }
-
         History.Invariants.Snapshots.OnTake(this, asked);
         if (NextSnapshotFails || Disk.IsFull)
         {
@@ -39,9 +33,7 @@ internal sealed partial class SimulatedServer
             return;
         }
 
-        var (snapshot, content) = StateMachine.Capture(
-            withSessions: (_world.CoreFaults & RaftFault.SnapshotWithoutSessions) == 0,
-            withRules: (_world.CoreFaults & RaftFault.SnapshotWithoutRules) == 0);
+        var (snapshot, content) = StateMachine.Capture();
         History.Invariants.Snapshots.OnTaken(this, snapshot);
         _world.Acting?.NoteShown(this, snapshot.LastIncludedIndex, "a snapshot");
         Disk.BeginSnapshot(snapshot, content);
@@ -129,28 +121,42 @@ internal sealed partial class SimulatedServer
         Step(new SnapshotReceptionFailed(LocalTime, snapshot));
     }
 
-    private LogIndex? Restore(SnapshotMetadata snapshot)
+    private void Restore(SnapshotMetadata snapshot)
     {
-        if (snapshot.LastIncludedIndex == LogIndex.Zero && (StateMachine.FailedAt > 0 || MayGoBack))
+        if (ContentOf(snapshot) is not { } content)
         {
-            StateMachine = NewStateMachine(snapshot.Configuration);
-            OnRestored(LogIndex.Zero);
-            return LogIndex.Zero;
-        }
-
-        if (Disk.Find(snapshot) is not { IsWhole: true } file)
-        {
-            History.Invariants.Snapshots.OnUnreadable(this, snapshot);
-            Stop($"{snapshot} cannot be read", _random.Between(100 * Duration.Millisecond, 500 * Duration.Millisecond));
-            return null;
+            return;
         }
 
         History.Invariants.Snapshots.BeforeRestore(this, snapshot);
-        StateMachine.Restore(snapshot, file.Content);
-        OnRestored(snapshot.LastIncludedIndex);
+        var capture = StateMachine.Restore(snapshot, content);
         _world.Statistics.SnapshotsRestored++;
         History.Invariants.Snapshots.AfterRestore(this, snapshot);
-        return snapshot.LastIncludedIndex;
+        _applier.Restore(capture);
+    }
+
+    private void Rebuild(RebuildState rebuild)
+    {
+        var isInitial = rebuild.Snapshot.LastIncludedIndex == LogIndex.Zero;
+        var content = isInitial ? null : ContentOf(rebuild.Snapshot);
+        if (isInitial || content is not null)
+        {
+            _world.Statistics.Rebuilds++;
+            _applier.Rebuild(rebuild, StateMachine.Restore(rebuild.Snapshot, content));
+        }
+    }
+
+    /// <summary>Stops the server and returns null if the file is damaged.</summary>
+    private byte[]? ContentOf(SnapshotMetadata snapshot)
+    {
+        if (Disk.Find(snapshot) is { IsWhole: true } file)
+        {
+            return file.Content;
+        }
+
+        History.Invariants.Snapshots.OnUnreadable(this, snapshot);
+        Stop($"{snapshot} cannot be read", _random.Between(100 * Duration.Millisecond, 500 * Duration.Millisecond));
+        return null;
     }
 
     /// <summary>First the files, and the journal later: the process may die between them.</summary>

@@ -1,6 +1,7 @@
 using AkkaRaft.Core;
 using AkkaRaft.Core.Identity;
 using AkkaRaft.Core.Membership;
+using AkkaRaft.Core.Messages;
 using AkkaRaft.Core.Snapshots;
 
 namespace AkkaRaft.Simulation;
@@ -34,6 +35,8 @@ internal sealed partial class SimulatedServer
     /// <summary>Numbers the fsyncs: one that is to be done at another time than it was first said is another.</summary>
     private long _sync;
 
+    private bool _isStopping;
+
     /// <param name="world">Where it is.</param>
     /// <param name="index">Its number, from 0.</param>
     /// <param name="members">The members that it is configured with; none if it waits to be added.</param>
@@ -47,7 +50,7 @@ internal sealed partial class SimulatedServer
         Options = options;
         Index = index;
         Id = World.IdOf(index);
-        StateMachine = new StateMachine(ClusterConfiguration.Empty);
+        NewStateMachine();
         Disk = new SimulatedDisk(random.Fork());
         Clock = new LocalClock(random.Between(0, 1000 * Duration.Second));
     }
@@ -90,7 +93,7 @@ internal sealed partial class SimulatedServer
     /// <summary>The server itself; null while the process is not there.</summary>
     public RaftServer? Core { get; private set; }
 
-    public StateMachine StateMachine { get; private set; }
+    public StateMachine StateMachine { get; private set; } = null!;
 
     /// <summary>The log in memory.</summary>
     public SimulatedLog Log { get; } = new();
@@ -140,9 +143,11 @@ internal sealed partial class SimulatedServer
 
         var onDisk = new Promise(state.CurrentTerm, state.LastIndex);
         var isNew = state.IsEmpty;
-        StateMachine = NewStateMachine(state.Bootstrap ?? ClusterConfiguration.Empty);
+        Build = _world.LatestBuild;
+        NewStateMachine();
+        StateMachine.State.Configuration = state.Bootstrap ?? ClusterConfiguration.Empty;
         Process = ProcessState.Running;
-        Core = new RaftServer(Id, Members, state, Options, _random.NextULong(), Disk.Incarnation, _world.Histories.NewName())
+        Core = new RaftServer(Id, Members, state, Options, _random.NextULong(), Disk.Incarnation, _world.Histories.NewName(), Profile)
         {
             Rules = FaultyRules.Of(_world.CoreFaults),
         };
@@ -154,7 +159,6 @@ internal sealed partial class SimulatedServer
     private void TakePart()
     {
         IsAsking = false;
-        StartActing();
         Step(new Started(LocalTime));
         if (Absent.Count > 0 && Core is { History: 0 })
         {
@@ -199,14 +203,41 @@ internal sealed partial class SimulatedServer
         EffectsUntilCrash = -1;
         _backlog.Clear();
         _requests.Clear();
-        _tickTerm = Term.Zero;
+        _isStopping = false;
         _batch.Clear();
         _forStateMachine.Clear();
         EntriesWaitSince = null;
-        _hasFailed = false;
+        _fromStateMachine.Clear();
+        HaltedAt = null;
         _toStore.Clear();
-        StopActing();
         RestartAfter(restartAfter);
+    }
+
+    /// <summary>Begins an orderly stop. The process ends after a time, whether or not it has finished its work.</summary>
+    public void BeginStop(long endsAfter, long restartAfter)
+    {
+        if (Process != ProcessState.Running || IsAsking || _isStopping)
+        {
+            return;
+        }
+
+        _world.Statistics.OrderlyStops++;
+        _isStopping = true;
+        _world.Schedule(_world.Now + endsAfter, new SimulatedEvent(EventKind.StopEnds, Index, Life, null, restartAfter));
+        Step(new Stopping(LocalTime));
+        if (IsLeader)
+        {
+            Step(new TransferLeadership(LocalTime, Request: null, Target: null, Forwarded: true));
+        }
+    }
+
+    /// <summary>Ends the process if it is stopping.</summary>
+    public void EndStop(long restartAfter)
+    {
+        if (_isStopping)
+        {
+            Stop("it has stopped on purpose", restartAfter);
+        }
     }
 
     /// <summary>A stopped process is not started when it was to be, but after another time; not at all if that is negative.</summary>
@@ -331,14 +362,14 @@ internal sealed partial class SimulatedServer
             case EventKind.StateMachine:
                 RunStateMachine();
                 break;
-            case EventKind.ActsTick:
-                OnActsTick();
+            case EventKind.Progress:
+                DeliverProgress();
                 break;
             case EventKind.StateReport:
-                _failedCommands!.OnReport((StateReport)simulatedEvent.Payload!);
+                Step(new ReportReceived(LocalTime, (StateReport)simulatedEvent.Payload!));
                 break;
             case EventKind.StatesCompared:
-                ReportStateMachine();
+                ReportDivergence();
                 break;
             case EventKind.DiskCheck:
                 CheckDisk();
@@ -346,8 +377,8 @@ internal sealed partial class SimulatedServer
             case EventKind.AskedLongEnough:
                 AskAgain();
                 break;
-            case EventKind.Tick:
-                OnTick(simulatedEvent.Number);
+            case EventKind.StopEnds:
+                EndStop(restartAfter: simulatedEvent.Number);
                 break;
             case EventKind.SnapshotWritten:
                 OnSnapshotWritten((SnapshotMetadata)simulatedEvent.Payload!);

@@ -1,247 +1,235 @@
 using AkkaRaft.Core;
 using AkkaRaft.Core.Log;
-using AkkaRaft.Core.Membership;
-using AkkaRaft.Core.Sessions;
+using AkkaRaft.Core.Replicated;
 using AkkaRaft.Core.Snapshots;
 using AkkaRaft.Testing.Linearizability;
 
 namespace AkkaRaft.Simulation;
 
-/// <summary>What came of an entry.</summary>
-/// <param name="Output">What it is answered with.</param>
-/// <param name="Verdict">For a command in a session: what became of it.</param>
-internal readonly record struct Outcome(RegisterOutput Output, SessionVerdict? Verdict);
+/// <summary>A command's answer. That of a failed command has the error as its value.</summary>
+internal sealed record StoredAnswer(RegisterOutput Output);
 
 /// <summary>
-/// A server's registers and sessions, and a hash over all that was applied and answered, which must be equal on all servers at the same
-/// index. It can be captured between two entries, and begun anew from what was captured.
+/// The user's code of one run of a server: registers, and a tally of the <see cref="Act"/>s that have run. The shipped
+/// <see cref="ReplicatedState{TAnswer}"/> calls it.
 /// </summary>
-internal sealed class StateMachine(ClusterConfiguration bootstrap)
+internal sealed class StateMachine : IStateMachineCode<StoredAnswer>
 {
+    private const ulong EmptyHash = 14695981039346656037;
     private static readonly RegisterModel Model = new();
+
+    private readonly World _world;
+    private readonly SimulatedServer _server;
     private readonly SortedDictionary<string, RegisterState> _registers = new(StringComparer.Ordinal);
-    private SessionTable<RegisterOutput> _sessions = new();
 
-    public long LastIndex { get; private set; }
+    public StateMachine(World world, SimulatedServer server, long eventRetentionBytes)
+    {
+        _world = world;
+        _server = server;
+        State = new ReplicatedState<StoredAnswer>(this, eventRetentionBytes, FaultyRules.Of(world.CoreFaults).Hooks);
+    }
 
-    public Term LastTerm { get; private set; }
+    public ReplicatedState<StoredAnswer> State { get; }
 
-    /// <summary>The configuration in force at the last applied entry.</summary>
-    public ClusterConfiguration Configuration { get; private set; } = bootstrap;
+    public long LastIndex => State.LastApplied.Value;
 
-    /// <summary>Whether something waits for replicated time to pass.</summary>
-    public bool NeedsTime => _sessions.Count > 0;
+    /// <summary>A hash of all that was applied and answered, except the acts. It must be equal on all servers at the same index.</summary>
+    public ulong Hash { get; private set; } = EmptyHash;
 
-    public SessionDeadlines SessionDeadlines => _sessions.Deadlines;
+    /// <summary>A hash of the acts that have run.</summary>
+    public ulong Tally { get; private set; }
 
-    /// <summary>Null unless it has time, timers and events. They are not part of <see cref="Hash"/>.</summary>
-    public ActingState? Acts { get; init; }
+    /// <summary>A hash of the entries that were left out. Two tallies can be compared only if it is the same.</summary>
+    public ulong Lineage { get; private set; }
 
-    public TimeSpan Time => _sessions.ReplicatedTime;
-
-    public ulong Hash { get; private set; } = 14695981039346656037;
+    /// <summary>The risky entries that have run since the state was last shown to anybody.</summary>
+    public List<LogIndex> Unshown { get; } = [];
 
     public int Rules { get; private set; } = 1;
 
-    /// <summary>The entry that it could not apply; 0 if there is none.</summary>
-    public long FailedAt { get; private set; }
-
-    /// <summary>Fails at the next entry, and leaves the state half changed.</summary>
-    public void Fail() => (FailedAt, Hash) = (LastIndex + 1, 0);
-
-    /// <summary>Advances the time to an entry, and returns the <see cref="Act"/> that it runs unless it is left out.</summary>
-    public Act? Prepare(LogEntry entry, Attempt? origin)
+    public ActingFacts Facts
     {
-        Acts?.AdvanceTo(entry.Time);
-        return ((entry.Payload as FailedEntry)?.Original ?? entry.Payload) switch
+        get
         {
-            Command => origin?.Act,
-            SessionCommand command when origin?.Act is { } act && _sessions.Judge(command, out _) == SessionVerdict.New => act,
-            FireTimer => Acts!.DueAct,
-            _ => null,
-        };
+            var context = State.Context;
+            var handled = context.Events.PositionOf(SimulatedHandler.Name);
+            return new ActingFacts(context.Now, Tally, context.Timers.Count, context.Timers.First?.Due, context.Events.Last, handled);
+        }
     }
 
-    /// <summary>Applies an entry; the input is null for one that is not a command.</summary>
-    public Outcome Apply(LogEntry entry, RegisterInput? input)
-    {
-        LastIndex = entry.Index.Value;
-        LastTerm = entry.Term;
-        var outcome = Apply(entry.Index, entry.Payload, input);
-        var told = (outcome.Output.Succeeded ? 1UL : 0UL) + (2UL * (ulong)(outcome.Verdict is { } verdict ? (int)verdict + 1 : 0));
-        Hash = Mix(Mix(Mix(Mix(Hash, (ulong)entry.Index.Value), (ulong)entry.Term.Value), told), (ulong)_sessions.Count);
-        return outcome;
-    }
+    public bool ApplyIsAtomic => _world.Acting is { HasMutableState: false };
+
+    public bool NeedsTime => Tally % 4 == 1;
+
+    public static ulong Mix(ulong hash, ulong value) => (hash ^ value) * 1099511628211;
 
     public RegisterOutput Read(string key) => RegisterOutput.Of(_registers.GetValueOrDefault(key).Value);
 
-    /// <summary>The state behind the last applied entry, as a snapshot's file holds it.</summary>
-    public (SnapshotMetadata Snapshot, byte[] Content) Capture(bool withSessions, bool withRules = true)
+    public object Decode(Command command, object? request)
+    {
+        var origin = _world.AttemptOf(command)!;
+        return origin.Act is not { } act ? origin : new ActCommand(Act.IsOfTimer(command) ? act.Then! : act, origin.Number);
+    }
+
+    public object? Apply(LogIndex index, object command)
+    {
+        switch (command)
+        {
+            case ActCommand(var act, var attempt):
+                Run(index, act, attempt);
+                return null;
+            case Attempt { Input: { } input }:
+                var (register, output) = Model.Apply(_registers.GetValueOrDefault(input.Key), input);
+                _registers[input.Key] = register;
+                return output;
+            case Attempt { Remedy: not null } when !_world.Developer.HasFixed(_server, index.Value):
+                Hash = 0;
+                throw new SimulatedBugException();
+            default:
+                Hash = Mix(Hash, (ulong)Rules);
+                return null;
+        }
+    }
+
+    public void AdvanceTime(LogIndex index, TimeSpan now) => Hash = Mix(Hash, (ulong)now.Ticks);
+
+    public void BeginHistory(LogIndex index, long history)
+    {
+    }
+
+    public void RequireRules(int version)
+    {
+        if (version > _server.Build.LatestRules)
+        {
+            throw new OutdatedBuildException();
+        }
+    }
+
+    public void UseRules(int version) => Rules = version;
+
+    public void Migrate(int version) => Hash = Mix(Hash, (ulong)version);
+
+    public StoredAnswer AnswerOf(LogIndex index, object command, object? result) => new(result as RegisterOutput? ?? default);
+
+    public StoredAnswer FailureOf(string error) => new(new RegisterOutput(error, false));
+
+    /// <summary>Any other exception is a finding.</summary>
+    public EntryFailure Describe(LogEntry entry, object? command, Exception cause)
+    {
+        if (cause is not SimulatedBugException)
+        {
+            throw new InvalidOperationException($"{_server.Id} cannot apply entry {entry.Index}.", cause);
+        }
+
+        return new EntryFailure(entry.Index, cause, "the command threw", "the command threw");
+    }
+
+    /// <summary>Adds an entry to the hashes.</summary>
+    public void Note(LogEntry entry, Outcome<StoredAnswer> outcome)
+    {
+        // A command without a session has an answer only where a request waits for it.
+        var succeeded = outcome is { Verdict: not null, Answer.Output.Succeeded: true } ? 1UL : 0UL;
+        var told = succeeded + (2UL * (ulong)(outcome.Verdict is { } verdict ? (int)verdict + 1 : 0));
+        Hash = Mix(Mix(Mix(Mix(Hash, (ulong)entry.Index.Value), (ulong)entry.Term.Value), told), (ulong)State.SessionCount);
+        if (entry.Payload is FailedEntry)
+        {
+            Lineage = ExpectedActs.LineageWithout(Lineage, entry.Index.Value);
+        }
+    }
+
+    /// <summary>The state after the last applied entry, as a snapshot's file holds it.</summary>
+    public (SnapshotMetadata Snapshot, byte[] Content) Capture()
     {
         using var stream = new MemoryStream();
         using var writer = new BinaryWriter(stream);
-        writer.Write((int)LastIndex);
-        writer.Write(withRules ? Rules : 1);
+        var capture = State.Capture();
+        SnapshotFormat.Write(writer, capture);
         writer.Write(Hash);
+        writer.Write(Tally);
+        writer.Write(Lineage);
         writer.Write(_registers.Count);
-        foreach (var (key, state) in _registers)
+        foreach (var (key, register) in _registers)
         {
             writer.Write(key);
-            WriteText(writer, state.Value);
+            SnapshotFormat.WriteText(writer, register.Value);
         }
 
-        WriteSessions(writer, withSessions ? _sessions.Capture() : new SessionTable<RegisterOutput>().Capture());
-        Acts?.WriteTo(writer);
         var content = stream.ToArray();
         var checksum = SnapshotFile.ChecksumOf(content);
-        return (new SnapshotMetadata(new LogIndex(LastIndex), LastTerm, Configuration, content.Length, checksum), content);
+        var snapshot = new SnapshotMetadata(
+            capture.LastIncludedIndex, capture.LastIncludedTerm, capture.Configuration, content.Length, checksum);
+        return (snapshot, content);
     }
 
-    /// <summary>Replaces the state by a snapshot's.</summary>
-    public void Restore(SnapshotMetadata snapshot, byte[] content)
+    /// <summary>Replaces the user's state by a snapshot's, and returns the rest. Without content, that is the initial state.</summary>
+    public ReplicatedCapture<StoredAnswer> Restore(SnapshotMetadata snapshot, byte[]? content)
     {
-        using var reader = new BinaryReader(new MemoryStream(content));
-        (LastIndex, Rules, FailedAt) = (reader.ReadInt32(), reader.ReadInt32(), 0);
-        Hash = reader.ReadUInt64();
-        LastTerm = snapshot.LastIncludedTerm;
-        Configuration = snapshot.Configuration;
         _registers.Clear();
+        Unshown.Clear();
+        if (content is null)
+        {
+            Hash = EmptyHash;
+            Tally = 0;
+            Lineage = 0;
+            return new ReplicatedCapture<StoredAnswer>(LogIndex.Zero, Term.Zero, snapshot.Configuration, new(TimeSpan.Zero, []));
+        }
+
+        using var reader = new BinaryReader(new MemoryStream(content));
+        var capture = SnapshotFormat.Read(reader, snapshot);
+        Hash = reader.ReadUInt64();
+        Tally = reader.ReadUInt64();
+        Lineage = reader.ReadUInt64();
         for (var count = reader.ReadInt32(); count > 0; count--)
         {
-            _registers.Add(reader.ReadString(), new RegisterState(ReadText(reader)));
+            _registers.Add(reader.ReadString(), new RegisterState(SnapshotFormat.ReadText(reader)));
         }
 
-        _sessions = new SessionTable<RegisterOutput>(ReadSessions(reader));
-        Acts?.ReadFrom(reader);
+        return capture;
     }
 
-    private Outcome Apply(LogIndex index, EntryPayload payload, RegisterInput? input)
+    /// <summary>
+    /// An act throws last, after it has asked for its timer and its events. By then, it has also changed a mutable state.
+    /// </summary>
+    private void Run(LogIndex index, Act act, long attempt)
     {
-        switch (payload)
+        var context = State.Context;
+        if (act.Timer == TimerUse.Cancel)
         {
-            case Command when input is not null:
-                return new Outcome(Change(input), null);
-            case SessionCommand command when input is not null:
-                return Apply(command, input);
-            case SessionCommand command:
-                return ApplyAct(command, error: null);
-            case FailedEntry { Original: SessionCommand command } failed:
-                return ApplyAct(command, failed.Error);
-            case FailedEntry failed:
-                Apply(index, failed.Original, input: null);
-                return new Outcome(new RegisterOutput(failed.Error, false), null);
-            case ConfigurationChange change:
-                Configuration = change.Configuration;
-                break;
-            case Command:
-                Hash = Mix(Hash, (ulong)Rules);
-                break;
-            case ActivateRules activate:
-                Rules = Math.Max(Rules, activate.Version);
-                break;
-            case OpenSession open:
-                _sessions.Open(open.IdAt(index), open.Timeout);
-                break;
-            case CloseSession close:
-                _sessions.Close(close.SessionId);
-                break;
-            case TimeEntry tick:
-                _sessions.AdvanceTime(tick.Elapsed, tick.Idle);
-                break;
+            context.CancelTimer(act.TimerName);
         }
-
-        return default;
-    }
-
-    private Outcome Apply(SessionCommand command, RegisterInput input)
-    {
-        var verdict = _sessions.Judge(command, out var output);
-        if (verdict == SessionVerdict.New)
+        else if (act.Timer != TimerUse.None)
         {
-            output = Change(input);
-            _sessions.Keep(command, output);
+            context.StartTimer(act.TimerName, Act.TimerOf(attempt), act.Delay, act.Period);
         }
 
-        return new Outcome(output, verdict);
-    }
-
-    /// <summary>The session keeps the error as the value of its answer.</summary>
-    private Outcome ApplyAct(SessionCommand command, string? error)
-    {
-        var verdict = _sessions.Judge(command, out var output);
-        if (verdict == SessionVerdict.New)
+        for (var i = 0; i < act.Events; i++)
         {
-            output = new RegisterOutput(error, false);
-            _sessions.Keep(command, output);
+            context.Publish(Act.EventOf(attempt));
         }
 
-        return new Outcome(output, verdict);
-    }
-
-    private RegisterOutput Change(RegisterInput input)
-    {
-        var (state, output) = Model.Apply(_registers.GetValueOrDefault(input.Key), input);
-        _registers[input.Key] = state;
-        return output;
-    }
-
-    private static void WriteSessions(BinaryWriter writer, SessionsCapture<RegisterOutput> sessions)
-    {
-        writer.Write(sessions.ReplicatedTime.Ticks);
-        writer.Write(sessions.Sessions.Count);
-        foreach (var session in sessions.Sessions)
+        var throws = act.ThrowsOn(_server);
+        if (!throws || !ApplyIsAtomic)
         {
-            writer.Write(session.Id.Value);
-            writer.Write(session.Timeout.Ticks);
-            writer.Write(session.IdleSince?.Ticks ?? -1);
-            writer.Write(session.Acknowledged);
-            writer.Write(session.Answers.Count);
-            foreach (var (sequence, answer) in session.Answers.OrderBy(each => each.Key))
-            {
-                writer.Write(sequence);
-                writer.Write(answer.Succeeded);
-                WriteText(writer, answer.Value);
-            }
+            Tally = ExpectedActs.TallyWith(Tally, index.Value, attempt);
         }
-    }
 
-    private static SessionsCapture<RegisterOutput> ReadSessions(BinaryReader reader)
-    {
-        var clock = TimeSpan.FromTicks(reader.ReadInt64());
-        var sessions = new SessionCapture<RegisterOutput>[reader.ReadInt32()];
-        for (var i = 0; i < sessions.Length; i++)
+        if (throws)
         {
-            var id = new SessionId(reader.ReadInt64());
-            var timeout = TimeSpan.FromTicks(reader.ReadInt64());
-            var idleSince = reader.ReadInt64();
-            var acknowledged = reader.ReadInt64();
-            var answers = new Dictionary<long, RegisterOutput>();
-            for (var count = reader.ReadInt32(); count > 0; count--)
-            {
-                var sequence = reader.ReadInt64();
-                var succeeded = reader.ReadBoolean();
-                answers.Add(sequence, new RegisterOutput(ReadText(reader), succeeded));
-            }
-
-            sessions[i] = new SessionCapture<RegisterOutput>(
-                id, timeout, idleSince < 0 ? null : TimeSpan.FromTicks(idleSince), acknowledged, answers);
+            _world.Trace?.Note($"{_server.Id} throws at entry {index} ({act.Bug})");
+            throw new SimulatedBugException();
         }
 
-        return new SessionsCapture<RegisterOutput>(clock, sessions);
+        if (act.Bug != Bug.None)
+        {
+            Unshown.Add(index);
+        }
     }
 
-    private static void WriteText(BinaryWriter writer, string? text)
-    {
-        writer.Write(text is not null);
-        writer.Write(text ?? "");
-    }
-
-    private static string? ReadText(BinaryReader reader)
-    {
-        var isThere = reader.ReadBoolean();
-        var text = reader.ReadString();
-        return isThere ? text : null;
-    }
-
-    private static ulong Mix(ulong hash, ulong value) => (hash ^ value) * 1099511628211;
+    private sealed record ActCommand(Act Act, long Attempt);
 }
+
+/// <summary>A bug in the simulated user's code.</summary>
+internal sealed class SimulatedBugException : Exception;
+
+/// <summary>A server's build lacks the version of the rules that is active.</summary>
+internal sealed class OutdatedBuildException : Exception;

@@ -13,9 +13,17 @@ internal sealed class FitnessTrial(World world, IReadOnlyList<SimulatedServer> h
     {
         var leader = world.Leader!;
         var hasSuccessor = healed.Any(server => server != leader && server.CanJoin && leader.Log.Configuration.IsVoter(server.Id));
-        if (hasSuccessor && random.Chance(0.5))
+        if (!hasSuccessor || !random.Chance(0.5))
         {
-            RequireStableLeader(leader);
+            return;
+        }
+
+        RequireStableLeader(leader);
+
+        // A command that throws is left out only once a majority has failed at it, and a state machine that hangs does not count.
+        var working = healed.Where(server => server != leader && server.CanJoin).Select(server => server.Id).ToList();
+        if (world.Acting is null || Majorities.Has(leader.Log.Configuration, working.Contains))
+        {
             RequireHandover(leader);
         }
     }

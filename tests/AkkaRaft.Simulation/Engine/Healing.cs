@@ -129,7 +129,7 @@ internal sealed class Healing(World world, FaultInjector faults, SimulationRando
         // An empty server may form a second cluster even now, before the first leader reaches it. It then waits for an operator.
         return _healed.TrueForAll(server => !configuration.IsMember(server.Id) || server.History.IsSecond
             || (server.Core is { } core && core.LastApplied.Value >= commitBefore && core.Leader == leader.Id
-                && !configuration.Promotable.Contains(server.Id) && server.StateMachine.FailedAt == 0
+                && !configuration.Promotable.Contains(server.Id) && core.FailedAt == LogIndex.Zero
                 && (!configuration.IsVoter(server.Id) || server.Options.Priority <= leader.Options.Priority)));
     }
 
@@ -150,7 +150,8 @@ internal sealed class Healing(World world, FaultInjector faults, SimulationRando
         for (var tries = random.Below(healed.Count + 1); tries > 0; tries--)
         {
             var without = random.Pick(healed);
-            if (!mayChange && configurations.TrueForAll(configuration => Prospects.IsEnough(
+            var leavesLearnerAhead = world.Prospects.IsLearnerAhead(healed.Where(server => server != without));
+            if (!mayChange && !leavesLearnerAhead && configurations.TrueForAll(configuration => Prospects.IsEnough(
                 configuration, id => id != without.Id && IsHealed(id) && world.Prospects.HasData(id, configuration))))
             {
                 healed.Remove(without);

@@ -38,6 +38,12 @@ internal sealed class Run
         }
 
         var options = DrawOptions(_random.Fork(), settings.CoreFaults);
+        var acts = ActsOf(settings);
+        if (acts is not null)
+        {
+            planned = FaultPlan.WithRestarts(planned, _random.Fork(), settings.SafetyTime);
+        }
+
         if (options(0).LeaseReads || IsOfSnapshots(settings.CoreFaults) || settings.CoreFaults == RaftFault.UnfitFollowerTakesOver)
         {
             planned = FaultPlan.WithTransfers(planned, _random.Fork(), settings.SafetyTime);
@@ -53,7 +59,7 @@ internal sealed class Run
             Clients = 3 + _random.Below(4),
             OptionsOf = options,
             CoreFaults = settings.CoreFaults,
-            Acts = settings.Acts || (settings.CoreFaults == RaftFault.None ? settings.Seed % 3 == 1 : IsOfActs(settings.CoreFaults)),
+            Acts = acts,
             Trace = trace,
         });
         var first = _world.Servers[0].Options;
@@ -152,9 +158,25 @@ internal sealed class Run
     private static bool IsOfGrowth(RaftFault coreFaults) =>
         coreFaults is RaftFault.FormWithoutListening or RaftFault.SecondClusterContinues or RaftFault.ClientFollowsNewestHistory;
 
-    private static bool IsOfDecisions(RaftFault coreFaults) => coreFaults is RaftFault.ApplyBeforeSkip or RaftFault.SnapshotWithoutRules;
+    private static bool IsOfDecisions(RaftFault coreFaults) =>
+        coreFaults is RaftFault.ApplyBeforeSkip or RaftFault.SnapshotWithoutRules or RaftFault.ActivateWithoutAll;
 
-    private static bool IsOfActs(RaftFault coreFaults) => coreFaults >= RaftFault.TimeGoesBack;
+    /// <summary>A third of the seeds have acts, and half of those never change their code.</summary>
+    private static CodeChanges? ActsOf(RunSettings settings) => settings.CoreFaults switch
+    {
+        RaftFault.LeaveOutOnMajority => CodeChanges.WithBuilds,
+        RaftFault.IgnoreLeadersProgress => CodeChanges.AtRandom,
+        >= RaftFault.TimeGoesBack => CodeChanges.Never,
+        RaftFault.None when settings.Seed % 3 == 1 => CodeOf(settings.Seed),
+        _ => settings.Acts ? CodeOf(settings.Seed) : null,
+    };
+
+    private static CodeChanges CodeOf(ulong seed) => (seed % 4) switch
+    {
+        2 => CodeChanges.WithBuilds,
+        3 => CodeChanges.AtRandom,
+        _ => CodeChanges.Never,
+    };
 
     private void SetPace(SimulationRandom random)
     {

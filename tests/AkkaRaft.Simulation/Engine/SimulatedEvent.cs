@@ -33,8 +33,8 @@ internal enum EventKind : byte
     /// <summary>To a server, in one life: look how much room the disk has.</summary>
     DiskCheck,
 
-    /// <summary>To a server, in one life: if it leads the term of the number, time passes.</summary>
-    Tick,
+    /// <summary>To a server, in one life: its orderly stop ends. The number is the time until it starts again.</summary>
+    StopEnds,
 
     /// <summary>To a server, in one life: the snapshot's file is there.</summary>
     SnapshotWritten,
@@ -65,8 +65,8 @@ internal enum EventKind : byte
     /// <summary>To the <see cref="ActingWorkload"/>.</summary>
     ActingTurn,
 
-    /// <summary>To a server, in one life: look after timers, the event handler and a failed command.</summary>
-    ActsTick,
+    /// <summary>To a server, in one life: the reports of its state machine reach the protocol.</summary>
+    Progress,
 
     /// <summary>To a server: another member's report on its state machine.</summary>
     StateReport,

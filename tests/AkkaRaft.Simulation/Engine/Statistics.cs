@@ -37,7 +37,11 @@ internal sealed class Statistics
     public long EventsHandledAgain;
     public long BacklogRejections;
     public long LeftOut;
-    public long LeftOutAfterRetry;
+    public long RepeatedDecisions;
+    public long BatchesRetried;
+    public long OrderlyStops;
+    public long Rebuilds;
+    public long LocalFaults;
     public long MayHaveSucceeded;
     public long FailuresSeen;
     public long Undone;
@@ -84,7 +88,11 @@ internal sealed class Statistics
         EventsHandledAgain += other.EventsHandledAgain;
         BacklogRejections += other.BacklogRejections;
         LeftOut += other.LeftOut;
-        LeftOutAfterRetry += other.LeftOutAfterRetry;
+        RepeatedDecisions += other.RepeatedDecisions;
+        BatchesRetried += other.BatchesRetried;
+        OrderlyStops += other.OrderlyStops;
+        Rebuilds += other.Rebuilds;
+        LocalFaults += other.LocalFaults;
         MayHaveSucceeded += other.MayHaveSucceeded;
         FailuresSeen += other.FailuresSeen;
         Undone += other.Undone;
@@ -105,7 +113,8 @@ internal sealed class Statistics
         + $"{TimersFired} timers fired, {TimersCanceled} canceled or replaced, {TimersLeftOut} failed, {PeriodsMissed} missed a period; "
         + $"{ClockJumps} jumps of clocks, {StampedAheadOfClock} commands under a clock that was behind; "
         + $"{EventsReceived} events received, {EventsNotKept} positions not kept, {EventsHandled} handled, {EventsHandledAgain} again, "
-        + $"{BacklogRejections} commands rejected for the backlog; {LeftOut} entries left out, {LeftOutAfterRetry} thanks to a retry, "
+        + $"{BacklogRejections} commands rejected for the backlog; {LeftOut} entries left out, {RepeatedDecisions} decisions repeated, "
+        + $"{BatchesRetried} batches retried, {OrderlyStops} orderly stops, {Rebuilds} rebuilds, {LocalFaults} local faults, "
         + $"{FailuresSeen} failures reported, {MayHaveSucceeded} kept as they may have succeeded, {Undone} undone, "
         + $"{Deployments} deployments of fixed code, {EndedAtKnownLimit} runs ended at the known limit; "
         + $"at the end {string.Join(", ", Prospects.Select((count, prospect) => $"{count} {(Prospect)prospect}"))}";

@@ -31,6 +31,9 @@ internal static class TraceText
         ChangeMembers change =>
             $"change {string.Join(", ", change.Changes.Select(Of))} {change.Request}{(change.Forwarded ? " forwarded" : "")}",
         DiskSpaceChanged space => space.IsFull ? "disk full" : "disk has space",
+        EntryFailed failed => $"has failed at {failed.Failure.Index}",
+        RebuildWanted wanted => $"wants rebuild {wanted.Number} up to {wanted.UpTo}, undoing {wanted.Undone?.ToString() ?? "nothing"}",
+        ReportReceived received => $"{received.Report.From} reports {Of(received.Report)}",
         SnapshotWanted => "is asked for a snapshot",
         _ => input.ToString(),
     };
@@ -55,6 +58,11 @@ internal static class TraceText
         Forward forward => $"pass {forward.Request} to {forward.Leader}",
         SetTimer timer => FormattableString.Invariant($"{timer.Timer} timer in {timer.After.TotalMilliseconds:0.0} ms"),
         RoleChanged changed => $"{changed.Role} in t{changed.Term}, leader {changed.Leader?.Value ?? "unknown"}",
+        RebuildState rebuild => $"rebuild from {rebuild.Snapshot} with {Of(rebuild.Entries)}",
+        SendReport send => $"to {send.Report.To} report {Of(send.Report)}",
+        CommandLeftOut left => $"entry {left.Failure.Index} is left out",
+        StateMachineHalted halt => $"halt at {halt.Failure.Index} with {string.Join(" ", halt.Servers)}",
+        FaultIsLocal fault => $"stop: {string.Join(" ", fault.AppliedBy)} applied {fault.Failure.Index}",
         _ => effect.ToString(),
     };
 
@@ -90,6 +98,10 @@ internal static class TraceText
         JoinReply reply => $"Join history {reply.Configuration.History}, {reply.Configuration} at {reply.Index}",
         _ => message.ToString(),
     };
+
+    private static string Of(StateReport report) =>
+        $"applied {report.LastApplied} commit {report.CommitIndex} rules {report.LatestRulesVersion} failed {report.FailedAt}"
+        + (report.Witness is { } witness ? $" with build {witness.Code}" : "");
 
     private static string Of(MemberChange change) => change switch
     {

@@ -35,7 +35,7 @@ internal sealed class World
         Administrator = new Administrator(this);
         Clients = [.. Enumerable.Range(0, settings.Clients).Select(number => new SimulatedClient(this, number, random.Fork()))];
         Developer = new Developer(this, random.Fork());
-        Acting = settings.Acts ? new ActingWorkload(this, random.Fork()) : null;
+        Acting = settings.Acts is { } code ? new ActingWorkload(this, random.Fork(), code) : null;
     }
 
     /// <summary>The time since the beginning of the world.</summary>
@@ -56,6 +56,9 @@ internal sealed class World
 
     /// <summary>Null unless the state machines have time, timers and events.</summary>
     public ActingWorkload? Acting { get; }
+
+    /// <summary>The code that a server gets when it starts.</summary>
+    public Build LatestBuild { get; set; } = Build.First;
 
     /// <summary>The entries with an <see cref="Act"/> whose session had expired, or had forgotten the command.</summary>
     public HashSet<LogEntry> RefusedBySession { get; } = [];

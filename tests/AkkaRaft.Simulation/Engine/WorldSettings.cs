@@ -20,8 +20,8 @@ internal sealed record WorldSettings
     /// <summary>Faults put into the core on purpose.</summary>
     public RaftFault CoreFaults { get; init; }
 
-    /// <summary>Whether the state machines have time, timers and events.</summary>
-    public bool Acts { get; init; }
+    /// <summary>Null unless the state machines have time, timers, events and commands that throw.</summary>
+    public CodeChanges? Acts { get; init; }
 
     public Trace? Trace { get; init; }
 }

@@ -101,6 +101,12 @@ internal enum FaultKind
 
     /// <summary>All founders lose their disks and keep their files. Often they cannot reach the later members for a while.</summary>
     WipeFounders,
+
+    /// <summary>A process takes no more requests, hands over its leadership, ends a little later, and is started again.</summary>
+    OrderlyStop,
+
+    /// <summary>All processes do that at once.</summary>
+    OrderlyStopEverywhere,
 }
 
 /// <summary>One fault of a run. Whom it hits is drawn, from its own stream, when it begins.</summary>

@@ -38,6 +38,7 @@ internal sealed class FaultInjector
         _undo.Clear();
         foreach (var server in _world.Servers)
         {
+            server.EndStop(restartAfter: Duration.Millisecond);
             server.EffectsUntilCrash = -1;
             server.Disk.NextSyncFails = false;
             server.NextSnapshotFails = false;
@@ -100,6 +101,16 @@ internal sealed class FaultInjector
                 foreach (var server in _world.Running)
                 {
                     server.Stop("all power is lost", fault.Length + random.Exponential(100 * Duration.Millisecond), powerLost: true);
+                }
+
+                return null;
+            case FaultKind.OrderlyStop:
+                target.BeginStop(endsAfter: random.Exponential(30 * Duration.Millisecond), downTime);
+                return null;
+            case FaultKind.OrderlyStopEverywhere:
+                foreach (var server in _world.Running)
+                {
+                    server.BeginStop(endsAfter: random.Exponential(30 * Duration.Millisecond), fault.Length);
                 }
 
                 return null;

@@ -38,6 +38,24 @@ internal static class FaultPlan
         return faults;
     }
 
+    /// <summary>A failed command is decided within milliseconds, so it takes many kills, stops, pauses and transfers to hit one.</summary>
+    public static IReadOnlyList<Fault> WithRestarts(IReadOnlyList<Fault> plan, SimulationRandom random, long until)
+    {
+        FaultKind[] kinds =
+        [
+            FaultKind.Crash, FaultKind.Pause, FaultKind.Transfer, FaultKind.Transfer,
+            FaultKind.OrderlyStop, FaultKind.OrderlyStopEverywhere,
+        ];
+        var faults = plan.ToList();
+        var meanPause = random.Between(700 * Duration.Millisecond, 5 * Duration.Second);
+        for (var at = random.Exponential(meanPause); at < until; at += random.Exponential(meanPause))
+        {
+            faults.Add(new Fault(faults.Count, random.Pick(kinds), at, random.Exponential(300 * Duration.Millisecond), random.NextULong()));
+        }
+
+        return faults;
+    }
+
     /// <summary>The cluster grows whenever it can, and now and then its founders lose their disks.</summary>
     public static IReadOnlyList<Fault> WithGrowth(IReadOnlyList<Fault> plan, SimulationRandom random, long until)
     {

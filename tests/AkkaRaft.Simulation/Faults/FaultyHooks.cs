@@ -28,6 +28,32 @@ internal sealed class FaultyHooks(RaftFault faults) : FaultHooks
 
     public override bool ReportsStrain => !Has(RaftFault.HandOverToEquallySlow);
 
+    public override bool KeepsTimeMonotonic => !Has(RaftFault.TimeGoesBack);
+
+    public override bool WaitsUntilTimersAreDue => !Has(RaftFault.FireTimerEarly);
+
+    public override bool SkipsMissedPeriods => !Has(RaftFault.PeriodicTimerCatchesUp);
+
+    public override bool CapturesSessions => !Has(RaftFault.SnapshotWithoutSessions);
+
+    public override bool CapturesRules => !Has(RaftFault.SnapshotWithoutRules);
+
+    public override bool CapturesTimers => !Has(RaftFault.SnapshotWithoutTimers);
+
+    public override bool CapturesLeaderCode => !Has(RaftFault.SnapshotWithoutLeaderCode);
+
+    public override bool DiscardsFailedCommands => !Has(RaftFault.FailedCommandActs);
+
+    public override bool RebuildsChangedState => !Has(RaftFault.KeepChangedState);
+
+    public override bool IgnoresRepeatedDecisions => !Has(RaftFault.StopAtRepeatedDecision);
+
+    public override bool ProtectsSuccesses => !Has(RaftFault.LeaveOutOnMajority);
+
+    public override bool HeedsLeadersProgress => !Has(RaftFault.IgnoreLeadersProgress);
+
+    public override bool AsksAllForRules => !Has(RaftFault.ActivateWithoutAll);
+
     public override ServerId Voter(
         ServerId from, bool granted, IReadOnlyDictionary<ServerId, bool> votes, ClusterConfiguration configuration) =>
         Has(RaftFault.CountVoteTwice) && granted && votes.ContainsKey(from)

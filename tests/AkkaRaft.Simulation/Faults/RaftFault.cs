@@ -68,7 +68,7 @@ internal enum RaftFault : long
     /// <summary>Nobody looks at incarnations: a server that lost its data votes and counts.</summary>
     IgnoreIncarnations = 1 << 20,
 
-    /// <summary>A snapshot leaves the clients' sessions out; the simulation's shell does that.</summary>
+    /// <summary>A snapshot leaves the clients' sessions out.</summary>
     SnapshotWithoutSessions = 1 << 21,
 
     /// <summary>A follower tells a leader how far a snapshot has come in answer to a round of the leader before.</summary>
@@ -89,7 +89,7 @@ internal enum RaftFault : long
     /// <summary>A server applies a committed entry before it has the later decision to skip it.</summary>
     ApplyBeforeSkip = 1 << 29,
 
-    /// <summary>A snapshot leaves out the version of the rules; the simulation's shell does that.</summary>
+    /// <summary>A snapshot leaves out the version of the rules.</summary>
     SnapshotWithoutRules = 1 << 30,
 
     /// <summary>Empty servers trust their list of members, and form a cluster without listening for one that has grown.</summary>
@@ -110,7 +110,10 @@ internal enum RaftFault : long
     /// <summary>A slow leader hands over to a follower that is almost as slow.</summary>
     HandOverToEquallySlow = 1L << 36,
 
-    /// <summary>The replicated time follows a leader whose clock is behind. This fault and all below are in the shell.</summary>
+    /// <summary>A leader activates new rules without waiting for silent members.</summary>
+    ActivateWithoutAll = 1L << 24,
+
+    /// <summary>The replicated time follows a leader whose clock is behind. This fault and all below need acts.</summary>
     TimeGoesBack = 1L << 37,
 
     /// <summary>Each entry that fires a timer does so, even if none is due.</summary>
@@ -125,9 +128,18 @@ internal enum RaftFault : long
     /// <summary>A command that is left out keeps its timers and events.</summary>
     FailedCommandActs = 1L << 41,
 
-    /// <summary>A handler commits the position of events that it has read, but not handled.</summary>
-    HandlerCommitsAhead = 1L << 42,
+    /// <summary>A mutable state keeps what a command has changed before it threw.</summary>
+    KeepChangedState = 1L << 42,
 
     /// <summary>A leader leaves out each command at which a majority has failed.</summary>
     LeaveOutOnMajority = 1L << 43,
+
+    /// <summary>A leader leaves out a command that an earlier leader has recorded as applied.</summary>
+    IgnoreLeadersProgress = 1L << 44,
+
+    /// <summary>A snapshot leaves out the code of the leader, so that nobody can vouch for the rest of its term.</summary>
+    SnapshotWithoutLeaderCode = 1L << 45,
+
+    /// <summary>A server takes a second decision about an entry as proof that it has not left the entry out.</summary>
+    StopAtRepeatedDecision = 1L << 46,
 }

@@ -1,3 +1,4 @@
+using AkkaRaft.Core;
 using AkkaRaft.Core.Log;
 
 namespace AkkaRaft.Simulation;
@@ -16,21 +17,24 @@ internal sealed class ActsFollowTheLog : Invariant
 
     public override void AfterApply(SimulatedServer server, LogEntry entry)
     {
-        if (server.StateMachine.Acts is not { } state)
+        if (World.Acting is null)
         {
             return;
         }
 
-        var key = (entry.Index.Value, state.Lineage);
-        _observed.TryAdd(key, new Observed(server, state.Facts, state.Digest));
+        var machine = server.StateMachine;
+        var own = new Observed(server, machine.Facts, machine.State.Context.Digest);
+        var key = (entry.Index.Value, machine.Lineage);
+        _observed.TryAdd(key, own);
         var (other, facts, digest) = _observed[key];
-        Require(
-            facts == state.Facts && digest == state.Digest,
-            server,
-            $"after entry {entry.Index} it has {state.Facts}; {other.Id} had {facts}");
+        var isSame = facts == own.Facts && digest == own.Digest;
+        Require(isSame, server, $"after entry {entry.Index} it has {own.Facts}; {other.Id} had {facts}");
+
+        // A server may apply a command before it learns that it is left out, but it must have undone that by the time of the decision.
         if (entry.Payload is SkipEntry { Skipped.Value: var skipped } && Ledger.Skips[skipped] == entry.Index)
         {
-            Require(state.LeftOut.Remove(skipped), server, $"it applies the decision {entry.Index}, and has not left out entry {skipped}");
+            var isUndone = !machine.Unshown.Contains(new LogIndex(skipped));
+            Require(isUndone, server, $"it applies the decision {entry.Index}, and has not left out entry {skipped}");
         }
     }
 

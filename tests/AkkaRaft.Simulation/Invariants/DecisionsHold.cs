@@ -1,23 +1,45 @@
+using AkkaRaft.Core;
 using AkkaRaft.Core.Log;
 
 namespace AkkaRaft.Simulation;
 
-/// <summary>No server applies an entry that the cluster has skipped, and every server applies an entry with the rules of its time.</summary>
+/// <summary>
+/// No server applies an entry that the cluster has skipped, and every server applies an entry with the rules of its time. A leader
+/// activates only rules that all its members support.
+/// </summary>
 internal sealed class DecisionsHold : Invariant
 {
+    public override void AfterStep(SimulatedServer server, RaftInput input)
+    {
+        for (var index = server.Change.FirstWritten; server.IsLeader && index <= server.Log.LastIndex; index++)
+        {
+            if (server.Log[index].Payload is ActivateRules { Version: var version })
+            {
+                var outdated = World.Servers.FirstOrDefault(
+                    other => server.Log.Configuration.IsMember(other.Id) && other.Build.LatestRules < version);
+                Require(outdated is null, server, $"it activates version {version} of the rules, which {outdated?.Id} lacks");
+            }
+        }
+    }
+
     public override void OnFirstCommitted(SimulatedServer server, LogEntry entry)
     {
         World.Statistics.Skips += entry.Payload is SkipEntry { Error: null } ? 1 : 0;
         World.Statistics.Activations += entry.Payload is ActivateRules ? 1 : 0;
     }
 
-    public override void BeforeApply(SimulatedServer server, LogEntry entry)
+    public override void AfterApply(SimulatedServer server, LogEntry entry)
     {
         var index = entry.Index.Value;
 
         // A server may try a failed command before it learns the decision. ActsFollowTheLog checks that it then undoes it.
         var isSkipped = Ledger.Skips.TryGetValue(index, out var at) && Ledger.EntryAt(at.Value).Payload is SkipEntry { Error: null };
         Require(entry.Payload is NoOp || !isSkipped, server, $"it applies entry {index}, which is skipped");
+    }
+
+    public override void BeforeApply(SimulatedServer server, LogEntry entry)
+    {
+        var index = entry.Index.Value;
         var (used, active) = (server.StateMachine.Rules, Ledger.RulesAfter(index - 1));
         Require(used == active, server, $"it applies entry {index} with version {used} of the rules, and version {active} is active");
     }

@@ -41,7 +41,7 @@ internal sealed class EventsArriveInOrder : Invariant
 
     public override void AfterApply(SimulatedServer server, LogEntry entry)
     {
-        if (server.StateMachine.Acts?.Events is { } events && events.PositionOf(ActingState.Handler) is { } position)
+        if (server.StateMachine.State.Context.Events is var events && events.PositionOf(SimulatedHandler.Name) is { } position)
         {
             Require(
                 events.DiscardedUpTo <= position, server, $"it has discarded event {events.DiscardedUpTo}; the handler is at {position}");
@@ -57,7 +57,8 @@ internal sealed class EventsArriveInOrder : Invariant
 
         foreach (var stored in _delivered)
         {
-            Check(stored == expected.Events.ElementAtOrDefault((int)stored.Position - 1), $"the log has not published {stored}");
+            var published = expected.Events.ElementAtOrDefault((int)stored.Position - 1);
+            Check(stored with { History = 0 } == published, $"the log has not published {stored}");
         }
 
         var upTo = expected.HandlerBeginsAfter;

@@ -25,6 +25,7 @@ internal sealed class InvariantSet
         Acts = new ActsFollowTheLog { World = world, History = history };
         Events = new EventsArriveInOrder { World = world, History = history };
         Successes = new SuccessIsNotLeftOut { World = world, History = history };
+        Halts = new NothingHalts { World = world, History = history };
         _all =
         [
             new Monotonic { World = world, History = history },
@@ -81,6 +82,8 @@ internal sealed class InvariantSet
     public EventsArriveInOrder Events { get; }
 
     public SuccessIsNotLeftOut Successes { get; }
+
+    public NothingHalts Halts { get; }
 
     public void AfterStart(SimulatedServer server)
     {

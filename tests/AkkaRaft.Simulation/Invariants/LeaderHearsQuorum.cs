@@ -62,5 +62,5 @@ internal sealed class LeaderHearsQuorum : Invariant
 
     private static bool IsOfTheShell(RaftInput input) =>
         input is Applied or SnapshotTaken or SnapshotFailed or SnapshotUnreadable or SnapshotChunkStored or SnapshotReceived
-            or DiskSpaceChanged or StateMachineChanged;
+            or DiskSpaceChanged or DivergenceChanged;
 }

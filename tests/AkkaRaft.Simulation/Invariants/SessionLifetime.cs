@@ -11,7 +11,7 @@ internal sealed class SessionLifetime : Invariant
     private readonly Dictionary<SessionId, Use> _uses = [];
     private readonly Dictionary<(LogIndex Index, Term Term), long> _writtenAt = [];
     private long _lastSeen;
-    private TimeSpan _time;
+    private readonly Dictionary<TimedPart, TimeSpan> _clocks = [];
 
     public override void AfterStep(SimulatedServer server, RaftInput input)
     {
@@ -69,11 +69,12 @@ internal sealed class SessionLifetime : Invariant
 
     private void OnTick(SimulatedServer server, TimeEntry tick)
     {
-        _time += tick.Elapsed;
+        var time = _clocks.GetValueOrDefault(tick.Part) + tick.Elapsed;
+        _clocks[tick.Part] = time;
         Require(
-            tick.Elapsed >= TimeSpan.Zero && _time.Ticks <= World.Now * LocalClock.FastestRate,
+            tick.Elapsed >= TimeSpan.Zero && time.Ticks <= World.Now * LocalClock.FastestRate,
             server,
-            $"replicated time is {_time} after {TimeSpan.FromTicks(World.Now)}");
+            $"replicated time is {time} after {TimeSpan.FromTicks(World.Now)}");
     }
 
     /// <summary>The last use of a session.</summary>

@@ -51,7 +51,7 @@ internal sealed class SnapshotSafety : Invariant
     {
         RequireCommitted(server, snapshot);
         Require(
-            snapshot.LastIncludedIndex.Value > server.StateMachine.LastIndex || server.StateMachine.FailedAt > 0 || server.MayGoBack,
+            snapshot.LastIncludedIndex.Value > server.StateMachine.LastIndex,
             server,
             $"it restores {snapshot} over the state after entry {server.StateMachine.LastIndex}");
     }
@@ -60,7 +60,7 @@ internal sealed class SnapshotSafety : Invariant
     {
         var index = snapshot.LastIncludedIndex.Value;
         Require(
-            server.StateMachine.LastIndex == index && server.StateMachine.Hash == Ledger.StateHashAt(index, server.StateMachine.Hash),
+            server.StateMachine.Hash == Ledger.StateHashAt(index, server.StateMachine.Hash),
             server,
             $"its state from {snapshot} is not that after entry {index}");
     }

@@ -19,16 +19,18 @@ internal static class DecisionScenarios
         var (world, first) = (stage.World, stage.StartWithLeader());
         stage.Write(first, "x", "1");
         world.Developer.Poison(first, Remedy.Skip);
-        world.Developer.Propose(first, new ActivateRules(2));
-        stage.Await(() => world.Running.All(server => server.StateMachine.FailedAt > 0), Duration.Second, "all state machines fail");
+        stage.Await(() => world.Running.All(HasFailed), Duration.Second, "all state machines fail");
+        world.LatestBuild = world.LatestBuild.Next with { LatestRules = 2 };
 
         // An unfit follower declines a transfer, so only an election can move the leadership now.
         first.Stop("it is restarted", restartAfter: 2 * Duration.Second);
         var next = stage.AwaitLeader();
-        stage.Await(() => first.StateMachine.FailedAt > 0 && first.Core?.Leader == next.Id, 5 * Duration.Second, "it fails again");
-        world.Developer.Propose(next, new SkipEntry(new LogIndex(next.StateMachine.FailedAt)));
+        stage.Await(() => HasFailed(first) && first.Core?.Leader == next.Id, 5 * Duration.Second, "it fails again");
+        world.Developer.Propose(next, new SkipEntry(next.Core!.FailedAt));
+        stage.Await(() => !world.Running.Any(HasFailed), Duration.Second, "all state machines continue");
         stage.Write(next, "x", "2");
         FixCode(stage);
+        stage.Await(() => world.Running.All(server => server.StateMachine.Rules == 2), 5 * Duration.Second, "the new rules are active");
 
         stage.ChangeAtLast(stage.Add(3));
         RequireState(stage);
@@ -47,10 +49,18 @@ internal static class DecisionScenarios
         stage.End();
     }
 
+    private static bool HasFailed(SimulatedServer server) => server.Core?.FailedAt > LogIndex.Zero;
+
     private static void FixCode(Stage stage)
     {
         stage.World.Developer.FixSkipped();
         stage.RunFor(Duration.Second);
+        foreach (var server in stage.World.Running)
+        {
+            server.Stop("it gets the new build", restartAfter: Duration.Millisecond);
+        }
+
+        stage.AwaitCommonLeader();
     }
 
     private static void RequireState(Stage stage)
@@ -58,7 +68,7 @@ internal static class DecisionScenarios
         stage.AwaitVoters(0, 1, 2, 3);
         stage.AwaitCommonLeader();
         stage.Check(
-            stage.Servers.All(server => server.StateMachine is { Rules: 2, FailedAt: 0 } state && state.Read("x").Value == "2"),
+            stage.Servers.All(server => !HasFailed(server) && server.StateMachine is { Rules: 2 } state && state.Read("x").Value == "2"),
             "all servers have the new rules and the write after the skip");
     }
 }

@@ -10,14 +10,17 @@ internal static class FailedCommandScenarios
     public static IEnumerable<Scenario> All =>
     [
         new("command-fails-with-a-minority-down", FailsWithMinorityDown),
-        new("command-fails-after-its-leader-dies", FailsAfterItsLeaderDies),
+        new("command-fails-after-its-leader-and-client-die", FailsAfterItsLeaderAndClientDie),
+        new("command-fails-after-an-upgrade-once-its-client-retries", FailsAfterUpgradeOnceItsClientRetries),
+        new("command-fails-during-a-transfer", FailsDuringTransfer),
+        new("command-fails-while-its-leader-hangs", FailsWhileItsLeaderHangs),
         new("minority-undoes-a-failed-command", MinorityUndoesFailedCommand),
         new("success-survives-a-bad-deployment", SuccessSurvivesBadDeployment),
     ];
 
     private static void FailsWithMinorityDown(Script script)
     {
-        var stage = script.Stage(3, acts: true);
+        var stage = script.Stage(3, acts: CodeChanges.Never);
         var down = stage.Others(stage.StartWithLeader()).First();
         down.Stop("it is down", restartAfter: -1);
 
@@ -29,57 +32,120 @@ internal static class FailedCommandScenarios
         stage.End();
     }
 
-    private static void FailsAfterItsLeaderDies(Script script)
+    private static void FailsAfterItsLeaderAndClientDie(Script script)
     {
-        var stage = script.Stage(3, acts: true);
-        var leader = stage.StartWithLeader();
-        var client = Send(stage, Bug.Everywhere);
-        leader.HangStateMachine();
-        stage.Await(() => stage.Others(leader).All(server => server.Held is not null), Bound, "the followers fail");
+        var stage = script.Stage(3, acts: CodeChanges.Never);
+        FailOnFollowers(stage, stage.StartWithLeader());
 
+        foreach (var server in stage.Servers)
+        {
+            server.Stop("it dies", restartAfter: server.IsLeader ? -1 : Duration.Millisecond);
+        }
+
+        stage.Await(() => stage.World.Ledger.Skips.Count == 1, Bound, "the next leader leaves the command out");
+        RequireNoTrace(stage);
+        stage.End();
+    }
+
+    private static void FailsAfterUpgradeOnceItsClientRetries(Script script)
+    {
+        var stage = script.Stage(3, acts: CodeChanges.WithBuilds);
+        var leader = stage.StartWithLeader();
+        foreach (var follower in stage.Others(leader))
+        {
+            Upgrade(stage, follower);
+        }
+
+        var client = FailOnFollowers(stage, leader);
         leader.Stop("it dies", restartAfter: -1);
         stage.RunFor(Duration.Second);
 
-        stage.Check(stage.World.Ledger.Skips.Count == 0, "the new leader cannot know what the client was told");
+        stage.Check(stage.World.Ledger.Skips.Count == 0, "the new leader cannot know what the old build told the client");
         RequireFailure(stage, client);
+        stage.End();
+    }
+
+    private static void FailsDuringTransfer(Script script)
+    {
+        var stage = script.Stage(3, acts: CodeChanges.Never);
+        var leader = stage.StartWithLeader();
+        var down = stage.Others(leader).First();
+        down.Stop("it is down", restartAfter: -1);
+        var client = FailOnFollowers(stage, leader);
+
+        stage.World.Administrator.Transfer(leader, down.Id);
+        stage.RunFor(20 * Duration.Millisecond);
+        leader.ReleaseStateMachine();
+
+        RequireFailure(stage, client);
+        stage.Check(stage.World.Statistics.RepeatedDecisions == 0, "the leader logs its decision once");
+        stage.End();
+    }
+
+    private static void FailsWhileItsLeaderHangs(Script script)
+    {
+        var stage = script.Stage(3, acts: CodeChanges.Never);
+        var leader = stage.StartWithLeader();
+
+        FailOnFollowers(stage, leader);
+
+        stage.Await(() => stage.World.Ledger.Skips.Count == 1, Bound, "a follower takes over, and leaves the command out");
+        RequireNoTrace(stage);
         stage.End();
     }
 
     private static void MinorityUndoesFailedCommand(Script script)
     {
-        var stage = script.Stage(3, acts: true);
+        var stage = script.Stage(3, acts: CodeChanges.WithBuilds);
         var lucky = stage.Others(stage.StartWithLeader()).First();
+        Upgrade(stage, lucky);
         var client = Send(stage, Bug.Everywhere);
-        var act = stage.World.Attempts[^1].Act!;
+        stage.World.Attempts[^1].Act!.FixedInBuild = lucky.Build.Number;
         lucky.HangStateMachine();
         stage.Await(() => lucky.EntriesWaitSince is not null, Bound, "a follower learns that the command is committed");
         stage.CutOff(lucky);
         RequireFailure(stage, client);
 
-        act.Bug = Bug.None;
         lucky.ReleaseStateMachine();
-        stage.Await(() => lucky.StateMachine.Acts!.Events.Last == 1, Bound, "that follower applies it");
+        stage.Await(() => lucky.StateMachine.Facts.LastEvent == 1, Bound, "that follower applies it");
         stage.Rejoin(lucky);
 
         stage.Await(() => lucky.StateMachine.Read("x").Value == "1", Bound, "it catches up");
-        stage.Check(lucky.StateMachine.Acts is { Timers.Count: 0, Events.Last: 0 }, "it has undone the command");
+        stage.Check(lucky.StateMachine.Facts is { Tally: 0, Timers: 0, LastEvent: 0 }, "it has undone the command");
         stage.End();
     }
 
     private static void SuccessSurvivesBadDeployment(Script script)
     {
-        var stage = script.Stage(3, acts: true);
+        var stage = script.Stage(3, acts: CodeChanges.WithBuilds);
         stage.StartWithLeader();
-        stage.Check(AwaitAnswer(stage, Send(stage, Bug.AfterRestart)).Failure is null, "the command succeeds");
+        stage.Check(AwaitAnswer(stage, Send(stage, Bug.InLaterBuilds)).Failure is null, "the command succeeds");
 
+        stage.World.LatestBuild = stage.World.LatestBuild.Next;
         foreach (var server in stage.Servers)
         {
             server.Stop("it gets code with a bug", restartAfter: Duration.Millisecond);
         }
 
         stage.RunFor(Bound);
-        stage.Check(stage.Servers.All(server => server.Held is not null), "all servers halt at the command");
+        stage.Check(stage.Servers.All(server => server.Core!.Halt is { MayHaveSucceeded: true }), "all servers halt at the command");
         stage.End();
+    }
+
+    private static void Upgrade(Stage stage, SimulatedServer follower)
+    {
+        stage.World.LatestBuild = Build.First.Next;
+        follower.Stop("it gets a new build", restartAfter: Duration.Millisecond);
+        stage.RunFor(100 * Duration.Millisecond);
+    }
+
+    /// <summary>Sends a command that throws, and holds the leader's state machine before it.</summary>
+    private static ActingClient FailOnFollowers(Stage stage, SimulatedServer leader)
+    {
+        var client = Send(stage, Bug.Everywhere);
+        leader.HangStateMachine();
+        stage.Await(() => stage.Others(leader).All(server => server.Core?.AwaitsDecision != false), Bound, "the followers fail");
+        return client;
     }
 
     /// <summary>Returns once a client has opened a session and sent a command that starts a timer and publishes an event.</summary>
@@ -93,7 +159,7 @@ internal static class FailedCommandScenarios
             client.TakeTurn(() =>
             {
                 isSent = true;
-                return new Act { Timer = TimerUse.Single, Then = new Act(), Events = 1, Bug = bug, SentAt = stage.World.Now };
+                return [new Act { Timer = TimerUse.Single, Then = new Act(), Events = 1, Bug = bug, SentInBuild = Build.First.Number }];
             });
         }
 
@@ -105,7 +171,7 @@ internal static class FailedCommandScenarios
     {
         for (var turn = 0; turn < 100 && client.LastAnswer is null; turn++)
         {
-            client.TakeTurn(() => null);
+            client.TakeTurn(() => []);
             stage.RunFor(50 * Duration.Millisecond);
         }
 
@@ -116,8 +182,13 @@ internal static class FailedCommandScenarios
     private static void RequireFailure(Stage stage, ActingClient client)
     {
         stage.Check(AwaitAnswer(stage, client).Failure is Rejection { Reason: RejectionReason.CommandFailed }, "the command fails");
+        RequireNoTrace(stage);
+    }
+
+    private static void RequireNoTrace(Stage stage)
+    {
         var leader = stage.AwaitLeader();
         stage.Write(leader, "x", "1");
-        stage.Check(leader.StateMachine.Acts is { Timers.Count: 0, Events.Last: 0 }, "its timer and its event are discarded");
+        stage.Check(leader.StateMachine.Facts is { Tally: 0, Timers: 0, LastEvent: 0 }, "its change, timer and event are discarded");
     }
 }

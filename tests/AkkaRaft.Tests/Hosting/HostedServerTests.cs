@@ -148,6 +148,7 @@ public sealed class HostedServerTests : IDisposable
         raft.ServerId = "only";
         raft.Members["only"] = "akka://app";
         raft.ElectionTimeoutMin = TimeSpan.FromMilliseconds(200);
+        raft.OnException = OnException.Halt;
         raft.UseSqlite(_folder);
     }
 

@@ -198,7 +198,11 @@ public sealed class SeveralStateMachinesTests : IDisposable
                     raft.ServerId = $"node{node + 1}";
                     raft.AddMembers(_ports.Select((port, member) => $"node{member + 1}=127.0.0.1:{port}")).UseSqlite(data);
                 })
-                .WithRaft("payments", _ => new Tally(new Step(100)), raft => raft.UseSqlite(Path.Combine(data, "payments")))
+                .WithRaft("payments", _ => new Tally(new Step(100)), raft =>
+                {
+                    raft.OnException = OnException.Halt;
+                    raft.UseSqlite(Path.Combine(data, "payments"));
+                })
                 .WithRaft<KeyValueStore>(raft => raft.UseRaftLog(Path.Combine(data, "store"))),
             services => services.AddHealthChecks().AddRaft());
     }

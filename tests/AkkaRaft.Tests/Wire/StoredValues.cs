@@ -3,6 +3,7 @@ using AkkaRaft.Core;
 using AkkaRaft.Core.Events;
 using AkkaRaft.Core.Log;
 using AkkaRaft.Core.Membership;
+using AkkaRaft.Core.Replicated;
 using AkkaRaft.Core.Sessions;
 using AkkaRaft.Core.Snapshots;
 using AkkaRaft.Core.Timers;
@@ -96,6 +97,7 @@ internal static class StoredValues
     public static Gen<EntryPayload> Payloads { get; } = Gen.OneOf(
         Requested.Where(entry => RequestRanges.WhyNotStorable(new ProposeRequest(entry)) is null),
         Gen.Elements<EntryPayload>(NoOp.Instance, FireTimer.Instance, CompareStates.Instance),
+        Counts.Select(EntryPayload (code) => new NoOp { LeaderCode = code }),
         Configurations.Select(EntryPayload (members) => new ConfigurationChange(members)),
         Times.Select(EntryPayload (elapsed) => new TimeEntry(elapsed)),
         from times in Times.ArrayOf(2)
@@ -111,8 +113,9 @@ internal static class StoredValues
         from payloads in Payloads.ArrayOf(count)
         from term in Terms
         from time in Utc
-        select new EntriesAppended(
-            [.. payloads.Select((payload, at) => new LogEntry(new LogIndex(first + at), term, payload) { Time = time })]);
+        from applied in Indexes
+        select new EntriesAppended([.. payloads.Select(
+            (payload, at) => new LogEntry(new LogIndex(first + at), term, payload) { Time = time, LeaderApplied = applied })]);
 
     /// <summary>The journal's records, except those with entries.</summary>
     public static Gen<object> OtherRecords { get; } = Gen.OneOf(
@@ -174,8 +177,10 @@ internal static class StoredValues
         from members in Configurations
         from rules in Between(1, int.MaxValue)
         from name in Text
-        from flags in Flag.ArrayOf(2)
+        from flags in Flag.ArrayOf(3)
         from time in Times
+        from decided in Indexes
+        from code in Counts
         from leftOut in Gen.Frequency((20, Indexes.UpTo(3)), (1, Indexes.Select(one => Enumerable.Repeat(one, 20_000).ToArray())))
         from context in Contexts
         select new SnapshotHeader(cluster, index, term, members)
@@ -185,6 +190,8 @@ internal static class StoredValues
             IsRestored = flags[0],
             StateMachineTime = flags[1] ? time : null,
             LeftOut = leftOut,
+            LastDecided = flags[2] ? decided : null,
+            LeaderCode = code,
             Context = context,
         };
 

@@ -96,7 +96,7 @@ internal sealed class ProblemMonitor(
 
         if (reasons.HasFlag(Unfitness.StateMachineFailed))
         {
-            yield return new(ProblemKind.StateMachineFailed, stateMachine.Failure?.ToString() ?? $"the state machine of {Id} has failed");
+            yield return new(ProblemKind.StateMachineFailed, server.Failure?.ToString() ?? $"the state machine of {Id} has failed");
         }
 
         if (reasons.HasFlag(Unfitness.Diverged))
@@ -130,6 +130,14 @@ internal sealed class ProblemMonitor(
                 + " restart the process");
         }
 
+        if (server.Protocol.AwaitsDecision)
+        {
+            return new(
+                ProblemKind.ApplyLagging,
+                $"the command at entry {next} has thrown on {Id}, and later ones wait until it is left out. That needs a leader and a"
+                + " majority that have reached the entry. A mutable state must also be rebuilt");
+        }
+
         var limit = SettingsReader.ToText(settings.Protocol.MaxApplyDelay);
         return new(
             ProblemKind.ApplyLagging,
@@ -154,8 +162,7 @@ internal sealed class ProblemMonitor(
             yield return new(ProblemKind.CertificateExpires, $"on {Id}, {string.Join(", and ", expiring)}. Replace it, and restart {Id}");
         }
 
-        var utc = server.UtcNow;
-        if (server.Clock.Read(utc, server.Now) - utc is var lag && lag > MaxClockLag)
+        if (server.Protocol.ClockLag is var lag && lag > MaxClockLag)
         {
             yield return new(
                 ProblemKind.ClockBehind,

@@ -11,8 +11,8 @@ namespace AkkaRaft.Server.Monitoring;
 
 /// <summary>Requests <see cref="CompareStates"/> entries and compares the members' digests at those entries.</summary>
 internal sealed class StateComparison(
-    RaftSettings settings, ServerContext server, StateReports reports, StateMachineQueue queue, ClientRequestHandler requests,
-    IPeerDirectory directory)
+    RaftSettings settings, ServerContext server, StateMachineFactory stateMachines, ReportTransport reports, StateMachineQueue queue,
+    ClientRequestHandler requests, IPeerDirectory directory)
 {
     private const int KeptDigests = 8;
 
@@ -32,7 +32,7 @@ internal sealed class StateComparison(
         && reports.OtherMembers.Any(member => DigestOf(member, last.Index) is null && !directory.Unresponsive().Contains(member));
 
     /// <summary>The least time between comparisons, so that the cost of a command does not grow with the state.</summary>
-    private TimeSpan Rest => reports.Applied.HasCheapDigest ? TimeSpan.Zero : server.StateScanInterval;
+    private TimeSpan Rest => stateMachines.HasCheapDigest ? TimeSpan.Zero : server.StateScanInterval;
 
     public void OnDigest(StateDigest digest)
     {
@@ -47,14 +47,14 @@ internal sealed class StateComparison(
         reports.Digests.RemoveAll(known => known.Index >= digest.Index);
         reports.Digests.Add(digest);
         reports.Digests.RemoveRange(0, Math.Max(0, reports.Digests.Count - KeptDigests));
-        reports.Exchange();
+        reports.AskAll();
     }
 
     public void OnFailed(ComparisonFailed failed)
     {
         _comparedAt = server.Now;
         server.Logger.ComparisonFailed(server.CurrentTerm, failed.What, failed.Cause);
-        server.Problems.Report(ProblemKind.ComparisonFails, $"{reports.Self} {failed.What}: {FailureText.Of(failed.Cause)}");
+        server.Problems.Report(ProblemKind.ComparisonFails, $"{server.Id} {failed.What}: {FailureText.Of(failed.Cause)}");
     }
 
     public void OnReplaced(StateReplaced replaced)
@@ -74,13 +74,13 @@ internal sealed class StateComparison(
         {
             // The digest of a large state may take longer than the retry interval.
             _nextRequest = server.Now + RetryInterval + Rest;
-            inputs.AddRange(requests.Decisions.Submit(new ProposeRequest(CompareStates.Instance)));
+            inputs.AddRange(requests.Decide(new ProposeRequest(CompareStates.Instance)));
         }
 
         // Ask again for missing digests, because reports can be lost.
         if (AwaitsDigests)
         {
-            reports.Exchange();
+            reports.AskAll();
         }
 
         // Take a snapshot of the repaired state. Without one, a restart would bring the diverged state back.
@@ -91,7 +91,7 @@ internal sealed class StateComparison(
 
         Review(isOverdue: server.Now - _comparedAt >= RetryInterval);
         if (settings.ReinstallDivergedState && Divergence is { Majority: [var source, ..] } divergence
-            && divergence.Servers.Contains(reports.Self) && reports.Digests is [.., var latest] && server.Now >= _nextReinstall)
+            && divergence.Servers.Contains(server.Id) && reports.Digests is [.., var latest] && server.Now >= _nextReinstall)
         {
             Reinstall(source, latest.Index);
         }
@@ -140,11 +140,11 @@ internal sealed class StateComparison(
     /// <summary>States are compared after each snapshot or repair, and at intervals, provided that a command has run since.</summary>
     private bool NeedsComparison()
     {
-        var applied = reports.Applied;
+        var applied = server.State;
         var isAfterRepair = _reinstalledAt > applied.LastCompared;
         var isAfterSnapshot = server.SnapshotIndex > applied.LastCompared;
         var isIntervalOver = server.Role == RaftRole.Leader && server.Now - _comparedAt >= Interval;
-        var isPossible = applied.HasDigest && reports.IsCurrent && reports.FailedAt == LogIndex.Zero;
+        var isPossible = stateMachines.HasDigest && server.Protocol.IsStateCurrent && server.Protocol.FailedAt == LogIndex.Zero;
         var isDue = isAfterRepair || ((isAfterSnapshot || isIntervalOver) && server.Now - _comparedAt >= Rest);
         return isDue && isPossible && applied.LastCommand > applied.LastCompared;
     }
@@ -180,5 +180,5 @@ internal sealed class StateComparison(
     ];
 
     private string? DigestOf(ServerId member, LogIndex index) =>
-        reports.Of(member)?.Digests.FirstOrDefault(digest => digest.Index == index)?.Value;
+        reports.DigestsOf(member).FirstOrDefault(digest => digest.Index == index)?.Value;
 }

@@ -1,7 +1,7 @@
 using Akka.Actor;
 using AkkaRaft.Core;
 using AkkaRaft.Core.Log;
-using AkkaRaft.Core.Snapshots;
+using AkkaRaft.Core.Replicated;
 using AkkaRaft.Diagnostics;
 using AkkaRaft.Messages;
 using AkkaRaft.Server.Backups;
@@ -12,44 +12,44 @@ using AkkaRaft.Server.StateMachine;
 
 namespace AkkaRaft.Server.Monitoring;
 
-/// <summary>Feeds the state machine's actor, and monitors all members for failed entries, new rule versions and diverged states.</summary>
+/// <summary>Feeds the state machine's actor, reports its failures, and watches for hangs and diverged states.</summary>
 internal sealed class StateMachineDriver
 {
+    /// <summary>How often the server checks its state machine.</summary>
+    public static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
+
     /// <summary>Enough batches that the state machine never waits for the server.</summary>
     private const long BatchesInMailbox = 4;
 
-    /// <summary>How often the members are asked about a command that has failed, until it is left out or the state machine halts.</summary>
-    private static readonly TimeSpan FailureInterval = TimeSpan.FromMilliseconds(100);
+    /// <summary>How often a server checks itself while its group sleeps and nothing is wrong.</summary>
+    private static readonly TimeSpan RestingInterval = TimeSpan.FromSeconds(30);
+
+    /// <summary>A flood of bad commands must not flood the log with stack traces.</summary>
+    private static readonly TimeSpan FailureLogInterval = TimeSpan.FromSeconds(1);
 
     private readonly ServerContext _server;
-    private readonly StateReports _reports;
-    private readonly StateMachineDecisions _decisions;
-    private readonly PoisonedEntry _poisoned;
+    private readonly StateMachineFactory _stateMachines;
+    private readonly ReportTransport _reports;
     private readonly StateComparison _comparison;
-    private readonly ReplicatedTime _time;
     private readonly HangDetector _hangs;
     private readonly AccessControl _access;
-    private readonly FailedCommands _failedCommands;
-    private readonly DueEntries _due;
-    private bool _isFailureCheckSet;
+    private LogIndex _applied;
     private bool _isResting;
     private string? _stateProblem;
+    private TimeSpan? _failureLoggedAt;
+    private long _unloggedFailures;
 
     public StateMachineDriver(
-        IActorRef actor, RaftSettings settings, ServerContext server, IPeerDirectory directory, StateReports reports,
-        ClientRequestHandler requests)
+        IActorRef actor, RaftSettings settings, ServerContext server, IPeerDirectory directory, StateMachineFactory stateMachines,
+        ReportTransport reports, ClientRequestHandler requests)
     {
         _server = server;
+        _stateMachines = stateMachines;
         _reports = reports;
-        _decisions = requests.Decisions;
         Queue = new StateMachineQueue(actor, BatchesInMailbox * settings.Protocol.MaxBatchEntries);
-        _failedCommands = requests.FailedCommands;
         EventHandlers = requests.EventHandlers;
-        _due = new DueEntries(server, reports, requests);
-        _poisoned = new PoisonedEntry(settings, server, reports, Queue, _failedCommands);
-        _comparison = new StateComparison(settings, server, reports, Queue, requests, directory);
+        _comparison = new StateComparison(settings, server, stateMachines, reports, Queue, requests, directory);
         _access = requests.Access;
-        _time = new ReplicatedTime(settings, server, requests.Pending);
         _hangs = new HangDetector(settings, server, reports, Queue);
     }
 
@@ -57,24 +57,20 @@ internal sealed class StateMachineDriver
 
     public EventHandlerTable EventHandlers { get; }
 
-    public StateMachineFailure? Failure => _reports.Failure;
-
     public StateDivergence? Divergence => _comparison.Divergence;
 
-    public ServerProblem? ProblemOfState => _reports.ProblemOfState;
+    public ServerProblem? ProblemOfState => _stateMachines.Attached?.Problem;
 
     public bool Hangs => _hangs.Hangs;
 
-    private LogIndex HaltedAt => _poisoned.IsUndecided ? LogIndex.Zero : _reports.FailedAt;
-
     /// <summary>Whether the tick has nothing to watch. A thousand sleeping groups would otherwise keep their node busy.</summary>
     private bool MayRest => _server.Protocol is { IsAsleep: true, UnappliedEntries: 0, Unfitness: Unfitness.None }
-        && _reports.FailedAt == LogIndex.Zero && Divergence is null && !_decisions.IsOpen && !_comparison.AwaitsDigests;
+        && Divergence is null && !_comparison.AwaitsDigests;
 
     public void Start()
     {
         _isResting = MayRest;
-        _server.StartTimer(nameof(StateMachineDriver), new Tick(), _isResting ? StateReports.RestingInterval : StateReports.Interval);
+        _server.StartTimer(nameof(StateMachineDriver), new Tick(), _isResting ? RestingInterval : Interval);
     }
 
     /// <summary>Call this whenever the server has handled a message.</summary>
@@ -88,23 +84,19 @@ internal sealed class StateMachineDriver
 
     /// <summary>Queues committed entries. <c>requests</c> has the client's request for each entry, or null.</summary>
     public void Apply(IReadOnlyList<LogEntry> entries, ClientRequest?[] requests) =>
-        Queue.Tell(new ApplyEntries(_server.CurrentTerm, _server.Now, entries, requests));
+        Queue.Tell(new EntryBatch(entries, requests, _server.CurrentTerm, _server.Now));
 
     public void Serve(LogIndex readIndex, IReadOnlyList<QueryRequest> queries) =>
         Queue.Tell(new ServeQueries(_server.CurrentTerm, readIndex, queries));
 
-    public void Fail(FailEntry decision) => Queue.Tell(decision);
-
-    public void Restore(SnapshotMetadata snapshot) => Queue.Tell(new RestoreState(snapshot));
-
     public RaftStatus AddTo(RaftStatus status) => status with
     {
-        StateMachineFailure = _reports.Failure,
+        StateMachineFailure = _server.Failure,
         Divergence = _comparison.Divergence,
-        RulesVersion = _reports.Applied.RulesVersion,
-        LatestRulesVersion = _reports.LatestRulesVersion,
-        PendingTimers = _reports.Applied.Context.Timers,
-        LastEventPosition = _reports.Applied.Context.LastEvent,
+        RulesVersion = _server.State.RulesVersion,
+        LatestRulesVersion = _stateMachines.LatestRulesVersion,
+        PendingTimers = _server.State.Timers,
+        LastEventPosition = _server.State.LastEvent,
         EventHandlers = EventHandlers.Statuses(),
     };
 
@@ -112,45 +104,61 @@ internal sealed class StateMachineDriver
     public RaftStatus AddDigestTo(RaftStatus status) =>
         _reports.Digests is [.., var last] ? status with { Digest = last.Value, DigestIndex = last.Index } : status;
 
-    public void OnRoleChanged()
+    /// <summary>Call this before the protocol learns of the state machine's progress. It makes room in the mailbox.</summary>
+    public void BeforeApplied(Applied applied)
     {
-        _time.OnRoleChanged();
-        _due.OnRoleChanged();
-        _failedCommands.OnRoleChanged();
-        _reports.AskForLeaderToken();
-        _reports.InheritedUpTo = _server.LastLogIndex;
-    }
+        if (applied.State.RulesVersion > _server.State.RulesVersion)
+        {
+            _server.Logger.UsesRules(_server.CurrentTerm, applied.State.RulesVersion);
+        }
 
-    /// <summary>Records the state machine's progress, which makes room in its mailbox.</summary>
-    public void ReleaseUpTo(LogIndex applied)
-    {
-        Queue.Applied(applied);
+        _applied = applied.UpTo;
+        Queue.Update(_applied, hasFailed: _server.Protocol.FailedAt > applied.UpTo);
         _hangs.OnApplied();
     }
 
-    public IReadOnlyList<RaftInput> OnApplied(EntriesApplied applied)
+    public IReadOnlyList<RaftInput> AfterApplied()
     {
-        if (applied.RulesVersion > _reports.Applied.RulesVersion)
+        PublishGauges();
+        return _access.CatchUp();
+    }
+
+    /// <summary>The state machine has thrown, or waits for a rebuild.</summary>
+    public void OnStuck()
+    {
+        Queue.Update(_applied, hasFailed: true);
+        PublishGauges();
+    }
+
+    public void OnLeftOut(EntryFailure failure)
+    {
+        _server.Diagnostics.CommandFailed();
+        if (_server.Now - _failureLoggedAt < FailureLogInterval)
         {
-            _server.Logger.UsesRules(_server.CurrentTerm, applied.RulesVersion);
+            _unloggedFailures++;
+            return;
         }
 
-        var wasCurrent = _reports.IsCurrent;
-        _reports.Applied = applied;
-        _server.Diagnostics.StateMachine =
-            _server.Diagnostics.StateMachine with { Sessions = applied.Sessions, RulesVersion = applied.RulesVersion };
-        _time.Update(applied.NeedsTime);
-        _server.Clock.Observe(applied.Context.Now, _server.Now);
+        _server.Logger.CommandFailed(_server.CurrentTerm, failure, _unloggedFailures);
+        _failureLoggedAt = _server.Now;
+        _unloggedFailures = 0;
+    }
 
-        var barrier = _access.CatchUp();
-        var due = _due.Check();
-        if (wasCurrent && barrier.Count == 0)
-        {
-            return due;
-        }
+    public void OnHalted(StateMachineHalted halt)
+    {
+        var failure = StateMachineFailure.Of(halt);
+        _server.Logger.StateMachineFailed(_server.CurrentTerm, failure, halt.Failure.Cause);
+        Queue.Tell(failure);
+        PublishGauges();
+    }
 
-        // A new leader can decide on the rules as soon as it has caught up.
-        return [.. barrier, .. wasCurrent ? [] : _decisions.OnTick(), .. due];
+    /// <summary>Stops the server, by throwing. The supervisor starts it again later.</summary>
+    public void OnLocalFault(FaultIsLocal fault)
+    {
+        var cause = new ApplyFailedException(fault.Failure);
+        var appliedBy = string.Join(", ", fault.AppliedBy);
+        _server.ReportFailure($"{cause.Message}; {appliedBy} applied it, so the fault is local to this server", cause);
+        throw cause;
     }
 
     public IReadOnlyList<RaftInput> OnMessage(IMonitorMessage message)
@@ -158,31 +166,11 @@ internal sealed class StateMachineDriver
         List<RaftInput> inputs = [];
         switch (message)
         {
-            case ApplyFailed failed:
-                inputs.AddRange(OnApplyFailed(failed.Cause));
-                break;
-            case CheckFailure:
-                inputs.AddRange(OnCheckFailure());
-                break;
-            case StateMachineContinues:
-                Queue.OnContinued();
-                _poisoned.Reset();
-                _failedCommands.OnLeftOut();
-                break;
-            case NotLeftOut kept:
-                Queue.OnFailed();
-                inputs.Add(new EntryNotLeftOut(_server.Now, kept.Index));
-                break;
             case HandlerFailed failed:
                 EventHandlers.OnFailed(failed);
                 break;
-            case Alarm:
-                inputs.AddRange(_due.OnAlarm());
-                break;
             case StateReplaced replaced:
                 Queue.OnReplaced();
-                _poisoned.Reset();
-                _failedCommands.Reset();
                 _comparison.OnReplaced(replaced);
                 break;
             case StateDigest digest:
@@ -200,86 +188,38 @@ internal sealed class StateMachineDriver
             case ComparisonFailed failed:
                 _comparison.OnFailed(failed);
                 break;
-            case StateReport report when _reports.Accept(report):
-                _poisoned.Review();
-                inputs.AddRange(_failedCommands.Review());
-                inputs.AddRange(_decisions.Review());
+            case ReportMessage received when _reports.Accept(received):
+                inputs.Add(new ReportReceived(_server.Now, received.Report));
                 _comparison.Review(isOverdue: false);
-                break;
-            case TimeEntryDue:
-                inputs.AddRange(_time.OnDue());
                 break;
             case Tick:
                 Start();
                 inputs.AddRange(_access.CatchUp());
                 _reports.AskForLeaderToken();
-                _poisoned.OnTick();
-                inputs.AddRange(_decisions.OnTick());
                 inputs.AddRange(_comparison.OnTick());
-                inputs.AddRange(_due.Check());
                 _hangs.OnTick();
                 break;
         }
 
-        _server.Diagnostics.StateMachine =
-            _server.Diagnostics.StateMachine with { FailedAt = HaltedAt, DivergedAt = _comparison.Divergence?.FirstDifferent };
-        inputs.AddRange(ChangesOfFitness());
+        PublishGauges();
+
+        // Without a majority nobody knows which state is right, and no other server would serve better.
+        var hasDiverged = Divergence is { Majority.Count: > 0 } divergence && divergence.Servers.Contains(_server.Id);
+        if (hasDiverged != _server.Protocol.Unfitness.HasFlag(Unfitness.Diverged))
+        {
+            inputs.Add(new DivergenceChanged(_server.Now, hasDiverged));
+        }
+
         return inputs;
     }
 
-    private IReadOnlyList<RaftInput> OnApplyFailed(ApplyFailedException cause)
+    private void PublishGauges() => _server.Diagnostics.StateMachine = _server.Diagnostics.StateMachine with
     {
-        Queue.OnFailed();
-        _poisoned.OnFailed(cause);
-        if (cause.CanContinue)
-        {
-            ScheduleFailureCheck();
-        }
-        else
-        {
-            // Check again soon. The followers first need time to receive the commit index and try the entry themselves.
-            _server.StartTimer(nameof(StateMachineDriver), new Tick(), StateReports.Interval / 4);
-        }
-
-        return _failedCommands.OnFailed(cause);
-    }
-
-    private IReadOnlyList<RaftInput> OnCheckFailure()
-    {
-        _isFailureCheckSet = false;
-        if (!_poisoned.IsUndecided)
-        {
-            return [];
-        }
-
-        ScheduleFailureCheck();
-        _poisoned.OnTick();
-        return _failedCommands.Review();
-    }
-
-    private void ScheduleFailureCheck()
-    {
-        if (!_isFailureCheckSet)
-        {
-            _isFailureCheckSet = true;
-            _server.StartTimer(nameof(CheckFailure), new CheckFailure(), FailureInterval);
-        }
-    }
-
-    private IReadOnlyList<RaftInput> ChangesOfFitness()
-    {
-        var hasFailed = HaltedAt != LogIndex.Zero;
-
-        // Without a majority nobody knows which state is right, and no other server would serve better.
-        var hasDiverged = Divergence is { Majority.Count: > 0 } divergence && divergence.Servers.Contains(_reports.Self);
-        var known = _server.Protocol.Unfitness;
-        if (hasFailed != known.HasFlag(Unfitness.StateMachineFailed) || hasDiverged != known.HasFlag(Unfitness.Diverged))
-        {
-            return [new StateMachineChanged(_server.Now, hasFailed, hasDiverged)];
-        }
-
-        return [];
-    }
+        Sessions = _server.State.Sessions,
+        RulesVersion = _server.State.RulesVersion,
+        FailedAt = _server.Protocol.AwaitsDecision ? LogIndex.Zero : _server.Protocol.FailedAt,
+        DivergedAt = _comparison.Divergence?.FirstDifferent,
+    };
 
     private void OnStateChecked(string? problem)
     {
@@ -297,6 +237,4 @@ internal sealed class StateMachineDriver
     }
 
     private sealed record Tick : IMonitorMessage;
-
-    private sealed record CheckFailure : IMonitorMessage;
 }

@@ -49,6 +49,7 @@ internal sealed class ProtocolTimers(ServerContext server, RaftOptions options)
         RaftTimer.Heartbeat => new HeartbeatDue(due),
         RaftTimer.CommitNotice => new CommitNoticeDue(due),
         RaftTimer.Reads => new ReadsTimeout(due),
+        RaftTimer.Alarm => new AlarmDue(due),
         _ => throw new InvariantViolationException($"There is no timer {timer}."),
     };
 

@@ -3,7 +3,7 @@ using Akka.Actor;
 using Akka.Event;
 using AkkaRaft.Core;
 using AkkaRaft.Core.Membership;
-using AkkaRaft.Core.Timers;
+using AkkaRaft.Core.Replicated;
 using AkkaRaft.Diagnostics;
 
 namespace AkkaRaft.Server.Protocol;
@@ -26,13 +26,8 @@ internal sealed class ServerContext(IActorContext context, RaftSettings settings
 
     public TimeSpan Now => Scheduler.HighResMonotonicClock;
 
-    public LeaderClock Clock { get; } = new();
-
     /// <summary>The server's own clock, in UTC.</summary>
     public DateTime UtcNow => _systemClock.Now.UtcDateTime;
-
-    /// <summary>The time for a new entry.</summary>
-    public DateTime EntryTime => Clock.Read(UtcNow, Now);
 
     public RaftServerLogger Logger { get; } = new(context.GetLogger(), settings);
 
@@ -67,6 +62,11 @@ internal sealed class ServerContext(IActorContext context, RaftSettings settings
     public LogIndex CommitIndex => Protocol.CommitIndex;
 
     public LogIndex LastApplied => Protocol.LastApplied;
+
+    public StateSummary State => Protocol.State;
+
+    /// <summary>Why the state machine has halted, as clients see it; null if it has not.</summary>
+    public StateMachineFailure? Failure => Protocol.Halt is { } halt ? StateMachineFailure.Of(halt) : null;
 
     /// <summary>The last entry in the latest snapshot, or 0.</summary>
     public LogIndex SnapshotIndex => Protocol.Snapshot?.LastIncludedIndex ?? LogIndex.Zero;

@@ -14,3 +14,6 @@ internal sealed record CommitNoticeDue(TimeSpan Due) : TimerTick(RaftTimer.Commi
 
 /// <summary>A local read has waited long enough.</summary>
 internal sealed record ReadsTimeout(TimeSpan Due) : TimerTick(RaftTimer.Reads, Due);
+
+/// <summary>A replicated timer or a session may be due, or the members must be asked about their state machines.</summary>
+internal sealed record AlarmDue(TimeSpan Due) : TimerTick(RaftTimer.Alarm, Due);

@@ -11,10 +11,12 @@ namespace AkkaRaft.Server.Requests;
 /// state machine about them, and keeps reads away from a state that may lack the current permissions. It allows everything for other state
 /// machines.
 /// </summary>
-internal sealed class AccessControl(ServerContext server, StateMachineFactory stateMachines, StateReports reports, PendingRequests pending)
+internal sealed class AccessControl(ServerContext server, StateMachineFactory stateMachines, PendingRequests pending)
 {
     /// <summary>Whether the state has been current once since the start. Until then, it may lack users and permissions.</summary>
     private bool _hasCaughtUp;
+
+    private bool HasHalted => server.Protocol.Halt is not null;
 
     /// <summary>Returns why a request is denied, or null. Backups are checked where they run, in <see cref="QueryRunner"/>.</summary>
     public Denial? WhyDenied(ClientRequest request)
@@ -33,7 +35,7 @@ internal sealed class AccessControl(ServerContext server, StateMachineFactory st
                     return null;
                 }
 
-                return reports.IsCurrent || reports.Failure is not null ? Check(request) : new Denial(RejectionReason.LeaderNotReady);
+                return server.Protocol.IsStateCurrent || HasHalted ? Check(request) : new Denial(RejectionReason.LeaderNotReady);
             case ProposeRequest { Entry: CompareStates, IsForwarded: false }:
                 // Followers request comparisons too, and forward them without a token.
                 return Check(request);
@@ -41,7 +43,7 @@ internal sealed class AccessControl(ServerContext server, StateMachineFactory st
                 return Check(request);
             case ReadLogRequest:
                 // A state that is not current may lack the entry that turned authentication on. A failed one gets no further.
-                return _hasCaughtUp || reports.Failure is not null ? Check(request) : new Denial(RejectionReason.NotCaughtUp);
+                return _hasCaughtUp || HasHalted ? Check(request) : new Denial(RejectionReason.NotCaughtUp);
             default:
                 return null;
         }
@@ -69,7 +71,7 @@ internal sealed class AccessControl(ServerContext server, StateMachineFactory st
     public IReadOnlyList<RaftInput> CatchUp()
     {
         // A leader that has applied the first entry of its term has everything that was committed before.
-        _hasCaughtUp |= server.Role == RaftRole.Leader && reports.IsCurrent;
+        _hasCaughtUp |= server.Role == RaftRole.Leader && server.Protocol.IsStateCurrent;
         if (_hasCaughtUp || stateMachines.Attached is null || server.Leader is null || pending.Queries > 0)
         {
             return [];

@@ -18,10 +18,12 @@ namespace AkkaRaft.Server.Requests;
 /// that they share one write and one round of replication.
 /// </summary>
 internal sealed class ClientRequestHandler(
-    IActorContext context, RaftSettings settings, ServerContext server, PeerTransport peers, StateMachineFactory stateMachines,
-    StateReports reports)
+    IActorContext context, RaftSettings settings, ServerContext server, PeerTransport peers, StateMachineFactory stateMachines)
 {
     private const int SmallBatch = 8;
+
+    /// <summary>How long the first commands of a new cluster wait for the activation of the latest rules.</summary>
+    private static readonly TimeSpan ActivationPatience = TimeSpan.FromSeconds(1);
 
     private readonly List<ProposeRequest> _proposals = [];
     private readonly List<QueryRequest> _queries = [];
@@ -29,18 +31,11 @@ internal sealed class ClientRequestHandler(
 
     public PendingRequests Pending { get; } = new(settings, server, peers.Directory);
 
-    public MemberChanges Members => field ??= new(context, settings, server, peers.Directory, Pending, reports);
+    public MemberChanges Members => field ??= new(context, settings, server, peers.Directory, Pending);
 
-    public StateMachineDecisions Decisions => field ??= new(settings, server, reports, Pending);
+    public AccessControl Access => field ??= new(server, stateMachines, Pending);
 
-    public AccessControl Access => field ??= new(server, stateMachines, reports, Pending);
-
-    public EventHandlerTable EventHandlers => field ??= new(settings, server, reports, Pending);
-
-    public FailedCommands FailedCommands => field ??= new(settings, server, reports, Pending);
-
-    /// <summary>When this server last passed clients' proposals to the protocol.</summary>
-    public TimeSpan LastProposalAt { get; private set; }
+    public EventHandlerTable EventHandlers { get; } = new(settings, server);
 
     public bool IsClosed { get; private set; }
 
@@ -86,8 +81,6 @@ internal sealed class ClientRequestHandler(
 
         var now = server.Now;
         var isLeader = server.Role == RaftRole.Leader;
-        var time = isLeader && stateMachines.UsesContext ? server.EntryTime : default;
-        LastProposalAt = now;
         List<ActivityContext> traces = [];
         List<Proposal> proposals = new(_proposals.Count);
         foreach (var request in _proposals)
@@ -105,7 +98,7 @@ internal sealed class ClientRequestHandler(
             }
 
             request.SubmittedAt = now;
-            proposals.Add(new Proposal(Pending.Add(request), Access.EntryFor(request), request.IsForwarded) { Time = time });
+            proposals.Add(new Proposal(Pending.Add(request), Access.EntryFor(request), request.IsForwarded));
         }
 
         _proposals.Clear();
@@ -141,6 +134,32 @@ internal sealed class ClientRequestHandler(
         return queries;
     }
 
+    /// <summary>Submits a skip, an activation or a comparison. These go to the leader whether or not commands are forwarded.</summary>
+    public IReadOnlyList<RaftInput> Decide(ProposeRequest request)
+    {
+        if (server.Role == RaftRole.Leader)
+        {
+            var id = Pending.Add(request);
+            return request.Entry is CompareStates
+                ? [new Propose(server.Now, [new Proposal(id, request.Entry, Forwarded: true)])]
+                : [new Decide(server.Now, id, request.Entry)];
+        }
+
+        // A link between nodes cannot carry the answer to a forwarded request. The server's own requests need none.
+        var mayForward = !request.IsForwarded && (settings.Group is null || request.Client.IsNobody());
+        if (server.Leader is { } leader && mayForward)
+        {
+            Pending.Forward(request, leader);
+        }
+        else
+        {
+            Pending.Refuse(request, server.Leader is null ? RejectionReason.NoLeaderKnown : RejectionReason.NotLeader);
+        }
+
+        Pending.Flush();
+        return [];
+    }
+
     /// <summary>Rejects all later requests.</summary>
     public void Close() => IsClosed = true;
 
@@ -156,7 +175,7 @@ internal sealed class ClientRequestHandler(
         {
             case ProposeRequest { Entry: SessionCommand or Command or CloseSession or HandlerChange } proposal:
                 _proposals.Add(proposal);
-                return FailedCommands.OnProposal(proposal);
+                return NoteRetry(proposal);
             case ProposeRequest { Entry: OpenSession open } proposal:
                 _proposals.Add(proposal with { Entry = open with { Id = new SessionId(settings.NewId()) } });
                 return [];
@@ -167,7 +186,7 @@ internal sealed class ClientRequestHandler(
                 _queries.Add(Access.Guard(query));
                 return [];
             case ProposeRequest { Entry: SkipEntry { Error: null } or ActivateRules or CompareStates } decision:
-                return Decisions.Submit(decision);
+                return Decide(decision);
             case TransferRequest transfer:
                 return [new TransferLeadership(server.Now, Pending.Add(transfer), transfer.Target, transfer.IsForwarded)];
             case ChangeMembersRequest change:
@@ -177,6 +196,12 @@ internal sealed class ClientRequestHandler(
                 return [];
         }
     }
+
+    /// <summary>This does not wait for the batch, which a halted state machine would reject. The retry may be what ends the halt.</summary>
+    private IReadOnlyList<RaftInput> NoteRetry(ProposeRequest request) =>
+        request is { Entry: SessionCommand command } && request.RetriedIn != Term.Zero
+            ? [new CommandRetried(server.Now, command.SessionId, command.Sequence, request.RetriedIn)]
+            : [];
 
     /// <summary>Returns why this server handles none of a message's requests, or null.</summary>
     private Denial? WhyNotHere(ClientMessage message)
@@ -204,7 +229,7 @@ internal sealed class ClientRequestHandler(
     /// <summary>Keeps commands that cannot be applied out of the log. The protocol rejects those that are too large.</summary>
     private Denial? WhyRejected(ProposeRequest request)
     {
-        if (reports.Failure is { } failure)
+        if (server.Failure is { } failure)
         {
             return new Denial(RejectionReason.StateMachineFailed, failure.ToString());
         }
@@ -216,7 +241,7 @@ internal sealed class ClientRequestHandler(
         }
 
         // A retry may only be asking for the result of a command that is already in the log.
-        if (EventHandlers.Overloaded is { } handler && !request.IsFromHandler && request.RetriedIn == Term.Zero)
+        if (server.Protocol.OverloadedHandler is { } handler && !request.IsFromHandler && request.RetriedIn == Term.Zero)
         {
             return new Denial(RejectionReason.EventBacklog, EventHandlerTable.Describe(handler));
         }
@@ -228,7 +253,7 @@ internal sealed class ClientRequestHandler(
                 ? new Denial(RejectionReason.InvalidCommand, FailureText.Shortened(reason))
                 : WhyRulesForbid(request.Decoded);
         }
-        catch (Exception cause) when (ReplicatedState.IsOutOfMemory(cause))
+        catch (Exception cause) when (OutOfMemory.IsCauseOf(cause))
         {
             return new Denial(RejectionReason.Overloaded, "the leader ran out of memory while reading the command");
         }
@@ -249,9 +274,10 @@ internal sealed class ClientRequestHandler(
     {
         // Clients must retry while a new cluster activates the latest rules, or while a new leader finds out which rules are active.
         var required = stateMachines.RulesFor(command);
-        var active = reports.Applied.RulesVersion;
-        var isNew = reports.Applied.LastCommand == LogIndex.Zero && server.Now - server.RoleSince < StateReports.Interval;
-        if ((isNew && settings.ActivateRules && stateMachines.LatestRulesVersion > active) || (required > active && !reports.IsCurrent))
+        var active = server.State.RulesVersion;
+        var isNew = server.State.LastCommand == LogIndex.Zero && server.Now - server.RoleSince < ActivationPatience;
+        var awaitsActivation = isNew && settings.ActivateRules && stateMachines.LatestRulesVersion > active;
+        if (awaitsActivation || (required > active && !server.Protocol.IsStateCurrent))
         {
             return new Denial(RejectionReason.LeaderNotReady);
         }

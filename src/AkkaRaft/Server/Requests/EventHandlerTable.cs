@@ -1,54 +1,14 @@
 using AkkaRaft.Core;
 using AkkaRaft.Core.Events;
-using AkkaRaft.Core.Log;
 using AkkaRaft.Messages;
 using AkkaRaft.Server.Protocol;
-using AkkaRaft.Server.StateMachine;
 
 namespace AkkaRaft.Server.Requests;
 
-/// <summary>The server's view of the event handlers: it registers its own, limits their backlog and reports their failures.</summary>
-internal sealed class EventHandlerTable(RaftSettings settings, ServerContext server, StateReports reports, PendingRequests pending)
+/// <summary>The server's view of the event handlers: it reports their progress and their failures.</summary>
+internal sealed class EventHandlerTable(RaftSettings settings, ServerContext server)
 {
     private readonly Dictionary<string, HandlerFailed> _failures = [];
-    private Term _registeredIn;
-
-    /// <summary>The handler whose backlog has reached the limit, or null.</summary>
-    public HandlerProgress? Overloaded
-    {
-        get
-        {
-            for (var i = 0; i < Handlers.Count; i++)
-            {
-                if (Handlers[i].BacklogBytes >= settings.MaxEventBacklogBytes)
-                {
-                    return Handlers[i];
-                }
-            }
-
-            return null;
-        }
-    }
-
-    private IReadOnlyList<HandlerProgress> Handlers => reports.Applied.Context.Handlers;
-
-    /// <summary>
-    /// Returns the entries that register this leader's handlers, once per term. They must enter the log before its first command or timer.
-    /// The leader does not know yet whether they are needed, but one more entry is cheaper than a command that waits.
-    /// </summary>
-    public IReadOnlyList<RaftInput> RegisterIfDue()
-    {
-        if (settings.EventHandlers.Count == 0 || server.Role != RaftRole.Leader || _registeredIn == server.CurrentTerm)
-        {
-            return [];
-        }
-
-        _registeredIn = server.CurrentTerm;
-        var request = new OwnRequest(OnRegistered);
-        var proposals = settings.EventHandlers.Select(
-            handler => new Proposal(pending.Add(request), new HandlerChange(handler.Name, HandlerAction.Register), Forwarded: true));
-        return [new Propose(server.Now, [.. proposals])];
-    }
 
     public void OnFailed(HandlerFailed failed)
     {
@@ -61,7 +21,7 @@ internal sealed class EventHandlerTable(RaftSettings settings, ServerContext ser
         _failures[failed.Name] = failed;
     }
 
-    public IReadOnlyList<EventHandlerStatus> Statuses() => [.. Handlers.Select(StatusOf)];
+    public IReadOnlyList<EventHandlerStatus> Statuses() => [.. server.State.Handlers.Select(StatusOf)];
 
     public IEnumerable<ServerProblem> Problems()
     {
@@ -71,21 +31,13 @@ internal sealed class EventHandlerTable(RaftSettings settings, ServerContext ser
             yield return new(ProblemKind.EventHandlerFails, string.Join("; ", failures));
         }
 
-        if (Overloaded is { } overloaded)
+        if (server.Protocol.OverloadedHandler is { } overloaded)
         {
             yield return new(ProblemKind.EventBacklogFull, $"commands are rejected: {Describe(overloaded)} (akka-raft.max-event-backlog)");
         }
     }
 
     public static string Describe(HandlerProgress handler) => $"the event handler '{handler.Name}' has {handler.Backlog} events to handle";
-
-    private void OnRegistered(RequestFailure? failure)
-    {
-        if (failure is not null)
-        {
-            _registeredIn = Term.Zero;
-        }
-    }
 
     /// <summary>A failure is over once the handler's committed position has passed its event.</summary>
     private EventHandlerStatus StatusOf(HandlerProgress handler)

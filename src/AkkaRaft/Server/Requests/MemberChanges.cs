@@ -10,8 +10,7 @@ namespace AkkaRaft.Server.Requests;
 
 /// <summary>Handles membership changes. The leader asks each new member for its status before it appends the change.</summary>
 internal sealed class MemberChanges(
-    IActorContext context, RaftSettings settings, ServerContext server, IPeerDirectory directory, PendingRequests pending,
-    StateReports reports)
+    IActorContext context, RaftSettings settings, ServerContext server, IPeerDirectory directory, PendingRequests pending)
 {
     private readonly Dictionary<ServerId, RaftStatus> _answers = [];
     private readonly Dictionary<long, RaftMember> _unanswered = [];
@@ -110,7 +109,7 @@ internal sealed class MemberChanges(
         }
 
         _probed = null;
-        var rules = Math.Max(reports.Applied.RulesVersion, server.Protocol.UnappliedRules);
+        var rules = Math.Max(server.State.RulesVersion, server.Protocol.UnappliedRules);
         var refusals = request.Changes.Select(
             one => MemberChecks.WhyRefused(one, _answers.GetValueOrDefault(one.Id), settings, server, rules));
         if (server.Role == RaftRole.Leader && refusals.OfType<string>().FirstOrDefault() is { } why)

@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using System.Runtime.Serialization;
 using System.Security.Cryptography;
 using AkkaRaft.Core.Events;
+using AkkaRaft.Core.Replicated;
 using AkkaRaft.Core.Sessions;
 using AkkaRaft.Core.Timers;
 using AkkaRaft.Messages;
@@ -63,6 +64,8 @@ internal sealed class SnapshotFileReader : ForwardStream
             IsRestored = header.IsRestored,
             StateMachineTime = header.HasStateMachineTime ? ProtoReader.Time(header.StateMachineTime) : null,
             LeftOut = header.LeftOut.Count == 0 ? [] : header.LeftOut.Select(ProtoReader.Index).ToArray(),
+            LastDecided = header.HasLastDecided ? ProtoReader.Index(header.LastDecided) : null,
+            LeaderCode = ProtoReader.Number(header.LeaderCode),
             Context = context with { Now = ProtoReader.Utc(header.Now) },
         };
         _section = SnapshotBlock.Sessions;

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using AkkaRaft.Core.Replicated;
 using AkkaRaft.Core.Sessions;
 using AkkaRaft.Messages;
 using AkkaRaft.Storage;
@@ -18,7 +19,7 @@ internal sealed class SnapshotFileWriter(Stream file) : ForwardStream
     public static void Write(Stream target, SnapshotHeader header, SessionsCapture<Answer> sessions, Action<Stream> writeState)
     {
         Span<byte> number = stackalloc byte[sizeof(long)];
-        BinaryPrimitives.WriteInt32LittleEndian(number, header.Context.NeedsBlocks ? FormatVersion : 1);
+        BinaryPrimitives.WriteInt32LittleEndian(number, header.HasContextBlocks ? FormatVersion : 1);
         target.Write([.. Magic, .. number[..sizeof(int)]]);
         using var writer = new SnapshotFileWriter(target);
         var stored = new Wire.Proto.SnapshotHeader
@@ -33,14 +34,20 @@ internal sealed class SnapshotFileWriter(Stream file) : ForwardStream
             IsRestored = header.IsRestored,
             Now = header.Context.Now.Ticks,
             LeftOut = { header.LeftOut.Select(index => index.Value) },
+            LeaderCode = header.LeaderCode,
         };
+        if (header.LastDecided is { } decided)
+        {
+            stored.LastDecided = decided.Value;
+        }
+
         if (header.StateMachineTime is { } time)
         {
             stored.StateMachineTime = time.Ticks;
         }
 
         writer.WriteSection(SnapshotBlock.Header, stored.WriteTo);
-        if (header.Context.NeedsBlocks)
+        if (header.HasContextBlocks)
         {
             writer.WriteSection(SnapshotBlock.Context, section => WriteContext(header.Context, section));
         }

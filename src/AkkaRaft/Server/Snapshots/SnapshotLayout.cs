@@ -1,7 +1,6 @@
 using AkkaRaft.Core;
-using AkkaRaft.Core.Events;
 using AkkaRaft.Core.Membership;
-using AkkaRaft.Core.Timers;
+using AkkaRaft.Core.Replicated;
 
 namespace AkkaRaft.Server.Snapshots;
 
@@ -23,8 +22,16 @@ internal sealed record SnapshotHeader(
     /// <summary>The entries that were left out, if the entry that decides so comes after the snapshot.</summary>
     public IReadOnlyList<LogIndex> LeftOut { get; init; } = [];
 
+    /// <summary>The highest entry whose decision the snapshot includes. Null if it is unknown.</summary>
+    public LogIndex? LastDecided { get; init; }
+
+    /// <summary>The fingerprint of the code of the leader of the last included term, or 0 if it is unknown.</summary>
+    public long LeaderCode { get; init; }
+
     /// <summary>The time, timers and events. All but the time follow the header in blocks of their own.</summary>
     public ContextCapture Context { get; init; } = ContextCapture.Empty;
+
+    public bool HasContextBlocks => Context.Timers.Count > 0 || Context.Events is not { Next: 1, Handlers.Count: 0 };
 
     /// <summary>Returns why a state machine must not take this state from a backup, or null.</summary>
     public string? WhyNotFor(string stateMachine)
@@ -37,14 +44,6 @@ internal sealed record SnapshotHeader(
         return $"it holds the state of {StateMachine}, and this server runs {stateMachine}. If the class was only renamed, return"
             + $" \"{StateMachine}\" from its {nameof(IStateMachine.StateMachineName)}";
     }
-}
-
-/// <summary>What the server keeps for a state machine (<see cref="IStateMachineContext"/>), at one log index.</summary>
-internal sealed record ContextCapture(DateTime Now, IReadOnlyCollection<ReplicatedTimer> Timers, EventsCapture Events)
-{
-    public static readonly ContextCapture Empty = new(default, [], EventsCapture.Empty);
-
-    public bool NeedsBlocks => Timers.Count > 0 || Events is not { Next: 1, Handlers.Count: 0 };
 }
 
 /// <summary>The kinds of block in a snapshot file. Do not change the values: they are stored on disk.</summary>

@@ -3,7 +3,7 @@ using AkkaRaft.Messages;
 namespace AkkaRaft.Server.StateMachine;
 
 /// <summary>Serves backups. Backup requests are sent as queries, so a backup is as consistent as any other read.</summary>
-internal sealed class BackupService(RaftSettings settings, ReplicatedState state, Action written)
+internal sealed class BackupService(RaftSettings settings, UserStateMachine user, Action written)
 {
     /// <summary>Room for the answer's envelope around a part.</summary>
     private const int PartOverheadBytes = 128;
@@ -38,7 +38,7 @@ internal sealed class BackupService(RaftSettings settings, ReplicatedState state
 
     private BackupFile Begin(long token)
     {
-        if (!state.HasSnapshots)
+        if (!user.HasSnapshots)
         {
             throw new NotSupportedException("the state machine does not support snapshots");
         }
@@ -56,7 +56,7 @@ internal sealed class BackupService(RaftSettings settings, ReplicatedState state
         }
 
         var path = Path.Combine(Path.GetFullPath(settings.SnapshotDirectory), $"backup-{token:x16}.part");
-        var backup = new BackupFile(path, state.Capture());
+        var backup = new BackupFile(path, user.Capture());
         backup.Taken.ContinueWith(_ => written(), TaskScheduler.Default);
         _backups[token] = backup;
         return backup;

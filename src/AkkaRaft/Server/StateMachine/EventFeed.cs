@@ -5,7 +5,7 @@ namespace AkkaRaft.Server.StateMachine;
 /// <summary>
 /// Answers <see cref="ReadEvents"/>. A reader that has all events waits here, and costs nothing until there is a new one.
 /// </summary>
-internal sealed class EventFeed(RaftSettings settings, ReplicatedState state)
+internal sealed class EventFeed(RaftSettings settings, UserStateMachine user)
 {
     /// <summary>Room for the answer's envelope. The size of an event already includes more than its own framing.</summary>
     private const int PageOverheadBytes = 128;
@@ -18,7 +18,7 @@ internal sealed class EventFeed(RaftSettings settings, ReplicatedState state)
 
     public object Answer(ReadEvents query)
     {
-        var events = state.Context.Events;
+        var events = user.State.Context.Events;
         long? after = query.Handler.Length == 0 ? query.After : events.PositionOf(query.Handler);
         var maxBytes = Math.Min(Math.Min(query.MaxBytes, settings.MaxAnswerBytes), MaxPageBytes) - PageOverheadBytes;
         var page = after is { } position ? events.After(Math.Max(position, query.After), maxBytes) : [];
@@ -35,7 +35,7 @@ internal sealed class EventFeed(RaftSettings settings, ReplicatedState state)
     /// <summary>Call this after each batch of entries.</summary>
     public void WakeIfPublished()
     {
-        var last = state.Context.Events.Last;
+        var last = user.State.Context.Events.Last;
         if (last == _wokenUpTo)
         {
             return;
@@ -54,7 +54,7 @@ internal sealed class EventFeed(RaftSettings settings, ReplicatedState state)
     public void Reset()
     {
         _waiting.Clear();
-        _wokenUpTo = state.Context.Events.Last;
+        _wokenUpTo = user.State.Context.Events.Last;
     }
 
     private sealed class WaitingReader(ReadEvents query, HashSet<WaitingReader> all) : BlockingQuery

@@ -8,7 +8,7 @@ namespace AkkaRaft.Server.StateMachine;
 
 /// <summary>
 /// Lets members act as root without a secret on disk. Each server draws a token when its process starts, and sends it only to the addresses
-/// of the other members, in its <see cref="StateReport"/>. A member presents the token of the server that it calls. Thread-safe.
+/// of the other members, in its <see cref="ReportMessage"/>. A member presents the token of the server that it calls. Thread-safe.
 /// </summary>
 internal sealed class MemberTokens
 {

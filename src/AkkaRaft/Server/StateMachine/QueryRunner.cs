@@ -13,7 +13,7 @@ namespace AkkaRaft.Server.StateMachine;
 /// entries. A rerun reads a later state, so it still meets the query's consistency level.
 /// </summary>
 internal sealed class QueryRunner(
-    RaftSettings settings, StateMachineFactory stateMachines, ReplicatedState state, BackupService backups, EventFeed events,
+    RaftSettings settings, StateMachineFactory stateMachines, UserStateMachine user, BackupService backups, EventFeed events,
     ReplyBatcher replies, List<WaitingQuery> due, ITimeProvider clock, ITimerScheduler timers)
 {
     /// <summary>The blocking queries that have no answer yet, ordered by deadline. Removing one does not visit the others.</summary>
@@ -29,7 +29,7 @@ internal sealed class QueryRunner(
             var decoded = query.Query is null ? null : stateMachines.Decode(query.Query, isCommand: false);
             var result = decoded switch
             {
-                null => new ResultAnswer(0, state.LastApplied, null),
+                null => new ResultAnswer(0, user.LastApplied, null),
                 TakeBackup when WhyNoBackup(query) is { } refusal => refusal,
                 _ => Run(decoded),
             };
@@ -37,7 +37,7 @@ internal sealed class QueryRunner(
         }
         catch (SerializationException cause)
         {
-            replies.Add(query, new NoResultAnswer(0, state.LastApplied, FailureText.MessageOf(cause)));
+            replies.Add(query, new NoResultAnswer(0, user.LastApplied, FailureText.MessageOf(cause)));
         }
     }
 
@@ -66,7 +66,7 @@ internal sealed class QueryRunner(
         {
             _waiting.RemoveFirst();
             replies.Add(waiting.Query, waiting.Blocking?.End() is { } result
-                ? state.Encode(state.LastApplied, result, waiting.Decoded)
+                ? user.AnswerOf(user.LastApplied, waiting.Decoded, result)
                 : TimedOut($"the awaited change did not happen within {SettingsReader.ToText(settings.QueryWaitMax)}"));
         }
 
@@ -84,7 +84,7 @@ internal sealed class QueryRunner(
     private Answer? WhyNoBackup(QueryRequest query) => stateMachines.MayAdminister(query.Token) switch
     {
         true => null,
-        false => new NoResultAnswer(0, state.LastApplied, IAttachedStateMachine.Denied),
+        false => new NoResultAnswer(0, user.LastApplied, IAttachedStateMachine.Denied),
         null => TimedOut("the permission is still being checked"),
     };
 
@@ -98,17 +98,17 @@ internal sealed class QueryRunner(
             {
                 BackupQuery backup => backups.Answer(backup),
                 ReadEvents read => events.Answer(read),
-                _ => state.Machine.Query(query),
+                _ => user.Machine.Query(query),
             };
         }
         catch (Exception cause)
         {
             // A query changes nothing, so only its client is affected.
             var why = $"the state machine threw {cause.GetType().Name}: {FailureText.MessageOf(cause)}";
-            return new NoResultAnswer(0, state.LastApplied, why);
+            return new NoResultAnswer(0, user.LastApplied, why);
         }
 
-        return result is BlockingQuery ? result : state.Encode(state.LastApplied, result, query);
+        return result is BlockingQuery ? result : user.AnswerOf(user.LastApplied, query, result);
     }
 
     private Answer Hold(QueryRequest query, object decoded, BlockingQuery blocking)
@@ -174,7 +174,7 @@ internal sealed class QueryRunner(
         };
     }
 
-    private NoResultAnswer TimedOut(string why) => new(0, state.LastApplied, why) { TimedOut = true };
+    private NoResultAnswer TimedOut(string why) => new(0, user.LastApplied, why) { TimedOut = true };
 }
 
 internal sealed record WaitIsOver;

@@ -53,7 +53,7 @@ internal sealed class SnapshotRestorer(RaftSettings settings, StateMachineFactor
         }
         catch (Exception cause) when (cause is not RulesUnsupportedException)
         {
-            throw new InvalidDataException($"The snapshot {path} cannot be restored: {cause.Message}", cause);
+            throw new InvalidDataException($"The snapshot {path} cannot be restored: {FailureText.MessageOf(cause)}", cause);
         }
     }
 

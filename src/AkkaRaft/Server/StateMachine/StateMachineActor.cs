@@ -3,8 +3,8 @@ using Akka.Actor;
 using AkkaRaft.Core;
 using AkkaRaft.Core.Log;
 using AkkaRaft.Core.Membership;
+using AkkaRaft.Core.Replicated;
 using AkkaRaft.Core.Sessions;
-using AkkaRaft.Core.Snapshots;
 using AkkaRaft.Diagnostics;
 using AkkaRaft.Dispatch;
 using AkkaRaft.Messages;
@@ -15,27 +15,27 @@ using AkkaRaft.Server.Snapshots;
 namespace AkkaRaft.Server.StateMachine;
 
 /// <summary>
-/// Runs the user's state machine on its own mailbox and replies to clients directly. A query is queued after the entries that it must see.
+/// Runs the user's state machine on its own mailbox and replies to clients directly. The core's <see cref="Applier{TAnswer}"/> decides what
+/// runs when. A query is queued after the entries that it must see.
 /// </summary>
-internal sealed class StateMachineActor : ReceiveActor, IWithTimers, IWithUnboundedStash
+internal sealed class StateMachineActor : ReceiveActor, IWithTimers, IWithUnboundedStash, IApplierShell<Answer>
 {
     private readonly ServerDiagnostics _diagnostics;
     private readonly LocalServer _server;
     private readonly StateDigests _digests;
     private readonly StateChecks _checks;
-    private readonly ReplicatedState _state;
+    private readonly UserStateMachine _user;
+    private readonly Applier<Answer> _applier;
     private readonly ReplyBatcher _replies;
     private readonly QueryRunner _queries;
     private readonly List<WaitingQuery> _dueQueries = [];
     private readonly SnapshotRestorer _restorer;
     private readonly EventFeed _events;
-
-    /// <summary>The errors of the held entries that the servers have decided to leave out.</summary>
-    private readonly Dictionary<LogIndex, string> _leftOut = [];
     private bool _isRerunQueued;
+    private Activity? _span;
 
-    /// <summary>What is held back since the state machine failed; null if it has not failed.</summary>
-    private HeldWork? _held;
+    /// <summary>A copy of another member's state. It replaces the local state when that reaches the copy's index.</summary>
+    private StateRestored? _replacement;
 
     public StateMachineActor(
         RaftSettings settings, StateMachineFactory stateMachines, ServerDiagnostics diagnostics, ServerAvailability availability)
@@ -44,35 +44,33 @@ internal sealed class StateMachineActor : ReceiveActor, IWithTimers, IWithUnboun
         _diagnostics = diagnostics;
         _digests = new StateDigests(Context.Parent, settings.Background);
         _checks = new StateChecks(Context.Parent, settings.Background);
-        _state = new ReplicatedState(settings, stateMachines);
+        _user = new UserStateMachine(settings, stateMachines);
+        _applier = new Applier<Answer>(_user.State, this);
         _replies = new ReplyBatcher(settings, Context.Parent);
-        var backups = new BackupService(settings, _state, () => self.Tell(new RunDueQueries(), self));
-        _events = new EventFeed(settings, _state);
+        var backups = new BackupService(settings, _user, () => self.Tell(new RunDueQueries(), self));
+        _events = new EventFeed(settings, _user);
         _queries = new QueryRunner(
-            settings, stateMachines, _state, backups, _events, _replies, _dueQueries, Context.System.Scheduler, Timers);
+            settings, stateMachines, _user, backups, _events, _replies, _dueQueries, Context.System.Scheduler, Timers);
         _restorer = new SnapshotRestorer(settings, stateMachines);
         _server = new LocalServer(Context.System, settings, Context.Parent.Path.Parent, () => (_replies.Term, _replies.History))
         {
             Availability = availability,
             MemberTokens = stateMachines.MemberTokens,
         };
-        _state.Attach(_server);
-        Receive<ApplyEntries>(OnApply);
-        Receive<ServeQueries>(OnServe);
-        Receive<WaitIsOver>(_ => _queries.OnWaitOver());
-        Receive<RunDueQueries>(_ =>
-        {
-            _isRerunQueued = false;
-            _queries.RunDue();
-        });
-        Receive<FailEntry>(OnFailEntry);
+        _user.Attach(_server);
+        Receive<EntryBatch>(OnApply);
+        Receive<ServeQueries>(serve => _applier.Read(new Reader(() => Serve(serve), why => Refuse(serve, why))));
+        Receive<CaptureState>(OnCapture);
+        Receive<FailEntry>(_applier.LeaveOut);
         Receive<StateMachineFailure>(OnHalted);
+        Receive<RestoreSnapshot>(OnRestore);
+        Receive<RebuildState>(OnRebuild);
+        Receive<WaitIsOver>(_ => OnWaitOver());
+        Receive<RunDueQueries>(_ => OnRunDueQueries());
         Receive<EndWaitingQueries>(OnEndWaitingQueries);
         Receive<ReinstallState>(OnReinstall);
         Receive<AddDigest>(OnAddDigest);
         Receive<StateBegins>(OnBegins);
-        Receive<CaptureState>(OnCapture);
-        Receive<RestoreState>(OnRestore);
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
@@ -91,152 +89,129 @@ internal sealed class StateMachineActor : ReceiveActor, IWithTimers, IWithUnboun
         base.PostStop();
     }
 
+    // Entries.
+
     private void OnBegins(StateBegins begins)
     {
-        _state.Configuration = begins.Configuration;
-        _replies.History = _state.History;
+        _user.State.Configuration = begins.Configuration;
+        _replies.History = _user.State.History;
     }
 
-    private void OnApply(ApplyEntries apply)
+    private void OnApply(EntryBatch batch)
     {
-        _replies.Term = apply.Term;
-        if (_held is { } held)
-        {
-            held.Add(apply);
-            return;
-        }
-
         CrashPoint.Reached(CrashPoint.BeforeApply);
-        try
-        {
-            Apply(apply);
-        }
-        catch (ApplyFailedException failed)
-        {
-            _held = new HeldWork(failed.Index, failed.CanContinue, _replies);
-            _held.Add(apply.From(failed.Index));
-            if (!failed.CanContinue)
-            {
-                // The entry may be partly applied, so the state is no longer used for queries or snapshots.
-                _queries.EndAll("the state machine has failed");
-            }
+        _replies.Term = batch.Term;
+        _applier.Apply(batch);
 
-            Context.Parent.Tell(new ApplyFailed(failed));
-        }
-
+        // A halted state machine has refused the batch's requests.
         _replies.Flush();
-        CrashPoint.Reached(CrashPoint.AfterAnswer);
-        WakeQueries();
-        TellApplied();
     }
 
-    /// <summary>The servers have agreed to leave out an entry that this actor has already received.</summary>
-    private void OnFailEntry(FailEntry decision)
+    void IApplierShell<Answer>.BeforeEntry(EntryBatch batch, LogEntry entry, object? request)
     {
-        if (decision.Index <= _state.ReplacedAt)
+        if (request is not null)
         {
-            return;
+            _replies.Term = batch.Term;
         }
 
-        if (_held is not { } held || decision.Index < held.FailedAt || (decision.Index == held.FailedAt && !held.CanContinue))
-        {
-            // Only this server has applied the entry, or a part of it. Its state is wrong until it has been restored.
-            _held ??= new HeldWork(decision.Index, canContinue: false, _replies);
-            _held.CanContinue = false;
-            _queries.EndAll("the state machine is being restored");
-            _replies.Flush();
-            Context.Parent.Tell(new NotLeftOut(decision.Index));
-            return;
-        }
-
-        _leftOut[decision.Index] = decision.Error;
-        if (decision.Index == held.FailedAt)
-        {
-            Continue(held);
-        }
+        _span = request is ProposeRequest { Span: { } replicated }
+            ? RaftTracing.Start("raft.apply", ActivityKind.Internal, replicated.Context, _diagnostics)
+            : null;
     }
 
-    private void Continue(HeldWork held)
+    void IApplierShell<Answer>.AfterEntry(LogEntry entry, object? request, Outcome<Answer> outcome)
     {
-        _held = null;
-        Context.Parent.Tell(new StateMachineContinues());
-
-        // If another entry fails, each of these handlers holds its message again.
-        foreach (var message in held.Messages)
+        RaftTracing.End(_span);
+        _span = null;
+        _replies.History = _user.State.History;
+        if (request is ClientRequest proposal)
         {
-            switch (message)
-            {
-                case ApplyEntries apply:
-                    OnApply(apply);
-                    break;
-                case ServeQueries serve:
-                    OnServe(serve);
-                    break;
-                case CaptureState capture:
-                    OnCapture(capture);
-                    break;
-            }
+            _replies.Add(proposal, AnswerOf(entry, outcome));
         }
+
+        ReinstallIfReached();
     }
 
-    private void OnHalted(StateMachineFailure failure)
+    void IApplierShell<Answer>.AfterBatch(EntryBatch batch)
     {
-        if (_held is { } held && held.FailedAt == failure.Index)
+        RaftTracing.End(_span, "failed");
+        _span = null;
+        if (RaftMetrics.ApplyDuration.Enabled && batch.CommittedAt is { } committedAt)
         {
-            _queries.EndAll("the state machine has failed");
-            held.Explain(failure.ToString());
-            RefuseHeldCapture(held);
-        }
-    }
-
-    private void RefuseHeldCapture(HeldWork held)
-    {
-        if (held.TakeCapture() is not null)
-        {
-            RefuseCapture();
-        }
-    }
-
-    private void RefuseCapture() =>
-        Context.Parent.Tell(new SnapshotNotWritten($"the state machine has applied only up to entry {_state.LastApplied}"));
-
-    private void Apply(ApplyEntries apply)
-    {
-        for (var i = 0; i < apply.Entries.Count; i++)
-        {
-            var entry = apply.Entries[i];
-            if (_leftOut.Count > 0 && _leftOut.Remove(entry.Index, out var error))
-            {
-                entry = entry with { Payload = new FailedEntry(entry.Payload, error) };
-            }
-
-            var proposal = apply.Requests[i];
-            var span = proposal is ProposeRequest { Span: { } replicated }
-                ? RaftTracing.Start("raft.apply", ActivityKind.Internal, replicated.Context, _diagnostics)
-                : null;
-            var answer = _state.Apply(entry, proposal, apply.Term);
-            RaftTracing.End(span);
-            _replies.History = _state.History;
-            if (proposal is not null)
-            {
-                _replies.Add(proposal, answer!);
-            }
-
-            // A replayed batch can hold many CompareStates entries, and only the last one matters.
-            if (entry.Payload is CompareStates && apply.Entries.Last(each => each.Payload is CompareStates).Index == entry.Index)
-            {
-                _digests.Compute(_state.Machine, _state.Context.Digest, entry.Index);
-            }
-
-            ReinstallIfReached();
-        }
-
-        if (RaftMetrics.ApplyDuration.Enabled)
-        {
-            _diagnostics.Applied(_server.Settings.SchedulerOf(Context.System).HighResMonotonicClock - apply.CommittedAt);
+            _diagnostics.Applied(_server.Settings.SchedulerOf(Context.System).HighResMonotonicClock - committedAt);
         }
 
         CrashPoint.Reached(CrashPoint.AfterApply);
+        _replies.Flush();
+        CrashPoint.Reached(CrashPoint.AfterAnswer);
+        WakeQueries();
+    }
+
+    void IApplierShell<Answer>.Compare(LogIndex index) => _digests.Compute(_user.Machine, _user.ContextDigest, index);
+
+    /// <summary>A command's outcome is unknown: it may yet be applied or skipped. Membership changes need no state machine.</summary>
+    void IApplierShell<Answer>.Abandon(LogEntry entry, object request, string? haltedBecause)
+    {
+        // Only a former leader gets a snapshot. Its client can ask the new one for the result.
+        var reason = haltedBecause is null ? IndeterminateReason.LeadershipLost : IndeterminateReason.StateMachineFailed;
+        Answer answer = entry.Payload is ConfigurationChange or SkipEntry
+            ? new ResultAnswer(0, entry.Index, null)
+            : new FailureAnswer(0, new UnknownOutcome(_replies.Term, null, reason) { Detail = haltedBecause }, null, []);
+        _replies.Add((ClientRequest)request, answer);
+    }
+
+    void IApplierShell<Answer>.Report(RaftInput input) => Context.Parent.Tell(input);
+
+    private Answer AnswerOf(LogEntry entry, Outcome<Answer> outcome) => outcome switch
+    {
+        { Answer: { } answer } => answer,
+        { Verdict: SessionVerdict.Forgotten } =>
+            new NoResultAnswer(0, entry.Index, "the result was discarded after the client acknowledged it"),
+        { Verdict: SessionVerdict.TooFarAhead } => FailureAnswer.Refusal(_replies.Term, RejectionReason.Overloaded),
+        { Verdict: SessionVerdict.Expired } => FailureAnswer.Refusal(_replies.Term, RejectionReason.SessionExpired),
+        { Refusal: { } why } => Rejected(RejectionReason.InvalidChange, why),
+        _ => new ResultAnswer(0, entry.Index, null) { OpenedSession = (entry.Payload as OpenSession)?.IdAt(entry.Index) },
+    };
+
+    private FailureAnswer Rejected(RejectionReason reason, string why) =>
+        new(0, new Rejection(_replies.Term, null, reason) { Detail = why }, null, []);
+
+    private void OnHalted(StateMachineFailure failure)
+    {
+        if (_applier.Halt(failure.Index, failure.ToString()))
+        {
+            _queries.EndAll("the state machine has failed");
+            _replies.Flush();
+        }
+    }
+
+    // Queries.
+
+    private void Serve(ServeQueries serve)
+    {
+        if (_user.LastApplied < serve.ReadIndex)
+        {
+            throw new InvariantViolationException($"Queries that must see {serve.ReadIndex} arrived at entry {_user.LastApplied}.");
+        }
+
+        _replies.Term = serve.Term;
+        foreach (var query in serve.Queries)
+        {
+            _queries.Serve(query);
+        }
+
+        _replies.Flush();
+    }
+
+    private void Refuse(ServeQueries serve, string why)
+    {
+        _replies.Term = serve.Term;
+        foreach (var query in serve.Queries)
+        {
+            _replies.Add(query, Rejected(RejectionReason.StateMachineFailed, why));
+        }
+
+        _replies.Flush();
     }
 
     private void WakeQueries()
@@ -250,29 +225,22 @@ internal sealed class StateMachineActor : ReceiveActor, IWithTimers, IWithUnboun
         }
     }
 
-    private void TellApplied() =>
-        Context.Parent.Tell(_held is not { CanContinue: false } ? _state.Progress : _state.Progress with { NeedsTime = false });
-
-    private void OnServe(ServeQueries serve)
+    /// <summary>Blocking queries must not see a state that a failed command has changed. They all run again once it is rebuilt.</summary>
+    private void OnRunDueQueries()
     {
-        _replies.Term = serve.Term;
-        if (_held is { } held)
+        _isRerunQueued = false;
+        if (_applier.IsReadable)
         {
-            held.Add(serve);
-            return;
+            _queries.RunDue();
         }
+    }
 
-        if (_state.LastApplied < serve.ReadIndex)
+    private void OnWaitOver()
+    {
+        if (_applier.IsReadable)
         {
-            throw new InvariantViolationException($"Queries that must see {serve.ReadIndex} arrived at entry {_state.LastApplied}.");
+            _queries.OnWaitOver();
         }
-
-        foreach (var query in serve.Queries)
-        {
-            _queries.Serve(query);
-        }
-
-        _replies.Flush();
     }
 
     private void OnEndWaitingQueries(EndWaitingQueries request)
@@ -283,27 +251,29 @@ internal sealed class StateMachineActor : ReceiveActor, IWithTimers, IWithUnboun
 
     private void OnAddDigest(AddDigest request)
     {
-        var applied = _state.LastApplied;
-        var digest = _held is null ? _digests.ForStatus(_state.Machine, _state.Context.Digest) : null;
+        var applied = _user.LastApplied;
+        var digest = _applier.IsWaiting ? null : _digests.ForStatus(_user.Machine, _user.ContextDigest);
         var status = request.Answer.Status with { Digest = digest, DigestIndex = applied, LastApplied = applied };
         request.Client.Tell(request.Answer with { Status = status }, Context.Parent);
     }
 
+    // Snapshots.
+
     private void OnCapture(CaptureState request)
     {
-        if (!_state.HasSnapshots)
+        if (_user.HasSnapshots)
+        {
+            _applier.Read(new Reader(() => Capture(request), _ => RefuseCapture()));
+        }
+        else
         {
             Context.Parent.Tell(new StateNotCaptured());
-            return;
         }
+    }
 
-        if (_held is { IsUndecided: true } held)
-        {
-            held.Add(request);
-            return;
-        }
-
-        if (_state.LastApplied < request.AtLeast || _held is not null)
+    private void Capture(CaptureState request)
+    {
+        if (_user.LastApplied < request.AtLeast)
         {
             RefuseCapture();
             return;
@@ -313,35 +283,49 @@ internal sealed class StateMachineActor : ReceiveActor, IWithTimers, IWithUnboun
         {
             if (request.WithCheck)
             {
-                _checks.Begin(_state.Machine);
+                _checks.Begin(_user.Machine);
             }
 
-            request.Store.Tell(_state.Capture(), Context.Parent);
+            request.Store.Tell(_user.Capture(), Context.Parent);
         }
         catch (Exception cause)
         {
             // The state did not change, so commands can still be applied. The server tries again later.
-            Context.Parent.Tell(new SnapshotNotWritten($"the state cannot be captured: {cause.GetType().Name}: {cause.Message}"));
+            var why = $"the state cannot be captured: {cause.GetType().Name}: {FailureText.MessageOf(cause)}";
+            Context.Parent.Tell(new SnapshotNotWritten(why));
         }
     }
 
-    private void OnRestore(RestoreState request) => PauseUntil(_restorer.RestoreAsync(request.Snapshot), restoring =>
+    private void RefuseCapture() =>
+        Context.Parent.Tell(new SnapshotNotWritten($"the state machine has applied only up to entry {_user.LastApplied}"));
+
+    private void OnRestore(RestoreSnapshot request) => PauseUntil(_restorer.RestoreAsync(request.Snapshot), restoring =>
     {
-        Replace(restoring.GetAwaiter().GetResult(), isReinstalled: false);
+        _applier.Restore(Replace(restoring.GetAwaiter().GetResult(), isReinstalled: false));
         CrashPoint.Reached(CrashPoint.AfterRestore);
     });
+
+    private void OnRebuild(RebuildState rebuild)
+    {
+        if (_applier.Awaits(rebuild))
+        {
+            PauseUntil(
+                _restorer.RestoreAsync(rebuild.Snapshot),
+                restoring => _applier.Rebuild(rebuild, Replace(restoring.GetAwaiter().GetResult(), isReinstalled: false)));
+        }
+    }
 
     /// <summary>Downloads another member's state. No entries are applied meanwhile, so the local state cannot overtake the copy.</summary>
     private void OnReinstall(ReinstallState request)
     {
-        if (_state.ReplacedAt >= request.DifferedAt || _state.Replacement is not null || _held is not null)
+        if (_user.State.RestoredAt >= request.DifferedAt || _replacement is not null || _applier.IsWaiting)
         {
             return;
         }
 
         PauseUntil(_restorer.DownloadAsync(Context.System, request.Member, request.Source), download =>
         {
-            _state.Replacement = download.IsCompletedSuccessfully ? download.Result : null;
+            _replacement = download.IsCompletedSuccessfully ? download.Result : null;
             if (download.Exception is { } cause)
             {
                 Context.Parent.Tell(new ComparisonFailed($"cannot reinstall its state from {request.Source}", cause));
@@ -353,9 +337,11 @@ internal sealed class StateMachineActor : ReceiveActor, IWithTimers, IWithUnboun
 
     private void ReinstallIfReached()
     {
-        if (_state.Replacement is { } replacement && replacement.Header.LastIncludedIndex == _state.LastApplied)
+        if (_replacement is { } replacement && replacement.Header.LastIncludedIndex == _user.LastApplied)
         {
-            Replace(replacement, isReinstalled: true);
+            _user.State.Restore(Replace(replacement, isReinstalled: true));
+            OnReplaced();
+            Context.Parent.Tell(new Applied(default, _user.LastApplied) { State = _user.State.Summary });
         }
     }
 
@@ -375,35 +361,31 @@ internal sealed class StateMachineActor : ReceiveActor, IWithTimers, IWithUnboun
         });
     }
 
-    private void Replace(StateRestored restored, bool isReinstalled)
+    private ReplicatedCapture<Answer> Replace(StateRestored restored, bool isReinstalled)
     {
-        _state.Replace(restored);
-        _state.Attach(_server);
-        if (_held is { } held)
-        {
-            held.Explain("the state machine failed and has since been restored");
-            RefuseHeldCapture(held);
-        }
+        _replacement = null;
+        Context.Parent.Tell(new StateReplaced(restored.Header.LastIncludedIndex, isReinstalled));
+        return _user.Replace(restored);
+    }
 
-        _held = null;
-        _leftOut.Clear();
+    public void OnReplaced()
+    {
+        _user.Attach(_server);
+        _replies.History = _user.State.History;
         _events.Reset();
-        Context.Parent.Tell(new StateReplaced(_state.LastApplied, isReinstalled));
-        _replies.History = _state.History;
         _queries.RunAll();
-        TellApplied();
+
+        // The wait of a blocking query may have ended while the state could not be read.
+        _queries.OnWaitOver();
     }
 
     private sealed record RunDueQueries;
-}
 
-internal sealed record ApplyEntries(Term Term, TimeSpan CommittedAt, IReadOnlyList<LogEntry> Entries, ClientRequest?[] Requests)
-{
-    /// <summary>Returns the rest of the batch, from one of its entries on.</summary>
-    public ApplyEntries From(LogIndex index)
+    private sealed record Reader(Action OnRead, Action<string> OnRefused) : IStateReader
     {
-        var skipped = (int)(index - Entries[0].Index);
-        return this with { Entries = [.. Entries.Skip(skipped)], Requests = Requests[skipped..] };
+        public void Read() => OnRead();
+
+        public void Refuse(string why) => OnRefused(why);
     }
 }
 
@@ -414,33 +396,11 @@ internal sealed record AddDigest(IActorRef Client, StatusAnswer Answer);
 
 internal sealed record StateBegins(ClusterConfiguration Configuration);
 
-internal sealed record RestoreState(SnapshotMetadata Snapshot);
-
 internal sealed record ReinstallState(ServerId Member, string Source, LogIndex DifferedAt);
 
 /// <summary>The server no longer serves. Blocking queries time out, so that their clients ask again and are sent elsewhere.</summary>
 internal sealed record EndWaitingQueries(string Why);
 
-internal sealed record ApplyFailed(ApplyFailedException Cause) : IMonitorMessage;
-
-/// <summary>The entry at which the state machine had failed is left out.</summary>
-internal sealed record StateMachineContinues : IMonitorMessage;
-
-/// <summary>The state machine cannot leave this entry out, and waits to be restored.</summary>
-internal sealed record NotLeftOut(LogIndex Index) : IMonitorMessage;
-
 internal sealed record StateReplaced(LogIndex Index, bool IsReinstalled) : IMonitorMessage;
 
 internal sealed record ComparisonFailed(string What, Exception Cause) : IMonitorMessage;
-
-/// <summary>The state machine's progress. <c>LastCommand</c> is the index of the last command or restored snapshot, or 0.</summary>
-internal sealed record EntriesApplied(
-    LogIndex UpTo, bool NeedsTime, int Sessions, int RulesVersion, LogIndex LastCommand, LogIndex LastCompared, bool HasDigest)
-{
-    /// <summary>Whether the state machine keeps its own digest, so that a comparison does not read the whole state.</summary>
-    public bool HasCheapDigest { get; init; }
-
-    public SessionDeadlines SessionDeadlines { get; init; }
-
-    public ContextProgress Context { get; init; } = ContextProgress.None;
-}

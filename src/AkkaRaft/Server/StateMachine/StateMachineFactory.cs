@@ -27,7 +27,10 @@ internal sealed class StateMachineFactory
         Name = StoredText.IsValid(_first.StateMachineName)
             ? _first.StateMachineName
             : throw new SerializationException($"The StateMachineName of {_first.GetType().Name} is null or not valid Unicode.");
+        Code = (_first as IStateMachineWrapper)?.Code ?? CodeFingerprint.Of(_first.GetType());
         UsesContext = _first is IWithContext;
+        HasCheapDigest = _first is IStateDigest;
+        HasDigest = _first is IStateDigest or ISnapshotStateMachine;
         Attached = _first as IAttachedStateMachine;
         _commands = TypeSet.Of(_first.CommandType);
         _queries = TypeSet.Of(_first.QueryType);
@@ -49,7 +52,15 @@ internal sealed class StateMachineFactory
 
     public int LatestRulesVersion { get; }
 
+    /// <summary>See <see cref="CodeFingerprint"/>.</summary>
+    public long Code { get; }
+
     public bool UsesContext { get; }
+
+    public bool HasDigest { get; }
+
+    /// <summary>Whether the state machine keeps its own digest, so that a comparison does not read the whole state.</summary>
+    public bool HasCheapDigest { get; }
 
     /// <summary>The instance that holds the server's state, or the first instance until one is attached.</summary>
     public IAttachedStateMachine? Attached { get; set; }

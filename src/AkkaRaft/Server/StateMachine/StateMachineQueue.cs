@@ -1,5 +1,6 @@
 using Akka.Actor;
 using AkkaRaft.Core;
+using AkkaRaft.Core.Replicated;
 
 namespace AkkaRaft.Server.StateMachine;
 
@@ -22,41 +23,32 @@ internal sealed class StateMachineQueue(IActorRef stateMachine, long maxEntries)
 
     public void Tell(object message)
     {
-        IsRestoring |= message is RestoreState;
+        IsRestoring |= message is RestoreSnapshot or RebuildState;
         _waiting.Enqueue(message);
         SendWaiting();
     }
 
-    public void Applied(LogIndex upTo)
+    /// <summary>
+    /// While the state machine has failed, there is no limit. It must get the decision, or all requests in order to fail them.
+    /// </summary>
+    public void Update(LogIndex applied, bool hasFailed)
     {
-        _applied = upTo;
+        _applied = applied;
+        _hasFailed = hasFailed;
         SendWaiting();
     }
 
-    /// <summary>Lifts the limit, because the actor must receive all entries in order to fail their requests.</summary>
-    public void OnFailed()
-    {
-        _hasFailed = true;
-        SendWaiting();
-    }
-
-    public void OnContinued() => _hasFailed = false;
-
-    public void OnReplaced()
-    {
-        _hasFailed = false;
-        IsRestoring = false;
-    }
+    public void OnReplaced() => IsRestoring = false;
 
     private void SendWaiting()
     {
-        while (_waiting.TryPeek(out var next) && (_hasFailed || next is not ApplyEntries || LastSent - _applied < maxEntries))
+        while (_waiting.TryPeek(out var next) && (_hasFailed || next is not EntryBatch || LastSent - _applied < maxEntries))
         {
             _waiting.Dequeue();
             LastSent = next switch
             {
-                ApplyEntries apply => apply.Entries[^1].Index,
-                RestoreState restore => restore.Snapshot.LastIncludedIndex,
+                EntryBatch batch => batch.Entries[^1].Index,
+                RestoreSnapshot restore => restore.Snapshot.LastIncludedIndex,
                 _ => LastSent,
             };
             stateMachine.Tell(next);

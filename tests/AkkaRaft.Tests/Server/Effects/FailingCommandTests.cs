@@ -59,13 +59,114 @@ public sealed class FailingCommandTests : AgendaKit
     }
 
     [Fact]
-    public async Task The_wait_for_slow_members_ends_after_a_minute()
+    public async Task A_leader_without_a_majority_waits_and_says_why_but_does_not_halt()
     {
         var (leader, _) = await FailOnTheLeaderAlone();
 
         await Advance(Minute + TimeSpan.FromSeconds(5));
 
-        Assert.NotNull(Status(leader).StateMachineFailure);
+        Assert.Null(Status(leader).StateMachineFailure);
+        Assert.Contains(Status(leader).Problems, problem => problem.Description.Contains("wait until it is left out"));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task It_is_left_out_although_all_servers_and_its_client_have_died(bool hasSnapshots)
+    {
+        await Announce("before");
+        await (hasSnapshots ? CompactLogs() : Task.CompletedTask);
+        await StoreEverywhere(new Stumble());
+
+        await RestartAll();
+
+        await AssertLeftOut(events: 1, Members);
+    }
+
+    [Fact]
+    public async Task A_timer_that_keeps_throwing_survives_orderly_stops_of_all_servers()
+    {
+        await Remind("bad", TimeSpan.FromMilliseconds(20), repeats: true);
+        for (var round = 0; round < 3; round++)
+        {
+            await Advance(TimeSpan.FromMilliseconds(300));
+            var leader = await AwaitLeader();
+            foreach (var server in Members.OrderBy(server => server == leader))
+            {
+                await Stop(server);
+                await Advance(TimeSpan.FromMilliseconds(30));
+            }
+
+            foreach (var server in Members)
+            {
+                await Restart(server);
+            }
+        }
+
+        Assert.True(await Await(Client.ProposeAsync(new Forget("bad"))));
+        await AssertLeftOut(events: 0, Members);
+    }
+
+    [Fact]
+    public async Task A_transfer_to_a_member_that_is_down_does_not_make_the_leader_decide_twice()
+    {
+        await Announce("before");
+        var leader = await AwaitLeader();
+        var absent = Members.First(server => server != leader);
+        await Crash(absent);
+        HoldStateMachine(leader);
+        var proposal = Client.ProposeAsync(new Stumble());
+        await Advance(TimeSpan.FromMilliseconds(50));
+        var transfer = Client.TransferLeadershipAsync(absent);
+        await Advance(TimeSpan.FromMilliseconds(10));
+
+        ReleaseStateMachine(leader);
+
+        await Assert.ThrowsAsync<CommandFailedException>(() => Await(proposal));
+        await Assert.ThrowsAsync<AdministrationRejectedException>(() => Await(transfer));
+        await Restart(absent);
+        await AssertLeftOut(events: 1, Members);
+        var log = Client.ReadLogAsync(AddressOf(leader), new LogIndex(1), Status(leader).CommitIndex);
+        Assert.Single(await Await(ToListAsync(log)), entry => entry.Kind == "fail");
+    }
+
+    [Fact]
+    public async Task A_leader_that_stops_for_an_upgrade_vouches_for_the_failures_of_its_term()
+    {
+        await Announce("before");
+        var leader = await AwaitLeader();
+        Func<IStateMachine> next = () => new Agenda();
+        foreach (var follower in Members.Except([leader]))
+        {
+            await Upgrade(follower, next);
+            await AwaitMembers();
+        }
+
+        // Nobody sends these commands again, and the stop begins before the first one is committed.
+        var held = Network.Drop<AppendEntriesReply>(to: leader);
+        for (var i = 0; i < 3; i++)
+        {
+            Propose(leader, new Stumble());
+        }
+
+        await Advance(TimeSpan.Zero);
+        Network.Heal(held);
+        await Stop(leader);
+
+        await AssertLeftOut(events: 1, [.. Members.Except([leader])]);
+    }
+
+    [Fact]
+    public async Task It_halts_if_all_servers_are_upgraded_before_they_have_agreed()
+    {
+        await Announce("before");
+        await StoreEverywhere(new Stumble());
+
+        await Deploy(isFixed: false);
+        await Await(() => Members.All(server => Status(server).StateMachineFailure is not null), "the halt");
+
+        await Await(Client.SkipEntryAsync(Status(Members[0]).StateMachineFailure!.Index));
+        await AssertLeftOut(events: 1, Members);
     }
 
     [Fact]
@@ -163,6 +264,29 @@ public sealed class FailingCommandTests : AgendaKit
 
         Network.Heal(rule);
         return (leader, proposal);
+    }
+
+    /// <summary>A command that nobody sends again is in all logs, but is not committed.</summary>
+    private async Task StoreEverywhere(object command)
+    {
+        await AwaitMembers();
+        var leader = await AwaitLeader();
+        var before = Status(leader).LastLogIndex;
+        var rule = Network.Drop<AppendEntriesReply>(to: leader);
+        Propose(leader, command);
+        await Await(() => Members.All(server => Status(server).LastLogIndex > before), "the entry on all servers");
+        Network.Heal(rule);
+    }
+
+    private static async Task<List<RaftLogEntry>> ToListAsync(IAsyncEnumerable<RaftLogEntry> log)
+    {
+        List<RaftLogEntry> entries = [];
+        await foreach (var entry in log)
+        {
+            entries.Add(entry);
+        }
+
+        return entries;
     }
 
     private Task AwaitMembers() => Advance(TimeSpan.FromSeconds(1));

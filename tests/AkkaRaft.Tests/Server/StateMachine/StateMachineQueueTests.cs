@@ -1,6 +1,7 @@
 using AkkaRaft.Core;
 using AkkaRaft.Core.Log;
 using AkkaRaft.Core.Membership;
+using AkkaRaft.Core.Replicated;
 using AkkaRaft.Core.Snapshots;
 using AkkaRaft.Server.StateMachine;
 
@@ -25,12 +26,12 @@ public sealed class StateMachineQueueTests : Akka.TestKit.Xunit2.TestKit
         ExpectNoMsg(TimeSpan.Zero);
         Assert.Equal(3, queue.Waiting);
 
-        queue.Applied(new LogIndex(3));
+        queue.Update(new LogIndex(3), hasFailed: false);
         Assert.Equal(6, First());
         Assert.Same(query, ReceiveOne(TimeSpan.FromSeconds(10)));
         Assert.Equal(1, queue.Waiting);
 
-        queue.Applied(new LogIndex(7));
+        queue.Update(new LogIndex(7), hasFailed: false);
         Assert.Equal(8, First());
     }
 
@@ -39,21 +40,21 @@ public sealed class StateMachineQueueTests : Akka.TestKit.Xunit2.TestKit
     {
         var queue = new StateMachineQueue(TestActor, maxEntries: 4);
 
-        queue.Tell(new RestoreState(new SnapshotMetadata(new LogIndex(100), new Term(1), ClusterConfiguration.Empty, 1, "")));
+        queue.Tell(new RestoreSnapshot(new SnapshotMetadata(new LogIndex(100), new Term(1), ClusterConfiguration.Empty, 1, "")));
         queue.Tell(Entries(101, 101));
 
-        Assert.IsType<RestoreState>(ReceiveOne(TimeSpan.FromSeconds(10)));
+        Assert.IsType<RestoreSnapshot>(ReceiveOne(TimeSpan.FromSeconds(10)));
         Assert.Equal(1, queue.Waiting);
-        queue.Applied(new LogIndex(100));
+        queue.Update(new LogIndex(100), hasFailed: false);
         Assert.Equal(101, First());
     }
 
-    private long First() => Assert.IsType<ApplyEntries>(ReceiveOne(TimeSpan.FromSeconds(10))).Entries[0].Index.Value;
+    private long First() => Assert.IsType<EntryBatch>(ReceiveOne(TimeSpan.FromSeconds(10))).Entries[0].Index.Value;
 
-    private static ApplyEntries Entries(long first, long last) => new(
-        new Term(1),
-        TimeSpan.Zero,
+    private static EntryBatch Entries(long first, long last) => new(
         [.. Enumerable.Range((int)first, (int)(last - first + 1))
             .Select(index => new LogEntry(new LogIndex(index), new Term(1), NoOp.Instance))],
-        []);
+        [],
+        new Term(1),
+        TimeSpan.Zero);
 }

@@ -1,0 +1,145 @@
+using AkkaRaft.Core.Leader;
+using AkkaRaft.Core.Log;
+using AkkaRaft.Core.Messages;
+
+namespace AkkaRaft.Core.Decisions;
+
+/// <summary>
+/// A leader's decisions that need every member. Before an operator's skip, it checks that every member has failed to apply the entry.
+/// Before it activates a version of the rules, it checks that every member supports that version.
+/// </summary>
+internal sealed class StateMachineDecisions(ServerState state, IOwnEntries log)
+{
+    private OpenDecision? _pending;
+
+    /// <summary>The round that last asked for versions. Earlier reports do not count: a member may have been downgraded since.</summary>
+    private long? _rulesRound;
+
+    private TimeSpan _nextRulesRound;
+    private LogIndex _lastActivation;
+
+    private StateReports Reports => state.Reports;
+
+    private int ActiveRules => state.Machine.Summary.RulesVersion;
+
+    public void OnRequest(Decide request)
+    {
+        if (_pending is not null)
+        {
+            var why = "the leader is still checking an earlier skip or activate request";
+            state.Reject(request.Request, RejectionReason.ChangeInProgress, why);
+            return;
+        }
+
+        Reports.Exchange();
+        _pending = new OpenDecision(request, state.Now, Reports.Round);
+    }
+
+    /// <summary>Returns the proposal of an operator's request, once all members have agreed. Call this after each input.</summary>
+    public Proposal? TakeAgreed()
+    {
+        if (_pending is not var (request, askedAt, round))
+        {
+            return null;
+        }
+
+        var silent = state.OtherMembers.Where(member => Reports.Of(member, round) is null).ToList();
+        if (silent.Count > 0 && !state.Alarm.HasReached(askedAt + StateReports.Interval))
+        {
+            return null;
+        }
+
+        _pending = null;
+        var missing = string.Join(", ", silent);
+        var why = silent.Count > 0
+            ? $"every member must agree, but there is no answer from {missing}: start or remove {missing} first"
+            : FirstObjection(request.Decision);
+        if (why is not null)
+        {
+            state.Reject(request.Request, RejectionReason.InvalidChange, why);
+            return null;
+        }
+
+        // The proposal counts as forwarded, so that it is not passed to another leader, which has not checked it.
+        return new Proposal(request.Request, request.Decision, Forwarded: true);
+    }
+
+    /// <summary>Activates the latest rules that all members support. Call this after each input.</summary>
+    public void ActivateIfSupported()
+    {
+        var machine = state.Machine;
+        var hasNewerRules = machine.Profile.ActivatesRules && machine.Profile.LatestRulesVersion > ActiveRules;
+        if (!hasNewerRules || !machine.IsCurrent || machine.UpTo < _lastActivation || state.Failures.Current is not null)
+        {
+            return;
+        }
+
+        if (_rulesRound is null || state.Alarm.HasReached(_nextRulesRound))
+        {
+            Reports.Exchange();
+            _rulesRound = Reports.Round;
+            _nextRulesRound = state.Now + StateReports.Interval;
+            state.Alarm.RingIn(StateReports.Interval);
+        }
+
+        // A silent member counts as version 0, which blocks the activation.
+        var silent = state.Hooks.AsksAllForRules ? 0 : int.MaxValue;
+        var supported = state.Configuration.Members.Min(member => Reports.Of(member, _rulesRound.Value)?.LatestRulesVersion ?? silent);
+        if (supported > ActiveRules && log.TryAppend(new ActivateRules(supported)))
+        {
+            _lastActivation = state.Log.LastIndex;
+            _rulesRound = null;
+        }
+    }
+
+    public void Abandon()
+    {
+        if (_pending is { } open)
+        {
+            state.ForwardOrReject(open.Request.Request, forwarded: true);
+        }
+    }
+
+    /// <summary>Call this only when every member has reported.</summary>
+    private string? FirstObjection(EntryPayload decision) =>
+        state.Configuration.Members.Select(member => ObjectionTo(decision, Reports.Of(member)!)).OfType<string>().FirstOrDefault();
+
+    private string? ObjectionTo(EntryPayload decision, StateReport report) => decision switch
+    {
+        SkipEntry skip => ObjectionToSkip(skip.Skipped, report),
+        ActivateRules rules => ObjectionToActivation(rules.Version, report),
+        _ => null,
+    };
+
+    private static string? ObjectionToSkip(LogIndex entry, StateReport report)
+    {
+        var member = report.From;
+        if (report.FailedAt != LogIndex.Zero)
+        {
+            return report.FailedAt == entry ? null : $"{member} failed at entry {report.FailedAt}, not {entry}";
+        }
+
+        return report.LastApplied >= entry
+            ? $"{member} has applied entry {entry}, so it cannot be skipped; deploy the same code on the failed servers"
+            : $"{member} has not reached entry {entry}: it has applied up to {report.LastApplied}";
+    }
+
+    private string? ObjectionToActivation(int version, StateReport report)
+    {
+        if (version < ActiveRules)
+        {
+            return $"version {ActiveRules} of the rules is already active, and an activation cannot be undone";
+        }
+
+        var supported = report.LatestRulesVersion;
+        if (version > supported)
+        {
+            return $"{report.From} supports only version {supported} of the rules: deploy code with version {version} there first";
+        }
+
+        return null;
+    }
+
+    /// <summary>A request that waits for the members' reports of a round.</summary>
+    private sealed record OpenDecision(Decide Request, TimeSpan AskedAt, long Round);
+}

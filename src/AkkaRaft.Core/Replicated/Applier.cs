@@ -1,0 +1,297 @@
+using AkkaRaft.Core.Log;
+
+namespace AkkaRaft.Core.Replicated;
+
+/// <summary>
+/// Applies committed entries and runs reads in their order, on the state machine's thread. If an entry throws, it holds all later work
+/// until the servers have decided about that entry.
+/// </summary>
+/// <remarks>
+/// If the exception may have changed the state, the applier meanwhile rebuilds the state from the last snapshot and the log, up to the
+/// entry before. It does the same if it has applied an entry that the servers then leave out. Requests keep waiting during a rebuild.
+/// </remarks>
+/// <typeparam name="TAnswer">The type of a command's answer.</typeparam>
+/// <param name="state">The state.</param>
+/// <param name="shell">Answers requests, and passes reports to the server.</param>
+public sealed class Applier<TAnswer>(ReplicatedState<TAnswer> state, IApplierShell<TAnswer> shell)
+    where TAnswer : class
+{
+    /// <summary>Batches and readers. The server's limit on unapplied entries bounds the batches, and a halt refuses the readers.</summary>
+    private readonly LinkedList<object> _work = [];
+
+    /// <summary>The decisions about entries in <see cref="_work"/>.</summary>
+    private readonly Dictionary<LogIndex, FailEntry> _decisions = [];
+
+    private LogIndex? _failedAt;
+    private string? _haltedBecause;
+
+    /// <summary>The latest request for a rebuild, until it is answered.</summary>
+    private RebuildWanted? _rebuild;
+    private long _rebuilds;
+
+    /// <summary>How far the state must come before it may be read again; null if it may be read.</summary>
+    private LogIndex? _readableFrom;
+
+    /// <summary>The entries up to here have been applied before, with the same outcome.</summary>
+    private LogIndex _repeatsUpTo;
+
+    /// <summary>Whether the state is neither half changed nor older than one that was read before.</summary>
+    public bool IsReadable => _readableFrom is null;
+
+    /// <summary>Whether it waits for a decision or a rebuild.</summary>
+    public bool IsWaiting => _rebuild is not null || (_failedAt is { } index && !_decisions.ContainsKey(index));
+
+    /// <summary>Carries out an <see cref="Core.Apply"/> effect.</summary>
+    public void Apply(EntryBatch batch)
+    {
+        _work.AddLast(_haltedBecause is { } why ? WithoutRequests(batch, why) : batch);
+        Continue();
+    }
+
+    /// <summary>Runs a reader after the entries that came before it.</summary>
+    public void Read(IStateReader reader)
+    {
+        if (_haltedBecause is { } why)
+        {
+            reader.Refuse(why);
+            return;
+        }
+
+        _work.AddLast(reader);
+        Continue();
+    }
+
+    /// <summary>Carries out a <see cref="FailEntry"/> effect.</summary>
+    public void LeaveOut(FailEntry decision)
+    {
+        if (decision.Index <= state.RestoredAt)
+        {
+            return;
+        }
+
+        if (decision.Index > state.LastApplied)
+        {
+            _decisions[decision.Index] = decision;
+        }
+
+        if (decision.Index == _failedAt)
+        {
+            _haltedBecause = null;
+        }
+
+        // An entry that an operator skips must leave no trace at all, but the attempt has already used its session.
+        if (decision.Index <= state.LastApplied || (decision.Index == _failedAt && decision.Error is null))
+        {
+            // A later entry may have failed only because of this one.
+            _failedAt = null;
+            _haltedBecause = null;
+            _repeatsUpTo = LogIndex.Min(_repeatsUpTo, decision.Index.Previous);
+            AskForRebuild(undone: decision.Index);
+        }
+
+        Continue();
+    }
+
+    /// <summary>Carries out a <see cref="StateMachineHalted"/> effect. It fails all requests until the entry is left out.</summary>
+    /// <param name="index">The entry that has failed.</param>
+    /// <param name="why">The text for clients.</param>
+    /// <returns>False if the applier is no longer waiting at that entry.</returns>
+    public bool Halt(LogIndex index, string why)
+    {
+        if (index != _failedAt || _decisions.ContainsKey(index))
+        {
+            return false;
+        }
+
+        _haltedBecause = why;
+        foreach (var work in TakeWork())
+        {
+            if (work is EntryBatch batch)
+            {
+                _work.AddLast(WithoutRequests(batch, why));
+            }
+            else
+            {
+                ((IStateReader)work).Refuse(why);
+            }
+        }
+
+        return true;
+    }
+
+    /// <summary>Carries out a <see cref="RestoreSnapshot"/> effect, after the shell has restored the user's state.</summary>
+    public void Restore(ReplicatedCapture<TAnswer> snapshot) => Replace(snapshot, []);
+
+    /// <summary>Whether a rebuild is still needed. If not, the shell ignores it.</summary>
+    public bool Awaits(RebuildState rebuild) => rebuild.Number == _rebuild?.Number;
+
+    /// <summary>Carries out a <see cref="RebuildState"/> effect, after the shell has restored the user's state.</summary>
+    public void Rebuild(RebuildState rebuild, ReplicatedCapture<TAnswer> snapshot) => Replace(snapshot, rebuild.Entries);
+
+    private void Replace(ReplicatedCapture<TAnswer> snapshot, IReadOnlyList<LogEntry> replay)
+    {
+        state.Restore(snapshot);
+        _rebuild = null;
+        _readableFrom ??= state.LastApplied;
+        DropWorkUpTo(state.LastApplied);
+        ApplyBatch(new EntryBatch(replay, new object?[replay.Count], Term.Zero, CommittedAt: null));
+        Continue();
+    }
+
+    private void DropWorkUpTo(LogIndex restored)
+    {
+        if (_failedAt <= restored)
+        {
+            _failedAt = null;
+            _haltedBecause = null;
+        }
+
+        foreach (var index in _decisions.Keys.Where(index => index <= restored).ToList())
+        {
+            _decisions.Remove(index);
+        }
+
+        foreach (var work in TakeWork())
+        {
+            if (work is not EntryBatch batch || batch.Entries[0].Index > restored)
+            {
+                _work.AddLast(work);
+                continue;
+            }
+
+            var covered = batch.Entries.Count(entry => entry.Index <= restored);
+            AbandonRequests(batch, covered, haltedBecause: null);
+            if (covered < batch.Entries.Count)
+            {
+                _work.AddLast(Rest(batch, covered));
+            }
+        }
+    }
+
+    private void Continue()
+    {
+        while (!IsWaiting && _work.First?.Value is { } work)
+        {
+            _work.RemoveFirst();
+            if (work is EntryBatch batch)
+            {
+                ApplyBatch(batch);
+            }
+            else
+            {
+                ((IStateReader)work).Read();
+            }
+        }
+    }
+
+    private void ApplyBatch(EntryBatch batch)
+    {
+        var failure = ApplyUntilFailure(batch);
+        var needsRebuild = failure is not null && !state.IsIntactAfter(failure);
+        if (needsRebuild)
+        {
+            _readableFrom ??= state.LastApplied;
+        }
+        else if (state.LastApplied >= _readableFrom)
+        {
+            _readableFrom = null;
+            shell.OnReplaced();
+        }
+
+        shell.AfterBatch(batch);
+        shell.Report(new Applied(default, state.LastApplied) { State = state.Summary });
+        if (failure is not null)
+        {
+            shell.Report(new EntryFailed(default, failure));
+        }
+
+        if (needsRebuild)
+        {
+            AskForRebuild(undone: null);
+        }
+    }
+
+    private EntryFailure? ApplyUntilFailure(EntryBatch batch)
+    {
+        for (var i = 0; i < batch.Entries.Count; i++)
+        {
+            var entry = WithDecision(batch.Entries[i]);
+            var request = batch.Requests[i];
+            shell.BeforeEntry(batch, entry, request);
+            if (state.TryApply(entry, request, out var outcome) is { } failure)
+            {
+                _failedAt = entry.Index;
+                _work.AddFirst(Rest(batch, i));
+                return failure;
+            }
+
+            shell.AfterEntry(entry, request, outcome);
+            if (entry.Index > _repeatsUpTo)
+            {
+                _repeatsUpTo = entry.Index;
+                CompareIfAsked(batch, entry);
+            }
+        }
+
+        return null;
+    }
+
+    private LogEntry WithDecision(LogEntry entry)
+    {
+        if (_decisions.Count == 0 || !_decisions.Remove(entry.Index, out var decision))
+        {
+            return entry;
+        }
+
+        if (entry.Index == _failedAt)
+        {
+            _failedAt = null;
+        }
+
+        return entry with { Payload = FailedEntry.InPlaceOf(entry.Payload, decision.Error) };
+    }
+
+    /// <summary>A replayed batch can hold many of these entries, and only the last one matters.</summary>
+    private void CompareIfAsked(EntryBatch batch, LogEntry entry)
+    {
+        if (entry.Payload is CompareStates && batch.Entries.Last(each => each.Payload is CompareStates).Index == entry.Index)
+        {
+            shell.Compare(entry.Index);
+        }
+    }
+
+    private void AskForRebuild(LogIndex? undone)
+    {
+        _readableFrom ??= state.LastApplied;
+        _rebuilds++;
+        _rebuild = new RebuildWanted(default, _rebuilds, state.LastApplied, undone);
+        shell.Report(_rebuild);
+    }
+
+    private EntryBatch WithoutRequests(EntryBatch batch, string haltedBecause)
+    {
+        AbandonRequests(batch, batch.Entries.Count, haltedBecause);
+        return batch with { Requests = new object?[batch.Entries.Count] };
+    }
+
+    private void AbandonRequests(EntryBatch batch, int count, string? haltedBecause)
+    {
+        for (var i = 0; i < count; i++)
+        {
+            if (batch.Requests[i] is { } request)
+            {
+                shell.Abandon(batch.Entries[i], request, haltedBecause);
+            }
+        }
+    }
+
+    private object[] TakeWork()
+    {
+        object[] work = [.. _work];
+        _work.Clear();
+        return work;
+    }
+
+    private static EntryBatch Rest(EntryBatch batch, int first) =>
+        batch with { Entries = [.. batch.Entries.Skip(first)], Requests = [.. batch.Requests.Skip(first)] };
+}

@@ -1,0 +1,121 @@
+using AkkaRaft.Core.Leader;
+using AkkaRaft.Core.Log;
+using AkkaRaft.Core.Sessions;
+
+namespace AkkaRaft.Core.Replicated;
+
+/// <summary>
+/// The entries that a leader appends for the replicated state: it registers its event handlers, fires timers, expires sessions and advances
+/// the state machine's clock. It appends each of them when it is due, and at no other time.
+/// </summary>
+/// <remarks>
+/// A second <see cref="FireTimer"/> or registration changes nothing. A second <see cref="TimeEntry"/> would, so each one covers its own
+/// span of this leader's term.
+/// </remarks>
+internal sealed class DueEntries(ServerState state, IOwnEntries log)
+{
+    private readonly SessionClock _sessions = new(state.Now);
+    private int _registeredHandlers;
+
+    // Until these entries are applied, the state does not show their effect, and would ask for the same entries again.
+    private LogIndex _lastTimerEntry;
+    private LogIndex _lastSessionEntry;
+
+    private LogIndex _lastClockEntry;
+
+    /// <summary>How far the state machine's clock has been advanced; null while it has no deadline.</summary>
+    private TimeSpan? _clockCountedUpTo;
+
+    private StateMachineView Machine => state.Machine;
+
+    /// <summary>Call this before the proposals of clients enter the log.</summary>
+    public void BeforeProposals()
+    {
+        _sessions.NoteUse(state.Now);
+        RegisterHandlers();
+    }
+
+    /// <summary>Call this after each input.</summary>
+    public void AppendDue()
+    {
+        if (state.IsStopping || state.Fitness.HasFailed)
+        {
+            _clockCountedUpTo = null;
+            return;
+        }
+
+        AdvanceClock();
+        if (Machine.IsCurrent)
+        {
+            RegisterHandlers();
+            FireTimers();
+            ExpireSessions();
+        }
+    }
+
+    /// <summary>
+    /// Handlers must be registered before this leader's first command or timer, or they would miss its events. The leader may not know yet
+    /// whether they are registered, but one more entry is cheaper than a command that waits.
+    /// </summary>
+    private void RegisterHandlers()
+    {
+        var names = Machine.Profile.EventHandlers;
+        while (_registeredHandlers < names.Count && log.TryAppend(new HandlerChange(names[_registeredHandlers], HandlerAction.Register)))
+        {
+            _registeredHandlers++;
+        }
+    }
+
+    private void FireTimers()
+    {
+        if (Machine.Summary.FirstDue is not { } due || Machine.UpTo < _lastTimerEntry || Machine.OverloadedHandler is not null)
+        {
+            return;
+        }
+
+        // The state counts only the timers that were due at its own time. These entries bring that time up to date for the next round.
+        var count = Math.Max(1, Machine.Summary.DueTimers);
+        if (state.Alarm.HasElapsed(due - Machine.EntryTime) && log.TryAppend(FireTimer.Instance, count))
+        {
+            _lastTimerEntry = state.Log.LastIndex;
+        }
+    }
+
+    private void ExpireSessions()
+    {
+        if (Machine.UpTo < _lastSessionEntry || _sessions.DueAt(Machine.Summary.SessionDeadlines) is not { } due)
+        {
+            return;
+        }
+
+        if (state.Alarm.HasReached(due) && log.TryAppend(_sessions.EntryAt(state.Now)))
+        {
+            _sessions.CountUpTo(state.Now);
+            _lastSessionEntry = state.Log.LastIndex;
+        }
+    }
+
+    /// <summary>
+    /// This does not wait for a slow state machine. One large step after many waiting commands would end the leases that they renew.
+    /// </summary>
+    private void AdvanceClock()
+    {
+        if (!Machine.Summary.NeedsTime)
+        {
+            _clockCountedUpTo = null;
+            return;
+        }
+
+        var from = _clockCountedUpTo ??= state.Now;
+        if (state.Commits.CommitIndex < _lastClockEntry || !state.Alarm.HasReached(from + Machine.Profile.TimeEntryInterval))
+        {
+            return;
+        }
+
+        if (log.TryAppend(new TimeEntry(state.Now - from) { Part = TimedPart.StateMachine }))
+        {
+            _clockCountedUpTo = state.Now;
+            _lastClockEntry = state.Log.LastIndex;
+        }
+    }
+}

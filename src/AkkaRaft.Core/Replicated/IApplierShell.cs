@@ -1,0 +1,50 @@
+using AkkaRaft.Core.Log;
+
+namespace AkkaRaft.Core.Replicated;
+
+/// <summary>The code that hosts an <see cref="Applier{TAnswer}"/>. These methods must not pass new work to it.</summary>
+/// <typeparam name="TAnswer">The type of a command's answer.</typeparam>
+public interface IApplierShell<TAnswer>
+    where TAnswer : class
+{
+    /// <summary>An entry is about to be applied. <paramref name="request"/> waits for it on this server, or is null.</summary>
+    void BeforeEntry(EntryBatch batch, LogEntry entry, object? request);
+
+    /// <summary>An entry was applied or left out. Answer its request.</summary>
+    void AfterEntry(LogEntry entry, object? request, Outcome<TAnswer> outcome);
+
+    /// <summary>A batch has ended, or has stopped at an entry that failed.</summary>
+    void AfterBatch(EntryBatch batch);
+
+    /// <summary>Compute the digest of the state, which is at a <see cref="CompareStates"/> entry.</summary>
+    void Compare(LogIndex index);
+
+    /// <summary>This server will not answer a request, although its entry may yet take effect.</summary>
+    /// <param name="entry">The request's entry.</param>
+    /// <param name="request">The request.</param>
+    /// <param name="haltedBecause">Why the state machine has halted, or null if a snapshot has overtaken the entry.</param>
+    void Abandon(LogEntry entry, object request, string? haltedBecause);
+
+    /// <summary>The state was restored or rebuilt, and may be read again. It is at least as recent as any state that was read.</summary>
+    void OnReplaced();
+
+    /// <summary>Pass an input to the <see cref="RaftServer"/>, in order. Its time is not set.</summary>
+    void Report(RaftInput input);
+}
+
+/// <summary>Work that reads the state between two entries, such as a query or a snapshot.</summary>
+public interface IStateReader
+{
+    /// <summary>Reads the state. All entries that were passed to the applier before this work are applied.</summary>
+    void Read();
+
+    /// <summary>Gives up, because the state machine has halted.</summary>
+    void Refuse(string why);
+}
+
+/// <summary>The entries of an <see cref="Apply"/> effect.</summary>
+/// <param name="Entries">Consecutive entries.</param>
+/// <param name="Requests">For each entry, the shell's object for the request that waits for it, or null.</param>
+/// <param name="Term">The server's term when it committed the entries.</param>
+/// <param name="CommittedAt">When it committed them, in monotonic time. Null for entries that are applied again in a rebuild.</param>
+public sealed record EntryBatch(IReadOnlyList<LogEntry> Entries, IReadOnlyList<object?> Requests, Term Term, TimeSpan? CommittedAt);

@@ -1,0 +1,63 @@
+using AkkaRaft.Core.Log;
+
+namespace AkkaRaft.Core.Replicated;
+
+/// <summary>The user's state machine, as <see cref="ReplicatedState{TAnswer}"/> calls it. Any of these calls may throw.</summary>
+/// <typeparam name="TAnswer">What a command's client gets, and its session keeps.</typeparam>
+public interface IStateMachineCode<TAnswer>
+{
+    /// <summary>Whether <see cref="Apply"/> leaves the state unchanged if it throws.</summary>
+    bool ApplyIsAtomic { get; }
+
+    /// <summary>Whether the state has a deadline that <see cref="AdvanceTime"/> must reach.</summary>
+    bool NeedsTime { get; }
+
+    /// <summary>Deserializes a command.</summary>
+    /// <param name="command">The command from the log or from a timer.</param>
+    /// <param name="request">The request that waits for it on this server, or null.</param>
+    object Decode(Command command, object? request);
+
+    /// <summary>Applies a command, and returns its result.</summary>
+    object? Apply(LogIndex index, object command);
+
+    /// <summary>Advances the state machine's own clock.</summary>
+    void AdvanceTime(LogIndex index, TimeSpan now);
+
+    /// <summary>Begins a history after a restore or a recovery.</summary>
+    void BeginHistory(LogIndex index, long history);
+
+    /// <summary>Throws if the code lacks a version of the rules. That exception stops the server instead of failing the entry.</summary>
+    void RequireRules(int version);
+
+    /// <summary>Switches to a version of the rules.</summary>
+    void UseRules(int version);
+
+    /// <summary>Changes the state for a version of the rules that has just become active.</summary>
+    void Migrate(int version);
+
+    /// <summary>Returns the answer to a command that has succeeded.</summary>
+    TAnswer AnswerOf(LogIndex index, object command, object? result);
+
+    /// <summary>Returns the answer to a command that was left out. It must be the same on all servers.</summary>
+    TAnswer FailureOf(string error);
+
+    /// <summary>Describes an exception.</summary>
+    /// <param name="entry">The entry that was being applied.</param>
+    /// <param name="command">Its deserialized command, or null.</param>
+    /// <param name="cause">The exception.</param>
+    EntryFailure Describe(LogEntry entry, object? command, Exception cause);
+}
+
+/// <summary>An exception that the state machine threw at an entry.</summary>
+/// <param name="Index">The entry.</param>
+/// <param name="Cause">The exception.</param>
+/// <param name="Error">The text for the command's client. It enters the log, so its length must be limited.</param>
+/// <param name="Description">The text for operators.</param>
+public sealed record EntryFailure(LogIndex Index, Exception Cause, string Error, string Description)
+{
+    /// <summary>Whether it came from a command's <c>Apply</c>. Only then can the servers agree to leave the entry out.</summary>
+    public bool IsOfCommand { get; init; }
+
+    /// <summary>The <see cref="StateMachineProfile.Code"/> of the leader that appended the entry, or 0 if it is unknown.</summary>
+    public long LeaderCode { get; init; }
+}

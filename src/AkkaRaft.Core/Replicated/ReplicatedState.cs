@@ -1,0 +1,357 @@
+using AkkaRaft.Core.Events;
+using AkkaRaft.Core.Log;
+using AkkaRaft.Core.Membership;
+using AkkaRaft.Core.Sessions;
+using AkkaRaft.Core.Timers;
+
+namespace AkkaRaft.Core.Replicated;
+
+/// <summary>
+/// The bookkeeping around the user's state machine: client sessions, time, timers, events, the version of the rules and the position in the
+/// log. Only entries change it, so it is the same on all servers at the same index. <see cref="Applier{TAnswer}"/> feeds it.
+/// </summary>
+/// <typeparam name="TAnswer">What a command's client gets, and its session keeps.</typeparam>
+public sealed class ReplicatedState<TAnswer>
+    where TAnswer : class
+{
+    /// <summary>
+    /// How many timers the leader fires at once. It is below the limit on uncommitted entries, to leave room for commands.
+    /// </summary>
+    private const int MaxTimersAtOnce = 512;
+
+    private readonly IStateMachineCode<TAnswer> _code;
+    private readonly long _eventRetentionBytes;
+
+    /// <summary>The entries that were left out, until the entry with that decision is applied too.</summary>
+    private readonly SortedSet<LogIndex> _leftOut = [];
+
+    private SessionTable<TAnswer> _sessions = new();
+    private TimeSpan _stateMachineTime;
+    private LogIndex _lastCommand;
+    private LogIndex _lastCompared;
+    private LogIndex _lastDecided;
+    private Term _lastTerm;
+    private long _leaderCode;
+
+    /// <summary>The decoded command that is being applied, for its result type and for error messages.</summary>
+    private object? _command;
+
+    /// <summary>Whether the user's <c>Apply</c> is running. Only an exception from there can fail a command.</summary>
+    private bool _isInApply;
+
+    /// <summary>Creates the state before the first entry.</summary>
+    /// <param name="code">The user's state machine.</param>
+    /// <param name="eventRetentionBytes">How many bytes of events to keep for subscribers.</param>
+    public ReplicatedState(IStateMachineCode<TAnswer> code, long eventRetentionBytes) : this(code, eventRetentionBytes, FaultHooks.None)
+    {
+    }
+
+    internal ReplicatedState(IStateMachineCode<TAnswer> code, long eventRetentionBytes, FaultHooks hooks)
+    {
+        _code = code;
+        _eventRetentionBytes = eventRetentionBytes;
+        Hooks = hooks;
+        Context = new CommandContext(ContextCapture.Empty, eventRetentionBytes, hooks);
+    }
+
+    /// <summary>The last applied entry.</summary>
+    public LogIndex LastApplied { get; private set; }
+
+    /// <summary>The index of the last snapshot that was restored, or 0.</summary>
+    public LogIndex RestoredAt { get; private set; }
+
+    /// <summary>The configuration at the last applied entry. Set the initial one before the first entry.</summary>
+    public ClusterConfiguration Configuration { get; set; } = ClusterConfiguration.Empty;
+
+    /// <summary>The history id, or 0.</summary>
+    public long History => Math.Max(0, Configuration.History);
+
+    /// <summary>The active version of the rules.</summary>
+    public int RulesVersion { get; private set; } = 1;
+
+    /// <summary>The time, timers and events. <see cref="Restore"/> replaces this object.</summary>
+    public CommandContext Context { get; private set; }
+
+    /// <summary>Receives each event as it is published, also in a replay.</summary>
+    public Action<StoredEvent>? OnPublished { get; init; }
+
+    /// <summary>What the protocol needs to know about this state.</summary>
+    public StateSummary Summary => new()
+    {
+        RulesVersion = RulesVersion,
+        LastCommand = _lastCommand,
+        LastCompared = _lastCompared,
+        FirstLeftOut = _leftOut.Min,
+        NeedsTime = _code.NeedsTime,
+        Sessions = _sessions.Count,
+        SessionDeadlines = _sessions.Deadlines,
+        Now = Context.Now,
+        Timers = Context.Timers.Count,
+        FirstDue = Context.Timers.First?.Due,
+        DueTimers = Context.Timers.CountDue(Context.Now, MaxTimersAtOnce),
+        LastEvent = Context.Events.Last,
+        Handlers = Context.Events.Handlers,
+    };
+
+    internal FaultHooks Hooks { get; }
+
+    internal int SessionCount => _sessions.Count;
+
+    /// <summary>Returns an immutable copy.</summary>
+    public ReplicatedCapture<TAnswer> Capture()
+    {
+        var sessions = Hooks.CapturesSessions ? _sessions : new SessionTable<TAnswer>();
+        return new ReplicatedCapture<TAnswer>(LastApplied, _lastTerm, Configuration, sessions.Capture())
+        {
+            RulesVersion = Hooks.CapturesRules ? RulesVersion : 1,
+            StateMachineTime = _stateMachineTime,
+            LeftOut = [.. _leftOut],
+            LastDecided = _lastDecided,
+            LeaderCode = Hooks.CapturesLeaderCode ? _leaderCode : 0,
+            Context = Context.Capture(),
+        };
+    }
+
+    /// <summary>Replaces this state. The caller has already replaced the user's state with that of the same snapshot.</summary>
+    public void Restore(ReplicatedCapture<TAnswer> capture)
+    {
+        _code.RequireRules(capture.RulesVersion);
+        UseRules(capture.RulesVersion);
+        _sessions = new SessionTable<TAnswer>(capture.Sessions);
+        _stateMachineTime = capture.StateMachineTime;
+        _leftOut.Clear();
+        _leftOut.UnionWith(capture.LeftOut);
+        _lastDecided = capture.LastDecided;
+        _leaderCode = capture.LeaderCode;
+        _lastCommand = capture.LastIncludedIndex;
+        _lastCompared = LogIndex.Zero;
+        _lastTerm = capture.LastIncludedTerm;
+        Context = new CommandContext(capture.Context, _eventRetentionBytes, Hooks);
+        Configuration = capture.Configuration;
+        LastApplied = capture.LastIncludedIndex;
+        RestoredAt = capture.LastIncludedIndex;
+    }
+
+    /// <summary>Whether the state is as it was before the entry, so that it needs no rebuild.</summary>
+    internal bool IsIntactAfter(EntryFailure failure) => failure.IsOfCommand && (_code.ApplyIsAtomic || !Hooks.RebuildsChangedState);
+
+    /// <summary>Applies the next entry. Returns null if that succeeds.</summary>
+    internal EntryFailure? TryApply(LogEntry entry, object? request, out Outcome<TAnswer> outcome)
+    {
+        if (entry.Index != LastApplied.Next)
+        {
+            throw new InvariantViolationException($"Entry {entry.Index} cannot be applied after {LastApplied}.");
+        }
+
+        if (entry.Payload is ActivateRules activate)
+        {
+            _code.RequireRules(activate.Version);
+        }
+
+        if (entry.Term != _lastTerm)
+        {
+            _leaderCode = (entry.Payload as NoOp)?.LeaderCode ?? 0;
+        }
+
+        _command = null;
+        _isInApply = false;
+        Context.AdvanceTo(entry.Time);
+        try
+        {
+            outcome = ApplyPayload(entry, request);
+            LastApplied = entry.Index;
+            _lastTerm = entry.Term;
+            return null;
+        }
+        catch (Exception cause) when (OutOfMemory.IsCauseOf(cause))
+        {
+            // Skipping the entry would lose a valid write. The server restarts instead, and replays it.
+            throw new InsufficientMemoryException(
+                $"the process ran out of memory while applying entry {entry.Index}. Give it more memory; do not skip the entry", cause);
+        }
+        catch (Exception cause) when (cause is not InvariantViolationException)
+        {
+            if (Hooks.DiscardsFailedCommands)
+            {
+                Context.Discard();
+            }
+
+            outcome = default;
+            return _code.Describe(entry, _command, cause) with { IsOfCommand = _isInApply, LeaderCode = _leaderCode };
+        }
+    }
+
+    private Outcome<TAnswer> ApplyPayload(LogEntry entry, object? request)
+    {
+        switch (entry.Payload)
+        {
+            case Command command:
+                var result = Run(entry.Index, command, request);
+                return request is null ? default : new Outcome<TAnswer>(_code.AnswerOf(entry.Index, _command!, result));
+            case SessionCommand command:
+                return ApplyOnce(entry.Index, command, request);
+            case FireTimer when Context.DueTimer is { } timer:
+                Run(entry.Index, timer.Command, request: null, timer);
+                break;
+            case FailedEntry failed:
+                return LeaveOut(entry.Index, failed);
+            case SkipEntry decision:
+                OnDecision(decision);
+                break;
+            case HandlerChange change:
+                return new Outcome<TAnswer>(null) { Refusal = Context.Events.Apply(change) };
+            case OpenSession open:
+                _sessions.Open(open.IdAt(entry.Index), open.Timeout);
+                break;
+            case CloseSession close:
+                _sessions.Close(close.SessionId);
+                break;
+            case TimeEntry time:
+                AdvanceTime(entry.Index, time);
+                break;
+            case ConfigurationChange change:
+                UseConfiguration(entry.Index, change.Configuration);
+                break;
+            case CompareStates:
+                _lastCompared = entry.Index;
+                break;
+            case ActivateRules activate:
+                Activate(entry.Index, activate.Version);
+                break;
+        }
+
+        return default;
+    }
+
+    private Outcome<TAnswer> ApplyOnce(LogIndex index, SessionCommand command, object? request)
+    {
+        var verdict = _sessions.Judge(command, out var answer);
+        if (verdict == SessionVerdict.New)
+        {
+            var result = Run(index, command.Command, request);
+            answer = _code.AnswerOf(index, _command!, result);
+            _sessions.Keep(command, answer);
+        }
+
+        return new Outcome<TAnswer>(answer) { Verdict = verdict };
+    }
+
+    /// <summary>Passes over a command that failed. Its session keeps the error, so that a retry gets it too instead of running.</summary>
+    private Outcome<TAnswer> LeaveOut(LogIndex index, FailedEntry failed)
+    {
+        _leftOut.Add(index);
+        if (failed.Original is FireTimer)
+        {
+            Context.Begin(Context.DueTimer);
+            Commit(index);
+        }
+
+        if (failed.Original is not SessionCommand command)
+        {
+            return new Outcome<TAnswer>(_code.FailureOf(failed.Error));
+        }
+
+        var verdict = _sessions.Judge(command, out var answer);
+        if (verdict == SessionVerdict.New)
+        {
+            answer = _code.FailureOf(failed.Error);
+            _sessions.Keep(command, answer);
+        }
+
+        return new Outcome<TAnswer>(answer) { Verdict = verdict };
+    }
+
+    /// <summary>
+    /// A server with other code can apply a command on which the majority throws, and take a snapshot before it learns of the decision. It
+    /// must not go on: as a leader, it would tell the client that the command has succeeded.
+    /// </summary>
+    private void OnDecision(SkipEntry decision)
+    {
+        var wasLeftOut = _leftOut.Remove(decision.Skipped);
+
+        // Entries fail in the order of the log, so their first decisions come in that order too.
+        var isRepeated = decision.Skipped <= _lastDecided && Hooks.IgnoresRepeatedDecisions;
+        if (!wasLeftOut && !isRepeated && decision.Error is not null)
+        {
+            throw new InvariantViolationException(SkipDecisions.IncludedInSnapshot(decision.Skipped) + ".");
+        }
+
+        _lastDecided = LogIndex.Max(_lastDecided, decision.Skipped);
+    }
+
+    private object? Run(LogIndex index, Command command, object? request, ReplicatedTimer? timer = null)
+    {
+        _command = _code.Decode(command, request);
+        _lastCommand = index;
+        Context.Begin(timer);
+        _isInApply = true;
+        var result = _code.Apply(index, _command);
+        _isInApply = false;
+        Commit(index);
+        return result;
+    }
+
+    private void AdvanceTime(LogIndex index, TimeEntry time)
+    {
+        if (time.Part != TimedPart.StateMachine)
+        {
+            _sessions.AdvanceTime(time.Elapsed, time.Idle);
+        }
+
+        if (time.Part != TimedPart.Sessions)
+        {
+            _stateMachineTime += time.Elapsed;
+            Context.Begin();
+            _code.AdvanceTime(index, _stateMachineTime);
+            Commit(index);
+        }
+    }
+
+    private void UseConfiguration(LogIndex index, ClusterConfiguration configuration)
+    {
+        var former = Configuration.History;
+        Configuration = configuration;
+        if (former != 0 && History > 0 && History != former)
+        {
+            // A backup can end between an entry and its decision. If that decision comes after all, it counts as a repeat.
+            _lastDecided = LogIndex.Max(_lastDecided, _leftOut.Max);
+            _leftOut.Clear();
+            Context.Begin();
+            _code.BeginHistory(index, History);
+            Commit(index);
+        }
+    }
+
+    /// <summary>An upgrade can pass over versions, and each of them may change the state.</summary>
+    private void Activate(LogIndex index, int version)
+    {
+        while (RulesVersion < version)
+        {
+            UseRules(RulesVersion + 1);
+            Context.Begin();
+            _code.Migrate(RulesVersion);
+            Commit(index);
+        }
+    }
+
+    private void UseRules(int version)
+    {
+        RulesVersion = version;
+        _code.UseRules(version);
+    }
+
+    private void Commit(LogIndex index) => Context.Commit(index, History, OnPublished);
+}
+
+/// <summary>What came of an entry that was applied or left out.</summary>
+/// <typeparam name="TAnswer">The type of a command's answer.</typeparam>
+/// <param name="Answer">A command's answer. Null for other entries, and if the session has refused the command.</param>
+public readonly record struct Outcome<TAnswer>(TAnswer? Answer)
+    where TAnswer : class
+{
+    /// <summary>For a command in a session: what the session made of it.</summary>
+    public SessionVerdict? Verdict { get; init; }
+
+    /// <summary>For a <see cref="HandlerChange"/>: why it had no effect, or null.</summary>
+    public string? Refusal { get; init; }
+}

@@ -1,0 +1,61 @@
+using AkkaRaft.Core.Events;
+using AkkaRaft.Core.Log;
+using AkkaRaft.Core.Timers;
+
+namespace AkkaRaft.Core.Replicated;
+
+/// <summary>What the protocol knows about its state machine, which runs on another thread and reports with <see cref="Applied"/>.</summary>
+internal sealed class StateMachineView(ServerState state, StateMachineProfile profile)
+{
+    private readonly LeaderClock _clock = new();
+
+    public StateMachineProfile Profile => profile;
+
+    /// <summary>The last applied entry. Unlike lastApplied, it moves back if a rebuild of the state fails before its end.</summary>
+    public LogIndex UpTo { get; private set; }
+
+    public StateSummary Summary { get; private set; } = StateSummary.Initial;
+
+    /// <summary>The end of the log when the role or the leader last changed.</summary>
+    public LogIndex InheritedUpTo { get; set; }
+
+    /// <summary>Whether the entries of earlier leaders are applied.</summary>
+    public bool IsCurrent => UpTo >= InheritedUpTo;
+
+    /// <summary>The server's wall clock at the current input.</summary>
+    public DateTime UtcNow { get; set; }
+
+    /// <summary>The time for a new entry.</summary>
+    public DateTime EntryTime => _clock.Read(UtcNow, state.Now);
+
+    /// <summary>The first handler whose backlog has reached the limit, or null.</summary>
+    public HandlerProgress? OverloadedHandler { get; private set; }
+
+    /// <summary>Adds what a leader records with a batch of new entries: its progress, and the time if an entry needs it.</summary>
+    public void Stamp(List<LogEntry> batch)
+    {
+        var applied = state.Commits.LastApplied;
+        if (profile.Code != 0 && applied > state.LeaderApplied)
+        {
+            batch[0] = batch[0] with { LeaderApplied = applied };
+        }
+
+        if (profile.UsesTime && batch.FindIndex(NeedsTime) is >= 0 and var first)
+        {
+            batch[first] = batch[first] with { Time = EntryTime };
+        }
+    }
+
+    public void OnApplied(Applied applied)
+    {
+        UpTo = applied.UpTo;
+        Summary = applied.State;
+        _clock.Observe(Summary.Now, state.Now);
+        OverloadedHandler = Summary.Handlers.Count == 0
+            ? null
+            : Summary.Handlers.FirstOrDefault(handler => handler.BacklogBytes >= profile.MaxEventBacklogBytes);
+    }
+
+    /// <summary>A migration may start timers.</summary>
+    private static bool NeedsTime(LogEntry entry) => entry.Payload is Command or SessionCommand or FireTimer or ActivateRules;
+}

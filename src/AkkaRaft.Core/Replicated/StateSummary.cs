@@ -1,0 +1,50 @@
+using AkkaRaft.Core.Events;
+using AkkaRaft.Core.Sessions;
+
+namespace AkkaRaft.Core.Replicated;
+
+/// <summary>What a server needs to know about its replicated state, as of the last applied entry.</summary>
+public sealed record StateSummary
+{
+    /// <summary>The state before the first entry.</summary>
+    public static readonly StateSummary Initial = new();
+
+    /// <summary>The active version of the rules.</summary>
+    public int RulesVersion { get; init; } = 1;
+
+    /// <summary>The index of the last command or restored snapshot, or 0.</summary>
+    public LogIndex LastCommand { get; init; }
+
+    /// <summary>The index of the last <see cref="Log.CompareStates"/> entry since the state was restored, or 0.</summary>
+    public LogIndex LastCompared { get; init; }
+
+    /// <summary>The first entry that was left out by a decision that comes after the last applied entry, or 0.</summary>
+    public LogIndex FirstLeftOut { get; init; }
+
+    /// <summary>Whether the state machine has a deadline on its own clock (<see cref="Log.TimedPart.StateMachine"/>).</summary>
+    public bool NeedsTime { get; init; }
+
+    /// <summary>The number of open sessions.</summary>
+    public int Sessions { get; init; }
+
+    /// <summary>When sessions can expire.</summary>
+    public SessionDeadlines SessionDeadlines { get; init; }
+
+    /// <summary>The latest time in the applied entries, in UTC.</summary>
+    public DateTime Now { get; init; }
+
+    /// <summary>The number of pending timers.</summary>
+    public int Timers { get; init; }
+
+    /// <summary>When the first timer is due, in UTC; null if there is none.</summary>
+    public DateTime? FirstDue { get; init; }
+
+    /// <summary>The number of timers that are due at <see cref="Now"/>, up to the number that a leader fires at once.</summary>
+    public int DueTimers { get; init; }
+
+    /// <summary>The position of the last event, or 0.</summary>
+    public long LastEvent { get; init; }
+
+    /// <summary>The registered event handlers, sorted by name.</summary>
+    public IReadOnlyList<HandlerProgress> Handlers { get; init; } = [];
+}

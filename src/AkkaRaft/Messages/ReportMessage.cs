@@ -1,0 +1,20 @@
+using Akka.Event;
+using AkkaRaft.Core;
+using AkkaRaft.Core.Messages;
+
+namespace AkkaRaft.Messages;
+
+/// <summary>A message about the health of a state machine, this server's or a peer's.</summary>
+internal interface IMonitorMessage;
+
+/// <summary>A member's report on its state machine, with the latest digests of its state.</summary>
+internal sealed record ReportMessage(string ClusterId, StateReport Report, IReadOnlyList<StateDigest> Digests)
+    : IRaftWireMessage, IMonitorMessage, IDeadLetterSuppression
+{
+    /// <summary>The sender's token for its members. Empty if the state machine has no users. Never log it.</summary>
+    public string Token { get; init; } = "";
+
+    public Forwarding Route => new(ClusterId, Report.From, Report.To);
+}
+
+internal sealed record StateDigest(LogIndex Index, string Value) : IMonitorMessage;

@@ -1,0 +1,81 @@
+using System.Buffers.Binary;
+using System.Collections.Concurrent;
+using System.Reflection;
+using System.Security.Cryptography;
+using System.Text;
+
+namespace AkkaRaft.Server.StateMachine;
+
+/// <summary>
+/// Identifies the build of a state machine: its assembly, and all that it references outside of .NET itself. The compiler gives each
+/// assembly a module version id that changes with its content, and that precompiling and single-file publishing keep.
+/// </summary>
+internal static class CodeFingerprint
+{
+    /// <summary>A region creates its state machine for each of its groups.</summary>
+    private static readonly ConcurrentDictionary<Type, long> Known = new();
+
+    /// <summary>Never returns 0, which stands for unknown code.</summary>
+    public static long Of(Type stateMachine) => Known.GetOrAdd(stateMachine, Compute);
+
+    private static long Compute(Type stateMachine)
+    {
+        SortedDictionary<string, Guid> modules = new(StringComparer.Ordinal);
+        AddType(stateMachine, modules);
+        var description = $"{stateMachine} on .NET {Environment.Version.Major}: {string.Join(", ", modules)}";
+        var hash = SHA256.HashData(Encoding.UTF8.GetBytes(description));
+
+        // Messages carry only numbers up to half of the range.
+        return (long)(BinaryPrimitives.ReadUInt64LittleEndian(hash) >> 2) | 1;
+    }
+
+    /// <summary>A generic state machine from a library does not reference the assemblies of its type arguments.</summary>
+    private static void AddType(Type type, SortedDictionary<string, Guid> modules)
+    {
+        AddAssembly(type.Assembly, modules);
+        foreach (var argument in type.GenericTypeArguments)
+        {
+            AddType(argument, modules);
+        }
+    }
+
+    private static void AddAssembly(Assembly assembly, SortedDictionary<string, Guid> modules)
+    {
+        var name = assembly.GetName();
+        if (IsPlatform(name) || !modules.TryAdd($"{name.Name}", assembly.ManifestModule.ModuleVersionId))
+        {
+            return;
+        }
+
+        foreach (var reference in assembly.GetReferencedAssemblies())
+        {
+            if (!IsPlatform(reference) && TryLoad(reference) is { } referenced)
+            {
+                AddAssembly(referenced, modules);
+            }
+        }
+    }
+
+    /// <summary>These differ between operating systems and patches of the runtime, although the hosts run the same build.</summary>
+    private static bool IsPlatform(AssemblyName assembly) =>
+        $"{assembly.Name}".Split('.')[0] is "System" or "Microsoft" or "netstandard" or "mscorlib";
+
+    /// <summary>Libraries refer to optional assemblies. Code that cannot be loaded cannot take part in <c>Apply</c> either.</summary>
+    private static Assembly? TryLoad(AssemblyName name)
+    {
+        try
+        {
+            return Assembly.Load(name);
+        }
+        catch (Exception cause) when (cause is FileNotFoundException or FileLoadException or BadImageFormatException)
+        {
+            return null;
+        }
+    }
+}
+
+/// <summary>A state machine that only wraps the user's, and so must say which code it runs.</summary>
+internal interface IStateMachineWrapper
+{
+    long Code { get; }
+}

@@ -1,0 +1,232 @@
+using System.Text;
+using AkkaRaft.Core.Log;
+using AkkaRaft.Core.Replicated;
+using static AkkaRaft.Core.Tests.Harness.Story;
+
+namespace AkkaRaft.Core.Tests.Replicated;
+
+/// <summary>The state machine keeps a list of its commands. The command <c>bad</c> adds itself, and then throws.</summary>
+public sealed class ApplierTests : IStateMachineCode<string>, IApplierShell<string>
+{
+    private static readonly SkipEntry Decision = new(I(2)) { Error = "it threw" };
+
+    private readonly List<string> _list = [];
+    private readonly List<string> _told = [];
+    private readonly List<RaftInput> _reports = [];
+    private readonly List<LogEntry> _log = [];
+    private readonly ReplicatedState<string> _state;
+    private readonly Applier<string> _applier;
+    private readonly ReplicatedCapture<string> _initial;
+
+    public ApplierTests()
+    {
+        _state = new ReplicatedState<string>(this, eventRetentionBytes: 0);
+        _applier = new Applier<string>(_state, this);
+        _initial = _state.Capture();
+    }
+
+    bool IStateMachineCode<string>.ApplyIsAtomic => false;
+
+    bool IStateMachineCode<string>.NeedsTime => false;
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Requests_and_reads_wait_for_both_the_rebuild_and_the_decision(bool decisionComesFirst)
+    {
+        Commit(Put("a"), Put("bad"), Put("b"));
+        Read();
+        Action[] steps = [() => _applier.LeaveOut(new FailEntry(I(2), "it threw")), () => Rebuild(_log[0])];
+
+        steps[decisionComesFirst ? 0 : 1]();
+        Assert.Equal(["1: a"], _told);
+        Assert.Equal(!decisionComesFirst, _applier.IsReadable);
+
+        steps[decisionComesFirst ? 1 : 0]();
+        Assert.Equal(["1: a", "2: it threw", "3: b", "read a b"], _told);
+    }
+
+    [Fact]
+    public void An_entry_that_only_this_server_has_applied_is_undone()
+    {
+        Commit(Put("a"), Put("b"), Put("c"));
+
+        _applier.LeaveOut(new FailEntry(I(2), "it threw"));
+        Read();
+        Rebuild(_log[0], _log[1] with { Payload = new FailedEntry(Put("b"), "it threw") }, _log[2]);
+
+        Assert.Equal(new RebuildWanted(default, 1, UpTo: I(3), Undone: I(2)), _reports.OfType<RebuildWanted>().Single());
+        Assert.Equal("read a c", _told[^1]);
+    }
+
+    [Fact]
+    public void A_halt_fails_all_requests_but_keeps_their_entries_for_a_skip()
+    {
+        Commit(Put("a"), Put("bad"));
+        Rebuild(_log[0]);
+        Read();
+
+        _applier.Halt(I(2), "halted");
+        Commit(Put("b"));
+        _applier.LeaveOut(new FailEntry(I(2), Error: null));
+        Rebuild(_log[0]);
+        Read();
+
+        Assert.Equal(["1: a", "2: unknown, halted", "refused, halted", "3: unknown, halted", "read a b"], _told);
+    }
+
+    [Fact]
+    public void A_snapshot_from_the_leader_ends_the_wait_and_serves_the_reads()
+    {
+        Commit(Put("a"), Put("bad"));
+        Read();
+        var rebuild = new RebuildState(1, Snapshot(0, 0, Members(3)), []);
+
+        _list.Clear();
+        _applier.Restore(_initial with { LastIncludedIndex = I(9) });
+
+        Assert.Equal(["1: a", "2: unknown, ", "read "], _told);
+        Assert.False(_applier.Awaits(rebuild));
+    }
+
+    [Fact]
+    public void A_repeated_decision_changes_nothing_even_after_a_snapshot()
+    {
+        Commit(Put("a"), new FailedEntry(Put("bad"), "it threw"), Decision, Decision);
+        _applier.Restore(_state.Capture());
+
+        Commit(Decision, Put("b"));
+
+        Assert.Equal(["a", "b"], _list);
+    }
+
+    [Fact]
+    public void A_first_decision_about_an_entry_whose_effect_is_in_the_snapshot_stops_the_server()
+    {
+        Commit(Put("a"), Put("b"));
+        _applier.Restore(_state.Capture());
+
+        Assert.Contains("If not, keep all data directories", Assert.Throws<InvariantViolationException>(() => Commit(Decision)).Message);
+    }
+
+    [Fact]
+    public void A_failure_names_the_code_of_its_leader_although_a_snapshot_has_replaced_that_no_op()
+    {
+        Commit(new NoOp { LeaderCode = 7 }, Put("a"));
+        var snapshot = _state.Capture();
+        _applier.Restore(_initial);
+        _applier.Restore(snapshot);
+
+        Commit(Put("bad"));
+
+        Assert.Equal(7, _reports.OfType<EntryFailed>().Single().Failure.LeaderCode);
+    }
+
+    [Fact]
+    public void A_new_history_neither_waits_for_a_decision_that_its_backup_may_lack_nor_refuses_it()
+    {
+        _state.Configuration = Members(3) with { History = 1 };
+        Commit(Put("a"), new FailedEntry(Put("bad"), "it threw"));
+        Assert.Equal(I(2), _state.Summary.FirstLeftOut);
+
+        Commit(new ConfigurationChange(Members(3) with { History = 2 }));
+
+        Assert.Equal(I(0), _state.Summary.FirstLeftOut);
+        Commit(Decision);
+        Assert.Equal(I(4), _state.LastApplied);
+    }
+
+    [Fact]
+    public void The_other_entries_of_a_leader_change_nothing_the_second_time()
+    {
+        _state.Configuration = Members(3) with { History = 1 };
+        var restored = new ConfigurationChange(Members(3) with { History = 2 });
+        var register = new HandlerChange("mail", HandlerAction.Register);
+        var advance = new HandlerChange("mail", HandlerAction.Advance, Position: 1);
+
+        Commit(register, Put("timer"), FireTimer.Instance, FireTimer.Instance, register, advance, advance);
+        Commit(new ActivateRules(2), new ActivateRules(2), restored, restored);
+
+        Assert.Equal(["timer", "fired", "rules 2", "history 2"], _list);
+        Assert.Equal((1, 1), (_state.Summary.Handlers[0].Position, _state.Summary.Handlers[0].Backlog));
+    }
+
+    object IStateMachineCode<string>.Decode(Command command, object? request) => Encoding.UTF8.GetString(command.Data.Span);
+
+    object? IStateMachineCode<string>.Apply(LogIndex index, object command)
+    {
+        _list.Add((string)command);
+        _state.Context.Publish(Put("event"));
+        if (command is "timer")
+        {
+            _state.Context.StartTimer("timer", Put("fired"), TimeSpan.Zero, TimeSpan.Zero);
+        }
+
+        return command is "bad" ? throw new InvalidOperationException() : command;
+    }
+
+    void IStateMachineCode<string>.AdvanceTime(LogIndex index, TimeSpan now) => _list.Add($"time {now}");
+
+    void IStateMachineCode<string>.BeginHistory(LogIndex index, long history) => _list.Add($"history {history}");
+
+    void IStateMachineCode<string>.RequireRules(int version) => Assert.InRange(version, 1, 2);
+
+    void IStateMachineCode<string>.UseRules(int version) => Assert.InRange(version, 1, 2);
+
+    void IStateMachineCode<string>.Migrate(int version) => _list.Add($"rules {version}");
+
+    string IStateMachineCode<string>.AnswerOf(LogIndex index, object command, object? result) => $"{result}";
+
+    string IStateMachineCode<string>.FailureOf(string error) => error;
+
+    EntryFailure IStateMachineCode<string>.Describe(LogEntry entry, object? command, Exception cause) => Failure(entry.Index.Value);
+
+    void IApplierShell<string>.BeforeEntry(EntryBatch batch, LogEntry entry, object? request) =>
+        Assert.Equal(_state.LastApplied.Next, entry.Index);
+
+    void IApplierShell<string>.AfterEntry(LogEntry entry, object? request, Outcome<string> outcome)
+    {
+        if (request is not null)
+        {
+            _told.Add($"{request}: {outcome.Answer}");
+        }
+    }
+
+    void IApplierShell<string>.AfterBatch(EntryBatch batch)
+    {
+    }
+
+    void IApplierShell<string>.Compare(LogIndex index) => _told.Add($"digest at {index}");
+
+    void IApplierShell<string>.Abandon(LogEntry entry, object request, string? haltedBecause) =>
+        _told.Add($"{request}: unknown, {haltedBecause}");
+
+    void IApplierShell<string>.OnReplaced() => Assert.DoesNotContain("bad", _list);
+
+    void IApplierShell<string>.Report(RaftInput input) => _reports.Add(input);
+
+    /// <summary>Each entry has a request, which is its index.</summary>
+    private void Commit(params EntryPayload[] payloads)
+    {
+        var entries = payloads.Select((payload, at) => new LogEntry(I(_log.Count + at + 1), T(1), payload)).ToList();
+        _log.AddRange(entries);
+        _applier.Apply(new EntryBatch(entries, [.. entries.Select(entry => entry.Index)], T(1), TimeSpan.Zero));
+    }
+
+    private void Rebuild(params LogEntry[] entries)
+    {
+        var rebuild = new RebuildState(_reports.OfType<RebuildWanted>().Last().Number, Snapshot(0, 0, Members(3)), entries);
+        Assert.True(_applier.Awaits(rebuild));
+        _list.Clear();
+        _applier.Rebuild(rebuild, _initial);
+    }
+
+    private void Read() => _applier.Read(new ListReader(_list, _told));
+
+    private sealed class ListReader(List<string> list, List<string> told) : IStateReader
+    {
+        public void Read() => told.Add($"read {string.Join(" ", list)}");
+
+        public void Refuse(string why) => told.Add($"refused, {why}");
+    }
+}

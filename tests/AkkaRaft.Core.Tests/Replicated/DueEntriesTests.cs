@@ -1,0 +1,80 @@
+using AkkaRaft.Core.Log;
+using AkkaRaft.Core.Messages;
+using AkkaRaft.Core.Replicated;
+using AkkaRaft.Core.Tests.Harness;
+using static AkkaRaft.Core.Tests.Harness.Story;
+
+namespace AkkaRaft.Core.Tests.Replicated;
+
+/// <summary>The entries that a leader appends by itself.</summary>
+public class DueEntriesTests
+{
+    private static readonly DateTime Noon = new(2030, 1, 1, 12, 0, 0, DateTimeKind.Utc);
+
+    [Fact]
+    public void A_timer_sets_the_alarm_and_fires_with_the_time_of_the_leader()
+    {
+        var scene = Leader(new StateMachineProfile { UsesTime = true });
+        var waiting = new Applied(scene.Now, I(1)) { State = new StateSummary { FirstDue = Noon.AddMilliseconds(30) } };
+
+        Assert.Equal([new SetTimer(RaftTimer.Alarm, TimeSpan.FromMilliseconds(30))], scene.Server.Step(waiting, Noon));
+
+        scene.Pass(30);
+        var fired = Assert.Single(Entries(scene.Server.Step(new TimerElapsed(scene.Now, RaftTimer.Alarm), Noon.AddMilliseconds(30))));
+        Assert.Equal((FireTimer.Instance, Noon.AddMilliseconds(30)), (fired.Payload, fired.Time));
+    }
+
+    [Fact]
+    public void Each_kind_is_appended_once_however_many_inputs_arrive_during_a_transfer_and_before_it_is_applied()
+    {
+        var scene = Leader(new StateMachineProfile { EventHandlers = ["mail"], LatestRulesVersion = 2, ActivatesRules = true });
+        var state = new StateSummary { FirstDue = default(DateTime), NeedsTime = true, SessionDeadlines = new(TimeSpan.Zero, null) };
+        List<RaftEffect> effects = [.. scene.Transfer(1, S2), .. scene.Step(new Applied(scene.Now, I(1)) { State = state })];
+
+        for (var beat = 0; beat < 40; beat++)
+        {
+            effects.AddRange([.. scene.HeartbeatTimeout(), .. scene.Accept(S2, 1), .. scene.Accept(S3, 1)]);
+            effects.AddRange([.. SupportsRules(scene, S2), .. SupportsRules(scene, S3)]);
+        }
+
+        var kinds = Entries(effects).Select(entry => entry.Payload is TimeEntry time ? $"{time.Part}" : entry.Payload.GetType().Name);
+        Assert.Equal(["ActivateRules", "FireTimer", "HandlerChange", "Sessions", "StateMachine"], kinds.Order(StringComparer.Ordinal));
+    }
+
+    [Fact]
+    public void Handlers_are_registered_before_the_first_command()
+    {
+        var scene = Leader(new StateMachineProfile { EventHandlers = ["mail"] });
+
+        var payloads = Entries(scene.Propose(1)).Select(entry => entry.Payload);
+
+        Assert.Equal([new HandlerChange("mail", HandlerAction.Register), Put("value 1")], payloads);
+    }
+
+    [Fact]
+    public void A_server_that_is_stopping_fires_no_timer()
+    {
+        var scene = Leader(new StateMachineProfile());
+        scene.Step(new Stopping(scene.Now));
+
+        Assert.Empty(scene.Step(new Applied(scene.Now, I(1)) { State = new StateSummary { FirstDue = default(DateTime) } }));
+    }
+
+    private static Scene Leader(StateMachineProfile profile)
+    {
+        var scene = new Scene(Disk(Members(3), term: 1), Settings with { PreVote = false }, stateMachine: profile);
+        scene.ElectionTimeout();
+        scene.DiskCatchesUp();
+        scene.Receive(new RequestVoteReply(S2, S1, T(2), Granted: true));
+        scene.DiskCatchesUp();
+        scene.Accept(S2, 1);
+        scene.Accept(S3, 1);
+        return scene;
+    }
+
+    private static IReadOnlyList<RaftEffect> SupportsRules(Scene scene, ServerId member) =>
+        scene.Step(new ReportReceived(scene.Now, new StateReport(member, S1, 0, I(1), I(0), LatestRulesVersion: 2, WantsReply: false)));
+
+    private static IEnumerable<LogEntry> Entries(IEnumerable<RaftEffect> effects) =>
+        effects.Written<EntriesAppended>().SelectMany(written => written.Entries);
+}

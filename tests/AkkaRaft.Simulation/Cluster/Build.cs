@@ -1,0 +1,11 @@
+namespace AkkaRaft.Simulation;
+
+/// <summary>A version of the user's code. A server gets the latest one when it starts.</summary>
+/// <param name="Number">Its fingerprint. Later builds have higher numbers.</param>
+/// <param name="LatestRules">The latest version of the rules that it supports.</param>
+internal sealed record Build(long Number, int LatestRules)
+{
+    public static readonly Build First = new(1, 1);
+
+    public Build Next => this with { Number = Number + 1 };
+}

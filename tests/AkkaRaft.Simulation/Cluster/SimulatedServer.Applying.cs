@@ -1,0 +1,279 @@
+using AkkaRaft.Core;
+using AkkaRaft.Core.Log;
+using AkkaRaft.Core.Replicated;
+using AkkaRaft.Core.Sessions;
+
+namespace AkkaRaft.Simulation;
+
+// The state machine's thread: its two mailboxes, and the shell around the shipped Applier.
+internal sealed partial class SimulatedServer : IApplierShell<StoredAnswer>
+{
+    private const int PageBytes = 2000;
+    private static readonly DateTime Epoch = new(2030, 1, 1, 0, 0, 0, DateTimeKind.Utc);
+
+    private readonly Queue<RaftEffect> _forStateMachine = new();
+    private readonly Queue<RaftInput> _fromStateMachine = new();
+    private Applier<StoredAnswer> _applier = null!;
+
+    /// <summary>How long the state machine usually takes to get to what is handed to it.</summary>
+    public long MeanApplyTime { get; set; } = 300 * Duration.Microsecond;
+
+    /// <summary>How far its wall clock is ahead.</summary>
+    public long WallClockError { get; set; }
+
+    /// <summary>The code that it runs.</summary>
+    public Build Build { get; private set; } = Build.First;
+
+    /// <summary>When its state machine halted; null if it has not.</summary>
+    public long? HaltedAt { get; private set; }
+
+    /// <summary>Whether its state is neither half changed nor being rebuilt.</summary>
+    public bool IsReadable => _applier.IsReadable;
+
+    private DateTime WallClock => Epoch.AddTicks(_world.Now + WallClockError);
+
+    private StateMachineProfile Profile => new()
+    {
+        Code = Build.Number,
+        LatestRulesVersion = Build.LatestRules,
+        ActivatesRules = Index % 4 != 3,
+        FailsCommands = _world.Acting is not null,
+        UsesTime = _world.Acting is not null,
+        EventHandlers = _world.Acting is null ? [] : [SimulatedHandler.Name],
+        MaxEventBacklogBytes = _world.Acting?.MaxBacklogBytes ?? long.MaxValue,
+    };
+
+    void IApplierShell<StoredAnswer>.BeforeEntry(EntryBatch batch, LogEntry entry, object? request) =>
+        History.Invariants.BeforeApply(this, entry);
+
+    void IApplierShell<StoredAnswer>.AfterEntry(LogEntry entry, object? request, Outcome<StoredAnswer> outcome)
+    {
+        StateMachine.Note(entry, outcome);
+        NoteSession(entry, outcome);
+        History.Invariants.AfterApply(this, entry);
+        if (request is Attempt attempt)
+        {
+            _world.Network.Answer(Index, attempt, AnswerTo(attempt, entry, outcome));
+        }
+    }
+
+    void IApplierShell<StoredAnswer>.AfterBatch(EntryBatch batch)
+    {
+    }
+
+    void IApplierShell<StoredAnswer>.Compare(LogIndex index)
+    {
+    }
+
+    /// <summary>The client hears nothing, and gives up or tries again.</summary>
+    void IApplierShell<StoredAnswer>.Abandon(LogEntry entry, object request, string? haltedBecause)
+    {
+    }
+
+    void IApplierShell<StoredAnswer>.OnReplaced()
+    {
+    }
+
+    void IApplierShell<StoredAnswer>.Report(RaftInput input)
+    {
+        _world.Statistics.Undone += input is RebuildWanted { Undone: not null } && _world.Acting is not null ? 1 : 0;
+        _fromStateMachine.Enqueue(input);
+    }
+
+    /// <summary>Servers differ in how many events they keep for subscribers.</summary>
+    private void NewStateMachine()
+    {
+        StateMachine = new StateMachine(_world, this, eventRetentionBytes: _world.Acting is null ? 0 : _random.Pick([0, 1500, 4000]));
+        _applier = new Applier<StoredAnswer>(StateMachine.State, this);
+    }
+
+    private void HandToStateMachine(RaftEffect effect)
+    {
+        if (effect is Apply)
+        {
+            EntriesWaitSince ??= LocalTime;
+        }
+        else if (effect is RestoreSnapshot)
+        {
+            // The snapshot makes the entries before it unnecessary.
+            EntriesWaitSince = null;
+        }
+
+        _forStateMachine.Enqueue(effect);
+        if (_forStateMachine.Count == 1)
+        {
+            ScheduleStateMachine();
+        }
+    }
+
+    private void ScheduleStateMachine() =>
+        Schedule(EventKind.StateMachine, (20 * Duration.Microsecond) + _random.Exponential((long)(MeanApplyTime * ApplySlowness)));
+
+    private void RunStateMachine()
+    {
+        if (StateMachineHangs)
+        {
+            return;
+        }
+
+        EntriesWaitSince = null;
+        try
+        {
+            while (_forStateMachine.TryDequeue(out var effect))
+            {
+                Perform(effect);
+            }
+        }
+        catch (InvariantViolationException failure)
+        {
+            throw new InvariantBrokenException(nameof(NothingHalts), $"{Id} stops for good: {failure.Message}");
+        }
+        catch (OutdatedBuildException)
+        {
+            Stop("its build lacks the active rules", restartAfter: Duration.Millisecond);
+        }
+
+        // Failures and rebuilds race with the protocol, so their reports take time.
+        if (_world.Acting is null)
+        {
+            DeliverProgress();
+        }
+        else if (_fromStateMachine.Count > 0)
+        {
+            Schedule(EventKind.Progress, _random.Exponential(200 * Duration.Microsecond));
+        }
+    }
+
+    private void DeliverProgress()
+    {
+        while (_fromStateMachine.TryDequeue(out var input))
+        {
+            Step(input with { Now = LocalTime });
+            HaltedAt = Core?.Halt is null ? null : HaltedAt;
+        }
+    }
+
+    private void Perform(RaftEffect effect)
+    {
+        switch (effect)
+        {
+            case Apply apply:
+                _applier.Apply(new EntryBatch(apply.Entries, [.. apply.Requests.Select(TakeRequest)], Term.Zero, LocalTime));
+                break;
+            case FailEntry decision:
+                _applier.LeaveOut(decision);
+                break;
+            case StateMachineHalted halt:
+                _applier.Halt(halt.Failure.Index, halt.Failure.Description);
+                break;
+            case RestoreSnapshot restore:
+                Restore(restore.Snapshot);
+                break;
+            case RebuildState rebuild when _applier.Awaits(rebuild):
+                Rebuild(rebuild);
+                break;
+            case TakeSnapshot take:
+                _applier.Read(new Reader(() => Capture(take), () => Schedule(EventKind.SnapshotFailed, Duration.Millisecond)));
+                break;
+            case Serve serve when TakeRequest(serve.Request) is { } attempt:
+                _applier.Read(new Reader(() => AnswerRead(serve, attempt), OnRefused: null));
+                break;
+        }
+    }
+
+    private Attempt? TakeRequest(RequestId? request) => request is { } id && _requests.Remove(id.Value, out var attempt) ? attempt : null;
+
+    private void AnswerRead(Serve serve, Attempt attempt)
+    {
+        History.Invariants.Reads.OnServe(this, attempt, serve);
+        var answer = new Answer(StateMachine.Read(attempt.Input!.Key), null, StateMachine.LastIndex) { Page = PageFor(attempt) };
+        _world.Network.Answer(Index, attempt, answer);
+    }
+
+    private void OnHalted(StateMachineHalted halt)
+    {
+        History.Invariants.Halts.OnHalted(this, halt);
+        HaltedAt ??= _world.Now;
+        HandToStateMachine(halt);
+    }
+
+    private void OnLocalFault(FaultIsLocal fault)
+    {
+        History.Invariants.Halts.OnLocalFault(this, fault);
+        _world.Acting?.Fix(History.Ledger.EntryAt(fault.Failure.Index.Value), this);
+        Stop("a majority has applied the entry at which it fails", restartAfter: 200 * Duration.Millisecond);
+    }
+
+    private void NoteSession(LogEntry entry, Outcome<StoredAnswer> outcome)
+    {
+        if (((entry.Payload as FailedEntry)?.Original ?? entry.Payload) is not SessionCommand command)
+        {
+            return;
+        }
+
+        var origin = _world.AttemptOf(command)!;
+        History.Invariants.Sessions.OnUse(this, entry, command, outcome.Verdict == SessionVerdict.Expired);
+        if (origin.Act is not null && outcome.Verdict is not (SessionVerdict.New or SessionVerdict.Answered))
+        {
+            _world.RefusedBySession.Add(entry with { Payload = command });
+        }
+
+        if (outcome.Verdict == SessionVerdict.New && origin.Act is null)
+        {
+            History.Invariants.Once.OnEffect(this, origin, entry, outcome.Answer!.Output);
+        }
+    }
+
+    private Answer AnswerTo(Attempt attempt, LogEntry entry, Outcome<StoredAnswer> outcome)
+    {
+        if (outcome.Verdict is not (null or SessionVerdict.New or SessionVerdict.Answered))
+        {
+            return new Answer(default, new Rejection(Core!.CurrentTerm, Core.Leader, RejectionReason.SessionExpired), 0);
+        }
+
+        var output = outcome.Answer?.Output ?? default;
+        if (attempt.First.Act is not null && output.Value is not null)
+        {
+            return new Answer(default, new Rejection(Term.Zero, null, RejectionReason.CommandFailed), entry.Index.Value);
+        }
+
+        if (attempt.First.Act is not null)
+        {
+            History.Invariants.Successes.OnAnswered(this, attempt.First, entry);
+            return new Answer(default, null, entry.Index.Value);
+        }
+
+        if (attempt.Input is not null)
+        {
+            History.Invariants.OnAcknowledged(this, attempt, entry);
+        }
+
+        if (outcome.Verdict is not null)
+        {
+            History.Invariants.Once.OnSessionAnswer(this, attempt, output);
+        }
+
+        return new Answer(output, null, entry.Index.Value);
+    }
+
+    private EventPage? PageFor(Attempt attempt)
+    {
+        if (attempt.EventsAfter is not { } position)
+        {
+            return null;
+        }
+
+        var log = StateMachine.State.Context.Events;
+        var events = log.After(position, PageBytes);
+        _world.Acting!.NoteShown(this, new LogIndex(events is null ? StateMachine.LastIndex : 0), "a position");
+        _world.Acting.NoteShown(this, events);
+        return new EventPage(events, log.DiscardedUpTo, log.Last);
+    }
+
+    private sealed record Reader(Action OnRead, Action? OnRefused) : IStateReader
+    {
+        public void Read() => OnRead();
+
+        public void Refuse(string why) => OnRefused?.Invoke();
+    }
+}

@@ -1,0 +1,27 @@
+using System.Reflection;
+using System.Reflection.Emit;
+using AkkaRaft.Server.StateMachine;
+using AkkaRaft.Wire;
+
+namespace AkkaRaft.Tests.Server.StateMachine;
+
+public sealed class CodeFingerprintTests
+{
+    [Fact]
+    public void Two_builds_of_a_class_differ_also_as_the_argument_of_a_generic_state_machine()
+    {
+        var one = Build();
+        var other = Build();
+
+        Assert.NotEqual(CodeFingerprint.Of(one), CodeFingerprint.Of(other));
+        Assert.NotEqual(CodeFingerprint.Of(typeof(List<>).MakeGenericType(one)), CodeFingerprint.Of(typeof(List<>).MakeGenericType(other)));
+    }
+
+    [Fact]
+    public void A_fingerprint_is_a_number_that_messages_can_carry() =>
+        Assert.InRange(CodeFingerprint.Of(typeof(Ledger)), 1, ProtoReader.MaxNumber);
+
+    /// <summary>Each call creates an assembly with the same name and version, but another module version id.</summary>
+    private static Type Build() => AssemblyBuilder.DefineDynamicAssembly(new AssemblyName("Shop"), AssemblyBuilderAccess.Run)
+        .DefineDynamicModule("Shop").DefineType("Orders", TypeAttributes.Public).CreateType();
+}
