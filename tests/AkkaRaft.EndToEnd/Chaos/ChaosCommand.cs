@@ -5,6 +5,7 @@ using AkkaRaft.EndToEnd.Effects;
 using AkkaRaft.EndToEnd.Links;
 using AkkaRaft.EndToEnd.PowerLoss;
 using AkkaRaft.EndToEnd.Replacement;
+using AkkaRaft.EndToEnd.Throwing;
 using AkkaRaft.Node.Storage;
 
 namespace AkkaRaft.EndToEnd.Chaos;
@@ -38,7 +39,8 @@ internal static class ChaosCommand
         var command = new RootCommand("Runs a cluster of processes, breaks it for a while, and judges what its clients were told.")
         {
             minutes, seed, nodes, clients, journal, folder, ReplaceCommand.Create(), LinksCommand.Create(),
-            PowerLossCommand.Create(), RecordCommand.Create(), AlarmHostCommand.Create(),
+            PowerLossCommand.Create(), RecordCommand.Create(), AlarmHostCommand.Create(), ThrowingCommand.Create(),
+            LedgerHostCommand.Create(),
         };
         command.SetAction(async parsed => await RunAsync(new ChaosOptions
         {

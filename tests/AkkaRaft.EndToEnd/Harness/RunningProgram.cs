@@ -15,11 +15,17 @@ internal sealed class RunningProgram : IDisposable
     /// <param name="folder">The working directory.</param>
     /// <param name="command">The program and its arguments.</param>
     /// <param name="environment">Variables in addition to those of the test.</param>
-    public RunningProgram(string folder, IReadOnlyList<string> command, IReadOnlyDictionary<string, string>? environment = null)
+    /// <param name="onLine">Gets each line instead of <see cref="Output"/>. Such a program also takes <see cref="Send"/>.</param>
+    public RunningProgram(
+        string folder,
+        IReadOnlyList<string> command,
+        IReadOnlyDictionary<string, string>? environment = null,
+        Action<string?>? onLine = null)
     {
         var start = new ProcessStartInfo(command[0], command.Skip(1))
         {
             WorkingDirectory = folder,
+            RedirectStandardInput = onLine is not null,
             RedirectStandardOutput = true,
             RedirectStandardError = true,
         };
@@ -28,15 +34,23 @@ internal sealed class RunningProgram : IDisposable
             start.Environment[name] = value;
         }
 
+        onLine ??= _lines.Enqueue;
         _process = Process.Start(start)!;
-        _process.OutputDataReceived += (_, line) => _lines.Enqueue(line.Data);
-        _process.ErrorDataReceived += (_, line) => _lines.Enqueue(line.Data);
+        _process.OutputDataReceived += (_, line) => onLine(line.Data);
+        _process.ErrorDataReceived += (_, line) => onLine(line.Data);
         _process.BeginOutputReadLine();
         _process.BeginErrorReadLine();
     }
 
     /// <summary>Standard output and standard error so far.</summary>
     public string Output => string.Join('\n', _lines);
+
+    public int Id => _process.Id;
+
+    public bool HasExited => _process.HasExited;
+
+    /// <summary>Writes a line to standard input.</summary>
+    public void Send(string line) => _process.StandardInput.WriteLine(line);
 
     public Task PrintsAsync(string text) => UntilAsync($"the output '{text}'", () => Task.FromResult(Output.Contains(text)));
 

@@ -6,6 +6,7 @@ namespace AkkaRaft.EndToEnd.Harness;
 internal static class Signals
 {
     private const int InterruptNumber = 2;
+    private const int KillNumber = 9;
     private const int TerminateNumber = 15;
 
     /// <summary>Asks a process to end, as Ctrl-C does (SIGINT).</summary>
@@ -13,6 +14,9 @@ internal static class Signals
 
     /// <summary>Interrupts every process in the group that this process leads, as a terminal does on Ctrl-C.</summary>
     public static void InterruptGroup(int leader) => ProcessSignals.Send(-leader, InterruptNumber);
+
+    /// <summary>Ends a process at once (SIGKILL), and does not wait for it.</summary>
+    public static void Kill(int process) => ProcessSignals.Send(process, KillNumber);
 
     /// <summary>Asks a process to end, as a service manager does (SIGTERM).</summary>
     public static void Terminate(int process) => ProcessSignals.Send(process, TerminateNumber);

@@ -1,0 +1,129 @@
+using AkkaRaft.EndToEnd.Chaos;
+using AkkaRaft.EndToEnd.Harness;
+using AkkaRaft.Node.Hosting;
+
+namespace AkkaRaft.EndToEnd.Throwing;
+
+/// <summary>Draws faults and inflicts them, one after the other. The seed fixes their order, but not who leads at the time.</summary>
+internal sealed class HostFaults(LedgerHosts hosts, int seed, FaultLog log, Action<string> print)
+{
+    /// <summary>The cheap faults come more often, because a start takes seconds.</summary>
+    private static readonly FaultKind[] Weighted =
+    [
+        FaultKind.Kill, FaultKind.Kill, FaultKind.Kill, FaultKind.Pause, FaultKind.Pause, FaultKind.Pause,
+        FaultKind.Transfer, FaultKind.Transfer, FaultKind.Transfer,
+        FaultKind.TransferToDown, FaultKind.Restart, FaultKind.RestartAll, FaultKind.KillAll,
+    ];
+
+    private readonly Random _random = new(seed);
+    private readonly List<FaultKind> _unused = [.. Enum.GetValues<FaultKind>()];
+
+    public bool HasUsedEachKind => _unused.Count == 0;
+
+    public async Task InflictNextAsync()
+    {
+        var kind = DrawKind();
+        var hitsLeader = _random.Next(3) > 0;
+        var follower = _random.Next(Variant.Hosts - 1);
+        var duration = _random.Time(0.5, 4);
+        await Task.Delay(_random.Time(0.2, 2));
+
+        // A pause or a transfer may come while the last victim starts. If the other faults did, a slow host might never get to serve.
+        await hosts.UntilServingAsync(kind is FaultKind.Pause or FaultKind.Transfer ? Variant.Hosts - 1 : Variant.Hosts);
+        var leader = hosts.Leader;
+        var followers = hosts.All.FindAll(host => host != leader && host.Report is not null);
+        var other = followers[follower % followers.Count];
+        var victim = hitsLeader ? leader : other;
+        log.Count($"{kind}");
+        switch (kind)
+        {
+            case FaultKind.Kill:
+                print($"kill -9 {victim.Name}; {leader.Name} leads");
+                victim.Kill();
+                victim.Start();
+                break;
+            case FaultKind.Restart:
+                print($"SIGTERM to {victim.Name}; {leader.Name} leads");
+                await victim.StopAsync();
+                victim.Start();
+                break;
+            case FaultKind.Pause:
+                print($"pause {victim.Name} for {duration.TotalSeconds:0.0} s; {leader.Name} leads");
+                await PauseAsync(victim, duration);
+                break;
+            case FaultKind.Transfer:
+                print($"transfer to {other.Name}; {leader.Name} leads");
+                Transfer(leader, other.Report!);
+                break;
+            case FaultKind.TransferToDown:
+                print($"kill -9 {other.Name}, and transfer to it; {leader.Name} leads");
+                await TransferToDownAsync(leader, other, duration);
+                break;
+            case FaultKind.RestartAll:
+                print("SIGTERM to all");
+                await Task.WhenAll(hosts.All.Select(host => host.StopAsync()));
+                hosts.All.ForEach(host => host.Start());
+                break;
+            case FaultKind.KillAll:
+                print("kill -9 all");
+                KillAll();
+                break;
+        }
+    }
+
+    private static async Task PauseAsync(LedgerHost victim, TimeSpan duration)
+    {
+        ProcessSignals.Pause(victim.Program.Id);
+        await Task.Delay(duration);
+        ProcessSignals.Resume(victim.Program.Id);
+    }
+
+    private static void Transfer(LedgerHost requester, HostReport target)
+    {
+        foreach (var group in target.Groups)
+        {
+            requester.Program.Send($"{HostLines.Transfer} {group.Number} {group.Server}");
+        }
+    }
+
+    private static async Task TransferToDownAsync(LedgerHost requester, LedgerHost target, TimeSpan duration)
+    {
+        var report = target.Report!;
+        target.Kill();
+        Transfer(requester, report);
+        await Task.Delay(duration);
+        target.Start();
+    }
+
+    private void KillAll()
+    {
+        // All get the signal before any is waited for, so that none can react to the end of another.
+        hosts.All.ForEach(host => Signals.Kill(host.Program.Id));
+        hosts.All.ForEach(host => host.Kill());
+        hosts.All.ForEach(host => host.Start());
+    }
+
+    /// <summary>Begins with each kind once, so that the shortest run has them all.</summary>
+    private FaultKind DrawKind()
+    {
+        if (HasUsedEachKind)
+        {
+            return Weighted[_random.Next(Weighted.Length)];
+        }
+
+        var kind = _unused[_random.Next(_unused.Count)];
+        _unused.Remove(kind);
+        return kind;
+    }
+
+    private enum FaultKind
+    {
+        Kill,
+        Restart,
+        Pause,
+        Transfer,
+        TransferToDown,
+        RestartAll,
+        KillAll,
+    }
+}

@@ -1,0 +1,112 @@
+using System.Text.Json;
+using AkkaRaft.EndToEnd.Harness;
+
+namespace AkkaRaft.EndToEnd.Throwing;
+
+/// <summary>One host, as the run sees it through its restarts. It keeps the host's log in a file, and watches it for halts.</summary>
+internal sealed class LedgerHost(int node, int firstPort, Variant variant, string folder, Action<string> onViolation) : IDisposable
+{
+    private static readonly string[] Alarms =
+    [
+        HostLines.Violation, "the state machine failed", "fault is local", ": stops: ", "restarting from its journal",
+        "will not be restarted", "the region has stopped", "states diverged", "Unhandled exception",
+    ];
+
+    /// <summary>The command line needs them too. <c>tests.runsettings</c> gives the reasons.</summary>
+    private static readonly Dictionary<string, string> Variables = new()
+    {
+        ["DOTNET_TieredPGO"] = "0",
+        ["DOTNET_TC_CallCountingDelayMs"] = "EA60",
+        ["DOTNET_EnableDiagnostics"] = "0",
+    };
+
+    private readonly TextWriter _log =
+        TextWriter.Synchronized(new StreamWriter(Path.Combine(folder, $"node{node}.log")) { AutoFlush = true });
+
+    private RunningProgram? _program;
+    private volatile HostReport? _report;
+    private int _transfers;
+
+    public string Name => $"node{node}";
+
+    /// <summary>The last report of the running process, or null.</summary>
+    public HostReport? Report => _report;
+
+    /// <summary>How many transfers have succeeded on this host's request.</summary>
+    public int Transfers => _transfers;
+
+    public bool HasEndedByItself => _program is { HasExited: true };
+
+    public RunningProgram Program => _program ?? throw new InvalidOperationException($"{Name} is not running.");
+
+    public void Start()
+    {
+        string[] arguments = [LedgerHostCommand.Name, $"{node}", $"{firstPort}", $"{variant.Subject}", $"{variant.State}"];
+        Log("Starting a new process.");
+        _program = new RunningProgram(folder, ["dotnet", typeof(LedgerHost).Assembly.Location, .. arguments], Variables, OnLine);
+    }
+
+    public void Kill()
+    {
+        // This waits for the end of the output, so no report of the old process comes later.
+        _program?.Dispose();
+        _program = null;
+        _report = null;
+    }
+
+    public async Task StopAsync()
+    {
+        var exitCode = await Program.TerminateAsync();
+        Kill();
+        if (exitCode != 0)
+        {
+            onViolation($"{Name} exited with {exitCode} after SIGTERM");
+        }
+    }
+
+    public void Dispose()
+    {
+        Kill();
+        _log.Dispose();
+    }
+
+    private void OnLine(string? line)
+    {
+        if (line is null)
+        {
+            return;
+        }
+
+        if (line.StartsWith(HostLines.Report, StringComparison.Ordinal))
+        {
+            _report = TryRead(line[HostLines.Report.Length..]) ?? _report;
+            return;
+        }
+
+        Log(line);
+        if (line.StartsWith(HostLines.Transferred, StringComparison.Ordinal))
+        {
+            Interlocked.Increment(ref _transfers);
+        }
+
+        if (Array.Exists(Alarms, line.Contains))
+        {
+            onViolation($"{Name} logged: {line}");
+        }
+    }
+
+    private static HostReport? TryRead(string json)
+    {
+        try
+        {
+            return JsonSerializer.Deserialize<HostReport>(json);
+        }
+        catch (JsonException)
+        {
+            // A kill can cut off the last line.
+            return null;
+        }
+    }
+
+    private void Log(string line) => _log.WriteLine($"{DateTime.UtcNow:HH:mm:ss.fff} {line}");
+}
