@@ -176,7 +176,7 @@ public sealed class RaftServer
     public LogIndex FailedAt => _state.Failures.FailedAt;
 
     /// <summary>Whether the state machine has thrown, and expects the servers to leave the entry out.</summary>
-    public bool AwaitsDecision => _state.Failures is { Current: not null, HasHalted: false };
+    public bool AwaitsDecision => _state.Failures.AwaitsDecision;
 
     /// <summary>Why the state machine has halted, or null. It is set once the other members have had time to report.</summary>
     public StateMachineHalted? Halt => _state.Failures.Halt;

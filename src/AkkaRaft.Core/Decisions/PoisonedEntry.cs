@@ -35,6 +35,8 @@ internal sealed class PoisonedEntry(ServerState state)
 
     public bool HasHalted => Current is not null && (Witness is null || Halt is not null);
 
+    public bool AwaitsDecision => Current is not null && !HasHalted;
+
     /// <summary>A decision may take an election. Members that are down may take longer, and a node may have many groups.</summary>
     private TimeSpan ExchangeInterval => Halt is null && state.Now - Since < state.Options.MaxApplyDelay
         ? UndecidedInterval

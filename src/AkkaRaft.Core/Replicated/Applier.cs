@@ -16,7 +16,7 @@ namespace AkkaRaft.Core.Replicated;
 public sealed class Applier<TAnswer>(ReplicatedState<TAnswer> state, IApplierShell<TAnswer> shell)
     where TAnswer : class
 {
-    /// <summary>Batches and readers. The server's limit on unapplied entries bounds the batches, and a halt refuses the readers.</summary>
+    /// <summary>Batches and readers. The server limits its unapplied entries, and rejects reads once the wait has become long.</summary>
     private readonly LinkedList<object> _work = [];
 
     /// <summary>The decisions about entries in <see cref="_work"/>.</summary>

@@ -64,6 +64,12 @@ internal sealed class ServerFitness(ServerState state)
                 return false;
             }
 
+            // A decision can take as long as members are down. Reads would pile up behind the entry all that time.
+            if (reasons.HasFlag(Unfitness.ApplyLagging) && state.Failures.AwaitsDecision)
+            {
+                return false;
+            }
+
             // An unfit leader still leads only because no other server would do better. A failed state machine fails each request itself,
             // with an error that names the entry.
             if (reasons == Unfitness.None || state.Term.Role == RaftRole.Leader || HasFailed)

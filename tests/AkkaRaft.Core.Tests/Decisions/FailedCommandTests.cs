@@ -120,13 +120,14 @@ public class FailedCommandTests
     }
 
     [Fact]
-    public void Time_alone_never_halts_the_state_machine()
+    public void Time_alone_never_halts_the_state_machine_but_reads_do_not_pile_up()
     {
         var scene = FailedLeader();
 
         Wait(scene, seconds: 120);
 
         Assert.True(scene.Server.AwaitsDecision);
+        scene.Read(1).ShouldBe("reject #1: Unfit, leader s1");
     }
 
     [Theory]

@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using System.Collections.Concurrent;
 using System.Reflection;
+using System.Runtime.Loader;
 using System.Security.Cryptography;
 using System.Text;
 
@@ -49,7 +50,7 @@ internal static class CodeFingerprint
 
         foreach (var reference in assembly.GetReferencedAssemblies())
         {
-            if (!IsPlatform(reference) && TryLoad(reference) is { } referenced)
+            if (!IsPlatform(reference) && TryLoad(reference, assembly) is { } referenced)
             {
                 AddAssembly(referenced, modules);
             }
@@ -61,11 +62,11 @@ internal static class CodeFingerprint
         $"{assembly.Name}".Split('.')[0] is "System" or "Microsoft" or "netstandard" or "mscorlib";
 
     /// <summary>Libraries refer to optional assemblies. Code that cannot be loaded cannot take part in <c>Apply</c> either.</summary>
-    private static Assembly? TryLoad(AssemblyName name)
+    private static Assembly? TryLoad(AssemblyName name, Assembly user)
     {
         try
         {
-            return Assembly.Load(name);
+            return AssemblyLoadContext.GetLoadContext(user)?.LoadFromAssemblyName(name);
         }
         catch (Exception cause) when (cause is FileNotFoundException or FileLoadException or BadImageFormatException)
         {
