@@ -49,7 +49,7 @@ public sealed class Applier<TAnswer>(ReplicatedState<TAnswer> state, IApplierShe
     }
 
     /// <summary>Runs a reader after the entries that came before it.</summary>
-    public void Read(IStateReader reader)
+    public void Read(StateReader reader)
     {
         if (_haltedBecause is { } why)
         {
@@ -112,7 +112,7 @@ public sealed class Applier<TAnswer>(ReplicatedState<TAnswer> state, IApplierShe
             }
             else
             {
-                ((IStateReader)work).Refuse(why);
+                ((StateReader)work).Refuse(why);
             }
         }
 
@@ -179,7 +179,7 @@ public sealed class Applier<TAnswer>(ReplicatedState<TAnswer> state, IApplierShe
             }
             else
             {
-                ((IStateReader)work).Read();
+                ((StateReader)work).Read();
             }
         }
     }

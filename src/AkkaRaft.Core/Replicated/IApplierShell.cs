@@ -33,14 +33,9 @@ public interface IApplierShell<TAnswer>
 }
 
 /// <summary>Work that reads the state between two entries, such as a query or a snapshot.</summary>
-public interface IStateReader
-{
-    /// <summary>Reads the state. All entries that were passed to the applier before this work are applied.</summary>
-    void Read();
-
-    /// <summary>Gives up, because the state machine has halted.</summary>
-    void Refuse(string why);
-}
+/// <param name="Read">Reads the state. All entries that were passed to the applier before this work are applied.</param>
+/// <param name="Refuse">Called instead if the state machine has halted, with the reason.</param>
+public sealed record StateReader(Action Read, Action<string> Refuse);
 
 /// <summary>The entries of an <see cref="Apply"/> effect.</summary>
 /// <param name="Entries">Consecutive entries.</param>

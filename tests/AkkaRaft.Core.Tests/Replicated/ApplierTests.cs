@@ -221,12 +221,6 @@ public sealed class ApplierTests : IStateMachineCode<string>, IApplierShell<stri
         _applier.Rebuild(rebuild, _initial);
     }
 
-    private void Read() => _applier.Read(new ListReader(_list, _told));
-
-    private sealed class ListReader(List<string> list, List<string> told) : IStateReader
-    {
-        public void Read() => told.Add($"read {string.Join(" ", list)}");
-
-        public void Refuse(string why) => told.Add($"refused, {why}");
-    }
+    private void Read() =>
+        _applier.Read(new StateReader(() => _told.Add($"read {string.Join(" ", _list)}"), why => _told.Add($"refused, {why}")));
 }

@@ -173,10 +173,10 @@ internal sealed partial class SimulatedServer : IApplierShell<StoredAnswer>
                 Rebuild(rebuild);
                 break;
             case TakeSnapshot take:
-                _applier.Read(new Reader(() => Capture(take), () => Schedule(EventKind.SnapshotFailed, Duration.Millisecond)));
+                _applier.Read(new StateReader(() => Capture(take), _ => Schedule(EventKind.SnapshotFailed, Duration.Millisecond)));
                 break;
             case Serve serve when TakeRequest(serve.Request) is { } attempt:
-                _applier.Read(new Reader(() => AnswerRead(serve, attempt), OnRefused: null));
+                _applier.Read(new StateReader(() => AnswerRead(serve, attempt), Refuse: _ => { }));
                 break;
         }
     }
@@ -268,12 +268,5 @@ internal sealed partial class SimulatedServer : IApplierShell<StoredAnswer>
         _world.Acting!.NoteShown(this, new LogIndex(events is null ? StateMachine.LastIndex : 0), "a position");
         _world.Acting.NoteShown(this, events);
         return new EventPage(events, log.DiscardedUpTo, log.Last);
-    }
-
-    private sealed record Reader(Action OnRead, Action? OnRefused) : IStateReader
-    {
-        public void Read() => OnRead();
-
-        public void Refuse(string why) => OnRefused?.Invoke();
     }
 }

@@ -59,7 +59,7 @@ internal sealed class StateMachineActor : ReceiveActor, IWithTimers, IWithUnboun
         };
         _user.Attach(_server);
         Receive<EntryBatch>(OnApply);
-        Receive<ServeQueries>(serve => _applier.Read(new Reader(() => Serve(serve), why => Refuse(serve, why))));
+        Receive<ServeQueries>(serve => _applier.Read(new StateReader(() => Serve(serve), why => Refuse(serve, why))));
         Receive<CaptureState>(OnCapture);
         Receive<FailEntry>(_applier.LeaveOut);
         Receive<StateMachineFailure>(OnHalted);
@@ -263,7 +263,7 @@ internal sealed class StateMachineActor : ReceiveActor, IWithTimers, IWithUnboun
     {
         if (_user.HasSnapshots)
         {
-            _applier.Read(new Reader(() => Capture(request), _ => RefuseCapture()));
+            _applier.Read(new StateReader(() => Capture(request), _ => RefuseCapture()));
         }
         else
         {
@@ -380,13 +380,6 @@ internal sealed class StateMachineActor : ReceiveActor, IWithTimers, IWithUnboun
     }
 
     private sealed record RunDueQueries;
-
-    private sealed record Reader(Action OnRead, Action<string> OnRefused) : IStateReader
-    {
-        public void Read() => OnRead();
-
-        public void Refuse(string why) => OnRefused(why);
-    }
 }
 
 internal sealed record ServeQueries(Term Term, LogIndex ReadIndex, IReadOnlyList<QueryRequest> Queries);
