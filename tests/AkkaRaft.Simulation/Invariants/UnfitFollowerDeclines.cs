@@ -10,7 +10,8 @@ internal sealed class UnfitFollowerDeclines : Invariant
     {
         if (input is MessageReceived { Message: TimeoutNow } && server.Core!.Role == RaftRole.Candidate && server.Change.Role == RaftRole.Follower)
         {
-            var waited = server.LocalTime - server.EntriesWaitSince;
+            // A state machine that waits for the decision about a failed command could not apply anything, however fast it is.
+            var waited = server.Core.FailedAt == LogIndex.Zero ? server.LocalTime - server.EntriesWaitSince : null;
             Require(waited is null || waited < server.Options.MaxApplyDelay, server, $"it takes over, and its entries have waited {waited}");
         }
     }

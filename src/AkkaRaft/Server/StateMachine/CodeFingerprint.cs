@@ -8,8 +8,8 @@ using System.Text;
 namespace AkkaRaft.Server.StateMachine;
 
 /// <summary>
-/// Identifies the build of a state machine: its assembly, and all that it references outside of .NET itself. The compiler gives each
-/// assembly a module version id that changes with its content, and that precompiling and single-file publishing keep.
+/// Identifies the build of a state machine: its assembly, the program's, and all that these reference outside of .NET itself. The compiler
+/// gives each assembly a module version id that changes with its content.
 /// </summary>
 internal static class CodeFingerprint
 {
@@ -17,12 +17,19 @@ internal static class CodeFingerprint
     private static readonly ConcurrentDictionary<Type, long> Known = new();
 
     /// <summary>Never returns 0, which stands for unknown code.</summary>
-    public static long Of(Type stateMachine) => Known.GetOrAdd(stateMachine, Compute);
+    public static long Of(Type stateMachine) => Known.GetOrAdd(stateMachine, type => Of(type, Assembly.GetEntryAssembly()));
 
-    private static long Compute(Type stateMachine)
+    /// <param name="stateMachine">The user's class.</param>
+    /// <param name="program">The host's assembly. It may inject code that the state machine knows only as an interface.</param>
+    public static long Of(Type stateMachine, Assembly? program)
     {
         SortedDictionary<string, Guid> modules = new(StringComparer.Ordinal);
         AddType(stateMachine, modules);
+        if (program is not null)
+        {
+            AddAssembly(program, modules);
+        }
+
         var description = $"{stateMachine} on .NET {Environment.Version.Major}: {string.Join(", ", modules)}";
         var hash = SHA256.HashData(Encoding.UTF8.GetBytes(description));
 

@@ -301,18 +301,25 @@ internal sealed class StateMachineActor : ReceiveActor, IWithTimers, IWithUnboun
 
     private void OnRestore(RestoreSnapshot request) => PauseUntil(_restorer.RestoreAsync(request.Snapshot), restoring =>
     {
-        _applier.Restore(Replace(restoring.GetAwaiter().GetResult(), isReinstalled: false));
+        _applier.Restore(Replace(restoring.GetAwaiter().GetResult()));
+        Context.Parent.Tell(new StateReplaced(request.Snapshot.LastIncludedIndex, IsReinstalled: false));
         CrashPoint.Reached(CrashPoint.AfterRestore);
     });
 
     private void OnRebuild(RebuildState rebuild)
     {
-        if (_applier.Awaits(rebuild))
+        if (!_applier.Awaits(rebuild))
         {
-            PauseUntil(
-                _restorer.RestoreAsync(rebuild.Snapshot),
-                restoring => _applier.Rebuild(rebuild, Replace(restoring.GetAwaiter().GetResult(), isReinstalled: false)));
+            return;
         }
+
+        PauseUntil(_restorer.RestoreAsync(rebuild.Snapshot), restoring =>
+        {
+            _applier.Rebuild(rebuild, Replace(restoring.GetAwaiter().GetResult()));
+
+            // The replay reports no progress, so it must count as part of the restore. Otherwise a long one would look like a hang.
+            Context.Parent.Tell(new StateReplaced(rebuild.Snapshot.LastIncludedIndex, IsReinstalled: false));
+        });
     }
 
     /// <summary>Downloads another member's state. No entries are applied meanwhile, so the local state cannot overtake the copy.</summary>
@@ -339,7 +346,8 @@ internal sealed class StateMachineActor : ReceiveActor, IWithTimers, IWithUnboun
     {
         if (_replacement is { } replacement && replacement.Header.LastIncludedIndex == _user.LastApplied)
         {
-            _user.State.Restore(Replace(replacement, isReinstalled: true));
+            _user.State.Restore(Replace(replacement));
+            Context.Parent.Tell(new StateReplaced(_user.LastApplied, IsReinstalled: true));
             OnReplaced();
             Context.Parent.Tell(new Applied(default, _user.LastApplied) { State = _user.State.Summary });
         }
@@ -361,10 +369,9 @@ internal sealed class StateMachineActor : ReceiveActor, IWithTimers, IWithUnboun
         });
     }
 
-    private ReplicatedCapture<Answer> Replace(StateRestored restored, bool isReinstalled)
+    private ReplicatedCapture<Answer> Replace(StateRestored restored)
     {
         _replacement = null;
-        Context.Parent.Tell(new StateReplaced(restored.Header.LastIncludedIndex, isReinstalled));
         return _user.Replace(restored);
     }
 

@@ -18,6 +18,15 @@ public sealed class CodeFingerprintTests
     }
 
     [Fact]
+    public void A_new_host_is_a_new_build_because_it_may_inject_code_into_the_same_state_machine()
+    {
+        var host = Build().Assembly;
+
+        Assert.Equal(CodeFingerprint.Of(typeof(Ledger), host), CodeFingerprint.Of(typeof(Ledger), host));
+        Assert.NotEqual(CodeFingerprint.Of(typeof(Ledger), host), CodeFingerprint.Of(typeof(Ledger), Build().Assembly));
+    }
+
+    [Fact]
     public void A_fingerprint_is_a_number_that_messages_can_carry() =>
         Assert.InRange(CodeFingerprint.Of(typeof(Ledger)), 1, ProtoReader.MaxNumber);
 
