@@ -1,6 +1,8 @@
 using System.Buffers.Binary;
 using System.Collections.Concurrent;
 using System.Reflection;
+using System.Reflection.Metadata;
+using System.Reflection.PortableExecutable;
 using System.Runtime.Loader;
 using System.Security.Cryptography;
 using System.Text;
@@ -57,10 +59,37 @@ internal static class CodeFingerprint
 
         foreach (var reference in assembly.GetReferencedAssemblies())
         {
-            if (!IsPlatform(reference) && TryLoad(reference, assembly) is { } referenced)
+            AddReference(reference, assembly, modules);
+        }
+    }
+
+    /// <summary>Reads the file where there is one, because a process should not load the parts of a program that it never uses.</summary>
+    private static void AddReference(AssemblyName name, Assembly user, SortedDictionary<string, Guid> modules)
+    {
+        if (IsPlatform(name) || modules.ContainsKey($"{name.Name}"))
+        {
+            return;
+        }
+
+        // A program that was published as a single file has no folder of assemblies.
+        var folder = Path.GetDirectoryName(user.Location);
+        var file = folder is null ? null : Path.Combine(folder, $"{name.Name}.dll");
+        if (!File.Exists(file))
+        {
+            if (TryLoad(name, user) is { } loaded)
             {
-                AddAssembly(referenced, modules);
+                AddAssembly(loaded, modules);
             }
+
+            return;
+        }
+
+        using PEReader image = new(File.OpenRead(file));
+        var metadata = image.GetMetadataReader();
+        modules.Add($"{name.Name}", metadata.GetGuid(metadata.GetModuleDefinition().Mvid));
+        foreach (var reference in metadata.AssemblyReferences)
+        {
+            AddReference(metadata.GetAssemblyReference(reference).GetAssemblyName(), user, modules);
         }
     }
 
