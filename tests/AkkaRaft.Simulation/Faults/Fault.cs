@@ -102,7 +102,7 @@ internal enum FaultKind
     /// <summary>All founders lose their disks and keep their files. Often they cannot reach the later members for a while.</summary>
     WipeFounders,
 
-    /// <summary>A process takes no more requests, hands over its leadership, ends a little later, and is started again.</summary>
+    /// <summary>A process stops taking requests, hands over its leadership, ends a little later, and is started again.</summary>
     OrderlyStop,
 
     /// <summary>All processes do that at once.</summary>
