@@ -133,13 +133,13 @@ internal sealed partial class SimulatedServer
         _world.Statistics.Steps++;
         _world.Trace?.Step(this, input, effects);
         FollowLog(effects);
-        NoteHistory();
+        NoteHistory(input);
         History.Invariants.AfterStep(this, input);
         Interpret(effects);
     }
 
     /// <summary>Notes a history that this server has begun.</summary>
-    private void NoteHistory()
+    private void NoteHistory(RaftInput input)
     {
         var name = Core!.History;
         if (name == Change.History || name == 0 || _world.Histories.Named(name) is not null)
@@ -148,7 +148,7 @@ internal sealed partial class SimulatedServer
         }
 
         History.Invariants.Histories.OnBegun(this);
-        History.Invariants.SecondClusters.OnBegun(this);
+        History.Invariants.SecondClusters.OnBegun(this, input);
         if (HoldsRestoredData)
         {
             _world.Histories.BeginRestored(name, History, Log, Members);

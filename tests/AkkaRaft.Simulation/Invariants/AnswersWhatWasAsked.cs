@@ -41,10 +41,20 @@ internal sealed class AnswersWhatWasAsked : Invariant
 
     private void Answer(SimulatedServer server, RaftMessage reply, long round)
     {
+        // A server without data answers the leader of any history.
+        var wasAsked = server.Core!.History == 0
+            ? World.Histories.All.Any(history => history.Invariants.Answers.WasAsked(reply, round))
+            : WasAsked(reply, round);
         var asked = _asked.GetValueOrDefault(server.Id);
         Require(
-            round == 0 || reply.Term < asked.Term || (reply.Term == asked.Term && round <= asked.HeartbeatSequence),
+            wasAsked,
             server,
             $"it answers round {round} of term {reply.Term}; it was asked no later than in round {asked.HeartbeatSequence} of term {asked.Term}");
+    }
+
+    private bool WasAsked(RaftMessage reply, long round)
+    {
+        var asked = _asked.GetValueOrDefault(reply.From);
+        return round == 0 || reply.Term < asked.Term || (reply.Term == asked.Term && round <= asked.HeartbeatSequence);
     }
 }

@@ -25,6 +25,7 @@ internal sealed class InvariantSet
         Acts = new ActsFollowTheLog { World = world, History = history };
         Events = new EventsArriveInOrder { World = world, History = history };
         Successes = new SuccessIsNotLeftOut { World = world, History = history };
+        Answers = new AnswersWhatWasAsked { World = world, History = history };
         Halts = new NothingHalts { World = world, History = history };
         _all =
         [
@@ -48,7 +49,7 @@ internal sealed class InvariantSet
             new OneChangeAtATime { World = world, History = history },
             new VotersHaveData { World = world, History = history },
             new OnlyVotersCampaign { World = world, History = history },
-            new AnswersWhatWasAsked { World = world, History = history },
+            Answers,
             new DecisionsHold { World = world, History = history },
             new UnfitFollowerDeclines { World = world, History = history },
             Histories,
@@ -82,6 +83,8 @@ internal sealed class InvariantSet
     public EventsArriveInOrder Events { get; }
 
     public SuccessIsNotLeftOut Successes { get; }
+
+    public AnswersWhatWasAsked Answers { get; }
 
     public NothingHalts Halts { get; }
 

@@ -19,9 +19,14 @@ internal sealed class NoSecondCluster : Invariant
         Require(!(server.HasMetOlderHistory && server.IsLeader), server, $"it leads a second cluster that has met the first");
     }
 
-    /// <summary>A server has begun a history.</summary>
-    public void OnBegun(SimulatedServer founder)
+    /// <summary>A server has begun a history, in a step that <see cref="AfterStep"/> has not seen yet.</summary>
+    public void OnBegun(SimulatedServer founder, RaftInput input)
     {
+        if (input is MessageReceived received)
+        {
+            Note(founder, received);
+        }
+
         Require(founder.KnownToHaveData.Count == 0, founder, $"it begins a history after a message from a server with data");
         var listened = founder.LocalTime - founder.LocalStartTime;
         var hasWorkingCluster = World.Leader is { } leader && leader.Log.Configuration.IsMember(founder.Id);
