@@ -89,11 +89,17 @@ internal sealed class RaftServerLogger(ILoggingAdapter log, RaftSettings setting
 
     public void StopsOnPurpose(Term term) => Info(term, "stopping gracefully");
 
-    public void StopsUnfinished(Term term, int writes, TimeSpan waited) => Warning(
+    public void StopsUnwritten(Term term, int writes, TimeSpan waited) => Warning(
         term,
         "stopping with {Writes} journal writes still pending after {Milliseconds} ms;"
             + " this server did not acknowledge them",
         writes,
+        Milliseconds(waited));
+
+    public void StopsUnapplied(Term term, LogIndex entry, TimeSpan waited) => Warning(
+        term,
+        "stopping although entry {Entry} is still not applied after {Milliseconds} ms; this server will apply it after its next start",
+        entry,
         Milliseconds(waited));
 
     public void HeartbeatsLate(Term term, int count, TimeSpan longest, TimeSpan collecting) => Warning(

@@ -670,7 +670,7 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
     {
         _isFinishing = true;
         _lastToApply = _server.CommitIndex;
-        Timers.StartSingleTimer(nameof(PrepareToStop), new WritesTakeTooLong(), _options.MaxWriteStall);
+        Timers.StartSingleTimer(nameof(PrepareToStop), new WorkTakesTooLong(), _options.MaxWriteStall);
         Become(Finishing);
         ReportIfFinished();
     }
@@ -689,7 +689,7 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
         Command<GetStatus>(request => _status.OnGetStatus(request, Sender));
         Command<ServerRequest>(request => _status.Answer(request, Sender, "it is stopping"));
         Command<ClientMessage>(OnClientMessage);
-        Command<WritesTakeTooLong>(_ => StopUnfinished());
+        Command<WorkTakesTooLong>(_ => StopUnfinished());
         CommandAny(_ => { });
     }
 
@@ -703,7 +703,15 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
 
     private void StopUnfinished()
     {
-        _server.Logger.StopsUnfinished(_server.CurrentTerm, _journal.PendingWrites, _options.MaxWriteStall);
+        if (_journal.PendingWrites > 0)
+        {
+            _server.Logger.StopsUnwritten(_server.CurrentTerm, _journal.PendingWrites, _options.MaxWriteStall);
+        }
+        else
+        {
+            _server.Logger.StopsUnapplied(_server.CurrentTerm, _server.LastApplied.Next, _options.MaxWriteStall);
+        }
+
         Context.Parent.Tell(new ReadyToStop());
     }
 
@@ -748,7 +756,7 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
 
     private sealed record TransferEnded;
 
-    private sealed record WritesTakeTooLong;
+    private sealed record WorkTakesTooLong;
 }
 
 /// <summary>Tells the server to hand over its leadership, finish its writes, and then send <see cref="ReadyToStop"/>.</summary>
