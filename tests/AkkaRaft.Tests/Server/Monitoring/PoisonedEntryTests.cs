@@ -56,6 +56,9 @@ public sealed class PoisonedEntryTests() : LedgerKit("akka-raft.on-exception = h
         await AwaitLeader();
         await Restart(former);
         await Await(() => Status(former).StateMachineFailure is not null, "the former leader to fail again");
+
+        // The former leader looked fit until it reached the entry, so the new one may have begun a transfer to it.
+        await Advance(TimeSpan.FromSeconds(1));
         await Await(Client.SkipEntryAsync(index));
         Assert.Equal(8, await Deposit(1));
         await RestartAll();
