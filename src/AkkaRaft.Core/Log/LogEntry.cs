@@ -34,13 +34,16 @@ public abstract record EntryPayload
     public abstract int SizeBytes { get; }
 }
 
-/// <summary>The empty entry that a new leader appends, to learn which entries are committed (Raft paper, section 8).</summary>
+/// <summary>
+/// The empty entry that a new leader appends, to learn which entries are committed (Raft paper, section 8). An idle leader also appends
+/// one after its last command, to carry <see cref="LogEntry.LeaderApplied"/>.
+/// </summary>
 public sealed record NoOp : EntryPayload
 {
     /// <summary>The shared instance, without a leader's code.</summary>
     public static readonly NoOp Instance = new();
 
-    /// <summary>The <see cref="StateMachineProfile.Code"/> of the leader of this term, or 0 if it is unknown.</summary>
+    /// <summary>In the first entry of a term: the <see cref="StateMachineProfile.Code"/> of its leader, or 0 if it is unknown.</summary>
     public long LeaderCode { get; init; }
 
     /// <inheritdoc />

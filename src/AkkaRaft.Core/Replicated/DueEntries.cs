@@ -5,8 +5,8 @@ using AkkaRaft.Core.Sessions;
 namespace AkkaRaft.Core.Replicated;
 
 /// <summary>
-/// The entries that a leader appends for the replicated state: it registers its event handlers, fires timers, expires sessions and advances
-/// the state machine's clock. It appends each of them when it is due, and at no other time.
+/// The entries that a leader appends for the replicated state: it registers its event handlers, fires timers, expires sessions, advances
+/// the state machine's clock and records its progress. It appends each of them when it is due, and at no other time.
 /// </summary>
 /// <remarks>
 /// A second <see cref="FireTimer"/> or registration changes nothing. A second <see cref="TimeEntry"/> would, so each one covers its own
@@ -14,6 +14,9 @@ namespace AkkaRaft.Core.Replicated;
 /// </remarks>
 internal sealed class DueEntries(ServerState state, IOwnEntries log)
 {
+    /// <summary>How long a leader waits for another batch to carry its progress. Only slower traffic pays for an extra entry.</summary>
+    private static readonly TimeSpan ProgressDelay = TimeSpan.FromSeconds(1);
+
     private readonly SessionClock _sessions = new(state.Now);
     private int _registeredHandlers;
 
@@ -38,6 +41,7 @@ internal sealed class DueEntries(ServerState state, IOwnEntries log)
     /// <summary>Call this after each input.</summary>
     public void AppendDue()
     {
+        RecordProgress();
         if (state.IsStopping || state.Fitness.HasFailed)
         {
             _clockCountedUpTo = null;
@@ -50,6 +54,18 @@ internal sealed class DueEntries(ServerState state, IOwnEntries log)
             RegisterHandlers();
             FireTimers();
             ExpireSessions();
+        }
+    }
+
+    /// <summary>
+    /// Each batch records how far the leader has applied, so only the last commands before a pause lack that record. They need it if a
+    /// change that the fingerprint misses makes them throw in a replay: the servers must then halt, and not leave them out.
+    /// </summary>
+    private void RecordProgress()
+    {
+        if (Machine.HasUnrecordedCommand && (state.IsStopping || state.Alarm.HasReached(Machine.LastBatchAt + ProgressDelay)))
+        {
+            log.TryAppend(NoOp.Instance);
         }
     }
 

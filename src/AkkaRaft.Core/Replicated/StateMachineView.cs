@@ -31,9 +31,17 @@ internal sealed class StateMachineView(ServerState state, StateMachineProfile pr
     /// <summary>The first handler whose backlog has reached the limit, or null.</summary>
     public HandlerProgress? OverloadedHandler { get; private set; }
 
+    /// <summary>When this server last appended entries as a leader.</summary>
+    public TimeSpan LastBatchAt { get; private set; }
+
+    /// <summary>Whether a command has been applied, no entry says so yet, and the servers might otherwise leave it out.</summary>
+    public bool HasUnrecordedCommand => profile is { Code: not 0, FailsCommands: true }
+        && LogIndex.Min(Summary.LastCommand, state.Commits.LastApplied) > state.LeaderApplied;
+
     /// <summary>Adds what a leader records with a batch of new entries: its progress, and the time if an entry needs it.</summary>
     public void Stamp(List<LogEntry> batch)
     {
+        LastBatchAt = state.Now;
         var applied = state.Commits.LastApplied;
         if (profile.Code != 0 && applied > state.LeaderApplied)
         {

@@ -75,7 +75,7 @@ internal sealed class ThrowingRun : IDisposable
 
     private async Task AwaitProgressAsync()
     {
-        PrintWithTime("no more faults");
+        PrintWithTime("the faults have ended");
         await _hosts.UntilServingAsync(Variant.Hosts);
         var earlier = new CallHistory(_folder);
         await AwaitTicksAsync();

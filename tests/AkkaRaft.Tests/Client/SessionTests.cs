@@ -142,9 +142,12 @@ public sealed class SessionTests() : RaftTestKit(stateMachine: () => new Counter
         using var client = CreateClient(settings => settings with { SessionTimeout = TimeSpan.FromSeconds(5) });
         await Finish(client.ProposeAsync<long>(1L));
         var leader = await AwaitLeader();
+
+        // The leader records that it has applied the command.
+        await Advance(TimeSpan.FromSeconds(1.1));
         var before = Status(leader).LastLogIndex;
 
-        await Advance(TimeSpan.FromSeconds(4.9));
+        await Advance(TimeSpan.FromSeconds(3.8));
         Assert.Equal(before, Status(leader).LastLogIndex);
 
         await Advance(TimeSpan.FromSeconds(1));

@@ -218,6 +218,24 @@ public sealed class FailingCommandTests : AgendaKit
     }
 
     [Fact]
+    public async Task A_setting_that_makes_the_last_command_throw_halts_instead_of_losing_it()
+    {
+        var setting = true;
+        await Deploy(() => new Agenda(isFixed: setting));
+        Assert.True(await Await(Client.ProposeAsync(new Stumble())));
+        await Advance(TimeSpan.FromSeconds(1.5));
+
+        setting = false;
+        await RestartAll();
+        await Advance(TimeSpan.FromSeconds(8));
+        Assert.All(Members, server => Assert.NotNull(Status(server).StateMachineFailure));
+
+        setting = true;
+        await RestartAll();
+        Assert.True(await Await(Client.ProposeAsync(new Forget("stumble"))));
+    }
+
+    [Fact]
     public async Task A_failure_on_one_server_is_that_servers_fault()
     {
         await Deploy(isFixed: true);
@@ -300,8 +318,10 @@ public sealed class FailingCommandTests : AgendaKit
         }
     }
 
+    private Task Deploy(bool isFixed) => Deploy(() => new Agenda(isFixed));
+
     /// <summary>All servers stop first, so that no two versions run together.</summary>
-    private async Task Deploy(bool isFixed)
+    private async Task Deploy(Func<IStateMachine> code)
     {
         await AwaitLeader();
         foreach (var server in Members)
@@ -311,7 +331,7 @@ public sealed class FailingCommandTests : AgendaKit
 
         foreach (var server in Members)
         {
-            await Upgrade(server, () => new Agenda(isFixed));
+            await Upgrade(server, code);
         }
     }
 

@@ -49,6 +49,18 @@ public sealed class StateMachineQueueTests : Akka.TestKit.Xunit2.TestKit
         Assert.Equal(101, First());
     }
 
+    [Fact]
+    public void A_rebuild_counts_as_a_restore_so_that_a_long_one_is_not_taken_for_a_hang()
+    {
+        var queue = new StateMachineQueue(TestActor, maxEntries: 4);
+
+        queue.Tell(new RebuildState(1, new SnapshotMetadata(LogIndex.Zero, Term.Zero, ClusterConfiguration.Empty, 0, ""), []));
+        Assert.True(queue.IsRestoring);
+
+        queue.OnReplaced();
+        Assert.False(queue.IsRestoring);
+    }
+
     private long First() => Assert.IsType<EntryBatch>(ReceiveOne(TimeSpan.FromSeconds(10))).Entries[0].Index.Value;
 
     private static EntryBatch Entries(long first, long last) => new(
