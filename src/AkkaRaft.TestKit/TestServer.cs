@@ -43,7 +43,7 @@ internal sealed class TestServer
 
     /// <summary>True if the server has no disk work pending, or if the test has stalled or delayed the server's writes.</summary>
     public bool IsAtRest =>
-        Status is not { Down: null } status || (status.PendingWrites == 0 && status.SnapshotWork == 0) || Journal.HeldWrites > 0;
+        Status is not { Down: null } status || (status.PendingWrites == 0 && !WorksOnSnapshot(status)) || Journal.HeldWrites > 0;
 
     /// <summary>The server's actor name. It changes with each start, because a stopped actor's name may not be free yet.</summary>
     private string NameOfStart => $"raft-{Id.Value}-{Starts}";
@@ -114,6 +114,9 @@ internal sealed class TestServer
         ? $"{status.Role} in term {status.Term}, leader {status.Leader?.Value ?? "unknown"}, last {status.LastLogIndex}, "
             + $"commit {status.CommitIndex}, applied {status.LastApplied}{(status.Down is { } down ? $", down: {down}" : "")}"
         : "crashed";
+
+    /// <summary>A capture that is queued after a failed or held entry does no work. It waits for virtual time to pass.</summary>
+    private static bool WorksOnSnapshot(RaftStatus status) => status.SnapshotWork > 0 && status.LastApplied >= status.CommitIndex;
 
     /// <summary>Gives the server an address that survives restarts. Clients use the relay; peers use its child actor.</summary>
     private sealed class Relay : ReceiveActor
