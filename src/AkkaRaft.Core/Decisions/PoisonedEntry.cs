@@ -156,9 +156,10 @@ internal sealed class PoisonedEntry(ServerState state)
             return haveAllFailed || state.Now - Since >= StateReports.Interval;
         }
 
+        // An old report of a halt says nothing about this entry: the member may have recovered, and gone down later.
         var isBlocked = verdict == FailureVerdict.MayHaveSucceeded
             || reports.Exists(HasApplied)
-            || (verdict == FailureVerdict.NoMajority && reports.Exists(report => report.HasHalted));
+            || (verdict == FailureVerdict.NoMajority && state.Reports.Recent.Any(report => report.HasHalted));
         _blockedSince = isBlocked ? _blockedSince ?? state.Now : null;
 
         // The verdict can still change, with a former leader's report or a retry of the command's client.

@@ -15,6 +15,9 @@ internal sealed class StateReports(ServerState state)
     /// <summary>The latest reports of the members, and this server's own.</summary>
     public IEnumerable<StateReport> All => state.OtherMembers.Append(state.Id).Select(member => Of(member)).OfType<StateReport>();
 
+    /// <summary>The other members' reports of this round and the one before. A member that is down drops out of these.</summary>
+    public IEnumerable<StateReport> Recent => state.OtherMembers.Select(member => Of(member, since: Round - 1)).OfType<StateReport>();
+
     /// <summary>Returns a member's latest report, or null if none has arrived since the given round began.</summary>
     public StateReport? Of(ServerId member, long since = 0)
     {

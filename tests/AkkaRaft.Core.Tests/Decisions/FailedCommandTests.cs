@@ -146,6 +146,15 @@ public class FailedCommandTests
     }
 
     [Fact]
+    public void The_last_report_of_a_member_that_once_halted_and_is_now_down_halts_nothing()
+    {
+        var scene = FailedLeader();
+        scene.Step(new ReportReceived(scene.Now, new StateReport(S2, S1, 0, I(0), I(1), 1, WantsReply: false) { HasHalted = true }));
+
+        Assert.Empty(Wait(scene, seconds: 10).OfType<StateMachineHalted>());
+    }
+
+    [Fact]
     public void A_leader_records_its_code_once_and_its_progress_with_the_next_batch()
     {
         var scene = FailedLeader();
