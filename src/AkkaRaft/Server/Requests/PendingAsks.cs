@@ -90,7 +90,7 @@ internal sealed class PendingAsks(RaftSettings settings, PayloadCodec payloads, 
             }
             else if (ask.ResendAt <= Now)
             {
-                // A forwarded query can be lost when a connection drops. Queries change nothing, so resending is safe.
+                // A forwarded query is lost if a connection drops, and a status request if the server stops. Neither changes anything.
                 ask.WasResent = true;
                 Send(ask);
             }
@@ -113,7 +113,7 @@ internal sealed class PendingAsks(RaftSettings settings, PayloadCodec payloads, 
         var request = ask.Failure is null ? ask.Request : new GetStatus { Id = ask.Request.Id };
 
         // Each wait is longer than all earlier ones together, so a slow server gets few repeats.
-        ask.ResendAt = request is QueryRequest ? Now + (Now - ask.AskedAt) + (settings.RequestTimeout / 5) : null;
+        ask.ResendAt = request is QueryRequest or GetStatus ? Now + (Now - ask.AskedAt) + (settings.RequestTimeout / 5) : null;
         context.Self.Tell(request is ServerRequest ? request : new ClientMessage(request), context.Self);
     }
 

@@ -247,6 +247,22 @@ public sealed class RequestTests() : RaftTestKit(stateMachine: () => new TypeTel
     }
 
     [Fact]
+    public async Task A_status_request_that_is_lost_with_a_stopping_server_is_sent_again()
+    {
+        var leader = await AwaitLeader();
+        var server = await Sys.ActorSelection(RaftOf(leader).Path / "server").ResolveOne(TimeSpan.FromSeconds(30));
+
+        // A suspended actor leaves its messages in the mailbox. The supervisor has forwarded the request once it has answered twice.
+        ((IInternalActorRef)server).Suspend();
+        var status = RaftOf(leader).Ask<Raft.Reply>(new Raft.Status());
+        await RaftOf(leader).Ask<ActorIdentity>(new Identify(1));
+        await RaftOf(leader).Ask<ActorIdentity>(new Identify(2));
+        Sys.Stop(server);
+
+        Assert.IsType<Raft.StatusReply>(await Await(status));
+    }
+
+    [Fact]
     public async Task An_answer_that_nobody_waits_for_produces_no_reply()
     {
         var leader = await AwaitLeader();
