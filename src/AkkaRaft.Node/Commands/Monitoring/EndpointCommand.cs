@@ -16,8 +16,8 @@ internal static class EndpointCommand
     {
         var client = call.Client;
 
-        // Under load, several TLS handshakes in a row can go unanswered. A verdict on health is worth the whole timeout.
-        var patience = call.UsesTls ? call.Timeout : call.ConnectPatience;
+        // Under load, a connection can take seconds, and TLS handshakes can go unanswered. A verdict on health is worth the whole timeout.
+        var patience = call.Timeout;
         var endpoints = await Task.WhenAll(call.Contacts.Select(async path =>
         {
             var asked = Stopwatch.GetTimestamp();
