@@ -1,3 +1,4 @@
+using AkkaRaft.Core;
 using AkkaRaft.Core.Messages;
 
 namespace AkkaRaft.Simulation;
@@ -8,6 +9,16 @@ namespace AkkaRaft.Simulation;
 /// </summary>
 internal sealed class OnlyVotersCampaign : Invariant
 {
+    private readonly HashSet<Vote> _rightfulVotes = [];
+
+    public override void AfterStep(SimulatedServer server, RaftInput input)
+    {
+        if (input is MessageReceived { Message: RequestVote request } && server.Core!.VotedFor == request.From && MayVote(server))
+        {
+            _rightfulVotes.Add(new Vote(server.Disk.Incarnation, server.Core.CurrentTerm, request.From));
+        }
+    }
+
     public override void OnSend(SimulatedServer server, RaftMessage message)
     {
         switch (message)
@@ -19,14 +30,22 @@ internal sealed class OnlyVotersCampaign : Invariant
                     server,
                     $"it campaigns in term {message.Term} and is no voter of {server.Log.Configuration}");
                 break;
+            case RequestVoteReply { Granted: true }
+                when _rightfulVotes.Contains(new Vote(server.Disk.Incarnation, message.Term, message.To)):
+                // A vote waits for its write. On a stalled disk, the server can meanwhile receive a configuration that no longer admits it.
+                break;
             case PreVoteReply { Granted: true } or RequestVoteReply { Granted: true }:
-                var configuration = server.Log.Configuration;
-                Require(
-                    !configuration.Voters.IsEmpty
-                        && (!configuration.IsMember(server.Id) || configuration.Admits(server.Id, server.Disk.Incarnation)),
-                    server,
-                    $"it votes for {message.To} in term {message.Term}, and has lost its data");
+                Require(MayVote(server), server, $"it votes for {message.To} in term {message.Term}, and has lost its data");
                 break;
         }
     }
+
+    private static bool MayVote(SimulatedServer server)
+    {
+        var configuration = server.Log.Configuration;
+        return !configuration.Voters.IsEmpty
+            && (!configuration.IsMember(server.Id) || configuration.Admits(server.Id, server.Disk.Incarnation));
+    }
+
+    private readonly record struct Vote(long Incarnation, Term Term, ServerId Candidate);
 }
