@@ -1,3 +1,5 @@
+using System.Diagnostics.CodeAnalysis;
+
 namespace AkkaRaft.Core;
 
 /// <summary>A server's permanent name, unique within its cluster and compared ordinally. It also names the journal.</summary>
@@ -11,6 +13,7 @@ public readonly record struct ServerId(string Value) : IComparable<ServerId>
 }
 
 /// <summary>Identifies a client session. Ids are positive and random, so they are not reused after a restore or recovery.</summary>
+[Experimental("RAFT100")]
 public readonly record struct SessionId(long Value) : IComparable<SessionId>
 {
     /// <inheritdoc />
@@ -18,11 +21,4 @@ public readonly record struct SessionId(long Value) : IComparable<SessionId>
 
     /// <inheritdoc />
     public override string ToString() => Value.ToString();
-}
-
-/// <summary>Matches a client request to its reply. Ids are local to one server, and unique until it restarts.</summary>
-public readonly record struct RequestId(long Value)
-{
-    /// <inheritdoc />
-    public override string ToString() => $"#{Value}";
 }

@@ -1,4 +1,4 @@
-using AkkaRaft.Core.Snapshots;
+using AkkaRaft.Core.Log;
 
 namespace AkkaRaft.Core;
 

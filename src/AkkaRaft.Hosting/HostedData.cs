@@ -1,91 +1,76 @@
-using System.Data.Common;
 using Akka.Actor;
 using Akka.Event;
-using AkkaRaft.Server.Protocol;
-using AkkaRaft.Server.Repair;
+using AkkaRaft.Data;
 using AkkaRaft.Storage;
 
 namespace AkkaRaft.Hosting;
 
 /// <summary>Gets a hosted server's data directory ready: locks it, checks its journal, and fills it from a backup or a survivor.</summary>
-internal sealed class HostedData(RaftServerOptions options, ActorSystem system, RaftSettings settings)
+internal sealed class HostedData
 {
-    private readonly ILoggingAdapter _log = Logging.GetLogger(system, typeof(HostedServer));
+    private readonly RaftServerOptions _options;
+    private readonly ActorSystem _system;
+    private readonly RaftSettings _settings;
+    private readonly ILoggingAdapter _log;
 
-    private readonly HostedRepair? _repair = options is { Repair: true, Journal: { Files: not null } journal, DataDirectory: { } directory }
-        ? new HostedRepair(system, settings, journal, directory)
-        : null;
+    /// <summary>Null if HOCON selects the journal.</summary>
+    private readonly DataDirectory? _directory;
 
-    private bool _isLocked;
+    /// <summary>Locks the directory until the actor system ends.</summary>
+    public HostedData(RaftServerOptions options, ActorSystem system, RaftSettings settings, int stateFormat)
+    {
+        _options = options;
+        _system = system;
+        _settings = settings;
+        _log = Logging.GetLogger(system, typeof(HostedServer));
+        if (options is { Journal: { } journal, DataDirectory: { } path })
+        {
+            _directory = Lock(system, path, journal, DirectoryIdentity.Of(settings, stateFormat));
+            Repair = new ServerRepair(_directory, settings, options.Repair);
+        }
+    }
 
-    public IServerRepair? Repair => _repair;
+    public DataRepair? Repair { get; }
 
-    /// <summary>Whether a server has run here. After a repair it has, even if it has not received the data yet.</summary>
-    private bool IsUsed => _repair?.KnownDamage is not null
-        || (options.DataDirectory is { } directory && (DirectoryIdentity.ExistsIn(directory) || DataRepair.HasRunIn(directory)));
+    private bool IsUsed => Repair?.KnownDamage is not null || _directory is { IsUsed: true };
 
-    /// <summary>Checks the data directory and the journal. Returns the failure if the database is only down for now, or null.</summary>
+    /// <summary>Locks the directory of a server or a region until the actor system ends.</summary>
+    public static DataDirectory Lock(ActorSystem system, string path, RaftJournal journal, DirectoryIdentity owner)
+    {
+        journal.CheckSetup(system);
+        var directory = DataDirectory.Lock(path, journal, owner, WarningsOf(system));
+        system.RegisterOnTermination(directory.Dispose);
+        return directory;
+    }
+
+    /// <summary>Checks the journal. Returns the failure if the database is only down for now, or null.</summary>
     public async Task<RaftJournalException?> PrepareAsync()
     {
-        if (options is not { Journal: { } journal, DataDirectory: { } directory })
-        {
-            return null;
-        }
-
-        PrivateFiles.CreateDirectory(directory);
-        Lock(directory);
         try
         {
-            RequireFiles(journal, directory);
-            journal.Prepare(system, settings.ServerId);
+            await (Repair?.OpenJournalAsync() ?? Task.CompletedTask).ConfigureAwait(false);
+            return null;
         }
-        catch (RaftJournalException outage) when (outage.InnerException is DbException { IsTransient: true })
+        catch (RaftJournalException outage) when (outage.IsTransient)
         {
             return outage;
         }
-        catch (DataDamagedException damage) when (_repair is not null)
-        {
-            if (!await _repair.IsPossibleAsync().ConfigureAwait(false))
-            {
-                throw;
-            }
-
-            _repair.KnownDamage = damage;
-        }
-
-        if (PrivateFiles.RestrictDataDirectory(directory) is { } warning)
-        {
-            _log.Warning("{Warning}", warning);
-        }
-
-        return null;
     }
 
     /// <summary>Acts on <c>RestoreFrom</c> or <c>RecoverFrom</c>, if one is set.</summary>
-    public Task FillIfAskedAsync(Func<IStateMachine> stateMachine) => options switch
+    public Task FillIfAskedAsync(Func<IStateMachine> stateMachine) => _options switch
     {
         { RestoreFrom.Length: > 0, RecoverFrom: { Length: > 0 } survivor } =>
-            throw WrongSurvivor(survivor, $"{nameof(options.RestoreFrom)} is set too. Choose one of them"),
+            throw WrongSurvivor(survivor, $"{nameof(_options.RestoreFrom)} is set too. Choose one of them"),
         { RestoreFrom: { Length: > 0 } backup } => RestoreAsync(stateMachine, backup),
         { RecoverFrom: { Length: > 0 } survivor } => RecoverAsync(stateMachine, Path.GetFullPath(survivor)),
         _ => Task.CompletedTask,
     };
 
-    /// <summary>Names the directory's owner. Call it once the server has started, because the file says that the journal exists.</summary>
-    public void WriteIdentity(int stateFormat)
-    {
-        if (options.DataDirectory is { } directory)
-        {
-            var identity = new DirectoryIdentity(DirectoryIdentity.LatestFormat, settings.ClusterId, settings.ServerId.Value)
-            {
-                StateFormat = stateFormat,
-            };
-            identity.WriteIfMissing(directory);
-        }
-    }
+    public void WriteIdentity() => _directory?.WriteIdentity();
 
     /// <summary>Does the same for a server that starts after its host.</summary>
-    public async Task WriteIdentityLaterAsync(Task started, int stateFormat)
+    public async Task WriteIdentityLaterAsync(Task started)
     {
         // The server reports a failed start itself.
         await started.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -93,77 +78,24 @@ internal sealed class HostedData(RaftServerOptions options, ActorSystem system, 
         {
             if (started.IsCompletedSuccessfully)
             {
-                WriteIdentity(stateFormat);
+                WriteIdentity();
             }
         }
-        catch (Exception cause) when (cause is IOException or UnauthorizedAccessException)
+        catch (RaftJournalException cause)
         {
-            _log.Warning("{File} cannot be written. The next start tries again. {Why}", DirectoryIdentity.FileName, cause.Message);
+            _log.Warning("{Why} The next start tries again to write {File}.", cause.Message, DirectoryIdentity.FileName);
         }
     }
 
     private static RaftConfigurationException WrongSurvivor(string survivor, string why) =>
         new($"{nameof(RaftServerOptions)}.{nameof(RaftServerOptions.RecoverFrom)}", $"'{survivor}'", why);
 
-    private void Lock(string directory)
-    {
-        if (_isLocked)
-        {
-            return;
-        }
-
-        try
-        {
-            var held = DirectoryLock.Take(directory);
-            system.RegisterOnTermination(() => Unlock(held));
-            _isLocked = true;
-        }
-        catch (IOException cause)
-        {
-            throw new IOException($"The data directory {directory} cannot be locked. Each server needs its own. {cause.Message}", cause);
-        }
-    }
-
-    private void Unlock(FileStream held)
-    {
-        using (held)
-        {
-            // A later host in this process would get a pooled connection to the old files, even if they have been moved.
-            options.Journal?.Files?.ClosePool();
-        }
-    }
-
-    /// <summary>A deleted journal would otherwise look like a new one.</summary>
-    private void RequireFiles(RaftJournal journal, string directory)
-    {
-        if (journal.Files is not { } files || files.Exists(settings.ServerId.Value) || !DirectoryIdentity.ExistsIn(directory))
-        {
-            return;
-        }
-
-        var owner = DirectoryIdentity.Read(directory);
-        if (owner.Cluster != settings.ClusterId || owner.Server != settings.ServerId.Value)
-        {
-            throw new RaftConfigurationException(
-                "The data directory", $"'{directory}'", $"it belongs to the server '{owner.Server}' of the cluster '{owner.Cluster}'");
-        }
-
-        // After a repair, the other journal would stay behind as an older copy of this server.
-        string[] journals = ["raft.db", Path.Combine("log", owner.Server), Path.Combine("raft-log", owner.Server)];
-        var others = journals.Select(name => Path.Combine(directory, name)).Except(files.PathsOf(owner.Server));
-        if (others.FirstOrDefault(Path.Exists) is { } other)
-        {
-            const string advice = "Select that one. To switch journals, give one server at a time an empty data directory, while a majority"
-                + " of the others runs. If the other members have the same error, keep the files of all of them";
-            throw new RaftConfigurationException("The data directory", $"'{directory}'", $"its journal is {other}. {advice}");
-        }
-
-        throw new DataDamagedException($"The journal {files.Location} is missing or empty, but the data directory is not new.");
-    }
+    private static Action<string> WarningsOf(ActorSystem system) =>
+        line => Logging.GetLogger(system, typeof(HostedServer)).Warning("{Warning}", line);
 
     private async Task RestoreAsync(Func<IStateMachine> stateMachine, string backup)
     {
-        if (!IsUsed && await Raft.RestoreAsync(system, stateMachine, settings, backup).ConfigureAwait(false))
+        if (!IsUsed && await Raft.RestoreAsync(_system, stateMachine, _settings, backup).ConfigureAwait(false))
         {
             _log.Info("Restored the backup {Backup}. Start the other members with empty data directories.", backup);
         }
@@ -175,7 +107,7 @@ internal sealed class HostedData(RaftServerOptions options, ActorSystem system, 
 
     private async Task RecoverAsync(Func<IStateMachine> stateMachine, string path)
     {
-        if (options is not { Journal: { Files: { } files } journal, DataDirectory: { } directory })
+        if (_options is not { Journal: { Files: { } files } journal, DataDirectory: { } directory })
         {
             throw WrongSurvivor(path, "that needs UseSqlite or UseRaftLog. For another journal, use Raft.RecoverAsync or akkaraft recover");
         }
@@ -189,7 +121,7 @@ internal sealed class HostedData(RaftServerOptions options, ActorSystem system, 
         var oldJournal = new RaftJournal(journal.Plugin, journal.Settings, journal.Defaults) { Files = files.In(path) };
         var survivor = new RaftServerOptions().UseJournal(oldJournal, path);
         var isOver = IsUsed && !Directory.Exists(path);
-        if (!isOver && await Raft.RecoverAsync(system, stateMachine, settings, survivor).ConfigureAwait(false))
+        if (!isOver && await Raft.RecoverAsync(_system, stateMachine, _settings, survivor).ConfigureAwait(false))
         {
             _log.Warning(
                 "Recovered the cluster from {Survivor}. Later writes are lost. Start the other members with empty data directories.", path);

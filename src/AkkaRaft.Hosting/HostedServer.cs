@@ -5,8 +5,9 @@ using Akka.DependencyInjection;
 using Akka.Event;
 using Akka.Hosting;
 using AkkaRaft.Hosting.Tls;
-using AkkaRaft.Server.Monitoring;
-using AkkaRaft.Server.StateMachine;
+using AkkaRaft.Rules;
+using AkkaRaft.Server.Health;
+using AkkaRaft.Server.Host;
 using AkkaRaft.Settings;
 using AkkaRaft.Storage;
 
@@ -44,12 +45,7 @@ internal sealed class HostedServer(RaftServerOptions options, Type type, Func<IS
         var servers = HostedServers.Of(system);
         var failure = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         var services = resolver.GetService<IServiceProvider>();
-        var settings = SettingsOf(system) with
-        {
-            InHost = servers.Listed,
-            OnFatalFailure = () => failure.TrySetResult(),
-            EventHandlers = [.. servers.HandlersOf(this).Select(handler => handler.Create(services))],
-        };
+        var settings = SettingsOf(system) with { EventHandlers = [.. servers.HandlersOf(this).Select(each => each.Create(services))] };
 
         // Create the state machine now, so that a missing dependency prevents the host from starting.
         var first = stateMachine(services);
@@ -66,17 +62,12 @@ internal sealed class HostedServer(RaftServerOptions options, Type type, Func<IS
                 "A host can run only one key-value store, because its leases and its etcd API have no name."));
         }
 
-        var data = new HostedData(options, system, settings);
-        var stateFormat = (first as IAttachedStateMachine)?.StateFormat ?? 0;
+        HostedData data;
         try
         {
-            if (options.DataDirectory is { } directory && DirectoryIdentity.WhyRefused(directory, stateFormat) is { } why)
-            {
-                throw new RaftConfigurationException("The data directory", $"'{directory}'", $"it {why}");
-            }
-
             RequireSnapshots(settings, first);
             StopWithSystem(system, settings);
+            data = new HostedData(options, system, settings, StateFormats.Of(first));
             if (await data.PrepareAsync().ConfigureAwait(false) is { } outage)
             {
                 // Let the host start meanwhile, so that its health checks are served.
@@ -98,7 +89,13 @@ internal sealed class HostedServer(RaftServerOptions options, Type type, Func<IS
         async Task StartServerAsync()
         {
             await data.FillIfAskedAsync(() => stateMachine(services)).ConfigureAwait(false);
-            _raft = Raft.Start(system, NextStateMachine, settings with { Repair = data.Repair }, ActorName);
+            var serverHost = new SingleServerHost(settings)
+            {
+                Repair = data.Repair,
+                StateMachines = servers.Listed,
+                WhenRefused = () => failure.TrySetResult(),
+            };
+            _raft = Raft.Start(system, NextStateMachine, serverHost, ActorName);
             Health.Watch(_raft);
             var started = Raft.WhenStarted(_raft);
             try
@@ -112,11 +109,11 @@ internal sealed class HostedServer(RaftServerOptions options, Type type, Func<IS
 
             if (started.IsCompletedSuccessfully)
             {
-                data.WriteIdentity(stateFormat);
+                data.WriteIdentity();
             }
             else
             {
-                _ = data.WriteIdentityLaterAsync(started, stateFormat);
+                _ = data.WriteIdentityLaterAsync(started);
             }
 
             _ = FailHostAsync(host, started, failure.Task);

@@ -4,6 +4,7 @@ using Akka.Actor.Setup;
 using Akka.DependencyInjection;
 using Akka.Hosting;
 using AkkaRaft.Messages;
+using AkkaRaft.Server.Health;
 using AkkaRaft.Settings;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 
@@ -15,19 +16,21 @@ internal sealed class HostedServers : Setup
     private readonly List<HostedServer> _servers = [];
     private readonly Dictionary<string, RaftClientOptions> _clients = [];
     private readonly List<HostedHandler> _handlers = [];
+    private readonly List<string> _regions = [];
+    private readonly List<RaftHealth> _healthChecks = [];
     private bool _hasHealthChecks;
     private string? _refusal;
 
     public IReadOnlyList<HostedServer> All => _servers;
 
     /// <summary>The names of the regions that AkkaRaft.Sharding has added.</summary>
-    public List<string> Regions { get; } = [];
+    public IReadOnlyList<string> Regions => _regions;
 
     public bool HasDefault => _servers.Exists(server => server.Options.Name is null);
 
     public StateMachineList Listed => new([.. _servers.Select(server => new ListedStateMachine(server.Name, server.ActorPath))]);
 
-    public IEnumerable<RaftHealth> HealthChecks => _servers.SelectMany(RaftHealth.Of);
+    public IReadOnlyList<RaftHealth> HealthChecks => _healthChecks;
 
     public static HostedServers Of(AkkaConfigurationBuilder akka)
     {
@@ -61,12 +64,15 @@ internal sealed class HostedServers : Setup
         }
 
         _servers.Add(server);
-        if (_hasHealthChecks)
-        {
-            AddHealthChecks(server, akka);
-        }
-
+        Add(RaftHealth.Of(server.Name, server.ActorName, server.Health), akka);
         return true;
+    }
+
+    /// <summary>AkkaRaft.Sharding calls this for each of its regions.</summary>
+    public void AddRegion(string name, HostHealth health, AkkaConfigurationBuilder akka)
+    {
+        _regions.Add(name);
+        Add(RaftHealth.Of(name, RegionRequest.ActorNameOf(name), health), akka);
     }
 
     public void ThrowIfRefused(ActorSystem system)
@@ -77,11 +83,11 @@ internal sealed class HostedServers : Setup
         }
     }
 
-    /// <summary>Adds the checks of all servers, including those that are added later.</summary>
+    /// <summary>Adds the checks of all servers and regions, including those that are added later.</summary>
     public void AddHealthChecks(AkkaConfigurationBuilder akka)
     {
         _hasHealthChecks = true;
-        _servers.ForEach(server => AddHealthChecks(server, akka));
+        Register(_healthChecks, akka);
     }
 
     public void AddHandler(HostedHandler handler) => _handlers.Add(handler);
@@ -94,9 +100,9 @@ internal sealed class HostedServers : Setup
 
     public RaftClientOptions? ClientOptionsOf(string? name) => _clients.GetValueOrDefault(name ?? "");
 
-    private static void AddHealthChecks(HostedServer server, AkkaConfigurationBuilder akka)
+    private static void Register(IEnumerable<RaftHealth> checks, AkkaConfigurationBuilder akka)
     {
-        foreach (var check in RaftHealth.Of(server))
+        foreach (var check in checks)
         {
             akka.WithHealthCheck(new AkkaHealthCheckRegistration(check.Name, check, HealthStatus.Unhealthy, check.Tags));
         }
@@ -123,7 +129,16 @@ internal sealed class HostedServers : Setup
         return null;
     }
 
-    private bool IsOrphan(HostedHandler handler) => !_servers.Exists(handler.BelongsTo) && !Regions.Contains(handler.StateMachine ?? "");
+    private void Add(RaftHealth[] checks, AkkaConfigurationBuilder akka)
+    {
+        _healthChecks.AddRange(checks);
+        if (_hasHealthChecks)
+        {
+            Register(checks, akka);
+        }
+    }
+
+    private bool IsOrphan(HostedHandler handler) => !_servers.Exists(handler.BelongsTo) && !_regions.Contains(handler.StateMachine ?? "");
 
     private Task Start(ActorSystem system, IActorRegistry registry, IDependencyResolver resolver)
     {

@@ -1,5 +1,6 @@
 using Akka.Actor;
 using AkkaRaft.Core;
+using AkkaRaft.Core.Engine;
 using AkkaRaft.Messages;
 
 namespace AkkaRaft.Hosting;

@@ -1,16 +1,18 @@
 using Akka.Hosting;
+using AkkaRaft.Server.Health;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace AkkaRaft.Hosting;
 
-/// <summary>A health check of one server: liveness if the kind is <c>live</c>, readiness if it is <c>ready</c>.</summary>
-internal sealed class RaftHealth(HostedServer server, string kind) : IAkkaHealthCheck, IHealthCheck
+/// <summary>A health check of a server or a region: liveness if the kind is <c>live</c>, readiness if it is <c>ready</c>.</summary>
+internal sealed class RaftHealth(string name, string actorName, HostHealth health, string kind) : IAkkaHealthCheck, IHealthCheck
 {
-    public string Name => $"{server.ActorName}-{kind}";
+    public string Name => $"{actorName}-{kind}";
 
-    public string[] Tags => ["raft", kind, server.Name];
+    public string[] Tags => ["raft", kind, name];
 
-    public static RaftHealth[] Of(HostedServer server) => [new(server, "live"), new(server, "ready")];
+    public static RaftHealth[] Of(string name, string actorName, HostHealth health) =>
+        [new(name, actorName, health, "live"), new(name, actorName, health, "ready")];
 
     public Task<HealthCheckResult> CheckHealthAsync(AkkaHealthCheckContext context, CancellationToken cancellationToken = default) =>
         CheckAsync(context.Registration);
@@ -20,7 +22,7 @@ internal sealed class RaftHealth(HostedServer server, string kind) : IAkkaHealth
 
     private async Task<HealthCheckResult> CheckAsync(HealthCheckRegistration registration)
     {
-        var checking = kind == "live" ? server.Health.LiveAsync() : server.Health.ReadyAsync();
+        var checking = kind == "live" ? health.LiveAsync() : health.ReadyAsync();
         var checks = await checking.ConfigureAwait(false);
         var failures = string.Join("; ", from check in checks where check.Failure != null select $"{check.Name}: {check.Failure}");
         if (failures.Length > 0)

@@ -25,7 +25,8 @@ public static class RaftServiceExtensions
 
     /// <summary>
     /// Adds two health checks for each state machine: <c>raft-live</c> (tag <c>live</c>) and <c>raft-ready</c> (tag <c>ready</c>) for the
-    /// default one, and <c>raft-NAME-live</c> and <c>raft-NAME-ready</c> for the others. Each check also has the name as a tag.
+    /// default one, and <c>raft-NAME-live</c> and <c>raft-NAME-ready</c> for the others. A region gets <c>raft-region-NAME-live</c> and
+    /// <c>raft-region-NAME-ready</c>. Each check also has the name as a tag.
     /// </summary>
     public static IHealthChecksBuilder AddRaft(this IHealthChecksBuilder checks)
     {

@@ -1,5 +1,4 @@
 using AkkaRaft.Journal.Files;
-using AkkaRaft.Settings;
 
 namespace AkkaRaft;
 
@@ -14,10 +13,7 @@ public static class RaftLogExtensions
     {
         ArgumentNullException.ThrowIfNull(options);
         ArgumentException.ThrowIfNullOrWhiteSpace(directory);
-        const string plugin = RaftLogJournalSettings.Plugin;
-        var files = RaftLogFiles.Of(Path.GetFullPath(directory));
-        var settings = new HoconLines().Add($"{plugin}.directory", files.Location).ToConfig();
-        options.UseJournal(new RaftJournal(plugin, settings, RaftLogJournal.DefaultConfig) { Files = files }, directory);
+        options.UseJournal(new FilesRaftJournal(RaftLogFiles.Of(Path.GetFullPath(directory))), directory);
         return options;
     }
 }

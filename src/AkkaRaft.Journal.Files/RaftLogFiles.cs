@@ -1,4 +1,5 @@
 using Akka.Actor;
+using AkkaRaft.Data;
 using AkkaRaft.Storage;
 
 namespace AkkaRaft.Journal.Files;
@@ -19,12 +20,16 @@ internal sealed class RaftLogFiles(string directory) : IJournalFiles
 
     public bool Exists(string serverId) => LogFolder.Files(LogFolder.Of(directory, serverId)).Length > 0;
 
+    public string? OtherOwner(string serverId) => (Directory.Exists(directory) ? Directory.GetDirectories(directory) : [])
+        .Where(log => !DataDirectory.IsSetAside(log) && LogFolder.Files(log).Length > 0)
+        .Select(Path.GetFileName)
+        .FirstOrDefault(owner => owner != serverId);
+
     public IEnumerable<string> PathsOf(string serverId) => [LogFolder.Of(directory, serverId)];
 
     public JournalCopy Copy(string serverId, string temporary, bool isInUse) => RaftLogCopy.Make(directory, serverId, temporary);
 
-    public Task ClosePluginAsync(ActorSystem system, RaftSettings server) =>
-        new CloseFiles(server.ServerId.Value).SendAsync(system, server.JournalPluginId);
+    public Task ClosePluginAsync(ActorSystem system, string plugin, string serverId) => new CloseFiles(serverId).SendAsync(system, plugin);
 
     public void ClosePool()
     {

@@ -14,9 +14,6 @@ internal sealed class SegmentedLog(string folder, string persistenceId, SegmentP
     public const int UsualBatchBytes = 64 * 1024;
 
     // .NET has no exception type for a locked file. It reports one of these codes instead.
-    private const int WouldBlockOnLinux = 11;
-    private const int WouldBlockOnMacOS = 35;
-    private const int SharingViolation = unchecked((int)0x80070020);
 
     private readonly List<SegmentFile> _segments = [];
     private readonly ArrayBufferWriter<byte> _buffer = new(UsualBatchBytes);
@@ -91,7 +88,7 @@ internal sealed class SegmentedLog(string folder, string persistenceId, SegmentP
     }
 
     /// <summary>Creates missing folders one by one. A new folder survives a power cut only after its parent is synced.</summary>
-    private static void MakeFolder(string folder)
+    public static void MakeFolder(string folder)
     {
         if (!Directory.Exists(folder) && Path.GetDirectoryName(folder) is { } parent)
         {
@@ -101,8 +98,6 @@ internal sealed class SegmentedLog(string folder, string persistenceId, SegmentP
         }
     }
 
-    public static bool IsLockConflict(IOException failure) => failure.HResult is WouldBlockOnLinux or WouldBlockOnMacOS or SharingViolation;
-
     /// <summary>Locks the folder against other processes. The operating system releases the lock even if the process crashes.</summary>
     public static FileStream Lock(string folder)
     {
@@ -110,7 +105,7 @@ internal sealed class SegmentedLog(string folder, string persistenceId, SegmentP
         {
             return PrivateFiles.Open(Path.Combine(folder, "lock"), FileMode.OpenOrCreate, FileShare.None);
         }
-        catch (IOException cause) when (IsLockConflict(cause))
+        catch (IOException cause) when (DirectoryLock.IsConflict(cause))
         {
             throw new IOException($"The log in {folder} is in use by another process. Stop that process, or use another directory.", cause);
         }

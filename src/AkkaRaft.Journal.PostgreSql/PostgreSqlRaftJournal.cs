@@ -1,4 +1,3 @@
-using Akka.Actor;
 using Akka.Persistence.Sql;
 using AkkaRaft.Core;
 using Npgsql;
@@ -28,7 +27,7 @@ internal sealed class PostgreSqlRaftJournal(string connectionString) : RaftJourn
         END
         """;
 
-    public override void Prepare(ActorSystem system, ServerId server) => CheckConnection(WithSynchronousCommit(connectionString));
+    public override void Prepare(ServerId server) => CheckConnection(WithSynchronousCommit(connectionString));
 
     /// <summary>Makes each commit wait for the disk, whatever the server, the database or the user has as a default.</summary>
     /// <remarks>A startup option survives the reset of a pooled connection, and costs no round trip.</remarks>

@@ -1,12 +1,11 @@
 using System.Data.Common;
 using AkkaRaft.Storage;
 using AkkaRaft.Wire;
-using LinqToDB;
 using Microsoft.Data.Sqlite;
 
 namespace AkkaRaft.Journal.Sqlite;
 
-/// <summary>Sets up and checks a SQLite journal. Reconfigures each connection on open, because a pooled one keeps old settings.</summary>
+/// <summary>Sets up and checks a SQLite journal.</summary>
 internal static class SqliteFile
 {
     public const string Provider = "SQLite.MS";
@@ -18,7 +17,10 @@ internal static class SqliteFile
     /// <summary>SQLite's result codes for a schema that lacks a column, a damaged file, and a file that is not a database.</summary>
     private static readonly int[] DamageCodes = [1, 11, 26];
 
-    /// <summary>Creates the plugin's tables. It omits two unused indexes, which would each cost a page write per transaction.</summary>
+    /// <summary>
+    /// The plugin's tables, as its documentation gives them for <c>auto-initialize = off</c>. The plugin itself would take the write lock
+    /// at each start. It would also add two indexes that only queries use, and each costs a page write per transaction.
+    /// </summary>
     private const string Tables =
         """
         CREATE TABLE IF NOT EXISTS journal (
@@ -121,13 +123,6 @@ internal static class SqliteFile
         return LastRow(connection, "deleted") is 0L ? null : $"its last record, {number}, is marked as deleted";
     }
 
-    public static DataOptions OptionsOf(string provider, string connectionString) =>
-        new DataOptions().UseConnectionString(provider, connectionString).UseAfterConnectionOpened(MakeSafe, (connection, _) =>
-        {
-            MakeSafe(connection);
-            return Task.CompletedTask;
-        });
-
     public static object? Scalar(DbConnection connection, string statement, params SqliteParameter[] parameters)
     {
         using var command = connection.CreateCommand();
@@ -206,10 +201,13 @@ internal static class SqliteFile
     private static string? FaultOfColumns(SqliteConnection connection, string serverId)
     {
         // The replay reports a journal without any record of AkkaRaft, and an unknown manifest that may come from a newer version.
+        // One serializer has written all records: that of a single server, or that of a region.
         var query = $"""
-            SELECT sequence_number FROM journal NOT INDEXED
-            WHERE persistence_id = @id AND EXISTS (SELECT 1 FROM journal WHERE identifier = {RaftMessageSerializer.Id})
-              AND (identifier IS NOT {RaftMessageSerializer.Id} OR typeof(manifest) <> 'text' OR manifest NOT GLOB 'j[a-z]'
+            WITH own (serializer) AS (
+              SELECT identifier FROM journal WHERE identifier IN ({RaftMessageSerializer.Id}, {JournalRecord.RegionSerializerId}) LIMIT 1)
+            SELECT sequence_number FROM own, journal NOT INDEXED
+            WHERE persistence_id = @id
+              AND (identifier IS NOT serializer OR typeof(manifest) <> 'text' OR manifest NOT GLOB 'j[a-z]'
                 OR typeof(message) <> 'blob' OR typeof(created) <> 'integer' OR typeof(writer_uuid) = 'blob')
             LIMIT 1
             """;
@@ -261,7 +259,7 @@ internal static class SqliteFile
         }
     }
 
-    /// <summary>Makes SQLite sync the write-ahead log in each commit on this connection.</summary>
+    /// <summary>Makes SQLite sync the write-ahead log in each commit on this connection. A pooled one may have any setting.</summary>
     /// <remarks>On macOS, only <c>fullfsync</c> flushes the drive's cache. Other systems ignore it.</remarks>
     public static void MakeSafe(DbConnection connection) => Scalar(connection, "PRAGMA synchronous=FULL; PRAGMA fullfsync=ON");
 

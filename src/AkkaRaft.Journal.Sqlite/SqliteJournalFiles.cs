@@ -15,16 +15,15 @@ internal sealed class SqliteJournalFiles(string connectionString) : IJournalFile
 
     public bool Exists(string serverId) => JournalCopy.SizeOf(Location) > 0;
 
+    /// <summary>A missing file has no owner. The check of an existing one names it.</summary>
+    public string? OtherOwner(string serverId) => null;
+
     public IEnumerable<string> PathsOf(string serverId) => [SqliteFile.EndMarkOf(Location), $"{Location}-wal", $"{Location}-shm", Location];
 
     public JournalCopy Copy(string serverId, string temporary, bool isInUse) => SqliteCopy.Make(Location, serverId, temporary, isInUse);
 
-    public Task ClosePluginAsync(ActorSystem system, RaftSettings server)
-    {
-        // Without direct writes, only Akka's plugin has connections, and it returns them to the pool.
-        var writer = RaftJournal.WriterOf(system, server);
-        return writer == server.JournalPluginId ? Task.CompletedTask : new CloseFiles(server.ServerId.Value).SendAsync(system, writer);
-    }
+    /// <summary>The plugin returns each connection to the pool.</summary>
+    public Task ClosePluginAsync(ActorSystem system, string plugin, string serverId) => Task.CompletedTask;
 
     public void ClosePool()
     {

@@ -3,37 +3,47 @@ using Akka.Actor.Setup;
 using Akka.Persistence.Sql;
 using Akka.Persistence.Sql.Config;
 using AkkaRaft.Core;
+using LinqToDB;
+using LinqToDB.DataProvider.SQLite;
 using Microsoft.Data.Sqlite;
 
 namespace AkkaRaft.Journal.Sqlite;
 
-/// <summary>A journal in SQLite. It creates the tables itself, because the plugin would take the write lock at each start.</summary>
-internal sealed class SqliteRaftJournal(string connectionString) : RaftJournal(
-    SqlPlugin, SqlSettings(SqliteFile.Provider, connectionString),
-    SqlDefaults.WithFallback(SqliteWriter.DefaultsFor(SqlPlugin)).WithFallback(SqlPersistence.DefaultConfiguration))
+/// <summary>
+/// Akka.Persistence.Sql on SQLite. The plugin writes, replays and trims the journal. This class gives it safe connections, and checks the
+/// file before each start.
+/// </summary>
+internal sealed class SqliteRaftJournal : RaftJournal
 {
     /// <summary>The lock timeout. It expires before the circuit breaker's timeout, so that errors say "database is locked".</summary>
     private const int LockTimeoutSeconds = 8;
 
-    public static SqliteRaftJournal In(string directory)
+    private readonly string _connectionString;
+
+    public SqliteRaftJournal(string connectionString)
+        : base(SqlPlugin, SqlSettings(SqliteFile.Provider, connectionString), SqlDefaults.WithFallback(SqlPersistence.DefaultConfiguration))
     {
-        var connection = new SqliteConnectionStringBuilder
-        {
-            DataSource = SqliteFile.PathIn(directory),
-            DefaultTimeout = LockTimeoutSeconds,
-        };
-        return new SqliteRaftJournal(connection.ConnectionString) { Files = new SqliteJournalFiles(connection.ConnectionString) };
+        _connectionString = connectionString;
+        Files = new SqliteJournalFiles(connectionString);
     }
+
+    public static SqliteRaftJournal In(string directory) => new(
+        new SqliteConnectionStringBuilder { DataSource = SqliteFile.PathIn(directory), DefaultTimeout = LockTimeoutSeconds }.ToString());
 
     public override Setup SetupFor(IEnumerable<Setup> existing)
     {
         // An actor system holds only one setup of each type. If the application already has a MultiDataOptionsSetup, add to that one.
         var connections = existing.OfType<MultiDataOptionsSetup>().FirstOrDefault() ?? new MultiDataOptionsSetup();
-        connections.AddDataOptions(Plugin, SqliteFile.OptionsOf(SqliteFile.Provider, connectionString));
+        var options = new DataOptions()
+            .UseConnectionString(SqliteFile.Provider, _connectionString)
+            .UseConnectionFactory(SQLiteTools.GetDataProvider(SQLiteProvider.Microsoft), _ => new JournalConnection(_connectionString));
+        connections.AddDataOptions(Plugin, options);
         return connections;
     }
 
-    public override void Prepare(ActorSystem system, ServerId server)
+    public override void Prepare(ServerId server) => SqliteFile.Prepare(_connectionString, server.Value);
+
+    internal override void CheckSetup(ActorSystem system)
     {
         var connections = system.Settings.Setup.Get<MultiDataOptionsSetup>();
         if (!connections.HasValue || !connections.Value.TryGetDataOptionsFor(Plugin, out _))
@@ -41,7 +51,5 @@ internal sealed class SqliteRaftJournal(string connectionString) : RaftJournal(
             throw new RaftJournalException(
                 $"Another {nameof(MultiDataOptionsSetup)} has replaced the journal's connection options. Add that setup before WithRaft.");
         }
-
-        SqliteFile.Prepare(connectionString, server.Value);
     }
 }

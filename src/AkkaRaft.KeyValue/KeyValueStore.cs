@@ -1,11 +1,12 @@
 using Akka.Configuration;
 using AkkaRaft.Core;
+using AkkaRaft.Core.Engine;
 using AkkaRaft.KeyValue.Auth;
 using AkkaRaft.KeyValue.Client;
 using AkkaRaft.KeyValue.Proto;
 using AkkaRaft.KeyValue.Store;
 using AkkaRaft.KeyValue.Wire;
-using AkkaRaft.Server.StateMachine;
+using AkkaRaft.Rules;
 using Google.Protobuf;
 
 namespace AkkaRaft.KeyValue;
@@ -35,7 +36,7 @@ public sealed class KeyValueStore : ISnapshotStateMachine, ITimedStateMachine, I
     /// <inheritdoc />
     public bool NeedsTime => State.Leases.Count > 0 || Auth.Tokens.Count > 0 || State.Compactor.NeedsTime || State.Import.IsRunning;
 
-    int IAttachedStateMachine.StateFormat => StoreSnapshot.Format;
+    int Storage.IHasStateFormat.StateFormat => StoreSnapshot.Format;
 
     ServerProblem? IAttachedStateMachine.Problem => State.Compactor.Warning;
 

@@ -106,7 +106,10 @@ public sealed class RaftRegion
         return _hosted.Running.Clients[group] ??= CreateClient(group);
     }
 
-    /// <summary>Waits until this node is part of the region, and each of its replicas has a leader.</summary>
+    /// <summary>
+    /// Waits until this node is part of the region, and each of its replicas has a leader. A node that has lost its data also waits until
+    /// its former replicas have been replaced.
+    /// </summary>
     public async Task WhenReadyAsync(CancellationToken cancellationToken = default)
     {
         while (!await IsReadyAsync(cancellationToken).ConfigureAwait(false))
@@ -118,7 +121,7 @@ public sealed class RaftRegion
     /// <summary>Returns the placement, the leaders and the problems of all groups. It asks each node once, and wakes no group.</summary>
     public async Task<RegionStatus> StatusAsync(CancellationToken cancellationToken = default)
     {
-        var view = await AskNodeAsync<NodeView>(new GetNodeView(), cancellationToken).ConfigureAwait(false);
+        var view = await ViewAsync(cancellationToken).ConfigureAwait(false);
         return await RegionSurvey.RunAsync(Name, view, cancellationToken).ConfigureAwait(false);
     }
 
@@ -133,7 +136,7 @@ public sealed class RaftRegion
     public async Task RemoveNodeAsync(string node, CancellationToken cancellationToken = default)
     {
         ArgumentException.ThrowIfNullOrEmpty(node);
-        var view = await AskNodeAsync<NodeView>(new GetNodeView(), cancellationToken).ConfigureAwait(false);
+        var view = await ViewAsync(cancellationToken).ConfigureAwait(false);
         var known = view.Map ?? throw new InvalidOperationException($"No node can be removed, because {view.WhyWaiting}.");
         var map = await new PlacementClient(CreateClient(RegionGroup.Placement)).RemoveAsync(known, node, cancellationToken)
             .ConfigureAwait(false);
@@ -153,6 +156,8 @@ public sealed class RaftRegion
         ArgumentNullException.ThrowIfNull(target);
         return RegionBackup.WriteAsync(this, target, cancellationToken);
     }
+
+    internal Task<NodeView> ViewAsync(CancellationToken cancellationToken) => AskNodeAsync<NodeView>(new GetNodeView(), cancellationToken);
 
     internal int GroupOf(string entityId, object? message)
     {

@@ -12,7 +12,7 @@ namespace AkkaRaft.Sharding;
 /// <summary>Adds regions of replicated entities to Akka.Hosting.</summary>
 public static class RaftRegionExtensions
 {
-    private static readonly Lazy<Config> Reference = new(() =>
+    internal static readonly Lazy<Config> Reference = new(() =>
         ConfigurationFactory.FromResource("AkkaRaft.Sharding.reference.conf", typeof(RaftRegionExtensions).Assembly));
 
     /// <summary>
@@ -54,7 +54,7 @@ public static class RaftRegionExtensions
             throw new ArgumentException($"WithRaftRegion was called twice for '{name}'. Give each region its own name.", nameof(name));
         }
 
-        HostedServers.Of(akka).Regions.Add(name);
+        HostedServers.Of(akka).AddRegion(name, region.Health, akka);
         AddSettings(akka, region.Config);
         return akka.WithActors(new ActorStarterWithResolver(region.StartAsync));
     }

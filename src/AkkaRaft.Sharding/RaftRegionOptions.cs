@@ -60,6 +60,12 @@ public sealed class RaftRegionOptions : IJournalOptions
     /// </summary>
     public string? RestoreFrom { get; set; }
 
+    /// <summary>
+    /// Whether a node that finds its journal or its placement damaged at startup moves its data aside, and gets its replicas again from
+    /// the other nodes; true by default. The host's start waits until each group has a leader without it. If false, damage stops the host.
+    /// </summary>
+    public bool Repair { get; set; } = true;
+
     internal RaftJournal? Journal { get; private set; }
 
     internal string? DataDirectory { get; private set; }

@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using System.Runtime.Serialization;
 using AkkaRaft.Core;
-using AkkaRaft.Server.StateMachine;
+using AkkaRaft.Server.Applying;
 using AkkaRaft.Wire;
 using AkkaRaft.Wire.Json;
 

@@ -1,4 +1,5 @@
 using AkkaRaft.Core;
+using AkkaRaft.Core.Engine;
 
 namespace AkkaRaft.TestKit;
 

@@ -1,5 +1,5 @@
 using Akka.Actor;
-using AkkaRaft.Core.Events;
+using AkkaRaft.Core.Replicated;
 using AkkaRaft.Wire;
 
 namespace AkkaRaft.TestKit;

@@ -1,12 +1,13 @@
 using Akka.Actor;
 using Akka.TestKit;
 using AkkaRaft.Core;
+using AkkaRaft.Core.Engine;
 using AkkaRaft.Core.Log;
 using AkkaRaft.Core.Membership;
 using AkkaRaft.Core.Messages;
 using AkkaRaft.Messages;
-using AkkaRaft.Server.Monitoring;
-using AkkaRaft.Server.StateMachine;
+using AkkaRaft.Server.Applying;
+using AkkaRaft.Server.Host;
 using AkkaRaft.TestKit.Time;
 using AkkaRaft.Wire;
 
@@ -330,10 +331,9 @@ public abstract class RaftTestKitBase : VirtualTimeTestKit
         settings = Adjust(settings with { EventHandlers = [.. _handlers] }) with
         {
             SnapshotDirectory = _snapshotRoot is null ? "" : SnapshotFolder(server),
-            Interceptor = Network,
-            OnEvent = _events.OnEvent,
         };
-        _servers[server].Start(Sys, settings, _stateMachine, ComparesStates);
+        var hooks = new ServerHooks { Interceptor = Network, OnPublished = _events.OnEvent };
+        _servers[server].Start(Sys, settings, hooks, _stateMachine, ComparesStates);
     }
 
     /// <summary>An overdue timer is waiting for a leader, so it does not count.</summary>
@@ -393,7 +393,7 @@ public abstract class RaftTestKitBase : VirtualTimeTestKit
             await DrainMailboxes(_clients.Select(client => client.Actor)).ConfigureAwait(false);
             await DrainMailboxes(_clients.Select(client => client.Actor)).ConfigureAwait(false);
             await DrainMailboxes(_others).ConfigureAwait(false);
-            await DrainMailboxes(_servers.Values.SelectMany(server => server.Relays)).ConfigureAwait(false);
+            await Task.WhenAll(_servers.Values.Select(server => server.DrainRelays())).ConfigureAwait(false);
 
             var wasQuiet = Activity() == before && _servers.Values.All(server => server.IsAtRest);
             quietRounds = wasQuiet ? quietRounds + 1 : 0;
@@ -408,7 +408,7 @@ public abstract class RaftTestKitBase : VirtualTimeTestKit
 
     private long Activity() =>
         Network.Activity + _client.Activity
-        + _servers.Values.Sum(server => server.Journal.Activity + server.Record.Applied.Count + server.Starts);
+        + _servers.Values.Sum(server => server.Journal.Activity + server.Record.AppliedCount + server.Starts);
 
     private void CheckInvariants()
     {

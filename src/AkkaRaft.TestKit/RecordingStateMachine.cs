@@ -1,5 +1,7 @@
 using AkkaRaft.Core;
-using AkkaRaft.Server.StateMachine;
+using AkkaRaft.Core.Engine;
+using AkkaRaft.Rules;
+using AkkaRaft.Server.Applying;
 
 namespace AkkaRaft.TestKit;
 

@@ -1,5 +1,5 @@
 using System.Collections.Concurrent;
-using AkkaRaft.Server.StateMachine;
+using AkkaRaft.Rules;
 
 namespace AkkaRaft.TestKit;
 
@@ -28,6 +28,8 @@ internal sealed class StateMachineRecord
     public bool IsHeld => Volatile.Read(ref _hold) is not null;
 
     public IReadOnlyList<AppliedCommand> Applied => _applied.ToArray();
+
+    public int AppliedCount => _applied.Count;
 
     public void Hold() => Interlocked.CompareExchange(ref _hold, new TaskCompletionSource(), null);
 

@@ -1,6 +1,7 @@
 using Akka.Actor;
 using AkkaRaft.Core;
-using AkkaRaft.Core.Sessions;
+using AkkaRaft.Core.Replicated;
+using AkkaRaft.Server.Host;
 using AkkaRaft.Wire;
 
 namespace AkkaRaft.TestKit;
@@ -14,6 +15,7 @@ internal sealed class TestServer
     private static readonly TimeSpan AskAgainAfter = TimeSpan.FromMilliseconds(250);
 
     private readonly int _seed;
+    private readonly IActorRef _relay;
     private Task? _stopped;
 
     public TestServer(ServerId id, ActorSystem system, TestNetwork network, int seed)
@@ -21,11 +23,8 @@ internal sealed class TestServer
         Id = id;
         _seed = seed;
         Journal = TestJournal.StoreOf(system, id.Value);
-        var relay = system.ActorOf(Props.Create(() => new Relay(this, network, "")), SpecConfiguration.RelayName(id));
-        Relays = [relay, system.ActorSelection(Address + "/server")];
+        _relay = system.ActorOf(Props.Create(() => new Relay(this, network, "")), SpecConfiguration.RelayName(id));
     }
-
-    public IReadOnlyList<ICanTell> Relays { get; }
 
     public ServerId Id { get; }
 
@@ -48,7 +47,7 @@ internal sealed class TestServer
     /// <summary>The server's actor name. It changes with each start, because a stopped actor's name may not be free yet.</summary>
     private string NameOfStart => $"raft-{Id.Value}-{Starts}";
 
-    public void Start(ActorSystem system, RaftSettings settings, Func<IStateMachine> stateMachine, bool comparesStates)
+    public void Start(ActorSystem system, RaftSettings settings, ServerHooks hooks, Func<IStateMachine> stateMachine, bool comparesStates)
     {
         Starts++;
 
@@ -56,9 +55,9 @@ internal sealed class TestServer
         var seedOfStart = (ulong)((_seed * 1_000_003) + (Starts * 7919));
         var seed = seedOfStart + (ulong)Id.Value.Sum(character => character);
         var ids = new Random((int)seed);
-        settings = settings with { Seed = () => seed, NewId = () => ids.NextInt64(1, SessionLimits.HighestId) };
+        hooks = hooks with { Seed = () => seed, NewId = () => ids.NextInt64(1, SessionLimits.HighestId) };
         var code = Record.Code ?? stateMachine;
-        Raft = AkkaRaft.Raft.Start(system, Create, settings, NameOfStart);
+        Raft = AkkaRaft.Raft.Start(system, Create, new SingleServerHost(settings) { Hooks = hooks }, NameOfStart);
 
         IStateMachine Create()
         {
@@ -88,7 +87,8 @@ internal sealed class TestServer
         while (Raft is { } raft)
         {
             var answer = client.Status(raft, withDigest: !Record.IsHeld);
-            if (await Task.WhenAny(answer, Task.Delay(AskAgainAfter)).ConfigureAwait(false) == answer)
+            await ((Task)answer.WaitAsync(AskAgainAfter)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (answer.IsCompleted)
             {
                 Status = await answer.ConfigureAwait(false);
                 return;
@@ -110,6 +110,14 @@ internal sealed class TestServer
         }
     }
 
+    /// <summary>Completes when both relays have passed on the messages that are already in their mailboxes.</summary>
+    public Task DrainRelays()
+    {
+        var drained = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        _relay.Tell(new Drain(drained), ActorRefs.NoSender);
+        return drained.Task.WaitAsync(Patience);
+    }
+
     public string Describe() => Status is { } status
         ? $"{status.Role} in term {status.Term}, leader {status.Leader?.Value ?? "unknown"}, last {status.LastLogIndex}, "
             + $"commit {status.CommitIndex}, applied {status.LastApplied}{(status.Down is { } down ? $", down: {down}" : "")}"
@@ -118,6 +126,8 @@ internal sealed class TestServer
     /// <summary>A capture that is queued after a failed or held entry does no work. It waits for virtual time to pass.</summary>
     private static bool WorksOnSnapshot(RaftStatus status) => status.SnapshotWork > 0 && status.LastApplied >= status.CommitIndex;
 
+    private sealed record Drain(TaskCompletionSource Drained) : INoSerializationVerificationNeeded;
+
     /// <summary>Gives the server an address that survives restarts. Clients use the relay; peers use its child actor.</summary>
     private sealed class Relay : ReceiveActor
     {
@@ -125,7 +135,12 @@ internal sealed class TestServer
         {
             if (child.Length == 0)
             {
-                Context.ActorOf(Props.Create(() => new Relay(server, network, "/server")), "server");
+                var forPeers = Context.ActorOf(Props.Create(() => new Relay(server, network, "/server")), "server");
+                Receive<Drain>(forPeers.Forward);
+            }
+            else
+            {
+                Receive<Drain>(drain => drain.Drained.SetResult());
             }
 
             ReceiveAny(message =>

@@ -1,3 +1,5 @@
+using AkkaRaft.Rules;
+
 namespace AkkaRaft;
 
 /// <summary>
@@ -13,16 +15,14 @@ public abstract class MigratedStateMachine<TOldState, TState, TCommand, TQuery> 
 {
     private readonly int _firstVersion;
     private readonly string _name;
-
-    /// <summary>Null once its state has been handed over, so that it can be collected.</summary>
-    private StateMachine<TOldState, TCommand, TQuery>? _previous;
+    private readonly IStateRules _previous;
 
     /// <summary>Creates the state machine.</summary>
     /// <param name="previous">A new instance of the previous class, which may itself be migrated. Do not change its rules any more.</param>
     protected MigratedStateMachine(StateMachine<TOldState, TCommand, TQuery> previous)
     {
         ArgumentNullException.ThrowIfNull(previous);
-        _previous = previous;
+        _previous = previous.OwnRules;
         _firstVersion = previous.LatestRulesVersion + 1;
         _name = previous.StateMachineName;
     }
@@ -33,39 +33,14 @@ public abstract class MigratedStateMachine<TOldState, TState, TCommand, TQuery> 
     /// <summary>The name of the previous class, so that its backups can be restored.</summary>
     public override string StateMachineName => _name;
 
-    private protected override IStateMachine<TCommand, TQuery>? Deputy => RulesVersion < _firstVersion ? _previous : null;
+    private protected override IStateRules Previous => _previous;
+
+    private protected override int FirstVersion => _firstVersion;
 
     /// <summary>Converts the state, at the entry that activates the new rules. It can start timers and publish events.</summary>
     /// <param name="state">The last state of the previous class. In a new cluster, this is its initial state.</param>
     public abstract TState Migrate(TOldState state);
 
-    private protected override void UseContext(IStateMachineContext context)
-    {
-        base.UseContext(context);
-        if (_previous is IWithContext previous)
-        {
-            previous.Context = context;
-        }
-    }
-
-    private protected override void UseRules(int version)
-    {
-        base.UseRules(version);
-        (Deputy as IVersionedStateMachine)?.UseRules(version);
-    }
-
     private protected override TState StateBefore(int version, object? state) =>
         version == _firstVersion ? Migrate((TOldState)state!) : (TState)state!;
-
-    private protected override TState StateBefore(int version)
-    {
-        if (version != _firstVersion)
-        {
-            return CurrentState;
-        }
-
-        var migrated = Migrate(_previous!.CurrentState);
-        _previous = null;
-        return migrated;
-    }
 }

@@ -7,17 +7,18 @@ using Akka.Remote;
 using Akka.Remote.Serialization;
 using Akka.Util;
 using AkkaRaft.Core;
+using AkkaRaft.Core.Engine;
 using AkkaRaft.Core.Log;
+using AkkaRaft.Data;
 using AkkaRaft.Diagnostics;
 using AkkaRaft.Dispatch;
 using AkkaRaft.Messages;
 using AkkaRaft.Remoting;
+using AkkaRaft.Rules;
 using AkkaRaft.Server;
-using AkkaRaft.Server.Backups;
+using AkkaRaft.Server.Host;
 using AkkaRaft.Server.Peers;
 using AkkaRaft.Server.Protocol;
-using AkkaRaft.Server.Repair;
-using AkkaRaft.Server.StateMachine;
 using AkkaRaft.Settings;
 using AkkaRaft.Wire;
 
@@ -73,32 +74,8 @@ public sealed class Raft
     /// <exception cref="RaftConfigurationException">
     /// The system's address differs from the settings, or a journal package is missing.
     /// </exception>
-    public static IActorRef Start(ActorSystem system, Func<IStateMachine> stateMachine, RaftSettings settings, string name = "raft")
-    {
-        Prepare(system);
-        SettingsChecks.CheckStoredNames(settings);
-        ClusterDiscovery? discovery = null;
-        if (settings.Discovery == MemberDiscovery.Cluster)
-        {
-            var path = $"/user/{name}";
-            var self = new RaftMember(settings.ServerId, RaftMember.AddressIn(((ExtendedActorSystem)system).Provider.DefaultAddress, path));
-            settings = settings with { Members = [self, .. settings.Members.Where(member => member.Id != self.Id)] };
-            discovery = new ClusterDiscovery(settings, KnownServers.NodesOf(system, settings.DiscoveryRole), path);
-        }
-        else
-        {
-            CheckAddress(system, settings);
-        }
-
-        PluginChecks.CheckPackages(system, settings);
-        settings = settings with { Certificates = [.. CertificateInUse.OfRemoting(system), .. settings.Certificates] };
-
-        // Load the extension here: adding defaults to a system is not thread-safe, and several servers may start at once.
-        Akka.Persistence.Persistence.Instance.Apply(system);
-        var stateMachines = new StateMachineFactory(stateMachine, new PayloadCodec(system, settings.AllowJsonPayloads));
-        stateMachines.Attached?.CheckSettings(system.Settings.Config);
-        return system.ActorOf(RaftSupervisor.PropsOf(settings, stateMachines, discovery), name);
-    }
+    public static IActorRef Start(ActorSystem system, Func<IStateMachine> stateMachine, RaftSettings settings, string name = "raft") =>
+        Start(system, stateMachine, new SingleServerHost(settings), name);
 
     /// <summary>
     /// Restores a backup into a server's empty journal. Call it on one member, before <c>Start</c>. The other members start empty, and
@@ -215,6 +192,34 @@ public sealed class Raft
         {
             feed.Unsubscribe(events);
         }
+    }
+
+    internal static IActorRef Start(ActorSystem system, Func<IStateMachine> stateMachine, SingleServerHost host, string name = "raft")
+    {
+        var settings = host.Settings;
+        Prepare(system);
+        SettingsChecks.CheckStoredNames(settings);
+        if (settings.Discovery == MemberDiscovery.Cluster)
+        {
+            var path = $"/user/{name}";
+            var self = new RaftMember(settings.ServerId, RaftMember.AddressIn(((ExtendedActorSystem)system).Provider.DefaultAddress, path));
+            settings = settings with { Members = [self, .. settings.Members.Where(member => member.Id != self.Id)] };
+            var discovery = new ClusterDiscovery(settings, KnownServers.NodesOf(system, settings.DiscoveryRole), path);
+            host = host with { Settings = settings, Discovery = discovery };
+        }
+        else
+        {
+            CheckAddress(system, settings);
+        }
+
+        PluginChecks.CheckPackages(system, settings);
+        host = host with { Certificates = [.. CertificateInUse.OfRemoting(system), .. host.Certificates] };
+
+        // Load the extension here: adding defaults to a system is not thread-safe, and several servers may start at once.
+        Akka.Persistence.Persistence.Instance.Apply(system);
+        var stateMachines = new StateMachineFactory(stateMachine, new PayloadCodec(system, settings.AllowJsonPayloads));
+        stateMachines.Attached?.CheckSettings(system.Settings.Config);
+        return system.ActorOf(RaftSupervisor.PropsOf(host, stateMachines), name);
     }
 
     internal static RaftSettings SettingsOf(ActorSystem system, string? name = null) =>

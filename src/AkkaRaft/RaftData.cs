@@ -1,7 +1,6 @@
 using System.Runtime.CompilerServices;
 using AkkaRaft.Core;
-using AkkaRaft.Server.Inspection;
-using AkkaRaft.Server.Snapshots;
+using AkkaRaft.Data;
 using AkkaRaft.Storage;
 
 namespace AkkaRaft;
@@ -39,6 +38,11 @@ public static class RaftData
         using var held = DirectoryLock.TryHold(path, out var obstacle);
         var found = await InspectedDirectory.OfAsync(server.Journal!, path, server.SnapshotDirectory, isInUse: obstacle is not null)
             .ConfigureAwait(false);
+        return ReportOf(found);
+    }
+
+    internal static DataReport ReportOf(InspectedDirectory found)
+    {
         var state = found.Journal.State;
         return new DataReport
         {

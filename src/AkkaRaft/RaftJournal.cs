@@ -44,11 +44,11 @@ public class RaftJournal(string plugin, Config settings, Config defaults)
     /// <summary>Returns the settings for a journal on Akka.Persistence.Sql.</summary>
     /// <param name="provider">The name of a linq2db provider, such as <c>SqlServer.2022</c>.</param>
     /// <param name="connectionString">The connection string. Servers should not share a database.</param>
-    /// <param name="createsTables">Whether the plugin creates missing tables.</param>
+    /// <param name="createsTables">Whether the plugin creates missing tables, unless HOCON turns <c>auto-initialize</c> off.</param>
     public static Config SqlSettings(string provider, string connectionString, bool createsTables = false) => new HoconLines()
         .Add($"{SqlPlugin}.provider-name", provider)
         .Add($"{SqlPlugin}.connection-string", connectionString)
-        .Add($"{SqlPlugin}.auto-initialize", createsTables)
+        .Add($"{SqlPlugin}.auto-initialize", createsTables ? null : false)
         .ToConfig();
 
     /// <summary>Returns an additional actor system setup that the plugin needs, or null.</summary>
@@ -61,7 +61,12 @@ public class RaftJournal(string plugin, Config settings, Config defaults)
     /// and calls this method again each second.
     /// </exception>
     /// <exception cref="DataDamagedException">The storage has lost records.</exception>
-    public virtual void Prepare(ActorSystem system, ServerId server)
+    public virtual void Prepare(ServerId server)
+    {
+    }
+
+    /// <summary>Throws if a system lacks what <see cref="SetupFor"/> has returned.</summary>
+    internal virtual void CheckSetup(ActorSystem system)
     {
     }
 
@@ -76,10 +81,13 @@ public class RaftJournal(string plugin, Config settings, Config defaults)
     /// Returns this journal under a plugin id of its own. Akka.Persistence has one actor and one circuit breaker per plugin id, so state
     /// machines that shared one would wait for each other.
     /// </summary>
-    internal RaftJournal CopyFor(string name)
+    internal RaftJournal CopyFor(string name) => Under($"{Plugin}-{name}");
+
+    /// <summary>Returns this journal with its settings moved to another section.</summary>
+    internal RaftJournal Under(string section)
     {
         var copy = (RaftJournal)MemberwiseClone();
-        copy.Plugin = $"{Plugin}-{name}";
+        copy.Plugin = section;
         copy.Settings = Move(Settings);
         copy.Defaults = Move(Defaults).WithFallback(Defaults);
         return copy;
@@ -96,17 +104,6 @@ public class RaftJournal(string plugin, Config settings, Config defaults)
 
             return lines.ToConfig();
         }
-    }
-
-    /// <summary>Returns the id of the journal plugin, or of its <c>direct</c> subsection if <c>direct-writes</c> is on.</summary>
-    internal static string WriterOf(ActorSystem system, RaftSettings server) => WriterOf(system, server.JournalPluginId);
-
-    internal static string WriterOf(ActorSystem system, string plugin)
-    {
-        var config = system.Settings.Config;
-        var id = plugin.Length > 0 ? plugin : config.GetString("akka.persistence.journal.plugin");
-        var writesDirectly = config.HasPath($"{id}.direct") && config.GetBoolean($"{id}.direct-writes");
-        return writesDirectly ? $"{id}.direct" : plugin;
     }
 
     /// <summary>Lists the strings and lists in a section, each with the rest of its path.</summary>

@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using AkkaRaft.Core;
+using AkkaRaft.Core.Engine;
 using AkkaRaft.Messages;
 
 namespace AkkaRaft;

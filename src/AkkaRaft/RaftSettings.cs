@@ -1,12 +1,5 @@
-using Akka.Actor;
 using Akka.Configuration;
 using AkkaRaft.Core;
-using AkkaRaft.Core.Events;
-using AkkaRaft.Core.Sessions;
-using AkkaRaft.Diagnostics;
-using AkkaRaft.Messages;
-using AkkaRaft.Remoting;
-using AkkaRaft.Server.Protocol;
 using AkkaRaft.Settings;
 
 namespace AkkaRaft;
@@ -43,9 +36,6 @@ public sealed record RaftSettings
 
     /// <summary>Whether the leader activates a new version of the state machine's rules as soon as every member supports it.</summary>
     public bool ActivateRules { get; init; }
-
-    /// <summary>Whether a server whose state has diverged replaces it with a copy of the majority's state.</summary>
-    public bool ReinstallDivergedState { get; init; }
 
     /// <summary>A directory on the disk whose free space is monitored; empty for none.</summary>
     public required string DiskDirectory { get; init; }
@@ -128,25 +118,10 @@ public sealed record RaftSettings
 
     internal string SnapshotDispatcher { get; init; } = "akka-raft.default-snapshot-dispatcher";
 
-    /// <summary>Seeds the election timeouts. Tests replace it.</summary>
-    internal Func<ulong> Seed { get; init; } = () => (ulong)Random.Shared.NextInt64();
-
-    /// <summary>Generates an id that is unique across clusters and histories. Tests replace it.</summary>
-    internal Func<long> NewId { get; init; } = () => Random.Shared.NextInt64(1, SessionLimits.HighestId);
-
     internal string SnapshotPluginId { get; } = "akka-raft.no-snapshot-store";
-
-    /// <summary>The certificates to warn about before they expire.</summary>
-    internal IReadOnlyList<CertificateInUse> Certificates { get; init; } = [];
 
     /// <summary>The state machine's name in its host; null for the default one.</summary>
     internal string? Name { get; init; }
-
-    /// <summary>All state machines of the host, including this one. Empty without Akka.Hosting.</summary>
-    internal StateMachineList InHost { get; init; } = new([]);
-
-    /// <summary>The node of a server that is one of many; null for all others.</summary>
-    internal IGroupHost? Group { get; init; }
 
     /// <summary>Names the server's records in its journal. Servers that share a journal need more than their id.</summary>
     internal string PersistenceId
@@ -154,19 +129,6 @@ public sealed record RaftSettings
         get => field ?? ServerId.Value;
         init;
     }
-
-    /// <summary>Runs the long work on a state: snapshots, restores, digests and checks. By default each gets a thread.</summary>
-    internal TaskScheduler Background { get; init; } = TaskScheduler.Default;
-
-    internal IInterceptor? Interceptor { get; init; }
-
-    /// <summary>Lets the TestKit see each event as it is published, on the state machine's thread.</summary>
-    internal Action<StoredEvent>? OnEvent { get; init; }
-
-    internal Action? OnFatalFailure { get; init; }
-
-    /// <summary>Null if a server with damaged data stays down.</summary>
-    internal IServerRepair? Repair { get; init; }
 
     /// <summary>Reads and checks the settings.</summary>
     /// <param name="config">The system's whole configuration. Remoting and persistence settings are checked too.</param>
@@ -188,7 +150,6 @@ public sealed record RaftSettings
             ReconnectAfter = SettingsChecks.AtLeastElectionTimeout(reader, TimeSpan.FromSeconds(1)),
             LiftQuarantine = reader.Switch("akka-raft.lift-quarantine"),
             ActivateRules = reader.Switch("akka-raft.activate-rules"),
-            ReinstallDivergedState = reader.Switch("akka-raft.reinstall-diverged-state"),
             OnException = Enum.Parse<OnException>(reader.Choice("akka-raft.on-exception").Replace("-", ""), ignoreCase: true),
             EventRetentionBytes = reader.Size("akka-raft.event-retention"),
             MaxEventBacklogBytes = reader.Size("akka-raft.max-event-backlog"),
@@ -213,8 +174,6 @@ public sealed record RaftSettings
         SettingsChecks.Check(reader, settings);
         return settings;
     }
-
-    internal IScheduler SchedulerOf(ActorSystem system) => Interceptor?.Scheduler ?? system.Scheduler;
 
     private static RaftOptions ReadProtocol(SettingsReader reader) => new()
     {

@@ -12,6 +12,9 @@ public sealed record RegionStatus(string Name, string Node, IReadOnlyList<Region
     /// <summary>Why the node is not part of a region yet, or null.</summary>
     public string? WhyWaiting { get; init; }
 
+    /// <summary>Identifies the region's data: it is chosen when the region is formed or restored. It is 0 until then.</summary>
+    public long History { get; init; }
+
     /// <summary>The groups that hold entities.</summary>
     public IEnumerable<RegionGroup> EntityGroups => Groups.Where(group => group.Number != RegionGroup.Placement);
 
@@ -35,7 +38,10 @@ public enum RegionNodeState
     /// <summary>It holds its share.</summary>
     Active,
 
-    /// <summary>It has been unreachable for too long, and its replicas are being replaced. It becomes active if it returns.</summary>
+    /// <summary>
+    /// It has been unreachable for too long, or a new node has its address. Its replicas are being replaced. It becomes active if it
+    /// returns.
+    /// </summary>
     Lost,
 
     /// <summary>An operator has removed it. Its replicas move to other nodes, and it gets no new ones.</summary>

@@ -1,7 +1,7 @@
 using System.Runtime.Serialization;
-using System.Text.Json;
 using AkkaRaft.Core;
-using AkkaRaft.Server.StateMachine;
+using AkkaRaft.Core.Engine;
+using AkkaRaft.Rules;
 using AkkaRaft.Wire.Json;
 
 namespace AkkaRaft;
@@ -21,10 +21,10 @@ public interface IReturns<TResult>;
 /// <typeparam name="TQuery">The base type of the queries. It must list its subtypes with <c>[JsonDerivedType]</c>.</typeparam>
 public abstract class StateMachine<TState, TCommand, TQuery>
     : IStateMachine<TCommand, TQuery>, ISnapshotStateMachine, IVersionedStateMachine, IHistoryStateMachine, IWithContext,
-        ICheckedStateMachine, IStateRules
+        ICheckedStateMachine, IHasRules
 {
+    private readonly object? _initial;
     private IStateMachineContext? _context;
-    private TState _state;
 
     /// <summary>Creates the state machine in its initial state.</summary>
     /// <param name="initial">The initial state. It is copied.</param>
@@ -37,15 +37,11 @@ public abstract class StateMachine<TState, TCommand, TQuery>
             throw new SerializationException($"The initial state cannot be stored as JSON: {problem}");
         }
 
-        _state = Read(Write(initial));
+        _initial = RulesChain.Read(RulesChain.Write(initial, typeof(TState)), typeof(TState));
     }
 
     /// <summary>For a <see cref="MigratedStateMachine{TOldState, TState, TCommand, TQuery}"/>, which gets its state later.</summary>
-    private protected StateMachine()
-    {
-        JsonShape.Check(typeof(TState));
-        _state = default!;
-    }
+    private protected StateMachine() => JsonShape.Check(typeof(TState));
 
     /// <inheritdoc />
     public virtual int LatestRulesVersion => 1;
@@ -71,21 +67,26 @@ public abstract class StateMachine<TState, TCommand, TQuery>
     IStateMachineContext IWithContext.Context
     {
         get => Context;
-        set => UseContext(value);
+        set => Rules.UseContext(value);
     }
 
-    bool IStateMachine.ApplyIsAtomic => Deputy?.ApplyIsAtomic ?? !JsonShape.Check(typeof(TState)).IsMutable;
+    bool IStateMachine.ApplyIsAtomic => !Rules.IsMutable;
 
-    Type IStateRules.StateType => DeputyRules?.StateType ?? typeof(TState);
+    RulesChain IHasRules.Rules => Rules;
 
-    object? IStateRules.Initial => DeputyRules is { } deputy ? deputy.Initial : _state;
+    /// <summary>This class alone, without the ones that it was migrated from.</summary>
+    internal IStateRules OwnRules => field ??= new Adapter(this);
 
-    internal TState CurrentState => _state;
+    /// <inheritdoc cref="IStateRules.Previous" />
+    private protected virtual IStateRules? Previous => null;
 
-    /// <summary>The state machine of earlier rules, while they are active. It then does all the work that depends on the state.</summary>
-    private protected virtual IStateMachine<TCommand, TQuery>? Deputy => null;
+    /// <inheritdoc cref="IStateRules.FirstVersion" />
+    private protected virtual int FirstVersion => 1;
 
-    private IStateRules? DeputyRules => Deputy as IStateRules;
+    private RulesChain Rules => field ??= new RulesChain(OwnRules);
+
+    /// <summary>The state, if this instance runs as a single group. A region uses only its rules.</summary>
+    private SingleState Held => field ??= new SingleState(Rules);
 
     private IStateMachineContext Context => _context ?? throw new InvalidOperationException(
         $"{GetType().Name} is not running in a server, so it has no time, timers or events. Test it with RaftTestKit, or set"
@@ -127,140 +128,59 @@ public abstract class StateMachine<TState, TCommand, TQuery>
     /// <inheritdoc cref="IStateMachineContext.Publish" />
     protected void Publish(object @event) => Context.Publish(@event);
 
-    private protected virtual void UseContext(IStateMachineContext context) => _context = context;
-
-    private protected virtual void UseRules(int version) => RulesVersion = version;
-
     /// <summary>Returns the state with which a version of the rules begins.</summary>
-    private protected virtual TState StateBefore(int version) => _state;
-
-    /// <summary>The same for a state that is kept elsewhere.</summary>
     private protected virtual TState StateBefore(int version, object? state) => (TState)state!;
 
-    void IHistoryStateMachine.BeginHistory(LogIndex index, HistoryStart history)
-    {
-        if (Deputy is IHistoryStateMachine deputy)
-        {
-            deputy.BeginHistory(index, history);
-            return;
-        }
+    object? IStateMachine<TCommand, TQuery>.Apply(LogIndex index, TCommand command) => Held.Apply(index, command!);
 
-        _state = BeginHistory(_state, history);
-    }
-
-    object? IStateMachine<TCommand, TQuery>.Apply(LogIndex index, TCommand command)
-    {
-        if (Deputy is { } deputy)
-        {
-            return deputy.Apply(index, command);
-        }
-
-        Index = index;
-        (_state, var result) = Apply(_state, command);
-        return result;
-    }
-
-    object? IStateMachine<TCommand, TQuery>.Query(TQuery query) => Deputy is { } deputy ? deputy.Query(query) : Query(_state, query);
+    object? IStateMachine<TCommand, TQuery>.Query(TQuery query) => Held.Query(query!);
 
     int IVersionedStateMachine.RulesFor(object command) => RulesFor((TCommand)command);
 
-    void IVersionedStateMachine.UseRules(int version) => UseRules(version);
+    void IVersionedStateMachine.UseRules(int version) => Rules.Use(version);
 
-    void IVersionedStateMachine.Migrate(int version)
+    void IVersionedStateMachine.Migrate(int version) => Held.Migrate(version);
+
+    void IHistoryStateMachine.BeginHistory(LogIndex index, HistoryStart history) => Held.BeginHistory(history);
+
+    IStateCapture ISnapshotStateMachine.Capture() => Held.Capture();
+
+    void ISnapshotStateMachine.Restore(Stream source) => Held.Restore(source);
+
+    Func<string?> ICheckedStateMachine.BeginCheck() => Held.BeginCheck();
+
+    /// <summary>Calls the user's typed methods with untyped states.</summary>
+    private sealed class Adapter(StateMachine<TState, TCommand, TQuery> user) : IStateRules
     {
-        if (Deputy is IVersionedStateMachine deputy)
+        public IStateRules? Previous => user.Previous;
+
+        public int FirstVersion => user.FirstVersion;
+
+        public Type StateType => typeof(TState);
+
+        public object? Initial => user._initial;
+
+        public void UseContext(IStateMachineContext context) => user._context = context;
+
+        public void UseVersion(int version) => user.RulesVersion = version;
+
+        public (object? State, object? Result) Apply(LogIndex index, object? state, object command)
         {
-            deputy.Migrate(version);
-            return;
+            user.Index = index;
+            return user.Apply((TState)state!, (TCommand)command);
         }
 
-        _state = Migrate(StateBefore(version), version);
-    }
+        public object? Query(object? state, object query) => user.Query((TState)state!, (TQuery)query);
 
-    IStateCapture ISnapshotStateMachine.Capture()
-    {
-        if (Deputy is ISnapshotStateMachine deputy)
+        public object? Migrate(object? state, int version) => user.Migrate(user.StateBefore(version, state), version);
+
+        public object? BeginHistory(object? state, HistoryStart history) => user.BeginHistory((TState)state!, history);
+
+        public bool TryCopy(object? state, out object? copy)
         {
-            return deputy.Capture();
+            var isCopied = StateCopy.TryCopy((TState)state!, out var typed);
+            copy = typed;
+            return isCopied;
         }
-
-        // An immutable state is its own copy.
-        return StateCopy.TryCopy(_state, out var copy) ? new Unchanging(copy) : new Serialized(Write(_state));
-    }
-
-    void ISnapshotStateMachine.Restore(Stream source)
-    {
-        if (Deputy is ISnapshotStateMachine deputy)
-        {
-            deputy.Restore(source);
-            return;
-        }
-
-        _state = DeepStack.Run(() => JsonSerializer.Deserialize<TState>(source, RaftJson.States)!);
-    }
-
-    Func<string?> ICheckedStateMachine.BeginCheck()
-    {
-        if (Deputy is ICheckedStateMachine deputy)
-        {
-            return deputy.BeginCheck();
-        }
-
-        var state = _state;
-        if (!JsonShape.Check(typeof(TState)).IsMutable)
-        {
-            return () => StateCheck.ProblemOf(state, typeof(TState));
-        }
-
-        var problem = StateCheck.ProblemOf(state, typeof(TState));
-        return () => problem;
-    }
-
-    object? IStateRules.Copy(object? state)
-    {
-        if (DeputyRules is { } deputy)
-        {
-            return deputy.Copy(state);
-        }
-
-        return StateCopy.TryCopy((TState)state!, out var copy) ? copy : Read(Write((TState)state!));
-    }
-
-    (object? State, object? Result) IStateRules.Apply(LogIndex index, object? state, object command)
-    {
-        if (DeputyRules is { } deputy)
-        {
-            return deputy.Apply(index, state, command);
-        }
-
-        Index = index;
-        return Apply((TState)state!, (TCommand)command);
-    }
-
-    object? IStateRules.Query(object? state, object query) =>
-        DeputyRules is { } deputy ? deputy.Query(state, query) : Query((TState)state!, (TQuery)query);
-
-    object? IStateRules.Migrate(object? state) =>
-        DeputyRules is { } deputy ? deputy.Migrate(state) : Migrate(StateBefore(RulesVersion, state), RulesVersion);
-
-    object? IStateRules.BeginHistory(object? state, HistoryStart history) =>
-        DeputyRules is { } deputy ? deputy.BeginHistory(state, history) : BeginHistory((TState)state!, history);
-
-    private static byte[] Write(TState state) => DeepStack.Run(() => JsonSerializer.SerializeToUtf8Bytes(state, RaftJson.States));
-
-    private static TState Read(byte[] json) => DeepStack.Run(() => JsonSerializer.Deserialize<TState>(json, RaftJson.States)!);
-
-    private sealed class Unchanging(TState state) : IStateCapture, IStateDigest
-    {
-        public string Digest => $"{ValueDigest.Of(state, typeof(TState)):x32}";
-
-        public void WriteTo(Stream target) => DeepStack.Run(() => JsonSerializer.Serialize(target, state, RaftJson.States));
-    }
-
-    private sealed class Serialized(byte[] json) : IStateCapture, IStateDigest
-    {
-        public string Digest => $"{ValueDigest.Of(Read(json), typeof(TState)):x32}";
-
-        public void WriteTo(Stream target) => target.Write(json);
     }
 }

@@ -1,5 +1,6 @@
+using AkkaRaft.Core.Engine;
+using AkkaRaft.Core.Log;
 using AkkaRaft.Core.Messages;
-using AkkaRaft.Core.Snapshots;
 using AkkaRaft.Core.Tests.Harness;
 using static AkkaRaft.Core.Tests.Harness.Story;
 

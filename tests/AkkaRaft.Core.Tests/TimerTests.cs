@@ -1,4 +1,4 @@
-using AkkaRaft.Core.Roles;
+using AkkaRaft.Core.Engine;
 using AkkaRaft.Core.Tests.Harness;
 using static AkkaRaft.Core.Tests.Harness.Story;
 

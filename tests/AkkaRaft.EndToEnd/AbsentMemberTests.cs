@@ -3,8 +3,8 @@ using AkkaRaft.Core;
 using AkkaRaft.Core.Membership;
 using AkkaRaft.EndToEnd.Harness;
 using AkkaRaft.KeyValue;
-using AkkaRaft.Node.Commands.Monitoring;
-using AkkaRaft.Node.Hosting;
+using AkkaRaft.Node.Connection;
+using AkkaRaft.Node.Errors;
 using AkkaRaft.Testing;
 
 namespace AkkaRaft.EndToEnd;

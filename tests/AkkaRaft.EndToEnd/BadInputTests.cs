@@ -1,40 +1,36 @@
 using System.Net;
 using System.Net.Sockets;
 using AkkaRaft.EndToEnd.Harness;
+using AkkaRaft.Node.Errors;
 using AkkaRaft.Node.Hosting;
-using AkkaRaft.Node.Storage;
 using AkkaRaft.Testing;
 
 namespace AkkaRaft.EndToEnd;
 
 /// <summary>Bad input gets one clear line and an exit code, not a stack trace.</summary>
+[Trait("Lane", "process")]
 public sealed class BadInputTests : IDisposable
 {
     private readonly TemporaryFolder _folder = new();
 
     public void Dispose() => _folder.Dispose();
 
-    [Trait("Lane", "process")]
     [Fact]
     public async Task An_unknown_command_names_the_known_ones() =>
         (await CommandLineRun.RunAsync("sett", "a", "b")).AssertRefused(ExitCodes.WrongUse, "sett", "set", "get", "status");
 
-    [Trait("Lane", "process")]
     [Fact]
     public async Task A_missing_argument_is_named() =>
         (await CommandLineRun.RunAsync("set", "key")).AssertRefused(ExitCodes.WrongUse, "VALUE");
 
-    [Trait("Lane", "process")]
     [Fact]
     public async Task A_contact_that_is_not_an_address_is_refused() =>
         (await CommandLineRun.RunAsync("get", "key", "--contact", "nowhere")).AssertRefused(ExitCodes.WrongUse, "nowhere", "host:port");
 
-    [Trait("Lane", "process")]
     [Fact]
     public async Task A_missing_file_is_named() =>
         (await CommandLineRun.RunAsync("node", "--config", "no-such.conf")).AssertRefused(ExitCodes.WrongUse, "no-such.conf");
 
-    [Trait("Lane", "process")]
     [Fact]
     public async Task A_malformed_file_is_named_with_line_and_column()
     {
@@ -50,7 +46,6 @@ public sealed class BadInputTests : IDisposable
             .AssertRefused(ExitCodes.WrongUse, "akka-raft.election-timout-min", "election-timeout-min");
     }
 
-    [Trait("Lane", "process")]
     [Fact]
     public async Task A_setting_that_makes_no_sense_is_refused_with_its_path_and_value()
     {
@@ -59,7 +54,6 @@ public sealed class BadInputTests : IDisposable
             .AssertRefused(ExitCodes.WrongUse, "akka-raft.election-timeout-min", "10");
     }
 
-    [Trait("Lane", "process")]
     [Fact]
     public async Task The_in_memory_journal_is_refused()
     {
@@ -68,7 +62,6 @@ public sealed class BadInputTests : IDisposable
             .AssertRefused(ExitCodes.WrongUse, "allow-volatile-journal");
     }
 
-    [Trait("Lane", "process")]
     [Fact]
     public async Task A_port_in_use_is_named()
     {
@@ -81,7 +74,6 @@ public sealed class BadInputTests : IDisposable
     }
 
     /// <summary>By Akka's default two nodes share a port on Linux, and connections go to either.</summary>
-    [Trait("Lane", "process")]
     [Fact]
     public async Task A_port_that_another_node_listens_on_is_named()
     {
@@ -95,12 +87,11 @@ public sealed class BadInputTests : IDisposable
         await cluster.SetAsync("the first node", "goes on");
     }
 
-    [Trait("Lane", "process")]
     [Fact]
     public async Task A_data_directory_in_use_is_named()
     {
         var node = OneNode();
-        using var directory = DataDirectory.Open(Path.Combine(_folder.Path, "node1"), "bad-input", "node1");
+        using var directory = Directories.Lock(Path.Combine(_folder.Path, "node1"), "bad-input", "node1");
         (await CommandLineRun.RunAsync("node", "--config", node.ConfigFile)).AssertRefused(ExitCodes.Failure, directory.Path, "in use");
     }
 
@@ -108,13 +99,15 @@ public sealed class BadInputTests : IDisposable
     public async Task A_data_directory_of_another_server_is_refused()
     {
         var node = OneNode();
-        DataDirectory.Open(Path.Combine(_folder.Path, "node1"), "another-cluster", "node9").Dispose();
+        using (var directory = Directories.Lock(Path.Combine(_folder.Path, "node1"), "another-cluster", "node9"))
+        {
+            directory.WriteIdentity();
+        }
 
         (await CommandLineRun.RunAsync("node", "--config", node.ConfigFile))
             .AssertRefused(ExitCodes.WrongUse, "another-cluster", "node9", "bad-input", "node1");
     }
 
-    [Trait("Lane", "process")]
     [Fact]
     public async Task No_node_reachable_tells_which_were_tried()
     {
@@ -123,7 +116,6 @@ public sealed class BadInputTests : IDisposable
             .AssertRefused(ExitCodes.Failure, $"127.0.0.1:{port}");
     }
 
-    [Trait("Lane", "process")]
     [Fact]
     public async Task No_quorum_tells_which_members_do_not_answer()
     {

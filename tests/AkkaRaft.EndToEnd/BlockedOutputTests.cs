@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using System.IO.Pipes;
 using AkkaRaft.EndToEnd.Harness;
-using AkkaRaft.Node.Hosting;
+using AkkaRaft.Node.Terminal;
 
 namespace AkkaRaft.EndToEnd;
 

@@ -1,16 +1,17 @@
-#if CRASH_POINTS
 using AkkaRaft.Diagnostics;
 using AkkaRaft.EndToEnd.Harness;
-using AkkaRaft.Node.Storage;
+using AkkaRaft.Node.Configuration;
+
+#if CRASH_POINTS
 
 namespace AkkaRaft.EndToEnd;
 
 /// <summary>Nodes killed between two of their effects: they start again, and nothing acknowledged is lost or applied twice.</summary>
+[Trait("Lane", "process")]
 public sealed class CrashPointTests
 {
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(1);
 
-    [Trait("Lane", "process")]
     [Theory]
     [InlineData("sqlite", 10)]
     [InlineData("raft-log", 10)]
@@ -27,7 +28,6 @@ public sealed class CrashPointTests
         await FinishAsync(cluster, writers);
     }
 
-    [Trait("Lane", "process")]
     [Fact]
     public async Task Nodes_of_a_cluster_killed_at_any_point_start_again_and_lose_nothing()
     {
@@ -47,7 +47,6 @@ public sealed class CrashPointTests
         await FinishAsync(cluster, writers);
     }
 
-    [Trait("Lane", "process")]
     [Fact]
     public async Task Nodes_killed_between_applying_and_noting_it_apply_once_and_have_the_same_state()
     {

@@ -6,6 +6,7 @@ using Microsoft.Data.Sqlite;
 namespace AkkaRaft.EndToEnd;
 
 /// <summary>Journals that were damaged on the disk: the server must neither vote nor lead on what it is not sure of.</summary>
+[Trait("Lane", "process")]
 public sealed class DamagedJournalTests
 {
     [Fact]

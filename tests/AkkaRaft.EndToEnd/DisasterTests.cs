@@ -6,11 +6,11 @@ using Microsoft.Data.Sqlite;
 namespace AkkaRaft.EndToEnd;
 
 /// <summary>When all else has failed: a backup, or what one survivor has, becomes a new cluster.</summary>
+[Trait("Lane", "process")]
 public sealed class DisasterTests
 {
     private static readonly TimeSpan LongTime = TimeSpan.FromHours(1);
 
-    [Trait("Lane", "process")]
     [Fact]
     public async Task A_backup_of_a_running_cluster_becomes_a_new_one()
     {
@@ -67,7 +67,6 @@ public sealed class DisasterTests
         Assert.Contains("DAMAGED", inspected.Output);
     }
 
-    [Trait("Lane", "process")]
     [Fact]
     public async Task A_survivor_becomes_a_new_cluster_when_it_is_accepted_that_data_is_lost()
     {
@@ -102,7 +101,6 @@ public sealed class DisasterTests
         await AssertNothingComesTwiceAsync(recovered, lastRevision);
     }
 
-    [Trait("Lane", "process")]
     [Fact]
     public async Task A_damaged_data_directory_is_inspected_and_the_damage_is_found_where_it_is()
     {
@@ -193,5 +191,5 @@ public sealed class DisasterTests
         Assert.True(words.Any(run.Error.Contains), run.Error);
     }
 
-    private static string ShortName(Node.Hosting.LocalNode node) => Node.Commands.ContactPoint.ShortName(node.Contact);
+    private static string ShortName(Node.Hosting.LocalNode node) => Node.Connection.ContactPoint.ShortName(node.Contact);
 }

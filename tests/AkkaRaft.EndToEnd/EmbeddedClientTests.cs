@@ -9,11 +9,11 @@ using AkkaRaft.KeyValue;
 namespace AkkaRaft.EndToEnd;
 
 /// <summary>Clients in systems that are configured as the pages say, and servers that are restarted under them.</summary>
+[Trait("Lane", "process")]
 public sealed partial class EmbeddedClientTests
 {
     private const string GateKey = "akka.remote.retry-gate-closed-for";
 
-    [Trait("Lane", "process")]
     [Fact]
     public async Task The_first_write_after_a_server_restart_is_acknowledged()
     {

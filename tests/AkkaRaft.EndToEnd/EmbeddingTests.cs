@@ -6,11 +6,11 @@ using AkkaRaft.Testing;
 namespace AkkaRaft.EndToEnd;
 
 /// <summary>The programs that the guide prints, built and run as they stand there.</summary>
+[Trait("Lane", "process")]
 public sealed partial class EmbeddingTests
 {
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
 
-    [Trait("Lane", "process")]
     [Fact]
     public async Task The_guides_programs_build_as_printed_and_commit_and_a_missing_package_is_named()
     {

@@ -1,31 +1,30 @@
 using AkkaRaft.Core;
+using AkkaRaft.Data;
 using AkkaRaft.EndToEnd.Harness;
-using AkkaRaft.Node.Commands;
-using AkkaRaft.Node.Hosting;
-using AkkaRaft.Node.Storage;
+using AkkaRaft.Node.Configuration;
+using AkkaRaft.Node.Connection;
 using AkkaRaft.Testing;
 
 namespace AkkaRaft.EndToEnd;
 
 /// <summary>Disks that run full: nothing is lost, everybody is told, and nobody has to restart anything.</summary>
+[Trait("Lane", "process")]
 public sealed class FullDiskTests
 {
-    [Trait("Lane", "process")]
     [FactWith(SystemPackage.Mount)]
     public void A_full_disk_is_not_reported_as_a_directory_in_use()
     {
         using var disk = new SmallDisk();
         disk.Fill(leaveBytes: 0);
-        Assert.Contains("cannot be written: No space left", Assert.Throws<NodeException>(Open).Message);
+        Assert.Contains("cannot be written: No space left", Assert.Throws<RaftJournalException>(Open).Message);
 
         disk.Empty();
         using var first = Open();
-        Assert.Contains("is in use", Assert.Throws<NodeException>(Open).Message);
+        Assert.Contains("is in use", Assert.Throws<RaftJournalException>(Open).Message);
 
-        DataDirectory Open() => DataDirectory.Open(disk.Path, "test", "node1");
+        DataDirectory Open() => Directories.Lock(disk.Path, "test", "node1");
     }
 
-    [Trait("Lane", "process")]
     [Fact]
     public async Task Full_disks_refuse_writes_but_serve_reads_and_recover_when_space_is_freed()
     {
@@ -89,7 +88,6 @@ public sealed class FullDiskTests
         await ClusterChecks.AssertNothingLostAndNothingInventedAsync(cluster, writers);
     }
 
-    [Trait("Lane", "process")]
     [FactWith(SystemPackage.Mount)]
     public async Task A_raft_log_with_large_segments_starts_on_a_nearly_full_disk()
     {

@@ -2,7 +2,7 @@ using System.Net;
 using AkkaRaft.Core;
 using AkkaRaft.EndToEnd.Etcd;
 using AkkaRaft.EndToEnd.Harness;
-using AkkaRaft.Node.Commands;
+using AkkaRaft.Node.Connection;
 using AkkaRaft.Testing;
 using Grpc.Core;
 

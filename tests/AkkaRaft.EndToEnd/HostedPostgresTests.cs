@@ -1,5 +1,6 @@
 using Akka.Hosting;
 using AkkaRaft.Core;
+using AkkaRaft.Core.Engine;
 using AkkaRaft.EndToEnd.Harness;
 using AkkaRaft.Hosting;
 using AkkaRaft.Testing;

@@ -1,16 +1,16 @@
 using System.Diagnostics;
 using AkkaRaft.EndToEnd.Harness;
-using AkkaRaft.Node.Commands;
-using AkkaRaft.Node.Storage;
+using AkkaRaft.Node.Configuration;
+using AkkaRaft.Node.Connection;
 using AkkaRaft.Testing;
 using Xunit.Abstractions;
 
 namespace AkkaRaft.EndToEnd;
 
 /// <summary>Real processes on real disks, ended by SIGKILL: nothing acknowledged may be lost.</summary>
+[Trait("Lane", "process")]
 public sealed class KillNineTests(ITestOutputHelper output)
 {
-    [Trait("Lane", "process")]
     [Fact]
     public async Task A_value_set_through_one_node_is_read_through_each_other_even_after_all_were_killed()
     {
@@ -27,7 +27,6 @@ public sealed class KillNineTests(ITestOutputHelper output)
         await AssertReadThroughEachAsync(cluster);
     }
 
-    [Trait("Lane", "process")]
     [Theory]
     [InlineData("sqlite", 6)]
     [InlineData("raft-log", 4)]
@@ -84,16 +83,14 @@ public sealed class KillNineTests(ITestOutputHelper output)
         await ClusterChecks.AssertNodesAgreeAsync(cluster);
     }
 
-    [Trait("Lane", "process")]
     [Fact]
-    public async Task Switching_direct_writes_off_and_on_between_kills_loses_no_acknowledged_write()
+    public async Task A_single_node_that_trims_its_journal_between_kills_loses_no_acknowledged_write()
     {
         // With a single node, no other member can replace what the journal loses.
         await using var cluster = TestCluster.Prepare(new TestClusterOptions { Nodes = 1, Overrides = "akka-raft.snapshot-entries = 150" });
         await using var writers = new Writers(cluster, clients: 4);
-        foreach (var setting in (string[])["on", "off", "on"])
+        for (var kill = 0; kill < 3; kill++)
         {
-            File.AppendAllText(cluster.Nodes[0].ConfigFile, $"\nakka.persistence.journal.sql.direct-writes = {setting}\n");
             cluster.StartNode(0);
             await writers.MoreAcknowledgementsAsync(400);
             await cluster.KillAsync(0);

@@ -1,17 +1,17 @@
 using System.Text;
 using AkkaRaft.Core;
 using AkkaRaft.EndToEnd.Harness;
-using AkkaRaft.Node.Commands;
-using AkkaRaft.Node.Inspection;
-using AkkaRaft.Node.Storage;
+using AkkaRaft.Node.Configuration;
+using AkkaRaft.Node.Connection;
+using AkkaRaft.Node.Data;
 using AkkaRaft.Testing;
 
 namespace AkkaRaft.EndToEnd;
 
 /// <summary>Nodes whose disks are lost, damaged or exchanged: acknowledged writes stay, or the cluster stops and says why.</summary>
+[Trait("Lane", "process")]
 public sealed class LostDisksTests
 {
-    [Trait("Lane", "process")]
     [Theory]
     [InlineData("sqlite")]
     [InlineData("raft-log")]
@@ -65,7 +65,6 @@ public sealed class LostDisksTests
         await ClusterChecks.AssertNodesAgreeAsync(cluster);
     }
 
-    [Trait("Lane", "process")]
     [Theory]
     [InlineData("sqlite")]
     [InlineData("raft-log")]
@@ -87,7 +86,6 @@ public sealed class LostDisksTests
         Assert.Equal("kept", (await cluster.Session.KeyValue.GetAsync("k"))!.Value.Text);
     }
 
-    [Trait("Lane", "process")]
     [Theory]
     [InlineData("sqlite")]
     [InlineData("raft-log")]
@@ -116,8 +114,8 @@ public sealed class LostDisksTests
                     && status.OtherHistories.Any(found => found.Member.Value == other));
         }
 
-        var report = Node.Commands.Monitoring.StatusReport.ToJson(await Task.WhenAll(cluster.Nodes.Select(
-            async node => new Node.Commands.Monitoring.NodeReport(node.Contact, node.Name, await cluster.Client.StatusAsync(node.Contact)))));
+        var report = Node.Connection.StatusReport.ToJson(await Task.WhenAll(cluster.Nodes.Select(
+            async node => new Node.Connection.NodeReport(node.Contact, node.Name, await cluster.Client.StatusAsync(node.Contact)))));
         Assert.Matches(@"its cluster history \(\w+\) differs from that of node3 \(\w+\).*choose one history", report);
         Assert.DoesNotContain("\"answering\":3", report);
         await cluster.SetAsync("k", "newer");
@@ -125,7 +123,6 @@ public sealed class LostDisksTests
         Assert.Equal(before, await InspectionOfAsync(cluster, 2));
     }
 
-    [Trait("Lane", "process")]
     [Theory]
     [InlineData("sqlite")]
     [InlineData("raft-log")]
@@ -146,7 +143,6 @@ public sealed class LostDisksTests
             file => file.Contains(".damaged-", StringComparison.Ordinal) && File.ReadAllBytes(file).AsSpan().SequenceEqual(damaged));
     }
 
-    [Trait("Lane", "process")]
     [Fact]
     public async Task A_damaged_member_keeps_everything_while_no_majority_has_the_data()
     {
@@ -169,7 +165,6 @@ public sealed class LostDisksTests
         Assert.Equal("value 10", (await cluster.Session.KeyValue.GetAsync("key 10"))!.Value.Text);
     }
 
-    [Trait("Lane", "process")]
     [Theory]
     [InlineData("sqlite")]
     [InlineData("raft-log")]
@@ -199,7 +194,6 @@ public sealed class LostDisksTests
         Assert.Equal(("kept", "the restore"), (found["k"], found["after"]));
     }
 
-    [Trait("Lane", "process")]
     [Fact]
     public async Task A_member_with_damaged_snapshots_repairs_itself_unless_repair_is_off()
     {

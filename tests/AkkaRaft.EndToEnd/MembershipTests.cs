@@ -3,7 +3,7 @@ using AkkaRaft.Core;
 using AkkaRaft.Core.Membership;
 using AkkaRaft.EndToEnd.Harness;
 using AkkaRaft.EndToEnd.Replacement;
-using AkkaRaft.Node.Commands;
+using AkkaRaft.Node.Connection;
 using AkkaRaft.Testing;
 
 namespace AkkaRaft.EndToEnd;

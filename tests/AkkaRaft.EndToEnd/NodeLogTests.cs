@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
 using AkkaRaft.EndToEnd.Harness;
-using AkkaRaft.Node.Commands;
+using AkkaRaft.Node.Connection;
 using AkkaRaft.Testing;
 
 namespace AkkaRaft.EndToEnd;

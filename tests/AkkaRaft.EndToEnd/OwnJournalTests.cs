@@ -5,6 +5,7 @@ using Akka.Pattern;
 using Akka.Persistence;
 using Akka.Persistence.Sql;
 using AkkaRaft.Core;
+using AkkaRaft.Core.Engine;
 using AkkaRaft.EndToEnd.Harness;
 using AkkaRaft.Testing;
 using Microsoft.Data.Sqlite;

@@ -2,7 +2,7 @@ using AkkaRaft.Core;
 using AkkaRaft.Core.Log;
 using AkkaRaft.EndToEnd.Harness;
 using AkkaRaft.KeyValue;
-using AkkaRaft.Node.Hosting;
+using AkkaRaft.Node.Errors;
 using AkkaRaft.Testing;
 
 namespace AkkaRaft.EndToEnd;

@@ -9,6 +9,7 @@ namespace AkkaRaft.EndToEnd;
 /// <summary>
 /// Snapshots on real disks: nodes killed in the midst of them lose nothing, disks stay small, and who is far behind gets one.
 /// </summary>
+[Trait("Lane", "process")]
 public sealed class SnapshotTests
 {
     private const int SnapshotEntries = 25;
@@ -17,7 +18,6 @@ public sealed class SnapshotTests
 
     private static readonly string Often = $"akka-raft.snapshot-entries = {SnapshotEntries}";
 
-    [Trait("Lane", "process")]
     [Fact]
     public async Task Disks_hold_only_two_snapshots_and_the_entries_after_the_older_one()
     {
@@ -33,7 +33,6 @@ public sealed class SnapshotTests
         }
     }
 
-    [Trait("Lane", "process")]
     [Fact]
     public async Task A_snapshot_is_taken_when_one_is_wanted_though_none_is_due()
     {
@@ -66,7 +65,6 @@ public sealed class SnapshotTests
     }
 
 #if CRASH_POINTS
-    [Trait("Lane", "process")]
     [Fact]
     public async Task A_node_killed_while_it_takes_snapshots_and_cuts_its_log_has_lost_nothing()
     {
@@ -88,7 +86,6 @@ public sealed class SnapshotTests
         await AssertDiskIsSmallAsync(cluster, node: 0);
     }
 
-    [Trait("Lane", "process")]
     [Fact]
     public async Task A_node_killed_while_it_receives_and_restores_a_snapshot_has_lost_nothing()
     {

@@ -15,6 +15,7 @@ using AkkaRaft.Testing;
 namespace AkkaRaft.EndToEnd;
 
 /// <summary>What strangers send to a node's port ends their connection and nothing else.</summary>
+[Trait("Lane", "process")]
 public sealed class StrangerTests
 {
     private const string ShortHandshake = "akka.remote.dot-netty.tcp.connection-timeout = 2 s";
@@ -27,7 +28,6 @@ public sealed class StrangerTests
         ["half a frame"] = HalfAFrame(),
     };
 
-    [Trait("Lane", "process")]
     [Theory]
     [InlineData("garbage")]
     [InlineData("a stranger's protocol")]
@@ -66,7 +66,7 @@ public sealed class StrangerTests
     {
         using var folder = new TemporaryFolder();
         var node = ClusterFiles.Write(folder.Path, Ports.Free(1), folder.Path, "strangers")[0];
-        var (config, _) = NodeSettings.Load(NodeConfiguration.Load(node.ConfigFile));
+        var config = NodeSettings.Load(NodeConfiguration.Load(node.ConfigFile)).Config;
         using var system = ActorSystem.Create(
             "strangers", ConfigurationFactory.ParseString("akka.actor.provider = local").WithFallback(config));
 
@@ -75,7 +75,6 @@ public sealed class StrangerTests
         Assert.Equal(0, Tripwire.Built);
     }
 
-    [Trait("Lane", "process")]
     [Fact]
     public async Task A_remote_poison_pill_or_kill_stops_nothing()
     {

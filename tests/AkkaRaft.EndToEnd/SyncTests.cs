@@ -1,12 +1,13 @@
 using System.Collections.Concurrent;
 using AkkaRaft.EndToEnd.Harness;
-using AkkaRaft.Node.Commands;
-using AkkaRaft.Node.Storage;
+using AkkaRaft.Node.Configuration;
+using AkkaRaft.Node.Connection;
 using AkkaRaft.Testing;
 
 namespace AkkaRaft.EndToEnd;
 
 /// <summary>A node's answers and the syncs of its journal, seen from the operating system.</summary>
+[Trait("Lane", "process")]
 public sealed class SyncTests
 {
     private const int DelayMilliseconds = 200;
@@ -49,7 +50,6 @@ public sealed class SyncTests
         }
     }
 
-    [Trait("Lane", "process")]
     [TheoryWith(SystemPackage.Strace)]
     [InlineData("sqlite")]
     [InlineData("raft-log")]

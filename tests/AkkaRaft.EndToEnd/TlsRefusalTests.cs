@@ -1,4 +1,5 @@
 using AkkaRaft.EndToEnd.Harness;
+using AkkaRaft.Node.Errors;
 using AkkaRaft.Node.Hosting;
 using AkkaRaft.Testing;
 

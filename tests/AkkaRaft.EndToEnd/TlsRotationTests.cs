@@ -2,7 +2,7 @@ using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
 using AkkaRaft.EndToEnd.Harness;
-using AkkaRaft.Node.Commands;
+using AkkaRaft.Node.Connection;
 using AkkaRaft.Node.Hosting;
 using AkkaRaft.Testing;
 

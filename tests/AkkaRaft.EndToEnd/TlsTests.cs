@@ -7,8 +7,8 @@ using System.Security.Cryptography.X509Certificates;
 using AkkaRaft.Core;
 using AkkaRaft.Core.Membership;
 using AkkaRaft.EndToEnd.Harness;
-using AkkaRaft.Node.Commands;
-using AkkaRaft.Node.Hosting;
+using AkkaRaft.Node.Connection;
+using AkkaRaft.Node.Errors;
 using AkkaRaft.Testing;
 
 namespace AkkaRaft.EndToEnd;
@@ -54,6 +54,7 @@ public sealed class TlsCluster : IAsyncLifetime, IDisposable
 }
 
 /// <summary>Who may speak to nodes with certificates, and what those who may not are told.</summary>
+[Trait("Lane", "process")]
 public sealed class TlsTests(TlsCluster fixture) : IClassFixture<TlsCluster>
 {
     private const string Patience = "5";
@@ -100,7 +101,6 @@ public sealed class TlsTests(TlsCluster fixture) : IClassFixture<TlsCluster>
         await AssertLivesAsync();
     }
 
-    [Trait("Lane", "process")]
     [Theory]
     [InlineData("stranger", "presents a certificate from another CA (CN=stranger, signed by CN=another CA)")]
     [InlineData("expired", "presents a certificate that expired on ")]
@@ -125,7 +125,6 @@ public sealed class TlsTests(TlsCluster fixture) : IClassFixture<TlsCluster>
         Assert.All(Enumerable.Range(0, Cluster.Nodes.Count), node => Assert.True(Cluster.IsRunning(node), Cluster.LastLines(node)));
     }
 
-    [Trait("Lane", "process")]
     [Fact]
     public async Task A_client_continues_with_the_nodes_that_it_trusts()
     {
@@ -176,7 +175,6 @@ public sealed class TlsTests(TlsCluster fixture) : IClassFixture<TlsCluster>
         Assert.False(_fixture.HasPrinted(Convert.ToHexString(bytes.AsSpan(0, 11))), "What was sent is in the log.");
     }
 
-    [Trait("Lane", "process")]
     [Fact]
     public async Task A_client_with_TLS_reports_a_plaintext_node()
     {

@@ -5,6 +5,7 @@ using Akka.Event;
 using Akka.TestKit;
 using Akka.TestKit.Xunit2;
 using AkkaRaft.Core;
+using AkkaRaft.Core.Engine;
 using AkkaRaft.KeyValue.Auth;
 using AkkaRaft.KeyValue.Proto;
 using AkkaRaft.KeyValue.Store;
@@ -14,6 +15,7 @@ using AkkaRaft.Wire;
 namespace AkkaRaft.KeyValue.Tests;
 
 /// <summary>The store's public messages, from a client's actor system to a server's, over Akka.Remote.</summary>
+[Trait("Lane", "real-time")]
 public sealed class ActorMessagesTests : IAsyncLifetime
 {
     private const string Quiet = "akka { stdout-loglevel = OFF, loggers = [] }\n";

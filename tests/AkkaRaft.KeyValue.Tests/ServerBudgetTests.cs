@@ -1,11 +1,13 @@
 using Akka.Actor;
 using Akka.Configuration;
 using AkkaRaft.Core;
+using AkkaRaft.Core.Engine;
 using AkkaRaft.Testing;
 
 namespace AkkaRaft.KeyValue.Tests;
 
 /// <summary>The limits of a server that apply to any state machine.</summary>
+[Trait("Lane", "real-time")]
 public sealed class ServerBudgetTests
 {
     private const string Contact = "akka://app";

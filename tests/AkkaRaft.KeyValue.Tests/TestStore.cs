@@ -1,4 +1,5 @@
 using AkkaRaft.Core;
+using AkkaRaft.Core.Engine;
 using AkkaRaft.KeyValue.Proto;
 using AkkaRaft.KeyValue.Store;
 using Google.Protobuf;

@@ -2,6 +2,7 @@ using Akka.Actor;
 using Akka.Hosting;
 using Akka.Persistence.Sql;
 using AkkaRaft.Core;
+using AkkaRaft.Core.Engine;
 using AkkaRaft.Hosting;
 using AkkaRaft.Testing;
 using Microsoft.Extensions.DependencyInjection;
@@ -10,6 +11,7 @@ using Microsoft.Extensions.Hosting;
 namespace AkkaRaft.Samples.Tests;
 
 /// <summary>An application can bring its own journal.</summary>
+[Trait("Lane", "real-time")]
 public sealed class CustomJournalTests : IDisposable
 {
     private readonly TemporaryFolder _folder = new();
@@ -74,7 +76,7 @@ public sealed class CustomJournalTests : IDisposable
 
         public RaftJournalException? Refusal { get; init; }
 
-        public override void Prepare(ActorSystem system, ServerId server)
+        public override void Prepare(ServerId server)
         {
             PreparedFor.Add(server);
             if (Refusal is not null)

@@ -10,6 +10,7 @@ using AkkaRaft.Testing;
 namespace AkkaRaft.Sharding.Tests;
 
 /// <summary>A state machine works in a region as it does alone, with one state for each entity.</summary>
+[Trait("Lane", "real-time")]
 public sealed class EntityTests(EntityTests.Shared shared) : IClassFixture<EntityTests.Shared>
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
@@ -122,7 +123,7 @@ public sealed class EntityTests(EntityTests.Shared shared) : IClassFixture<Entit
     [Fact]
     public async Task An_envelope_from_another_node_arrives()
     {
-        var region = Cluster.SystemOf(2).ActorSelection($"akka.tcp://app@127.0.0.1:{Cluster.PortOf[1]}/user/raft-region-wallets");
+        var region = Cluster.SystemOf(2).ActorSelection($"akka.tcp://app@127.0.0.1:{Cluster.Hosts.PortOf(1)}/user/raft-region-wallets");
 
         var reply = await region.Ask<Raft.Committed>(new ShardingEnvelope("remote", new Deposit(4m)), Patience);
 

@@ -9,7 +9,7 @@ using Akka.Remote.Hosting;
 using AkkaRaft.Hosting;
 using AkkaRaft.Testing;
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace AkkaRaft.Sharding.Tests;
 
@@ -27,10 +27,7 @@ internal sealed class RegionCluster(int groups = 8) : IAsyncDisposable
         akka-raft { client.timeout = 60s, listen-before-forming = 100ms }
         """;
 
-    private readonly TemporaryFolder _folder = new();
-    private readonly ConcurrentDictionary<int, IHost> _hosts = new();
-
-    public ConcurrentDictionary<int, int> PortOf { get; } = new();
+    public TestHosts Hosts { get; } = new();
 
     public ConcurrentQueue<string> Log { get; } = new();
 
@@ -51,11 +48,14 @@ internal sealed class RegionCluster(int groups = 8) : IAsyncDisposable
     /// <summary>Whether a node joins the Akka.Cluster of the running ones.</summary>
     public bool Joins { get; set; } = true;
 
-    public RaftRegion this[int node] => _hosts[node].Services.GetRequiredService<RaftRegion>();
+    /// <summary>The actor system that was created last, even if its host is still starting.</summary>
+    public ActorSystem LastStarted { get; private set; } = null!;
 
-    public ActorSystem SystemOf(int node) => _hosts[node].Services.GetRequiredService<ActorSystem>();
+    public RaftRegion this[int node] => Hosts[node].Services.GetRequiredService<RaftRegion>();
 
-    public string PathOf(string name) => Path.Combine(_folder.Path, name);
+    public ActorSystem SystemOf(int node) => Hosts[node].System;
+
+    public string PathOf(string name) => Hosts.PathOf(name);
 
     public string DirectoryOf(int node) => PathOf($"node{node}");
 
@@ -72,54 +72,31 @@ internal sealed class RegionCluster(int groups = 8) : IAsyncDisposable
     /// <summary>Starts a host without waiting for its region.</summary>
     public async Task LaunchAsync(int node)
     {
-        var builder = Host.CreateEmptyApplicationBuilder(null);
-        builder.Services.AddSingleton<SetExitCode>(code => ExitCode.TrySetResult(code));
-        builder.Services.AddRaftRegion().AddAkka("app", akka => ConfigureAkka(akka
-            .AddHocon(Quick, HoconAddMode.Prepend)
-            .AddHocon($"akka.test.marker = on\n{Hocon}", HoconAddMode.Prepend)
-            .WithRemoting("127.0.0.1", PortOf.GetOrAdd(node, _ => Ports.Free(1)[0]))
-            .WithClustering()
-            .WithActors((system, _) => system.EventStream.Subscribe(system.ActorOf(Props.Create(() => new Tap(Log))), typeof(LogEvent)))
-            .WithRaftRegion("wallets", _ => Entity(), Extractor, region => Configure(region.UseSqlite(DirectoryOf(node)), node))));
-        var host = builder.Build();
-        var system = host.Services.GetRequiredService<ActorSystem>();
-        try
-        {
-            await host.StartAsync();
-        }
-        catch
-        {
-            await system.Terminate();
-            host.Dispose();
-            throw;
-        }
-
-        var seed = _hosts.IsEmpty ? system : SystemOf(_hosts.Keys.Min());
-        _hosts[node] = host;
+        var seed = Hosts.Running.Count == 0 ? node : Hosts.Running.Min();
+        var host = await Hosts.StartAsync(node, akka => ConfigureAkka(WithRegion(akka, node)), services => services
+            .AddSingleton<SetExitCode>(code => ExitCode.TrySetResult(code))
+            .AddRaftRegion()
+            .AddHealthChecks().AddRaft());
         if (Joins)
         {
-            Cluster.Get(system).Join(Cluster.Get(seed).SelfAddress);
+            Cluster.Get(host.System).Join(Cluster.Get(SystemOf(seed)).SelfAddress);
         }
     }
 
     /// <summary>Ends the actor systems at once, without a hand-over and without leaving the Akka.Cluster.</summary>
-    public Task KillAsync(params int[] nodes) => Task.WhenAll(nodes.Select(async node =>
-    {
-        await SystemOf(node).Terminate();
-        _hosts.TryRemove(node, out var host);
-        host!.Dispose();
-    }));
+    public Task KillAsync(params int[] nodes) => Hosts.KillAsync(nodes);
 
-    public async Task StopAsync(int node)
-    {
-        await _hosts[node].StopAsync();
-        await KillAsync(node);
-    }
+    public Task StopAsync(int node) => Hosts.StopAsync(node);
 
     public async Task<string> IdOfAsync(int node) => (await this[node].StatusAsync()).Node;
 
     public async Task<RegionStatus> AwaitAsync(int node, string what, Func<RegionStatus, bool> condition) => await Eventually.GetAsync(
         what, async () => await this[node].StatusAsync() is var status && condition(status) ? status : null, TimeSpan.FromSeconds(90));
+
+    public Task AwaitHealthAsync(int node, HealthStatus status, string words = "") => Eventually.IsTrueAsync(
+        $"node {node} to be {status}: {words}",
+        async () => await Hosts[node].HealthAsync("ready") is var health && health.Status == status && health.Words.Contains(words),
+        TimeSpan.FromSeconds(90));
 
     /// <summary>Returns the id of one entity in each group.</summary>
     public string[] EntityPerGroup(int node = 1) =>
@@ -134,11 +111,16 @@ internal sealed class RegionCluster(int groups = 8) : IAsyncDisposable
     public Task<decimal[]> BalancesAsync(int node) =>
         Task.WhenAll(EntityPerGroup(node).Select(entity => this[node].QueryAsync(entity, new Balance())));
 
-    public async ValueTask DisposeAsync()
-    {
-        await KillAsync([.. _hosts.Keys]);
-        _folder.Dispose();
-    }
+    public ValueTask DisposeAsync() => Hosts.DisposeAsync();
+
+    private AkkaConfigurationBuilder WithRegion(AkkaConfigurationBuilder akka, int node) => akka
+        .AddHocon(Quick, HoconAddMode.Prepend)
+        .AddHocon($"akka.test.marker = on\n{Hocon}", HoconAddMode.Prepend)
+        .WithRemoting("127.0.0.1", Hosts.PortOf(node))
+        .WithClustering()
+        .WithActors((system, _) => system.EventStream.Subscribe(system.ActorOf(Props.Create(() => new Tap(Log))), typeof(LogEvent)))
+        .WithActors((system, _) => LastStarted = system)
+        .WithRaftRegion("wallets", _ => Entity(), Extractor, region => Configure(region.UseSqlite(DirectoryOf(node)), node));
 
     private sealed class Tap(ConcurrentQueue<string> log) : UntypedActor
     {

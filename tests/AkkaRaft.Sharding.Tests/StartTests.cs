@@ -7,6 +7,7 @@ using AkkaRaft.Testing;
 namespace AkkaRaft.Sharding.Tests;
 
 /// <summary>A region is formed once, and a node refuses to start on data that it would harm.</summary>
+[Trait("Lane", "real-time")]
 public sealed class StartTests
 {
     private const string PinnedDispatcher = "akka.persistence.dispatchers.default-plugin-dispatcher";
@@ -51,7 +52,7 @@ public sealed class StartTests
         Assert.All(status.Groups, group => Assert.Null(group.Leader));
 
         // It returns at another address.
-        cluster.PortOf.TryRemove(1, out _);
+        cluster.Hosts.Move(1);
         await cluster.StartAsync(1);
         Assert.All(await cluster.BalancesAsync(6), balance => Assert.Equal(1m, balance));
     }
@@ -94,22 +95,45 @@ public sealed class StartTests
         await Eventually.IsTrueAsync("the error", () => Task.FromResult(cluster.Log.Any(line => line.Contains(refusal))));
     }
 
-    [Theory]
-    [InlineData("raft.db", "The journal in")]
-    [InlineData("placement", "The file 'placement' is missing")]
-    public async Task A_directory_that_has_lost_a_file_is_reported_as_damaged(string file, string error)
+    [Fact]
+    public async Task Another_journal_is_refused_by_its_name_and_not_as_damage()
     {
         await using var cluster = new RegionCluster(groups: 1);
         await cluster.StartAsync(1, 2, 3);
-        await cluster.DepositEverywhereAsync(3);
         await cluster.KillAsync(3);
-        Array.ForEach(Directory.GetFiles(cluster.DirectoryOf(3), $"{file}*"), File.Delete);
+        cluster.Configure = (region, node) => region.UseRaftLog(cluster.DirectoryOf(node));
 
         var failure = await Assert.ThrowsAsync<RaftStartException>(() => cluster.LaunchAsync(3));
 
-        Assert.IsType<DataDamagedException>(failure.InnerException);
-        Assert.Contains(error, failure.Message);
-        Assert.Contains("If the other nodes have the same error, keep the directories", failure.Message);
+        Assert.IsType<RaftConfigurationException>(failure.InnerException);
+        Assert.Contains("Call UseSqlite", failure.Message);
+    }
+
+    [Fact]
+    public async Task A_directory_names_its_region_and_is_private_as_that_of_a_single_server()
+    {
+        await using var cluster = new RegionCluster(groups: 1);
+        var directory = Directory.CreateDirectory(cluster.DirectoryOf(1)).FullName;
+        await cluster.LaunchAsync(1);
+
+        var refusal = await Assert.ThrowsAsync<RaftJournalException>(
+            () => RaftData.InspectAsync(new RaftServerOptions().UseSqlite(directory)));
+
+        Assert.Contains("belongs to the region 'wallets'", refusal.Message);
+        if (!OperatingSystem.IsWindows())
+        {
+            Assert.Equal(UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute, File.GetUnixFileMode(directory));
+        }
+    }
+
+    [Fact]
+    public async Task A_setting_that_a_region_ignores_is_logged()
+    {
+        await using var cluster = new RegionCluster(groups: 1) { Hocon = "akka-raft.lease-reads = on" };
+
+        await cluster.LaunchAsync(1);
+
+        await Eventually.IsTrueAsync("the warning", () => cluster.Log.Any(line => line.Contains("ignores akka-raft.lease-reads")));
     }
 
     [Theory]

@@ -6,15 +6,29 @@ namespace AkkaRaft.Testing;
 /// <summary>Polls until a condition holds. On timeout, fails the test with a description of the condition.</summary>
 public static class Eventually
 {
+    /// <summary>Only a failing test waits this long, so it can allow for a very busy machine.</summary>
+    public static readonly TimeSpan Patience = TimeSpan.FromSeconds(90);
+
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(20);
 
-    public static async Task<T> GetAsync<T>(string what, Func<Task<T?>> probe, TimeSpan? within = null)
+    public static Task<T> GetAsync<T>(string what, Func<Task<T?>> probe, TimeSpan? within = null)
+        where T : class => PollAsync(() => what, probe, within ?? Patience);
+
+    public static Task IsTrueAsync(string what, Func<bool> condition) => IsTrueAsync(what, () => Task.FromResult(condition()));
+
+    public static Task IsTrueAsync(string what, Func<Task<bool>> condition, TimeSpan? within = null) =>
+        IsTrueAsync(() => what, condition, within);
+
+    /// <summary>Describes the condition only on timeout, so that the text can include what the last try has seen.</summary>
+    public static Task IsTrueAsync(Func<string> what, Func<Task<bool>> condition, TimeSpan? within = null) =>
+        PollAsync(what, async () => await condition() ? "so" : null, within ?? Patience);
+
+    private static async Task<T> PollAsync<T>(Func<string> what, Func<Task<T?>> probe, TimeSpan patience)
         where T : class
     {
-        var patience = within ?? TimeSpan.FromSeconds(60);
         var waited = Stopwatch.StartNew();
-        var (tries, longest) = (0, TimeSpan.Zero);
-        while (true)
+        var longest = TimeSpan.Zero;
+        for (var tries = 1; ; tries++)
         {
             var begun = waited.Elapsed;
             if (await probe() is { } found)
@@ -22,15 +36,14 @@ public static class Eventually
                 return found;
             }
 
-            tries++;
             longest = TimeSpan.FromTicks(Math.Max(longest.Ticks, (waited.Elapsed - begun).Ticks));
-            Assert.True(
-                waited.Elapsed < patience,
-                $"Waited {patience.TotalSeconds:0} s in vain for: {what}. Tried {tries} times; the longest try took {longest.TotalSeconds:0.0} s.");
+            if (waited.Elapsed >= patience)
+            {
+                Assert.Fail($"Waited {patience.TotalSeconds:0} s in vain for: {what()}."
+                    + $" Tried {tries} times; the longest try took {longest.TotalSeconds:0.0} s.");
+            }
+
             await Task.Delay(Interval);
         }
     }
-
-    public static Task IsTrueAsync(string what, Func<Task<bool>> condition, TimeSpan? within = null) =>
-        GetAsync(what, async () => await condition() ? "so" : null, within);
 }

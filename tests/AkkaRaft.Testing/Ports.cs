@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
 
@@ -6,41 +5,65 @@ namespace AkkaRaft.Testing;
 
 /// <summary>
 /// Free ports on the loopback interface, below those that systems draw from for outgoing connections: a node that is started again must
-/// find its port free. No port is given out twice, as the clusters of several tests run at once.
+/// find its port free. A process locks blocks of ports until it ends, so no other test, in any process, gets the same port.
 /// </summary>
 public static class Ports
 {
     private const int First = 15_000;
     private const int Last = 32_000;
-    private static readonly ConcurrentDictionary<int, bool> Given = new();
+    private const int BlockSize = 100;
 
-    public static IReadOnlyList<int> Free(int count)
-    {
-        var ports = new HashSet<int>();
-        while (ports.Count < count)
-        {
-            var port = Random.Shared.Next(First, Last);
-            if (Given.TryAdd(port, true) && IsFree(port))
-            {
-                ports.Add(port);
-            }
-        }
+    private static readonly Lock Gate = new();
+    private static readonly List<FileStream> HeldBlocks = [];
+    private static int _next;
+    private static int _endOfBlock;
 
-        return [.. ports];
-    }
+    public static IReadOnlyList<int> Free(int count) => [.. Enumerable.Range(0, count).Select(_ => Take(count: 1, alignment: 1))];
 
     /// <summary>Ports in a row, of which the first ends in 1.</summary>
     /// <returns>The first.</returns>
-    public static int Row(int count)
+    public static int Row(int count) => Take(count + 1, alignment: 10) + 1;
+
+    private static int Take(int count, int alignment)
     {
-        while (true)
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(count, BlockSize);
+        lock (Gate)
         {
-            var first = (Random.Shared.Next(First / 10, Last / 10) * 10) + 1;
-            if (Enumerable.Range(first, count).All(port => Given.TryAdd(port, true) && IsFree(port)))
+            while (true)
             {
-                return first;
+                var first = (_next + alignment - 1) / alignment * alignment;
+                _next = first + count;
+                if (_next > _endOfBlock)
+                {
+                    _next = LockBlock();
+                    _endOfBlock = _next + BlockSize;
+                }
+                else if (Enumerable.Range(first, count).All(IsFree))
+                {
+                    return first;
+                }
             }
         }
+    }
+
+    /// <summary>The order is random, because the nodes of a run that has just ended may still be stopping.</summary>
+    private static int LockBlock()
+    {
+        foreach (var first in Enumerable.Range(0, (Last - First) / BlockSize).Select(block => First + (block * BlockSize)).Shuffle())
+        {
+            try
+            {
+                var path = Path.Combine(Path.GetTempPath(), $"akkaraft-ports-{first}");
+                HeldBlocks.Add(new FileStream(path, FileMode.OpenOrCreate, FileAccess.Write, FileShare.None));
+                return first;
+            }
+            catch (Exception taken) when (taken is IOException or UnauthorizedAccessException)
+            {
+                // This process, another one or another user has the block.
+            }
+        }
+
+        throw new InvalidOperationException($"All ports from {First} to {Last} are taken by running tests.");
     }
 
     private static bool IsFree(int port)

@@ -11,24 +11,35 @@ public sealed class ArchitectureTests
 {
     private const string RaftActor = "AkkaRaft.Server.RaftActor";
 
-    private static readonly Architecture Code = new ArchLoader()
-        .LoadAssemblies(Assembly.Load("AkkaRaft"), Assembly.Load("AkkaRaft.KeyValue"), Assembly.Load("AkkaRaft.Etcd"))
-        .Build();
+    /// <summary>The server and its shared state use all parts of the core, and all parts use them.</summary>
+    private const string Engine = "AkkaRaft.Core.Engine";
+
+    private static readonly string[] Packages =
+        ["AkkaRaft.Core", "AkkaRaft", "AkkaRaft.KeyValue", "AkkaRaft.Etcd", "AkkaRaft.Sharding", "AkkaRaft.Node"];
+
+    private static readonly Architecture Code = new ArchLoader().LoadAssemblies([.. Packages.Select(Assembly.Load)]).Build();
 
     [Theory]
     [InlineData(
+        "AkkaRaft.Core", "Membership", "Log", "Messages", "Identity", "Links", "Replicated", "Snapshots", "Leader", "Decisions", "Roles")]
+    [InlineData(
         "AkkaRaft",
-        "Messages", "Settings", "Diagnostics", "Dispatch", "Storage", "Wire.Json", "Wire", "Remoting", "Client",
-        "Server.Protocol", "Server.Persistence", "Server.Peers", "Server.Snapshots", "Server.StateMachine", "Server.Backups",
-        "Server.Inspection", "Server.Repair", "Server.Requests", "Server.Monitoring", "Server")]
+        "Messages", "Settings", "Diagnostics", "Dispatch", "Storage", "Wire.Json", "Wire", "Remoting", "Client", "Data", "Rules",
+        "Server.Protocol", "Server.Persistence", "Server.Peers", "Server.Host", "Server.Snapshots", "Server.Backups", "Server.Events",
+        "Server.Requests", "Server.Applying", "Server.Health", "Server")]
     [InlineData("AkkaRaft.KeyValue", "Store", "Auth", "Wire", "Client")]
     [InlineData("AkkaRaft.Etcd", "Services", "Watches", "Transport")]
+    [InlineData("AkkaRaft.Sharding", "Wire", "Journal", "Entities", "Placement", "Links", "Replicas", "Client", "Node", "Hosting")]
+    [InlineData(
+        "AkkaRaft.Node",
+        "Errors", "Terminal", "Connection", "Configuration", "Data", "Observer", "Hosting", "Dashboard",
+        "Commands.Common", "Commands.Keys", "Commands.Administration", "Commands.Monitoring", "Commands.Import", "Commands")]
     public void A_folder_uses_only_the_folders_before_it(string package, params string[] folders)
     {
         var order = folders.Select(folder => $"{package}.{folder}").ToList();
         var existing = Repository.Sources($"src/{package}")
             .Select(path => path["src/".Length..path.LastIndexOf('/')].Replace('/', '.'))
-            .Where(folder => folder != package);
+            .Where(folder => folder != package && folder != Engine);
         Assert.Equal(order.Order(), existing.Distinct().Order());
 
         Findings.AssertNone((
@@ -45,7 +56,8 @@ public sealed class ArchitectureTests
         var callers =
             from type in Code.Types
             from call in type.Dependencies.OfType<MethodCallDependency>()
-            where call.Target.FullName == "AkkaRaft.Core.RaftServer" && call.TargetMember.Name.StartsWith("Step(", StringComparison.Ordinal)
+            where call.Target.FullName == $"{Engine}.RaftServer"
+            where call.TargetMember.Name.StartsWith("Step(", StringComparison.Ordinal)
             select type.FullName;
 
         Assert.Equal([RaftActor], callers.Distinct());

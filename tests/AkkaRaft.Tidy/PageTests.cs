@@ -10,6 +10,13 @@ public partial class PageTests
         Findings.AssertNone(Repository.Pages().SelectMany(path => DeadLinks(path, Repository.Read(path))));
 
     [Fact]
+    public void The_index_of_the_guide_lists_every_page() => Findings.AssertNone(
+        from page in Repository.Files("docs/guide", "*.md")
+        let name = Path.GetFileName(page)
+        where name != "README.md" && !Repository.Read("docs/guide/README.md").Contains($"]({name})")
+        select page);
+
+    [Fact]
     public void A_dead_link_is_found()
     {
         Assert.Single(DeadLinks("README.md", "[a](docs/nowhere.md)"));

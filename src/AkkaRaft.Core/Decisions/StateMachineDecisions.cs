@@ -1,6 +1,7 @@
-using AkkaRaft.Core.Leader;
+using AkkaRaft.Core.Engine;
 using AkkaRaft.Core.Log;
 using AkkaRaft.Core.Messages;
+using AkkaRaft.Core.Replicated;
 
 namespace AkkaRaft.Core.Decisions;
 

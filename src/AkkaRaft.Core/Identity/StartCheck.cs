@@ -1,3 +1,5 @@
+using System.Diagnostics.CodeAnalysis;
+using AkkaRaft.Core.Engine;
 using AkkaRaft.Core.Messages;
 
 namespace AkkaRaft.Core.Identity;
@@ -6,6 +8,7 @@ namespace AkkaRaft.Core.Identity;
 /// <param name="IsInput">Whether to pass the message to the <see cref="RaftServer"/>.</param>
 /// <param name="Reply">A message to send, or null.</param>
 /// <param name="Proof">If not null, evidence that this server's disk was rolled back. The server must stop.</param>
+[Experimental("RAFT100")]
 public readonly record struct Reception(bool IsInput, RaftMessage? Reply = null, string? Proof = null);
 
 /// <summary>
@@ -21,6 +24,7 @@ public readonly record struct Reception(bool IsInput, RaftMessage? Reply = null,
 /// <param name="start">An id that increases with each restart, such as a timestamp. It is raised if a peer saw a larger one.</param>
 /// <param name="onDisk">The term and the last index on the disk.</param>
 /// <param name="isNew">Whether the disk is empty. If so, the server asks its peers but does not wait for their replies.</param>
+[Experimental("RAFT100")]
 public sealed class StartCheck(ServerId id, long start, Promise onDisk, bool isNew)
 {
     /// <summary>How many peers are remembered. Limited because any process can claim to be a member.</summary>
@@ -151,25 +155,4 @@ public sealed class StartCheck(ServerId id, long start, Promise onDisk, bool isN
         /// <summary>The largest promise that the peer made before its latest restart.</summary>
         public Promise Before { get; set; }
     }
-}
-
-/// <summary>
-/// What a server has reported as durable: a term, and the last index acknowledged in that term (0 if none). An intact disk holds at least
-/// this much, because a leader never overwrites entries that a follower has acknowledged.
-/// </summary>
-public readonly record struct Promise(Term Term, LogIndex Index) : IComparable<Promise>
-{
-    /// <summary>The promise that a message implies. A message is sent only after its term and acknowledged entries are durable.</summary>
-    public static Promise Of(RaftMessage message) => message switch
-    {
-        AppendEntriesReply { Success: true } reply => new Promise(reply.Term, reply.MatchIndex),
-        InstallSnapshotReply { Installed: true } reply => new Promise(reply.Term, reply.SnapshotIndex),
-        _ => new Promise(message.Term, LogIndex.Zero),
-    };
-
-    /// <summary>Orders by term, then by index.</summary>
-    public int CompareTo(Promise other) => Term == other.Term ? Index.CompareTo(other.Index) : Term.CompareTo(other.Term);
-
-    /// <summary>The larger of two promises.</summary>
-    public static Promise Max(Promise one, Promise other) => one.CompareTo(other) >= 0 ? one : other;
 }

@@ -1,3 +1,5 @@
+using AkkaRaft.Core.Engine;
+
 namespace AkkaRaft.Core.Leader;
 
 /// <summary>

@@ -1,3 +1,5 @@
+using AkkaRaft.Core.Engine;
+
 namespace AkkaRaft.Core.Leader;
 
 /// <summary>A transfer in progress (dissertation, section 3.10). It holds new proposals back for the next leader.</summary>

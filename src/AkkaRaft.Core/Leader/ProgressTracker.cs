@@ -1,9 +1,12 @@
+using AkkaRaft.Core.Engine;
+using AkkaRaft.Core.Log;
 using AkkaRaft.Core.Membership;
+using AkkaRaft.Core.Snapshots;
 
 namespace AkkaRaft.Core.Leader;
 
 /// <summary>Tracks the progress of all followers, and computes how far a quorum of them has advanced.</summary>
-internal sealed class ProgressTracker
+internal sealed class ProgressTracker : ISnapshotInstalls
 {
     private readonly ServerState _state;
     private ClusterConfiguration _configuration;
@@ -84,6 +87,9 @@ internal sealed class ProgressTracker
             Installing = peer.Installing, InstalledBytes = peer.Install?.StoredBytes ?? 0,
         }),
     ];
+
+    public IEnumerable<SnapshotMetadata> Installing(bool onlyResponsive) =>
+        Peers.Where(peer => !onlyResponsive || IsResponsive(peer)).Select(peer => peer.Installing).OfType<SnapshotMetadata>();
 
     private Progress ProgressOf(ServerId member) =>
         new(member, _state.IncarnationOf(member), _state.Log.LastIndex.Next, Sequence, _state.Now);

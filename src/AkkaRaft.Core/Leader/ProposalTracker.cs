@@ -1,3 +1,4 @@
+using AkkaRaft.Core.Engine;
 using AkkaRaft.Core.Log;
 
 namespace AkkaRaft.Core.Leader;

@@ -1,5 +1,3 @@
-using AkkaRaft.Core.Roles;
-
 namespace AkkaRaft.Core.Links;
 
 /// <summary>Claims and their digest. The digest is an XOR, so a change costs the same for any number of claims.</summary>

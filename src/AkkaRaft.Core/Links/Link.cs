@@ -1,3 +1,5 @@
+using AkkaRaft.Core.Engine;
+
 namespace AkkaRaft.Core.Links;
 
 /// <summary>One node's end of its link to another.</summary>

@@ -1,3 +1,6 @@
+using System.Diagnostics.CodeAnalysis;
+using AkkaRaft.Core.Engine;
+
 namespace AkkaRaft.Core.Links;
 
 /// <summary>
@@ -7,6 +10,7 @@ namespace AkkaRaft.Core.Links;
 /// </summary>
 /// <remarks>A node is named by a <see cref="ServerId"/> of its own. Not thread-safe.</remarks>
 /// <param name="options">A link is down after the minimum election timeout without a beat.</param>
+[Experimental("RAFT100")]
 public sealed class NodeLinks(RaftOptions options)
 {
     private readonly Dictionary<ServerId, Link> _links = [];

@@ -1,3 +1,5 @@
+using AkkaRaft.Core.Engine;
+
 namespace AkkaRaft.Core.Log;
 
 /// <summary>Finds the request that waits for a committed entry. Only a leader has such requests.</summary>

@@ -1,3 +1,5 @@
+using System.Diagnostics.CodeAnalysis;
+using AkkaRaft.Core.Engine;
 using AkkaRaft.Core.Membership;
 
 namespace AkkaRaft.Core.Log;
@@ -75,6 +77,7 @@ public sealed record Command(int SerializerId, string Manifest, ReadOnlyMemory<b
 }
 
 /// <summary>A membership change. It takes effect on a server as soon as it is appended (dissertation, section 4.1).</summary>
+[Experimental("RAFT100")]
 public sealed record ConfigurationChange(ClusterConfiguration Configuration) : EntryPayload
 {
     /// <inheritdoc />
@@ -84,6 +87,7 @@ public sealed record ConfigurationChange(ClusterConfiguration Configuration) : E
 /// <summary>Opens a client's session (dissertation, section 6.3).</summary>
 /// <param name="Timeout">The session expires after this much replicated time without a command.</param>
 /// <param name="Id">The session id. Null in older logs, where the entry's index is the id.</param>
+[Experimental("RAFT100")]
 public sealed record OpenSession(TimeSpan Timeout, SessionId? Id = null) : EntryPayload
 {
     /// <inheritdoc />
@@ -94,6 +98,7 @@ public sealed record OpenSession(TimeSpan Timeout, SessionId? Id = null) : Entry
 }
 
 /// <summary>Closes a client's session and discards its cached answers.</summary>
+[Experimental("RAFT100")]
 public sealed record CloseSession(SessionId SessionId) : EntryPayload
 {
     /// <inheritdoc />
@@ -105,6 +110,7 @@ public sealed record CloseSession(SessionId SessionId) : EntryPayload
 /// <param name="Sequence">The command's number within the session, starting at 1. Retries use the same number.</param>
 /// <param name="Acknowledged">The client has received all answers up to this sequence number.</param>
 /// <param name="Command">The command.</param>
+[Experimental("RAFT100")]
 public sealed record SessionCommand(SessionId SessionId, long Sequence, long Acknowledged, Command Command) : EntryPayload
 {
     /// <inheritdoc />
@@ -115,39 +121,37 @@ public sealed record SessionCommand(SessionId SessionId, long Sequence, long Ack
 /// Advances replicated time, the clock that all servers derive from the log and use to expire sessions and leases. A leader counts only the
 /// time since its election, so this clock never runs faster than real time.
 /// </summary>
+/// <param name="Part">Whose time advances.</param>
 /// <param name="Elapsed">The time since the leader's previous <c>TimeEntry</c> for the same clock, or since its election.</param>
-public sealed record TimeEntry(TimeSpan Elapsed) : EntryPayload
+[Experimental("RAFT100")]
+public sealed record TimeEntry(TimedPart Part, TimeSpan Elapsed) : EntryPayload
 {
-    /// <summary>Whose time advances.</summary>
-    public TimedPart Part { get; init; }
-
     /// <summary>For how long no session has been used; at most <see cref="Elapsed"/>.</summary>
     public TimeSpan Idle { get; init; }
 
     /// <inheritdoc />
-    public override int SizeBytes => Part == TimedPart.Both ? sizeof(long) : 3 * sizeof(long);
+    public override int SizeBytes => 3 * sizeof(long);
 }
 
 /// <summary>
 /// The parts of the replicated state that count time. Sessions advance rarely and in large steps, which would end a new lease at once, so
 /// each part has its own clock.
 /// </summary>
+[Experimental("RAFT100")]
 public enum TimedPart
 {
-    /// <summary>Both clocks, as in older logs.</summary>
-    Both,
-
     /// <summary>The clock that expires client sessions.</summary>
-    Sessions,
+    Sessions = 1,
 
     /// <summary>The clock of a state machine with leases.</summary>
-    StateMachine,
+    StateMachine = 2,
 }
 
 /// <summary>
 /// Applies the command of the earliest timer, if that timer is due at the time of this entry. The entry names no timer, so a duplicate from
 /// another leader cannot fire one twice.
 /// </summary>
+[Experimental("RAFT100")]
 public sealed record FireTimer : EntryPayload
 {
     /// <summary>The shared instance.</summary>
@@ -161,6 +165,7 @@ public sealed record FireTimer : EntryPayload
 /// <param name="Handler">The handler's name.</param>
 /// <param name="Action">What to do.</param>
 /// <param name="Position">The event that <see cref="HandlerAction.Advance"/> or <see cref="HandlerAction.Skip"/> refers to.</param>
+[Experimental("RAFT100")]
 public sealed record HandlerChange(string Handler, HandlerAction Action, long Position = 0) : EntryPayload
 {
     /// <inheritdoc />
@@ -168,6 +173,7 @@ public sealed record HandlerChange(string Handler, HandlerAction Action, long Po
 }
 
 /// <summary>The kinds of <see cref="HandlerChange"/>.</summary>
+[Experimental("RAFT100")]
 public enum HandlerAction
 {
     /// <summary>Keeps all later events until the handler has them. It changes nothing if the handler is known.</summary>
@@ -189,6 +195,7 @@ public enum HandlerAction
 /// </summary>
 /// <param name="Original">The entry's own payload.</param>
 /// <param name="Error">The type and message of the exception.</param>
+[Experimental("RAFT100")]
 public sealed record FailedEntry(EntryPayload Original, string Error) : EntryPayload
 {
     private const string ByOperator = "an operator skipped the entry";
@@ -206,6 +213,7 @@ public sealed record FailedEntry(EntryPayload Original, string Error) : EntryPay
 /// counts, and a later one changes nothing.
 /// </summary>
 /// <param name="Skipped">The entry to skip. It is committed, and no server has applied it.</param>
+[Experimental("RAFT100")]
 public sealed record SkipEntry(LogIndex Skipped) : EntryPayload
 {
     /// <summary>
@@ -219,6 +227,7 @@ public sealed record SkipEntry(LogIndex Skipped) : EntryPayload
 
 /// <summary>Activates a version of the state machine's rules, which applies to all later entries.</summary>
 /// <param name="Version">The version. Every member's code supports it.</param>
+[Experimental("RAFT100")]
 public sealed record ActivateRules(int Version) : EntryPayload
 {
     /// <inheritdoc />
@@ -226,6 +235,7 @@ public sealed record ActivateRules(int Version) : EntryPayload
 }
 
 /// <summary>Makes every server compute the digest of its state at this entry, so that the digests can be compared.</summary>
+[Experimental("RAFT100")]
 public sealed record CompareStates : EntryPayload
 {
     /// <summary>The shared instance.</summary>

@@ -1,10 +1,12 @@
+using System.Diagnostics.CodeAnalysis;
+using AkkaRaft.Core.Engine;
 using AkkaRaft.Core.Membership;
-using AkkaRaft.Core.Snapshots;
 
 namespace AkkaRaft.Core.Log;
 
 /// <summary>A server's durable state (Raft paper, figure 2), rebuilt by replaying its journal.</summary>
 /// <remarks>A trimmed journal starts in the middle of the log. A later snapshot record covers the missing entries.</remarks>
+[Experimental("RAFT100")]
 public sealed class PersistentState
 {
     private readonly List<Slot> _entries = [];

@@ -1,4 +1,5 @@
 using System.Collections;
+using System.Diagnostics.CodeAnalysis;
 
 namespace AkkaRaft.Core.Log;
 
@@ -10,6 +11,7 @@ namespace AkkaRaft.Core.Log;
 /// <param name="count">The number of entries.</param>
 /// <param name="sizeBytes">The size of the record.</param>
 /// <param name="decode">Returns the entries. Its exceptions reach the code that first reads an entry.</param>
+[Experimental("RAFT100")]
 public sealed class StoredEntries(LogIndex firstIndex, int count, int sizeBytes, Func<IReadOnlyList<LogEntry>> decode)
     : IReadOnlyList<LogEntry>
 {

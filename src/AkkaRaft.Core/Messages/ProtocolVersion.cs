@@ -1,6 +1,9 @@
+using System.Diagnostics.CodeAnalysis;
+
 namespace AkkaRaft.Core.Messages;
 
 /// <summary>The version of the protocol between servers. Every message carries it.</summary>
+[Experimental("RAFT100")]
 public static class ProtocolVersion
 {
     /// <summary>The version that this server sends, and the latest that it reads.</summary>

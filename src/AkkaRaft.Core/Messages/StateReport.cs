@@ -1,3 +1,6 @@
+using System.Diagnostics.CodeAnalysis;
+using AkkaRaft.Core.Engine;
+
 namespace AkkaRaft.Core.Messages;
 
 /// <summary>
@@ -10,6 +13,7 @@ namespace AkkaRaft.Core.Messages;
 /// <param name="FailedAt">The entry that it has failed to apply, or 0.</param>
 /// <param name="LatestRulesVersion">The latest version of the rules that its code supports.</param>
 /// <param name="WantsReply">Whether it asks for the recipient's report.</param>
+[Experimental("RAFT100")]
 public sealed record StateReport(
     ServerId From, ServerId To, long History, LogIndex LastApplied, LogIndex FailedAt, int LatestRulesVersion, bool WantsReply)
 {
@@ -30,4 +34,5 @@ public sealed record StateReport(
 /// <param name="Server">The server.</param>
 /// <param name="IsFirstAttempt">Whether it received the entry after it started, so that it has never applied it.</param>
 /// <param name="Code">Its <see cref="StateMachineProfile.Code"/>.</param>
+[Experimental("RAFT100")]
 public sealed record FailureWitness(ServerId Server, bool IsFirstAttempt, long Code);

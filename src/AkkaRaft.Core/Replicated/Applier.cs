@@ -1,3 +1,5 @@
+using System.Diagnostics.CodeAnalysis;
+using AkkaRaft.Core.Engine;
 using AkkaRaft.Core.Log;
 
 namespace AkkaRaft.Core.Replicated;
@@ -13,6 +15,7 @@ namespace AkkaRaft.Core.Replicated;
 /// <typeparam name="TAnswer">The type of a command's answer.</typeparam>
 /// <param name="state">The state.</param>
 /// <param name="shell">Answers requests, and passes reports to the server.</param>
+[Experimental("RAFT100")]
 public sealed class Applier<TAnswer>(ReplicatedState<TAnswer> state, IApplierShell<TAnswer> shell)
     where TAnswer : class
 {
@@ -41,7 +44,7 @@ public sealed class Applier<TAnswer>(ReplicatedState<TAnswer> state, IApplierShe
     /// <summary>Whether it waits for a decision or a rebuild.</summary>
     public bool IsWaiting => _rebuild is not null || (_failedAt is { } index && !_decisions.ContainsKey(index));
 
-    /// <summary>Carries out an <see cref="Core.Apply"/> effect.</summary>
+    /// <summary>Carries out an <see cref="Core.Engine.Apply"/> effect.</summary>
     public void Apply(EntryBatch batch)
     {
         _work.AddLast(_haltedBecause is { } why ? WithoutRequests(batch, why) : batch);

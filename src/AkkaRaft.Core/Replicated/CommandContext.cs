@@ -1,12 +1,13 @@
-using AkkaRaft.Core.Events;
+using System.Diagnostics.CodeAnalysis;
+using AkkaRaft.Core.Engine;
 using AkkaRaft.Core.Log;
-using AkkaRaft.Core.Timers;
 
 namespace AkkaRaft.Core.Replicated;
 
 /// <summary>
 /// A state machine's time, timers and events. It collects what a command asks for, and carries that out only if the command succeeds.
 /// </summary>
+[Experimental("RAFT100")]
 public sealed class CommandContext
 {
     private readonly FaultHooks _hooks;
@@ -152,6 +153,7 @@ public sealed class CommandContext
 /// <param name="Now">The latest time in the applied entries, in UTC.</param>
 /// <param name="Timers">The pending timers, in the order in which they are due.</param>
 /// <param name="Events">The events and their handlers.</param>
+[Experimental("RAFT100")]
 public sealed record ContextCapture(DateTime Now, IReadOnlyCollection<ReplicatedTimer> Timers, EventsCapture Events)
 {
     /// <summary>The context before the first entry.</summary>

@@ -1,6 +1,5 @@
-using AkkaRaft.Core.Leader;
+using AkkaRaft.Core.Engine;
 using AkkaRaft.Core.Log;
-using AkkaRaft.Core.Sessions;
 
 namespace AkkaRaft.Core.Replicated;
 
@@ -128,7 +127,7 @@ internal sealed class DueEntries(ServerState state, IOwnEntries log)
             return;
         }
 
-        if (log.TryAppend(new TimeEntry(state.Now - from) { Part = TimedPart.StateMachine }))
+        if (log.TryAppend(new TimeEntry(TimedPart.StateMachine, state.Now - from)))
         {
             _clockCountedUpTo = state.Now;
             _lastClockEntry = state.Log.LastIndex;

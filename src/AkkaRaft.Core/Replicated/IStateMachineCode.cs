@@ -1,9 +1,12 @@
+using System.Diagnostics.CodeAnalysis;
+using AkkaRaft.Core.Engine;
 using AkkaRaft.Core.Log;
 
 namespace AkkaRaft.Core.Replicated;
 
 /// <summary>The user's state machine, as <see cref="ReplicatedState{TAnswer}"/> calls it. Any of these calls may throw.</summary>
 /// <typeparam name="TAnswer">What a command's client gets, and its session keeps.</typeparam>
+[Experimental("RAFT100")]
 public interface IStateMachineCode<TAnswer>
 {
     /// <summary>Whether <see cref="Apply"/> leaves the state unchanged if it throws.</summary>
@@ -53,6 +56,7 @@ public interface IStateMachineCode<TAnswer>
 /// <param name="Cause">The exception.</param>
 /// <param name="Error">The text for the command's client. It enters the log, so its length must be limited.</param>
 /// <param name="Description">The text for operators.</param>
+[Experimental("RAFT100")]
 public sealed record EntryFailure(LogIndex Index, Exception Cause, string Error, string Description)
 {
     /// <summary>Whether it came from a command's <c>Apply</c>. Only then can the servers agree to leave the entry out.</summary>

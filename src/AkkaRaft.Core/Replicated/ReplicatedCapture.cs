@@ -1,5 +1,6 @@
+using System.Diagnostics.CodeAnalysis;
+using AkkaRaft.Core.Engine;
 using AkkaRaft.Core.Membership;
-using AkkaRaft.Core.Sessions;
 
 namespace AkkaRaft.Core.Replicated;
 
@@ -9,6 +10,7 @@ namespace AkkaRaft.Core.Replicated;
 /// <param name="LastIncludedTerm">The term of that entry.</param>
 /// <param name="Configuration">The configuration at that entry.</param>
 /// <param name="Sessions">The client sessions.</param>
+[Experimental("RAFT100")]
 public sealed record ReplicatedCapture<TAnswer>(
     LogIndex LastIncludedIndex, Term LastIncludedTerm, ClusterConfiguration Configuration, SessionsCapture<TAnswer> Sessions)
 {

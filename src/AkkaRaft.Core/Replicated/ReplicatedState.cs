@@ -1,8 +1,7 @@
-using AkkaRaft.Core.Events;
+using System.Diagnostics.CodeAnalysis;
+using AkkaRaft.Core.Engine;
 using AkkaRaft.Core.Log;
 using AkkaRaft.Core.Membership;
-using AkkaRaft.Core.Sessions;
-using AkkaRaft.Core.Timers;
 
 namespace AkkaRaft.Core.Replicated;
 
@@ -11,6 +10,7 @@ namespace AkkaRaft.Core.Replicated;
 /// log. Only entries change it, so it is the same on all servers at the same index. <see cref="Applier{TAnswer}"/> feeds it.
 /// </summary>
 /// <typeparam name="TAnswer">What a command's client gets, and its session keeps.</typeparam>
+[Experimental("RAFT100")]
 public sealed class ReplicatedState<TAnswer>
     where TAnswer : class
 {
@@ -293,18 +293,16 @@ public sealed class ReplicatedState<TAnswer>
 
     private void AdvanceTime(LogIndex index, TimeEntry time)
     {
-        if (time.Part != TimedPart.StateMachine)
+        if (time.Part == TimedPart.Sessions)
         {
             _sessions.AdvanceTime(time.Elapsed, time.Idle);
+            return;
         }
 
-        if (time.Part != TimedPart.Sessions)
-        {
-            _stateMachineTime += time.Elapsed;
-            Context.Begin();
-            _code.AdvanceTime(index, _stateMachineTime);
-            Commit(index);
-        }
+        _stateMachineTime += time.Elapsed;
+        Context.Begin();
+        _code.AdvanceTime(index, _stateMachineTime);
+        Commit(index);
     }
 
     private void UseConfiguration(LogIndex index, ClusterConfiguration configuration)
@@ -346,6 +344,7 @@ public sealed class ReplicatedState<TAnswer>
 /// <summary>What came of an entry that was applied or left out.</summary>
 /// <typeparam name="TAnswer">The type of a command's answer.</typeparam>
 /// <param name="Answer">A command's answer. Null for other entries, and if the session has refused the command.</param>
+[Experimental("RAFT100")]
 public readonly record struct Outcome<TAnswer>(TAnswer? Answer)
     where TAnswer : class
 {

@@ -1,6 +1,5 @@
-using AkkaRaft.Core.Events;
+using AkkaRaft.Core.Engine;
 using AkkaRaft.Core.Log;
-using AkkaRaft.Core.Timers;
 
 namespace AkkaRaft.Core.Replicated;
 

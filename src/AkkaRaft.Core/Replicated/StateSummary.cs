@@ -1,9 +1,9 @@
-using AkkaRaft.Core.Events;
-using AkkaRaft.Core.Sessions;
+using System.Diagnostics.CodeAnalysis;
 
 namespace AkkaRaft.Core.Replicated;
 
 /// <summary>What a server needs to know about its replicated state, as of the last applied entry.</summary>
+[Experimental("RAFT100")]
 public sealed record StateSummary
 {
     /// <summary>The state before the first entry.</summary>

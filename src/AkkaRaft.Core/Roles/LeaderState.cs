@@ -1,4 +1,5 @@
 using AkkaRaft.Core.Decisions;
+using AkkaRaft.Core.Engine;
 using AkkaRaft.Core.Leader;
 using AkkaRaft.Core.Log;
 using AkkaRaft.Core.Membership;

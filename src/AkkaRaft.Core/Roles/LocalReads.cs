@@ -1,5 +1,5 @@
+using AkkaRaft.Core.Engine;
 using AkkaRaft.Core.Leader;
-using AkkaRaft.Core.Log;
 using AkkaRaft.Core.Messages;
 
 namespace AkkaRaft.Core.Roles;

@@ -1,3 +1,4 @@
+using AkkaRaft.Core.Engine;
 using AkkaRaft.Core.Messages;
 
 namespace AkkaRaft.Core.Roles;

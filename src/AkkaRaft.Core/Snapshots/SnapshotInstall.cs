@@ -1,3 +1,5 @@
+using AkkaRaft.Core.Log;
+
 namespace AkkaRaft.Core.Snapshots;
 
 /// <summary>How much of a snapshot the leader has sent to a follower, and how much of that is stored.</summary>

@@ -1,4 +1,4 @@
-using AkkaRaft.Core.Leader;
+using AkkaRaft.Core.Engine;
 using AkkaRaft.Core.Log;
 
 namespace AkkaRaft.Core.Snapshots;
@@ -26,8 +26,8 @@ internal sealed class SnapshotKeeper(ServerState state, IEnumerable<SnapshotMeta
 
     private TimeSpan _replacementNotBefore;
 
-    /// <summary>The followers' progress; null except on the leader. Compaction keeps the snapshots that followers are installing.</summary>
-    public ProgressTracker? Followers { get; set; }
+    /// <summary>Null except on the leader. Compaction keeps the snapshots that followers are installing.</summary>
+    public ISnapshotInstalls? Followers { get; set; }
 
     public SnapshotMetadata? Last => _snapshots.Count == 0 ? null : _snapshots[^1];
 
@@ -50,15 +50,14 @@ internal sealed class SnapshotKeeper(ServerState state, IEnumerable<SnapshotMeta
     private bool MayTake => !_isUnderWay && _recordSequence == 0
         && !state.Configurations.At(LogIndex.Max(state.Commits.LastApplied, state.Log.LastIncludedIndex)).Voters.IsEmpty;
 
-    private IEnumerable<SnapshotMetadata> Installing => (Followers?.Peers ?? []).Select(peer => peer.Installing).OfType<SnapshotMetadata>();
+    private IEnumerable<SnapshotMetadata> Installing => Followers?.Installing(onlyResponsive: false) ?? [];
 
     /// <summary>
     /// The index at which compaction must stop, because a follower that is installing a snapshot needs the entries after it. Followers that
     /// are unresponsive or too far behind are ignored.
     /// </summary>
-    private LogIndex FirstIndexNeeded => (Followers?.Peers ?? [])
-        .Where(peer => peer.Installing is not null && Followers!.IsResponsive(peer))
-        .Select(peer => peer.Installing!.LastIncludedIndex)
+    private LogIndex FirstIndexNeeded => (Followers?.Installing(onlyResponsive: true) ?? [])
+        .Select(snapshot => snapshot.LastIncludedIndex)
         .Where(index => !IsEnoughFor(snapshotCount: 4, index, state.Log.LastIndex))
         .Aggregate(state.Log.LastIndex, LogIndex.Min);
 
@@ -216,4 +215,10 @@ internal sealed class SnapshotKeeper(ServerState state, IEnumerable<SnapshotMeta
 
     private bool IsReplacement(SnapshotMetadata snapshot) => LastIsUnreadable
         && snapshot.LastIncludedIndex == LastIndex && state.Log.Holds(snapshot.LastIncludedIndex, snapshot.LastIncludedTerm);
+}
+
+/// <summary>The snapshots that a leader is sending.</summary>
+internal interface ISnapshotInstalls
+{
+    IEnumerable<SnapshotMetadata> Installing(bool onlyResponsive);
 }

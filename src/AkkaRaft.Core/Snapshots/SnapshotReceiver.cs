@@ -1,3 +1,5 @@
+using AkkaRaft.Core.Engine;
+using AkkaRaft.Core.Log;
 using AkkaRaft.Core.Messages;
 
 namespace AkkaRaft.Core.Snapshots;

@@ -3,7 +3,7 @@ using System.Text;
 using AkkaRaft.Core;
 using AkkaRaft.KeyValue.Client;
 using AkkaRaft.KeyValue.Proto;
-using AkkaRaft.Server.Protocol;
+using AkkaRaft.Rules;
 
 namespace AkkaRaft.Etcd.Services;
 

@@ -1,9 +1,9 @@
 using System.Security.Cryptography;
 using AkkaRaft.Client;
+using AkkaRaft.Data;
 using AkkaRaft.Etcd.Proto;
 using AkkaRaft.KeyValue.Client;
 using AkkaRaft.KeyValue.Proto;
-using AkkaRaft.Server.Snapshots;
 using Google.Protobuf;
 using Grpc.Core;
 using static AkkaRaft.Etcd.Proto.AlarmMember.Types;

@@ -3,7 +3,7 @@ using AkkaRaft.Core;
 using AkkaRaft.KeyValue.Auth;
 using AkkaRaft.KeyValue.Proto;
 using AkkaRaft.KeyValue.Store;
-using AkkaRaft.Server.StateMachine;
+using AkkaRaft.Rules;
 
 namespace AkkaRaft.KeyValue.Client;
 

@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using System.Text;
-using AkkaRaft.KeyValue.Auth;
 using AkkaRaft.KeyValue.Proto;
 using AkkaRaft.KeyValue.Store;
 using Google.Protobuf;
@@ -15,8 +14,6 @@ internal sealed record StoreSnapshot(
     /// <summary>The format of snapshots, and of the rules by which the store applies entries.</summary>
     public const byte Format = 3;
 
-    /// <summary>It has the same layout, but holds tokens and the keys of passwords.</summary>
-    private const byte FormatWithSecrets = 2;
     private const int BufferBytes = 64 * 1024;
 
     public void WriteTo(Stream target)
@@ -70,20 +67,14 @@ internal sealed record StoreSnapshot(
         try
         {
             var format = reader.ReadByte();
-            if (format is not (Format or FormatWithSecrets))
+            if (format != Format)
             {
-                var advice = format > Format
-                    ? "A newer version may have written it."
-                    : $"Restore it with a version that writes format {FormatWithSecrets}, and take a backup there.";
+                var writer = format > Format ? "A newer version" : "An unreleased version";
                 throw new InvalidDataException(
-                    $"The state has format {format}, and this program reads formats {FormatWithSecrets} and {Format}. {advice}");
+                    $"The state has format {format}, and this program reads format {Format}. {writer} may have written it.");
             }
 
             Read(reader, state);
-            if (format == FormatWithSecrets)
-            {
-                Upgrade(state);
-            }
         }
         catch (Exception cause) when (cause
             is EndOfStreamException or FormatException or ArgumentException or InvalidProtocolBufferException or IndexOutOfRangeException)
@@ -106,23 +97,6 @@ internal sealed record StoreSnapshot(
         }
 
         return bytes;
-    }
-
-    /// <summary>Ends all logins, replaces the keys of passwords with verifiers, and adds the limits that format 2 lacks.</summary>
-    private static void Upgrade(StoreState state)
-    {
-        var metadata = StoreMetadata.Parser.WithDiscardUnknownFields(true).ParseFrom(state.Metadata.ToByteArray());
-        metadata.Auth.Tokens.Clear();
-        foreach (var password in metadata.Auth.Users.Values.Select(user => user.Password).OfType<PasswordHash>())
-        {
-            password.Verifier = Passwords.VerifierOf(password.Verifier);
-        }
-
-        var defaults = new KeyValueLimits();
-        metadata.Limits.MaxKeysPerWrite = defaults.MaxKeysPerWrite;
-        metadata.Limits.MaxTokens = defaults.MaxTokens;
-        metadata.Limits.MaxAuthEntries = defaults.MaxAuthEntries;
-        state.Reset(metadata, state.Keys, state.Leases);
     }
 
     private static void Read(BinaryReader reader, StoreState state)

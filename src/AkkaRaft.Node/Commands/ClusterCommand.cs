@@ -1,10 +1,14 @@
 using System.CommandLine;
 using System.Net;
 using AkkaRaft.Diagnostics;
+using AkkaRaft.Node.Commands.Common;
 using AkkaRaft.Node.Commands.Monitoring;
+using AkkaRaft.Node.Configuration;
+using AkkaRaft.Node.Connection;
 using AkkaRaft.Node.Dashboard;
+using AkkaRaft.Node.Errors;
 using AkkaRaft.Node.Hosting;
-using AkkaRaft.Node.Storage;
+using AkkaRaft.Node.Terminal;
 using Spectre.Console;
 
 namespace AkkaRaft.Node.Commands;

@@ -6,8 +6,7 @@ using AkkaRaft.Node.Commands.Administration;
 using AkkaRaft.Node.Commands.Import;
 using AkkaRaft.Node.Commands.Keys;
 using AkkaRaft.Node.Commands.Monitoring;
-using AkkaRaft.Node.Configuration;
-using AkkaRaft.Node.Hosting;
+using AkkaRaft.Node.Errors;
 
 namespace AkkaRaft.Node.Commands;
 
@@ -34,6 +33,14 @@ internal static class CommandLine
             when (failure is NodeException or TlsFileException or NodeConfigurationException or RaftConfigurationException)
         {
             return Fail(errors, failure.Message, (failure as NodeException)?.ExitCode ?? ExitCodes.WrongUse);
+        }
+        catch (RaftJournalException failure)
+        {
+            return Fail(errors, failure.Message, ExitCodes.Failure);
+        }
+        catch (DataDamagedException damage)
+        {
+            return Fail(errors, $"{damage.Message} {DataDamagedException.Advice}", ExitCodes.Failure);
         }
         catch (Exception fault)
         {

@@ -1,18 +1,17 @@
 using System.CommandLine;
+using AkkaRaft.Node.Commands.Common;
 using AkkaRaft.Node.Configuration;
 using AkkaRaft.Node.Hosting;
+using AkkaRaft.Node.Terminal;
 
 namespace AkkaRaft.Node.Commands;
 
 /// <summary>The command <c>node</c>, which runs one server.</summary>
 internal static class NodeCommand
 {
-    /// <summary>Makes a node stop when <c>akkaraft cluster</c> exits or is killed.</summary>
-    public const string StopWithParent = "--stop-with-parent";
-
     public static Command Create()
     {
-        var stopWithParent = Parameters.Flag(StopWithParent, "Stop when standard input ends.");
+        var stopWithParent = Parameters.Flag(NodeHost.StopWithParent, "Stop when standard input ends.");
         var command = new Command("node", "Runs one node until Ctrl-C or SIGTERM.") { stopWithParent };
         var node = new NodeOptions().AddTo(command);
         command.SetAction(parsed => RunAsync(node.Read(parsed), parsed.GetValue(stopWithParent)));

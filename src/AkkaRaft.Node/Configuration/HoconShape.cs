@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using AkkaRaft.Node.Errors;
 
 namespace AkkaRaft.Node.Configuration;
 

@@ -1,5 +1,6 @@
 using System.Text;
 using Akka.Configuration;
+using AkkaRaft.Node.Errors;
 
 namespace AkkaRaft.Node.Configuration;
 

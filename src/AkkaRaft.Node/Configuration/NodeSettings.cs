@@ -1,37 +1,44 @@
+using Akka.Actor.Setup;
 using Akka.Configuration;
-using Akka.Persistence.Sql;
+using AkkaRaft.Data;
 using AkkaRaft.Journal.Files;
 using AkkaRaft.KeyValue;
 using AkkaRaft.KeyValue.Client;
-using AkkaRaft.Node.Commands;
-using AkkaRaft.Node.Dashboard;
-using AkkaRaft.Node.Hosting;
-using AkkaRaft.Node.Storage;
-using AkkaRaft.Node.Tls;
+using AkkaRaft.KeyValue.Wire;
+using AkkaRaft.Node.Connection;
+using AkkaRaft.Node.Errors;
 using AkkaRaft.Settings;
+using AkkaRaft.Storage;
 
 namespace AkkaRaft.Node.Configuration;
 
-/// <summary>A node's checked configuration with all defaults, and the settings of its Raft server.</summary>
-internal sealed record NodeSettings(Config Config, RaftSettings Server)
+/// <summary>A node's checked configuration with all defaults, the settings of its Raft server, and its journal.</summary>
+internal sealed record NodeSettings(Config Config, RaftSettings Server, RaftJournal Journal)
 {
+    public const string DashboardKey = "dashboard";
+
+    private const string RepairKey = "repair";
     private const string DataKey = "data-directory";
     private const string DataPath = "akkaraft." + DataKey;
+
+    public bool Repairs => SwitchReader.Of(Config, $"akkaraft.{RepairKey}", byDefault: true);
+
+    /// <summary>What the journal adds to the node's actor system.</summary>
+    public IReadOnlyList<Setup> Setups => Journal.SetupFor([]) is { } setup ? [setup] : [];
 
     /// <exception cref="NodeConfigurationException">A setting is invalid. The message names its file and line.</exception>
     public static NodeSettings Load(NodeConfiguration file)
     {
         try
         {
-            var config = NodeRemoting.AddTo(file.Config).WithKeyValue()
-                .WithFallback(SqlPersistence.DefaultConfiguration)
-                .WithFallback(RaftLogJournal.DefaultConfig);
+            var config = NodeRemoting.AddTo(file.Config).WithKeyValue().WithFallback(RaftLogJournal.DefaultConfig);
             CheckOwnSections(config);
+            RequireDataDirectory(config);
+            var journal = NodeJournal.Of(config);
+            config = journal.Settings.WithFallback(config).WithFallback(journal.Defaults);
             RequireStaticDiscovery(config);
             config = SystemConfig.WithFullAddresses(config, ContactPoint.SystemName);
-            var server = RaftSettings.From(config);
-            CheckStorage(config);
-            return new NodeSettings(NodeStorage.WithDurableCommits(config), server);
+            return new NodeSettings(config, RaftSettings.From(config), journal);
         }
         catch (Exception failure) when (failure is ConfigurationException or RaftConfigurationException)
         {
@@ -41,11 +48,20 @@ internal sealed record NodeSettings(Config Config, RaftSettings Server)
         }
     }
 
+    /// <summary>See <see cref="DataDirectory.Lock"/>.</summary>
+    public DataDirectory LockDirectory()
+    {
+        var owner = DirectoryIdentity.Of(Server, StoreSnapshot.Format);
+        var directory = DataDirectory.Lock(Config.GetString(DataPath), Journal, owner, Console.Error.WriteLine);
+        directory.OtherJournals = NodeJournal.OthersOf(Config, directory);
+        return directory;
+    }
+
     private static void CheckOwnSections(Config config)
     {
         RefuseMisspelt(
             config, "akkaraft",
-            [DataKey, NodeRemoting.Key, HttpSettings.Key, OtlpSettings.Key, NodeObserver.Key, NodeRepair.Key, EtcdSettings.Key,
+            [DataKey, NodeRemoting.Key, HttpSettings.Key, OtlpSettings.Key, DashboardKey, RepairKey, EtcdSettings.Key,
                 ConfiguredLimits.Key]);
         RefuseMisspelt(config, RaftLogJournalSettings.Plugin, KeysOf(RaftLogJournal.DefaultConfig, RaftLogJournalSettings.Plugin));
 
@@ -55,7 +71,7 @@ internal sealed record NodeSettings(Config Config, RaftSettings Server)
         EtcdSettings.In(config);
         OtlpSettings.In(config);
         ConfiguredLimits.In(config);
-        NodeSection.Check(config, $"akkaraft.{NodeObserver.Key}", "pipe");
+        NodeSection.Check(config, $"akkaraft.{DashboardKey}", "pipe");
     }
 
     private static void RequireStaticDiscovery(Config config)
@@ -68,17 +84,12 @@ internal sealed record NodeSettings(Config Config, RaftSettings Server)
         }
     }
 
-    private static void CheckStorage(Config config)
+    private static void RequireDataDirectory(Config config)
     {
         if (string.IsNullOrEmpty(config.GetString(DataPath)))
         {
             var found = config.HasPath(DataPath) ? "empty" : "missing";
             throw new RaftConfigurationException(DataPath, found, "the path of a folder is expected");
-        }
-
-        if (NodeStorage.PluginOf(config) == RaftLogJournalSettings.Plugin)
-        {
-            RaftLogStorage.SettingsOf(config);
         }
     }
 

@@ -1,7 +1,9 @@
 using System.Text.Json;
 using System.Threading.Channels;
-using AkkaRaft.Node.Commands;
+using AkkaRaft.Node.Connection;
 using AkkaRaft.Node.Hosting;
+using AkkaRaft.Node.Observer;
+using AkkaRaft.Node.Terminal;
 using Microsoft.AspNetCore.Http;
 
 namespace AkkaRaft.Node.Dashboard;

@@ -1,5 +1,7 @@
 using System.Net;
+using AkkaRaft.Node.Errors;
 using AkkaRaft.Node.Hosting;
+using AkkaRaft.Node.Observer;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 

@@ -1,6 +1,6 @@
-using AkkaRaft.Node.Commands;
 using AkkaRaft.Node.Configuration;
-using AkkaRaft.Node.Storage;
+using AkkaRaft.Node.Connection;
+using AkkaRaft.Node.Errors;
 using AkkaRaft.Storage;
 using static AkkaRaft.Node.Configuration.NodeConfiguration;
 
@@ -30,7 +30,7 @@ internal static class ClusterFiles
         // Clusters on other ports get other ids, so that two on one machine never mistake each other's nodes for their own.
         var cluster = firstPort == FirstPort ? "local" : $"local-{firstPort}";
         var firstNode = Path.Combine(data, "node1");
-        var owner = DirectoryIdentity.ExistsIn(firstNode) ? DataDirectory.IdentityOf(firstNode).Cluster : null;
+        var owner = DirectoryIdentity.ExistsIn(firstNode) ? DirectoryIdentity.Read(firstNode).Cluster : null;
         if (owner is not null && owner != cluster)
         {
             throw new NodeException(

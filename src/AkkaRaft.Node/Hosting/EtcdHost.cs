@@ -5,6 +5,7 @@ using Akka.Actor;
 using AkkaRaft.Etcd;
 using AkkaRaft.KeyValue.Client;
 using AkkaRaft.Node.Configuration;
+using AkkaRaft.Node.Errors;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Server.Kestrel.Https;
 using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;

@@ -1,21 +1,25 @@
-using System.Data.Common;
 using System.Runtime;
 using Akka.Actor;
 using Akka.Configuration;
+using AkkaRaft.Data;
 using AkkaRaft.Diagnostics;
 using AkkaRaft.Hosting.Tls;
 using AkkaRaft.KeyValue;
-using AkkaRaft.Node.Commands;
 using AkkaRaft.Node.Configuration;
-using AkkaRaft.Node.Dashboard;
-using AkkaRaft.Node.Storage;
-using AkkaRaft.Node.Tls;
+using AkkaRaft.Node.Connection;
+using AkkaRaft.Node.Errors;
+using AkkaRaft.Node.Observer;
+using AkkaRaft.Node.Terminal;
+using AkkaRaft.Server.Host;
 
 namespace AkkaRaft.Node.Hosting;
 
 /// <summary>Runs one node: opens or repairs its data, starts the server and its listeners, and stops them in order.</summary>
 internal static class NodeHost
 {
+    /// <summary>The option that makes a node stop when <c>akkaraft cluster</c> exits or is killed.</summary>
+    public const string StopWithParent = "--stop-with-parent";
+
     /// <summary>A node retries its database each second, but prints the failure only once a minute.</summary>
     private const int AttemptsPerMessage = 60;
 
@@ -23,96 +27,88 @@ internal static class NodeHost
 
     public static async Task<int> RunAsync(NodeConfiguration file, bool stopWithParent)
     {
-        var (config, settings) = NodeSettings.Load(file);
+        var node = NodeSettings.Load(file);
         using var stop = new Interrupts();
         if (stopWithParent)
         {
             _ = StopAtEndOfInputAsync(stop);
         }
 
-        using var identity = LoadIdentity(file, config, settings);
-        var repair = new NodeRepair(config, settings, () => LoadIdentity(file, config, settings));
+        using var identity = LoadIdentity(file, node.Config, node.Server);
 
-        // The health checks must answer while the node waits for its database or for a repair. A restart would help with neither.
-        await using var services = await NodeServices.StartAsync(config, settings);
+        // The health checks must answer while the node waits for its database. A restart would not help.
+        await using var services = await NodeServices.StartAsync(node.Config, node.Server);
+        using var directory = node.LockDirectory();
+        var repair = new ServerRepair(directory, node.Server, node.Repairs);
         try
         {
-            for (var attempt = 0; ; attempt++)
-            {
-                try
-                {
-                    using var storage = NodeStorage.Open(config, settings);
-                    return await RunAsync(config, settings, identity, storage, repair, services, stop.Token);
-                }
-                catch (DataDamagedException damage)
-                {
-                    if (!await repair.IsPossibleAsync())
-                    {
-                        throw;
-                    }
-
-                    services.Wait($"{settings.ServerId} is waiting to repair itself: {damage.Message}");
-                    await repair.UntilOthersHaveDataAsync(damage, stop.Token);
-                    repair.SetAside(DateTimeOffset.UtcNow);
-                }
-                catch (NodeException down) when (down.InnerException?.InnerException is DbException { IsTransient: true })
-                {
-                    services.Wait($"{settings.ServerId} is waiting. {down.Message}");
-                    if (attempt % AttemptsPerMessage == 0)
-                    {
-                        Console.WriteLine($"{settings.ServerId} is waiting. {down.Message}");
-                    }
-
-                    await Task.Delay(RetryInterval, stop.Token);
-                }
-            }
-        }
-        catch (DataDamagedException damage)
-        {
-            throw new NodeException($"{damage.Message} {DataDamagedException.Advice}", ExitCodes.Failure, damage);
+            await OpenJournalAsync(node.Server, repair, services, stop.Token);
+            await RunAsync(node, identity, directory, repair, services, stop.Token);
         }
         catch (OperationCanceledException) when (stop.Token.IsCancellationRequested)
         {
-            return ExitCodes.Success;
+            // The node was stopped before its server had started.
+        }
+
+        return ExitCodes.Success;
+    }
+
+    /// <summary>Waits while the journal's database is down.</summary>
+    private static async Task OpenJournalAsync(RaftSettings settings, DataRepair repair, NodeServices services, CancellationToken stop)
+    {
+        for (var attempt = 0; ; attempt++)
+        {
+            try
+            {
+                await repair.OpenJournalAsync();
+                return;
+            }
+            catch (RaftJournalException outage) when (outage.IsTransient)
+            {
+                services.Wait($"{settings.ServerId} is waiting. {outage.Message}");
+                if (attempt % AttemptsPerMessage == 0)
+                {
+                    Console.WriteLine($"{settings.ServerId} is waiting. {outage.Message}");
+                }
+
+                await Task.Delay(RetryInterval, stop);
+            }
         }
     }
 
-    private static async Task<int> RunAsync(
-        Config config, RaftSettings settings, TlsIdentity? identity, DataDirectory storage, NodeRepair repair, NodeServices services,
-        CancellationToken stop)
+    private static async Task RunAsync(
+        NodeSettings node, TlsIdentity? identity, DataDirectory directory, DataRepair repair, NodeServices services, CancellationToken stop)
     {
+        var (config, settings, _) = node;
+
         // Avoid blocking full garbage collections. With a large state, they take longer than an election timeout.
         // BackgroundGcKeeper prevents those that this mode does not.
         GCSettings.LatencyMode = GCLatencyMode.SustainedLowLatency;
         await using var dashboard = await NodeObserver.ConnectAsync(config);
-        var system = CreateSystem(config, identity);
+        var system = CreateSystem(node, identity);
         await using var observer = dashboard is null ? null : await NodeObserver.StartAsync(dashboard, system, settings);
-        var prepared = RaftSettings.From(system.Settings.Config) with
+        var host = new SingleServerHost(RaftSettings.From(system.Settings.Config))
         {
-            // A repaired node knows that its cluster exists, whatever its member list says.
-            Join = settings.Join || repair.HasSetAside,
+            Repair = repair,
+            Hooks = observer?.Hooks ?? ServerHooks.None,
             Certificates = [.. CertificatesOf(EtcdSettings.In(config))],
         };
-        var raft = Raft.Start(system, () => new KeyValueStore(), observer?.Observe(prepared) ?? prepared);
+        var raft = Raft.Start(system, () => new KeyValueStore(), host);
         services.Watch(raft);
         observer?.Watch();
         await using var stopping = stop.Register(() => StopInBackground(system, raft));
         var started = Raft.WhenStarted(raft, stop);
         Console.WriteLine(
-            $"{settings.ServerId} of cluster '{settings.ClusterId}' listens on {AddressOf(system)}, data in {storage.Path}.");
+            $"{settings.ServerId} of cluster '{settings.ClusterId}' listens on {AddressOf(system)}, data in {directory.Path}.");
         await Task.WhenAny(started, system.WhenTerminated);
-        if (started.Exception?.InnerException is RaftConfigurationException refusal)
+        try
         {
-            await system.Terminate();
-            throw refusal;
+            OnStartEnded(started, directory);
         }
-
-        if (started.Exception?.InnerException is DataDamagedException damage && await repair.IsPossibleAsync())
+        catch
         {
-            // Keep the system running during the wait, so that the status shows why the server is down.
-            await repair.UntilOthersHaveDataAsync(damage, stop);
             await system.Terminate();
-            throw damage;
+            throw;
         }
 
         // Stop the etcd API before the Raft server. In-flight calls still need the server, for example to remove a waiter from a lock.
@@ -122,7 +118,19 @@ internal static class NodeHost
         }
 
         await system.WhenTerminated;
-        return ExitCodes.Success;
+    }
+
+    /// <summary>Throws if the process must end. After other failures it keeps running, so that its status says what is wrong.</summary>
+    private static void OnStartEnded(Task started, DataDirectory directory)
+    {
+        if (started.IsCompletedSuccessfully)
+        {
+            directory.WriteIdentity();
+        }
+        else if (started.Exception?.InnerException is (RaftConfigurationException or RaftJournalException) and var refusal)
+        {
+            throw refusal;
+        }
     }
 
     /// <summary>The certificates of the etcd port. The library finds those of remoting itself.</summary>
@@ -174,15 +182,15 @@ internal static class NodeHost
         }
     }
 
-    private static ActorSystem CreateSystem(Config config, TlsIdentity? identity)
+    private static ActorSystem CreateSystem(NodeSettings node, TlsIdentity? identity)
     {
+        var config = node.Config;
         const string tcp = "akka.remote.dot-netty.tcp";
         var endpoint = $"{config.GetString($"{tcp}.hostname")}:{config.GetString($"{tcp}.port")}";
         var keys = new ListenKeys($"{tcp}.port", $"{tcp}.hostname and port");
         try
         {
-            var (prepared, setups) = SqliteJournal.SystemOf(config);
-            return TlsSetup.Start(ContactPoint.SystemName, prepared, identity, NodeTls.IsMutual(config), setups);
+            return TlsSetup.Start(ContactPoint.SystemName, config, identity, NodeTls.IsMutual(config), node.Setups);
         }
         catch (Exception cause) when (NodeException.CannotListen(cause, endpoint, keys) is { } error)
         {

@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
-using AkkaRaft.Node.Commands;
+using AkkaRaft.Node.Terminal;
 
 namespace AkkaRaft.Node.Hosting;
 
@@ -15,7 +15,7 @@ internal sealed class NodeProcess : IDisposable
     {
         Node = node;
         var settings = node.Settings.SelectMany(setting => new[] { "--set", setting });
-        string[] words = [.. ThisProgram(), "node", "--config", node.ConfigFile, NodeCommand.StopWithParent, .. settings];
+        string[] words = [.. ThisProgram(), "node", "--config", node.ConfigFile, NodeHost.StopWithParent, .. settings];
         var start = new ProcessStartInfo(words[0], words.Skip(1))
         {
             RedirectStandardInput = true,

@@ -1,7 +1,8 @@
 using Akka.Actor;
 using Akka.Configuration;
 using AkkaRaft.Node.Configuration;
-using AkkaRaft.Server.Monitoring;
+using AkkaRaft.Node.Errors;
+using AkkaRaft.Server.Health;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 

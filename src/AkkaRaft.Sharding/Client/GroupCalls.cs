@@ -1,7 +1,7 @@
 using AkkaRaft.Client;
 using AkkaRaft.Core;
 using AkkaRaft.Core.Identity;
-using AkkaRaft.Core.Sessions;
+using AkkaRaft.Core.Replicated;
 using AkkaRaft.Messages;
 using AkkaRaft.Sharding.Links;
 using AkkaRaft.Sharding.Placement;

@@ -1,19 +1,19 @@
 using AkkaRaft.Core;
+using AkkaRaft.Core.Engine;
 using AkkaRaft.Messages;
-using AkkaRaft.Server.StateMachine;
-using AkkaRaft.Wire.Json;
+using AkkaRaft.Rules;
 
 namespace AkkaRaft.Sharding.Entities;
 
 /// <summary>The state machine of one group: a state for each entity, and one instance of the user's class for all of them.</summary>
 /// <param name="sample">An instance that all groups share, for what does not depend on a state.</param>
 /// <param name="create">Creates this group's instance. An unused group has none.</param>
-internal sealed class EntityGroup(IStateRules sample, Func<IStateRules> create)
+internal sealed class EntityGroup(IHasRules sample, Func<IHasRules> create)
     : ISnapshotStateMachine, IVersionedStateMachine, IHistoryStateMachine, IWithContext, ICheckedStateMachine, IStateMachineWrapper
 {
     private readonly EntityContext _context = new();
     private Dictionary<string, object?> _states = [];
-    private IStateRules? _rules;
+    private RulesChain? _rules;
     private int _version = 1;
 
     public Type CommandType => sample.CommandType;
@@ -26,7 +26,7 @@ internal sealed class EntityGroup(IStateRules sample, Func<IStateRules> create)
 
     public long Code => CodeFingerprint.Of(sample.GetType());
 
-    public bool ApplyIsAtomic => Rules.ApplyIsAtomic;
+    public bool ApplyIsAtomic => !Rules.IsMutable;
 
     public IStateMachineContext Context
     {
@@ -34,7 +34,7 @@ internal sealed class EntityGroup(IStateRules sample, Func<IStateRules> create)
         set => _context.Group = value;
     }
 
-    private IStateRules Rules => _rules ??= CreateRules();
+    private RulesChain Rules => _rules ??= CreateRules();
 
     public Acceptance Accepts(object command) => command is EntityMessage entity
         ? sample.Accepts(entity.Message)
@@ -45,47 +45,37 @@ internal sealed class EntityGroup(IStateRules sample, Func<IStateRules> create)
     public object? Apply(LogIndex index, object command)
     {
         var (id, message) = (EntityMessage)command;
-        var (state, result) = Rules.Apply(index, StateOf(id, isForQuery: false), message);
+        var (state, result) = Rules.Active.Apply(index, StateOf(id, isForQuery: false), message);
         _states[id] = state;
         return result;
     }
 
     public object? Query(object query) => query is EntityMessage(var id, var message)
-        ? Rules.Query(StateOf(id, isForQuery: true), message)
+        ? Rules.Active.Query(StateOf(id, isForQuery: true), message)
         : throw new ArgumentException("A group of a region takes only queries for an entity. Send it through the region.");
 
     public void UseRules(int version)
     {
         _version = version;
-        _rules?.UseRules(version);
+        _rules?.Use(version);
     }
 
-    public void Migrate(int version) => ChangeAll(state => Rules.Migrate(state));
+    public void Migrate(int version) => ChangeAll(state => Rules.Active.Migrate(state, version));
 
-    public void BeginHistory(LogIndex index, HistoryStart history) => ChangeAll(state => Rules.BeginHistory(state, history));
+    public void BeginHistory(LogIndex index, HistoryStart history) => ChangeAll(state => Rules.Active.BeginHistory(state, history));
 
     public IStateCapture Capture() =>
         new EntityCapture([.. _states.Select(entity => KeyValuePair.Create(entity.Key, Rules.Copy(entity.Value)))], Rules.StateType);
 
     public void Restore(Stream source) => _states = EntityCapture.Read(source, Rules.StateType);
 
-    public Func<string?> BeginCheck()
-    {
-        var entities = new EntityCapture([.. _states], Rules.StateType);
-        if (!JsonShape.Check(Rules.StateType).IsMutable)
-        {
-            return entities.FirstProblem;
-        }
+    public Func<string?> BeginCheck() => Rules.BeginCheck(new EntityCapture([.. _states], Rules.StateType).FirstProblem);
 
-        var problem = entities.FirstProblem();
-        return () => problem;
-    }
-
-    private IStateRules CreateRules()
+    private RulesChain CreateRules()
     {
-        var rules = create();
-        rules.Context = _context;
-        rules.UseRules(_version);
+        var rules = create().Rules;
+        rules.UseContext(_context);
+        rules.Use(_version);
         return rules;
     }
 
@@ -100,27 +90,12 @@ internal sealed class EntityGroup(IStateRules sample, Func<IStateRules> create)
         _context.IsMuted = isForQuery;
         try
         {
-            return NewState();
+            return Rules.NewState();
         }
         finally
         {
             _context.IsMuted = false;
-            Rules.UseRules(_version);
         }
-    }
-
-    /// <summary>A new entity goes through all versions of the rules, as the state of a new cluster does.</summary>
-    private object? NewState()
-    {
-        Rules.UseRules(1);
-        var state = Rules.Copy(Rules.Initial);
-        for (var version = 2; version <= _version; version++)
-        {
-            Rules.UseRules(version);
-            state = Rules.Migrate(state);
-        }
-
-        return state;
     }
 
     /// <summary>Goes in the order of the ids, because all servers must publish their events in the same order.</summary>

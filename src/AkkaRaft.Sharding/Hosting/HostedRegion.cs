@@ -11,14 +11,12 @@ using AkkaRaft.Hosting;
 using AkkaRaft.Hosting.Tls;
 using AkkaRaft.Messages;
 using AkkaRaft.Remoting;
-using AkkaRaft.Server;
-using AkkaRaft.Server.StateMachine;
+using AkkaRaft.Rules;
+using AkkaRaft.Server.Events;
 using AkkaRaft.Sharding.Entities;
-using AkkaRaft.Sharding.Journal;
 using AkkaRaft.Sharding.Links;
 using AkkaRaft.Sharding.Node;
 using AkkaRaft.Wire;
-using ServerId = AkkaRaft.Core.ServerId;
 
 namespace AkkaRaft.Sharding.Hosting;
 
@@ -44,6 +42,8 @@ internal sealed class HostedRegion(
 
     public RegionConfig Config { get; } = new(name, options);
 
+    public RegionHealth Health { get; } = new();
+
     public RunningRegion Running => _running
         ?? throw new InvalidOperationException($"The region '{name}' has not started yet. It starts with the host's actor system.");
 
@@ -66,9 +66,10 @@ internal sealed class HostedRegion(
         var node = Props.Create(() => new NodeActor(setup, calls)).WithDispatcher(Config.Dispatcher).WithMailbox(GuardedMailbox.Id);
         var region = new RaftRegion(this);
         var queryType = setup.CreateEntities().QueryType;
-        var props = Props.Create(() => new RegionActor(region, extractor, queryType, setup.ClientSettings, node, started));
+        var props = Props.Create(() => new RegionActor(region, extractor, queryType, setup, node, started));
         var actor = system.ActorOf(props.WithMailbox(GuardedMailbox.Id), RegionRequest.ActorNameOf(name));
         _running = new RunningRegion(system, setup, calls, actor, await started.Task.ConfigureAwait(false));
+        Health.Watch(_running.Node);
         actor.Tell(new RegionStarted());
         registry.TryRegister(type, actor);
 
@@ -96,16 +97,17 @@ internal sealed class HostedRegion(
         }
 
         // Mistakes in the commands and the handlers must stop the start, and not each group.
-        EventHandlerHost.PropsOf(settings, new StateMachineFactory(CreateEntities, codec, hasEntities: true));
-        RegionData.Lock(system, options.DataDirectory!, Config.Storage!);
-        Config.Storage!.Prepare(system, new ServerId(SharedJournal.PersistenceId));
+        EventHandlerHost.Bind(settings, new StateMachineFactory(CreateEntities, codec, hasEntities: true));
+        var data = RegionData.Lock(system, name, options.DataDirectory!, Config.Storage!);
         return new NodeSetup
         {
             Name = name,
             Self = default,
             Options = options,
+            Data = data,
             Settings = settings,
             ClientSettings = RaftClientSettings.From(system.Settings.Config),
+            Background = Config.BackgroundOf(system),
             Codec = codec,
             CreateEntities = CreateEntities,
             RulesVersion = sample.LatestRulesVersion,
@@ -116,7 +118,7 @@ internal sealed class HostedRegion(
         IStateMachine CreateEntities() => new EntityGroup(sample, () => CreateRules(services));
     }
 
-    private IStateRules CreateRules(IServiceProvider services) => stateMachine(services) as IStateRules
+    private IHasRules CreateRules(IServiceProvider services) => stateMachine(services) as IHasRules
         ?? throw new RaftConfigurationException(
             "The entity's class", type.Name, "it must derive from StateMachine<TState, TCommand, TQuery>, which keeps no state in fields");
 

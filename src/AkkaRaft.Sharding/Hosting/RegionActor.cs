@@ -2,8 +2,11 @@ using Akka.Actor;
 using Akka.Cluster.Sharding;
 using Akka.Event;
 using AkkaRaft.Core;
+using AkkaRaft.Core.Engine;
 using AkkaRaft.Hosting;
 using AkkaRaft.Messages;
+using AkkaRaft.Server.Backups;
+using AkkaRaft.Sharding.Links;
 
 namespace AkkaRaft.Sharding.Hosting;
 
@@ -19,6 +22,7 @@ internal sealed class RegionActor : ReceiveActor, IWithUnboundedStash
 {
     private readonly RaftRegion _region;
     private readonly EntityRequests _requests;
+    private readonly IActorRef _node;
     private readonly int _maxPending;
     private readonly ILoggingAdapter _log = Context.GetLogger();
 
@@ -28,15 +32,17 @@ internal sealed class RegionActor : ReceiveActor, IWithUnboundedStash
     private long _unheardFailures;
 
     public RegionActor(
-        RaftRegion region, IMessageExtractor extractor, Type queryType, RaftClientSettings settings, Props node,
+        RaftRegion region, IMessageExtractor extractor, Type queryType, NodeSetup setup, Props node,
         TaskCompletionSource<IActorRef> started)
     {
         _region = region;
         _requests = new EntityRequests(region, extractor, queryType);
-        _maxPending = settings.MaxPendingRequests;
-        started.SetResult(Context.ActorOf(node, "node"));
+        _maxPending = setup.ClientSettings.MaxPendingRequests;
+        _node = Context.ActorOf(node, "node");
+        started.SetResult(_node);
         Receive<RegionStarted>(_ =>
         {
+            ScheduleBackups(setup);
             Become(Running);
             Stash.UnstashAll();
         });
@@ -56,11 +62,21 @@ internal sealed class RegionActor : ReceiveActor, IWithUnboundedStash
     private void Running()
     {
         Receive<RequestEnded>(OnEnded);
+        Receive<BackupEnded>(ended => _node.Tell(ended));
         Receive<RegionRequest>(request => AnswerAsync(request).PipeTo(Sender));
 
         // Answering a reply would start an endless exchange.
         Receive<Raft.Reply>(Unhandled);
         ReceiveAny(OnMessage);
+    }
+
+    private void ScheduleBackups(NodeSetup setup)
+    {
+        if (setup.Settings.BackupDirectory.Length > 0)
+        {
+            var ofNode = setup.Settings with { ServerId = setup.Self.Name };
+            Context.ActorOf(BackupScheduler.PropsOf(ofNode, new RegionBackup(_region)), "backups");
+        }
     }
 
     private void OnMessage(object message)

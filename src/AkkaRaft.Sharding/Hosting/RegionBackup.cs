@@ -1,6 +1,7 @@
 using System.IO.Compression;
 using System.Text.Json;
 using Akka.Actor;
+using AkkaRaft.Data;
 using AkkaRaft.Server.Backups;
 using AkkaRaft.Sharding.Links;
 using AkkaRaft.Sharding.Node;
@@ -11,10 +12,21 @@ using AkkaRaft.Storage;
 namespace AkkaRaft.Sharding.Hosting;
 
 /// <summary>A region's backup is a ZIP file with <c>region.json</c> and the ordinary backup of each group.</summary>
-internal static class RegionBackup
+internal sealed class RegionBackup(RaftRegion region) : IBackupSource
 {
     private const int Format = 1;
     private const string ManifestName = "region.json";
+
+    /// <summary>Not the node's id, which changes with its disk. Nobody would delete the files of a former id.</summary>
+    public string Owner => "region";
+
+    public async Task<long> HistoryAsync() => (await region.ViewAsync(CancellationToken.None).ConfigureAwait(false)).Map?.History ?? 0;
+
+    public async Task<string> WriteAsync(Stream target)
+    {
+        await WriteAsync(region, target, CancellationToken.None).ConfigureAwait(false);
+        return $"with the {region.Groups} groups of the region '{region.Name}'";
+    }
 
     public static async Task WriteAsync(RaftRegion region, Stream target, CancellationToken cancellationToken)
     {

@@ -1,6 +1,8 @@
 using Akka.Actor;
 using Akka.Configuration;
+using Akka.Event;
 using AkkaRaft.Core;
+using AkkaRaft.Core.Engine;
 using AkkaRaft.Dispatch;
 using AkkaRaft.Settings;
 using AkkaRaft.Sharding.Journal;
@@ -18,6 +20,13 @@ internal sealed class RegionConfig(string name, RaftRegionOptions options)
     /// its beats would be seconds late whenever many groups wake, and the lost links would wake them again.
     /// </summary>
     private const int MessagesPerTurn = 10_000;
+
+    /// <summary>The settings of a single group that <see cref="Read"/> overrides, and why.</summary>
+    private static readonly (string Key, string Why)[] Ignored =
+    [
+        ("akka-raft.lease-reads", "A sleeping leader sends no heartbeats, so it has no lease"),
+        ("akka-raft.priority", "The placement chooses the leaders"),
+    ];
 
     private readonly string _section = $"akka-raft-regions.{name}";
 
@@ -54,6 +63,8 @@ internal sealed class RegionConfig(string name, RaftRegionOptions options)
             .Add($"{_section}.{key}.threads", threads);
     }
 
+    public TaskScheduler BackgroundOf(ActorSystem system) => new DispatcherTasks(system.Dispatchers.Lookup($"{_section}.background"));
+
     /// <summary>Reads <c>akka-raft</c> as if for a single server on this node, which also checks the journal and the network.</summary>
     /// <exception cref="RaftConfigurationException">A setting is invalid.</exception>
     public RaftSettings Read(ActorSystem system)
@@ -66,11 +77,15 @@ internal sealed class RegionConfig(string name, RaftRegionOptions options)
             .Add("akka-raft.members", new[] { self })
             .Add("akka-raft.discovery", MemberDiscovery.Static)
             .Add("akka-raft.auto-join", false)
-            .Add("akka-raft.backup-directory", "")
             .Add("akka-raft.disk-directory", options.DataDirectory)
             .Add("akka-raft.journal-plugin-id", Storage!.Plugin);
         var single = RaftSettings.From(own.ToConfig().WithFallback(system.Settings.Config));
         PluginChecks.CheckPackages(system, single);
+        foreach (var (key, why) in Ignored.Where(setting => !HoconLines.HasDefault(system.Settings.Config, setting.Key)))
+        {
+            system.Log.Warning("The region '{Region}' ignores {Setting}. {Why}.", name, key, why);
+        }
+
         return single with
         {
             Join = true,
@@ -78,9 +93,6 @@ internal sealed class RegionConfig(string name, RaftRegionOptions options)
             Dispatcher = Dispatcher,
             StateMachineDispatcher = $"{_section}.state-machines",
             SnapshotDispatcher = $"{_section}.snapshots",
-            Background = new DispatcherTasks(system.Dispatchers.Lookup($"{_section}.background")),
-            ReinstallDivergedState = false,
-
             Protocol = single.Protocol with
             {
                 Sleeps = true,

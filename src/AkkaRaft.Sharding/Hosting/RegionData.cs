@@ -1,7 +1,11 @@
+using System.Runtime.ExceptionServices;
+using System.Runtime.Serialization;
 using Akka.Actor;
 using Akka.Event;
+using AkkaRaft.Data;
+using AkkaRaft.Diagnostics;
+using AkkaRaft.Hosting;
 using AkkaRaft.Messages;
-using AkkaRaft.Server.Backups;
 using AkkaRaft.Sharding.Journal;
 using AkkaRaft.Sharding.Links;
 using AkkaRaft.Sharding.Node;
@@ -10,78 +14,143 @@ using AkkaRaft.Storage;
 
 namespace AkkaRaft.Sharding.Hosting;
 
-/// <summary>Opens a region's data directory: locks it, reads its journal and its placement, and restores a backup into it.</summary>
+/// <summary>Opens a region's data directory: locks it, reads its journal and its placement, repairs it, and restores a backup.</summary>
 internal static class RegionData
 {
     /// <summary>The stream that names the node. It is in the journal, so a node cannot keep its name and lose its votes.</summary>
     private const string IdentityStream = "node";
 
-    public static void Lock(ActorSystem system, string directory, RaftJournal journal)
+    /// <summary>Locks the directory until the actor system ends.</summary>
+    public static DataDirectory Lock(ActorSystem system, string name, string path, RaftJournal journal)
     {
-        PrivateFiles.CreateDirectory(directory);
-        FileStream held;
-        try
-        {
-            held = DirectoryLock.Take(directory);
-        }
-        catch (IOException cause)
-        {
-            throw new IOException($"The data directory {directory} cannot be locked. Each region needs its own. {cause.Message}", cause);
-        }
-
-        system.RegisterOnTermination(() =>
-        {
-            using (held)
-            {
-                journal.Files?.ClosePool();
-            }
-        });
+        var owner = new DirectoryIdentity(DirectoryIdentity.LatestFormat, name, SharedJournal.PersistenceId) { IsRegion = true };
+        return HostedData.Lock(system, path, journal, owner);
     }
 
-    /// <summary>Completes the setup with the node's id and with what it has stored.</summary>
+    /// <summary>Completes the setup with the node's id and with what it has stored. Damage is repaired first, if that is possible.</summary>
     public static async Task<NodeSetup> OpenAsync(ActorSystem system, NodeSetup setup)
     {
-        var streams = await setup.Journal.Ask<StreamList>(new ListStreams(), Timeout.InfiniteTimeSpan).ConfigureAwait(false);
-        var map = MapFormat.Load(setup.Directory);
-        if (map is not null && !streams.Names.Contains(IdentityStream))
+        try
         {
-            throw new DataDamagedException($"The journal in {setup.Directory} is missing or empty, but the data directory is not new.");
+            setup.Data.OpenJournal();
+            return await ReadAsync(system, setup).ConfigureAwait(false);
+        }
+        catch (DataDamagedException damage)
+        {
+            await RepairAsync(system, setup, damage).ConfigureAwait(false);
+            return await ReadAsync(system, setup).ConfigureAwait(false);
+        }
+    }
+
+    /// <exception cref="DataDamagedException">The journal has lost records.</exception>
+    /// <exception cref="RaftJournalException">The journal cannot be read.</exception>
+    public static async Task<IReadOnlyList<string>> StreamsOfAsync(IActorRef journal)
+    {
+        try
+        {
+            return (await journal.Ask<StreamList>(new ListStreams(), Timeout.InfiniteTimeSpan).ConfigureAwait(false)).Names;
+        }
+        catch (Exception cause) when (cause is not (DataDamagedException or SerializationException))
+        {
+            var why = $"The journal cannot be replayed: {FailureText.Of(cause)}.";
+            throw JournalAccess.IsDamage(cause) ? new DataDamagedException(why, cause) : new RaftJournalException(why, cause);
+        }
+    }
+
+    /// <summary>Returns the node's copy of the placement, or null if it has none yet.</summary>
+    /// <param name="path">The data directory.</param>
+    /// <param name="streams">The streams in its journal.</param>
+    /// <param name="mayLackMap">Whether a restore may have filled the journal. It does that before there is a placement.</param>
+    /// <exception cref="DataDamagedException">The placement is damaged, or only one of the two is there.</exception>
+    public static PlacementMap? LoadMap(string path, IReadOnlyList<string> streams, bool mayLackMap)
+    {
+        var map = MapFormat.Load(path);
+        if (map is not null && !streams.Contains(IdentityStream))
+        {
+            throw new DataDamagedException($"The journal in {path} is missing or empty, but the data directory is not new.");
         }
 
-        setup = setup with { Self = await IdentifyAsync(system, setup).ConfigureAwait(false), Map = map };
+        if (map is null && !mayLackMap && streams.Any(name => name != IdentityStream))
+        {
+            throw new DataDamagedException($"The file 'placement' is missing in {path}, but the journal there has data.");
+        }
+
+        return map;
+    }
+
+    /// <summary>Returns the default if the node has no id yet.</summary>
+    public static async Task<NodeId> ReadIdAsync(ActorSystem system, string plugin)
+    {
+        var journal = new JournalAccess(system, IdentityStream, plugin);
+        await using var closing = journal.ConfigureAwait(false);
+        return await OwnerInAsync(journal).ConfigureAwait(false) is { } owner ? NodeId.In(owner.ServerId.Value) : default;
+    }
+
+    private static async Task RepairAsync(ActorSystem system, NodeSetup setup, DataDamagedException damage)
+    {
+        using var over = CancellationTokenSource.CreateLinkedTokenSource(new HostFailures(system).Stopping);
+        var repair = new RegionRepair(system, setup).RunAsync(system, damage, over.Token);
+        if (await Task.WhenAny(repair, system.WhenTerminated).ConfigureAwait(false) != repair)
+        {
+            await over.CancelAsync().ConfigureAwait(false);
+        }
+
+        try
+        {
+            await repair.ConfigureAwait(false);
+        }
+        catch (OperationCanceledException)
+        {
+            // The host has stopped while it waited. The damage is still the reason why it did not start.
+            ExceptionDispatchInfo.Throw(damage);
+        }
+    }
+
+    private static async Task<NodeSetup> ReadAsync(ActorSystem system, NodeSetup setup)
+    {
+        var wasRepaired = setup.Data.WasRepaired;
         var backup = setup.Options.RestoreFrom;
+        var streams = await StreamsOfAsync(setup.Journal).ConfigureAwait(false);
+        var map = LoadMap(setup.Directory, streams, mayLackMap: backup is not null && !wasRepaired);
+        var restores = backup is not null && map is null && !wasRepaired;
+        var self = await IdentifyAsync(system, setup).ConfigureAwait(false);
+        setup = setup with { Self = self, Map = map, Joins = setup.Options.Join || wasRepaired, HasBackup = restores };
+        setup.Data.WriteIdentity();
         if (map is not null)
         {
             MapKeeper.RequireGroups(map, setup);
-            if (backup is not null)
-            {
-                system.Log.Info("The backup {Backup} is not restored, because this node has data.", backup);
-            }
+        }
+
+        if (restores)
+        {
+            await RegionBackup.RestoreAsync(system, setup, Path.GetFullPath(backup!)).ConfigureAwait(false);
+            streams = await StreamsOfAsync(setup.Journal).ConfigureAwait(false);
+            system.Log.Info("Restored the backup {Backup}. Start the other nodes with empty data directories.", backup);
         }
         else if (backup is not null)
         {
-            await RegionBackup.RestoreAsync(system, setup, Path.GetFullPath(backup)).ConfigureAwait(false);
-            streams = await setup.Journal.Ask<StreamList>(new ListStreams(), Timeout.InfiniteTimeSpan).ConfigureAwait(false);
-            system.Log.Info("Restored the backup {Backup}. Start the other nodes with empty data directories.", backup);
-        }
-        else if (streams.Names.Any(name => name != IdentityStream))
-        {
-            throw new DataDamagedException($"The file 'placement' is missing in {setup.Directory}, but the journal there has data.");
+            var why = map is null ? "has set damaged data aside, and gets its data from the others" : "has data";
+            system.Log.Info("The backup {Backup} is not restored, because this node {Why}.", backup, why);
         }
 
         PrivateFiles.CreateDirectory(setup.GroupsDirectory);
         DirectorySync.Flush(setup.Directory);
         var folders = Directory.EnumerateDirectories(setup.GroupsDirectory).Select(folder => Path.GetFileName(folder));
-        var stored = streams.Names.Union(folders).Except([IdentityStream]);
-        return setup with { Stored = [.. stored], HasBackup = map is null && backup is not null };
+        return setup with { Stored = [.. streams.Union(folders).Except([IdentityStream])] };
+    }
+
+    private static async Task<JournalOwner?> OwnerInAsync(JournalAccess journal)
+    {
+        JournalOwner? owner = null;
+        await journal.ReplayAsync((_, record) => owner = (JournalOwner)record).ConfigureAwait(false);
+        return owner;
     }
 
     private static async Task<NodeId> IdentifyAsync(ActorSystem system, NodeSetup setup)
     {
         var journal = new JournalAccess(system, IdentityStream, setup.Settings.JournalPluginId);
         await using var closing = journal.ConfigureAwait(false);
-        JournalOwner? owner = null;
-        await journal.ReplayAsync((_, record) => owner = (JournalOwner)record).ConfigureAwait(false);
+        var owner = await OwnerInAsync(journal).ConfigureAwait(false);
         if (owner is null)
         {
             var id = new NodeId((uint)Random.Shared.NextInt64(1, uint.MaxValue));

@@ -48,7 +48,7 @@ internal sealed class SharedJournal : UntypedActor, IWithTimers, IWithUnboundedS
 
     /// <param name="config">The plugin's section. Its key <c>storage</c> names the plugin that stores the batches.</param>
     public SharedJournal(Config config) =>
-        _storage = Persistence.Instance.Apply(Context.System).JournalFor(RaftJournal.WriterOf(Context.System, config.GetString("storage")));
+        _storage = Persistence.Instance.Apply(Context.System).JournalFor(config.GetString("storage"));
 
     public ITimerScheduler Timers { get; set; } = null!;
 
@@ -68,6 +68,9 @@ internal sealed class SharedJournal : UntypedActor, IWithTimers, IWithUnboundedS
                 break;
             case CheckJournal:
                 Sender.Tell(new JournalChecked(Waited: TimeSpan.Zero));
+                break;
+            case CloseJournal:
+                Sender.Tell(Akka.Done.Instance);
                 break;
         }
     }
@@ -136,6 +139,10 @@ internal sealed class SharedJournal : UntypedActor, IWithTimers, IWithUnboundedS
             case CheckJournal:
                 Sender.Tell(new JournalChecked(Now - _writingSince ?? TimeSpan.Zero));
                 break;
+            case CloseJournal:
+                Become(OnReceive);
+                Sender.Tell(Akka.Done.Instance);
+                break;
         }
     }
 
@@ -156,6 +163,9 @@ internal sealed class SharedJournal : UntypedActor, IWithTimers, IWithUnboundedS
                 break;
             case ListStreams:
                 Sender.Tell(new Status.Failure(cause));
+                break;
+            case CloseJournal:
+                Sender.Tell(Akka.Done.Instance);
                 break;
             case TryAgain:
                 Become(OnReceive);
@@ -343,6 +353,9 @@ internal sealed record StreamList(IReadOnlyList<string> Names);
 
 /// <summary>Forgets the records of a replica that has stopped for good.</summary>
 internal sealed record RemoveStream(string Name);
+
+/// <summary>Makes the journal read its storage again at the next request. No group may be using it.</summary>
+internal sealed record CloseJournal;
 
 internal sealed record CheckJournal : IDeadLetterSuppression;
 

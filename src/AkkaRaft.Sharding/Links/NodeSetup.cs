@@ -1,4 +1,5 @@
 using Akka.Actor;
+using AkkaRaft.Data;
 using AkkaRaft.Sharding.Placement;
 using AkkaRaft.Wire;
 
@@ -12,6 +13,11 @@ internal sealed record NodeSetup
     public required NodeId Self { get; init; }
 
     public required RaftRegionOptions Options { get; init; }
+
+    public required DataDirectory Data { get; init; }
+
+    /// <summary>Runs the long work of all groups, such as snapshots.</summary>
+    public required TaskScheduler Background { get; init; }
 
     /// <summary>What the settings of all groups have in common.</summary>
     public required RaftSettings Settings { get; init; }
@@ -37,11 +43,16 @@ internal sealed record NodeSetup
     /// <summary>Whether this node holds a restored backup that no region uses yet.</summary>
     public bool HasBackup { get; init; }
 
+    /// <summary>Whether a node without a placement only waits for an existing region.</summary>
+    public bool Joins { get; init; }
+
     public int Groups => Options.Groups!.Value;
 
-    public string Directory => Options.DataDirectory!;
+    public string Directory => Data.Path;
 
-    public string GroupsDirectory => Path.Combine(Directory, "groups");
+    public string GroupsDirectory => GroupsIn(Directory);
+
+    public static string GroupsIn(string directory) => Path.Combine(directory, "groups");
 
     public static string StreamOf(int group, ReplicaId replica) =>
         group == RegionGroup.Placement ? $"placement.{replica.Number}" : $"{group}.{replica.Number}";

@@ -9,6 +9,8 @@ using AkkaRaft.Diagnostics;
 using AkkaRaft.Dispatch;
 using AkkaRaft.Messages;
 using AkkaRaft.Remoting;
+using AkkaRaft.Server.Backups;
+using AkkaRaft.Server.Health;
 using AkkaRaft.Server.Persistence;
 using AkkaRaft.Sharding.Client;
 using AkkaRaft.Sharding.Journal;
@@ -41,6 +43,7 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
     private readonly RegionFormation _formation;    // Forms a new region.
     private readonly MapKeeper _maps;               // Saves the placement, and passes it on.
     private readonly PlacementLeader _planning;     // Changes the placement.
+    private readonly NodeCondition _condition;      // Answers the health checks.
     private readonly RegionMetrics _metrics;
 
     private readonly NodeSetup _setup;
@@ -64,13 +67,15 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
 
         var permits = new SnapshotPermits(setup.Options.MaxSnapshotTransfers, protocol.ElectionTimeoutMax);
         var series = new MetricSeries(setup.Name, setup.Self.Name);
-        _replicas = new ReplicaTable(Context, setup, _peers, new NodeServices(self, _outbox, permits, series, system.Scheduler, ClientOf));
+        var services = new NodeServices(setup, self, _outbox, permits, series, system.Scheduler, ClientOf);
+        _replicas = new ReplicaTable(Context, setup, _peers, services);
         _turns = new ElectionTurns(_peers.IsUp, protocol.ElectionTimeoutMin);
         _duties = new LeaderDuties(self, setup, _peers);
         _client = new RegionClient(setup, _peers, _outbox, _replicas, WhyWaiting);
         _formation = new RegionFormation(setup, _peers);
         _maps = new MapKeeper(self, setup, _peers, _log);
         _planning = new PlacementLeader(self, setup, _peers, _duties, new PlacementClient(ClientOf(RegionGroup.Placement)), _log);
+        _condition = new NodeCondition(setup, _replicas, _peers, [.. CertificateInUse.OfRemoting(system)], _log);
         _metrics = new RegionMetrics(_replicas, _peers, series);
 
         // From the other nodes, and from this node's callers.
@@ -99,7 +104,9 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
 
         // From the host.
         Receive<GetNodeView>(_ => Sender.Tell(View()));
-        Receive<IsReady>(_ => Sender.Tell(_maps.Current is not null && _replicas.All.All(replica => replica.State?.Leader is not null)));
+        Receive<IsReady>(_ => Sender.Tell(_maps.Current is { } map && _condition.IsReady(map)));
+        Receive<GetCondition>(_ => Sender.Tell(_maps.Current is { } map ? _condition.Describe(map) : HostCondition.Waiting(WhyWaiting()!)));
+        Receive<BackupEnded>(ended => _condition.Update(ProblemKind.BackupsFail, ended.Failure));
         Receive<HandOver>(_ => OnHandOver());
         Receive<StopReplicas>(_ => OnStopReplicas());
 
@@ -261,6 +268,7 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
         if (_replicas.Of(changed.Replica.Group) == changed.Replica)
         {
             changed.Replica.State = changed.State;
+            changed.Replica.HasRun |= changed.State is not null;
             Review(changed.Replica);
         }
     }
@@ -302,6 +310,7 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
         _turns.OnTick(_peers.Now);
         _duties.OnTick();
         _client.OnTick();
+        _condition.OnTick(Context.System.Scheduler.Now, _maps.Current);
         _setup.Journal.Tell(new CheckJournal());
         if (_awaitsHandOver is { } waiting && _duties.HasHandedOver(_replicas.All))
         {
@@ -416,7 +425,7 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
     private sealed record RetryCalls;
 }
 
-/// <summary>Asks whether the node has the placement, and all its replicas have a leader.</summary>
+/// <summary>Asks whether the node holds its share of the placement, and all its replicas have a leader.</summary>
 internal sealed record IsReady;
 
 /// <summary>Tells the node to pass on all its leaderships, and to reply when it has.</summary>

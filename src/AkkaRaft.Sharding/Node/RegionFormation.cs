@@ -54,7 +54,7 @@ internal sealed class RegionFormation(NodeSetup setup, PeerNodes peers)
     private string? WhyNot(List<string> silent, List<Peer> others)
     {
         const string options = nameof(RaftRegionOptions);
-        if (setup.Options.Join || others.Exists(peer => peer.Beat.MapVersion > 0))
+        if (setup.Joins || others.Exists(peer => peer.Beat.MapVersion > 0))
         {
             return "this node has no data, and waits for the placement from another node";
         }

@@ -28,7 +28,7 @@ internal static class RegionSurvey
                 continue;
             }
 
-            var problem = state.Problem ?? "";
+            var problem = state.Gravest is { } gravest ? $"{gravest.Kind}: {gravest.Description}" : "";
             if (problem.Length > 0)
             {
                 problems++;
@@ -55,7 +55,10 @@ internal static class RegionSurvey
         reports[view.Self] = ByGroup(view.Own);
         var nodes = map.Nodes.OrderBy(node => node.Id.Value)
             .Select(node => new RegionNode($"{node.Id}", node.Address, node.State, reports.ContainsKey(node.Id)));
-        return new RegionStatus(name, $"{view.Self}", [.. nodes], [.. map.Numbers.Select(group => GroupOf(group, map[group], reports))]);
+        return new RegionStatus(name, $"{view.Self}", [.. nodes], [.. map.Numbers.Select(group => GroupOf(group, map[group], reports))])
+        {
+            History = map.History,
+        };
     }
 
     private static ILookup<int, Proto.ReplicaReport> ByGroup(Proto.Report report) => report.Replicas.ToLookup(replica => replica.Group);

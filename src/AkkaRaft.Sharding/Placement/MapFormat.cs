@@ -13,6 +13,8 @@ internal static class MapFormat
 {
     private const string FileName = "placement";
 
+    public static string PathIn(string directory) => Path.Combine(directory, FileName);
+
     public static Proto.Map Write(PlacementMap map)
     {
         var positions = map.Nodes.Index().ToDictionary(node => node.Item.Id, node => (uint)node.Index);
@@ -51,7 +53,7 @@ internal static class MapFormat
 
     public static void Save(PlacementMap map, string directory)
     {
-        var path = Path.Combine(directory, FileName);
+        var path = PathIn(directory);
         using var file = new DurableFile($"{path}.tmp");
         file.Write(JournalRecord.Seal(Write(map)));
         file.Keep(path);
@@ -61,7 +63,7 @@ internal static class MapFormat
     /// <exception cref="DataDamagedException">The file's checksum does not match.</exception>
     public static PlacementMap? Load(string directory)
     {
-        var path = Path.Combine(directory, FileName);
+        var path = PathIn(directory);
         try
         {
             return File.Exists(path) ? Read(Proto.Map.Parser.ParseFrom(JournalRecord.Open(File.ReadAllBytes(path), FileName))) : null;

@@ -6,6 +6,8 @@ namespace AkkaRaft.Sharding.Placement;
 /// </summary>
 internal sealed class Planner(IReadOnlyDictionary<NodeId, NodeFacts> facts, TimeSpan replaceAfter, int maxMoves)
 {
+    private readonly int _newestRules = facts.Values.Where(node => node.IsUp).Select(node => node.RulesVersion).DefaultIfEmpty().Max();
+
     /// <summary>Returns the same instance if nothing should change.</summary>
     /// <param name="map">The current placement.</param>
     /// <param name="settled">The moves that the groups' leaders have completed.</param>
@@ -21,16 +23,9 @@ internal sealed class Planner(IReadOnlyDictionary<NodeId, NodeFacts> facts, Time
         }
 
         map = GiveUpOnNodes(map);
-
-        // During an upgrade, a replica must not move to a node that cannot apply its group's rules.
-        if (facts.Values.Where(node => node.IsUp).DistinctBy(node => node.RulesVersion).Count() > 1)
-        {
-            return map;
-        }
-
         map = Repair(map);
 
-        // A node that is only restarting must find its replicas where it left them.
+        // A node that is only restarting, or that awaits its upgrade, must find its replicas where it left them.
         if (map.Nodes.All(node => node.State != RegionNodeState.Active || MayReceive(node)))
         {
             map = EvenOutReplicas(map);
@@ -59,10 +54,28 @@ internal sealed class Planner(IReadOnlyDictionary<NodeId, NodeFacts> facts, Time
         {
             var known = map.Find(id);
             var node = new PlacedNode(id, seen.Address, known?.State == RegionNodeState.Removed ? known.State : RegionNodeState.Active);
-            if (node != known && (known is not null || (seen.IsClusterMember && !seen.IsStopping)))
+            if (known is null && seen.IsClusterMember && !seen.IsStopping && !IsTaken(map, seen.Address))
+            {
+                map = GiveUpOnFormerIds(map, seen.Address).With(node);
+            }
+            else if (known is not null && node != known)
             {
                 map = map.With(node);
             }
+        }
+
+        return map;
+    }
+
+    /// <summary>After a quick restart, the former id still counts as up for a moment. The new one must wait, or it would not replace it.</summary>
+    private bool IsTaken(PlacementMap map, string address) => map.Nodes.Any(node => node.Address == address && IsUp(node.Id));
+
+    /// <summary>A new id at the address of a silent node is that node without its data. Waiting for the old id would be in vain.</summary>
+    private PlacementMap GiveUpOnFormerIds(PlacementMap map, string address)
+    {
+        foreach (var former in map.Nodes.Where(node => node.Address == address && node.State == RegionNodeState.Active && !IsUp(node.Id)))
+        {
+            map = map.With(former with { State = RegionNodeState.Lost });
         }
 
         return map;
@@ -178,8 +191,9 @@ internal sealed class Planner(IReadOnlyDictionary<NodeId, NodeFacts> facts, Time
     private bool HasQuorum(GroupPlacement group) =>
         group.All.Count(replica => IsUp(replica.Node) && !(group.IsMoving && replica == group.Newest)) > PlacementMap.ReplicasPerGroup / 2;
 
-    private bool MayReceive(PlacedNode node) =>
-        node.State == RegionNodeState.Active && facts.GetValueOrDefault(node.Id) is { IsUp: true, IsStopping: false };
+    /// <summary>During an upgrade, only a node with the newest code can apply the rules of every group.</summary>
+    private bool MayReceive(PlacedNode node) => node.State == RegionNodeState.Active
+        && facts.GetValueOrDefault(node.Id) is { IsUp: true, IsStopping: false } seen && seen.RulesVersion == _newestRules;
 
     private bool IsUp(NodeId node) => facts.GetValueOrDefault(node) is { IsUp: true };
 }

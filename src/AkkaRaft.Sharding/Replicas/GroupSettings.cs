@@ -17,7 +17,7 @@ internal static class GroupSettings
     {
         var common = setup.Settings;
         var isPlacement = group == RegionGroup.Placement;
-        var name = isPlacement ? $"{setup.Name}-placement" : $"{setup.Name}-{group}";
+        var name = NameOf(setup.Name, group);
         var stream = NodeSetup.StreamOf(group, replica);
         var share = setup.Options.LogMemoryBytes / setup.Groups;
         return common with
@@ -29,13 +29,18 @@ internal static class GroupSettings
             PersistenceId = stream,
             JournalPluginId = isPlacement ? setup.PlacementJournalId : common.JournalPluginId,
             SnapshotDirectory = Path.Combine(setup.GroupsDirectory, stream),
+
+            // The node watches the disk and takes the backups, once for all its groups.
             DiskDirectory = "",
+            BackupDirectory = "",
             Protocol = ProtocolOf(common.Protocol, group, share),
             EventRetentionBytes = Math.Min(common.EventRetentionBytes, Math.Max(share / 4, 128 << 10)),
             MaxEventBacklogBytes = Math.Min(common.MaxEventBacklogBytes, Math.Max(share, 1 << 20)),
             EventHandlers = isPlacement ? [] : common.EventHandlers,
         };
     }
+
+    public static string NameOf(string region, int group) => group == RegionGroup.Placement ? $"{region}-placement" : $"{region}-{group}";
 
     private static RaftOptions ProtocolOf(RaftOptions common, int group, long share)
     {

@@ -1,20 +1,26 @@
 using Akka.Actor;
 using Akka.Event;
 using AkkaRaft.Core;
+using AkkaRaft.Core.Engine;
 using AkkaRaft.Core.Membership;
+using AkkaRaft.Data;
 using AkkaRaft.Diagnostics;
+using AkkaRaft.Messages;
+using AkkaRaft.Server.Host;
+using AkkaRaft.Server.Peers;
 using AkkaRaft.Server.Protocol;
 using AkkaRaft.Sharding.Links;
 using AkkaRaft.Sharding.Placement;
 
 namespace AkkaRaft.Sharding.Replicas;
 
-/// <summary>A group's member on this node. Its server uses <see cref="IGroupHost"/>, and the node's actor all other members.</summary>
-internal sealed class Replica(int group, ReplicaId id, GroupPlacement placement, long history, NodeServices node) : IGroupHost
+/// <summary>A group's member on this node. Its server uses <see cref="IServerHost"/>, and the node's actor all other members.</summary>
+internal sealed class Replica(int group, ReplicaId id, GroupPlacement placement, long history, NodeServices node) : IServerHost
 {
     private readonly Dictionary<NodeId, ClientRef> _clients = [];
     private volatile IReadOnlySet<ServerId> _linked = new HashSet<ServerId>();
     private volatile IActorRef? _server;
+    private volatile RaftStatus? _refusal;
 
     public int Group => group;
 
@@ -30,18 +36,50 @@ internal sealed class Replica(int group, ReplicaId id, GroupPlacement placement,
     /// <summary>What the server last reported; null while its protocol is not running.</summary>
     public GroupReport? State { get; set; }
 
+    /// <summary>Whether the server has reported since the node started.</summary>
+    public bool HasRun { get; set; }
+
+    /// <summary>The status of a server that stays down until an operator acts; otherwise null.</summary>
+    public RaftStatus? Refusal => _refusal;
+
     public bool Leads => State?.Role == RaftRole.Leader;
 
-    public long Incarnation => MemberSteps.IncarnationOf(id.Node);
+    public RaftSettings Settings => field ??= GroupSettings.Of(node.Setup, group, id);
+
+    public ServerHooks Hooks => ServerHooks.None;
+
+    public TaskScheduler Background => node.Setup.Background;
+
+    public long? Incarnation => MemberSteps.IncarnationOf(id.Node);
 
     public ClusterConfiguration? Initial { get; } =
         placement.Founders is { } founders && founders.Contains(id) ? MemberSteps.Initial(founders, history) : null;
 
     public IReadOnlySet<ServerId> Linked => _linked;
 
-    public bool IsDiskFull => node.IsDiskFull;
+    /// <summary>The replicas share one journal, so only their node can set it aside.</summary>
+    public DataRepair? Repair => null;
+
+    /// <summary>A member's name says which node it is on.</summary>
+    public Props? Finder => null;
+
+    public StateMachineList StateMachines => new([]);
+
+    /// <summary>The placement adds members only on nodes that are up.</summary>
+    public bool ChecksNewMembers => true;
+
+    /// <summary>The ordinary events of a thousand groups would bury everything else.</summary>
+    public LogLevel RoutineLogLevel => LogLevel.DebugLevel;
 
     public MetricSeries Metrics => node.Metrics;
+
+    /// <summary>A time series per group would be too many.</summary>
+    public bool HasGaugesPerServer => false;
+
+    /// <summary>The node warns about them, or each group would repeat the warning.</summary>
+    public IReadOnlyList<CertificateInUse> Certificates => [];
+
+    public bool GathersProposals => true;
 
     /// <summary>
     /// Returns whether the linked members have changed. A member on a starting node counts only once it has sent something. Otherwise all
@@ -69,7 +107,19 @@ internal sealed class Replica(int group, ReplicaId id, GroupPlacement placement,
         return known;
     }
 
-    public RaftClient CreateClient() => node.CreateClient(group);
+    public IPeerDirectory CreateDirectory(IActorContext context, ServerContext server) => new GroupDirectory(this, server);
+
+    public (RaftClient Client, string Contact) CreateClient(ActorSystem system, IActorRef supervisor) =>
+        (node.CreateClient(group), id.Name.Value);
+
+    public IReadOnlyList<RaftInput> NewsFor(ServerContext server)
+    {
+        // A change of the disk wakes a leader, so report only real ones.
+        var links = new LinksChanged(server.Now, _linked);
+        var isFull = node.IsDiskFull;
+        var wasFull = server.Protocol.Unfitness.HasFlag(Unfitness.DiskFull);
+        return isFull == wasFull ? [links] : [links, new DiskSpaceChanged(server.Now, isFull)];
+    }
 
     public void Attach(IActorRef? server)
     {
@@ -84,14 +134,20 @@ internal sealed class Replica(int group, ReplicaId id, GroupPlacement placement,
 
     public void Report(GroupReport report) => node.Actor.Tell(new ReplicaChanged(this, report), ActorRefs.NoSender);
 
-    public void AwaitTurn(ElectionTimeout timeout) => node.Actor.Tell(new TurnWanted(this, timeout), ActorRefs.NoSender);
+    public void OnRefused(RaftStatus status) => _refusal = status;
+
+    public bool TryDefer(ElectionTimeout timeout)
+    {
+        node.Actor.Tell(new TurnWanted(this, timeout), ActorRefs.NoSender);
+        return true;
+    }
 
     public bool MaySend(SendSnapshotChunk chunk) => node.Snapshots.TryUse(group, chunk, node.Clock.HighResMonotonicClock);
 }
 
 /// <summary>What the replicas of a node share. Any thread may use it.</summary>
 internal sealed record NodeServices(
-    IActorRef Actor, Outbox Outbox, SnapshotPermits Snapshots, MetricSeries Metrics, ITimeProvider Clock,
+    NodeSetup Setup, IActorRef Actor, Outbox Outbox, SnapshotPermits Snapshots, MetricSeries Metrics, ITimeProvider Clock,
     Func<int, RaftClient> CreateClient)
 {
     private volatile bool _isDiskFull;

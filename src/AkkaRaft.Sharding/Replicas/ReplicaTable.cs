@@ -1,8 +1,8 @@
 using Akka.Actor;
 using Akka.Event;
+using AkkaRaft.Rules;
 using AkkaRaft.Server;
-using AkkaRaft.Server.Protocol;
-using AkkaRaft.Server.StateMachine;
+using AkkaRaft.Server.Host;
 using AkkaRaft.Sharding.Journal;
 using AkkaRaft.Sharding.Links;
 using AkkaRaft.Sharding.Placement;
@@ -109,7 +109,7 @@ internal sealed class ReplicaTable(IActorContext context, NodeSetup setup, PeerN
         services.IsDiskFull = isFull;
         foreach (var replica in All)
         {
-            replica.Server?.Tell(new NodeChanged(), context.Self);
+            replica.Server?.Tell(new HostChanged(), context.Self);
         }
     }
 
@@ -137,18 +137,17 @@ internal sealed class ReplicaTable(IActorContext context, NodeSetup setup, PeerN
 
     private void Start(Replica replica)
     {
-        var settings = GroupSettings.Of(setup, replica.Group, replica.Id) with { Group = replica };
         var stateMachines = replica.Group == RegionGroup.Placement
             ? new StateMachineFactory(() => new PlacementRegister(), setup.Codec)
             : new StateMachineFactory(setup.CreateEntities, setup.Codec, hasEntities: true);
-        replica.Supervisor = context.ActorOf(RaftSupervisor.PropsOf(settings, stateMachines, discovery: null), settings.PersistenceId);
+        replica.Supervisor = context.ActorOf(RaftSupervisor.PropsOf(replica, stateMachines), replica.Settings.PersistenceId);
     }
 
     private void UpdateLinks(Replica replica, NodeId? heard = null)
     {
         if (replica.UpdateLinks(peers.IsUp, peers.IsStarting, heard))
         {
-            replica.Server?.Tell(new NodeChanged(), context.Self);
+            replica.Server?.Tell(new HostChanged(), context.Self);
         }
     }
 
@@ -185,7 +184,7 @@ internal sealed class ReplicaTable(IActorContext context, NodeSetup setup, PeerN
     {
         setup.Journal.Tell(new RemoveStream(stream), context.Self);
         var folder = Path.Combine(setup.GroupsDirectory, stream);
-        Task.Factory.StartNew(() => DeleteFolder(folder), CancellationToken.None, TaskCreationOptions.None, setup.Settings.Background);
+        Task.Factory.StartNew(() => DeleteFolder(folder), CancellationToken.None, TaskCreationOptions.None, setup.Background);
     }
 
     private void DeleteFolder(string folder)

@@ -1,4 +1,5 @@
 using AkkaRaft.Core;
+using AkkaRaft.Core.Engine;
 using AkkaRaft.Core.Links;
 
 namespace AkkaRaft.Sharding.Wire;

@@ -12,7 +12,7 @@ internal sealed class RegionSerializer(ExtendedActorSystem system) : SerializerW
     /// <summary>The version of the messages, the journal and the placement.</summary>
     public const uint Format = 1;
 
-    public override int Identifier => 121;
+    public override int Identifier => JournalRecord.RegionSerializerId;
 
     public override string Manifest(object o) => o switch
     {

@@ -1,5 +1,5 @@
 using AkkaRaft.Core;
-using AkkaRaft.Core.Sessions;
+using AkkaRaft.Core.Replicated;
 
 namespace AkkaRaft.Client;
 

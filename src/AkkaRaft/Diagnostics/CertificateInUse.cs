@@ -4,6 +4,7 @@ using System.Security.Cryptography.X509Certificates;
 using Akka.Actor;
 using Akka.Event;
 using Akka.Remote.Transport.DotNetty;
+using AkkaRaft.Core;
 
 namespace AkkaRaft.Diagnostics;
 
@@ -51,6 +52,13 @@ internal sealed record CertificateInUse(string Role, DateTimeOffset NotBefore, D
             system.Log.Warning("AkkaRaft cannot read {0}, and will not warn before it expires: {1}", path, failure.Message);
             return [];
         }
+    }
+
+    /// <summary>Returns null unless one of the certificates of a server or a region's node expires soon.</summary>
+    public static ServerProblem? ProblemOf(IEnumerable<CertificateInUse> certificates, ServerId owner, DateTimeOffset now)
+    {
+        var expiring = string.Join(", and ", certificates.Select(certificate => certificate.Warning(now)).OfType<string>());
+        return expiring.Length > 0 ? new(ProblemKind.CertificateExpires, $"on {owner}, {expiring}. Replace it, and restart {owner}") : null;
     }
 
     /// <summary>Returns a warning, or null. A short-lived certificate gets a short notice, because its renewal is routine.</summary>

@@ -1,15 +1,16 @@
 using Akka.Actor;
 using Akka.Event;
 using AkkaRaft.Core;
+using AkkaRaft.Core.Engine;
 using AkkaRaft.Core.Identity;
+using AkkaRaft.Core.Log;
 using AkkaRaft.Core.Membership;
 using AkkaRaft.Core.Replicated;
-using AkkaRaft.Core.Snapshots;
 
 namespace AkkaRaft.Diagnostics;
 
 /// <summary>All log messages of a server. Structured loggers also receive the cluster id as a field.</summary>
-internal sealed class RaftServerLogger(ILoggingAdapter log, RaftSettings settings)
+internal sealed class RaftServerLogger(ILoggingAdapter log, RaftSettings settings, LogLevel routine)
 {
     private const string Prefix = "{Server} term {Term}: ";
 
@@ -152,9 +153,6 @@ internal sealed class RaftServerLogger(ILoggingAdapter log, RaftSettings setting
 
     public void Converged(Term term, LogIndex index) => Info(term, "states are equal again at entry {Index}", index.Value);
 
-    public void Reinstalled(Term term, LogIndex index) =>
-        Warning(term, "replaced its state with the majority's state at entry {Index}", index.Value);
-
     public void ComparisonFailed(Term term, string what, Exception cause) =>
         _log.Error(cause, "{Server} term {Term}: {What}: {Why}", _server, term.Value, what, FailureText.Of(cause));
 
@@ -171,18 +169,8 @@ internal sealed class RaftServerLogger(ILoggingAdapter log, RaftSettings setting
 
     private void Info(Term term, string template, params object[] fields) => Info(_log, term, template, fields);
 
-    private void Info(ILoggingAdapter target, Term term, string template, params object[] fields)
-    {
-        // The ordinary events of a thousand groups would bury everything else.
-        if (settings.Group is null)
-        {
-            target.Info(Prefix + template, WithPrefix(term, fields));
-        }
-        else
-        {
-            target.Debug(Prefix + template, WithPrefix(term, fields));
-        }
-    }
+    private void Info(ILoggingAdapter target, Term term, string template, params object[] fields) =>
+        target.Log(routine, Prefix + template, WithPrefix(term, fields));
 
     private void Warning(Term term, string template, params object[] fields) => _log.Warning(Prefix + template, WithPrefix(term, fields));
 

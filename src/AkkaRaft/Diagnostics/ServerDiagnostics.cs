@@ -1,7 +1,7 @@
 using AkkaRaft.Core;
+using AkkaRaft.Core.Engine;
 using AkkaRaft.Core.Log;
 using AkkaRaft.Core.Messages;
-using AkkaRaft.Core.Snapshots;
 using AkkaRaft.Messages;
 
 namespace AkkaRaft.Diagnostics;

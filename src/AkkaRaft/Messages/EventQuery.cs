@@ -1,4 +1,4 @@
-using AkkaRaft.Core.Events;
+using AkkaRaft.Core.Replicated;
 
 namespace AkkaRaft.Messages;
 

@@ -1,18 +1,22 @@
 using Akka.Actor;
+using Akka.Event;
 using Akka.Persistence;
 using AkkaRaft.Core;
+using AkkaRaft.Core.Engine;
 using AkkaRaft.Core.Log;
 using AkkaRaft.Core.Messages;
 using AkkaRaft.Diagnostics;
 using AkkaRaft.Messages;
 using AkkaRaft.Remoting;
-using AkkaRaft.Server.Monitoring;
+using AkkaRaft.Rules;
+using AkkaRaft.Server.Applying;
+using AkkaRaft.Server.Health;
+using AkkaRaft.Server.Host;
 using AkkaRaft.Server.Peers;
 using AkkaRaft.Server.Persistence;
 using AkkaRaft.Server.Protocol;
 using AkkaRaft.Server.Requests;
 using AkkaRaft.Server.Snapshots;
-using AkkaRaft.Server.StateMachine;
 
 namespace AkkaRaft.Server;
 
@@ -35,11 +39,11 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
     private readonly StatusReporter _status;            // Reports the server's status.
     private readonly LogReader _logReader;              // Shows the log to operators.
     private readonly LeadershipAnnouncer _leadership;   // Tells the application when this server gains or loses leadership.
-    private readonly GroupReporter _group;              // Keeps a server that is one of many in step with its node.
+    private readonly HostLink _hostLink;                // Takes turns with the other servers of its host, and reports to it.
     private readonly ServerStart _start;                // Prepares the protocol after the replay.
 
     private readonly RaftOptions _options;
-    private readonly IGroupHost? _node;
+    private readonly IServerHost _host;
     private RaftRole _behavior = RaftRole.Follower;
     private bool _isFinishing;
 
@@ -47,40 +51,48 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
     private LogIndex _lastToApply;
 
     public RaftActor(
-        RaftSettings settings, StateMachineFactory stateMachines, ClusterDiscovery? discovery, LeadershipFeed leadership,
+        RaftSettings settings, IServerHost host, StateMachineFactory stateMachines, LeadershipFeed leadership,
         ServerAvailability availability, string? lastFailure)
     {
         PersistenceId = settings.PersistenceId;
-        JournalPluginId = RaftJournal.WriterOf(Context.System, settings);
+        JournalPluginId = settings.JournalPluginId;
         SnapshotPluginId = settings.SnapshotPluginId;
         _options = settings.Protocol;
-        _server = new ServerContext(Context, settings, Timers);
+        _host = host;
+        _server = new ServerContext(Context, settings.ServerId, Timers)
+        {
+            Scheduler = host.Hooks.SchedulerOf(Context.System),
+            Logger = new RaftServerLogger(Context.GetLogger(), settings, host.RoutineLogLevel),
+            Diagnostics = new ServerDiagnostics(host.Metrics, _options.MaxWriteStall)
+            {
+                CertificateExpiry = host.Certificates.Min(certificate => (DateTimeOffset?)certificate.NotAfter),
+            },
+        };
         _protocolTimers = new ProtocolTimers(_server, _options);
-        _journal = new ServerJournal(settings, _server, stateMachines.StateFormat);
+        _journal = new ServerJournal(settings, _server, stateMachines.StateFormat, host.Incarnation);
         _disk = new DiskMonitor(settings, _server);
         _leadership = new LeadershipAnnouncer(_server, leadership);
 
-        _node = settings.Group;
-        _node?.Attach(Self);
-        _group = new GroupReporter(_node, _server);
-        IPeerDirectory directory =
-            _node is null ? new PeerDirectory(Context, settings, _server, discovery) : new GroupDirectory(_node, _server);
+        host.Attach(Self);
+        _hostLink = new HostLink(host, _server);
+        var directory = host.CreateDirectory(Context, _server);
         _peers = new PeerTransport(settings, _server, directory, _journal);
 
         _reports = new ReportTransport(settings, _server, _peers, stateMachines);
-        _requests = new ClientRequestHandler(Context, settings, _server, _peers, stateMachines);
+        _requests = new ClientRequestHandler(Context, host, _server, _peers, stateMachines);
 
-        var props = StateMachineActor.PropsOf(settings, stateMachines, _server.Diagnostics, availability);
+        var props = StateMachineActor.PropsOf(host, stateMachines, _server.Diagnostics, availability);
         var machine = Context.ActorOf(props, "state-machine");
         Context.Watch(machine);
         _stateMachine = new StateMachineDriver(machine, settings, _server, directory, stateMachines, _reports, _requests);
-        _snapshots = new SnapshotCoordinator(Context, settings, _server, _peers, machine);
-        _problems = new ProblemMonitor(settings, _server, directory, _stateMachine, availability, Context.System.Scheduler);
-        _status = new StatusReporter(settings, _server, _journal, _disk, _peers, _stateMachine, _snapshots, _problems, lastFailure);
+        _snapshots = new SnapshotCoordinator(Context, host, _server, _peers, machine);
+        _problems = new ProblemMonitor(host, _server, directory, _stateMachine, availability, Context.System.Scheduler);
+        _status = new StatusReporter(host, _server, _journal, _disk, _peers, _stateMachine, _snapshots, _problems, lastFailure);
         _logReader = new LogReader(settings, _server, stateMachines.Codec);
 
         var replay = new JournalReplay(settings, _journal, _server);
-        _start = new ServerStart(Context, settings, _server, _journal, replay, _peers, stateMachines, machine, _snapshots.StoreActor);
+        _start = new ServerStart(
+            Context, settings, host, _server, _journal, replay, _peers, stateMachines, machine, _snapshots.StoreActor);
 
         Recover<JournalOwner>(owner => replay.Replay(LastSequenceNr, owner));
         Recover<RaftEvent>(record => replay.Replay(LastSequenceNr, record));
@@ -221,9 +233,9 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
                 _start.AskAgain();
                 break;
 
-            // From the node, if the server is one of many.
-            case NodeChanged:
-                OnNodeChanged();
+            // From a host that watches the links and the disk.
+            case HostChanged:
+                OnHostChanged();
                 break;
             case LeaderGone or LeaderMissed:
                 Step((RaftInput)message);
@@ -283,22 +295,22 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
     private void OnTimer(TimerTick tick)
     {
         SubmitGathered();
-        if (_protocolTimers.Accept(tick) && !_group.MustAwaitTurn(tick))
+        if (_protocolTimers.Accept(tick) && !_hostLink.MustAwaitTurn(tick))
         {
             Step(new TimerElapsed(_server.Now, tick.Timer));
         }
     }
 
-    private void OnNodeChanged()
+    private void OnHostChanged()
     {
-        Step(_group.OnNodeChanged());
+        Step(_host.NewsFor(_server));
         _start.AskAgain();
     }
 
     private void OnClientMessage(ClientMessage message)
     {
         Step(_requests.Receive(message, Sender));
-        if (_requests.IsBatchComplete && !_group.Gathers(_requests.CanWait))
+        if (_requests.IsBatchComplete && !_hostLink.Gathers(_requests.CanWait))
         {
             SubmitBatch();
         }
@@ -309,7 +321,7 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
 
     private void SubmitGathered()
     {
-        if (_group.EndGathering())
+        if (_hostLink.EndGathering())
         {
             SubmitBatch();
         }
@@ -377,7 +389,7 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
     private void OnMonitorMessage(IMonitorMessage message)
     {
         Step(_stateMachine.OnMessage(message));
-        _group.OnProblems(_problems.LogChanges());
+        _hostLink.OnProblems(_problems.LogChanges());
         _stateMachine.EndRestIfNeeded();
     }
 
@@ -404,7 +416,7 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
             throw;
         }
 
-        _group.ReportIfChanged();
+        _hostLink.ReportIfChanged();
         for (var i = 0; i < effects.Count; i++)
         {
             CarryOut(effects[i]);
@@ -619,16 +631,8 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
     {
         Become(Follower);
         Step(new Started(_server.Now));
-        if (_node is null)
-        {
-            Context.System.EventStream.Subscribe(Self, typeof(ConnectionEnded));
-        }
-        else
-        {
-            Step(_group.OnStarted());
-            _start.AskAgain();
-        }
-
+        Step(_hostLink.OnStarted());
+        _peers.Directory.WatchConnections();
         _start.OnStarted();
         _disk.Measure();
         if (_start.HasUnfinishedTrim)
@@ -717,7 +721,7 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
 
     protected override void PostStop()
     {
-        _node?.Attach(server: null);
+        _host.Attach(server: null);
         _protocolTimers.CancelAll();
         _leadership.End();
         _server.Diagnostics.Dispose();

@@ -1,17 +1,21 @@
 using Akka.Actor;
 using Akka.Event;
 using AkkaRaft.Core;
+using AkkaRaft.Core.Engine;
+using AkkaRaft.Data;
 using AkkaRaft.Diagnostics;
 using AkkaRaft.Dispatch;
 using AkkaRaft.Messages;
 using AkkaRaft.Remoting;
+using AkkaRaft.Rules;
 using AkkaRaft.Server.Backups;
-using AkkaRaft.Server.Monitoring;
+using AkkaRaft.Server.Events;
+using AkkaRaft.Server.Health;
+using AkkaRaft.Server.Host;
 using AkkaRaft.Server.Peers;
 using AkkaRaft.Server.Persistence;
 using AkkaRaft.Server.Protocol;
 using AkkaRaft.Server.Requests;
-using AkkaRaft.Server.StateMachine;
 
 namespace AkkaRaft.Server;
 
@@ -19,85 +23,60 @@ namespace AkkaRaft.Server;
 /// The entry point for clients. If the server fails, this actor backs off and then recreates it from its journal, without an Akka restart.
 /// While the server is down, this actor rejects requests. That is safe because none of them has entered a log.
 /// </summary>
+/// <remarks>
+/// <code>
+/// Starting ──▶ Running ──▶ BackingOff ──▶ (WaitingForDisk) ──▶ Starting
+/// Starting ──▶ Closing ──▶ Repairing ──▶ Starting
+/// any phase ──▶ Refused, or Stopping
+/// </code>
+/// </remarks>
 #pragma warning disable CA1001 // An actor disposes of its fields in PostStop.
-internal sealed class RaftSupervisor : ReceiveActor, IWithTimers
+internal sealed class RaftSupervisor : UntypedActor, IWithTimers
 #pragma warning restore CA1001
 {
-    private readonly Func<RaftSettings, string?, Props> _propsOfServer;
+    private readonly IServerHost _host;
+    private readonly StateMachineFactory _stateMachines;
     private readonly RaftServerLogger _logger;
-    private readonly List<IActorRef> _awaitingStart = [];
     private readonly LeadershipFeed _leadership;
     private readonly PendingAsks _asks;
+    private readonly BareMessages _bareMessages;
     private readonly ServerAvailability _availability = new();
+    private readonly List<IActorRef> _awaitingStart = [];
+    private readonly CancellationTokenSource _repairing = new();
     private RaftSettings _settings;
-    private IActorRef? _server;
-    private ServerFailed? _failure;
-    private TimeSpan _startedAt;
-    private TimeSpan _backoff;
 
-    /// <summary>Whether the current server has finished its replay.</summary>
-    private bool _hasStarted;
+    /// <summary>Null once the repair has begun, or the server has run. So a failing disk cannot cause a loop of repairs.</summary>
+    private DataRepair? _repair;
 
     /// <summary><see cref="ServerStarted"/> or <see cref="ServerRefused"/>; null until the first start has ended.</summary>
     private object? _startOutcome;
-    private string _whyDown = ServerHealth.Starting;
-    private bool _hasRun;
-    private bool _isHalted;
 
-    /// <summary>The damage that ended the first start. It is repaired only once, so that a failing disk cannot cause a loop.</summary>
-    private DataDamagedException? _damage;
-    private bool _isRepairDue;
-    private CancellationTokenSource? _repairing;
+    /// <summary>What the current server has reported as the reason for its end.</summary>
+    private ServerFailed? _failure;
 
-    public RaftSupervisor(RaftSettings settings, StateMachineFactory stateMachines, ClusterDiscovery? discovery, Props? eventHandlers)
+    /// <summary>The status that this actor reports in place of a server that cannot answer.</summary>
+    private RaftStatus _down;
+    private TimeSpan _startedAt;
+    private TimeSpan _backoff;
+
+    public RaftSupervisor(IServerHost host, StateMachineFactory stateMachines, Props? eventHandlers)
     {
+        var settings = host.Settings;
+        _host = host;
         _settings = settings;
-        _logger = new RaftServerLogger(Context.GetLogger(), settings);
+        _stateMachines = stateMachines;
+        _repair = host.Repair;
+        _logger = new RaftServerLogger(Context.GetLogger(), settings, host.RoutineLogLevel);
         _leadership = new LeadershipFeed(Context.System.EventStream, settings.ClusterId, settings.ServerId);
-        _propsOfServer = (current, lastFailure) => Props
-            .Create(() => new RaftActor(current, stateMachines, discovery, _leadership, _availability, lastFailure))
-            .WithDispatcher(settings.Dispatcher).WithMailbox(GuardedMailbox.Id);
         _asks = new PendingAsks(settings, stateMachines.Codec, Context, Timers);
-
-        // From actors that ask without a client.
-        Receive<Raft.Request>(_asks.OnRequest);
-        Receive<AskMessage>(_asks.OnRequest);
-        Receive<Answers>(_asks.OnAnswers);
-        Receive<StatusAnswer>(_asks.OnStatus);
-        Receive<CheckAsks>(_ => _asks.OnCheck());
-
-        // From clients and the host.
-        Receive<ClientMessage>(OnClientMessage);
-        Receive<ServerRequest>(OnServerRequest);
-        Receive<ListStateMachines>(_ => Sender.Tell(settings.InHost));
-        Receive<GetHealth>(_ => OnGetHealth());
-        Receive<AwaitStarted>(_ => _startOutcome is null, _ => _awaitingStart.Add(Sender));
-        Receive<AwaitStarted>(_ => Sender.Tell(_startOutcome!));
-        Receive<GetLeadershipFeed>(_ => Sender.Tell(_leadership));
-
-        // From the children, and for starting and stopping.
-        Receive<ServerStarted>(OnStartOutcome);
-        Receive<ServerRefused>(OnStartOutcome);
-        Receive<ReviewMembers>(_ => _hasStarted, review => _server?.Forward(review));
-        Receive<ReviewMembers>(_ => { });
-        Receive<BackupEnded>(ended => _server?.Tell(ended));
-        Receive<HandlerFailed>(failed => _server?.Tell(failed));
-        Receive<ServerFailed>(failed => _failure = failed);
-        Receive<Terminated>(_ => OnServerStopped());
-        Receive<StartServer>(_ => StartAgain());
-        Receive<RepairEnded>(OnRepairEnded);
-        Receive<DiskMeasured>(OnDiskMeasured);
-        Receive<StopGracefully>(_ => OnStopGracefully());
-        Receive<ReadyToStop>(_ => Context.Stop(Self));
-
-        var bareMessages = new BareMessages(settings.ServerId, _logger);
-        Receive<object>(BareMessages.IsBare, message => bareMessages.Reject(message, Sender));
+        _bareMessages = new BareMessages(settings.ServerId, _logger);
+        _down = StatusWhileDown(HostHealth.Starting);
         if (settings.KeepBackgroundGcAlive)
         {
             BackgroundGcKeeper.Start();
         }
 
-        if (discovery?.Finder is { } finder)
+        if (host.Finder is { } finder)
         {
             Context.ActorOf(finder, "discovery");
         }
@@ -109,209 +88,429 @@ internal sealed class RaftSupervisor : ReceiveActor, IWithTimers
 
         if (settings.BackupDirectory.Length > 0)
         {
-            var scheduler = Props.Create(() => new BackupScheduler(settings, stateMachines.MemberTokens));
-            Context.ActorOf(scheduler.WithMailbox(GuardedMailbox.Id), "backups");
+            var source = new ServerBackups(host, Context.System, Self, stateMachines.MemberTokens);
+            Context.ActorOf(BackupScheduler.PropsOf(settings, source), "backups");
         }
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
 
-    private bool IsStopping => Timers.IsTimerActive(nameof(ReadyToStop));
+    private static TimeSpan Now => Context.System.Scheduler.HighResMonotonicClock;
 
-    private TimeSpan Now => Context.System.Scheduler.HighResMonotonicClock;
-
-    public static Props PropsOf(RaftSettings settings, StateMachineFactory stateMachines, ClusterDiscovery? discovery)
+    public static Props PropsOf(IServerHost host, StateMachineFactory stateMachines)
     {
         // Check the handlers here, so that a mistake reaches the caller of Raft.Start.
-        var eventHandlers = EventHandlerHost.PropsOf(settings, stateMachines);
-        return Props.Create(() => new RaftSupervisor(settings, stateMachines, discovery, eventHandlers))
-            .WithDispatcher(settings.Dispatcher).WithMailbox(GuardedMailbox.Id);
+        var eventHandlers = EventHandlerHost.PropsOf(host, stateMachines);
+        return Props.Create(() => new RaftSupervisor(host, stateMachines, eventHandlers))
+            .WithDispatcher(host.Settings.Dispatcher).WithMailbox(GuardedMailbox.Id);
     }
 
     protected override SupervisorStrategy SupervisorStrategy() => new OneForOneStrategy(_ => Directive.Stop);
 
     protected override void PreStart()
     {
-        _damage = _settings.Repair?.KnownDamage;
-        if (_damage is null)
+        if (_repair?.KnownDamage is { } damage)
         {
-            Start();
+            BecomeRepairing(damage);
         }
         else
         {
-            BeginRepair();
+            BecomeStarting();
         }
     }
 
+    /// <summary><see cref="PreStart"/> chooses the first phase, so no message arrives here.</summary>
+    protected override void OnReceive(object message) => Unhandled(message);
+
     protected override void PostStop()
     {
-        _repairing?.Cancel();
-        _repairing?.Dispose();
+        _repairing.Cancel();
+        _repairing.Dispose();
         _leadership.EventHandlers = null;
         _leadership.End();
         _asks.End();
         base.PostStop();
     }
 
-    /// <summary>Restarts the server. After a failed write, it first waits for free disk space, or the journal would fail again.</summary>
-    private void StartAgain()
+    // The phases.
+
+    /// <summary>The server is replaying its journal. It stashes requests, and answers nothing.</summary>
+    private void Starting(IActorRef server, object message)
     {
-        if (_failure is { OfJournal: true } && DiskMonitor.MeasureAsync(_settings, wasFull: true) is { } measuring)
+        switch (message)
         {
-            measuring.PipeTo(Self);
-        }
-        else
-        {
-            Start();
+            case ServerStarted:
+                _repair = null;
+                Announce(message);
+                Become(next => Running(server, next));
+                break;
+            case ServerRefused { Cause: DataDamagedException damage } when _repair is not null:
+                Context.Stop(server);
+                SetDown($"it is waiting to repair itself: {damage.Message}");
+                Become(next => Closing(damage, next));
+                break;
+            case StopGracefully:
+                BecomeStopping(server, hasStarted: false);
+                break;
+            case GetHealth:
+                // The server's silence would look like a hang.
+                Sender.Tell(new StatusAnswer(0, _down));
+                break;
+            default:
+                WithServer(server, message);
+                break;
         }
     }
 
-    private void OnDiskMeasured(DiskMeasured space)
+    private void Running(IActorRef server, object message)
     {
-        if (!space.IsFull)
+        switch (message)
         {
-            Start();
-            return;
-        }
-
-        const string disk = "its disk is full; it will restart when space is available";
-        if (!_whyDown.StartsWith(disk, StringComparison.Ordinal))
-        {
-            _logger.DiskStaysFull(space.Details);
-        }
-
-        _whyDown = $"{disk}: {_failure?.Why}; {space.Details}";
-        _availability.Refuse($"{_settings.ServerId} is down: {_whyDown}");
-        Timers.StartSingleTimer(nameof(StartServer), new StartServer(), DiskMonitor.Interval);
-    }
-
-    private void OnStopGracefully()
-    {
-        if (_server is { } server)
-        {
-            server.Tell(new PrepareToStop());
-
-            // This timeout is for a server that is still replaying and cannot respond. A running server has its own, shorter timeouts.
-            var protocol = _settings.Protocol;
-            var patience = (2 * protocol.ElectionTimeoutMax) + (_hasStarted ? 2 * protocol.MaxWriteStall : TimeSpan.Zero);
-            Timers.StartSingleTimer(nameof(ReadyToStop), new ReadyToStop(), patience);
-        }
-        else
-        {
-            Context.Stop(Self);
+            case StopGracefully:
+                BecomeStopping(server, hasStarted: true);
+                break;
+            case GetHealth:
+                server.Forward(new GetStatus());
+                break;
+            case GetStatus request:
+                ReconnectIfUnheard(request);
+                server.Forward(request);
+                break;
+            case ReviewMembers:
+                server.Forward(message);
+                break;
+            default:
+                WithServer(server, message);
+                break;
         }
     }
 
-    private void Start()
+    private void BackingOff(object message)
     {
+        switch (message)
+        {
+            // After a failed write, the journal would fail again if the disk is still full.
+            case StartServer when _failure is { OfJournal: true } && DiskMonitor.MeasureAsync(_settings, wasFull: true) is { } measuring:
+                measuring.PipeTo(Self);
+                break;
+            case StartServer or DiskMeasured { IsFull: false }:
+                BecomeStarting();
+                break;
+            case DiskMeasured full:
+                _logger.DiskStaysFull(full.Details);
+                BecomeWaitingForDisk(full);
+                break;
+            default:
+                WithoutServer(message);
+                break;
+        }
+    }
+
+    private void WaitingForDisk(object message)
+    {
+        switch (message)
+        {
+            case MeasureDisk:
+                DiskMonitor.MeasureAsync(_settings, wasFull: true)!.PipeTo(Self);
+                break;
+            case DiskMeasured { IsFull: false }:
+                BecomeStarting();
+                break;
+            case DiskMeasured full:
+                BecomeWaitingForDisk(full);
+                break;
+            default:
+                WithoutServer(message);
+                break;
+        }
+    }
+
+    /// <summary>A server with damaged data is stopping. The repair must wait until it has closed its snapshots.</summary>
+    private void Closing(DataDamagedException damage, object message)
+    {
+        switch (message)
+        {
+            case Terminated:
+                BecomeRepairing(damage);
+                break;
+            case ServerRefused { Cause: DataDamagedException }:
+                // The server may report the same damage once more as it stops.
+                break;
+            default:
+                WithoutServer(message);
+                break;
+        }
+    }
+
+    private void Repairing(object message)
+    {
+        switch (message)
+        {
+            case Repaired:
+                // A repaired server knows that its cluster exists, whatever its member list says.
+                _settings = _settings with { Join = true };
+                _down = StatusWhileDown(HostHealth.Starting);
+                BecomeStarting();
+                break;
+            case RepairFailed failed:
+                BecomeRefused(failed.Cause);
+                break;
+            default:
+                WithoutServer(message);
+                break;
+        }
+    }
+
+    /// <summary>The server stays down until an operator acts.</summary>
+    private void Refused(object message)
+    {
+        switch (message)
+        {
+            case ServerRefused or ServerStarted or Terminated or StartServer or MeasureDisk or DiskMeasured or Repaired or RepairFailed:
+                // These are left over from the phase before. The first refusal names the cause.
+                break;
+            default:
+                WithoutServer(message);
+                break;
+        }
+    }
+
+    /// <summary>The server hands over its leadership and finishes its writes.</summary>
+    private void Stopping(IActorRef server, bool hasStarted, object message)
+    {
+        switch (message)
+        {
+            case ReadyToStop or Terminated:
+                Context.Stop(Self);
+                break;
+            case ServerStarted:
+                Announce(message);
+                break;
+            case ServerRefused:
+                Announce(message);
+                Context.Stop(Self);
+                break;
+            case GetHealth when hasStarted:
+                server.Forward(new GetStatus());
+                break;
+            case GetHealth:
+                Sender.Tell(new StatusAnswer(0, _down));
+                break;
+            case StopGracefully:
+                break;
+            default:
+                WithServer(server, message);
+                break;
+        }
+    }
+
+    // What the phases share.
+
+    private void WithServer(IActorRef server, object message)
+    {
+        switch (message)
+        {
+            case ClientMessage or ServerRequest:
+                server.Forward(message);
+                break;
+            case BackupEnded or HandlerFailed:
+                server.Tell(message);
+                break;
+            case ServerRefused refused:
+                Context.Stop(server);
+                BecomeRefused(refused.Cause);
+                break;
+            case Terminated:
+                BecomeBackingOff();
+                break;
+            default:
+                InEveryPhase(message);
+                break;
+        }
+    }
+
+    private void WithoutServer(object message)
+    {
+        switch (message)
+        {
+            case ClientMessage requests:
+                Reject(requests);
+                break;
+            case ServerRequest request:
+                ReconnectIfUnheard(request);
+                Sender.Tell(new StatusAnswer(request.Id, _down));
+                break;
+            case GetHealth:
+                Sender.Tell(new StatusAnswer(0, _down));
+                break;
+            case ServerRefused refused:
+                BecomeRefused(refused.Cause);
+                break;
+            case StopGracefully:
+                Context.Stop(Self);
+                break;
+            default:
+                InEveryPhase(message);
+                break;
+        }
+    }
+
+    private void InEveryPhase(object message)
+    {
+        switch (message)
+        {
+            // From actors that ask without a client.
+            case Raft.Request request:
+                _asks.OnRequest(request);
+                break;
+            case AskMessage request:
+                _asks.OnRequest(request);
+                break;
+            case Answers answers:
+                _asks.OnAnswers(answers);
+                break;
+            case StatusAnswer answer:
+                _asks.OnStatus(answer);
+                break;
+            case CheckAsks:
+                _asks.OnCheck();
+                break;
+
+            // From clients and the host.
+            case ListStateMachines:
+                Sender.Tell(_host.StateMachines);
+                break;
+            case AwaitStarted when _startOutcome is null:
+                _awaitingStart.Add(Sender);
+                break;
+            case AwaitStarted:
+                Sender.Tell(_startOutcome);
+                break;
+            case GetLeadershipFeed:
+                Sender.Tell(_leadership);
+                break;
+
+            // From the children.
+            case ServerFailed failed:
+                _failure = failed;
+                break;
+            case ReviewMembers or BackupEnded or HandlerFailed:
+                // There is no server that could use them, and each of them is sent again.
+                break;
+            case var bare when BareMessages.IsBare(bare):
+                _bareMessages.Reject(bare, Sender);
+                break;
+            default:
+                Unhandled(message);
+                break;
+        }
+    }
+
+    // The transitions.
+
+    private void BecomeStarting()
+    {
+        // Props.Create compiles code for each argument that is not a plain variable or field.
+        var lastFailure = _failure?.Why;
+        var props = Props.Create(() => new RaftActor(_settings, _host, _stateMachines, _leadership, _availability, lastFailure));
+        var server = Context.ActorOf(props.WithDispatcher(_settings.Dispatcher).WithMailbox(GuardedMailbox.Id), "server");
+        Context.Watch(server);
         _startedAt = Now;
-        _hasStarted = false;
-        _server = Context.ActorOf(_propsOfServer(_settings, _failure?.Why), "server");
-        Context.Watch(_server);
         _failure = null;
+        Become(message => Starting(server, message));
     }
 
-    private void OnStartOutcome(object outcome)
+    private void BecomeBackingOff()
     {
-        if (outcome is ServerRefused { Cause: DataDamagedException damage } && _settings.Repair is not null && !_hasRun && _damage is null)
-        {
-            // The repair begins once the server has stopped and closed its snapshots.
-            _damage = damage;
-            _isRepairDue = true;
-            Context.Stop(_server);
-            return;
-        }
-
-        _startOutcome = outcome;
-        _hasStarted = outcome is ServerStarted;
-        _hasRun |= outcome is ServerStarted;
-        _awaitingStart.ForEach(waiting => waiting.Tell(outcome));
-        _awaitingStart.Clear();
-        if (outcome is ServerRefused && _server is { } server)
-        {
-            Context.Stop(server);
-        }
-    }
-
-    private void OnServerStopped()
-    {
-        _server = null;
-        if (IsStopping)
-        {
-            Context.Stop(Self);
-            return;
-        }
-
-        if (_isRepairDue)
-        {
-            BeginRepair();
-            return;
-        }
-
-        if (_startOutcome is ServerRefused refused)
-        {
-            _whyDown =
-                refused.Cause is DataDamagedException damaged ? $"{damaged.Message} {DataDamagedException.Advice}" : refused.Cause.Message;
-
-            // A new process replays the journal, or repairs it. It would meet wrong settings, older code or damage at startup again.
-            _isHalted = refused.Cause is InvariantViolationException || (refused.Cause is DataDamagedException && _hasRun);
-            _availability.Refuse($"{_settings.ServerId} is down: {_whyDown}");
-            _logger.Refused(refused.Cause);
-            _settings.OnFatalFailure?.Invoke();
-            return;
-        }
-
-        _whyDown = $"it failed and will be restarted from its journal{(_failure is null ? "" : $": {_failure.Why}")}";
+        var why = $"it failed and will be restarted from its journal{(_failure is null ? "" : $": {_failure.Why}")}";
         var max = _settings.RestartBackoffMax;
         var isRepeated = _backoff > TimeSpan.Zero && Now - _startedAt <= max;
-        _backoff = isRepeated ? TimeSpan.FromTicks(Math.Min(2 * _backoff.Ticks, max.Ticks)) : _settings.RestartBackoffMin;
         if (isRepeated)
         {
+            _backoff = TimeSpan.FromTicks(Math.Min(2 * _backoff.Ticks, max.Ticks));
+            SetDown(why);
+        }
+        else
+        {
             // Clients wait through a single restart, which is quicker than moving to another server.
-            _availability.Refuse($"{_settings.ServerId} is down: {_whyDown}");
+            _backoff = _settings.RestartBackoffMin;
+            _down = StatusWhileDown(why);
         }
 
         _logger.RestartsIn(_backoff, _failure?.Why ?? "it stopped");
         Timers.StartSingleTimer(nameof(StartServer), new StartServer(), _backoff);
+        Become(BackingOff);
     }
 
-    private void BeginRepair()
+    private void BecomeWaitingForDisk(DiskMeasured full)
     {
-        var damage = _damage!;
-        _isRepairDue = false;
-        _whyDown = $"it is waiting to repair itself: {damage.Message}";
-        _availability.Refuse($"{_settings.ServerId} is down: {_whyDown}");
-        _repairing = new CancellationTokenSource();
-        var repair = _settings.Repair!;
+        SetDown($"its disk is full; it will restart when space is available: {_failure?.Why}; {full.Details}");
+        Timers.StartSingleTimer(nameof(MeasureDisk), new MeasureDisk(), DiskMonitor.Interval);
+        Become(WaitingForDisk);
+    }
+
+    private void BecomeRepairing(DataDamagedException damage)
+    {
+        var repair = _repair!;
+        var system = Context.System;
         var cancellation = _repairing.Token;
-        Task.Run(() => repair.RunAsync(damage, cancellation))
-            .PipeTo(Self, success: () => new RepairEnded(Failure: null), failure: cause => new RepairEnded(cause));
+        _repair = null;
+        SetDown($"it is waiting to repair itself: {damage.Message}");
+        Task.Run(() => repair.RunAsync(system, damage, cancellation))
+            .PipeTo(Self, success: () => new Repaired(), failure: cause => new RepairFailed(cause));
+        Become(Repairing);
     }
 
-    private void OnRepairEnded(RepairEnded ended)
+    private void BecomeRefused(Exception cause)
     {
-        if (ended.Failure is { } failure)
+        SetDown(cause is DataDamagedException ? $"{cause.Message} {DataDamagedException.Advice}" : cause.Message);
+
+        // A new process replays the journal, or repairs it. It would meet wrong settings, older code or damage at startup again.
+        if (cause is InvariantViolationException || (cause is DataDamagedException && _startOutcome is ServerStarted))
         {
-            OnStartOutcome(new ServerRefused(failure));
-            OnServerStopped();
-            return;
+            _down = _down with { Problems = [new ServerProblem(ProblemKind.Halted, $"{_settings.ServerId} is down: {_down.Down}")] };
         }
 
-        // A repaired server knows that its cluster exists, whatever its member list says.
-        _settings = _settings with { Join = true };
-        _whyDown = ServerHealth.Starting;
-        Start();
+        _repairing.Cancel();
+        _logger.Refused(cause);
+        Announce(new ServerRefused(cause));
+        _host.OnRefused(_down);
+        Become(Refused);
     }
 
-    private void OnClientMessage(ClientMessage message)
+    private void BecomeStopping(IActorRef server, bool hasStarted)
     {
-        if (_server is { } server)
-        {
-            server.Forward(message);
-            return;
-        }
+        server.Tell(new PrepareToStop());
 
-        var failure = new Rejection(Term.Zero, null, RejectionReason.ShuttingDown) { Detail = _whyDown };
+        // This timeout is for a server that is still replaying and cannot respond. A running server has its own, shorter timeouts.
+        var protocol = _settings.Protocol;
+        var patience = (2 * protocol.ElectionTimeoutMax) + (hasStarted ? 2 * protocol.MaxWriteStall : TimeSpan.Zero);
+        Timers.StartSingleTimer(nameof(ReadyToStop), new ReadyToStop(), patience);
+        Become(message => Stopping(server, hasStarted, message));
+    }
+
+    // Answers.
+
+    private void Announce(object startOutcome)
+    {
+        _startOutcome = startOutcome;
+        _awaitingStart.ForEach(waiting => waiting.Tell(startOutcome));
+        _awaitingStart.Clear();
+    }
+
+    /// <summary>Also sends away the clients that read the state directly.</summary>
+    private void SetDown(string why)
+    {
+        _down = StatusWhileDown(why);
+        _availability.Refuse($"{_settings.ServerId} is down: {why}");
+    }
+
+    private RaftStatus StatusWhileDown(string why) =>
+        new() { ClusterId = _settings.ClusterId, Server = _settings.ServerId, Members = _settings.Members, Down = why };
+
+    private void Reject(ClientMessage message)
+    {
+        var failure = new Rejection(Term.Zero, null, RejectionReason.ShuttingDown) { Detail = _down.Down };
         var replies = new ReplyBatcher(_settings, Self);
         foreach (var request in message.Requests)
         {
@@ -321,48 +520,20 @@ internal sealed class RaftSupervisor : ReceiveActor, IWithTimers
         replies.Flush();
     }
 
-    private void OnServerRequest(ServerRequest request)
+    /// <summary>This is not done during the replay, when the server answers nothing even on a healthy connection.</summary>
+    private void ReconnectIfUnheard(ServerRequest request)
     {
-        // Do not reconnect during the journal replay. The server answers nothing while it replays, even on a healthy connection.
-        if (request is GetStatus { IsUnheard: true } && (_hasStarted || _server is null) && !Sender.IsNobody())
+        if (request is GetStatus { IsUnheard: true } && !Sender.IsNobody())
         {
             Associations.Of(Context.System).RenewUnanswered(Sender.Path.Address, _settings.ReconnectAfter);
         }
-
-        if (_server is { } server)
-        {
-            server.Forward(request);
-            return;
-        }
-
-        Sender.Tell(new StatusAnswer(request.Id, StatusWhileDown()));
     }
-
-    /// <summary>Answers for a server that is replaying its journal. Its silence would look like a hang.</summary>
-    private void OnGetHealth()
-    {
-        if (_server is { } server && _hasStarted)
-        {
-            server.Forward(new GetStatus());
-        }
-        else
-        {
-            Sender.Tell(new StatusAnswer(0, StatusWhileDown()));
-        }
-    }
-
-    private RaftStatus StatusWhileDown() => new()
-    {
-        ClusterId = _settings.ClusterId,
-        Server = _settings.ServerId,
-        Members = _settings.Members,
-        Down = _whyDown,
-        Problems = _isHalted ? [new ServerProblem(ProblemKind.Halted, $"{_settings.ServerId} is down: {_whyDown}")] : [],
-    };
 
     private sealed record StartServer;
 
-    private sealed record RepairEnded(Exception? Failure) : IDeadLetterSuppression;
+    private sealed record Repaired : IDeadLetterSuppression;
+
+    private sealed record RepairFailed(Exception Cause) : IDeadLetterSuppression;
 }
 
 internal sealed record AwaitStarted;

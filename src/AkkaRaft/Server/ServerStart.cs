@@ -1,18 +1,21 @@
 using System.Runtime.Serialization;
 using Akka.Actor;
-using Akka.Pattern;
 using AkkaRaft.Core;
+using AkkaRaft.Core.Engine;
 using AkkaRaft.Core.Identity;
 using AkkaRaft.Core.Log;
 using AkkaRaft.Core.Membership;
 using AkkaRaft.Core.Messages;
+using AkkaRaft.Data;
 using AkkaRaft.Diagnostics;
 using AkkaRaft.Messages;
+using AkkaRaft.Rules;
+using AkkaRaft.Server.Applying;
+using AkkaRaft.Server.Host;
 using AkkaRaft.Server.Peers;
 using AkkaRaft.Server.Persistence;
 using AkkaRaft.Server.Protocol;
 using AkkaRaft.Server.Snapshots;
-using AkkaRaft.Server.StateMachine;
 
 namespace AkkaRaft.Server;
 
@@ -23,6 +26,7 @@ namespace AkkaRaft.Server;
 internal sealed class ServerStart(
     IActorContext context,
     RaftSettings settings,
+    IServerHost host,
     ServerContext server,
     ServerJournal journal,
     JournalReplay replay,
@@ -114,12 +118,12 @@ internal sealed class ServerStart(
     }
 
     /// <summary>
-    /// Asks a peer that has just started, if it has not answered yet. A group does this instead of polling, so that it can sleep while a
-    /// peer is down.
+    /// Asks a peer that has just started, if it has not answered yet. A group that sleeps does this instead of polling, so that it
+    /// can sleep while a peer is down.
     /// </summary>
     public void AskIfStarted(PeerMessage peerMessage)
     {
-        if (settings.Group is not null && peerMessage.Message is StartAnnounced { From: var started })
+        if (settings.Protocol.Sleeps && peerMessage.Message is StartAnnounced { From: var started })
         {
             Announce([started]);
         }
@@ -128,7 +132,7 @@ internal sealed class ServerStart(
     /// <summary>Asks the voters that have not answered yet. Any one of them may hold the only evidence of a disk rollback.</summary>
     public void AskAgain()
     {
-        if (settings.Group is not null)
+        if (settings.Protocol.Sleeps)
         {
             Announce(OtherVoters);
         }
@@ -140,6 +144,12 @@ internal sealed class ServerStart(
 
     public void OnStarted()
     {
+        // No timer asks again for a group that sleeps, and a peer may have started while this server waited for the answers.
+        if (settings.Protocol.Sleeps)
+        {
+            Announce(OtherVoters);
+        }
+
         if (settings.Join && !server.Configuration.Members.Any())
         {
             server.Logger.WaitsToBeAdded(server.CurrentTerm);
@@ -168,11 +178,7 @@ internal sealed class ServerStart(
         var why = $"journal replay failed after record {replay.LastRecord}: {FailureText.Of(cause)}";
         server.ReportFailure(why, cause switch
         {
-            InvariantViolationException or DataDamagedException => new DataDamagedException($"{why}.", cause),
-
-            // Akka's replay filter found records of two writers in turn. No restart can fix that.
-            IllegalStateException when cause.Message.StartsWith("Invalid replayed event", StringComparison.Ordinal) =>
-                new DataDamagedException($"{why}.", cause),
+            _ when JournalAccess.IsDamage(cause) => new DataDamagedException($"{why}.", cause),
             SerializationException => new SerializationException($"{why}.", cause),
             _ => cause,
         });
@@ -215,12 +221,12 @@ internal sealed class ServerStart(
         var options = snapshots is null ? settings.Protocol with { SnapshotEntries = 0, SnapshotBytes = 0 } : settings.Protocol;
         var onDisk = new Promise(state.CurrentTerm, state.LastIndex);
 
-        // A group's member has the incarnation of its node. So an empty journal does not make it a newcomer: the node may be an old copy.
-        var isNew = state.IsEmpty && settings.Group is null;
+        // A replica has the incarnation of its node. So an empty journal does not make it a newcomer: the node may be an old copy.
+        var isNew = state.IsEmpty && host.Incarnation is null;
         peers.StartCheck = new StartCheck(settings.ServerId, UnixMilliseconds(), onDisk, isNew);
         var founders = settings.Join ? [] : settings.Members.Select(member => member.Id);
         server.Open(new RaftServer(
-            settings.ServerId, founders, state, options, settings.Seed(), journal.Incarnation, NewHistory(), StateMachineProfile()));
+            settings.ServerId, founders, state, options, host.Hooks.Seed(), journal.Incarnation, NewHistory(), StateMachineProfile()));
 
         // The protocol has the entries now. A second reference would keep them in memory after a trim.
         replay.State = new PersistentState();
@@ -255,7 +261,7 @@ internal sealed class ServerStart(
         }
     }
 
-    private long NewHistory() => HistoryStart.NewId(context.System.Scheduler.Now, settings.NewId());
+    private long NewHistory() => HistoryStart.NewId(context.System.Scheduler.Now, host.Hooks.NewId());
 
     private long UnixMilliseconds() => context.System.Scheduler.Now.ToUnixTimeMilliseconds();
 }

@@ -2,6 +2,7 @@ using System.Globalization;
 using Akka.Configuration;
 using Akka.Configuration.Hocon;
 using AkkaRaft.Core;
+using AkkaRaft.Core.Engine;
 
 namespace AkkaRaft.Settings;
 

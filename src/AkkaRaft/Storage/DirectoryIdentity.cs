@@ -1,4 +1,5 @@
 using System.Text.Json;
+using System.Text.Json.Serialization;
 using AkkaRaft.Diagnostics;
 
 namespace AkkaRaft.Storage;
@@ -11,6 +12,16 @@ internal sealed record DirectoryIdentity(int Format, string Cluster, string Serv
 
     /// <summary>A copy from the journal's owner record. It can be checked without opening the journal, which changes files.</summary>
     public int StateFormat { get; init; }
+
+    /// <summary>For a region's node, <c>Cluster</c> is the region's name, and <c>Server</c> names the records of its journal.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsRegion { get; init; }
+
+    [JsonIgnore]
+    public string Name => IsRegion ? $"the region '{Cluster}'" : $"the server '{Server}' of the cluster '{Cluster}'";
+
+    public static DirectoryIdentity Of(RaftSettings server, int stateFormat) =>
+        new(LatestFormat, server.ClusterId, server.ServerId.Value) { StateFormat = stateFormat };
 
     public static bool ExistsIn(string directory) => File.Exists(Path.Combine(directory, FileName));
 
@@ -40,26 +51,15 @@ internal sealed record DirectoryIdentity(int Format, string Cluster, string Serv
         }
     }
 
-    /// <summary>Returns why a state machine with the given format cannot use a directory, or null. It changes nothing.</summary>
-    public static string? WhyRefused(string directory, int stateFormat)
+    /// <summary>For tools that read one server's journal. They would take a region's records for damage.</summary>
+    public static DirectoryIdentity ReadOfServer(string directory) => Read(directory) switch
     {
-        var file = Path.Combine(directory, FileName);
-        if (stateFormat == 0 || !File.Exists(file))
-        {
-            return null;
-        }
+        { IsRegion: true } region => throw new RaftJournalException(
+            $"{directory} belongs to {region.Name}. Use RaftRegionData.InspectAsync, from AkkaRaft.Sharding, to verify it."),
+        var server => server,
+    };
 
-        try
-        {
-            var identity = JsonSerializer.Deserialize<DirectoryIdentity>(File.ReadAllBytes(file));
-            return identity is null ? null : StateFormats.WhyRefused(identity.StateFormat, stateFormat);
-        }
-        catch (JsonException)
-        {
-            // The file cannot tell. The server also checks the journal's owner record.
-            return null;
-        }
-    }
+    public bool IsSameOwner(DirectoryIdentity other) => Cluster == other.Cluster && Server == other.Server && IsRegion == other.IsRegion;
 
     public void WriteIfMissing(string directory)
     {
@@ -70,8 +70,7 @@ internal sealed record DirectoryIdentity(int Format, string Cluster, string Serv
         }
 
         // Readers of the identity file assume that a journal exists, so make the journal's directory entry durable first.
-        DirectorySync.Flush(directory);
-        DirectorySync.Flush(Path.GetDirectoryName(directory) ?? directory);
+        DirectorySync.FlushWithParent(directory);
         CrashPoint.Reached(CrashPoint.BeforeWrite);
         using (var stream = PrivateFiles.Open(file + ".tmp", FileMode.Create, FileShare.Read))
         {

@@ -6,11 +6,18 @@ namespace AkkaRaft.Storage;
 internal static class DirectoryLock
 {
     private const string FileName = "lock";
+    private const int WouldBlockOnLinux = 11;
+    private const int WouldBlockOnMacOS = 35;
+    private const int SharingViolation = unchecked((int)0x80070020);
 
-    /// <summary>Locks the directory for a server, and notes the id of its process.</summary>
+    /// <summary>Whether a file could not be opened because it is locked.</summary>
+    public static bool IsConflict(IOException failure) => failure.HResult is WouldBlockOnLinux or WouldBlockOnMacOS or SharingViolation;
+
+    /// <summary>Creates the directory if necessary, locks it for a server, and notes the id of its process.</summary>
     /// <exception cref="IOException">Another process has the lock, or the file cannot be written.</exception>
     public static FileStream Take(string directory)
     {
+        PrivateFiles.CreateDirectory(directory);
         var file = PrivateFiles.Open(Path.Combine(directory, FileName), FileMode.OpenOrCreate, FileShare.None);
         try
         {

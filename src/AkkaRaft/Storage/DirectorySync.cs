@@ -29,6 +29,13 @@ internal static class DirectorySync
         }
     }
 
+    /// <summary>Also makes the directory's own entry durable.</summary>
+    public static void FlushWithParent(string directory)
+    {
+        Flush(directory);
+        Flush(Path.GetDirectoryName(directory) ?? directory);
+    }
+
     private static IOException Failed(string what, string directory)
     {
         var error = new Win32Exception(Marshal.GetLastPInvokeError());

@@ -13,6 +13,9 @@ internal interface IJournalFiles
 
     bool Exists(string serverId);
 
+    /// <summary>Returns another server that has data in the same place, or null.</summary>
+    string? OtherOwner(string serverId);
+
     /// <summary>The files and folders that belong to this server alone. The one that <see cref="Exists"/> looks for comes last.</summary>
     IEnumerable<string> PathsOf(string serverId);
 
@@ -20,7 +23,7 @@ internal interface IJournalFiles
     JournalCopy Copy(string serverId, string temporary, bool isInUse);
 
     /// <summary>Makes the plugin of a stopped server close its files, because a handle would follow a renamed file.</summary>
-    Task ClosePluginAsync(ActorSystem system, RaftSettings server);
+    Task ClosePluginAsync(ActorSystem system, string plugin, string serverId);
 
     /// <summary>Closes the idle connections, which outlive the actor system.</summary>
     void ClosePool();

@@ -8,8 +8,9 @@ internal static class PrivateFiles
     private const UnixFileMode Others = UnixFileMode.GroupRead | UnixFileMode.GroupWrite | UnixFileMode.GroupExecute
         | UnixFileMode.OtherRead | UnixFileMode.OtherWrite | UnixFileMode.OtherExecute;
 
-    /// <summary>What a server keeps in its data directory. The patterns also match files that a repair has set aside.</summary>
-    private static readonly string[] DataPatterns = ["identity.json*", "lock", "raft.db*", "raft-log*", "snapshots*"];
+    /// <summary>What a server or a region keeps in its data directory. The patterns also match files that a repair has set aside.</summary>
+    private static readonly string[] DataPatterns =
+        ["identity.json*", "lock", "raft.db*", "raft-log*", "log", "snapshots*", "placement*", "groups"];
 
     public static void CreateDirectory(string path)
     {

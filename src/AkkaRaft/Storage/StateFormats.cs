@@ -3,6 +3,9 @@ namespace AkkaRaft.Storage;
 /// <summary>Compares the format of stored entries with that of the state machine's code.</summary>
 internal static class StateFormats
 {
+    /// <summary>Returns 0 for a state machine that has no format.</summary>
+    public static int Of(IStateMachine machine) => (machine as IHasStateFormat)?.StateFormat ?? 0;
+
     /// <summary>Returns the end of a sentence whose subject is the data, or null if the state machine can replay the data.</summary>
     public static string? WhyRefused(int written, int needed)
     {
@@ -16,8 +19,16 @@ internal static class StateFormats
             return "was written by a newer version of the state machine. Use that version";
         }
 
-        return "was written by an older version or by another state machine, so it would not replay as it was written. The data is intact."
-            + " To move it, take a backup with the version that wrote it (akkaraft backup), and restore that backup with this version"
-            + " into an empty data directory (akkaraft restore)";
+        return "was written by another state machine or by an older version, so it would not replay as it was written. The data is intact."
+            + " Use the program that wrote it, or choose another directory";
     }
+}
+
+/// <summary>A state machine whose entries replay only under the format in which they were written.</summary>
+internal interface IHasStateFormat
+{
+    /// <summary>
+    /// Changes whenever old entries would no longer replay as they were written. A server refuses a journal with another format.
+    /// </summary>
+    int StateFormat { get; }
 }

@@ -1,6 +1,6 @@
 using System.Runtime.Serialization;
-using AkkaRaft.Core.Events;
 using AkkaRaft.Core.Log;
+using AkkaRaft.Core.Replicated;
 using AkkaRaft.Wire.Json;
 
 namespace AkkaRaft.Wire;

@@ -13,6 +13,9 @@ internal static class JournalRecord
 {
     public const uint Format = 1;
 
+    /// <summary>The id of the serializer in AkkaRaft.Sharding, which writes the records of a region.</summary>
+    public const int RegionSerializerId = 121;
+
     private const int ChecksumBytes = sizeof(uint);
 
     public static string ClusterOf(byte[] owner) => Proto.JournalOwner.Parser.ParseFrom(Open(owner, "jo")).ClusterId;

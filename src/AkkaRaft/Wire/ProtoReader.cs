@@ -1,13 +1,11 @@
 using System.Runtime.Serialization;
 using System.Security.Cryptography;
 using AkkaRaft.Core;
-using AkkaRaft.Core.Events;
-using AkkaRaft.Core.Identity;
+using AkkaRaft.Core.Engine;
 using AkkaRaft.Core.Log;
 using AkkaRaft.Core.Membership;
 using AkkaRaft.Core.Messages;
-using AkkaRaft.Core.Snapshots;
-using AkkaRaft.Core.Timers;
+using AkkaRaft.Core.Replicated;
 using AkkaRaft.Diagnostics;
 using AkkaRaft.Messages;
 using Google.Protobuf;
@@ -219,9 +217,8 @@ internal static partial class ProtoReader
         { Configuration: { } configuration } => new ConfigurationChange(Read(configuration)),
         { OpenSession: { } open } => new OpenSession(Time(open.Timeout), open.Id == 0 ? null : Session(open.Id)),
         { HasCloseSession: true } => new CloseSession(Session(entry.CloseSession)),
-        { HasTimeEntry: true } => new TimeEntry(Time(entry.TimeEntry)),
         { PartTime: { Part: (int)TimedPart.Sessions or (int)TimedPart.StateMachine } time } when time.Idle <= time.Elapsed =>
-            new TimeEntry(Time(time.Elapsed)) { Part = (TimedPart)time.Part, Idle = Time(time.Idle) },
+            new TimeEntry((TimedPart)time.Part, Time(time.Elapsed)) { Idle = Time(time.Idle) },
         { HasFireTimer: true } => FireTimer.Instance,
         { HandlerChange: { } change } when Enum.IsDefined((HandlerAction)change.Action) =>
             new HandlerChange(change.Handler, (HandlerAction)change.Action, Number(change.Position)),

@@ -1,10 +1,10 @@
 using System.Runtime.Serialization;
 using AkkaRaft.Core;
-using AkkaRaft.Core.Events;
+using AkkaRaft.Core.Engine;
 using AkkaRaft.Core.Log;
 using AkkaRaft.Core.Membership;
 using AkkaRaft.Core.Messages;
-using AkkaRaft.Core.Timers;
+using AkkaRaft.Core.Replicated;
 using AkkaRaft.Messages;
 using Google.Protobuf;
 using Riok.Mapperly.Abstractions;
@@ -178,7 +178,6 @@ internal static partial class ProtoWriter
         ConfigurationChange change => new() { Configuration = Write(change.Configuration) },
         OpenSession open => new() { OpenSession = new() { Timeout = open.Timeout.Ticks, Id = open.Id?.Value ?? 0 } },
         CloseSession close => new() { CloseSession = close.SessionId.Value },
-        TimeEntry { Part: TimedPart.Both } time => new() { TimeEntry = time.Elapsed.Ticks },
         TimeEntry time => new() { PartTime = new() { Part = (int)time.Part, Elapsed = time.Elapsed.Ticks, Idle = time.Idle.Ticks } },
         FireTimer => new() { FireTimer = true },
         HandlerChange(var name, var action, var position) =>

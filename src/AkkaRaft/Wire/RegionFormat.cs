@@ -1,4 +1,5 @@
 using AkkaRaft.Core;
+using AkkaRaft.Core.Engine;
 using AkkaRaft.Messages;
 
 namespace AkkaRaft.Wire;
@@ -18,6 +19,7 @@ internal static class RegionFormat
             Nodes = { status.Nodes.Select(Write) },
             Groups = { status.Groups.Select(group => Write(group, nodes, problems)) },
             Problems = { problems },
+            History = status.History,
         };
         if (status.WhyWaiting is { } why)
         {
@@ -40,6 +42,7 @@ internal static class RegionFormat
         var status = new RegionStatus(read.Name, read.Node, [.. nodes], [.. groups])
         {
             WhyWaiting = read.HasWhyWaiting ? read.WhyWaiting : null,
+            History = read.History,
         };
         return new RegionAnswer(status, read.HasRefusal ? read.Refusal : null);
     }

@@ -2,12 +2,11 @@ using System.Runtime;
 using Akka.Actor;
 using AkkaRaft.Benchmarks.Clusters;
 using AkkaRaft.Core;
+using AkkaRaft.Data;
 using AkkaRaft.KeyValue;
-using AkkaRaft.Node.Commands;
 using AkkaRaft.Node.Configuration;
+using AkkaRaft.Node.Connection;
 using AkkaRaft.Node.Hosting;
-using AkkaRaft.Node.Storage;
-using AkkaRaft.Node.Tls;
 
 namespace AkkaRaft.Benchmarks.Callers;
 
@@ -18,11 +17,11 @@ internal sealed class AkkaRaftNode(ActorSystem system, DataDirectory storage) : 
 
     public static async Task<IHostedNode> StartAsync(string file)
     {
-        var (config, settings) = NodeSettings.Load(NodeConfiguration.Load(file));
-        var storage = NodeStorage.Open(config, settings);
+        var node = NodeSettings.Load(NodeConfiguration.Load(file));
+        var storage = node.LockDirectory();
+        storage.OpenJournal();
         GCSettings.LatencyMode = GCLatencyMode.SustainedLowLatency;
-        var (prepared, setups) = SqliteJournal.SystemOf(config);
-        var system = TlsSetup.Start(ContactPoint.SystemName, prepared, identity: null, mutual: false, setups);
+        var system = TlsSetup.Start(ContactPoint.SystemName, node.Config, identity: null, mutual: false, node.Setups);
         await Raft.WhenStarted(Raft.Start(system, () => new KeyValueStore(), RaftSettings.From(system.Settings.Config)));
         return new AkkaRaftNode(system, storage);
     }

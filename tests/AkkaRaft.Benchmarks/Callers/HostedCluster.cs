@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using AkkaRaft.Benchmarks.Clusters;
 using AkkaRaft.Benchmarks.Load;
+using AkkaRaft.Testing;
 
 namespace AkkaRaft.Benchmarks.Callers;
 

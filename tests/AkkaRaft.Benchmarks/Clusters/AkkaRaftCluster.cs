@@ -1,5 +1,6 @@
 using AkkaRaft.Core;
-using AkkaRaft.Node.Commands;
+using AkkaRaft.Node.Connection;
+using AkkaRaft.Testing;
 
 namespace AkkaRaft.Benchmarks.Clusters;
 
@@ -98,5 +99,5 @@ internal sealed class AkkaRaftCluster : BenchmarkCluster
     }
 
     protected override (string Program, IReadOnlyList<string> Arguments) CommandOf(int node) =>
-        (System.Program, ["node", "--config", _files[node], Node.Commands.NodeCommand.StopWithParent]);
+        (System.Program, ["node", "--config", _files[node], Node.Hosting.NodeHost.StopWithParent]);
 }

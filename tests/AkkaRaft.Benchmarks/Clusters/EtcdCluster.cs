@@ -1,5 +1,6 @@
 using System.Globalization;
 using AkkaRaft.Benchmarks.Load;
+using AkkaRaft.Testing;
 using dotnet_etcd;
 using Etcdserverpb;
 

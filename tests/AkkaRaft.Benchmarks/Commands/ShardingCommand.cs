@@ -4,6 +4,7 @@ using System.Text.Json;
 using AkkaRaft.Benchmarks.Clusters;
 using AkkaRaft.Benchmarks.Reports;
 using AkkaRaft.Benchmarks.Sharding;
+using AkkaRaft.Testing;
 
 namespace AkkaRaft.Benchmarks.Commands;
 

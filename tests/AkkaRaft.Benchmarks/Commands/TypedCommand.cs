@@ -5,6 +5,7 @@ using Akka.Hosting;
 using AkkaRaft.Benchmarks.Clusters;
 using AkkaRaft.Benchmarks.Reports;
 using AkkaRaft.Hosting;
+using AkkaRaft.Testing;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 

@@ -3,7 +3,7 @@ using AkkaRaft.Benchmarks.Clusters;
 using AkkaRaft.Benchmarks.Load;
 using AkkaRaft.Benchmarks.Machine;
 using AkkaRaft.Benchmarks.Reports;
-using AkkaRaft.Node.Commands;
+using AkkaRaft.Node.Connection;
 
 namespace AkkaRaft.Benchmarks.Commands;
 

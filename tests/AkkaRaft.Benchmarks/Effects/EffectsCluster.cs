@@ -3,6 +3,7 @@ using System.Diagnostics;
 using Akka.Hosting;
 using AkkaRaft.Benchmarks.Clusters;
 using AkkaRaft.Hosting;
+using AkkaRaft.Testing;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using AkkaRaft.Benchmarks.Clusters;
 using AkkaRaft.RegionHost;
+using AkkaRaft.Testing;
 
 namespace AkkaRaft.Benchmarks.Groups;
 

@@ -4,6 +4,7 @@ using AkkaRaft.Benchmarks.Clusters;
 using AkkaRaft.Benchmarks.Machine;
 using AkkaRaft.Benchmarks.Reports;
 using AkkaRaft.Benchmarks.TypedHost;
+using AkkaRaft.Testing;
 
 namespace AkkaRaft.Benchmarks.LargeState;
 

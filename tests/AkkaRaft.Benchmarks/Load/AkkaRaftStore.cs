@@ -1,5 +1,5 @@
 using AkkaRaft.KeyValue;
-using AkkaRaft.Node.Commands;
+using AkkaRaft.Node.Connection;
 
 namespace AkkaRaft.Benchmarks.Load;
 

@@ -1,7 +1,8 @@
+using Akka.Actor;
 using Akka.Actor.Setup;
 using Akka.Configuration;
 using AkkaRaft.KeyValue;
-using AkkaRaft.Node.Storage;
+using AkkaRaft.Node.Configuration;
 
 namespace AkkaRaft.Benchmarks.Micro;
 
@@ -32,8 +33,10 @@ internal static class JournalPlugins
             akka-raft.server-id = {{ServerId}}
             akkaraft.data-directory = "{{folder}}"
             akka { actor.provider = local, loglevel = ERROR, stdout-loglevel = OFF }
-            """).WithKeyValue().WithFallback(Akka.Persistence.Sql.SqlPersistence.DefaultConfiguration);
-        SqliteJournal.Open(config, ServerId, isNew: true);
-        return SqliteJournal.SetupOf(config);
+            """).WithKeyValue();
+        var journal = NodeJournal.Of(config);
+        journal.Prepare(new Core.ServerId(ServerId));
+        var whole = journal.Settings.WithFallback(config).WithFallback(journal.Defaults);
+        return ActorSystemSetup.Create(BootstrapSetup.Create().WithConfig(whole), journal.SetupFor([]));
     }
 }

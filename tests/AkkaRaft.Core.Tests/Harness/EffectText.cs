@@ -1,6 +1,6 @@
+using AkkaRaft.Core.Engine;
 using AkkaRaft.Core.Log;
 using AkkaRaft.Core.Messages;
-using AkkaRaft.Core.Snapshots;
 
 namespace AkkaRaft.Core.Tests.Harness;
 

@@ -1,4 +1,5 @@
 using System.Text;
+using AkkaRaft.Core.Engine;
 using AkkaRaft.Core.Log;
 using AkkaRaft.Core.Replicated;
 using static AkkaRaft.Core.Tests.Harness.Story;

@@ -1,6 +1,6 @@
+using AkkaRaft.Core.Engine;
 using AkkaRaft.Core.Log;
 using AkkaRaft.Core.Messages;
-using AkkaRaft.Core.Snapshots;
 using AkkaRaft.Core.Tests.Harness;
 
 namespace AkkaRaft.Core.Tests.Scripts;

@@ -1,3 +1,5 @@
+using AkkaRaft.Core.Engine;
+
 namespace AkkaRaft.Core.Tests.Scripts;
 
 /// <summary>Tables of what servers are and have.</summary>

@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using AkkaRaft.Core.Engine;
 
 namespace AkkaRaft.Core.Tests.Scripts;
 

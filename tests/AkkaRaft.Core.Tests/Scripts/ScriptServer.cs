@@ -1,7 +1,7 @@
 using System.Text;
+using AkkaRaft.Core.Engine;
 using AkkaRaft.Core.Log;
 using AkkaRaft.Core.Membership;
-using AkkaRaft.Core.Snapshots;
 
 namespace AkkaRaft.Core.Tests.Scripts;
 

@@ -6,7 +6,7 @@ using AkkaRaft.EndToEnd.Links;
 using AkkaRaft.EndToEnd.PowerLoss;
 using AkkaRaft.EndToEnd.Replacement;
 using AkkaRaft.EndToEnd.Throwing;
-using AkkaRaft.Node.Storage;
+using AkkaRaft.Node.Configuration;
 
 namespace AkkaRaft.EndToEnd.Chaos;
 

@@ -1,4 +1,4 @@
-using AkkaRaft.Node.Storage;
+using AkkaRaft.Node.Configuration;
 
 namespace AkkaRaft.EndToEnd.Chaos;
 

@@ -1,6 +1,6 @@
 using System.Globalization;
 using System.Text;
-using AkkaRaft.Node.Storage;
+using AkkaRaft.Node.Configuration;
 
 namespace AkkaRaft.EndToEnd.Chaos;
 

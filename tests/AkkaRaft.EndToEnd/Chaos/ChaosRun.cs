@@ -11,6 +11,13 @@ namespace AkkaRaft.EndToEnd.Chaos;
 /// </summary>
 internal sealed class ChaosRun : IAsyncDisposable
 {
+    /// <summary>The paper's timeouts. A run wants many elections, also those that no fault has caused.</summary>
+    private const string ShortTimeouts =
+        """
+        akka-raft { election-timeout-min = 150ms, election-timeout-max = 300ms, heartbeat-interval = 50ms }
+        akka.scheduler.tick-duration = 10ms
+        """;
+
     /// <summary>How long a healed cluster may take to answer again. Far above what it takes: machines that run this may be busy.</summary>
     private static readonly TimeSpan RecoveryPatience = TimeSpan.FromMinutes(2);
 
@@ -37,6 +44,7 @@ internal sealed class ChaosRun : IAsyncDisposable
             Nodes = options.Nodes,
             WithNetwork = true,
             Journal = options.Journal,
+            Overrides = ShortTimeouts,
             Folder = DataFolder,
             Output = _watch.Take,
         });

@@ -1,6 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
-using AkkaRaft.Node.Hosting;
+using AkkaRaft.Node.Errors;
 
 namespace AkkaRaft.EndToEnd.Commands;
 

@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
 using AkkaRaft.EndToEnd.Harness;
-using AkkaRaft.Node.Hosting;
+using AkkaRaft.Node.Errors;
 using AkkaRaft.Testing;
 
 namespace AkkaRaft.EndToEnd.Commands;

@@ -1,5 +1,5 @@
 using AkkaRaft.EndToEnd.Harness;
-using AkkaRaft.Node.Hosting;
+using AkkaRaft.Node.Errors;
 
 namespace AkkaRaft.EndToEnd.Commands;
 

@@ -4,7 +4,7 @@ using Akka.Coordination;
 using AkkaRaft.Coordination;
 using AkkaRaft.EndToEnd.Harness;
 using AkkaRaft.Node.Commands;
-using AkkaRaft.Node.Hosting;
+using AkkaRaft.Node.Errors;
 
 namespace AkkaRaft.EndToEnd.Commands;
 

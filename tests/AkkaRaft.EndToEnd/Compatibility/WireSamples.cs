@@ -2,12 +2,11 @@ using Akka.Actor;
 using Akka.Configuration;
 using Akka.Serialization;
 using AkkaRaft.Core;
-using AkkaRaft.Core.Events;
-using AkkaRaft.Core.Identity;
+using AkkaRaft.Core.Engine;
 using AkkaRaft.Core.Log;
 using AkkaRaft.Core.Membership;
 using AkkaRaft.Core.Messages;
-using AkkaRaft.Core.Snapshots;
+using AkkaRaft.Core.Replicated;
 using AkkaRaft.EndToEnd.Hosts;
 using AkkaRaft.KeyValue;
 using AkkaRaft.KeyValue.Proto;
@@ -43,7 +42,8 @@ public sealed class WireSamples : IDisposable
     private static readonly EntryPayload[] Payloads =
     [
         NoOp.Instance, Command, new ConfigurationChange(Members), new OpenSession(TimeSpan.FromSeconds(30), new SessionId(11)),
-        new SessionCommand(new SessionId(11), 5, 4, Command), new CloseSession(new SessionId(11)), new TimeEntry(TimeSpan.FromSeconds(1)),
+        new SessionCommand(new SessionId(11), 5, 4, Command), new CloseSession(new SessionId(11)),
+        new TimeEntry(TimedPart.StateMachine, TimeSpan.FromSeconds(1)),
         new SkipEntry(Index), new ActivateRules(2), new CompareStates(),
     ];
 
@@ -54,7 +54,7 @@ public sealed class WireSamples : IDisposable
     private static readonly LogEntry[] TimedEntries =
     [
         new(new LogIndex(8), Term, FireTimer.Instance) { Time = Time },
-        new(new LogIndex(9), Term, new TimeEntry(TimeSpan.FromSeconds(2)) { Part = TimedPart.Sessions, Idle = TimeSpan.FromSeconds(1) }),
+        new(new LogIndex(9), Term, new TimeEntry(TimedPart.Sessions, TimeSpan.FromSeconds(2)) { Idle = TimeSpan.FromSeconds(1) }),
         new(new LogIndex(10), Term, new HandlerChange("mail", HandlerAction.Skip, 5)),
         new(new LogIndex(11), Term, new SkipEntry(Index) { Error = "System.Exception: no" }),
     ];

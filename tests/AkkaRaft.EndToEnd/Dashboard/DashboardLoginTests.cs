@@ -4,6 +4,7 @@ using System.Text;
 using AkkaRaft.EndToEnd.Commands;
 using AkkaRaft.EndToEnd.Harness;
 using AkkaRaft.Node.Dashboard;
+using AkkaRaft.Node.Observer;
 using AkkaRaft.Testing;
 using Microsoft.Playwright;
 using static System.Net.HttpStatusCode;

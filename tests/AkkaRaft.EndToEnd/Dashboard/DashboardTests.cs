@@ -2,7 +2,7 @@ using System.Net;
 using System.Net.Sockets;
 using System.Text.RegularExpressions;
 using AkkaRaft.EndToEnd.Harness;
-using AkkaRaft.Node.Hosting;
+using AkkaRaft.Node.Errors;
 using AkkaRaft.Testing;
 using Deque.AxeCore.Playwright;
 using Microsoft.Playwright;
@@ -11,6 +11,7 @@ using static Microsoft.Playwright.Assertions;
 namespace AkkaRaft.EndToEnd.Dashboard;
 
 /// <summary>The dashboard, in a browser. Each test leaves three nodes that run, and all links mended.</summary>
+[Trait("Lane", "process")]
 public sealed partial class DashboardTests(DashboardFixture dashboard) : IClassFixture<DashboardFixture>
 {
     private static readonly string[] Nodes = ["node1", "node2", "node3"];
@@ -37,7 +38,6 @@ public sealed partial class DashboardTests(DashboardFixture dashboard) : IClassF
         await AwaitLeaderAsync(3);
     }
 
-    [Trait("Lane", "process")]
     [FactWith(SystemPackage.Chromium)]
     public async Task A_leader_whose_links_are_cut_is_followed_by_another_and_follows_it_when_they_are_mended()
     {
@@ -60,7 +60,6 @@ public sealed partial class DashboardTests(DashboardFixture dashboard) : IClassF
         await Expect(dashboard.Page.Locator(".link.cut")).ToHaveCountAsync(0);
     }
 
-    [Trait("Lane", "process")]
     [FactWith(SystemPackage.Chromium)]
     public async Task Where_time_stands_still_a_proposal_is_committed_step_by_step()
     {
@@ -78,7 +77,6 @@ public sealed partial class DashboardTests(DashboardFixture dashboard) : IClassF
         await AssertInLogsAsync("stepped = yes", Nodes);
     }
 
-    [Trait("Lane", "process")]
     [TheoryWith(SystemPackage.Chromium)]
     [InlineData(ColorScheme.Light)]
     [InlineData(ColorScheme.Dark)]

@@ -1,8 +1,7 @@
 using AkkaRaft.EndToEnd.Harness;
 using AkkaRaft.Hosting;
-using AkkaRaft.Node.Hosting;
-using AkkaRaft.Node.Inspection;
-using AkkaRaft.Node.Storage;
+using AkkaRaft.Node.Configuration;
+using AkkaRaft.Node.Data;
 using AkkaRaft.Testing;
 using Microsoft.Extensions.DependencyInjection;
 using Xunit.Abstractions;
@@ -110,7 +109,8 @@ public sealed class DamageSweepTests(ITestOutputHelper output)
 
     /// <summary>Some damage looks like the directory of another server, or like a record of a newer version. Both are refused.</summary>
     private static bool IsAmbiguous(Exception refusal, string what) =>
-        (refusal is NodeException && what.Contains("identity.json")) || refusal.Message.Contains("is not an AkkaRaft manifest");
+        (refusal is RaftJournalException or RaftConfigurationException && what.Contains("identity.json"))
+        || refusal.Message.Contains("is not an AkkaRaft manifest");
 
     private static IEnumerable<(string What, Action Apply)> DamagesOf(string folder)
     {

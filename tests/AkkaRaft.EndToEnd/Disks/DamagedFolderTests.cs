@@ -1,11 +1,13 @@
 using AkkaRaft.EndToEnd.Harness;
+using AkkaRaft.Node.Data;
+using AkkaRaft.Node.Errors;
 using AkkaRaft.Node.Hosting;
-using AkkaRaft.Node.Inspection;
 using AkkaRaft.Testing;
 
 namespace AkkaRaft.EndToEnd.Disks;
 
 /// <summary>Data directories with files that are missing, empty, cut short, exchanged or garbage: all commands say so in words.</summary>
+[Trait("Lane", "process")]
 public sealed class DamagedFolderTests(NodeData data) : IClassFixture<NodeData>
 {
     private static readonly string[] Names = ["identity.json", "raft.db", "raft.db-wal", "snapshots", "lock"];
@@ -20,7 +22,6 @@ public sealed class DamagedFolderTests(NodeData data) : IClassFixture<NodeData>
         Directory,
     }
 
-    [Trait("Lane", "process")]
     [Fact]
     public async Task Every_pair_of_damaged_files_is_refused_in_words_or_does_no_harm()
     {
@@ -99,7 +100,8 @@ public sealed class DamagedFolderTests(NodeData data) : IClassFixture<NodeData>
             await action();
             return false;
         }
-        catch (Exception refusal) when (refusal is NodeException or DataDamagedException)
+        catch (Exception refusal)
+            when (refusal is NodeException or RaftJournalException or RaftConfigurationException or DataDamagedException)
         {
             Assert.InRange(refusal.Message.Split('\n').Length, 1, 3);
             return true;

@@ -1,13 +1,14 @@
+using AkkaRaft.Data;
 using AkkaRaft.EndToEnd.Harness;
 using AkkaRaft.Journal.Sqlite;
-using AkkaRaft.Node.Hosting;
-using AkkaRaft.Node.Inspection;
-using AkkaRaft.Server.Inspection;
+using AkkaRaft.Node.Data;
+using AkkaRaft.Node.Errors;
 using AkkaRaft.Testing;
 
 namespace AkkaRaft.EndToEnd.Disks;
 
 /// <summary>`inspect` reads what is damaged, tells it, and leaves everything as it is.</summary>
+[Trait("Lane", "process")]
 public sealed class InspectTests(NodeData data) : IClassFixture<NodeData>
 {
     [Fact]

@@ -1,10 +1,10 @@
-using AkkaRaft.Node.Hosting;
-using AkkaRaft.Node.Inspection;
+using AkkaRaft.Node.Data;
 using AkkaRaft.Testing;
 
 namespace AkkaRaft.EndToEnd.Disks;
 
 /// <summary>Journals whose damage a replay does not meet: it only ends sooner, or finds nothing.</summary>
+[Trait("Lane", "process")]
 public sealed class JournalEndTests(NodeData data) : IClassFixture<NodeData>
 {
     private const string Last = "(SELECT max(sequence_number) FROM journal)";
@@ -62,7 +62,7 @@ public sealed class JournalEndTests(NodeData data) : IClassFixture<NodeData>
 
         var faults = (await DataDirectoryInspection.OfAsync(folder.Path)).Faults;
         Assert.Contains(faults, fault => fault.Contains("'node1'", StringComparison.Ordinal));
-        var refusal = Assert.Throws<NodeException>(() => data.StartOn(folder.Path, serverId: "node2"));
+        var refusal = Assert.Throws<RaftJournalException>(() => data.StartOn(folder.Path, serverId: "node2"));
         Assert.Contains("belongs to the server 'node1' of cluster 'end-to-end', not to 'node2'. Check connection-string", refusal.Message);
     }
 

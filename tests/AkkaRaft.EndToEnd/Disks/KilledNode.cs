@@ -2,12 +2,9 @@ using Akka.Actor;
 using AkkaRaft.Core;
 using AkkaRaft.EndToEnd.Harness;
 using AkkaRaft.KeyValue;
-using AkkaRaft.Node.Commands;
 using AkkaRaft.Node.Configuration;
-using AkkaRaft.Node.Storage;
-using AkkaRaft.Node.Tls;
+using AkkaRaft.Node.Connection;
 using AkkaRaft.Testing;
-using Microsoft.Data.Sqlite;
 
 namespace AkkaRaft.EndToEnd.Disks;
 
@@ -71,28 +68,16 @@ internal sealed class KilledNode(TestCluster cluster, LogIndex acknowledged) : I
     /// <exception cref="DataDamagedException">The server found damage.</exception>
     public async Task<LogIndex> StartAsync()
     {
+        using var directory = _node.LockDirectory();
+        directory.OpenJournal();
+        var system = TlsSetup.Start(ContactPoint.SystemName, _node.Config, identity: null, mutual: false, _node.Setups);
         try
         {
-            using var storage = NodeStorage.Open(_node.Config, _node.Server);
-            var (config, setups) = SqliteJournal.SystemOf(_node.Config);
-            var system = TlsSetup.Start(ContactPoint.SystemName, config, identity: null, mutual: false, setups);
-            try
-            {
-                return await LastIndexAsync(system);
-            }
-            finally
-            {
-                await system.Terminate();
-            }
+            return await LastIndexAsync(system);
         }
         finally
         {
-            // A pooled connection would keep using the files of this start.
-            if (SqliteJournal.IsUsedBy(_node.Config))
-            {
-                using var pooled = new SqliteConnection(_node.Config.GetString($"{NodeStorage.SqlPlugin}.connection-string"));
-                SqliteConnection.ClearPool(pooled);
-            }
+            await system.Terminate();
         }
     }
 
@@ -101,7 +86,7 @@ internal sealed class KilledNode(TestCluster cluster, LogIndex acknowledged) : I
     private async Task<LogIndex> LastIndexAsync(ActorSystem system)
     {
         var patience = TimeSpan.FromSeconds(30);
-        var raft = Raft.Start(system, () => new KeyValueStore(), _node.Server with { OnFatalFailure = () => { } });
+        var raft = Raft.Start(system, () => new KeyValueStore(), _node.Server);
         await Raft.WhenStarted(raft).WaitAsync(patience);
         var status = await Eventually.GetAsync("the server's status", async () =>
             (await raft.Ask<Raft.StatusReply>(new Raft.Status(), patience)).Status is { Down: null } up ? up : null);

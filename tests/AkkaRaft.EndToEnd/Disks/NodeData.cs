@@ -2,8 +2,7 @@ using Akka.Configuration;
 using AkkaRaft.EndToEnd.Harness;
 using AkkaRaft.Journal.Sqlite;
 using AkkaRaft.Node.Configuration;
-using AkkaRaft.Node.Inspection;
-using AkkaRaft.Node.Storage;
+using AkkaRaft.Node.Data;
 using AkkaRaft.Storage;
 using AkkaRaft.Testing;
 using Microsoft.Data.Sqlite;
@@ -65,7 +64,14 @@ public sealed class NodeData : IAsyncLifetime, IDisposable
             ServerId = new Core.ServerId(serverId),
             SnapshotDirectory = Path.Combine(directory, "snapshots"),
         };
-        NodeStorage.Open(config, settings).Dispose();
+        Open(new NodeSettings(config, settings, NodeJournal.Of(config)));
+    }
+
+    /// <inheritdoc cref="StartOn" />
+    internal static void Open(NodeSettings node)
+    {
+        using var directory = node.LockDirectory();
+        directory.OpenJournal();
     }
 
     /// <summary>Looks at the data directory of a survivor as `recover` does that was not told to do it.</summary>

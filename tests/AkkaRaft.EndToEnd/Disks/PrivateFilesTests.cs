@@ -1,6 +1,6 @@
 using System.Runtime.Versioning;
 using AkkaRaft.EndToEnd.Harness;
-using AkkaRaft.Node.Storage;
+using AkkaRaft.Node.Configuration;
 using AkkaRaft.Testing;
 using Microsoft.Extensions.DependencyInjection;
 

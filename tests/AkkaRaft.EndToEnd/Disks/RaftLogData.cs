@@ -2,7 +2,6 @@ using AkkaRaft.EndToEnd.Harness;
 using AkkaRaft.Journal.Files;
 using AkkaRaft.Node.Configuration;
 using AkkaRaft.Node.Hosting;
-using AkkaRaft.Node.Storage;
 using AkkaRaft.Testing;
 
 namespace AkkaRaft.EndToEnd.Disks;
@@ -55,19 +54,21 @@ public sealed class RaftLogData : IAsyncLifetime, IDisposable
 
     internal static IReadOnlyList<string> Segments(string directory) => LogFolder.Segments(Log(directory));
 
+    internal static string PathIn(string directory) => Path.Combine(directory, "raft-log");
+
     /// <summary>The folder of the server's log.</summary>
-    internal static string Log(string directory) => LogFolder.Of(RaftLogStorage.PathIn(directory), ServerId);
+    internal static string Log(string directory) => LogFolder.Of(PathIn(directory), ServerId);
 
     /// <summary>Does what a node does with its data directory before it listens.</summary>
     internal static void StartOn(string directory, params string[] settings)
     {
-        var (config, raft) = NodeSettings.Load(NodeConfiguration.Load(
+        var node = NodeSettings.Load(NodeConfiguration.Load(
             Path.Combine(ClusterFiles.HoconFolder, JournalKind.RaftLog.ConfigFile()),
             [
                 $"akkaraft.data-directory={directory}", $"akka-raft.server-id={ServerId}", $"akka-raft.cluster-id={NodeData.ClusterId}",
                 "akka.remote.dot-netty.tcp.port=4051", .. settings,
             ]));
-        NodeStorage.Open(config, raft).Dispose();
+        NodeData.Open(node);
     }
 
     private static bool HasAll(TestCluster cluster)

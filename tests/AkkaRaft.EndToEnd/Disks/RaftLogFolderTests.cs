@@ -1,14 +1,16 @@
 using AkkaRaft.EndToEnd.Harness;
 using AkkaRaft.Journal.Files;
 using AkkaRaft.Journal.Sqlite;
+using AkkaRaft.Node.Configuration;
+using AkkaRaft.Node.Data;
+using AkkaRaft.Node.Errors;
 using AkkaRaft.Node.Hosting;
-using AkkaRaft.Node.Inspection;
-using AkkaRaft.Node.Storage;
 using AkkaRaft.Testing;
 
 namespace AkkaRaft.EndToEnd.Disks;
 
 /// <summary>Data directories with a raft-log that is damaged, missing, held by others, or not what the configuration wants.</summary>
+[Trait("Lane", "process")]
 public sealed class RaftLogFolderTests(RaftLogData data) : IClassFixture<RaftLogData>
 {
     [Fact]
@@ -90,7 +92,7 @@ public sealed class RaftLogFolderTests(RaftLogData data) : IClassFixture<RaftLog
         using var folder = new TemporaryFolder();
         var directory = data.CopyTo(folder);
         var whole = (await DataDirectoryInspection.OfAsync(directory)).Journal;
-        using (var log = SegmentedLog.Open(new RaftLogJournalSettings(RaftLogStorage.PathIn(directory), 1 << 20), RaftLogData.ServerId))
+        using (var log = SegmentedLog.Open(new RaftLogJournalSettings(RaftLogData.PathIn(directory), 1 << 20), RaftLogData.ServerId))
         {
             log.Append(log.LastRecord + 1, log.LastRecord + 1, 1, "", "to be damaged"u8.ToArray());
             log.Append(log.LastRecord + 1, log.LastRecord + 1, 1, "", new byte[8]);
@@ -134,9 +136,9 @@ public sealed class RaftLogFolderTests(RaftLogData data) : IClassFixture<RaftLog
     {
         using var folder = new TemporaryFolder();
         var directory = data.CopyTo(folder);
-        Directory.Move(RaftLogData.Log(directory), Path.Combine(RaftLogStorage.PathIn(directory), "node2"));
+        Directory.Move(RaftLogData.Log(directory), Path.Combine(RaftLogData.PathIn(directory), "node2"));
 
-        var refusal = Assert.Throws<NodeException>(() => RaftLogData.StartOn(directory));
+        var refusal = Assert.Throws<RaftJournalException>(() => RaftLogData.StartOn(directory));
 
         Assert.Contains("belongs to the server 'node2', not to 'node1'", refusal.Message);
     }
@@ -148,7 +150,7 @@ public sealed class RaftLogFolderTests(RaftLogData data) : IClassFixture<RaftLog
         var directory = data.CopyTo(folder);
         Apply(directory, "the last is of another server");
 
-        var refusal = Assert.Throws<NodeException>(() => RaftLogData.StartOn(directory));
+        var refusal = Assert.Throws<RaftJournalException>(() => RaftLogData.StartOn(directory));
 
         Assert.Contains("belongs to the persistence id 'node9'", refusal.Message);
         Assert.Contains(await FaultsOfAsync(directory), fault => fault.Contains("persistence id 'node9'", StringComparison.Ordinal));
@@ -192,9 +194,9 @@ public sealed class RaftLogFolderTests(RaftLogData data) : IClassFixture<RaftLog
     {
         using var folder = new TemporaryFolder();
         var directory = data.CopyTo(folder);
-        using var log = SegmentedLog.Open(new RaftLogJournalSettings(RaftLogStorage.PathIn(directory), 64 * 1024), RaftLogData.ServerId);
+        using var log = SegmentedLog.Open(new RaftLogJournalSettings(RaftLogData.PathIn(directory), 64 * 1024), RaftLogData.ServerId);
 
-        var refusal = Assert.Throws<NodeException>(() => RaftLogData.StartOn(directory));
+        var refusal = Assert.Throws<RaftJournalException>(() => RaftLogData.StartOn(directory));
 
         Assert.Contains("in use by another process", refusal.Message);
         Assert.Empty((await DataDirectoryInspection.OfAsync(directory, isInUse: true)).Faults);
@@ -205,15 +207,37 @@ public sealed class RaftLogFolderTests(RaftLogData data) : IClassFixture<RaftLog
     {
         using var folder = new TemporaryFolder();
         var directory = data.CopyTo(folder);
-        var wanted = Assert.Throws<NodeException>(() =>
+        var wanted = Assert.Throws<RaftConfigurationException>(() =>
             RaftLogData.StartOn(directory, "akka.persistence.journal.plugin=akka.persistence.journal.sql"));
-        Assert.Contains("in a raft-log, but the configuration selects akka.persistence.journal.sql", wanted.Message);
+        Assert.Contains("Set akka.persistence.journal.plugin to akka.persistence.journal.raft-log", wanted.Message);
 
-        Directory.Delete(RaftLogStorage.PathIn(directory), recursive: true);
+        Directory.Delete(RaftLogData.PathIn(directory), recursive: true);
         await File.WriteAllTextAsync(SqliteFile.PathIn(directory), "SQLite format 3");
-        var refused = Assert.Throws<NodeException>(() => RaftLogData.StartOn(directory));
-        Assert.Contains("in SQLite, but the configuration selects akka.persistence.journal.raft-log", refused.Message);
-        Assert.False(Directory.Exists(RaftLogStorage.PathIn(directory)), "A log was made.");
+        var refused = Assert.Throws<RaftConfigurationException>(() => RaftLogData.StartOn(directory));
+        Assert.Contains("Set akka.persistence.journal.plugin to akka.persistence.journal.sql", refused.Message);
+        Assert.False(Directory.Exists(RaftLogData.PathIn(directory)), "A log was made.");
+    }
+
+    [Fact]
+    public void Neither_a_link_to_its_own_journal_nor_a_folder_of_text_logs_counts_as_another_journal()
+    {
+        using var folder = new TemporaryFolder();
+        var directory = data.CopyTo(folder);
+        var link = Directory.CreateSymbolicLink(Path.Combine(folder.Path, "link"), directory).FullName;
+        var textLogs = Directory.CreateDirectory(Path.Combine(directory, "log", RaftLogData.ServerId));
+        File.WriteAllText(Path.Combine(textLogs.FullName, "out.txt"), "started");
+
+        RaftLogData.StartOn(link, $"akka.persistence.journal.raft-log.directory={RaftLogData.PathIn(directory)}");
+    }
+
+    [Fact]
+    public void A_plugin_of_the_users_may_keep_its_files_in_the_usual_place()
+    {
+        using var folder = new TemporaryFolder();
+
+        RaftLogData.StartOn(
+            data.CopyTo(folder), "akka-raft.journal-plugin-id=my-log", "my-log.replay-filter.mode=fail",
+            "my-log.class=AkkaRaft.Journal.Files.RaftLogJournal, AkkaRaft.Journal.Files");
     }
 
     [Fact]
@@ -222,7 +246,7 @@ public sealed class RaftLogFolderTests(RaftLogData data) : IClassFixture<RaftLog
         using var folder = new TemporaryFolder();
         var directory = data.CopyTo(folder);
         var elsewhere = Path.Combine(folder.Path, "elsewhere");
-        Directory.Move(RaftLogStorage.PathIn(directory), elsewhere);
+        Directory.Move(RaftLogData.PathIn(directory), elsewhere);
 
         var refusal = await Assert.ThrowsAsync<NodeException>(() => DataDirectoryInspection.OfAsync(directory));
         Assert.Contains("pass --journal with its raft-log folder", refusal.Message);
@@ -249,7 +273,7 @@ public sealed class RaftLogFolderTests(RaftLogData data) : IClassFixture<RaftLog
         switch (damage)
         {
             case "no folder":
-                Directory.Delete(RaftLogStorage.PathIn(directory), recursive: true);
+                Directory.Delete(RaftLogData.PathIn(directory), recursive: true);
                 break;
             case "no segments":
                 Assert.All(segments, File.Delete);

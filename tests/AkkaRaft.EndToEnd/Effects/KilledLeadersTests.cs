@@ -1,9 +1,8 @@
 using Akka.Hosting;
 using Akka.Remote.Hosting;
-using AkkaRaft.Core;
 using AkkaRaft.EndToEnd.Harness;
 using AkkaRaft.Hosting;
-using AkkaRaft.Node.Commands.Monitoring;
+using AkkaRaft.Node.Connection;
 using AkkaRaft.Testing;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;

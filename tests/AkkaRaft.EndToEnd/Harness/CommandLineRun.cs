@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Text;
+using AkkaRaft.Node.Errors;
 using AkkaRaft.Node.Hosting;
 using AkkaRaft.Testing;
 

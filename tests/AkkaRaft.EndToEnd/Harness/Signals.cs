@@ -1,4 +1,4 @@
-using AkkaRaft.Node.Hosting;
+using AkkaRaft.Node.Terminal;
 
 namespace AkkaRaft.EndToEnd.Harness;
 

@@ -1,7 +1,7 @@
 using AkkaRaft.EndToEnd.Network;
-using AkkaRaft.Node.Commands;
+using AkkaRaft.Node.Configuration;
+using AkkaRaft.Node.Connection;
 using AkkaRaft.Node.Hosting;
-using AkkaRaft.Node.Storage;
 using AkkaRaft.Testing;
 
 namespace AkkaRaft.EndToEnd.Harness;
@@ -75,13 +75,8 @@ internal sealed class TestCluster : IAsyncDisposable
         Session = StartSession(TimeSpan.FromSeconds(60));
     }
 
-    /// <summary>Tests wait for many elections: they have the paper's timeouts, and not the longer ones of the files.</summary>
-    private string Overrides =>
-        """
-        akka-raft { election-timeout-min = 150ms, election-timeout-max = 300ms, heartbeat-interval = 50ms }
-        akka.scheduler.tick-duration = 10ms
-
-        """ + (_options.Journal == JournalKind.RaftLog ? SmallSegments : "") + _options.Overrides;
+    /// <summary>The nodes keep the shipped election timeouts. Shorter ones would cause elections whenever the machine is busy.</summary>
+    private string Overrides => (_options.Journal == JournalKind.RaftLog ? SmallSegments : "") + _options.Overrides;
 
     /// <summary>The nodes, running or not, those that were added or retired among them.</summary>
     public IReadOnlyList<LocalNode> Nodes => _nodes;

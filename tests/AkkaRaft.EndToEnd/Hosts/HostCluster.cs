@@ -1,11 +1,9 @@
-using Akka.Actor;
 using Akka.Hosting;
 using AkkaRaft.Core;
 using AkkaRaft.Hosting;
 using AkkaRaft.KeyValue;
 using AkkaRaft.Testing;
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Hosting;
 
 namespace AkkaRaft.EndToEnd.Hosts;
 
@@ -20,9 +18,7 @@ internal sealed class HostCluster(string machine, string journal, int size) : IA
     public const string Sqlite = "sqlite";
     public const string RaftLog = "raft-log";
 
-    private readonly TemporaryFolder _folder = new();
-    private readonly IReadOnlyList<int> _ports = Ports.Free(size);
-    private readonly IHost?[] _hosts = new IHost?[size];
+    private readonly TestHosts _hosts = new();
 
     /// <summary>Each state machine on each journal.</summary>
     public static TheoryData<string, string> Kinds =>
@@ -34,17 +30,17 @@ internal sealed class HostCluster(string machine, string journal, int size) : IA
     /// <summary>Whether the hosts also run a guest list named <c>second</c>, whose directory is inside that of the first.</summary>
     public bool HasSecond { get; init; }
 
-    public IReadOnlyList<int> MemberPorts => _ports;
+    public IReadOnlyList<int> MemberPorts => [.. Enumerable.Range(0, size).Select(_hosts.PortOf)];
 
-    public string PathOf(string name) => Path.Combine(_folder.Path, name);
+    public string PathOf(string name) => _hosts.PathOf(name);
 
     public string DirectoryOf(int host) => PathOf(IdOf(host));
 
-    public string ContactOf(int host) => $"akka.tcp://app@127.0.0.1:{_ports[host]}";
+    public string ContactOf(int host) => $"akka.tcp://app@127.0.0.1:{_hosts.PortOf(host)}";
 
-    public RaftClient ClientOf(int host) => _hosts[host]!.Services.GetRequiredService<RaftClient>();
+    public RaftClient ClientOf(int host) => _hosts[host].Client;
 
-    public RaftClient SecondOf(int host) => _hosts[host]!.Services.GetRequiredKeyedService<RaftClient>("second");
+    public RaftClient SecondOf(int host) => _hosts[host].Services.GetRequiredKeyedService<RaftClient>("second");
 
     public ISnapshotStateMachine NewStateMachine() => machine == Store ? new KeyValueStore() : new GuestList();
 
@@ -59,60 +55,36 @@ internal sealed class HostCluster(string machine, string journal, int size) : IA
         await Task.WhenAll(Enumerable.Range(0, size).Select(UntilVoterAsync));
     }
 
-    public async Task StartAsync(int host, Action<RaftServerOptions>? configure = null)
+    public Task StartAsync(int host, Action<RaftServerOptions>? configure = null) => _hosts.StartAsync(host, akka =>
     {
-        var builder = Host.CreateEmptyApplicationBuilder(null);
-        builder.Services.AddAkka("app", akka =>
-        {
-            akka.AddHocon(KeyValueConfiguration.DefaultConfig, HoconAddMode.Append)
-                .AddHocon("akka.stdout-loglevel = OFF, akka-raft.listen-before-forming = 1ms", HoconAddMode.Prepend)
-                .AddHocon(Hocon(host), HoconAddMode.Prepend)
-                .WithRaftLogging()
-                .WithRaftClient(client => client.Timeout = TimeSpan.FromMinutes(1))
-                .WithRaft(_ => NewStateMachine(), raft =>
-                {
-                    raft.ServerId = IdOf(host);
-                    raft.AddMembers(_ports.Select((port, member) => $"{IdOf(member)}=127.0.0.1:{port}"));
-                    raft.StartTimeout = TimeSpan.FromMinutes(1);
-                    UseJournal(raft, DirectoryOf(host));
-                    configure?.Invoke(raft);
-                });
-            if (HasSecond)
+        akka.AddHocon(KeyValueConfiguration.DefaultConfig, HoconAddMode.Append)
+            .AddHocon("akka.stdout-loglevel = OFF, akka-raft.listen-before-forming = 1ms", HoconAddMode.Prepend)
+            .AddHocon(Hocon(host), HoconAddMode.Prepend)
+            .WithRaftLogging()
+            .WithRaftClient(client => client.Timeout = TimeSpan.FromMinutes(1))
+            .WithRaft(_ => NewStateMachine(), raft =>
             {
-                akka.WithRaft<GuestList>("second", raft => UseJournal(raft, Path.Combine(DirectoryOf(host), "second")));
-            }
-        });
-        builder.Services.AddRaftClient();
-        builder.Services.AddSingleton<SetExitCode>(_ => { });
-        _hosts[host] = builder.Build();
-        await _hosts[host]!.StartAsync();
-    }
+                raft.ServerId = IdOf(host);
+                raft.AddMembers(MemberPorts.Select((port, member) => $"{IdOf(member)}=127.0.0.1:{port}"));
+                raft.StartTimeout = TimeSpan.FromMinutes(1);
+                UseJournal(raft, DirectoryOf(host));
+                configure?.Invoke(raft);
+            });
+        if (HasSecond)
+        {
+            akka.WithRaft<GuestList>("second", raft => UseJournal(raft, Path.Combine(DirectoryOf(host), "second")));
+        }
+    });
 
     /// <summary>Starts a host that must fail, and returns the reason.</summary>
-    public async Task<string> RefusalAsync(int host, Action<RaftServerOptions>? configure = null)
-    {
-        var refusal = await Assert.ThrowsAsync<RaftStartException>(() => StartAsync(host, configure));
-        await StopAsync(host);
-        return refusal.Message;
-    }
+    public async Task<string> RefusalAsync(int host, Action<RaftServerOptions>? configure = null) =>
+        (await Assert.ThrowsAsync<RaftStartException>(() => StartAsync(host, configure))).Message;
 
-    public async Task StopAsync(int host)
-    {
-        if (_hosts[host] is { } running)
-        {
-            _hosts[host] = null;
-            await running.StopAsync();
-            await ((IAsyncDisposable)running).DisposeAsync();
-        }
-    }
+    public Task StopAsync(int host) => _hosts.StopAsync(host);
 
-    public Task StopAllAsync() => Task.WhenAll(Enumerable.Range(0, size).Select(StopAsync));
+    public Task StopAllAsync() => _hosts.StopAsync(_hosts.Running);
 
-    public async Task<RaftStatus> StatusAsync(int host)
-    {
-        var raft = await _hosts[host]!.Services.GetRequiredService<IRequiredActor<Raft>>().GetAsync();
-        return (await raft.Ask<Raft.StatusReply>(new Raft.Status(), TimeSpan.FromMinutes(1))).Status;
-    }
+    public Task<RaftStatus> StatusAsync(int host) => _hosts[host].StatusAsync();
 
     public Task UntilVoterAsync(int host) => Eventually.IsTrueAsync(
         $"{IdOf(host)} to vote",
@@ -164,11 +136,7 @@ internal sealed class HostCluster(string machine, string journal, int size) : IA
         await ClientOf(host).BackupAsync(file, ContactOf(host));
     }
 
-    public async ValueTask DisposeAsync()
-    {
-        await StopAllAsync();
-        _folder.Dispose();
-    }
+    public ValueTask DisposeAsync() => _hosts.DisposeAsync();
 
     private static string IdOf(int host) => $"{(char)('a' + host)}";
 }

@@ -112,7 +112,7 @@ public sealed class HostRepairTests
     {
         await using var cluster = await StoppedClusterAsync(Typed, Sqlite, size: 3);
 
-        Assert.Contains("raft.db. Select that one", await cluster.RefusalAsync(0, raft => raft.UseRaftLog(cluster.DirectoryOf(0))));
+        Assert.Contains("Call UseSqlite", await cluster.RefusalAsync(0, raft => raft.UseRaftLog(cluster.DirectoryOf(0))));
     }
 
     [Fact]
@@ -122,7 +122,7 @@ public sealed class HostRepairTests
         await using var second = new HostCluster(Typed, Sqlite, size: 1);
         await first.StartAllAsync();
 
-        Assert.Contains("cannot be locked", await second.RefusalAsync(0, raft => raft.UseSqlite(first.DirectoryOf(0))));
+        Assert.Contains("is in use", await second.RefusalAsync(0, raft => raft.UseSqlite(first.DirectoryOf(0))));
     }
 
     private static Task<RaftStatus> SecondStatusAsync(HostCluster cluster) => cluster.SecondOf(0).StatusAsync(cluster.ContactOf(0));

@@ -10,8 +10,6 @@ using AkkaRaft.Coordination;
 using AkkaRaft.Hosting;
 using AkkaRaft.KeyValue;
 using AkkaRaft.Testing;
-using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Hosting;
 
 namespace AkkaRaft.EndToEnd.Hosts;
 
@@ -47,9 +45,7 @@ internal sealed class ShardedCluster : IAsyncDisposable
         }
         """;
 
-    private readonly TemporaryFolder _folder = new();
-    private readonly IReadOnlyList<int> _ports = Ports.Free(Size);
-    private readonly IHost?[] _hosts = new IHost?[Size];
+    private readonly TestHosts _hosts = new();
     private int _lastEntity;
 
     /// <summary>The errors that the nodes have logged.</summary>
@@ -58,7 +54,7 @@ internal sealed class ShardedCluster : IAsyncDisposable
     /// <summary>The entities that are running, with the numbers of their nodes.</summary>
     public ConcurrentDictionary<(string Entity, int Node), bool> Running { get; } = new();
 
-    public ActorSystem SystemOf(int node) => _hosts[node]!.Services.GetRequiredService<ActorSystem>();
+    public ActorSystem SystemOf(int node) => _hosts[node].System;
 
     public async Task StartAllAsync(LeaseStage stage)
     {
@@ -68,7 +64,7 @@ internal sealed class ShardedCluster : IAsyncDisposable
 
     public async Task UpgradeAsync(int node, LeaseStage stage)
     {
-        await StopAsync(node);
+        await _hosts.StopAsync(node);
         await StartAsync(node, stage, seed: (node + 1) % Size);
         await UntilAllHostShardsAsync();
     }
@@ -81,15 +77,15 @@ internal sealed class ShardedCluster : IAsyncDisposable
         return [.. names.Select(name => region.Ask<int>(new ShardingEnvelope(name, "where?"), TimeSpan.FromMinutes(1)))];
     }
 
-    public Task UntilStoreIsReadyAsync(int node) => _hosts[node]!.Services.GetRequiredService<RaftClient>().WhenReadyAsync();
+    public Task UntilStoreIsReadyAsync(int node) => _hosts[node].Client.WhenReadyAsync();
 
     public async ValueTask DisposeAsync()
     {
-        await Task.WhenAll(Enumerable.Range(0, Size).Select(StopAsync));
-        _folder.Dispose();
+        await _hosts.StopAsync(_hosts.Running);
+        await _hosts.DisposeAsync();
     }
 
-    private string AddressOf(int node) => $"127.0.0.1:{_ports[node]}";
+    private string AddressOf(int node) => $"127.0.0.1:{_hosts.PortOf(node)}";
 
     private Task UntilAllHostShardsAsync() => Eventually.IsTrueAsync("all regions to register", async () =>
     {
@@ -109,11 +105,10 @@ internal sealed class ShardedCluster : IAsyncDisposable
 
     private async Task StartAsync(int node, LeaseStage stage, int seed)
     {
-        var builder = Host.CreateEmptyApplicationBuilder(null);
-        builder.Services.AddAkka("app", akka =>
+        await _hosts.StartAsync(node, akka =>
         {
             akka.AddHocon(Quick, HoconAddMode.Prepend)
-                .WithRemoting("127.0.0.1", _ports[node])
+                .WithRemoting("127.0.0.1", _hosts.PortOf(node))
                 .WithClustering(new ClusterOptions { SeedNodes = [$"akka.tcp://app@{AddressOf(seed)}"] })
                 .WithActors((system, _) => system.EventStream.Subscribe(system.ActorOf(Props.Create<ErrorLog>(Errors)), typeof(Error)));
 
@@ -125,7 +120,7 @@ internal sealed class ShardedCluster : IAsyncDisposable
                 {
                     raft.ServerId = $"node{node}";
                     raft.AddMembers(Enumerable.Range(0, Size).Select(member => $"node{member}={AddressOf(member)}"));
-                    raft.UseRaftLog(Path.Combine(_folder.Path, raft.ServerId));
+                    raft.UseRaftLog(_hosts.PathOf(raft.ServerId));
                 });
             }
 
@@ -138,19 +133,6 @@ internal sealed class ShardedCluster : IAsyncDisposable
             var extractor = HashCodeMessageExtractor.Create(maxNumberOfShards: 100_000, _ => null);
             akka.WithShardRegion<Entity>("entities", name => Props.Create(() => new Entity(name, node, Running)), extractor, shards);
         });
-        builder.Services.AddRaftClient();
-        _hosts[node] = builder.Build();
-        await _hosts[node]!.StartAsync();
-    }
-
-    private async Task StopAsync(int node)
-    {
-        if (_hosts[node] is { } host)
-        {
-            _hosts[node] = null;
-            await host.StopAsync();
-            await ((IAsyncDisposable)host).DisposeAsync();
-        }
     }
 
     private sealed class Entity(string name, int node, ConcurrentDictionary<(string, int), bool> running) : UntypedActor

@@ -2,13 +2,14 @@ using System.Net;
 using System.Net.Sockets;
 using System.Text.RegularExpressions;
 using AkkaRaft.EndToEnd.Harness;
-using AkkaRaft.Node.Hosting;
+using AkkaRaft.Node.Errors;
 using AkkaRaft.Testing;
 using static AkkaRaft.EndToEnd.Harness.HealthChecks;
 
 namespace AkkaRaft.EndToEnd.Http;
 
 /// <summary>What nodes serve by HTTP.</summary>
+[Trait("Lane", "process")]
 public sealed partial class NodeHttpTests : IDisposable
 {
     private readonly HttpClient _http = new() { Timeout = TimeSpan.FromSeconds(20) };
@@ -52,7 +53,6 @@ public sealed partial class NodeHttpTests : IDisposable
         });
     }
 
-    [Trait("Lane", "process")]
     [Fact]
     public async Task A_port_that_is_taken_is_told_in_one_line()
     {

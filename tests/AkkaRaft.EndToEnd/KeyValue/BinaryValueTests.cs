@@ -1,7 +1,7 @@
 using System.Text.Json;
 using AkkaRaft.EndToEnd.Harness;
-using AkkaRaft.Node.Commands;
-using AkkaRaft.Node.Hosting;
+using AkkaRaft.Node.Connection;
+using AkkaRaft.Node.Errors;
 using AkkaRaft.Testing;
 
 namespace AkkaRaft.EndToEnd.KeyValue;

@@ -1,10 +1,11 @@
 using System.Text.Json;
 using AkkaRaft.EndToEnd.Harness;
-using AkkaRaft.Node.Commands;
+using AkkaRaft.Node.Connection;
 
 namespace AkkaRaft.EndToEnd.KeyValue;
 
 /// <summary>The store's commands as people and scripts use them.</summary>
+[Trait("Lane", "process")]
 public sealed class CommandTests
 {
     [Fact]
@@ -40,7 +41,6 @@ public sealed class CommandTests
         Assert.Equal("expired", JsonDocument.Parse(last).RootElement.GetProperty("kind").GetString());
     }
 
-    [Trait("Lane", "process")]
     [Fact]
     public async Task What_is_missing_is_told_and_so_is_a_name_that_is_not_the_nodes_own()
     {
@@ -61,7 +61,6 @@ public sealed class CommandTests
     }
 
     /// <summary>Once a session was opened for it and closed behind it, an entry each.</summary>
-    [Trait("Lane", "process")]
     [Fact]
     public async Task A_command_that_writes_is_one_entry_in_the_log()
     {
@@ -78,7 +77,6 @@ public sealed class CommandTests
         Assert.Equal(3, await cluster.Client.ReadLogAsync(cluster.Contacts[0], before.Next, last).CountAsync(each => each.Kind != "no-op"));
     }
 
-    [Trait("Lane", "process")]
     [Theory]
     [InlineData("one of --if-value", "cas", "k", "v")]
     [InlineData("exactly one of VALUE, --file or --delete", "cas", "k", "--absent")]

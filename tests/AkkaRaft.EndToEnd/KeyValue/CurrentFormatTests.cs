@@ -48,6 +48,23 @@ public sealed class CurrentFormatTests
         await AssertContentAsync(cluster.Session.KeyValue);
     }
 
+    [Fact]
+    public async Task A_backup_that_is_restored_twice_repeats_no_revision()
+    {
+        var last = 0L;
+        for (var round = 0; round < 2; round++)
+        {
+            await using var cluster = TestCluster.Prepare(new TestClusterOptions { Nodes = 1 });
+            (await CommandLineRun.RunAsync("restore", Backup, "--config", cluster.Nodes[0].ConfigFile)).AssertSucceeded();
+            cluster.StartNode(0);
+
+            var written = await cluster.Session.KeyValue.WithUser("app", "app-password").SetAsync("app/round", $"{round}");
+
+            Assert.True(written.Revision > last, $"Revision {written.Revision} follows revision {last} of the earlier restore.");
+            last = written.Revision;
+        }
+    }
+
     private static async Task AssertContentAsync(KeyValueClient store)
     {
         var root = store.WithUser("root", "root-password");

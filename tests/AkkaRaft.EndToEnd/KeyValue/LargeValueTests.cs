@@ -4,8 +4,8 @@ using Akka.Configuration;
 using AkkaRaft.Core;
 using AkkaRaft.EndToEnd.Harness;
 using AkkaRaft.KeyValue;
-using AkkaRaft.Node.Commands;
-using AkkaRaft.Node.Hosting;
+using AkkaRaft.Node.Connection;
+using AkkaRaft.Node.Errors;
 using AkkaRaft.Testing;
 
 namespace AkkaRaft.EndToEnd.KeyValue;

@@ -10,9 +10,9 @@ using AkkaRaft.Testing;
 namespace AkkaRaft.EndToEnd.KeyValue;
 
 /// <summary>The code of docs/guide/locks-and-leases.md, run as it stands there.</summary>
+[Trait("Lane", "process")]
 public sealed partial class RecipesTests
 {
-    [Trait("Lane", "process")]
     [Fact]
     public async Task The_recipes_do_what_they_say()
     {

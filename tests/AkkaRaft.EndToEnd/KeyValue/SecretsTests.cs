@@ -2,6 +2,7 @@ using System.Security.Cryptography;
 using System.Text;
 using System.Text.RegularExpressions;
 using AkkaRaft.Core;
+using AkkaRaft.Core.Engine;
 using AkkaRaft.EndToEnd.Etcd;
 using AkkaRaft.EndToEnd.Harness;
 using AkkaRaft.KeyValue;
@@ -175,8 +176,7 @@ public sealed class SecretsTests(SecretsTests.Fixture fixture) : IClassFixture<S
 
         public async Task InitializeAsync()
         {
-            Cluster = await TestCluster.StartWithEtcdAsync(
-                nodes: 2, "akka-raft { election-timeout-min = 600ms, election-timeout-max = 1s }");
+            Cluster = await TestCluster.StartWithEtcdAsync(nodes: 2);
             using var etcd = new Stubs(Cluster.EtcdUrls[0]);
             await etcd.PutAsync("private");
             await etcd.ListAsync("private");

@@ -19,11 +19,10 @@ public sealed class KubernetesTests(ITestOutputHelper output) : IDisposable
     private TestTls _tls = null!;
     private TestCluster _cluster = null!;
 
-    /// <summary>The settings of a node for Kubernetes. It needs the usual election timeouts next to a busy kube-apiserver.</summary>
+    /// <summary>The settings of a node for Kubernetes.</summary>
     public static string Hocon =>
         $$"""
         include "{{Path.Combine(Checkout.Root, "hocon", "kubernetes.conf")}}"
-        akka-raft { election-timeout-min = 600ms, election-timeout-max = 1s, heartbeat-interval = 100ms }
 
         """;
 

@@ -4,7 +4,7 @@ using System.Text.RegularExpressions;
 using System.Xml.Linq;
 using AkkaRaft.EndToEnd.Harness;
 using AkkaRaft.KeyValue;
-using AkkaRaft.Node.Commands;
+using AkkaRaft.Node.Connection;
 using AkkaRaft.Testing;
 
 namespace AkkaRaft.EndToEnd.Packages;

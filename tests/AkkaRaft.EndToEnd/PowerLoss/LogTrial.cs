@@ -1,10 +1,11 @@
 using Akka.Configuration;
+using AkkaRaft.EndToEnd.Disks;
 using AkkaRaft.EndToEnd.Harness;
 using AkkaRaft.Journal.Files;
 using AkkaRaft.Node.Configuration;
+using AkkaRaft.Node.Data;
 using AkkaRaft.Node.Hosting;
-using AkkaRaft.Node.Inspection;
-using AkkaRaft.Node.Storage;
+using AkkaRaft.Storage;
 using AkkaRaft.Testing;
 
 namespace AkkaRaft.EndToEnd.PowerLoss;
@@ -38,12 +39,12 @@ internal sealed class LogTrial(PowerLossRecording recording, int seed, SyncFault
         {
             Open(directory);
         }
-        catch (Exception failure) when (failure is NodeException or IOException or DataDamagedException)
+        catch (Exception failure) when (failure is RaftJournalException or IOException or DataDamagedException)
         {
             return $"at {moment:O} the log does not open: {failure.Message}";
         }
 
-        var journal = await JournalInspection.OfAsync(RaftLogStorage.PathIn(directory), DataDirectory.IdentityOf(directory));
+        var journal = await JournalInspection.OfAsync(RaftLogData.PathIn(directory), DirectoryIdentity.Of(_node.Server, 0));
         var acknowledged = recording.Writes.Where(write => write.Told <= moment).Select(write => write.Index).DefaultIfEmpty(0).Max();
         if (journal.State.LastIndex.Value < acknowledged)
         {
@@ -60,11 +61,9 @@ internal sealed class LogTrial(PowerLossRecording recording, int seed, SyncFault
         var config = ConfigurationFactory.ParseString(
             $$"""
             akkaraft.data-directory = "{{directory}}"
-            akka.persistence.journal.raft-log { directory = "{{RaftLogStorage.PathIn(directory)}}", segment-size = 64KiB }
+            akka.persistence.journal.raft-log { directory = "{{RaftLogData.PathIn(directory)}}", segment-size = 64KiB }
             """).WithFallback(_node.Config);
-        using (NodeStorage.Open(config, _node.Server))
-        {
-            SegmentedLog.Open(RaftLogStorage.SettingsOf(config), Server).Dispose();
-        }
+        NodeData.Open(new NodeSettings(config, _node.Server, NodeJournal.Of(config)));
+        SegmentedLog.Open(RaftLogJournalSettings.Of(config.GetConfig(RaftLogJournalSettings.Plugin)), Server).Dispose();
     }
 }

@@ -1,5 +1,5 @@
 using System.CommandLine;
-using AkkaRaft.Node.Storage;
+using AkkaRaft.Node.Configuration;
 
 namespace AkkaRaft.EndToEnd.PowerLoss;
 

@@ -5,8 +5,8 @@ using System.Text.Json;
 using AkkaRaft.EndToEnd.Harness;
 using AkkaRaft.KeyValue;
 using AkkaRaft.KeyValue.Store;
+using AkkaRaft.Node.Configuration;
 using AkkaRaft.Node.Hosting;
-using AkkaRaft.Node.Storage;
 
 namespace AkkaRaft.EndToEnd.PowerLoss;
 

@@ -1,5 +1,5 @@
 using AkkaRaft.EndToEnd.Harness;
-using AkkaRaft.Node.Storage;
+using AkkaRaft.Node.Configuration;
 
 namespace AkkaRaft.EndToEnd.PowerLoss;
 

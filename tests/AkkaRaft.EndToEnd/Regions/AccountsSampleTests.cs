@@ -1,6 +1,6 @@
 using System.Text.Json;
 using AkkaRaft.EndToEnd.Harness;
-using AkkaRaft.Node.Hosting;
+using AkkaRaft.Node.Errors;
 using AkkaRaft.Testing;
 using Xunit.Abstractions;
 

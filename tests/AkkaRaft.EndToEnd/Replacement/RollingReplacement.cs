@@ -1,9 +1,10 @@
 using System.Diagnostics;
 using AkkaRaft.Core;
+using AkkaRaft.Core.Engine;
 using AkkaRaft.Core.Membership;
 using AkkaRaft.EndToEnd.Harness;
-using AkkaRaft.Node.Commands;
-using AkkaRaft.Node.Commands.Monitoring;
+using AkkaRaft.Node.Connection;
+using AkkaRaft.Node.Terminal;
 using AkkaRaft.Testing;
 
 namespace AkkaRaft.EndToEnd.Replacement;

@@ -1,6 +1,6 @@
 using AkkaRaft.EndToEnd.Chaos;
 using AkkaRaft.EndToEnd.Harness;
-using AkkaRaft.Node.Hosting;
+using AkkaRaft.Node.Terminal;
 
 namespace AkkaRaft.EndToEnd.Throwing;
 

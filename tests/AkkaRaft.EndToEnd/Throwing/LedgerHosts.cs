@@ -1,6 +1,4 @@
 using System.Collections.Concurrent;
-using System.Net;
-using System.Net.Sockets;
 using AkkaRaft.EndToEnd.Chaos;
 using AkkaRaft.Testing;
 
@@ -12,14 +10,10 @@ internal sealed class LedgerHosts : IDisposable
     public static readonly TimeSpan Patience = TimeSpan.FromMinutes(4);
 
     private readonly ConcurrentQueue<string> _violations = new();
-    private readonly TcpListener _reservation;
 
     public LedgerHosts(Variant variant, string folder)
     {
-        // A host's port is free while it restarts. Holding a fourth port keeps the runs in other processes away from this row.
-        var firstPort = Ports.Row(Variant.Hosts + 1);
-        _reservation = new TcpListener(IPAddress.Loopback, firstPort + Variant.Hosts);
-        _reservation.Start();
+        var firstPort = Ports.Row(Variant.Hosts);
         All = [.. Enumerable.Range(0, Variant.Hosts).Select(node => new LedgerHost(node, firstPort, variant, folder, _violations.Enqueue))];
     }
 
@@ -60,6 +54,5 @@ internal sealed class LedgerHosts : IDisposable
     public void Dispose()
     {
         All.ForEach(host => host.Dispose());
-        _reservation.Dispose();
     }
 }

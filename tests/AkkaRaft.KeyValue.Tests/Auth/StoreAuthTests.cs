@@ -1,7 +1,7 @@
 using AkkaRaft.KeyValue.Auth;
 using AkkaRaft.KeyValue.Proto;
 using AkkaRaft.KeyValue.Store;
-using AkkaRaft.Server.StateMachine;
+using AkkaRaft.Rules;
 using Google.Protobuf;
 using static AkkaRaft.KeyValue.Tests.TestStore;
 using Access = AkkaRaft.KeyValue.Proto.Permission.Types.Type;

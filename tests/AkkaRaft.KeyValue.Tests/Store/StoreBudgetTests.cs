@@ -1,7 +1,7 @@
 using AkkaRaft.KeyValue.Proto;
 using AkkaRaft.KeyValue.Store;
 using AkkaRaft.KeyValue.Wire;
-using AkkaRaft.Server.StateMachine;
+using AkkaRaft.Rules;
 using static AkkaRaft.KeyValue.Tests.TestStore;
 
 namespace AkkaRaft.KeyValue.Tests.Store;

@@ -108,7 +108,7 @@ public sealed class SnapshotTests
 
         Assert.Throws<InvalidDataException>(() => Restored(bytes[..^1]));
         Assert.Contains("newer", Assert.Throws<InvalidDataException>(() => Restored([99, .. bytes[1..]])).Message);
-        Assert.Contains("take a backup there", Assert.Throws<InvalidDataException>(() => Restored([1, .. bytes[1..]])).Message);
+        Assert.Contains("An unreleased version", Assert.Throws<InvalidDataException>(() => Restored([1, .. bytes[1..]])).Message);
     }
 
     private static bool IsRefused(byte[] bytes)

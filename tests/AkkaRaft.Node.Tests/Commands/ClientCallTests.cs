@@ -2,7 +2,7 @@ using System.Diagnostics;
 using System.Net;
 using System.Net.Sockets;
 using AkkaRaft.Node.Commands;
-using AkkaRaft.Node.Hosting;
+using AkkaRaft.Node.Errors;
 
 namespace AkkaRaft.Node.Tests.Commands;
 

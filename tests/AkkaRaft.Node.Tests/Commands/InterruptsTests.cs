@@ -1,4 +1,4 @@
-using AkkaRaft.Node.Commands;
+using AkkaRaft.Node.Terminal;
 
 namespace AkkaRaft.Node.Tests.Commands;
 

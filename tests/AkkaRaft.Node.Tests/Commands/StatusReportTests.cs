@@ -1,6 +1,7 @@
 using System.Text.Json;
 using AkkaRaft.Core;
 using AkkaRaft.Node.Commands.Monitoring;
+using AkkaRaft.Node.Connection;
 using Spectre.Console;
 
 namespace AkkaRaft.Node.Tests.Commands;

@@ -1,4 +1,5 @@
 using AkkaRaft.Node.Configuration;
+using AkkaRaft.Node.Errors;
 using FsCheck;
 using FsCheck.Fluent;
 

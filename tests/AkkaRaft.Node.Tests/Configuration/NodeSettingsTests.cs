@@ -1,4 +1,5 @@
 using AkkaRaft.Node.Configuration;
+using AkkaRaft.Node.Errors;
 using AkkaRaft.Node.Hosting;
 
 namespace AkkaRaft.Node.Tests.Configuration;
@@ -43,6 +44,17 @@ public sealed class NodeSettingsTests
 
         Assert.Equal(expected, config.HasPath("akka.remote.dot-netty.tcp.transport-class"));
         Assert.Equal(expected, config.HasPath("akka-raft.state-machine-dispatcher"));
+    }
+
+    [Fact]
+    public void A_node_gets_the_same_settings_for_SQL_as_a_host()
+    {
+        var ofHost = RaftJournal.SqlDefaults.GetConfig(RaftJournal.SqlPlugin);
+        var ofNode = NodeSettings.Load(File()).Config.GetConfig(NodeJournal.SqlPlugin);
+        string[] keys = ["replay-filter.mode", "read-isolation-level", "use-clone-connection", "circuit-breaker.reset-timeout"];
+
+        Assert.All(keys, key => Assert.Equal(ofHost.GetString(key), ofNode.GetString(key)));
+        Assert.Equal(NodeJournal.SqlPlugin, ofNode.GetString("plugin-id"));
     }
 
     [Fact]

@@ -1,5 +1,9 @@
+using AkkaRaft.Data;
+using AkkaRaft.Journal.Sqlite;
+using AkkaRaft.Node.Configuration;
+using AkkaRaft.Node.Errors;
 using AkkaRaft.Node.Hosting;
-using AkkaRaft.Node.Storage;
+using AkkaRaft.Storage;
 using AkkaRaft.Testing;
 
 namespace AkkaRaft.Node.Tests.Hosting;
@@ -13,11 +17,13 @@ public sealed class ClusterFilesTests
         using var folder = new TemporaryFolder();
         var data = Path.Combine(folder.Path, "node1");
         ClusterFiles.For(3, 5101, folder.Path, JournalKind.RaftLog);
-        DataDirectory.Open(data, "local-5101", "node1").Dispose();
+        var owner = new DirectoryIdentity(DirectoryIdentity.LatestFormat, "local-5101", "node1");
+        owner.WriteIfMissing(Directory.CreateDirectory(data).FullName);
 
         ClusterFiles.For(3, 5101, folder.Path, JournalKind.RaftLog);
         var ofCluster = Assert.Throws<NodeException>(() => ClusterFiles.For(3, ClusterFiles.FirstPort, folder.Path, JournalKind.RaftLog));
-        var ofNode = Assert.Throws<NodeException>(() => DataDirectory.Open(data, "local", "node1"));
+        var ofNode = Assert.Throws<RaftConfigurationException>(
+            () => DataDirectory.Lock(data, SqliteRaftJournal.In(data), owner with { Cluster = "local" }, Assert.Fail));
 
         Assert.Contains("port = 5101", File.ReadAllText(Path.Combine(folder.Path, "hocon", "node1.conf")));
         Assert.Contains("has the data of the cluster 'local-5101', not of 'local'", ofCluster.Message);

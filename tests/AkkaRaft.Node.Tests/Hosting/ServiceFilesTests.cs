@@ -28,7 +28,7 @@ public sealed partial class ServiceFilesTests
         using var folder = new TemporaryFolder();
         var file = folder.File("node.conf", NodeFile().Match(Read("docs/guide/operations.md")).Groups[1].Value);
 
-        var (_, settings) = NodeSettings.Load(NodeConfiguration.Load(file));
+        var settings = NodeSettings.Load(NodeConfiguration.Load(file)).Server;
 
         Assert.Equal("shop", settings.ClusterId);
         Assert.Equal(["node1", "node2", "node3"], settings.Members.Select(member => member.Id.Value));

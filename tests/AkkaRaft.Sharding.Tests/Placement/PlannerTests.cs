@@ -50,6 +50,28 @@ public sealed class PlannerTests
     }
 
     [Fact]
+    public void A_new_id_at_the_address_of_a_silent_node_replaces_it_at_once()
+    {
+        var map = Formed(nodes: 3, groups: 16);
+        Down(3, TimeSpan.Zero);
+        _facts[new NodeId(4)] = new NodeFacts(AddressOf(3), IsUp: true) { IsClusterMember = true };
+
+        map = Settle(map);
+
+        Assert.All(map.Groups, group => Assert.Equal([1u, 2u, 4u], group.All.Select(replica => replica.Node.Value).Order()));
+    }
+
+    [Fact]
+    public void A_known_node_that_moves_to_the_address_of_a_silent_one_does_not_replace_it()
+    {
+        var map = Formed(nodes: 4, groups: 16);
+        Down(3, TimeSpan.Zero);
+        _facts[new NodeId(4)] = new NodeFacts(AddressOf(3), IsUp: true) { IsClusterMember = true };
+
+        Assert.Equal<GroupPlacement>(map.Groups, Settle(map).Groups);
+    }
+
+    [Fact]
     public void Nothing_is_replaced_while_half_of_the_nodes_are_unreachable()
     {
         var map = Formed(nodes: 6, groups: 16);
@@ -59,13 +81,43 @@ public sealed class PlannerTests
     }
 
     [Fact]
-    public void Nothing_moves_during_an_upgrade_of_the_rules()
+    public void Nothing_is_balanced_during_an_upgrade_of_the_rules()
     {
         var map = Formed(nodes: 3, groups: 16);
         Up(4);
         _facts[new NodeId(4)] = _facts[new NodeId(4)] with { RulesVersion = 2 };
 
         Assert.Equal<GroupPlacement>(map.Groups, Settle(map).Groups);
+    }
+
+    [Theory]
+    [InlineData(0, 3u)]
+    [InlineData(1, 4u)]
+    [InlineData(2, 4u)]
+    public void During_an_upgrade_only_a_node_with_the_newest_rules_receives_lost_replicas(int rulesOfNewNode, uint third)
+    {
+        var map = Formed(nodes: 3, groups: 16);
+        _facts[new NodeId(1)] = _facts[new NodeId(1)] with { RulesVersion = 1 };
+        Down(3, Delay);
+        Up(4);
+        _facts[new NodeId(4)] = _facts[new NodeId(4)] with { RulesVersion = rulesOfNewNode };
+
+        map = Settle(map);
+
+        Assert.All(map.Groups, group => Assert.Equal([1u, 2u, third], group.All.Select(replica => replica.Node.Value).Order()));
+    }
+
+    [Fact]
+    public void A_new_id_also_replaces_a_former_one_that_still_seemed_to_be_up_when_it_arrived()
+    {
+        var map = Formed(nodes: 3, groups: 16);
+        _facts[new NodeId(4)] = new NodeFacts(AddressOf(3), IsUp: true) { IsClusterMember = true };
+        map = Settle(map);
+
+        Down(3, TimeSpan.Zero);
+        map = Settle(map);
+
+        Assert.All(map.Groups, group => Assert.Equal([1u, 2u, 4u], group.All.Select(replica => replica.Node.Value).Order()));
     }
 
     [Fact]

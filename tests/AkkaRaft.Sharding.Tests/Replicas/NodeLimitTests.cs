@@ -1,9 +1,11 @@
 using Akka.Actor;
 using AkkaRaft.Core;
+using AkkaRaft.Core.Engine;
+using AkkaRaft.Core.Log;
 using AkkaRaft.Core.Membership;
-using AkkaRaft.Core.Snapshots;
 using AkkaRaft.Diagnostics;
 using AkkaRaft.Dispatch;
+using AkkaRaft.Server.Host;
 using AkkaRaft.Server.Protocol;
 using AkkaRaft.Sharding.Hosting;
 using AkkaRaft.Sharding.Placement;
@@ -147,10 +149,10 @@ public sealed class NodeLimitTests() : Akka.TestKit.Xunit2.TestKit(
     private Replica ReplicaOf(int group)
     {
         var placement = new GroupPlacement([.. Enumerable.Range(1, 3).Select(node => new ReplicaId(new NodeId((uint)node), node))], []);
-        var node = new NodeServices(ActorRefs.Nobody, null!, null!, new MetricSeries("c", new ServerId("s")), Sys.Scheduler, null!);
+        var node = new NodeServices(null!, ActorRefs.Nobody, null!, null!, new MetricSeries("c", new ServerId("s")), Sys.Scheduler, null!);
         var replica = new Replica(group, placement.Replicas[0], placement, history: 1, node);
         replica.Attach(TestActor);
-        replica.State = new GroupReport(RaftRole.Follower, Term.Zero, Leader: null, replica.Initial!, IsSettled: true, Problem: null);
+        replica.State = new GroupReport(RaftRole.Follower, Term.Zero, Leader: null, replica.Initial!, IsSettled: true, Problems: []);
         return replica;
     }
 

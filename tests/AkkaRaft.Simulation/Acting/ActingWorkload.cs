@@ -1,5 +1,4 @@
 using AkkaRaft.Core;
-using AkkaRaft.Core.Events;
 using AkkaRaft.Core.Log;
 using AkkaRaft.Core.Replicated;
 

@@ -1,5 +1,5 @@
-using AkkaRaft.Core.Events;
 using AkkaRaft.Core.Log;
+using AkkaRaft.Core.Replicated;
 
 namespace AkkaRaft.Simulation;
 

@@ -1,5 +1,5 @@
 using AkkaRaft.Core;
-using AkkaRaft.Core.Events;
+using AkkaRaft.Core.Replicated;
 using AkkaRaft.Testing.Linearizability;
 
 namespace AkkaRaft.Simulation;

@@ -1,4 +1,5 @@
 using AkkaRaft.Core;
+using AkkaRaft.Core.Engine;
 using AkkaRaft.Core.Identity;
 
 namespace AkkaRaft.Simulation;

@@ -1,6 +1,5 @@
 using AkkaRaft.Core;
 using AkkaRaft.Core.Log;
-using AkkaRaft.Core.Snapshots;
 
 namespace AkkaRaft.Simulation;
 

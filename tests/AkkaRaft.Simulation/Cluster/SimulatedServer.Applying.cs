@@ -1,7 +1,7 @@
 using AkkaRaft.Core;
+using AkkaRaft.Core.Engine;
 using AkkaRaft.Core.Log;
 using AkkaRaft.Core.Replicated;
-using AkkaRaft.Core.Sessions;
 
 namespace AkkaRaft.Simulation;
 

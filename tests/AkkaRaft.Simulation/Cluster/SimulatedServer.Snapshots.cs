@@ -1,8 +1,8 @@
 using AkkaRaft.Core;
+using AkkaRaft.Core.Engine;
 using AkkaRaft.Core.Log;
 using AkkaRaft.Core.Membership;
 using AkkaRaft.Core.Messages;
-using AkkaRaft.Core.Snapshots;
 
 namespace AkkaRaft.Simulation;
 

@@ -1,5 +1,5 @@
 using System.Security.Cryptography;
-using AkkaRaft.Core.Snapshots;
+using AkkaRaft.Core.Log;
 
 namespace AkkaRaft.Simulation;
 

@@ -1,9 +1,7 @@
 using AkkaRaft.Core;
-using AkkaRaft.Core.Events;
+using AkkaRaft.Core.Engine;
+using AkkaRaft.Core.Log;
 using AkkaRaft.Core.Replicated;
-using AkkaRaft.Core.Sessions;
-using AkkaRaft.Core.Snapshots;
-using AkkaRaft.Core.Timers;
 using AkkaRaft.Testing.Linearizability;
 
 namespace AkkaRaft.Simulation;

@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using System.Text;
 using AkkaRaft.Core;
+using AkkaRaft.Core.Engine;
 
 namespace AkkaRaft.Simulation;
 

@@ -1,4 +1,4 @@
-using AkkaRaft.Core;
+using AkkaRaft.Core.Engine;
 using AkkaRaft.Core.Log;
 
 namespace AkkaRaft.Simulation;

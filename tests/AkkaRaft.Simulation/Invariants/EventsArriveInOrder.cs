@@ -1,6 +1,6 @@
 using System.Runtime.CompilerServices;
-using AkkaRaft.Core.Events;
 using AkkaRaft.Core.Log;
+using AkkaRaft.Core.Replicated;
 
 namespace AkkaRaft.Simulation;
 

@@ -1,6 +1,6 @@
 using AkkaRaft.Core;
+using AkkaRaft.Core.Engine;
 using AkkaRaft.Core.Log;
-using AkkaRaft.Core.Snapshots;
 
 namespace AkkaRaft.Simulation;
 

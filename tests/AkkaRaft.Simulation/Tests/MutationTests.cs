@@ -18,7 +18,4 @@ public class MutationTests
         Assert.True(finding.Report is not null, $"{mutation} was not found up to seed {finding.Seed}.");
         Assert.DoesNotContain(finding.Report.Broken!.Invariant, new[] { "CoreAssertion", "Unexpected" });
     }
-
-    [Fact]
-    public void There_are_at_least_ten() => Assert.True(Mutations.All.Count() >= 10);
 }

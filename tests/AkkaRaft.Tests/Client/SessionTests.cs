@@ -1,7 +1,8 @@
 using AkkaRaft.Core;
+using AkkaRaft.Core.Engine;
 using AkkaRaft.Core.Log;
 using AkkaRaft.Core.Messages;
-using AkkaRaft.Core.Sessions;
+using AkkaRaft.Core.Replicated;
 using AkkaRaft.Messages;
 using AkkaRaft.TestKit;
 

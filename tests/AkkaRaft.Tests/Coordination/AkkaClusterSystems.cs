@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.Remote;
@@ -6,7 +5,7 @@ using Akka.Remote.Transport;
 using AkkaRaft.Coordination;
 using AkkaRaft.Core;
 using AkkaRaft.KeyValue;
-using AkkaRaft.Tests.Remoting;
+using AkkaRaft.Testing;
 using AkkaCluster = Akka.Cluster.Cluster;
 
 namespace AkkaRaft.Tests.Coordination;
@@ -36,9 +35,9 @@ internal sealed class AkkaClusterSystems : IAsyncDisposable
         }
         """;
 
-    private readonly List<ActorSystem> _systems = [];
+    public TestHosts Hosts { get; } = new();
 
-    public IReadOnlyList<ActorSystem> Systems => _systems;
+    public IReadOnlyList<ActorSystem> Systems => Hosts.Systems;
 
     /// <summary>Starts systems and the Raft servers in the first ones.</summary>
     /// <param name="servers">How many Raft servers there are.</param>
@@ -47,7 +46,7 @@ internal sealed class AkkaClusterSystems : IAsyncDisposable
     public static AkkaClusterSystems Start(int servers, int systems, string settings = "")
     {
         var cluster = new AkkaClusterSystems();
-        var ports = RemoteCluster.FreePorts(systems);
+        var ports = Enumerable.Range(0, systems).Select(cluster.Hosts.PortOf).ToList();
         var members = ports.Take(servers).Select((port, i) => new RaftMember(new ServerId($"node{i + 1}"), AddressOf(port))).ToList();
         var contacts = string.Join(", ", members.Select(member => $"\"{member.Address}\""));
         for (var i = 0; i < systems; i++)
@@ -77,9 +76,7 @@ internal sealed class AkkaClusterSystems : IAsyncDisposable
     {
         var config = settings.Append(Quick)
             .Aggregate(Config.Empty, (all, text) => all.WithFallback(ConfigurationFactory.ParseString(text))).WithRaftLease();
-        var system = ActorSystem.Create("app", config);
-        _systems.Add(system);
-        return system;
+        return Hosts.StartSystem(config);
     }
 
     private static string AddressOf(int port) => $"akka.trttl.tcp://app@127.0.0.1:{port}";
@@ -93,7 +90,7 @@ internal sealed class AkkaClusterSystems : IAsyncDisposable
             AkkaCluster.Get(system).Join(first);
         }
 
-        await EventuallyAsync("all members to be up", () => systems.All(system => UpMembers(system) == systems.Count));
+        await Eventually.IsTrueAsync("all members to be up", () => systems.All(system => UpMembers(system) == systems.Count));
     }
 
     /// <summary>How many members are up and reachable, as one of them sees it.</summary>
@@ -114,22 +111,5 @@ internal sealed class AkkaClusterSystems : IAsyncDisposable
         }
     }
 
-    /// <summary>Waits for a condition.</summary>
-    public static Task EventuallyAsync(string what, Func<bool> condition) => EventuallyAsync(what, () => Task.FromResult(condition()));
-
-    /// <summary>Waits for a condition that others have to be asked for.</summary>
-    public static Task EventuallyAsync(string what, Func<Task<bool>> condition) => EventuallyAsync(() => what, condition);
-
-    /// <summary>Waits for a condition, and says what it waited for as that is at the end.</summary>
-    public static async Task EventuallyAsync(Func<string> what, Func<Task<bool>> condition)
-    {
-        var waited = Stopwatch.StartNew();
-        while (!await condition())
-        {
-            Assert.True(waited.Elapsed < TimeSpan.FromSeconds(90), $"Waited 90 s in vain for {what()}.");
-            await Task.Delay(TimeSpan.FromMilliseconds(20));
-        }
-    }
-
-    public async ValueTask DisposeAsync() => await Task.WhenAll(_systems.Select(system => system.Terminate()));
+    public ValueTask DisposeAsync() => Hosts.DisposeAsync();
 }

@@ -7,14 +7,16 @@ using AkkaRaft.TestKit;
 namespace AkkaRaft.Tests.Coordination;
 
 /// <summary>Leases of a cluster in virtual time. Each lease is its owner's in a process of its own: it has its own client and its own clock.</summary>
-public abstract class LeaseTestKit() : RaftTestKit(stateMachine: () => new KeyValueStore(), config: Serializer)
+public abstract class LeaseTestKit() : RaftTestKit(stateMachine: () => new KeyValueStore(), config: Settings)
 {
     protected static readonly TimeSpan TimeToLive = TimeSpan.FromSeconds(15);
     protected static readonly TimeSpan LocalTimeToLive = TimeSpan.FromSeconds(13.5);
     protected static readonly TimeSpan Interval = TimeSpan.FromSeconds(3);
 
-    private const string Serializer =
+    private const string Settings =
         """
+        # These tests let minutes pass, and each heartbeat costs real time.
+        akka-raft { election-timeout-min = 600ms, election-timeout-max = 1s, heartbeat-interval = 250ms }
         akka.actor {
           serializers.akkaraft-key-value = "AkkaRaft.KeyValue.Wire.KeyValueSerializer, AkkaRaft.KeyValue"
           serialization-bindings { "AkkaRaft.KeyValue.Store.IKeyValueMessage, AkkaRaft.KeyValue" = akkaraft-key-value }

@@ -4,10 +4,12 @@ using Akka.Cluster.Tools.Singleton;
 using Akka.Coordination;
 using AkkaRaft.Coordination;
 using AkkaRaft.KeyValue;
+using AkkaRaft.Testing;
 
 namespace AkkaRaft.Tests.Coordination;
 
 /// <summary>Akka.Cluster's own singleton with <c>use-lease</c>, in real time.</summary>
+[Trait("Lane", "real-time")]
 public sealed class SingletonLeaseTests : IAsyncLifetime
 {
     private readonly ConcurrentQueue<string> _happened = new();
@@ -25,7 +27,7 @@ public sealed class SingletonLeaseTests : IAsyncLifetime
             .WithLeaseSettings(new LeaseUsageSettings(RaftLease.ConfigPath, TimeSpan.FromMilliseconds(500)));
         var singleton = Props.Create(() => new Singleton(_happened));
         Node.ActorOf(ClusterSingletonManager.Props(singleton, PoisonPill.Instance, settings), "job");
-        await AkkaClusterSystems.EventuallyAsync("the singleton to start", () => !_happened.IsEmpty);
+        await Eventually.IsTrueAsync("the singleton to start", () => !_happened.IsEmpty);
     }
 
     public async Task DisposeAsync() => await _systems.DisposeAsync();
@@ -35,7 +37,7 @@ public sealed class SingletonLeaseTests : IAsyncLifetime
     {
         await Server.Terminate();
 
-        await AkkaClusterSystems.EventuallyAsync("the singleton to stop", () => _happened.Count > 1);
+        await Eventually.IsTrueAsync("the singleton to stop", () => _happened.Count > 1);
 
         Assert.Equal(["started", "stopped"], _happened);
     }
@@ -47,10 +49,10 @@ public sealed class SingletonLeaseTests : IAsyncLifetime
         const string key = "akka-lease/app-singleton-akka://app/user/job";
         await store.SetAsync(key, "another");
 
-        await AkkaClusterSystems.EventuallyAsync("the singleton to stop", () => _happened.Count == 2);
+        await Eventually.IsTrueAsync("the singleton to stop", () => _happened.Count == 2);
         var leaseWasAnothers = (await store.GetAsync(key))?.Value.Text;
         await store.DeleteAsync(key);
-        await AkkaClusterSystems.EventuallyAsync("the singleton to start again", () => _happened.Count == 3);
+        await Eventually.IsTrueAsync("the singleton to start again", () => _happened.Count == 3);
 
         Assert.Equal("another", leaseWasAnothers);
         Assert.Equal(["started", "stopped", "started"], _happened);

@@ -1,8 +1,10 @@
 using Akka.Actor;
+using AkkaRaft.Testing;
 
 namespace AkkaRaft.Tests.Coordination;
 
 /// <summary>Akka.Cluster's own split-brain resolver with <c>lease-majority</c>, in real time.</summary>
+[Trait("Lane", "real-time")]
 public sealed class SplitBrainTests
 {
     [Fact]
@@ -15,11 +17,11 @@ public sealed class SplitBrainTests
 
         await AkkaClusterSystems.CutAsync(nodes[..2], nodes[2..]);
 
-        await AkkaClusterSystems.EventuallyAsync("two nodes to end", () => Ended(nodes).Count == 2);
+        await Eventually.IsTrueAsync("two nodes to end", () => Ended(nodes).Count == 2);
         var ended = Ended(nodes);
         var survivors = nodes.Except(ended).ToList();
         Assert.True(ended.SequenceEqual(nodes[..2]) || ended.SequenceEqual(nodes[2..]));
-        await AkkaClusterSystems.EventuallyAsync(
+        await Eventually.IsTrueAsync(
             "the survivors to be alone", () => survivors.All(node => AkkaClusterSystems.UpMembers(node) == 2 && MembersOf(node) == 2));
     }
 
@@ -33,16 +35,16 @@ public sealed class SplitBrainTests
         // Forming the Raft cluster needs all three servers.
         foreach (var node in nodes[..2])
         {
-            await Hosting.HostedNode.EventuallyAsync("the server to join its cluster", async () =>
+            await Eventually.IsTrueAsync("the server to join its cluster", async () =>
                 (await node.ActorSelection("/user/raft").Ask<Raft.StatusReply>(new Raft.Status(), TimeSpan.FromSeconds(30))).Status
                     is { Membership: Core.MembershipStatus.Voter, CommitIndex.Value: > 0 });
         }
 
         await AkkaClusterSystems.CutAsync(nodes[..2], nodes[2..]);
 
-        await AkkaClusterSystems.EventuallyAsync("three nodes to end", () => Ended(nodes).Count == 3);
+        await Eventually.IsTrueAsync("three nodes to end", () => Ended(nodes).Count == 3);
         Assert.Equal(nodes[2..], Ended(nodes));
-        await AkkaClusterSystems.EventuallyAsync("the survivors to be alone", () => nodes[..2].All(node => MembersOf(node) == 2));
+        await Eventually.IsTrueAsync("the survivors to be alone", () => nodes[..2].All(node => MembersOf(node) == 2));
     }
 
     private static List<ActorSystem> Ended(IEnumerable<ActorSystem> nodes) => [.. nodes.Where(node => node.WhenTerminated.IsCompleted)];

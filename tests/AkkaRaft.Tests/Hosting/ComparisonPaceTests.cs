@@ -1,11 +1,13 @@
 using System.Diagnostics;
 using AkkaRaft.Core;
+using AkkaRaft.Core.Engine;
 using AkkaRaft.Hosting;
-using AkkaRaft.Tests.Remoting;
+using AkkaRaft.Testing;
 
 namespace AkkaRaft.Tests.Hosting;
 
 /// <summary>In a host, because the TestKit gives each state machine a digest of its own, and those are not paced.</summary>
+[Trait("Lane", "real-time")]
 public sealed class ComparisonPaceTests : IDisposable
 {
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("akkaraft-hosts-");
@@ -15,9 +17,9 @@ public sealed class ComparisonPaceTests : IDisposable
     [Fact]
     public async Task The_comparison_after_a_snapshot_waits_a_second_for_each_2_MiB()
     {
-        var address = $"127.0.0.1:{RemoteCluster.FreePorts(1)[0]}";
+        var address = $"127.0.0.1:{Ports.Free(1)[0]}";
         var running = Stopwatch.StartNew();
-        await using var node = new HostedNode(akka => akka.WithRaft<Padded>(raft =>
+        await using var node = new TestHost(akka => akka.WithRaft<Padded>(raft =>
         {
             raft.ServerId = "a";
             raft.AddMembers($"a={address}").UseSqlite(_folder.FullName);
@@ -28,7 +30,7 @@ public sealed class ComparisonPaceTests : IDisposable
 
         var contact = $"akka.tcp://app@{address}";
         await node.Client.TakeSnapshotAsync(contact);
-        await HostedNode.EventuallyAsync(
+        await Eventually.IsTrueAsync(
             "a digest", async () => await node.Client.StatusAsync(contact, withDigest: true) is { Digest: not null });
 
         // Only a lower bound, so a slow machine cannot fail the test.

@@ -13,6 +13,7 @@ using Microsoft.Extensions.DependencyInjection;
 namespace AkkaRaft.Tests.Hosting;
 
 /// <summary>AkkaRaft changes only the listed settings of the actor system, says so, and leaves the application's values alone.</summary>
+[Trait("Lane", "real-time")]
 public sealed partial class GuestTests : IDisposable
 {
     private const string FrameKey = "akka.remote.dot-netty.tcp.maximum-frame-size";
@@ -35,8 +36,8 @@ public sealed partial class GuestTests : IDisposable
     {
         using var authority = new TestAuthority("the CA");
         using var tls = new TestTls(authority);
-        await using var bare = new HostedNode(akka => akka.WithRemoting("127.0.0.1", 0));
-        await using var node = new HostedNode(akka => WithStore(akka).WithRaftClient(_ => { })
+        await using var bare = new TestHost(akka => akka.WithRemoting("127.0.0.1", 0));
+        await using var node = new TestHost(akka => WithStore(akka).WithRaftClient(_ => { })
             .WithRaftTls(tls.FileOf("ca.pem"), tls.FileOf("node1.pem"), tls.FileOf("node1.key")));
         await bare.StartAsync();
         await node.StartAsync();
@@ -97,7 +98,7 @@ public sealed partial class GuestTests : IDisposable
     [Fact]
     public async Task A_result_that_exceeds_the_frame_names_the_setting()
     {
-        await using var node = new HostedNode(akka => akka.WithRaft<Filler>(raft =>
+        await using var node = new TestHost(akka => akka.WithRaft<Filler>(raft =>
         {
             raft.ServerId = "a";
             raft.KeepWholeLog = true;
@@ -113,12 +114,12 @@ public sealed partial class GuestTests : IDisposable
         Assert.Contains($"raise {FrameKey} on all servers and clients", ofQuery.Message);
     }
 
-    private static ActorSystem SystemOf(HostedNode node) => node.Services.GetRequiredService<ActorSystem>();
+    private static ActorSystem SystemOf(TestHost node) => node.Services.GetRequiredService<ActorSystem>();
 
     private static IEnumerable<(string Key, string Value)> ValuesOf(HoconValue value, string key) =>
         value.GetObject()?.Items.SelectMany(child => ValuesOf(child.Value, $"{key}.{child.Key}")) ?? [(key, value.ToString())];
 
-    private HostedNode NodeWith(Func<AkkaConfigurationBuilder, AkkaConfigurationBuilder> own, bool isFirst) =>
+    private TestHost NodeWith(Func<AkkaConfigurationBuilder, AkkaConfigurationBuilder> own, bool isFirst) =>
         new(akka => _ = isFirst ? WithStore(own(akka)) : own(WithStore(akka)));
 
     private AkkaConfigurationBuilder WithStore(AkkaConfigurationBuilder akka) => akka.WithRaftLease().WithRaft<KeyValueStore>(raft =>

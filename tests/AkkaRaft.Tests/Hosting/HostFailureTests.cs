@@ -4,11 +4,13 @@ using Akka.Hosting;
 using AkkaRaft.Core;
 using AkkaRaft.Hosting;
 using AkkaRaft.Server.Protocol;
+using AkkaRaft.Testing;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace AkkaRaft.Tests.Hosting;
 
 /// <summary>How a host reports wrong options and failures.</summary>
+[Trait("Lane", "real-time")]
 public sealed class HostFailureTests : IDisposable
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("akkaraft-host-").FullName;
@@ -29,12 +31,12 @@ public sealed class HostFailureTests : IDisposable
 
     [Fact]
     public Task A_server_without_a_journal_is_told_which_package_to_add() => AssertRefusedOnceAsync(
-        new HostedNode(akka => akka.WithRaft<Tally>(raft => raft.AddMembers("a=akka://app").ServerId = "a")), "AkkaRaft.Journal.Sqlite");
+        new TestHost(akka => akka.WithRaft<Tally>(raft => raft.AddMembers("a=akka://app").ServerId = "a")), "AkkaRaft.Journal.Sqlite");
 
     [Fact]
     public async Task A_wrong_client_option_is_named()
     {
-        await using var node = new HostedNode(akka => akka.WithRaftClient(client => client.Timeout = TimeSpan.Zero));
+        await using var node = new TestHost(akka => akka.WithRaftClient(client => client.Timeout = TimeSpan.Zero));
         await node.StartAsync();
 
         Assert.StartsWith("RaftClientOptions.Timeout is ", Assert.Throws<RaftStartException>(() => node.Client).Message);
@@ -69,13 +71,13 @@ public sealed class HostFailureTests : IDisposable
         await ViolateInvariantAsync(node);
 
         Assert.Equal(1, await node.ExitCode);
-        await HostedNode.EventuallyAsync("the host to stop", () => Task.FromResult(node.IsStopping));
+        await Eventually.IsTrueAsync("the host to stop", () => Task.FromResult(node.IsStopping));
     }
 
     [Fact]
     public async Task A_repeated_line_of_remoting_is_logged_once_until_a_thousand_others_have_come()
     {
-        await using var node = new HostedNode(_ => { });
+        await using var node = new TestHost(_ => { });
         await node.StartAsync();
         var log = node.Services.GetRequiredService<ActorSystem>().Log;
 
@@ -89,14 +91,14 @@ public sealed class HostFailureTests : IDisposable
         Assert.Equal(2, node.Printed.Count(line => line.Contains("AssociationError [0]")));
     }
 
-    private static async Task ViolateInvariantAsync(HostedNode node)
+    private static async Task ViolateInvariantAsync(TestHost node)
     {
         await node.StartAsync();
         node.Services.GetRequiredService<IRequiredActor<Raft>>().ActorRef
             .Tell(new ServerRefused(new InvariantViolationException("two leaders")));
     }
 
-    private static async Task AssertRefusedOnceAsync(HostedNode node, string words)
+    private static async Task AssertRefusedOnceAsync(TestHost node, string words)
     {
         await using (node)
         {
@@ -108,7 +110,7 @@ public sealed class HostFailureTests : IDisposable
         }
     }
 
-    private HostedNode NodeWith(Action<RaftServerOptions> change, string hocon = "akka.loglevel = INFO") => new(
+    private TestHost NodeWith(Action<RaftServerOptions> change, string hocon = "akka.loglevel = INFO") => new(
         akka => akka.AddHocon(hocon, HoconAddMode.Prepend).WithRaft(_ => new Tally(new Step(1)), raft =>
         {
             raft.ServerId = "a";

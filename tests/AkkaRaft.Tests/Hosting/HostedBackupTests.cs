@@ -1,18 +1,19 @@
 using Akka.Hosting;
 using AkkaRaft.Hosting;
 using AkkaRaft.KeyValue;
-using AkkaRaft.Tests.Remoting;
-using AkkaRaft.Tests.Server.StateMachine;
+using AkkaRaft.Testing;
+using AkkaRaft.Tests.Server.Applying;
 
 namespace AkkaRaft.Tests.Hosting;
 
 /// <summary>A host takes backups on a schedule, and starts from one.</summary>
+[Trait("Lane", "real-time")]
 public sealed class HostedBackupTests : IDisposable
 {
     private static readonly TimeSpan Often = TimeSpan.FromMilliseconds(200);
 
     private readonly string _folder = Directory.CreateTempSubdirectory("akkaraft-backups-").FullName;
-    private readonly int _port = RemoteCluster.FreePorts(1)[0];
+    private readonly int _port = Ports.Free(1)[0];
 
     private string Backups => Path.Combine(_folder, "backups");
 
@@ -129,11 +130,11 @@ public sealed class HostedBackupTests : IDisposable
         await using var node = await StartAsync("old", () => new Ledger(), Schedule);
         async Task<bool> FailsAsync() => (await node.StatusAsync()).Problems.Any(problem => problem.Kind == ProblemKind.BackupsFail);
 
-        await HostedNode.EventuallyAsync("the problem", FailsAsync);
+        await Eventually.IsTrueAsync("the problem", FailsAsync);
         await node.PrintsAsync(nameof(ProblemKind.BackupsFail));
 
         File.Delete(Backups);
-        await HostedNode.EventuallyAsync("the end of the problem", async () => !await FailsAsync());
+        await Eventually.IsTrueAsync("the end of the problem", async () => !await FailsAsync());
     }
 
     private void Schedule(RaftServerOptions raft)
@@ -149,7 +150,7 @@ public sealed class HostedBackupTests : IDisposable
         string[] Files() => Directory.Exists(Backups) ? Directory.GetFiles(Backups, "*.backup") : [];
         var seen = Files().ToHashSet();
         var wanted = seen.Count + count;
-        await HostedNode.EventuallyAsync($"{count} backups", () =>
+        await Eventually.IsTrueAsync($"{count} backups", () =>
         {
             seen.UnionWith(Files());
             return Task.FromResult(seen.Count >= wanted);
@@ -173,14 +174,14 @@ public sealed class HostedBackupTests : IDisposable
         return refusal.Message;
     }
 
-    private async Task<HostedNode> StartAsync(string directory, Func<IStateMachine> create, Action<RaftServerOptions> configure)
+    private async Task<TestHost> StartAsync(string directory, Func<IStateMachine> create, Action<RaftServerOptions> configure)
     {
         var node = Create(directory, create, configure);
         await node.StartAsync();
         return node;
     }
 
-    private HostedNode Create(string directory, Func<IStateMachine> create, Action<RaftServerOptions> configure) => new(akka => akka
+    private TestHost Create(string directory, Func<IStateMachine> create, Action<RaftServerOptions> configure) => new(akka => akka
         .AddHocon(KeyValueConfiguration.DefaultConfig, HoconAddMode.Append)
         .AddHocon("akka-raft.listen-before-forming = 1ms", HoconAddMode.Prepend)
         .WithRaftClient(client => client.Timeout = TimeSpan.FromMinutes(1))

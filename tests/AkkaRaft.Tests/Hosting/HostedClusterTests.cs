@@ -2,17 +2,18 @@ using Akka.Actor;
 using Akka.Hosting;
 using Akka.Remote.Hosting;
 using AkkaRaft.Hosting;
-using AkkaRaft.Tests.Remoting;
+using AkkaRaft.Testing;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace AkkaRaft.Tests.Hosting;
 
 /// <summary>Three hosts with a server each, on journals in AkkaRaft's own log, in real time.</summary>
+[Trait("Lane", "real-time")]
 public sealed class HostedClusterTests : IDisposable
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("akkaraft-hosts-").FullName;
-    private readonly IReadOnlyList<int> _ports = RemoteCluster.FreePorts(3);
+    private readonly IReadOnlyList<int> _ports = Ports.Free(3);
     private TimeSpan _clientTimeout = TimeSpan.FromMinutes(1);
 
     public void Dispose() => Directory.Delete(_folder, recursive: true);
@@ -30,7 +31,7 @@ public sealed class HostedClusterTests : IDisposable
             Assert.Contains("node1 has no leader", words);
 
             await Task.WhenAll(nodes.Skip(1).Select(node => node.StartAsync()));
-            await HostedNode.EventuallyAsync("all nodes to be ready", async () =>
+            await Eventually.IsTrueAsync("all nodes to be ready", async () =>
                 (await Task.WhenAll(nodes.Select(node => node.HealthAsync("ready")))).All(health => health.Status == HealthStatus.Healthy));
             Assert.Equal(6, (await nodes[0].Client.ProposeAsync<long>(3L)).Result);
             await AssertAnswersOutsideAsync(sum: 6);
@@ -41,7 +42,7 @@ public sealed class HostedClusterTests : IDisposable
             await first.StopAsync();
 
             // Who is told to lead campaigns at once. Who only notices that the leader is gone asks for pre-votes first.
-            await HostedNode.EventuallyAsync("another leader", () => Task.FromResult(others.Any(node => RolesOf(node).Contains("Leader"))));
+            await Eventually.IsTrueAsync("another leader", () => Task.FromResult(others.Any(node => RolesOf(node).Contains("Leader"))));
             var successor = others.Single(node => RolesOf(node).Contains("Leader"));
             var roles = RolesOf(successor);
             Assert.Equal(["Follower", "Candidate", "Leader"], roles.Take(roles.LastIndexOf("Leader") + 1).TakeLast(3));
@@ -60,7 +61,7 @@ public sealed class HostedClusterTests : IDisposable
     public async Task The_first_host_waits_beyond_the_client_timeout_and_logs_whom_it_waits_for()
     {
         _clientTimeout = TimeSpan.FromSeconds(1);
-        await using HostedNode first = NodeOf(0), second = NodeOf(1), third = NodeOf(2);
+        await using TestHost first = NodeOf(0), second = NodeOf(1), third = NodeOf(2);
         await first.StartAsync();
 
         var ready = first.Client.WhenReadyAsync();
@@ -76,7 +77,7 @@ public sealed class HostedClusterTests : IDisposable
     public async Task Discovery_through_Akka_Cluster_needs_no_Raft_setting_in_HOCON()
     {
         var address = $"akka.tcp://app@127.0.0.1:{_ports[0]}";
-        await using var node = new HostedNode(akka => akka.WithRemoting("127.0.0.1", _ports[0])
+        await using var node = new TestHost(akka => akka.WithRemoting("127.0.0.1", _ports[0])
             .WithActorRefProvider(ProviderSelection.Cluster.Instance)
             .AddHocon($"akka.cluster {{ roles = [ledger], seed-nodes = [\"{address}\"] }}", HoconAddMode.Prepend)
             .WithRaft(_ => new Tally(new Step(2)), raft =>
@@ -94,7 +95,7 @@ public sealed class HostedClusterTests : IDisposable
     /// <summary>A host without a server knows one contact point.</summary>
     private async Task AssertAnswersOutsideAsync(long sum)
     {
-        await using var outside = new HostedNode(akka => akka.WithRemoting("127.0.0.1", 0).WithRaftClient(client =>
+        await using var outside = new TestHost(akka => akka.WithRemoting("127.0.0.1", 0).WithRaftClient(client =>
         {
             client.ClusterId = "app";
             client.ContactPoints.Add($"akka.tcp://app@127.0.0.1:{_ports[1]}");
@@ -106,14 +107,13 @@ public sealed class HostedClusterTests : IDisposable
     private static string NameOf(int node) => $"node{node + 1}";
 
     /// <summary>The roles that a node's server has logged, in order.</summary>
-    private static List<string> RolesOf(HostedNode node) =>
+    private static List<string> RolesOf(TestHost node) =>
         [.. node.ServerLines.Where(line => line.ContainsKey("Role")).Select(line => $"{line["Role"]}")];
 
     [Fact]
     public async Task No_host_sets_its_files_aside_if_all_have_the_same_damage()
     {
-        await RunAllAsync(nodes => Task.WhenAll(nodes.Select(node => HostedNode.EventuallyAsync(
-            "the node to be ready", async () => (await node.HealthAsync("ready")).Status == HealthStatus.Healthy))));
+        await RunAllAsync(AwaitReadyAsync);
         var segments = Directory.GetFiles(_folder, "*.segment", SearchOption.AllDirectories);
         Array.ForEach(segments, segment => File.WriteAllText(segment, "damage"));
 
@@ -126,17 +126,55 @@ public sealed class HostedClusterTests : IDisposable
         Assert.Empty(Directory.GetFileSystemEntries(_folder, "*.damaged-*", SearchOption.AllDirectories));
     }
 
-    private async Task RunAllAsync(Func<IReadOnlyList<HostedNode>, Task> run)
+    [Fact]
+    public async Task The_last_copy_is_not_set_aside_for_a_cluster_that_began_again()
+    {
+        await RunAllAsync(async nodes =>
+        {
+            for (var round = 0; round < 50; round++)
+            {
+                await nodes[0].Client.ProposeAsync<long>(1L);
+            }
+
+            await AwaitReadyAsync(nodes);
+        });
+        var own = Path.Combine(_folder, NameOf(0));
+        var lastCopy = Path.Combine(_folder, "last-copy");
+        Directory.Move(own, lastCopy);
+        Array.ForEach([1, 2], node => Directory.Delete(Path.Combine(_folder, NameOf(node)), recursive: true));
+        await RunAllAsync(AwaitReadyAsync);
+        Directory.Delete(own, recursive: true);
+        Directory.Move(lastCopy, own);
+        var segment = Directory.GetFiles(own, "*.segment", SearchOption.AllDirectories).Single();
+        var bytes = await File.ReadAllBytesAsync(segment);
+
+        // The rest of the file is allocated, but empty.
+        bytes[bytes.AsSpan().LastIndexOfAnyExcept((byte)0) / 2] ^= 0xFF;
+        await File.WriteAllBytesAsync(segment, bytes);
+
+        await RunAllAsync(async nodes =>
+        {
+            await AwaitReadyAsync([.. nodes.Skip(1)]);
+            await nodes[0].PrintsAsync("the repair is still waiting, because the other members have formed a new cluster");
+        });
+
+        Assert.Empty(Directory.GetFileSystemEntries(_folder, "*.damaged-*", SearchOption.AllDirectories));
+    }
+
+    private static Task AwaitReadyAsync(IReadOnlyList<TestHost> nodes) => Task.WhenAll(nodes.Select(node => Eventually.IsTrueAsync(
+        "the node to be ready", async () => (await node.HealthAsync("ready")).Status == HealthStatus.Healthy)));
+
+    private async Task RunAllAsync(Func<IReadOnlyList<TestHost>, Task> run)
     {
         await using var first = NodeOf(0);
         await using var second = NodeOf(1);
         await using var third = NodeOf(2);
-        HostedNode[] nodes = [first, second, third];
+        TestHost[] nodes = [first, second, third];
         await Task.WhenAll(nodes.Select(node => node.StartAsync()));
         await run(nodes);
     }
 
-    private HostedNode NodeOf(int node) => new(
+    private TestHost NodeOf(int node) => new(
         akka => akka.WithRaftHealthChecks().WithRaftClient(client => client.Timeout = _clientTimeout).WithRaft(
             _ => new Tally(new Step(2)),
             raft =>

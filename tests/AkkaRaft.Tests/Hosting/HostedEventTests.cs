@@ -4,7 +4,7 @@ using Akka.Hosting;
 using Akka.Streams;
 using Akka.Streams.Dsl;
 using AkkaRaft.Hosting;
-using AkkaRaft.Tests.Remoting;
+using AkkaRaft.Testing;
 using AkkaRaft.Tests.Server.Effects;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
@@ -12,12 +12,13 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 namespace AkkaRaft.Tests.Hosting;
 
 /// <summary>Timers, events and handlers in a host, in real time.</summary>
+[Trait("Lane", "real-time")]
 public sealed class HostedEventTests : IDisposable
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(90);
 
     private readonly string _folder = Directory.CreateTempSubdirectory("akkaraft-events-").FullName;
-    private readonly int _port = RemoteCluster.FreePorts(1)[0];
+    private readonly int _port = Ports.Free(1)[0];
     private readonly Outbox _outbox = new();
 
     public void Dispose() => Directory.Delete(_folder, recursive: true);
@@ -32,7 +33,7 @@ public sealed class HostedEventTests : IDisposable
         Assert.Equal("tea", (await _outbox.NextAsync()).Event.Name);
         var answer = await FirstAsync(node.Client.SubscribeAsync<Announced>(after: 0));
         Assert.Equal("sent tea", answer.Event.Text);
-        await HostedNode.EventuallyAsync("the disposal", () => Task.FromResult(_outbox.Disposed == 1));
+        await Eventually.IsTrueAsync("the disposal", () => Task.FromResult(_outbox.Disposed == 1));
     }
 
     [Fact]
@@ -42,7 +43,7 @@ public sealed class HostedEventTests : IDisposable
 
         await node.Client.ProposeAsync(new Remind("refused", TimeSpan.Zero));
 
-        await HostedNode.EventuallyAsync("the warning", async () => (await node.HealthAsync("ready")).Words.Contains("'mail' fails at"));
+        await Eventually.IsTrueAsync("the warning", async () => (await node.HealthAsync("ready")).Words.Contains("'mail' fails at"));
         Assert.NotEqual(HealthStatus.Unhealthy, (await node.HealthAsync("ready")).Status);
         await node.PrintsAsync("The address is refused.");
     }
@@ -113,14 +114,14 @@ public sealed class HostedEventTests : IDisposable
         return reader.Current;
     }
 
-    private async Task<HostedNode> StartAsync(string directory, string? backup = null)
+    private async Task<TestHost> StartAsync(string directory, string? backup = null)
     {
         var node = Create(directory, backup, _ => { });
         await node.StartAsync();
         return node;
     }
 
-    private HostedNode Create(string directory, string? backup, Action<AkkaConfigurationBuilder> more) => new(
+    private TestHost Create(string directory, string? backup, Action<AkkaConfigurationBuilder> more) => new(
         akka => more(akka
             .AddHocon("akka-raft { listen-before-forming = 1ms, client.timeout = 1m }", HoconAddMode.Prepend)
             .WithRaftEventHandler<Rang, SendMail>("mail")

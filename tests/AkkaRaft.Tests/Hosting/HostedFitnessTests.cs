@@ -1,7 +1,8 @@
 using System.Diagnostics;
 using AkkaRaft.Core;
+using AkkaRaft.Core.Engine;
 using AkkaRaft.Hosting;
-using AkkaRaft.Tests.Remoting;
+using AkkaRaft.Testing;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Xunit.Abstractions;
@@ -9,12 +10,13 @@ using Xunit.Abstractions;
 namespace AkkaRaft.Tests.Hosting;
 
 /// <summary>Hosts with a state machine that blocks, in real time and with the default settings.</summary>
+[Trait("Lane", "real-time")]
 public sealed class HostedFitnessTests(ITestOutputHelper output) : IAsyncLifetime
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("akkaraft-fitness-").FullName;
-    private readonly IReadOnlyList<int> _ports = RemoteCluster.FreePorts(3);
+    private readonly IReadOnlyList<int> _ports = Ports.Free(3);
     private readonly TaskCompletionSource _released = new();
-    private readonly List<HostedNode> _nodes = [];
+    private readonly List<TestHost> _nodes = [];
     private volatile string? _blocked;
 
     public Task InitializeAsync() => Task.CompletedTask;
@@ -32,7 +34,7 @@ public sealed class HostedFitnessTests(ITestOutputHelper output) : IAsyncLifetim
         _nodes.AddRange(_ports.Select((_, node) => NodeOf(node)));
         await Task.WhenAll(_nodes.Select(node => node.StartAsync()));
         await _nodes[0].Client.ProposeAsync<long>(1L);
-        await HostedNode.EventuallyAsync("a leader", async () => (_blocked = (await _nodes[0].StatusAsync()).Leader?.Value) is not null);
+        await Eventually.IsTrueAsync("a leader", async () => (_blocked = (await _nodes[0].StatusAsync()).Leader?.Value) is not null);
         var hung = _nodes[_blocked![^1] - '1'];
 
         var waited = Stopwatch.StartNew();
@@ -40,14 +42,14 @@ public sealed class HostedFitnessTests(ITestOutputHelper output) : IAsyncLifetim
         output.WriteLine($"Writes resumed after {waited.Elapsed.TotalSeconds:0.00} s.");
 
         await hung.PrintsAsync("is slow or blocked");
-        await HostedNode.EventuallyAsync("the checks", async () =>
+        await Eventually.IsTrueAsync("the checks", async () =>
             (await hung.HealthAsync("ready")).Words.Contains("is slow or blocked", StringComparison.Ordinal)
             && (await hung.HealthAsync("live")).Status == HealthStatus.Healthy);
         _released.SetResult();
-        await HostedNode.EventuallyAsync("the host to recover", async () => (await hung.HealthAsync("ready")).Status == HealthStatus.Healthy);
+        await Eventually.IsTrueAsync("the host to recover", async () => (await hung.HealthAsync("ready")).Status == HealthStatus.Healthy);
     }
 
-    private HostedNode NodeOf(int node) => new(
+    private TestHost NodeOf(int node) => new(
         akka => akka.WithRaftHealthChecks().WithRaftClient(client => client.Timeout = TimeSpan.FromMinutes(1)).WithRaft(
             _ => new Counter(() => (_blocked == $"node{node + 1}" ? _released.Task : Task.CompletedTask).Wait()),
             raft =>

@@ -1,4 +1,3 @@
-using System.Runtime.CompilerServices;
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.Coordination;
@@ -7,6 +6,7 @@ using AkkaRaft.Coordination;
 using AkkaRaft.Core;
 using AkkaRaft.Hosting;
 using AkkaRaft.KeyValue;
+using AkkaRaft.Testing;
 using AkkaRaft.Tests.Client;
 using Microsoft.Data.Sqlite;
 using Microsoft.Extensions.DependencyInjection;
@@ -15,6 +15,7 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 namespace AkkaRaft.Tests.Hosting;
 
 /// <summary>A cluster of one server in a host, on a journal in SQLite, in real time.</summary>
+[Trait("Lane", "real-time")]
 public sealed class HostedServerTests : IDisposable
 {
     private const string OfTheFile =
@@ -39,7 +40,7 @@ public sealed class HostedServerTests : IDisposable
     public async Task A_server_starts_first_with_its_options_and_services_and_a_fault_makes_it_unhealthy()
     {
         RaftStatus? atStart = null;
-        await using var node = new HostedNode(
+        await using var node = new TestHost(
             akka => akka.AddHocon(OfTheFile, HoconAddMode.Append).WithRaft<Tally>(Configure).WithActors(async (_, registry) =>
             {
                 var raft = await registry.GetAsync<Raft>();
@@ -63,18 +64,18 @@ public sealed class HostedServerTests : IDisposable
         Assert.Equal(_folder, settings.DiskDirectory);
 
         Assert.Equal(50, (await node.Client.ProposeAsync<long>(5L)).Result);
-        await HostedNode.EventuallyAsync(
+        await Eventually.IsTrueAsync(
             "the server to be ready", async () => (await node.HealthAsync("ready")).Status == HealthStatus.Healthy);
         Assert.Equal(HealthStatus.Healthy, (await node.HealthAsync("live")).Status);
 
         var refused = node.Client.ProposeAsync<long>("no number");
-        await HostedNode.EventuallyAsync(
+        await Eventually.IsTrueAsync(
             "the failure of the state machine to be reported",
             async () => await node.HealthAsync("ready") is (HealthStatus.Unhealthy, var words) && words.Contains("failed on 1 of 1 servers"));
         Assert.Equal(HealthStatus.Healthy, (await node.HealthAsync("live")).Status);
 
         // Akka's loggers are actors: a line may come behind what it tells of.
-        await HostedNode.EventuallyAsync("the fault's line in the log", () => Task.FromResult(node.ServerLines.Any(IsFault)));
+        await Eventually.IsTrueAsync("the fault's line in the log", () => Task.FromResult(node.ServerLines.Any(IsFault)));
         var fault = node.ServerLines.First(IsFault);
         Assert.Equal(("of-the-code", "only"), (fault["Cluster"], fault["Server"]));
         Assert.True(fault["Term"] is long and > 0, $"The term is {fault["Term"]}.");
@@ -89,7 +90,7 @@ public sealed class HostedServerTests : IDisposable
     public async Task A_server_with_the_key_value_store_keeps_leases_whose_options_win_over_HOCON()
     {
         var lease = new RaftLeaseOptions { TimeToLive = TimeSpan.FromSeconds(40) };
-        await using var node = new HostedNode(akka => akka.AddHocon($"{lease.ConfigPath}.heartbeat-timeout = 50s", HoconAddMode.Append)
+        await using var node = new TestHost(akka => akka.AddHocon($"{lease.ConfigPath}.heartbeat-timeout = 50s", HoconAddMode.Append)
             .WithRaftLease(lease).WithRaft<KeyValueStore>(Configure));
         await node.StartAsync();
         var provider = LeaseProvider.Get(node.Services.GetRequiredService<ActorSystem>());
@@ -126,22 +127,6 @@ public sealed class HostedServerTests : IDisposable
     public Task A_state_machine_whose_services_are_missing_is_refused_at_the_start() =>
         AssertRefusedAsync(akka => akka.WithRaft<Tally>(Configure), nameof(Step), nameof(Tally));
 
-    [Fact]
-    public void The_settings_of_a_journal_in_SQL_are_those_of_the_programs_nodes()
-    {
-        var own = RaftJournal.SqlDefaults.GetConfig("akka.persistence.journal.raft-sql");
-        var file = Path.Combine(Path.GetDirectoryName(SourceFile())!, "../../../hocon/cluster.conf");
-        var nodes = ConfigurationFactory.ParseString($"{File.ReadAllText(file)}\nakka-raft.server-id = any")
-            .GetConfig("akka.persistence.journal.sql");
-
-        foreach (var (key, value) in own.Root.GetObject().Items.Where(pair => pair.Key is not ("class" or "plugin-id")))
-        {
-            Assert.Equal(nodes.GetValue(key)?.ToString(), value.ToString());
-        }
-    }
-
-    private static string SourceFile([CallerFilePath] string path = "") => path;
-
     private void Configure(RaftServerOptions raft)
     {
         raft.ClusterId = "of-the-code";
@@ -165,7 +150,7 @@ public sealed class HostedServerTests : IDisposable
 
     private static async Task AssertRefusedAsync(Action<AkkaConfigurationBuilder> akka, params string[] words)
     {
-        await using var node = new HostedNode(akka);
+        await using var node = new TestHost(akka);
 
         var refusal = await Assert.ThrowsAnyAsync<Exception>(node.StartAsync);
 

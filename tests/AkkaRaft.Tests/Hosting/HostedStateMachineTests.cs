@@ -1,8 +1,8 @@
 using System.Diagnostics.Metrics;
 using Akka.Hosting;
 using AkkaRaft.Hosting;
-using AkkaRaft.Tests.Remoting;
-using AkkaRaft.Tests.Server.StateMachine;
+using AkkaRaft.Testing;
+using AkkaRaft.Tests.Server.Applying;
 using Google.Protobuf.WellKnownTypes;
 using MessagePack;
 using Microsoft.Extensions.DependencyInjection;
@@ -10,11 +10,12 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace AkkaRaft.Tests.Hosting;
 
+[Trait("Lane", "real-time")]
 public sealed class HostedStateMachineTests : IDisposable
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("akkaraft-hosts-").FullName;
     private readonly string _cluster = $"c{Guid.NewGuid():N}";
-    private readonly IReadOnlyList<int> _ports = RemoteCluster.FreePorts(3);
+    private readonly IReadOnlyList<int> _ports = Ports.Free(3);
 
     [Union(0, typeof(Packed))]
     public interface IPacked;
@@ -43,7 +44,7 @@ public sealed class HostedStateMachineTests : IDisposable
 
         await node.Client.SkipEntryAsync(index);
         Assert.Equal(1, await node.Client.ProposeAsync(new Deposit("a", 1)));
-        await HostedNode.EventuallyAsync("readiness", async () => (await node.HealthAsync("ready")).Status == HealthStatus.Healthy);
+        await Eventually.IsTrueAsync("readiness", async () => (await node.HealthAsync("ready")).Status == HealthStatus.Healthy);
         await AwaitGaugeAsync("failed_index", 0);
     }
 
@@ -51,20 +52,20 @@ public sealed class HostedStateMachineTests : IDisposable
     public async Task Divergence_shows_in_readiness_metric_and_log()
     {
         await using var odd = await StartAsync(0, 3, () => new Ledger(bonus: 1));
-        await using HostedNode second = await StartAsync(1, 3, () => new Ledger()), third = await StartAsync(2, 3, () => new Ledger());
+        await using TestHost second = await StartAsync(1, 3, () => new Ledger()), third = await StartAsync(2, 3, () => new Ledger());
         await odd.Client.ProposeAsync(new Deposit("a", 1));
-        await HostedNode.EventuallyAsync("the comparison", async () =>
+        await Eventually.IsTrueAsync("the comparison", async () =>
             (await odd.Client.TakeSnapshotAsync($"akka.tcp://app@127.0.0.1:{_ports[0]}")).Divergence is { Majority.Count: 2 });
 
         var index = (await odd.StatusAsync()).Divergence!.FirstDifferent;
         await AssertReportsAsync(odd, $"and {index}: the state on node0 differs from the majority", "diverged_index", index.Value);
     }
 
-    private async Task AssertReportsAsync(HostedNode node, string text, string gauge, long value)
+    private async Task AssertReportsAsync(TestHost node, string text, string gauge, long value)
     {
         await node.PrintsAsync(text);
-        await HostedNode.EventuallyAsync(text, async () => (await node.HealthAsync("ready")).Words.Contains(text));
-        await HostedNode.EventuallyAsync("liveness", async () => (await node.HealthAsync("live")).Status == HealthStatus.Healthy);
+        await Eventually.IsTrueAsync(text, async () => (await node.HealthAsync("ready")).Words.Contains(text));
+        await Eventually.IsTrueAsync("liveness", async () => (await node.HealthAsync("live")).Status == HealthStatus.Healthy);
         await AwaitGaugeAsync(gauge, value);
     }
 
@@ -80,16 +81,16 @@ public sealed class HostedStateMachineTests : IDisposable
             }
         });
         listener.Start();
-        await HostedNode.EventuallyAsync($"{name} = {expected}", () =>
+        await Eventually.IsTrueAsync($"{name} = {expected}", () =>
         {
             listener.RecordObservableInstruments();
             return Task.FromResult(values.Contains(expected));
         });
     }
 
-    private async Task<HostedNode> StartAsync(int id, int members, Func<IStateMachine> create, Action<AkkaConfigurationBuilder>? more = null)
+    private async Task<TestHost> StartAsync(int id, int members, Func<IStateMachine> create, Action<AkkaConfigurationBuilder>? more = null)
     {
-        var node = new HostedNode(
+        var node = new TestHost(
             akka =>
             {
                 more?.Invoke(akka);

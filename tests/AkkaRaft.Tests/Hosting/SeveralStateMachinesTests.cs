@@ -2,9 +2,10 @@ using Akka.Actor;
 using Akka.Hosting;
 using Akka.Remote.Hosting;
 using AkkaRaft.Core;
+using AkkaRaft.Core.Engine;
 using AkkaRaft.Hosting;
 using AkkaRaft.KeyValue;
-using AkkaRaft.Tests.Remoting;
+using AkkaRaft.Testing;
 using Microsoft.Data.Sqlite;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
@@ -12,12 +13,13 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 namespace AkkaRaft.Tests.Hosting;
 
 /// <summary>Hosts that run more than one state machine, in real time.</summary>
+[Trait("Lane", "real-time")]
 public sealed class SeveralStateMachinesTests : IDisposable
 {
     private const string Patient = "akka-raft { client.timeout = 1m, listen-before-forming = 1ms }";
 
     private readonly string _folder = Directory.CreateTempSubdirectory("akkaraft-several-").FullName;
-    private readonly IReadOnlyList<int> _ports = RemoteCluster.FreePorts(2);
+    private readonly IReadOnlyList<int> _ports = Ports.Free(2);
 
     public void Dispose()
     {
@@ -28,7 +30,7 @@ public sealed class SeveralStateMachinesTests : IDisposable
     [Fact]
     public async Task Each_has_its_own_cluster_client_and_checks_and_a_failed_one_harms_no_other()
     {
-        await using HostedNode first = NodeOf(0), second = NodeOf(1);
+        await using TestHost first = NodeOf(0), second = NodeOf(1);
         await Task.WhenAll(first.StartAsync(), second.StartAsync());
         using var store = new KeyValueClient(ClientOf(second, "key-value-store"));
 
@@ -45,7 +47,7 @@ public sealed class SeveralStateMachinesTests : IDisposable
         await first.PrintsAsync("payments/node1 term ");
 
         await Assert.ThrowsAsync<ProposalIndeterminateException>(() => ClientOf(first, "payments").ProposeAsync<long>("no number"));
-        await HostedNode.EventuallyAsync("only the failed state machine to be unhealthy", async () =>
+        await Eventually.IsTrueAsync("only the failed state machine to be unhealthy", async () =>
             await NamesAsync(first, HealthStatus.Unhealthy) is ["raft-payments-ready"]);
         Assert.Equal(5, (await NamesAsync(first, HealthStatus.Healthy)).Length);
         Assert.Equal(6, (await second.Client.ProposeAsync<long>(1L)).Result);
@@ -59,7 +61,7 @@ public sealed class SeveralStateMachinesTests : IDisposable
         }
 
         Assert.Equal(LogIndex.Zero, failed);
-        await using var outside = new HostedNode(akka => akka.WithRemoting("127.0.0.1", 0)
+        await using var outside = new TestHost(akka => akka.WithRemoting("127.0.0.1", 0)
             .AddHocon(Akka.Configuration.ConfigurationFactory.ParseString(Patient).WithKeyValue(), HoconAddMode.Append)
             .WithRaftClient(client => client.ContactPoints.Add(AddressOf(1))).WithRaftClient("key-value-store", _ => { }));
         await outside.StartAsync();
@@ -93,7 +95,7 @@ public sealed class SeveralStateMachinesTests : IDisposable
         Assert.Equal(2, await ClientOf(restarted, "slow").QueryAsync<long>("sum"));
         Assert.Equal(3, await ClientOf(restarted, "quick").QueryAsync<long>("sum"));
 
-        HostedNode Alone() => new(akka => akka.AddHocon(Patient, HoconAddMode.Append)
+        TestHost Alone() => new(akka => akka.AddHocon(Patient, HoconAddMode.Append)
             .WithRaft("slow", _ => new Gated(gate), raft =>
             {
                 Local(raft, "slow");
@@ -106,7 +108,7 @@ public sealed class SeveralStateMachinesTests : IDisposable
     public async Task A_section_in_HOCON_overrides_what_is_inherited()
     {
         const string hocon = "akka-raft { snapshot-entries = 7, priority = 3, state-machines.payments { priority = 4 } }";
-        await using var node = new HostedNode(akka => akka.AddHocon(hocon, HoconAddMode.Append)
+        await using var node = new TestHost(akka => akka.AddHocon(hocon, HoconAddMode.Append)
             .WithRaft(NewTally, raft => Local(raft, "a"))
             .WithRaft("payments", NewTally, raft => raft.UseRaftLog(Path.Combine(_folder, "b"))));
         await node.StartAsync();
@@ -162,9 +164,9 @@ public sealed class SeveralStateMachinesTests : IDisposable
     private static RaftJournal InOneDatabase() =>
         new(RaftJournal.SqlPlugin, RaftJournal.SqlSettings("PostgreSQL.15", "Host=db"), RaftJournal.SqlDefaults);
 
-    private static RaftClient ClientOf(HostedNode node, string name) => node.Services.GetRequiredKeyedService<RaftClient>(name);
+    private static RaftClient ClientOf(TestHost node, string name) => node.Services.GetRequiredKeyedService<RaftClient>(name);
 
-    private static async Task<string[]> NamesAsync(HostedNode node, HealthStatus status)
+    private static async Task<string[]> NamesAsync(TestHost node, HealthStatus status)
     {
         var report = await node.Services.GetRequiredService<HealthCheckService>().CheckHealthAsync(check => check.Tags.Contains("raft"));
         return [.. report.Entries.Where(entry => entry.Value.Status == status).Select(entry => entry.Key)];
@@ -172,7 +174,7 @@ public sealed class SeveralStateMachinesTests : IDisposable
 
     private static async Task AssertRefusedAsync(Action<AkkaConfigurationBuilder> akka, string words)
     {
-        await using var node = new HostedNode(akka);
+        await using var node = new TestHost(akka);
 
         var refusal = await Assert.ThrowsAnyAsync<Exception>(node.StartAsync);
 
@@ -188,7 +190,7 @@ public sealed class SeveralStateMachinesTests : IDisposable
         raft.UseRaftLog(Path.Combine(_folder, folder));
     }
 
-    private HostedNode NodeOf(int node)
+    private TestHost NodeOf(int node)
     {
         var data = Path.Combine(_folder, $"node{node + 1}");
         return new(

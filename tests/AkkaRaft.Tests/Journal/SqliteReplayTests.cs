@@ -12,7 +12,7 @@ using Proto = AkkaRaft.Wire.Proto;
 
 namespace AkkaRaft.Tests.Journal;
 
-/// <summary>The SQLite journal's own replay, which must be as strict as the plugin's.</summary>
+/// <summary>What the server relies on when Akka.Persistence.Sql replays a SQLite journal.</summary>
 public sealed class SqliteReplayTests : Akka.TestKit.Xunit2.TestKit
 {
     private const string Id = "node1";
@@ -26,11 +26,11 @@ public sealed class SqliteReplayTests : Akka.TestKit.Xunit2.TestKit
     }
 
     private SqliteReplayTests(DirectoryInfo folder)
-        : base(ConfigOf(SqliteRaftJournal.In(folder.FullName)))
+        : base(ConfigOf(new SqliteRaftJournal($"Data Source={SqliteFile.PathIn(folder.FullName)};Pooling=False")))
     {
         _folder = folder;
         SqliteFile.Prepare(ConnectionString, Id);
-        _journal = Persistence.Instance.Apply(Sys).JournalFor($"{RaftJournal.SqlPlugin}.direct");
+        _journal = Persistence.Instance.Apply(Sys).JournalFor(RaftJournal.SqlPlugin);
     }
 
     private string ConnectionString => $"Data Source={SqliteFile.PathIn(_folder.FullName)};Pooling=False";
@@ -38,7 +38,7 @@ public sealed class SqliteReplayTests : Akka.TestKit.Xunit2.TestKit
     [Fact]
     public void A_row_that_the_plugin_has_marked_as_deleted_counts_but_is_not_replayed()
     {
-        Write("first", 1, 2, 3);
+        Write(1, 2, 3);
         Execute("UPDATE journal SET deleted = 1 WHERE sequence_number <> 2");
 
         Replay();
@@ -51,9 +51,9 @@ public sealed class SqliteReplayTests : Akka.TestKit.Xunit2.TestKit
     [Fact]
     public void Two_writers_in_turn_fail_the_replay()
     {
-        Write("first", 1);
-        Write("second", 2);
-        Write("first", 3);
+        // Akka.Persistence.Sql 1.5.73 stores an id of its own instance, and not the record's WriterGuid. So writers are processes.
+        Write(1, 2, 3);
+        Execute("UPDATE journal SET writer_uuid = 'another process' WHERE sequence_number = 2");
 
         Replay();
 
@@ -61,9 +61,9 @@ public sealed class SqliteReplayTests : Akka.TestKit.Xunit2.TestKit
     }
 
     [Fact]
-    public void A_damaged_record_fails_the_replay_although_its_entries_are_not_decoded()
+    public void A_damaged_record_fails_the_replay()
     {
-        Write("first", 1);
+        Write(1);
         Execute("UPDATE journal SET message = zeroblob(length(message))");
 
         Replay();
@@ -74,7 +74,7 @@ public sealed class SqliteReplayTests : Akka.TestKit.Xunit2.TestKit
     [Fact]
     public void A_record_in_a_newer_format_fails_the_replay()
     {
-        Write("first", 1);
+        Write(1);
         var newer = JournalRecord.Seal(new Proto.EntriesAppended { Format = 2, FirstIndex = 1, Entries = { new Proto.Entry() } });
         Execute($"UPDATE journal SET message = x'{Convert.ToHexString(newer)}'");
 
@@ -94,11 +94,11 @@ public sealed class SqliteReplayTests : Akka.TestKit.Xunit2.TestKit
 
     private static LogEntry EntryAt(long index) => new(new LogIndex(index), new Term(1), NoOp.Instance);
 
-    private void Write(string writer, params long[] numbers)
+    private void Write(params long[] numbers)
     {
         foreach (var number in numbers)
         {
-            var record = new Persistent(new EntriesAppended([EntryAt(number)]), number, Id, writerGuid: writer);
+            var record = new Persistent(new EntriesAppended([EntryAt(number)]), number, Id, writerGuid: "writer");
             _journal.Tell(new WriteMessages([new AtomicWrite(record)], TestActor, actorInstanceId: 1));
             ExpectMsg<WriteMessagesSuccessful>();
             ExpectMsg<WriteMessageSuccess>();

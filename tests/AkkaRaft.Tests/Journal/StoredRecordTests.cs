@@ -1,5 +1,6 @@
 using Akka.Persistence;
 using AkkaRaft.Core;
+using AkkaRaft.Core.Engine;
 using AkkaRaft.Core.Log;
 using AkkaRaft.Journal.Files;
 using AkkaRaft.Tests.Wire;

@@ -10,6 +10,7 @@ using AkkaRaft.Remote;
 namespace AkkaRaft.Tests.Remote;
 
 /// <summary>The event loop in the place of Akka's own transport: it carries what that carries, and the two understand each other.</summary>
+[Trait("Lane", "real-time")]
 public sealed class EventLoopTransportTests : IAsyncLifetime
 {
     private const int FrameBytes = 2 * 1024 * 1024;
@@ -72,7 +73,7 @@ public sealed class EventLoopTransportTests : IAsyncLifetime
         var successor = Started("two", true, port: address.Port!.Value);
         successor.ActorOf(Props.Create(() => new Echo()), "echo");
         var path = one.ActorSelection($"{address}/user/echo");
-        Assert.Equal("again", await EventuallyAsync(() => path.Ask<string>("again", TimeSpan.FromMilliseconds(300))));
+        Assert.Equal("again", await RetryTimeoutsAsync(() => path.Ask<string>("again", TimeSpan.FromMilliseconds(300))));
     }
 
     [Fact]
@@ -202,7 +203,7 @@ public sealed class EventLoopTransportTests : IAsyncLifetime
 
         await one.Terminate();
 
-        Assert.True(await EventuallyAsync(() => loop.IsShutDown ? Task.FromResult(true) : throw new TimeoutException("It runs.")));
+        Assert.True(await RetryTimeoutsAsync(() => loop.IsShutDown ? Task.FromResult(true) : throw new TimeoutException("It runs.")));
     }
 
     private static IEnumerable<Exception> Causes(Exception failure) => failure switch
@@ -227,7 +228,7 @@ public sealed class EventLoopTransportTests : IAsyncLifetime
         }
     }
 
-    private static async Task<T> EventuallyAsync<T>(Func<Task<T>> attempt)
+    private static async Task<T> RetryTimeoutsAsync<T>(Func<Task<T>> attempt)
     {
         for (var end = DateTime.UtcNow + Patience; ; await Task.Delay(50))
         {

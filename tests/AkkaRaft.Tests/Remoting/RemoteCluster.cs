@@ -1,28 +1,28 @@
-using System.Net;
-using System.Net.Sockets;
 using Akka.Actor;
 using Akka.Configuration;
 using AkkaRaft.Core;
+using AkkaRaft.Core.Engine;
+using AkkaRaft.Testing;
 
 namespace AkkaRaft.Tests.Remoting;
 
 /// <summary>Three servers in actor systems of their own, which reach each other by Akka.Remote, in real time.</summary>
 internal sealed class RemoteCluster : IAsyncDisposable
 {
-    private RemoteCluster(IReadOnlyList<int> ports) => Ports = ports;
+    private readonly TestHosts _hosts = new();
 
     /// <summary>The systems' ports on 127.0.0.1.</summary>
-    public IReadOnlyList<int> Ports { get; }
+    public IReadOnlyList<int> Ports => [.. Enumerable.Range(0, 3).Select(_hosts.PortOf)];
 
-    public List<ActorSystem> Systems { get; } = [];
+    public IReadOnlyList<ActorSystem> Systems => _hosts.Systems;
 
     public static async Task<RemoteCluster> StartAsync(string overrides = "", Func<IStateMachine>? stateMachine = null)
     {
-        var cluster = new RemoteCluster(FreePorts(3));
+        var cluster = new RemoteCluster();
         var members = string.Join(", ", cluster.Ports.Select((port, i) => $"node{i + 1} = \"akka.tcp://app@127.0.0.1:{port}\""));
         for (var node = 0; node < cluster.Ports.Count; node++)
         {
-            var system = ActorSystem.Create("app", ConfigurationFactory.ParseString(overrides).WithFallback(
+            var system = cluster._hosts.StartSystem(ConfigurationFactory.ParseString(overrides).WithFallback(
                 ConfigurationFactory.ParseString(
                     $$"""
                     akka { stdout-loglevel = OFF, loglevel = OFF, log-dead-letters = off, actor.provider = remote }
@@ -34,7 +34,6 @@ internal sealed class RemoteCluster : IAsyncDisposable
                       members { {{members}} }
                     }
                     """)).WithFallback(Raft.DefaultConfig));
-            cluster.Systems.Add(system);
             await Raft.WhenStarted(Raft.Start(system, stateMachine ?? (() => new Sum())));
         }
 
@@ -52,16 +51,7 @@ internal sealed class RemoteCluster : IAsyncDisposable
     public Task<RaftStatus[]> StatusesAsync(RaftClient client) =>
         Task.WhenAll(Ports.Select((_, node) => client.StatusAsync(Address(node))));
 
-    public async ValueTask DisposeAsync() => await Task.WhenAll(Systems.Select(system => system.Terminate()));
-
-    public static IReadOnlyList<int> FreePorts(int count)
-    {
-        var listeners = Enumerable.Range(0, count).Select(_ => new TcpListener(IPAddress.Loopback, 0)).ToList();
-        listeners.ForEach(listener => listener.Start());
-        int[] ports = [.. listeners.Select(listener => ((IPEndPoint)listener.LocalEndpoint).Port)];
-        listeners.ForEach(listener => listener.Stop());
-        return ports;
-    }
+    public ValueTask DisposeAsync() => _hosts.DisposeAsync();
 
     private sealed class Sum : IStateMachine
     {

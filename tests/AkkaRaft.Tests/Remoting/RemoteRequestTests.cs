@@ -1,10 +1,12 @@
 using Akka.Actor;
 using Akka.Configuration;
 using AkkaRaft.Core;
+using AkkaRaft.Core.Engine;
 
 namespace AkkaRaft.Tests.Remoting;
 
 /// <summary>Requests by <c>ActorSelection</c> from a system without a server, to nodes that trust nobody more than they must.</summary>
+[Trait("Lane", "real-time")]
 public sealed class RemoteRequestTests : IAsyncLifetime
 {
     private const string Guarded =

@@ -1,4 +1,4 @@
-using AkkaRaft.Server;
+using AkkaRaft.Diagnostics;
 
 namespace AkkaRaft.Tests.Server;
 

@@ -1,5 +1,6 @@
 using System.Threading.Channels;
 using AkkaRaft.Core;
+using AkkaRaft.Core.Engine;
 using AkkaRaft.Core.Messages;
 using AkkaRaft.Server;
 using AkkaRaft.TestKit;

@@ -1,4 +1,5 @@
 using AkkaRaft.Core;
+using AkkaRaft.Core.Engine;
 using AkkaRaft.TestKit;
 
 namespace AkkaRaft.Tests.Server;
@@ -53,6 +54,31 @@ public sealed class StopTests() : RaftTestKit(servers: 1)
 
         Assert.InRange(Elapsed - before, TimeSpan.FromSeconds(4), TimeSpan.FromSeconds(10));
         Assert.All(proposals, proposal => Assert.False(proposal.Succeeded));
+    }
+
+    [Fact]
+    public async Task A_stopping_server_gives_up_on_a_hung_state_machine_and_applies_the_entry_after_the_next_start()
+    {
+        await AwaitLeader();
+        await AwaitConvergence();
+        HoldStateMachine(Only);
+        Propose(Only, "held");
+        await Advance(TimeSpan.FromMilliseconds(1));
+        var entry = Status(Only).CommitIndex;
+
+        var stopping = Task.CompletedTask;
+        await EventFilter.Warning(contains: $"stopping although entry {entry} is still not applied after 4000 ms")
+            .ExpectOneAsync(TimeSpan.FromSeconds(30), () =>
+            {
+                stopping = Stop(Only);
+                return Task.CompletedTask;
+            });
+
+        // An actor cannot end while its thread is in Apply.
+        ReleaseStateMachine(Only);
+        await stopping;
+
+        Assert.Equal(["held"], await AppliedAfterRestart());
     }
 
     private protected override RaftSettings Adjust(RaftSettings settings) =>

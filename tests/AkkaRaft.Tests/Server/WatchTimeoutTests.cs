@@ -1,6 +1,7 @@
 using Akka.Actor;
 using Akka.Configuration;
 using AkkaRaft.Core;
+using AkkaRaft.Core.Engine;
 using AkkaRaft.KeyValue;
 using AkkaRaft.KeyValue.Proto;
 using AkkaRaft.KeyValue.Store;
@@ -8,6 +9,7 @@ using AkkaRaft.KeyValue.Store;
 namespace AkkaRaft.Tests.Server;
 
 /// <summary>Watches whose wait ends at a bad moment; in real time.</summary>
+[Trait("Lane", "real-time")]
 public sealed class WatchTimeoutTests : IAsyncLifetime
 {
     private static readonly TimeSpan WaitMax = TimeSpan.FromMilliseconds(300);

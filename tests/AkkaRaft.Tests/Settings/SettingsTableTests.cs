@@ -1,6 +1,6 @@
 using System.Runtime.CompilerServices;
 using Akka.Configuration;
-using AkkaRaft.Core;
+using AkkaRaft.Core.Engine;
 using AkkaRaft.Core.Log;
 
 namespace AkkaRaft.Tests.Settings;
@@ -48,7 +48,6 @@ public sealed class SettingsTableTests
         new("auto-join", "off", "on", [.. Switches, "on"]) { WithLargest = OfCluster },
         new("lift-quarantine", "off", "on", Switches),
         new("activate-rules", "on", "off", Switches),
-        new("reinstall-diverged-state", "off", "on", Switches),
         new("on-exception", "fail-command", "halt", ["\"\"", "ignore", "on"]),
         new("event-retention", "1KiB", "1TiB", Sizes),
         new("max-event-backlog", "1KiB", "1TiB", Sizes),

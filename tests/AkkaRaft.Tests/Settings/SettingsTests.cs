@@ -1,5 +1,6 @@
 using Akka.Configuration;
 using AkkaRaft.Core;
+using AkkaRaft.Core.Engine;
 
 namespace AkkaRaft.Tests.Settings;
 

@@ -6,7 +6,7 @@ using System.Runtime.Serialization;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization;
-using AkkaRaft.Tests.Server.StateMachine;
+using AkkaRaft.Tests.Server.Applying;
 using AkkaRaft.Wire.Json;
 
 namespace AkkaRaft.Tests.Wire;

@@ -1,7 +1,7 @@
 using System.Runtime.Serialization;
 using System.Text.Json.Serialization;
 using Akka.Actor;
-using AkkaRaft.Tests.Server.StateMachine;
+using AkkaRaft.Tests.Server.Applying;
 using AkkaRaft.Wire;
 
 namespace AkkaRaft.Tests.Wire;

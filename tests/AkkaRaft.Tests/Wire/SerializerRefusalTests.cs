@@ -4,7 +4,6 @@ using AkkaRaft.Core;
 using AkkaRaft.Core.Log;
 using AkkaRaft.Core.Membership;
 using AkkaRaft.Core.Messages;
-using AkkaRaft.Core.Snapshots;
 using AkkaRaft.Messages;
 using AkkaRaft.Wire;
 using Proto = AkkaRaft.Wire.Proto;
@@ -56,7 +55,7 @@ public sealed class SerializerRefusalTests : IDisposable
             Assert.Throws<SerializationException>(() => RoundTrip(Peer(message)));
         }
 
-        var timeless = new LogEntry(new LogIndex(1), new Term(1), new TimeEntry(TimeSpan.FromTicks(-1)));
+        var timeless = new LogEntry(new LogIndex(1), new Term(1), new TimeEntry(TimedPart.StateMachine, TimeSpan.FromTicks(-1)));
         Assert.Throws<SerializationException>(
             () => RoundTrip(Peer(new AppendEntries(Node1, Node2, default, default, default, [timeless], default, 0))));
     }

@@ -6,7 +6,6 @@ using AkkaRaft.Core.Identity;
 using AkkaRaft.Core.Log;
 using AkkaRaft.Core.Membership;
 using AkkaRaft.Core.Messages;
-using AkkaRaft.Core.Snapshots;
 using AkkaRaft.Messages;
 using AkkaRaft.Wire;
 
@@ -101,8 +100,8 @@ public sealed class SerializerTests : IDisposable
             new(new LogIndex(11), new Term(3), new OpenSession(TimeSpan.FromSeconds(30), new SessionId(11))),
             new(new LogIndex(12), new Term(3), new SessionCommand(new SessionId(11), 4, 3, SomeCommand)),
             new(new LogIndex(13), new Term(3), new CloseSession(new SessionId(11))),
-            new(new LogIndex(14), new Term(3), new TimeEntry(TimeSpan.FromMilliseconds(500.5))),
-            new(new LogIndex(15), new Term(3), new TimeEntry(TimeSpan.FromSeconds(2)) { Part = TimedPart.Sessions, Idle = new(7) }),
+            new(new LogIndex(14), new Term(3), new TimeEntry(TimedPart.StateMachine, TimeSpan.FromMilliseconds(500.5))),
+            new(new LogIndex(15), new Term(3), new TimeEntry(TimedPart.Sessions, TimeSpan.FromSeconds(2)) { Idle = new(7) }),
             new(new LogIndex(16), new Term(3), FireTimer.Instance) { Time = DateTime.UnixEpoch },
             new(new LogIndex(17), new Term(3), new HandlerChange("mail", HandlerAction.Advance, 5)),
             new(new LogIndex(18), new Term(3), new SkipEntry(new LogIndex(9)) { Error = "System.Exception: no" }),

@@ -1,14 +1,10 @@
 using Akka.Configuration;
 using AkkaRaft.Core;
-using AkkaRaft.Core.Events;
 using AkkaRaft.Core.Log;
 using AkkaRaft.Core.Membership;
 using AkkaRaft.Core.Replicated;
-using AkkaRaft.Core.Sessions;
-using AkkaRaft.Core.Snapshots;
-using AkkaRaft.Core.Timers;
+using AkkaRaft.Data;
 using AkkaRaft.Messages;
-using AkkaRaft.Server.Snapshots;
 using AkkaRaft.Wire;
 using FsCheck;
 using FsCheck.Fluent;
@@ -99,10 +95,9 @@ internal static class StoredValues
         Gen.Elements<EntryPayload>(NoOp.Instance, FireTimer.Instance, CompareStates.Instance),
         Counts.Select(EntryPayload (code) => new NoOp { LeaderCode = code }),
         Configurations.Select(EntryPayload (members) => new ConfigurationChange(members)),
-        Times.Select(EntryPayload (elapsed) => new TimeEntry(elapsed)),
         from times in Times.ArrayOf(2)
         from part in Gen.Elements(TimedPart.Sessions, TimedPart.StateMachine)
-        select (EntryPayload)new TimeEntry(times.Max()) { Part = part, Idle = times.Min() },
+        select (EntryPayload)new TimeEntry(part, times.Max()) { Idle = times.Min() },
         from index in Indexes
         from error in Errors
         select (EntryPayload)new SkipEntry(index) { Error = error });

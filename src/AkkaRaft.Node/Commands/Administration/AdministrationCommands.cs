@@ -1,8 +1,9 @@
 using System.CommandLine;
 using AkkaRaft.Core;
 using AkkaRaft.KeyValue;
-using AkkaRaft.Node.Commands.Monitoring;
-using AkkaRaft.Node.Hosting;
+using AkkaRaft.Node.Commands.Common;
+using AkkaRaft.Node.Connection;
+using AkkaRaft.Node.Errors;
 
 namespace AkkaRaft.Node.Commands.Administration;
 

@@ -1,5 +1,6 @@
 using System.CommandLine;
-using AkkaRaft.Node.Commands.Monitoring;
+using AkkaRaft.Node.Commands.Common;
+using AkkaRaft.Node.Connection;
 
 namespace AkkaRaft.Node.Commands.Administration;
 

@@ -1,10 +1,11 @@
 using System.CommandLine;
 using System.Text.Json;
+using AkkaRaft.Data;
 using AkkaRaft.Journal.Files;
 using AkkaRaft.Journal.Sqlite;
-using AkkaRaft.Node.Hosting;
-using AkkaRaft.Node.Inspection;
-using AkkaRaft.Server.Inspection;
+using AkkaRaft.Node.Commands.Common;
+using AkkaRaft.Node.Data;
+using AkkaRaft.Node.Errors;
 using AkkaRaft.Storage;
 
 namespace AkkaRaft.Node.Commands.Administration;

@@ -3,7 +3,9 @@ using System.Text.Json;
 using Akka.Actor;
 using AkkaRaft.Core;
 using AkkaRaft.Core.Membership;
-using AkkaRaft.Node.Commands.Monitoring;
+using AkkaRaft.Node.Commands.Common;
+using AkkaRaft.Node.Connection;
+using AkkaRaft.Node.Terminal;
 using Spectre.Console;
 
 namespace AkkaRaft.Node.Commands.Administration;

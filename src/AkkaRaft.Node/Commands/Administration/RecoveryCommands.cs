@@ -1,8 +1,9 @@
 using System.CommandLine;
+using AkkaRaft.Node.Commands.Common;
 using AkkaRaft.Node.Configuration;
-using AkkaRaft.Node.Hosting;
-using AkkaRaft.Node.Inspection;
-using AkkaRaft.Node.Storage;
+using AkkaRaft.Node.Data;
+using AkkaRaft.Node.Errors;
+using AkkaRaft.Node.Terminal;
 using AkkaRaft.Storage;
 
 namespace AkkaRaft.Node.Commands.Administration;
@@ -48,7 +49,8 @@ internal static class RecoveryCommands
 
     private static async Task<int> RestoreAsync(string backupFile, NodeConfiguration file)
     {
-        var (node, settings) = NodeSettings.Load(file);
+        var node = NodeSettings.Load(file);
+        var settings = node.Server;
         var (restored, path) = await WorkProgress.ShowAsync(json: false, async progress =>
         {
             var backup = SnapshotInspection.Of(backupFile, progress);
@@ -57,7 +59,7 @@ internal static class RecoveryCommands
                 throw new NodeException($"{backup.Path} cannot be restored: {backup.Fault}", ExitCodes.Failure);
             }
 
-            var directory = await new DataRecovery(node, settings, progress).RestoreAsync(backup);
+            var directory = await new DataRecovery(node, progress).RestoreAsync(backup);
             return (backup, directory);
         });
         var header = restored.Header!;
@@ -70,7 +72,8 @@ internal static class RecoveryCommands
 
     private static async Task<int> RecoverAsync(string data, string? journal, string? snapshots, NodeConfiguration file, bool accepted)
     {
-        var (node, settings) = NodeSettings.Load(file);
+        var node = NodeSettings.Load(file);
+        var settings = node.Server;
         using var held = DirectoryLock.TryHold(data, out var obstacle);
         if (obstacle is not null)
         {
@@ -89,7 +92,7 @@ internal static class RecoveryCommands
             throw new NodeException($"Nothing was changed. To proceed, pass {Confirmation}.", ExitCodes.WrongUse);
         }
 
-        var path = await WorkProgress.ShowAsync(json: false, progress => new DataRecovery(node, settings, progress).RecoverAsync(survivor));
+        var path = await WorkProgress.ShowAsync(json: false, progress => new DataRecovery(node, progress).RecoverAsync(survivor));
         Console.WriteLine(
             $"{path}: {settings.ServerId} of cluster '{settings.ClusterId}', with the data of '{survivor.Identity.Server}'."
             + $" {NextSteps(settings)}");

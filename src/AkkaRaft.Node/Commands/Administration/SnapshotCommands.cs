@@ -1,8 +1,10 @@
 using System.CommandLine;
 using AkkaRaft.Client;
-using AkkaRaft.Node.Commands.Monitoring;
-using AkkaRaft.Node.Hosting;
-using AkkaRaft.Node.Inspection;
+using AkkaRaft.Node.Commands.Common;
+using AkkaRaft.Node.Connection;
+using AkkaRaft.Node.Data;
+using AkkaRaft.Node.Errors;
+using AkkaRaft.Node.Terminal;
 using AkkaRaft.Storage;
 
 namespace AkkaRaft.Node.Commands.Administration;

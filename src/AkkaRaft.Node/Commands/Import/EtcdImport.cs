@@ -1,7 +1,8 @@
 using AkkaRaft.KeyValue;
 using AkkaRaft.KeyValue.Proto;
 using AkkaRaft.KeyValue.Store;
-using AkkaRaft.Node.Hosting;
+using AkkaRaft.Node.Errors;
+using AkkaRaft.Node.Terminal;
 using Google.Protobuf;
 
 namespace AkkaRaft.Node.Commands.Import;

@@ -1,7 +1,8 @@
 using System.Net.Security;
 using AkkaRaft.Etcd.Proto;
 using AkkaRaft.KeyValue.Proto;
-using AkkaRaft.Node.Hosting;
+using AkkaRaft.Node.Connection;
+using AkkaRaft.Node.Errors;
 using Google.Protobuf;
 using Grpc.Core;
 using Grpc.Net.Client;

@@ -2,7 +2,10 @@ using System.CommandLine;
 using System.Net.Security;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
-using AkkaRaft.Node.Hosting;
+using AkkaRaft.Node.Commands.Common;
+using AkkaRaft.Node.Connection;
+using AkkaRaft.Node.Errors;
+using AkkaRaft.Node.Terminal;
 
 namespace AkkaRaft.Node.Commands.Import;
 

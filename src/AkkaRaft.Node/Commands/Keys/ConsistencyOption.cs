@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Globalization;
 using AkkaRaft.Core;
+using AkkaRaft.Node.Commands.Common;
 
 namespace AkkaRaft.Node.Commands.Keys;
 

@@ -1,6 +1,8 @@
 using System.CommandLine;
 using System.Text.Json;
 using AkkaRaft.KeyValue;
+using AkkaRaft.Node.Commands.Common;
+using AkkaRaft.Node.Terminal;
 
 namespace AkkaRaft.Node.Commands.Keys;
 

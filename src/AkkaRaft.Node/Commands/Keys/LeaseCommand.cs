@@ -1,5 +1,7 @@
 using System.CommandLine;
 using AkkaRaft.KeyValue;
+using AkkaRaft.Node.Commands.Common;
+using AkkaRaft.Node.Terminal;
 using AkkaRaft.Settings;
 
 namespace AkkaRaft.Node.Commands.Keys;

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using AkkaRaft.KeyValue;
+using AkkaRaft.Node.Commands.Common;
 
 namespace AkkaRaft.Node.Commands.Keys;
 

@@ -1,7 +1,8 @@
 using System.CommandLine;
 using System.CommandLine.Parsing;
 using AkkaRaft.KeyValue;
-using AkkaRaft.Node.Hosting;
+using AkkaRaft.Node.Commands.Common;
+using AkkaRaft.Node.Errors;
 
 namespace AkkaRaft.Node.Commands.Keys;
 

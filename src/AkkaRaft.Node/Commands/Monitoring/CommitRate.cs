@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using AkkaRaft.Core;
+using AkkaRaft.Node.Connection;
 
 namespace AkkaRaft.Node.Commands.Monitoring;
 

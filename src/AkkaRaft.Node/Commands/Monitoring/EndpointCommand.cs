@@ -1,6 +1,8 @@
 using System.CommandLine;
 using System.Diagnostics;
 using AkkaRaft.Messages;
+using AkkaRaft.Node.Commands.Common;
+using AkkaRaft.Node.Connection;
 
 namespace AkkaRaft.Node.Commands.Monitoring;
 

@@ -2,7 +2,8 @@ using System.CommandLine;
 using System.Diagnostics;
 using Akka.Actor;
 using AkkaRaft.Messages;
-using AkkaRaft.Node.Hosting;
+using AkkaRaft.Node.Commands.Common;
+using AkkaRaft.Node.Errors;
 using AkkaRaft.Settings;
 
 namespace AkkaRaft.Node.Commands.Monitoring;

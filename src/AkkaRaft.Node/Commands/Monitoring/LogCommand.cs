@@ -4,9 +4,9 @@ using System.Text.Json;
 using AkkaRaft.Core;
 using AkkaRaft.Messages;
 using AkkaRaft.Node.Commands.Administration;
-using AkkaRaft.Node.Hosting;
-using AkkaRaft.Node.Inspection;
-using AkkaRaft.Node.Storage;
+using AkkaRaft.Node.Commands.Common;
+using AkkaRaft.Node.Data;
+using AkkaRaft.Node.Errors;
 using AkkaRaft.Storage;
 using AkkaRaft.Wire;
 
@@ -72,7 +72,7 @@ internal sealed class LogCommand
     {
         using var held = DirectoryLock.TryHold(directory, out var obstacle);
         var path = Path.GetFullPath(directory);
-        var identity = DataDirectory.IdentityOf(path);
+        var identity = DataDirectoryInspection.IdentityOf(path);
         var location = call.Get(_journal) ?? JournalSource.Locate(path, identity.Server);
         var journal = await JournalInspection.OfAsync(location, identity, isInUse: obstacle is not null);
 

@@ -1,5 +1,7 @@
 using System.CommandLine;
 using System.Diagnostics;
+using AkkaRaft.Node.Commands.Common;
+using AkkaRaft.Node.Connection;
 
 namespace AkkaRaft.Node.Commands.Monitoring;
 

@@ -4,16 +4,16 @@ using AkkaRaft.Storage;
 namespace AkkaRaft.Server.Backups;
 
 /// <summary>
-/// The scheduled backups of one server, named <c>CLUSTER@SERVER@TIME@HISTORY.backup</c>. No id contains an @, so servers can share the
-/// folder. Other files are left alone.
+/// The scheduled backups of one server or region, named <c>CLUSTER@OWNER@TIME@HISTORY.backup</c>. No id contains an @, so owners can
+/// share the folder. Other files are left alone.
 /// </summary>
-internal sealed class BackupFolder(RaftSettings settings)
+internal sealed class BackupFolder(RaftSettings settings, string owner)
 {
     private const string Ending = ".backup";
     private const string TimeFormat = "yyyyMMdd'T'HHmmss.fff'Z'";
 
     private readonly string _directory = Path.GetFullPath(settings.BackupDirectory);
-    private readonly string _prefix = $"{settings.ClusterId}@{settings.ServerId}@";
+    private readonly string _prefix = $"{settings.ClusterId}@{owner}@";
 
     /// <summary>The schedule follows the files, so that a server that restarts often still takes its backups.</summary>
     public bool IsDue(DateTimeOffset now)
@@ -27,7 +27,7 @@ internal sealed class BackupFolder(RaftSettings settings)
     public DurableFile Begin()
     {
         PrivateFiles.CreateDirectory(_directory);
-        return new DurableFile(Path.Combine(_directory, $"{_prefix}unfinished"));
+        return new DurableFile(Path.Combine(_directory, $"{settings.ClusterId}@{settings.ServerId}@unfinished"));
     }
 
     /// <summary>

@@ -1,14 +1,13 @@
 using Akka.Actor;
 using Akka.Event;
-using AkkaRaft.Core;
 using AkkaRaft.Diagnostics;
+using AkkaRaft.Dispatch;
 using AkkaRaft.Messages;
-using AkkaRaft.Server.StateMachine;
 using AkkaRaft.Storage;
 
 namespace AkkaRaft.Server.Backups;
 
-/// <summary>Takes a backup of its own server every <c>akka-raft.backup-interval</c>, as a client would, and reports the outcome.</summary>
+/// <summary>Takes a backup every <c>akka-raft.backup-interval</c>, and reports the outcome to its parent.</summary>
 internal sealed class BackupScheduler : ReceiveActor, IWithTimers
 {
     /// <summary>A backup is late by at most this part of the interval. A failed one is tried again just as soon.</summary>
@@ -20,20 +19,14 @@ internal sealed class BackupScheduler : ReceiveActor, IWithTimers
     private readonly StopSignal _stopped = new();
     private readonly RaftSettings _settings;
     private readonly BackupFolder _folder;
-    private readonly RaftClient _client;
-    private readonly string _contact = Context.Parent.Path.ToStringWithAddress(((ExtendedActorSystem)Context.System).Provider.DefaultAddress);
+    private readonly IBackupSource _source;
+    private readonly ITimeProvider _clock = Context.System.Scheduler;
 
-    public BackupScheduler(RaftSettings settings, MemberTokens tokens)
+    public BackupScheduler(RaftSettings settings, IBackupSource source)
     {
         _settings = settings;
-        _folder = new BackupFolder(settings);
-        var ofServer = RaftClientSettings.From(Context.System.Settings.Config) with
-        {
-            ClusterId = settings.ClusterId,
-            Home = settings.ServerId,
-        };
-        _client = RaftClient.Create(Context.System, ofServer, [_contact]);
-        _client.Token = tokens.Own;
+        _folder = new BackupFolder(settings, source.Owner);
+        _source = source;
 
         Receive<CheckSchedule>(_ => Task.Run(BackUpIfDueAsync).PipeTo(Self));
         Receive<BackupEnded>(OnEnded);
@@ -42,13 +35,13 @@ internal sealed class BackupScheduler : ReceiveActor, IWithTimers
 
     public ITimerScheduler Timers { get; set; } = null!;
 
+    /// <summary>The settings name the folder, the interval, and the server or node that writes.</summary>
+    public static Props PropsOf(RaftSettings settings, IBackupSource source) =>
+        Props.Create(() => new BackupScheduler(settings, source)).WithMailbox(GuardedMailbox.Id);
+
     protected override void PreStart() => ScheduleCheck();
 
-    protected override void PostStop()
-    {
-        _stopped.Stop();
-        _client.Dispose();
-    }
+    protected override void PostStop() => _stopped.Stop();
 
     private void OnEnded(BackupEnded ended)
     {
@@ -67,30 +60,29 @@ internal sealed class BackupScheduler : ReceiveActor, IWithTimers
     {
         try
         {
-            var now = _client.System.Scheduler.Now;
+            var now = _clock.Now;
             if (!_folder.IsDue(now))
             {
                 return new NothingDue();
             }
 
-            // A server that is not in a cluster yet has nothing to save. The status and the readiness check say why.
-            var status = await _client.StatusAsync(_contact).ConfigureAwait(false);
-            if (status.History == 0 || status.LastApplied == LogIndex.Zero)
+            var history = await _source.HistoryAsync().ConfigureAwait(false);
+            if (history == 0)
             {
                 return new NothingDue();
             }
 
             using var file = _folder.Begin();
             using var target = new StoppableStream(file, _stopped);
-            var summary = await _client.BackupAsync(target, _contact).ConfigureAwait(false);
-            var path = _folder.Keep(file, now, status.History);
-            _logger.Info("{Server} wrote the backup {Path}, up to entry {Index}", _settings.ServerId.Value, path, summary.Index.Value);
+            var contents = await _source.WriteAsync(target).ConfigureAwait(false);
+            var path = _folder.Keep(file, now, history);
+            _logger.Info("{Server} wrote the backup {Path}, {Contents}", _settings.ServerId.Value, path, contents);
             return new BackupEnded(Failure: null);
         }
         catch (Exception cause)
         {
-            // The server reports this as a problem until a backup succeeds.
-            return new BackupEnded(FailureText.Of(cause));
+            // This is reported as a problem until a backup succeeds.
+            return new BackupEnded($"{_settings.ServerId} cannot take its scheduled backup: {FailureText.Of(cause)}");
         }
     }
 

@@ -6,6 +6,12 @@ namespace AkkaRaft.Server.Peers;
 /// <summary>How a server reaches its peers, and what it knows about them.</summary>
 internal interface IPeerDirectory
 {
+    /// <summary>Whether a peer can answer the client of a request that this server forwards to it.</summary>
+    bool CarriesAnswers { get; }
+
+    /// <summary>Begins to tell the server about connections that end, unless its host does that.</summary>
+    void WatchConnections();
+
     string? AddressOf(ServerId id);
 
     /// <summary>Returns both addresses if the log has another one for this server than it listens at.</summary>

@@ -14,7 +14,8 @@ namespace AkkaRaft.Server.Peers;
 /// go to the sender of the peer's last message, or to an actor selection if the peer has gone silent. A reference built from the path alone
 /// would not work: the remote node caches the lookup, and keeps delivering to the old actor after a restart.
 /// </summary>
-internal sealed class PeerDirectory(IActorContext context, RaftSettings settings, ServerContext server, ClusterDiscovery? discovery)
+internal sealed class PeerDirectory(
+    IActorContext context, RaftSettings settings, ServerContext server, ClusterDiscovery? discovery, IInterceptor? interceptor)
     : IPeerDirectory
 {
     private static readonly TimeSpan ReportInterval = TimeSpan.FromMinutes(1);
@@ -33,6 +34,10 @@ internal sealed class PeerDirectory(IActorContext context, RaftSettings settings
 
     /// <summary>The protocol of this node, such as <c>akka.ssl.tcp</c>. It can reach no other.</summary>
     private string Protocol { get; } = ((ExtendedActorSystem)context.System).Provider.DefaultAddress.Protocol;
+
+    public bool CarriesAnswers => true;
+
+    public void WatchConnections() => context.System.EventStream.Subscribe(server.Self, typeof(ConnectionEnded));
 
     public string? AddressOf(ServerId id)
     {
@@ -81,7 +86,7 @@ internal sealed class PeerDirectory(IActorContext context, RaftSettings settings
             }
         }
 
-        if (settings.Interceptor is { } interceptor)
+        if (interceptor is not null)
         {
             interceptor.Intercept(new Transmission(settings.ServerId, id, message, target, sender));
         }

@@ -1,5 +1,5 @@
 using Akka.Actor;
-using AkkaRaft.Core;
+using AkkaRaft.Core.Engine;
 using AkkaRaft.Core.Identity;
 using AkkaRaft.Core.Messages;
 using AkkaRaft.Diagnostics;
@@ -51,10 +51,14 @@ internal sealed class PeerTransport(RaftSettings settings, ServerContext server,
     /// Whether every role must pass the message to the protocol, which checks its term (Raft paper, section 5.1) and sender.
     /// </summary>
     public bool ConcernsEveryRole(PeerMessage received) =>
-        received.Message is JoinRequest or JoinReply
+        IsForEveryRole(received.Message)
         || received.Message.Term != server.CurrentTerm
         || received.History != server.History
         || received.Incarnation != server.Configuration.Incarnations.GetValueOrDefault(received.Message.From);
+
+    /// <summary>Whether the protocol reads a message before it passes it to the role.</summary>
+    public static bool IsForEveryRole(RaftMessage message) =>
+        message is JoinRequest or JoinReply or PreVoteReply { ReceiverWasRemoved: true };
 
     public MessageReceived InputFor(PeerMessage received)
     {

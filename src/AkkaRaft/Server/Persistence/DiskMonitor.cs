@@ -1,5 +1,5 @@
 using Akka.Actor;
-using AkkaRaft.Core;
+using AkkaRaft.Core.Engine;
 using AkkaRaft.Server.Protocol;
 
 namespace AkkaRaft.Server.Persistence;

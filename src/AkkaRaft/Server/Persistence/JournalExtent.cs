@@ -1,7 +1,7 @@
 using AkkaRaft.Core;
 using AkkaRaft.Core.Log;
 using AkkaRaft.Messages;
-using SnapshotMetadata = AkkaRaft.Core.Snapshots.SnapshotMetadata;
+using SnapshotMetadata = AkkaRaft.Core.Log.SnapshotMetadata;
 
 namespace AkkaRaft.Server.Persistence;
 

@@ -1,6 +1,6 @@
 using System.Diagnostics;
 using Akka.Persistence;
-using AkkaRaft.Core;
+using AkkaRaft.Core.Engine;
 using AkkaRaft.Diagnostics;
 using AkkaRaft.Messages;
 using AkkaRaft.Server.Protocol;
@@ -12,7 +12,7 @@ namespace AkkaRaft.Server.Persistence;
 /// The books of the server's journal: which writes are pending, and which records a snapshot has made needless. The actor does the writing
 /// and deleting itself, through Akka.Persistence.
 /// </summary>
-internal sealed class ServerJournal(RaftSettings settings, ServerContext server, int stateFormat)
+internal sealed class ServerJournal(RaftSettings settings, ServerContext server, int stateFormat, long? sharedIncarnation)
 {
     // Records are deleted in small batches, because a deletion blocks writes.
     private const int RecordsPerDeletion = 256;
@@ -23,7 +23,7 @@ internal sealed class ServerJournal(RaftSettings settings, ServerContext server,
     private int _pendingTrims;
 
     /// <summary>The data directory's random id. It must be durable before the server sends it to any peer.</summary>
-    public long Incarnation { get; set; } = settings.Group?.Incarnation ?? Random.Shared.NextInt64(1, ProtoReader.MaxNumber);
+    public long Incarnation { get; set; } = sharedIncarnation ?? Random.Shared.NextInt64(1, ProtoReader.MaxNumber);
 
     /// <inheritdoc cref="JournalOwner.StateFormat" />
     public int StateFormat => stateFormat;

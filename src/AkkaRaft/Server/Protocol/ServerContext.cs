@@ -1,7 +1,7 @@
 using System.Runtime.Serialization;
 using Akka.Actor;
-using Akka.Event;
 using AkkaRaft.Core;
+using AkkaRaft.Core.Engine;
 using AkkaRaft.Core.Membership;
 using AkkaRaft.Core.Replicated;
 using AkkaRaft.Diagnostics;
@@ -12,30 +12,26 @@ namespace AkkaRaft.Server.Protocol;
 /// What the parts of a server share: a view of the protocol's state, the clock, the timers, the logger and the line to the supervisor. The
 /// parts only read the protocol. To change it, they return an input to the actor.
 /// </summary>
-internal sealed class ServerContext(IActorContext context, RaftSettings settings, ITimerScheduler timers)
+internal sealed class ServerContext(IActorContext context, ServerId id, ITimerScheduler timers)
 {
     private readonly IActorRef _supervisor = context.Parent;
     private readonly ITimeProvider _systemClock = context.System.Scheduler;
     private RaftServer? _protocol;
 
-    public ServerId Id { get; } = settings.ServerId;
+    public ServerId Id { get; } = id;
 
     public IActorRef Self { get; } = context.Self;
 
-    public IScheduler Scheduler { get; } = settings.SchedulerOf(context.System);
+    public required IScheduler Scheduler { get; init; }
 
     public TimeSpan Now => Scheduler.HighResMonotonicClock;
 
     /// <summary>The server's own clock, in UTC.</summary>
     public DateTime UtcNow => _systemClock.Now.UtcDateTime;
 
-    public RaftServerLogger Logger { get; } = new(context.GetLogger(), settings);
+    public required RaftServerLogger Logger { get; init; }
 
-    public ServerDiagnostics Diagnostics { get; } = new(
-        settings.Group?.Metrics ?? new MetricSeries(settings.ClusterId, settings.ServerId), settings.Protocol.MaxWriteStall)
-    {
-        CertificateExpiry = settings.Certificates.Min(certificate => (DateTimeOffset?)certificate.NotAfter),
-    };
+    public required ServerDiagnostics Diagnostics { get; init; }
 
     public ReportedProblems Problems { get; } = new();
 

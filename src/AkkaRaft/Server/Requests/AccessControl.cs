@@ -1,8 +1,10 @@
 using AkkaRaft.Core;
+using AkkaRaft.Core.Engine;
 using AkkaRaft.Core.Log;
 using AkkaRaft.Messages;
+using AkkaRaft.Rules;
+using AkkaRaft.Server.Applying;
 using AkkaRaft.Server.Protocol;
-using AkkaRaft.Server.StateMachine;
 
 namespace AkkaRaft.Server.Requests;
 

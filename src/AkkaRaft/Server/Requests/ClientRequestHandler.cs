@@ -2,13 +2,16 @@ using System.Diagnostics;
 using System.Runtime.Serialization;
 using Akka.Actor;
 using AkkaRaft.Core;
+using AkkaRaft.Core.Engine;
 using AkkaRaft.Core.Log;
 using AkkaRaft.Diagnostics;
 using AkkaRaft.Dispatch;
 using AkkaRaft.Messages;
+using AkkaRaft.Rules;
+using AkkaRaft.Server.Events;
+using AkkaRaft.Server.Host;
 using AkkaRaft.Server.Peers;
 using AkkaRaft.Server.Protocol;
-using AkkaRaft.Server.StateMachine;
 using AkkaRaft.Wire;
 
 namespace AkkaRaft.Server.Requests;
@@ -18,29 +21,30 @@ namespace AkkaRaft.Server.Requests;
 /// that they share one write and one round of replication.
 /// </summary>
 internal sealed class ClientRequestHandler(
-    IActorContext context, RaftSettings settings, ServerContext server, PeerTransport peers, StateMachineFactory stateMachines)
+    IActorContext context, IServerHost host, ServerContext server, PeerTransport peers, StateMachineFactory stateMachines)
 {
     private const int SmallBatch = 8;
 
     /// <summary>How long the first commands of a new cluster wait for the activation of the latest rules.</summary>
     private static readonly TimeSpan ActivationPatience = TimeSpan.FromSeconds(1);
 
+    private readonly RaftSettings _settings = host.Settings;
     private readonly List<ProposeRequest> _proposals = [];
     private readonly List<QueryRequest> _queries = [];
     private int _received;
 
-    public PendingRequests Pending { get; } = new(settings, server, peers.Directory);
+    public PendingRequests Pending { get; } = new(host.Settings, server, peers.Directory);
 
-    public MemberChanges Members => field ??= new(context, settings, server, peers.Directory, Pending);
+    public MemberChanges Members => field ??= new(context, host, server, peers.Directory, Pending);
 
     public AccessControl Access => field ??= new(server, stateMachines, Pending);
 
-    public EventHandlerTable EventHandlers { get; } = new(settings, server);
+    public EventHandlerTable EventHandlers { get; } = new(host.Settings, server);
 
     public bool IsClosed { get; private set; }
 
     /// <summary>Whether to submit the batch now, because it is full or no further request is waiting.</summary>
-    public bool IsBatchComplete => _received >= settings.Protocol.MaxBatchEntries || !GuardedMessageQueue.HasRequests(context);
+    public bool IsBatchComplete => _received >= _settings.Protocol.MaxBatchEntries || !GuardedMessageQueue.HasRequests(context);
 
     /// <summary>Whether the batch has only a few proposals. A query, or a batch of a busy group, would gain nothing by waiting.</summary>
     public bool CanWait => _received < SmallBatch && _queries.Count == 0;
@@ -145,8 +149,8 @@ internal sealed class ClientRequestHandler(
                 : [new Decide(server.Now, id, request.Entry)];
         }
 
-        // A link between nodes cannot carry the answer to a forwarded request. The server's own requests need none.
-        var mayForward = !request.IsForwarded && (settings.Group is null || request.Client.IsNobody());
+        // The server's own requests need no answer.
+        var mayForward = !request.IsForwarded && (peers.Directory.CarriesAnswers || request.Client.IsNobody());
         if (server.Leader is { } leader && mayForward)
         {
             Pending.Forward(request, leader);
@@ -177,9 +181,9 @@ internal sealed class ClientRequestHandler(
                 _proposals.Add(proposal);
                 return NoteRetry(proposal);
             case ProposeRequest { Entry: OpenSession open } proposal:
-                _proposals.Add(proposal with { Entry = open with { Id = new SessionId(settings.NewId()) } });
+                _proposals.Add(proposal with { Entry = open with { Id = new SessionId(host.Hooks.NewId()) } });
                 return [];
-            case QueryRequest when _queries.Count + Pending.Queries >= settings.Protocol.MaxPendingReads:
+            case QueryRequest when _queries.Count + Pending.Queries >= _settings.Protocol.MaxPendingReads:
                 Pending.Refuse(request, RejectionReason.Overloaded);
                 return [];
             case QueryRequest query:
@@ -206,9 +210,9 @@ internal sealed class ClientRequestHandler(
     /// <summary>Returns why this server handles none of a message's requests, or null.</summary>
     private Denial? WhyNotHere(ClientMessage message)
     {
-        if (message.ClusterId.Length > 0 && message.ClusterId != settings.ClusterId)
+        if (message.ClusterId.Length > 0 && message.ClusterId != _settings.ClusterId)
         {
-            return new(RejectionReason.WrongCluster, $"its cluster is '{settings.ClusterId}', but the client's is '{message.ClusterId}'");
+            return new(RejectionReason.WrongCluster, $"its cluster is '{_settings.ClusterId}', but the client's is '{message.ClusterId}'");
         }
 
         if (message.History != 0 && server.History != 0 && message.History != server.History)
@@ -235,7 +239,7 @@ internal sealed class ClientRequestHandler(
         }
 
         var command = (request.Entry as SessionCommand)?.Command ?? request.Entry as Command;
-        if (command is null || command.Data.Length > settings.Protocol.MaxCommandBytes)
+        if (command is null || command.Data.Length > _settings.Protocol.MaxCommandBytes)
         {
             return null;
         }
@@ -276,7 +280,7 @@ internal sealed class ClientRequestHandler(
         var required = stateMachines.RulesFor(command);
         var active = server.State.RulesVersion;
         var isNew = server.State.LastCommand == LogIndex.Zero && server.Now - server.RoleSince < ActivationPatience;
-        var awaitsActivation = isNew && settings.ActivateRules && stateMachines.LatestRulesVersion > active;
+        var awaitsActivation = isNew && _settings.ActivateRules && stateMachines.LatestRulesVersion > active;
         if (awaitsActivation || (required > active && !server.Protocol.IsStateCurrent))
         {
             return new Denial(RejectionReason.LeaderNotReady);

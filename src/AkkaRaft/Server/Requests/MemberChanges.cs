@@ -1,16 +1,17 @@
 using Akka.Actor;
 using AkkaRaft.Core;
+using AkkaRaft.Core.Engine;
 using AkkaRaft.Core.Membership;
 using AkkaRaft.Messages;
+using AkkaRaft.Server.Host;
 using AkkaRaft.Server.Peers;
 using AkkaRaft.Server.Protocol;
-using AkkaRaft.Server.StateMachine;
 
 namespace AkkaRaft.Server.Requests;
 
 /// <summary>Handles membership changes. The leader asks each new member for its status before it appends the change.</summary>
 internal sealed class MemberChanges(
-    IActorContext context, RaftSettings settings, ServerContext server, IPeerDirectory directory, PendingRequests pending)
+    IActorContext context, IServerHost host, ServerContext server, IPeerDirectory directory, PendingRequests pending)
 {
     private readonly Dictionary<ServerId, RaftStatus> _answers = [];
     private readonly Dictionary<long, RaftMember> _unanswered = [];
@@ -23,9 +24,7 @@ internal sealed class MemberChanges(
     public IReadOnlyList<RaftInput> Submit(ChangeMembersRequest request)
     {
         RaftMember[] candidates = [.. request.Changes.Select(MemberChecks.Candidate).OfType<RaftMember>()];
-
-        // Placement has already checked the nodes of a group's members.
-        if (candidates.Length == 0 || server.Role != RaftRole.Leader || settings.Group is not null)
+        if (candidates.Length == 0 || server.Role != RaftRole.Leader || host.ChecksNewMembers)
         {
             return [new ChangeMembers(server.Now, pending.Add(request), request.Changes, request.IsForwarded)];
         }
@@ -42,8 +41,8 @@ internal sealed class MemberChanges(
             return [];
         }
 
-        var isShorter = request.ProbeTime > TimeSpan.Zero && request.ProbeTime < settings.MemberProbeTimeout;
-        _deadline = server.Now + (isShorter ? request.ProbeTime : settings.MemberProbeTimeout);
+        var isShorter = request.ProbeTime > TimeSpan.Zero && request.ProbeTime < host.Settings.MemberProbeTimeout;
+        _deadline = server.Now + (isShorter ? request.ProbeTime : host.Settings.MemberProbeTimeout);
         _probed = request;
         _answers.Clear();
         _unanswered.Clear();
@@ -82,7 +81,7 @@ internal sealed class MemberChanges(
             context.ActorSelection(candidate.ContactPath).Tell(new GetStatus { Id = id }, server.Self);
         }
 
-        var interval = settings.Protocol.ElectionTimeoutMax;
+        var interval = host.Settings.Protocol.ElectionTimeoutMax;
         server.StartTimer(nameof(ProbeAgain), new ProbeAgain(), left < interval ? left : interval);
         return [];
     }
@@ -111,7 +110,7 @@ internal sealed class MemberChanges(
         _probed = null;
         var rules = Math.Max(server.State.RulesVersion, server.Protocol.UnappliedRules);
         var refusals = request.Changes.Select(
-            one => MemberChecks.WhyRefused(one, _answers.GetValueOrDefault(one.Id), settings, server, rules));
+            one => MemberChecks.WhyRefused(one, _answers.GetValueOrDefault(one.Id), host.Settings, server, rules));
         if (server.Role == RaftRole.Leader && refusals.OfType<string>().FirstOrDefault() is { } why)
         {
             Refuse(request, _unanswered.Count == 0 ? RejectionReason.InvalidChange : RejectionReason.MemberUnresponsive, why);

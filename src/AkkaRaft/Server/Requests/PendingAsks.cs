@@ -2,6 +2,7 @@ using System.Security.Cryptography;
 using Akka.Actor;
 using AkkaRaft.Client;
 using AkkaRaft.Core;
+using AkkaRaft.Core.Engine;
 using AkkaRaft.Messages;
 using AkkaRaft.Settings;
 using AkkaRaft.Wire;

@@ -1,5 +1,5 @@
-using AkkaRaft.Core;
-using AkkaRaft.Core.Snapshots;
+using AkkaRaft.Core.Engine;
+using AkkaRaft.Core.Log;
 
 namespace AkkaRaft.Server.Snapshots;
 

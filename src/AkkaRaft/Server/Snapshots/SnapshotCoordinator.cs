@@ -1,6 +1,8 @@
 using Akka.Actor;
 using AkkaRaft.Core;
+using AkkaRaft.Core.Engine;
 using AkkaRaft.Core.Messages;
+using AkkaRaft.Server.Host;
 using AkkaRaft.Server.Peers;
 using AkkaRaft.Server.Protocol;
 using AkkaRaft.Storage;
@@ -13,7 +15,7 @@ internal sealed class SnapshotCoordinator
     private readonly ServerContext _server;
     private readonly PeerTransport _peers;
     private readonly IActorRef _stateMachine;
-    private readonly IGroupHost? _node;
+    private readonly IServerHost _host;
 
     /// <summary>The snapshot that is being written. The writing thread sets it.</summary>
     private volatile DurableFile? _writing;
@@ -22,15 +24,15 @@ internal sealed class SnapshotCoordinator
     private TimeSpan? _checkedAt;
 
     public SnapshotCoordinator(
-        IActorContext context, RaftSettings settings, ServerContext server, PeerTransport peers, IActorRef stateMachine)
+        IActorContext context, IServerHost host, ServerContext server, PeerTransport peers, IActorRef stateMachine)
     {
         _server = server;
         _peers = peers;
         _stateMachine = stateMachine;
-        _node = settings.Group;
-        if (settings.SnapshotDirectory.Length > 0)
+        _host = host;
+        if (host.Settings.SnapshotDirectory.Length > 0)
         {
-            StoreActor = context.ActorOf(SnapshotStoreActor.PropsOf(settings, file => _writing = file), "snapshots");
+            StoreActor = context.ActorOf(SnapshotStoreActor.PropsOf(host.Settings, host.Background, file => _writing = file), "snapshots");
         }
     }
 
@@ -61,7 +63,7 @@ internal sealed class SnapshotCoordinator
 
     public void ReadChunk(SendSnapshotChunk chunk)
     {
-        if (_node is null || _node.MaySend(chunk))
+        if (_host.MaySend(chunk))
         {
             Ask(StoreActor!, chunk);
         }

@@ -1,9 +1,9 @@
 using System.Diagnostics;
 using System.Runtime.Serialization;
 using Akka.Actor;
-using AkkaRaft.Core;
-using AkkaRaft.Core.Sessions;
-using AkkaRaft.Core.Snapshots;
+using AkkaRaft.Core.Engine;
+using AkkaRaft.Core.Log;
+using AkkaRaft.Data;
 using AkkaRaft.Diagnostics;
 using AkkaRaft.Dispatch;
 using AkkaRaft.Messages;
@@ -48,12 +48,11 @@ internal sealed class SnapshotStoreActor : ReceiveActor
 
     private SnapshotFolder Folder => _folder ?? throw new InvalidOperationException("The snapshot folder is not open.");
 
-    public static Props PropsOf(RaftSettings settings, Action<DurableFile?> onWriting)
+    public static Props PropsOf(RaftSettings settings, TaskScheduler background, Action<DurableFile?> onWriting)
     {
         // Props.Create compiles code for each argument that is not a plain variable. That slows down a node with a thousand servers.
         var path = settings.SnapshotDirectory;
         var clusterId = settings.ClusterId;
-        var background = settings.Background;
         return Props.Create(() => new SnapshotStoreActor(path, clusterId, background, onWriting))
             .WithDispatcher(settings.SnapshotDispatcher).WithMailbox(GuardedMailbox.Id);
     }
@@ -235,6 +234,3 @@ internal sealed record OpenSnapshots(IReadOnlyList<SnapshotMetadata> Known, bool
 
 /// <summary>The reply to OpenSnapshots. <c>Faults</c> has one error for each snapshot that had to be skipped, newest first.</summary>
 internal sealed record SnapshotsOpened(string? Refusal, IReadOnlyList<string> Faults, SnapshotHeader? Latest = null);
-
-/// <summary>Asks for a captured state to be written to a file. The receiver disposes of the capture.</summary>
-internal sealed record WriteSnapshot(SnapshotHeader Header, SessionsCapture<Answer> Sessions, IStateCapture Capture);

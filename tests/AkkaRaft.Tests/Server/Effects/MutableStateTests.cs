@@ -1,5 +1,6 @@
 using System.Text.Json.Serialization;
 using AkkaRaft.Core;
+using AkkaRaft.Core.Engine;
 using AkkaRaft.TestKit;
 
 namespace AkkaRaft.Tests.Server.Effects;

@@ -1,7 +1,8 @@
 using System.Runtime.Serialization;
 using System.Text.Json.Serialization;
 using AkkaRaft.Core;
-using AkkaRaft.Server.StateMachine;
+using AkkaRaft.Core.Engine;
+using AkkaRaft.Rules;
 using AkkaRaft.TestKit;
 using AkkaRaft.Wire;
 

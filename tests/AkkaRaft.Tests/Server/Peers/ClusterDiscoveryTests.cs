@@ -4,12 +4,13 @@ using Akka.Coordination;
 using AkkaRaft.Coordination;
 using AkkaRaft.Core;
 using AkkaRaft.KeyValue;
+using AkkaRaft.Testing;
 using AkkaRaft.Tests.Coordination;
-using AkkaRaft.Tests.Remoting;
 
 namespace AkkaRaft.Tests.Server.Peers;
 
 /// <summary><c>akka-raft.discovery = cluster</c> with real nodes of an Akka.Cluster.</summary>
+[Trait("Lane", "real-time")]
 public sealed class ClusterDiscoveryTests
 {
     [Fact]
@@ -81,7 +82,7 @@ public sealed class ClusterDiscoveryTests
         await cluster.StopAsync(1, 3);
         cluster.StartNode(3);
         await cluster.Client.SetAsync("after", "the move");
-        await AkkaClusterSystems.EventuallyAsync(
+        await Eventually.IsTrueAsync(
             "node3 to lead", async () => await Record.ExceptionAsync(() => client.TransferLeadershipAsync(node3)) is null);
 
         StartWithoutDiscovery(cluster);
@@ -119,7 +120,7 @@ public sealed class ClusterDiscoveryTests
     /// <summary>Starts node1 with its own address only, so that it depends on its log for the others.</summary>
     private static void StartWithoutDiscovery(DiscoveryCluster cluster)
     {
-        var port = RemoteCluster.FreePorts(1)[0];
+        var port = Ports.Free(1)[0];
         cluster.StartNode(1, $$"""
             akka.remote.dot-netty.tcp.port = {{port}}
             akka-raft { discovery = static, members = [{ id = node1, address = "akka.tcp://app@127.0.0.1:{{port}}" }] }
@@ -129,7 +130,7 @@ public sealed class ClusterDiscoveryTests
     /// <summary>Waits until node1 has the addresses of all members on its disk.</summary>
     private static async Task AwaitLoggedAddressesAsync(DiscoveryCluster cluster)
     {
-        await AkkaClusterSystems.EventuallyAsync(
+        await Eventually.IsTrueAsync(
             "the addresses to be in the log", async () => (await cluster.ConfigurationOfAsync(1)).Addresses.Count == 3);
         await cluster.AwaitStatusAsync(1, "that it has written them", status => status.PendingWrites == 0);
     }
@@ -147,7 +148,7 @@ public sealed class ClusterDiscoveryTests
     private static async Task<RaftConfigurationException> AwaitRefusalAsync(IActorRef raft)
     {
         RaftConfigurationException? refusal = null;
-        await AkkaClusterSystems.EventuallyAsync(
+        await Eventually.IsTrueAsync(
             () => "a server to be refused",
             async () => (refusal = await Record.ExceptionAsync(() => Raft.WhenStarted(raft)) as RaftConfigurationException) is not null);
         return refusal!;
@@ -172,7 +173,7 @@ public sealed class ClusterDiscoveryTests
         public async Task AwaitMoreAsync()
         {
             var before = _acknowledged;
-            await AkkaClusterSystems.EventuallyAsync($"a write behind {before} others", () => _acknowledged > before);
+            await Eventually.IsTrueAsync($"a write behind {before} others", () => _acknowledged > before);
         }
 
         /// <summary>The writes that the store has.</summary>

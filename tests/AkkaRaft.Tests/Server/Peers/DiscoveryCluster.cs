@@ -2,6 +2,7 @@ using Akka.Actor;
 using AkkaRaft.Core.Membership;
 using AkkaRaft.KeyValue;
 using AkkaRaft.Server.Protocol;
+using AkkaRaft.Testing;
 using AkkaRaft.Tests.Coordination;
 using AkkaCluster = Akka.Cluster.Cluster;
 
@@ -24,7 +25,6 @@ internal sealed class DiscoveryCluster : IAsyncDisposable
         """;
 
     private readonly AkkaClusterSystems _systems = AkkaClusterSystems.Start(servers: 0, systems: 0);
-    private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("akkaraft-discovery-");
     private readonly Dictionary<int, ActorSystem> _nodes = [];
 
     public DiscoveryCluster()
@@ -49,7 +49,7 @@ internal sealed class DiscoveryCluster : IAsyncDisposable
             settings,
             $$"""
             akka.cluster.roles = [raft]
-            akka.persistence.journal.raft-log.directory = "{{_folder.FullName}}/{{node}}"
+            akka.persistence.journal.raft-log.directory = "{{_systems.Hosts.PathOf($"{node}")}}"
             akka-raft { server-id = node{{node}}, members = [node1, node2, node3] }
             """);
         return Raft.Start(_nodes[node], () => new KeyValueStore());
@@ -76,7 +76,7 @@ internal sealed class DiscoveryCluster : IAsyncDisposable
             AkkaCluster.Get(Observer).Down(Address.Parse(address));
         }
 
-        await AkkaClusterSystems.EventuallyAsync(
+        await Eventually.IsTrueAsync(
             $"{string.Join(" and ", addresses)} to be removed from the Akka.Cluster",
             () => !AkkaCluster.Get(Observer).State.Members.Any(member => addresses.Contains($"{member.Address}")));
     }
@@ -85,7 +85,7 @@ internal sealed class DiscoveryCluster : IAsyncDisposable
     public async Task AwaitStatusAsync(int node, string what, Func<RaftStatus, bool> condition)
     {
         RaftStatus? last = null;
-        await AkkaClusterSystems.EventuallyAsync(
+        await Eventually.IsTrueAsync(
             () => $"node{node} to say {what}; it says {last} with {string.Join(", ", last!.Members)}",
             async () => condition(last = await Client.RaftClient.StatusAsync(AddressOf(node))));
     }
@@ -98,7 +98,6 @@ internal sealed class DiscoveryCluster : IAsyncDisposable
     {
         Client.Dispose();
         await _systems.DisposeAsync();
-        _folder.Delete(recursive: true);
     }
 
     private ActorSystem Start(params IEnumerable<string> settings)

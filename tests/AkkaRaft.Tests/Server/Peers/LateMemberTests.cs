@@ -1,5 +1,5 @@
 using AkkaRaft.Core;
-using AkkaRaft.Tests.Server.StateMachine;
+using AkkaRaft.Tests.Server.Applying;
 
 namespace AkkaRaft.Tests.Server.Peers;
 

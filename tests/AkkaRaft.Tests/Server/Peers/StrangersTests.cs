@@ -1,5 +1,6 @@
 using Akka.Actor;
 using AkkaRaft.Core;
+using AkkaRaft.Core.Engine;
 using AkkaRaft.Core.Log;
 using AkkaRaft.Core.Messages;
 using AkkaRaft.Messages;
@@ -45,7 +46,10 @@ public sealed class StrangersTests : RaftTestKit
         var leader = await AwaitLeader();
         var last = Status(leader).LastLogIndex;
         EntryPayload[] entries =
-            [NoOp.Instance, new TimeEntry(TimeSpan.FromDays(1)), new ConfigurationChange(Core.Membership.ClusterConfiguration.Of(leader))];
+            [
+                NoOp.Instance, new TimeEntry(TimedPart.StateMachine, TimeSpan.FromDays(1)),
+                new ConfigurationChange(Core.Membership.ClusterConfiguration.Of(leader)),
+            ];
 
         RaftOf(leader).Tell(new ClientMessage([.. entries.Select(entry => new ProposeRequest(entry))]), TestActor);
 

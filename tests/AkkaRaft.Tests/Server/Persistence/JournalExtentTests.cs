@@ -1,7 +1,6 @@
 using AkkaRaft.Core;
 using AkkaRaft.Core.Log;
 using AkkaRaft.Core.Membership;
-using AkkaRaft.Core.Snapshots;
 using AkkaRaft.Messages;
 using AkkaRaft.Server.Persistence;
 

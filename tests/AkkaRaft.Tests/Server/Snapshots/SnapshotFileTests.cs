@@ -1,9 +1,9 @@
 using System.Text;
 using AkkaRaft.Core;
 using AkkaRaft.Core.Membership;
-using AkkaRaft.Core.Sessions;
+using AkkaRaft.Core.Replicated;
+using AkkaRaft.Data;
 using AkkaRaft.Messages;
-using AkkaRaft.Server.Snapshots;
 
 namespace AkkaRaft.Tests.Server.Snapshots;
 

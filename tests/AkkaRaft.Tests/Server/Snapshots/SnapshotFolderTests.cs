@@ -1,7 +1,7 @@
 using AkkaRaft.Core;
+using AkkaRaft.Core.Log;
 using AkkaRaft.Core.Membership;
-using AkkaRaft.Core.Snapshots;
-using AkkaRaft.Server.Snapshots;
+using AkkaRaft.Data;
 
 namespace AkkaRaft.Tests.Server.Snapshots;
 

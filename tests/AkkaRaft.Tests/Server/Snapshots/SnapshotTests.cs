@@ -1,9 +1,10 @@
 using AkkaRaft.Core;
+using AkkaRaft.Core.Engine;
 using AkkaRaft.Core.Membership;
 using AkkaRaft.Core.Messages;
-using AkkaRaft.Core.Sessions;
+using AkkaRaft.Core.Replicated;
+using AkkaRaft.Data;
 using AkkaRaft.Messages;
-using AkkaRaft.Server.Snapshots;
 using AkkaRaft.TestKit;
 using Xunit.Abstractions;
 

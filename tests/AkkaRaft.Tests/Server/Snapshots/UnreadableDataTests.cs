@@ -1,12 +1,12 @@
 using System.Security.Cryptography;
 using Akka.Actor;
 using AkkaRaft.Core;
+using AkkaRaft.Core.Log;
 using AkkaRaft.Core.Membership;
-using AkkaRaft.Core.Sessions;
-using AkkaRaft.Core.Snapshots;
+using AkkaRaft.Core.Replicated;
+using AkkaRaft.Data;
 using AkkaRaft.Journal.Files;
 using AkkaRaft.Messages;
-using AkkaRaft.Server.Inspection;
 using AkkaRaft.Server.Snapshots;
 using AkkaRaft.Storage;
 using AkkaRaft.Testing;
@@ -57,10 +57,11 @@ public sealed class UnreadableDataTests() : Akka.TestKit.Xunit2.TestKit(Raft.Def
     public async Task An_inspection_does_not_call_a_journal_damaged_that_it_cannot_decode()
     {
         var journal = new RaftServerOptions().UseRaftLog(_folder.Path).Journal!;
-        await using (var offline = new OfflineJournal(ConfigOf(journal), [], journal.Plugin, "node1"))
+        await using (var offline = new OfflineJournal(ConfigOf(journal), []))
         {
-            await offline.Access.ReplayAsync((_, _) => { });
-            await offline.Access.WriteAsync([new JournalOwner("spec", new ServerId("node1")) { Incarnation = -1 }]);
+            await using var access = new JournalAccess(offline.System, "node1", journal.Plugin);
+            await access.ReplayAsync((_, _) => { });
+            await access.WriteAsync([new JournalOwner("spec", new ServerId("node1")) { Incarnation = -1 }]);
         }
 
         var identity = new DirectoryIdentity(DirectoryIdentity.LatestFormat, "spec", "node1");

@@ -1,0 +1,166 @@
+using AkkaRaft.Core.Log;
+using AkkaRaft.Core.Messages;
+
+namespace AkkaRaft.Core.Engine;
+
+/// <summary>Tracks journal writes, which become durable in order, and holds the messages that depend on them.</summary>
+internal sealed class DurableWrites(ServerState state, LogIndex durableIndex)
+{
+    private readonly List<RaftEvent> _events = [];
+    private readonly List<HeldMessage> _held = [];
+
+    /// <summary>The log writes that are not durable yet, oldest first. LastIndex never decreases along the list.</summary>
+    private readonly List<PendingWrite> _pending = [];
+
+    private long _issuedSequence;
+    private long _termSequence;
+    private bool _termIsDirty;
+    private TimeSpan _lastProgress;
+
+    public long DurableSequence { get; private set; }
+
+    public long NextSequence => _issuedSequence + 1;
+
+    public LogIndex DurableIndex { get; private set; } = durableIndex;
+
+    public bool DiskIsFull { get; set; }
+
+    public bool TermAndVoteAreDurable => _termSequence <= DurableSequence;
+
+    /// <summary>How long the journal has had writes and confirmed none.</summary>
+    public TimeSpan Waited => DurableSequence < _issuedSequence ? state.Now - _lastProgress : TimeSpan.Zero;
+
+    public bool HasStalled => Waited >= state.Options.MaxWriteStall;
+
+    public void WriteNewTerm()
+    {
+        _termIsDirty = true;
+        _termSequence = NextSequence;
+    }
+
+    /// <summary>Rewrites the term and vote, so that trimming the journal cannot lose them.</summary>
+    public void WriteTermAgain() => _termIsDirty = true;
+
+    public void Write(RaftEvent raftEvent) => _events.Add(raftEvent);
+
+    public void WriteEntries(IReadOnlyList<LogEntry> entries, LogIndex lastIndex)
+    {
+        _events.Add(new EntriesAppended(entries));
+        _pending.Add(new PendingWrite(NextSequence, lastIndex));
+    }
+
+    public void CutFrom(LogIndex index)
+    {
+        DurableIndex = LogIndex.Min(DurableIndex, index.Previous);
+        for (var i = 0; i < _pending.Count; i++)
+        {
+            _pending[i] = _pending[i] with { LastIndex = LogIndex.Min(_pending[i].LastIndex, index.Previous) };
+        }
+    }
+
+    public void ReplaceLog(LogIndex commitIndex, LogIndex lastIndex)
+    {
+        DurableIndex = LogIndex.Min(DurableIndex, commitIndex);
+        _pending.Clear();
+        _pending.Add(new PendingWrite(NextSequence, lastIndex));
+    }
+
+    public void NoteDurable(long upTo)
+    {
+        state.Require(upTo <= _issuedSequence, $"write {upTo} was reported durable, but only {_issuedSequence} were issued");
+        if (upTo <= DurableSequence)
+        {
+            return;
+        }
+
+        DurableSequence = upTo;
+        _lastProgress = state.Now;
+        var written = 0;
+        while (written < _pending.Count && _pending[written].Sequence <= upTo)
+        {
+            DurableIndex = LogIndex.Max(DurableIndex, _pending[written].LastIndex);
+            written++;
+        }
+
+        _pending.RemoveRange(0, written);
+        ReleaseMessages();
+    }
+
+    public void Issue(Term currentTerm, ServerId? votedFor, long history)
+    {
+        if (!_termIsDirty && _events.Count == 0)
+        {
+            return;
+        }
+
+        IReadOnlyList<RaftEvent> events = _termIsDirty ? [new TermAndVote(currentTerm, votedFor, history), .. _events] : [.. _events];
+        if (_issuedSequence == DurableSequence)
+        {
+            _lastProgress = state.Now;
+        }
+
+        _issuedSequence++;
+        state.EmitFirst(new Persist(_issuedSequence, events));
+        _events.Clear();
+        _termIsDirty = false;
+    }
+
+    /// <summary>Holds a message until the state it depends on is durable, then sends it (Raft paper, figure 2).</summary>
+    public void SendWhenDurable(RaftMessage message, LogIndex acknowledged)
+    {
+        var needed = Math.Max(acknowledged <= DurableIndex ? 0 : SequenceThatWrites(acknowledged), _termSequence);
+        if (!state.Rules.MustWait(needed, DurableSequence))
+        {
+            state.Emit(new Send(message));
+        }
+        else if (_held.Count < state.Options.MaxHeldMessages || message is RequestVote)
+        {
+            // Vote requests are exempt from the limit. Otherwise the same voters would be left out of every election.
+            _held.Add(new HeldMessage(needed, message));
+        }
+    }
+
+    /// <summary>Called when the term changes. Held replies may acknowledge entries that the new leader will overwrite.</summary>
+    public void DropHeldMessages() => _held.Clear();
+
+    private void ReleaseMessages()
+    {
+        var kept = 0;
+        for (var i = 0; i < _held.Count; i++)
+        {
+            var held = _held[i];
+            if (held.Sequence > DurableSequence)
+            {
+                _held[kept++] = held;
+            }
+            else if (held.Message is JoinRequest && state.History.Id != 0)
+            {
+                // Drop the request: it says that this server has no history, which is no longer true.
+                CoverageMark.Hit("FormationTests.A_server_that_has_joined_a_history_no_longer_confirms_that_it_has_none");
+            }
+            else if (IsObsolete(held.Message))
+            {
+                // Drop the vote request: the campaign ended while the request was waiting for the disk.
+                CoverageMark.Hit("DurabilityTests.Requests_for_votes_that_waited_for_the_disk_are_not_sent_once_a_leader_is_followed");
+            }
+            else
+            {
+                state.Emit(new Send(held.Message));
+            }
+        }
+
+        _held.RemoveRange(kept, _held.Count - kept);
+    }
+
+    private long SequenceThatWrites(LogIndex index) => _pending.Find(write => write.LastIndex >= index).Sequence;
+
+    private bool IsObsolete(RaftMessage message) => message is PreVote or RequestVote
+        && (message.Term != state.CurrentTerm
+            || state.Term.Role != (message is PreVote ? RaftRole.PreCandidate : RaftRole.Candidate)
+            || !state.MayBeNeededAsLeader);
+
+    /// <summary>A message that waits until the write with the given sequence number is durable.</summary>
+    private readonly record struct HeldMessage(long Sequence, RaftMessage Message);
+
+    private readonly record struct PendingWrite(long Sequence, LogIndex LastIndex);
+}

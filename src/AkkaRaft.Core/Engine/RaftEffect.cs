@@ -1,0 +1,147 @@
+using System.Diagnostics.CodeAnalysis;
+using AkkaRaft.Core.Identity;
+using AkkaRaft.Core.Log;
+using AkkaRaft.Core.Membership;
+using AkkaRaft.Core.Messages;
+using AkkaRaft.Core.Replicated;
+
+namespace AkkaRaft.Core.Engine;
+
+/// <summary>An action for the shell, the code that hosts a server. The shell runs effects in order; the core never calls it.</summary>
+[Experimental("RAFT100")]
+public abstract record RaftEffect;
+
+/// <summary>
+/// Write events to the journal, and report <see cref="Persisted"/> when they are durable. The shell need not wait, because the core holds
+/// back dependent messages.
+/// </summary>
+/// <param name="Sequence">The write's number. It is 1 for the first write after startup, and increases by one.</param>
+/// <param name="Events">The events to write; at least one.</param>
+[Experimental("RAFT100")]
+public sealed record Persist(long Sequence, IReadOnlyList<RaftEvent> Events) : RaftEffect;
+
+/// <summary>Send a message to a peer. Delivery is not guaranteed.</summary>
+[Experimental("RAFT100")]
+public sealed record Send(RaftMessage Message) : RaftEffect;
+
+/// <summary>Apply the next committed entries to the state machine in order, then report <see cref="Applied"/>.</summary>
+/// <param name="Entries">
+/// One or more entries. A skipped entry (<see cref="SkipEntry"/>) is replaced by a no-op or a <see cref="FailedEntry"/>.
+/// </param>
+/// <param name="Requests">For each entry, the request that waits for its result on this server, or null.</param>
+[Experimental("RAFT100")]
+public sealed record Apply(IReadOnlyList<LogEntry> Entries, IReadOnlyList<RequestId?> Requests) : RaftEffect;
+
+/// <summary>An entry of an earlier <see cref="Apply"/> is left out. Pass this to <see cref="Applier{TAnswer}.LeaveOut"/>.</summary>
+/// <param name="Index">The entry.</param>
+/// <param name="Error">The error for its client, or null if an operator has skipped it.</param>
+[Experimental("RAFT100")]
+public sealed record FailEntry(LogIndex Index, string? Error) : RaftEffect;
+
+/// <summary>Answers <see cref="RebuildWanted"/>. Read the snapshot, and pass it to <see cref="Applier{TAnswer}.Rebuild"/>.</summary>
+/// <param name="Number">The request's number.</param>
+/// <param name="Snapshot">A complete local snapshot. Index 0 has no file and means the initial state.</param>
+/// <param name="Entries">The entries to apply after it.</param>
+[Experimental("RAFT100")]
+public sealed record RebuildState(long Number, SnapshotMetadata Snapshot, IReadOnlyList<LogEntry> Entries) : RaftEffect;
+
+/// <summary>Send a report to a member. Delivery is not guaranteed.</summary>
+[Experimental("RAFT100")]
+public sealed record SendReport(StateReport Report) : RaftEffect;
+
+/// <summary>Report that a command has thrown on this server, and that the servers have left it out.</summary>
+[Experimental("RAFT100")]
+public sealed record CommandLeftOut(EntryFailure Failure) : RaftEffect;
+
+/// <summary>Report that the state machine has halted, and call <see cref="Applier{TAnswer}.Halt"/>. Repeated if the facts change.</summary>
+/// <param name="Failure">The exception.</param>
+/// <param name="Servers">The servers that have failed at the same entry.</param>
+/// <param name="Members">The number of members.</param>
+/// <param name="MayHaveSucceeded">Whether the command is kept only because a client may have seen it succeed.</param>
+[Experimental("RAFT100")]
+public sealed record StateMachineHalted(EntryFailure Failure, IReadOnlyList<ServerId> Servers, int Members, bool MayHaveSucceeded)
+    : RaftEffect;
+
+/// <summary>Stop the server, and start it again later: a majority has applied an entry at which it has failed.</summary>
+/// <param name="Failure">The exception.</param>
+/// <param name="AppliedBy">The voters that have applied the entry.</param>
+[Experimental("RAFT100")]
+public sealed record FaultIsLocal(EntryFailure Failure, IReadOnlyList<ServerId> AppliedBy) : RaftEffect;
+
+/// <summary>Answer a read. Emitted after the <see cref="Apply"/> effects for all entries up to the read index.</summary>
+[Experimental("RAFT100")]
+public sealed record Serve(RequestId Request, LogIndex ReadIndex) : RaftEffect;
+
+/// <summary>Tell a client that its request failed.</summary>
+[Experimental("RAFT100")]
+public sealed record Reply(RequestId Request, RequestFailure Failure) : RaftEffect;
+
+/// <summary>Forward a request to the leader, which answers the client directly. This server stops tracking the request.</summary>
+[Experimental("RAFT100")]
+public sealed record Forward(RequestId Request, ServerId Leader) : RaftEffect;
+
+/// <summary>Tell a client that its leadership transfer succeeded.</summary>
+[Experimental("RAFT100")]
+public sealed record Done(RequestId Request) : RaftEffect;
+
+/// <summary>
+/// Capture the state between two entries and make it durable in the background. Then report <see cref="SnapshotTaken"/> or
+/// <see cref="SnapshotFailed"/>.
+/// </summary>
+/// <param name="AtLeast">An applied index that the snapshot must include.</param>
+[Experimental("RAFT100")]
+public sealed record TakeSnapshot(LogIndex AtLeast) : RaftEffect;
+
+/// <summary>Read a byte range of a snapshot and send it as an <see cref="InstallSnapshot"/>. Delivery is not guaranteed.</summary>
+[Experimental("RAFT100")]
+public sealed record SendSnapshotChunk(
+    ServerId To, SnapshotMetadata Snapshot, long Offset, int Length, Term Term, long HeartbeatSequence) : RaftEffect;
+
+/// <summary>
+/// Store a chunk at a byte offset and report <see cref="SnapshotChunkStored"/>. After the last chunk, verify the snapshot, make it durable
+/// and report <see cref="SnapshotReceived"/>. Chunks arrive in order; offset 0 starts over.
+/// </summary>
+[Experimental("RAFT100")]
+public sealed record StoreSnapshotChunk(SnapshotMetadata Snapshot, long Offset, ReadOnlyMemory<byte> Data) : RaftEffect
+{
+    /// <summary>Whether this is the last chunk.</summary>
+    public bool IsLast => Offset + Data.Length == Snapshot.SizeBytes;
+}
+
+/// <summary>Restore a snapshot after all earlier <see cref="Apply"/> effects. Then report <see cref="Applied"/> for its index.</summary>
+/// <param name="Snapshot">A complete local snapshot. Index 0 has no file and means the initial state.</param>
+[Experimental("RAFT100")]
+public sealed record RestoreSnapshot(SnapshotMetadata Snapshot) : RaftEffect;
+
+/// <summary>Delete entries and snapshots that are no longer needed, even after a restart.</summary>
+/// <param name="UpTo">The last entry that may be deleted from the journal; never beyond the second-newest snapshot.</param>
+/// <param name="Keep">
+/// The snapshots that the server can restart from, oldest first, followed by those being restored or sent. Delete all others, except newer
+/// ones that have not been reported to the server yet.
+/// </param>
+[Experimental("RAFT100")]
+public sealed record Compact(LogIndex UpTo, IReadOnlyList<SnapshotMetadata> Keep) : RaftEffect
+{
+    /// <summary>The oldest snapshot that the server can restart from. Keep the journal from this snapshot's record onward.</summary>
+    public SnapshotMetadata? OldestBase => Keep.Count == 0 ? null : Keep[0];
+}
+
+/// <summary>The server has joined a cluster. Start the state machine from its initial state, with this configuration.</summary>
+[Experimental("RAFT100")]
+public sealed record Joined(ClusterConfiguration Configuration, long History) : RaftEffect;
+
+/// <summary>Report that the status of cluster formation has changed.</summary>
+[Experimental("RAFT100")]
+public sealed record FormationChanged(FormationStatus Status) : RaftEffect;
+
+/// <summary>Report a server with the same cluster id but another history. The two servers reject each other's messages.</summary>
+[Experimental("RAFT100")]
+public sealed record OtherHistoryFound(HistoryFound Other) : RaftEffect;
+
+/// <summary>Set or replace a timer. The delay is relative to the time of the input.</summary>
+[Experimental("RAFT100")]
+public sealed record SetTimer(RaftTimer Timer, TimeSpan After) : RaftEffect;
+
+/// <summary>The server's role, term or known leader has changed.</summary>
+[Experimental("RAFT100")]
+public sealed record RoleChanged(RaftRole Role, Term Term, ServerId? Leader) : RaftEffect;

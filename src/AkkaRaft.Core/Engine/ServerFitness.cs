@@ -1,0 +1,158 @@
+namespace AkkaRaft.Core.Engine;
+
+/// <summary>
+/// The one rule that decides whether this server is fit to lead and ready to serve. The Raft paper has no such rule: there, a server that
+/// answers messages is healthy, even if its disk is frozen or its state machine hangs.
+/// </summary>
+/// <remarks>
+/// Fitness never affects safety, only who leads. An unfit leader hands over if a follower would do better, and keeps leading if none would.
+/// An unfit follower declines a transfer, and campaigns only after the fit ones have had their chance.
+/// </remarks>
+internal sealed class ServerFitness(ServerState state)
+{
+    /// <summary>Reasons that load can cause on all members at once.</summary>
+    private const Unfitness Slowness = Unfitness.JournalStalled | Unfitness.ApplyLagging;
+
+    private TimeSpan? _strainedAt;
+
+    public bool HasFailed => state.Failures.HasHalted;
+
+    public bool HasDiverged { get; set; }
+
+    /// <summary>
+    /// Whether a member has said that this server is not one. A server that is removed while it is down learns it only this way.
+    /// </summary>
+    public bool WasToldOfRemoval { get; set; }
+
+    /// <summary>The commit index in the leader's latest request.</summary>
+    public LogIndex LeaderCommit { get; set; }
+
+    public Unfitness Reasons =>
+        When(state.Writes.HasStalled, Unfitness.JournalStalled)
+        | When(state.Writes.DiskIsFull, Unfitness.DiskFull)
+        | When(state.Commits.Backlog.Delay >= state.Options.MaxApplyDelay, Unfitness.ApplyLagging)
+        | When(HasFailed, Unfitness.StateMachineFailed)
+        | When(HasDiverged, Unfitness.Diverged)
+        | When(IsRemoved, Unfitness.Removed)
+        | When(state.History.OlderHistory is not null, Unfitness.SecondCluster);
+
+    public bool IsFit => Reasons == Unfitness.None;
+
+    /// <summary>What this server reports to the leader.</summary>
+    public Fitness Level
+    {
+        get
+        {
+            if (!IsFit && !OnlyWaitsForDecision && state.Hooks.DeclinesWhenUnfit)
+            {
+                return Fitness.Unfit;
+            }
+
+            var wasSlow = _strainedAt is { } strainedAt && state.Now - strainedAt < state.Options.MaxApplyDelay;
+            return wasSlow && state.Hooks.ReportsStrain ? Fitness.Strained : Fitness.Fit;
+        }
+    }
+
+    /// <summary>Whether this server answers from its own state. If not, clients must go to another server.</summary>
+    public bool Serves
+    {
+        get
+        {
+            var reasons = Reasons;
+            if ((reasons & (Unfitness.Diverged | Unfitness.Removed | Unfitness.SecondCluster)) != 0)
+            {
+                return false;
+            }
+
+            // A decision can take as long as members are down. Reads would pile up behind the entry all that time.
+            if (reasons.HasFlag(Unfitness.ApplyLagging) && state.Failures.AwaitsDecision)
+            {
+                return false;
+            }
+
+            // An unfit leader still leads only because no other server would do better. A failed state machine fails each request itself,
+            // with an error that names the entry.
+            if (reasons == Unfitness.None || state.Term.Role == RaftRole.Leader || HasFailed)
+            {
+                return true;
+            }
+
+            // When all disks are full, nothing is committed, and every follower can still serve reads.
+            return reasons == Unfitness.DiskFull && state.Commits.CommitIndex >= LeaderCommit;
+        }
+    }
+
+    /// <summary>
+    /// Whether this server was removed. A new member is also missing from the configurations at the start of its log, but a leader keeps
+    /// contacting it.
+    /// </summary>
+    public bool IsRemoved
+    {
+        get
+        {
+            var silence = state.Now - (state.Term.LastLeaderContact ?? state.Term.StartedAt);
+            if (state.Term.Role == RaftRole.Leader || silence < state.Options.ElectionTimeoutMin || state.Links.VouchForLeader)
+            {
+                return false;
+            }
+
+            return WasToldOfRemoval || (state.Membership == MembershipStatus.Removed && !state.MayBeNeededAsLeader);
+        }
+    }
+
+    /// <summary>
+    /// Whether the state machine lags only because the log lacks the decision about a failed command. That says nothing about this server.
+    /// It must be able to take over from a leader whose state machine hangs, because only a leader that has failed too can decide.
+    /// </summary>
+    private bool OnlyWaitsForDecision => state.Failures.Current is { } failure && state.Skips.About(failure.Index) is null
+        && (Reasons & ~Unfitness.ApplyLagging) == Unfitness.None;
+
+    /// <summary>Whether a follower would do better than this server, which is an unfit leader.</summary>
+    public bool IsWorseThan(Fitness follower)
+    {
+        // The followers reach a failing entry after the leader. Give them time to report that they have failed too.
+        if (HasFailed && state.Now - state.Failures.Since < state.Options.ElectionTimeoutMin)
+        {
+            return false;
+        }
+
+        if (OnlyWaitsForDecision)
+        {
+            return false;
+        }
+
+        var isOnlySlow = (Reasons & ~Slowness) == Unfitness.None;
+        return follower == Fitness.Fit || (follower == Fitness.Strained && !isOnlySlow);
+    }
+
+    /// <summary>
+    /// Call this before each input. A server counts as strained from half the delay that makes it unfit. So a slow leader hands over only
+    /// to a follower that is twice as fast, and leadership does not go round in circles when all members are equally slow.
+    /// </summary>
+    public void Observe()
+    {
+        var appliesSlowly = 2 * state.Commits.Backlog.Delay.Ticks >= state.Options.MaxApplyDelay.Ticks && !OnlyWaitsForDecision;
+        if (appliesSlowly || 2 * state.Writes.Waited.Ticks >= state.Options.MaxWriteStall.Ticks)
+        {
+            _strainedAt = state.Now;
+        }
+    }
+
+    /// <summary>Tells a client to go to another server.</summary>
+    public void Refuse(RequestId request) =>
+        state.Reject(request, IsRemoved ? RejectionReason.NotAMember : RejectionReason.Unfit, Describe());
+
+    private static Unfitness When(bool condition, Unfitness reason) => condition ? reason : Unfitness.None;
+
+    /// <summary>Names the gravest reason, which is the highest flag.</summary>
+    private string Describe() => Enum.GetValues<Unfitness>().Last(reason => Reasons.HasFlag(reason)) switch
+    {
+        Unfitness.SecondCluster => "its cluster was formed next to an older one, and has stopped",
+        Unfitness.Removed => "it was removed",
+        Unfitness.Diverged => "its state differs from the majority's",
+        Unfitness.StateMachineFailed => "its state machine has failed",
+        Unfitness.ApplyLagging => "its state machine is not keeping up",
+        Unfitness.DiskFull => "its disk is full",
+        _ => "its journal has stalled",
+    };
+}

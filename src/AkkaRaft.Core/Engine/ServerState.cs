@@ -1,0 +1,268 @@
+using System.Runtime.CompilerServices;
+using AkkaRaft.Core.Decisions;
+using AkkaRaft.Core.Identity;
+using AkkaRaft.Core.Log;
+using AkkaRaft.Core.Membership;
+using AkkaRaft.Core.Messages;
+using AkkaRaft.Core.Replicated;
+
+namespace AkkaRaft.Core.Engine;
+
+/// <summary>The state that all roles share.</summary>
+internal sealed class ServerState
+{
+    private List<RaftEffect>? _effects;
+
+    public ServerState(
+        ServerIdentity identity, RaftOptions options, StateMachineProfile stateMachine, PersistentState persisted, SeededRandom random)
+    {
+        Options = options;
+        History = new HistoryState(this, identity, persisted);
+        Term = new TermState { CurrentTerm = persisted.CurrentTerm, VotedFor = persisted.VotedFor };
+        var baseIndex = BaseOf(persisted, options);
+        var atBase = persisted.Snapshots.FirstOrDefault(snapshot => snapshot.LastIncludedIndex == baseIndex);
+        var entries = persisted.EntriesAfter(baseIndex);
+        Log = new RaftLog(entries, baseIndex, atBase?.LastIncludedTerm ?? Core.Term.Zero);
+        Configurations.Add(baseIndex, atBase?.Configuration ?? persisted.Bootstrap ?? ClusterConfiguration.Empty);
+        Writes = new DurableWrites(this, Log.LastIndex);
+        Timer = new ElectionTimer(this, random);
+        Fitness = new ServerFitness(this);
+        Links = new PeerLinks(this);
+        Commits = new CommitState(this, persisted.Snapshot?.LastIncludedIndex ?? LogIndex.Zero);
+        Alarm = new Alarm(this);
+        Machine = new StateMachineView(this, stateMachine);
+        Reports = new StateReports(this);
+        Failures = new PoisonedEntry(this);
+        foreach (var entry in entries)
+        {
+            Track(entry);
+        }
+    }
+
+    public HistoryState History { get; }
+
+    public ServerId Id => History.Identity.Id;
+
+    public RaftOptions Options { get; }
+
+    public ProtocolRules Rules { get; set; } = ProtocolRules.Correct;
+
+    public FaultHooks Hooks => Rules.Hooks;
+
+    public TimeSpan Now { get; set; }
+
+    public TermState Term { get; }
+
+    public Term CurrentTerm => Term.CurrentTerm;
+
+    public RaftLog Log { get; }
+
+    public LoggedConfigurations Configurations { get; } = new();
+
+    public SkipDecisions Skips { get; } = new();
+
+    public DurableWrites Writes { get; }
+
+    public CommitState Commits { get; }
+
+    public ElectionTimer Timer { get; }
+
+    public ServerFitness Fitness { get; }
+
+    public PeerLinks Links { get; }
+
+    public Alarm Alarm { get; }
+
+    public StateMachineView Machine { get; }
+
+    public StateReports Reports { get; }
+
+    public PoisonedEntry Failures { get; }
+
+    public bool IsStopping { get; set; }
+
+    /// <summary>
+    /// The highest <see cref="LogEntry.LeaderApplied"/> that this server has seen. It stays true if its entry is truncated.
+    /// </summary>
+    public LogIndex LeaderApplied { get; private set; }
+
+    public LogIndex SettledIndex => LogIndex.Max(Commits.CommitIndex, Log.LastIncludedIndex);
+
+    public ClusterConfiguration Configuration => Rules.ConfigurationInForce(this);
+
+    public ClusterConfiguration QuorumConfiguration => Hooks.QuorumConfiguration(Configuration);
+
+    public bool IsChangingMembers => Configurations.Latest.IsJoint || Configurations.LatestIndex > Commits.CommitIndex;
+
+    public IEnumerable<ServerId> OtherMembers => Configuration.Members.Where(member => member != Id);
+
+    public IEnumerable<ServerId> OtherVoters => OtherMembers.Where(Configuration.IsVoter);
+
+    /// <summary>
+    /// Whether this server is a voter, or a former voter whose removal is not committed yet. Such a former voter must still campaign,
+    /// because it may be the only server that can win an election (dissertation, section 4.2.2).
+    /// </summary>
+    public bool MayBeNeededAsLeader => Configurations.IsVoterSince(SettledIndex, Id);
+
+    /// <summary>Whether this server's data directory id differs from the configuration's. If so, it cannot vote or campaign.</summary>
+    public bool HasStaleIncarnation =>
+        Hooks.ChecksIncarnations && Configuration.IsMember(Id) && IncarnationOf(Id) != History.Identity.Incarnation;
+
+    /// <summary>
+    /// Whether this server must refuse to vote because a leader may still hold a lease. Also true just after a restart, because the server
+    /// may have acknowledged a heartbeat before it stopped (dissertation, section 6.4.1).
+    /// </summary>
+    public bool MustHonorLease => Options.LeaseReads
+        && (Now - Term.StartedAt < Options.ElectionTimeoutMin || Now - Term.LastLeaderContact < Options.ElectionTimeoutMin);
+
+    public MembershipStatus Membership => Configuration switch
+    {
+        { Voters.IsEmpty: true } => MembershipStatus.None,
+        var configuration when !configuration.IsMember(Id) => MembershipStatus.Removed,
+        var configuration when HasStaleIncarnation || configuration.Promotable.Contains(Id) => MembershipStatus.Joining,
+
+        // A new voter counts as joining until joint consensus ends, because it cannot help the old voters reach their majority.
+        { IsJoint: true } joint when joint.IsVoter(Id) && !joint.OutgoingVoters.Contains(Id) => MembershipStatus.Joining,
+        var configuration => configuration.IsVoter(Id) ? MembershipStatus.Voter : MembershipStatus.Learner,
+    };
+
+    /// <summary>Whether one server comes before another in the order of succession. All members have the same order.</summary>
+    public bool Precedes(ServerId one, ServerId other) =>
+        RankOf(one) == RankOf(other) ? one.CompareTo(other) < 0 : RankOf(one) < RankOf(other);
+
+    public ulong RankOf(ServerId id) =>
+        Options.SuccessionSeed == 0 ? 0 : new SeededRandom(StableHash.Empty.Add(Options.SuccessionSeed).Add(id.Value).Value).Next();
+
+    public long IncarnationOf(ServerId id) => Configuration.Incarnations.GetValueOrDefault(id);
+
+    /// <summary>
+    /// Whether this server still has the data directory (incarnation) that the candidate expects. A server without data never votes,
+    /// because the candidate may have lost its data too.
+    /// </summary>
+    public bool MayVoteAs(long incarnation) =>
+        !Hooks.ChecksIncarnations
+        || (!HasStaleIncarnation && !Configuration.Voters.IsEmpty && incarnation == History.Identity.Incarnation);
+
+    public void Emit(RaftEffect effect) => (_effects ??= []).Add(effect);
+
+    public void EmitFirst(RaftEffect effect) => (_effects ??= []).Insert(0, effect);
+
+    public IReadOnlyList<RaftEffect> DrainEffects()
+    {
+        IReadOnlyList<RaftEffect>? effects = _effects;
+        _effects = null;
+        return effects ?? [];
+    }
+
+    /// <summary>Sends a message once the term, the vote and the entries up to <paramref name="acknowledged"/> are durable.</summary>
+    public void Post(RaftMessage message, LogIndex acknowledged = default) => Writes.SendWhenDurable(message, acknowledged);
+
+    public void SetTermAndVote(Term term, ServerId? vote)
+    {
+        if (term > Term.CurrentTerm)
+        {
+            Writes.DropHeldMessages();
+        }
+
+        Term.CurrentTerm = term;
+        Term.VotedFor = vote;
+        Writes.WriteNewTerm();
+    }
+
+    public void Append(IReadOnlyList<LogEntry> entries)
+    {
+        foreach (var entry in entries)
+        {
+            Require(
+                entry.Term >= Log.LastTerm && entry.Term <= Term.CurrentTerm,
+                $"entry {entry.Index} of term {entry.Term} cannot be appended after an entry of term {Log.LastTerm}");
+            Log.Append(entry);
+            Track(entry);
+        }
+
+        Writes.WriteEntries(entries, Log.LastIndex);
+    }
+
+    public void CutFrom(LogIndex index)
+    {
+        Require(index > Commits.CommitIndex, $"the committed entry {index} would be overwritten");
+        Log.CutFrom(index);
+        Configurations.CutFrom(index);
+        Skips.CutFrom(index);
+        Writes.CutFrom(index);
+    }
+
+    public void TrimLogTo(LogIndex index)
+    {
+        if (index > Log.LastIncludedIndex)
+        {
+            Log.TrimTo(index);
+            Configurations.TrimTo(index);
+            Skips.TrimTo(index);
+        }
+    }
+
+    /// <summary>
+    /// The index after which the log in memory begins. The entries that the last snapshot covers serve only followers that lag a
+    /// little. They are not loaded if the log has grown far beyond them.
+    /// </summary>
+    private static LogIndex BaseOf(PersistentState persisted, RaftOptions options) =>
+        persisted.Snapshot is { LastIncludedIndex: var last } && persisted.LastIndex - last > 2L * options.SnapshotCatchUpEntries
+            ? last
+            : persisted.LastIncludedIndex;
+
+    public void Reject(RequestId? request, RejectionReason reason, string? detail = null)
+    {
+        if (request is { } waiting)
+        {
+            Emit(new Reply(waiting, new Rejection(CurrentTerm, Term.Leader, reason) { Detail = detail }));
+        }
+    }
+
+    public void ReportIndeterminate(RequestId request) =>
+        Emit(new Reply(request, new UnknownOutcome(Term.CurrentTerm, Term.Leader, IndeterminateReason.LeadershipLost)));
+
+    public void ForwardOrReject(RequestId request, bool forwarded)
+    {
+        if (Fitness.IsRemoved || History.OlderHistory is not null)
+        {
+            Fitness.Refuse(request);
+        }
+        else if (Term.Leader is not { } leader)
+        {
+            Reject(request, Configuration.IsMember(Id) ? RejectionReason.NoLeaderKnown : RejectionReason.NotAMember);
+        }
+        else if (Options.ForwardToLeader && !forwarded)
+        {
+            Emit(new Forward(request, leader));
+        }
+        else
+        {
+            Reject(request, RejectionReason.NotLeader);
+        }
+    }
+
+    public void Require(bool condition, [InterpolatedStringHandlerArgument("condition")] InvariantFacts facts)
+    {
+        if (!condition && Hooks.AreAsserted)
+        {
+            throw Broken(facts.ToString());
+        }
+    }
+
+    public InvariantViolationException Broken(string facts) => new(
+        $"{Id} ({Term.Role}, term {Term.CurrentTerm}, last index {Log.LastIndex}, commit index {Commits.CommitIndex}): {facts}.");
+
+    private void Track(LogEntry entry)
+    {
+        LeaderApplied = LogIndex.Max(LeaderApplied, entry.LeaderApplied);
+        if (entry.Payload is ConfigurationChange change)
+        {
+            Configurations.Add(entry.Index, change.Configuration);
+        }
+        else if (entry.Payload is SkipEntry skip)
+        {
+            Skips.Add(entry.Index, skip);
+        }
+    }
+}

@@ -1,0 +1,37 @@
+using System.Diagnostics.CodeAnalysis;
+
+namespace AkkaRaft.Core.Engine;
+
+/// <summary>What the protocol needs to know about the state machine that a server runs. It does not change while the server runs.</summary>
+[Experimental("RAFT100")]
+public sealed record StateMachineProfile
+{
+    /// <summary>
+    /// A fingerprint of the state machine's code, or 0 if it is unknown. Servers with the same fingerprint are trusted to throw at the same
+    /// commands.
+    /// </summary>
+    public long Code { get; init; }
+
+    /// <summary>
+    /// Whether the servers may agree to leave out a command that throws. If not, every exception halts the state machine.
+    /// </summary>
+    public bool FailsCommands { get; init; }
+
+    /// <summary>The latest version of the rules that the code supports.</summary>
+    public int LatestRulesVersion { get; init; } = 1;
+
+    /// <summary>Whether a leader activates a new version of the rules as soon as every member supports it.</summary>
+    public bool ActivatesRules { get; init; }
+
+    /// <summary>Whether commands need <see cref="Log.LogEntry.Time"/>.</summary>
+    public bool UsesTime { get; init; }
+
+    /// <summary>The time between entries that advance the state machine's clock, while it has a deadline.</summary>
+    public TimeSpan TimeEntryInterval { get; init; } = TimeSpan.FromMilliseconds(500);
+
+    /// <summary>The names of the event handlers that this server runs while it is the leader.</summary>
+    public IReadOnlyList<string> EventHandlers { get; init; } = [];
+
+    /// <summary>The size of an event handler's backlog, in bytes, at which a leader holds back timers.</summary>
+    public long MaxEventBacklogBytes { get; init; } = long.MaxValue;
+}

@@ -1,0 +1,59 @@
+using System.Diagnostics.CodeAnalysis;
+using AkkaRaft.Core.Log;
+
+namespace AkkaRaft.Core.Replicated;
+
+/// <summary>
+/// Tells a leader when sessions need a <see cref="TimeEntry"/>. An idle cluster needs one only when a session expires. A busy one needs ten
+/// per timeout, to tell the sessions that are in use from the others. All times are on the leader's monotonic clock.
+/// </summary>
+/// <param name="electedAt">When the server became leader. Earlier time does not count.</param>
+internal sealed class SessionClock(TimeSpan electedAt)
+{
+    private const int EntriesPerTimeout = 10;
+
+    /// <summary>A session expires once it has been idle for longer than its timeout.</summary>
+    private static readonly TimeSpan Margin = TimeSpan.FromMilliseconds(1);
+
+    private TimeSpan _countedUpTo = electedAt;
+    private TimeSpan _lastUse = electedAt;
+
+    /// <summary>Call this for each proposal that may open or use a session.</summary>
+    public void NoteUse(TimeSpan now) => _lastUse = now;
+
+    /// <summary>Returns when the next entry is due, or null. The deadlines must include the effect of the previous entry.</summary>
+    public TimeSpan? DueAt(SessionDeadlines deadlines)
+    {
+        var expiry = _countedUpTo + deadlines.IdleExpiresIn + Margin;
+        if (deadlines.ShortestActiveTimeout is not { } timeout)
+        {
+            return expiry;
+        }
+
+        var isBusy = _lastUse - _countedUpTo >= timeout / EntriesPerTimeout;
+        var active = isBusy ? _lastUse : _lastUse + timeout + Margin;
+        return expiry < active ? expiry : active;
+    }
+
+    /// <summary>Returns the entry to append.</summary>
+    public TimeEntry EntryAt(TimeSpan now)
+    {
+        var idleSince = _lastUse > _countedUpTo ? _lastUse : _countedUpTo;
+        return new TimeEntry(TimedPart.Sessions, now - _countedUpTo) { Idle = now - idleSince };
+    }
+
+    /// <summary>Call this once that entry is in the log. If it is never committed, its time is lost, and sessions live longer.</summary>
+    public void CountUpTo(TimeSpan now) => _countedUpTo = now;
+}
+
+/// <summary>When sessions can expire. Both values are null if there are none.</summary>
+/// <param name="IdleExpiresIn">The replicated time that is left to the first idle session.</param>
+/// <param name="ShortestActiveTimeout">The shortest timeout of the sessions that were used since time last advanced.</param>
+[Experimental("RAFT100")]
+public readonly record struct SessionDeadlines(TimeSpan? IdleExpiresIn, TimeSpan? ShortestActiveTimeout)
+{
+    internal SessionDeadlines WithIdle(TimeSpan left) => IdleExpiresIn < left ? this : this with { IdleExpiresIn = left };
+
+    internal SessionDeadlines WithActive(TimeSpan timeout) =>
+        ShortestActiveTimeout < timeout ? this : this with { ShortestActiveTimeout = timeout };
+}

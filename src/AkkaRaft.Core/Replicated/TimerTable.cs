@@ -1,0 +1,111 @@
+using System.Collections.Immutable;
+using System.Diagnostics.CodeAnalysis;
+using AkkaRaft.Core.Log;
+
+namespace AkkaRaft.Core.Replicated;
+
+/// <summary>
+/// The replicated timers. Only log entries change the table, so all servers have the same table at the same index. No operation visits all
+/// timers, not even a capture.
+/// </summary>
+internal sealed class TimerTable
+{
+    /// <summary>Timers that are due at the same time fire in the order in which they were started.</summary>
+    private static readonly Comparer<ReplicatedTimer> ByDueTime = Comparer<ReplicatedTimer>.Create(
+        (left, right) => left.Due == right.Due ? left.Number.CompareTo(right.Number) : left.Due.CompareTo(right.Due));
+
+    private readonly Dictionary<string, ReplicatedTimer> _byName = new(StringComparer.Ordinal);
+    private readonly ImmutableSortedSet<ReplicatedTimer>.Builder _byDueTime;
+    private long _lastNumber;
+
+    /// <summary>Creates a table, or restores one from the result of <see cref="Capture"/>.</summary>
+    public TimerTable(params IEnumerable<ReplicatedTimer> timers)
+    {
+        _byDueTime = ImmutableSortedSet.CreateRange(ByDueTime, timers).ToBuilder();
+        foreach (var timer in _byDueTime)
+        {
+            _byName.Add(timer.Name, timer);
+            _lastNumber = Math.Max(_lastNumber, timer.Number);
+            Digest += timer.Hash;
+        }
+    }
+
+    /// <summary>How many timers are pending.</summary>
+    public int Count => _byName.Count;
+
+    /// <summary>The timer that is due first, or null.</summary>
+    public ReplicatedTimer? First => _byDueTime.Min;
+
+    /// <summary>A hash of all timers; 0 if there are none.</summary>
+    public ulong Digest { get; private set; }
+
+    /// <summary>Whether a timer is pending.</summary>
+    public bool IsActive(string name) => _byName.ContainsKey(name);
+
+    /// <summary>Starts a timer. It replaces a timer of the same name.</summary>
+    /// <param name="name">The timer's name.</param>
+    /// <param name="command">The command to apply.</param>
+    /// <param name="now">The replicated time.</param>
+    /// <param name="delay">The time until it is due.</param>
+    /// <param name="period">The time between firings; zero for a single timer.</param>
+    public void Start(string name, Command command, DateTime now, TimeSpan delay, TimeSpan period)
+    {
+        Cancel(name);
+        _lastNumber++;
+        var timer = new ReplicatedTimer(name, command, Add(now, delay), period, _lastNumber);
+        _byName.Add(name, timer);
+        _byDueTime.Add(timer);
+        Digest += timer.Hash;
+    }
+
+    /// <summary>Removes a timer, if it is pending.</summary>
+    public void Cancel(string name)
+    {
+        if (_byName.Remove(name, out var timer))
+        {
+            _byDueTime.Remove(timer);
+            Digest -= timer.Hash;
+        }
+    }
+
+    /// <summary>Returns the timer that a <see cref="FireTimer"/> entry fires, or null if none is due.</summary>
+    public ReplicatedTimer? FirstDue(DateTime now) => First is { } first && first.Due <= now ? first : null;
+
+    /// <summary>Counts the timers that are due, up to a limit.</summary>
+    public int CountDue(DateTime now, int limit) =>
+        FirstDue(now) is null ? 0 : _byDueTime.TakeWhile(timer => timer.Due <= now).Take(limit).Count();
+
+    /// <summary>Removes a timer that has fired, or starts its next period. Periods that were missed are not made up for.</summary>
+    public void OnFired(ReplicatedTimer timer, DateTime now)
+    {
+        ArgumentNullException.ThrowIfNull(timer);
+        if (timer.Period == TimeSpan.Zero)
+        {
+            Cancel(timer.Name);
+            return;
+        }
+
+        // Count from the due time, so that the small delay of each firing does not add up.
+        var hasMissedPeriod = Add(timer.Due, timer.Period) <= now;
+        Start(timer.Name, timer.Command, hasMissedPeriod ? now : timer.Due, timer.Period, timer.Period);
+    }
+
+    /// <summary>Returns an immutable view of the timers, in the order in which they are due.</summary>
+    public IReadOnlyCollection<ReplicatedTimer> Capture() => _byDueTime.ToImmutable();
+
+    /// <summary>A time beyond the year 9999 means never.</summary>
+    internal static DateTime Add(DateTime time, TimeSpan delay) =>
+        delay < DateTime.MaxValue - time ? time + delay : DateTime.SpecifyKind(DateTime.MaxValue, DateTimeKind.Utc);
+}
+
+/// <summary>A pending timer.</summary>
+/// <param name="Name">Its name, which is unique in the table.</param>
+/// <param name="Command">The command to apply.</param>
+/// <param name="Due">When it fires next, in UTC.</param>
+/// <param name="Period">The time between firings; zero for a single timer.</param>
+/// <param name="Number">Orders timers that are due at the same time. Only the order is the same on all servers.</param>
+[Experimental("RAFT100")]
+public sealed record ReplicatedTimer(string Name, Command Command, DateTime Due, TimeSpan Period, long Number)
+{
+    internal ulong Hash => StableHash.Empty.Add(Name).Add(Command).Add(Due.Ticks).Add(Period.Ticks).Value;
+}

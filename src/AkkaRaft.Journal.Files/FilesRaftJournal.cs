@@ -1,0 +1,42 @@
+using AkkaRaft.Core;
+using AkkaRaft.Settings;
+
+namespace AkkaRaft.Journal.Files;
+
+/// <summary>AkkaRaft's own log, in a folder of segment files.</summary>
+internal sealed class FilesRaftJournal : RaftJournal
+{
+    private const string Section = RaftLogJournalSettings.Plugin;
+
+    private readonly RaftLogFiles _files;
+
+    public FilesRaftJournal(RaftLogFiles files)
+        : base(Section, new HoconLines().Add($"{Section}.directory", files.Location).ToConfig(), RaftLogJournal.DefaultConfig)
+    {
+        _files = files;
+        Files = files;
+    }
+
+    /// <summary>Checks only the tail, which the plugin rewrites when it opens the log. The replay checks the rest.</summary>
+    public override void Prepare(ServerId server)
+    {
+        var folder = LogFolder.Of(_files.Location, server.Value);
+        try
+        {
+            SegmentedLog.MakeFolder(folder);
+            using var held = SegmentedLog.Lock(folder);
+            if (_files.Exists(server.Value))
+            {
+                LogFolder.ScanTail(folder, server.Value);
+            }
+        }
+        catch (JournalDamagedException damage)
+        {
+            throw new DataDamagedException($"The journal {folder} is damaged: {damage.Message}", damage);
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        {
+            throw new RaftJournalException($"The journal {folder} cannot be opened: {failure.Message}", failure);
+        }
+    }
+}

@@ -1,0 +1,270 @@
+using System.CommandLine;
+using System.Text.Json;
+using Akka.Actor;
+using AkkaRaft.Core;
+using AkkaRaft.Hosting.Tls;
+using AkkaRaft.KeyValue;
+using AkkaRaft.Node.Connection;
+using AkkaRaft.Node.Errors;
+using AkkaRaft.Settings;
+using Spectre.Console;
+
+namespace AkkaRaft.Node.Commands.Common;
+
+/// <summary>One run of a command that talks to a cluster: the options that all such commands share, and the connection.</summary>
+internal sealed class ClientCall(ParseResult parsed)
+{
+    public const string JsonOption = "--json";
+    private const string ContactOption = "--contact";
+    private const string ClusterOption = "--cluster-id";
+    private const string TimeoutOption = "--timeout";
+    private const string UserOption = "--user";
+    private const string UserVariable = "AKKARAFT_USER";
+    private const string TlsCa = "--tls-ca";
+    private const string TlsCertificate = "--tls-cert";
+    private const string TlsKey = "--tls-key";
+    private const string TlsHostName = "--tls-validate-host-name";
+
+    private readonly Credentials? _user = ReadUser(parsed);
+    private TlsIdentity? _identity;
+    private ClusterConnection? _connection;
+
+    /// <summary>The path of the chosen state machine, for addresses that have none.</summary>
+    private string _serverPath = NamedSettings.PathOf(null);
+
+    public IReadOnlyList<string> Contacts => [.. Given.Select(PathOf).Distinct()];
+
+    public TimeSpan Timeout => TimeoutOr(seconds: 10);
+
+    /// <summary>How long a silent node gets. With TLS, a handshake can be slow, or time out and be repeated.</summary>
+    public TimeSpan ConnectPatience => UsesTls ? TimeSpan.FromSeconds(Math.Min(8, Timeout.TotalSeconds)) : StatusReport.Patience;
+
+    public bool Json => parsed.GetValue<bool>(JsonOption);
+
+    public RaftClient Client => Connect().Client;
+
+    public KeyValueClient Store => Connect().KeyValue;
+
+    /// <summary>Ends the command with <see cref="ExitCodes.Failure"/>, without an error message.</summary>
+    public bool Failed { get; set; }
+
+    private IReadOnlyList<string> Given => parsed.GetValue<string[]>(ContactOption) is { Length: > 0 } all ? all : ContactPoint.Defaults;
+
+    public bool UsesTls => FileAt(TlsCa) is not null;
+
+    /// <summary>The actor system name for addresses that omit it. It comes from the first contact that includes a name.</summary>
+    private string SystemName => Given.FirstOrDefault(contact => contact.Contains('@')) is { } named
+        ? ActorPath.Parse(ContactPoint.Parse(named)).Address.System
+        : ContactPoint.SystemName;
+
+    /// <summary>Creates a command with its own parameters and the shared options.</summary>
+    public static Command Define(
+        string name, string description, Symbol[] parameters, Func<ClientCall, Task> run, bool needsStateMachine = true)
+    {
+        var command = new Command(name, description);
+        foreach (var argument in parameters.OfType<Argument>())
+        {
+            command.Arguments.Add(argument);
+        }
+
+        foreach (var option in parameters.OfType<Option>().Concat(SharedOptions()))
+        {
+            command.Options.Add(option);
+        }
+
+        command.SetAction((result, _) => new ClientCall(result).RunAsync(run, needsStateMachine));
+        return command;
+    }
+
+    public T? Get<T>(Option<T> option) => parsed.GetValue(option);
+
+    public T Get<T>(Argument<T> argument) => parsed.GetValue(argument)!;
+
+    public TimeSpan TimeoutOr(double seconds) => TimeSpan.FromSeconds(parsed.GetValue<double?>(TimeoutOption) ?? seconds);
+
+    public void Print(string text, object json) => Console.WriteLine(Json ? JsonSerializer.Serialize(json) : text);
+
+    public ClusterView NewView() => new(Client, Contacts, Timeout);
+
+    /// <summary>Logs in only if a user was given, because the cluster may not be running the key-value store.</summary>
+    public Task LoginAsync() => _user is null ? Task.CompletedTask : Store.LoginAsync();
+
+    public ClusterConnection Connect(bool isForOneCommand = true)
+    {
+        if (_connection is not null)
+        {
+            return _connection;
+        }
+
+        try
+        {
+            var contacts = Contacts;
+            var clusterId = parsed.GetValue<string?>(ClusterOption) ?? "";
+            _identity = LoadIdentity();
+            _connection = ClusterConnection.Start(contacts, Timeout, _identity, clusterId, isForOneCommand, _user);
+            return _connection;
+        }
+        catch (ArgumentException failure)
+        {
+            throw new NodeException($"The contacts cannot be used: {failure.Message}", ExitCodes.WrongUse, failure);
+        }
+    }
+
+    public string PathOf(string contact)
+    {
+        var path = ContactPoint.Parse(contact, UsesTls, SystemName);
+        if (!contact.Contains("/user/", StringComparison.Ordinal))
+        {
+            path = ActorPath.Parse(path).Address + _serverPath;
+        }
+
+        if (ContactPoint.IsTls(path) == UsesTls)
+        {
+            return path;
+        }
+
+        var mismatch = UsesTls
+            ? $"'{contact}' is an address without TLS, but {TlsCa} is set. Use akka.ssl.tcp:// or host:port."
+            : $"'{contact}' is an address with TLS. Pass {TlsCa}, {TlsCertificate} and {TlsKey}.";
+        throw new NodeException(mismatch, ExitCodes.WrongUse);
+    }
+
+    /// <summary>Guesses why a node is silent. Akka.Remote does not tell the sender about a wrong system name or a TLS mismatch.</summary>
+    public string LikelyCauses(string contact)
+    {
+        var node = ContactPoint.ShortName(contact);
+        var tls = _identity switch
+        {
+            null => $"it may require TLS (pass {TlsCa}, {TlsCertificate} and {TlsKey})",
+            { IsPlaceholder: true } =>
+                $"it may require a client certificate (pass {TlsCertificate} and {TlsKey}), or not use TLS (leave out {TlsCa})",
+            _ => $"it may refuse this client's certificate ({_identity.Certificate.Subject}, signed by {_identity.Certificate.Issuer}),"
+                + $" or not use TLS (leave out {TlsCa}, {TlsCertificate} and {TlsKey})",
+        };
+        return _identity?.LastRefusal
+            ?? $"If {node} is running, its actor system may not be named '{SystemName}' (use {ContactOption} NAME@{node}), or {tls}.";
+    }
+
+    private static Option[] SharedOptions() =>
+    [
+        new Option<string[]>(ContactOption)
+        {
+            Description = "One or more nodes to connect to: host:port, system@host:port for an application's own actor system, or"
+                + $" akka.tcp://system@host:port/user/raft (akka.ssl.tcp with TLS). Default: {string.Join(' ', ContactPoint.Defaults)}.",
+            HelpName = "NODE ...",
+            AllowMultipleArgumentsPerToken = true,
+        }.NotEmpty(),
+        Parameters.TextOption(StateMachineChoice.Option, "The state machine, if the application's hosts run several."),
+        new Option<string?>(ClusterOption) { Description = "Use only nodes of this cluster (default: the first cluster to respond)." },
+        Parameters.TextOption(UserOption, $"Log in as NAME[:PASSWORD] (default: ${UserVariable}). Prompts if the password is missing."),
+        Parameters.Flag(JsonOption, "Print one JSON object instead of text."),
+        Parameters.NumberOption(TimeoutOption, "Timeout in seconds (default: 10).", 0.001, 3600),
+        Parameters.TextOption(TlsCa, "Use TLS, and trust node certificates signed by the CA in this PEM file."),
+        Parameters.TextOption(TlsCertificate, "The client's own certificate, a PEM file."),
+        Parameters.TextOption(TlsKey, "The key of the client's certificate, a PEM file."),
+        Parameters.Flag(TlsHostName, "Require a node's certificate to match the host in its address."),
+    ];
+
+    private static Credentials? ReadUser(ParseResult arguments) =>
+        (arguments.GetValue<string?>(UserOption) ?? Environment.GetEnvironmentVariable(UserVariable))?.Split(':', 2) switch
+        {
+            null or [""] => null,
+            [var name, var password] => new Credentials(name, password),
+            [var name] when !Console.IsInputRedirected => new Credentials(name, AskForPassword(name)),
+            _ => throw new NodeException("The password is missing. Without a terminal, pass NAME:PASSWORD.", ExitCodes.WrongUse),
+        };
+
+    private static string AskForPassword(string name) =>
+        AnsiConsole.Create(new AnsiConsoleSettings { Out = new AnsiConsoleOutput(Console.Error), Interactive = InteractionSupport.Yes })
+            .Prompt(new TextPrompt<string>($"Password for {Markup.Escape(name)}:").Secret(mask: null));
+
+    private async Task<int> RunAsync(Func<ClientCall, Task> run, bool needsStateMachine)
+    {
+        try
+        {
+            if (needsStateMachine)
+            {
+                await ChooseStateMachineAsync();
+            }
+
+            await run(this);
+            return Failed ? ExitCodes.Failure : ExitCodes.Success;
+        }
+        catch (NodeException failure) when (failure.Unresponsive.Count > 0)
+        {
+            throw Explain(failure, failure.ExitCode, failure.Unresponsive);
+        }
+        catch (AdministrationRejectedException failure)
+            when (failure is { Reason: RejectionReason.InvalidChange or RejectionReason.MemberUnresponsive, Detail.Length: > 0 })
+        {
+            // The reason is specific to the requested change, so leave out the general cluster diagnostics.
+            throw new NodeException($"Nothing was changed: {failure.Detail}.", ExitCodes.Failure, failure);
+        }
+        catch (KeyValueRefusedException failure) when (failure.Reason == KeyValue.Store.StoreErrors.NoUser.Text)
+        {
+            throw new NodeException($"Authentication is on. Pass {UserOption} NAME, or set {UserVariable}.", ExitCodes.Failure, failure);
+        }
+        catch (Exception failure) when (failure is RaftRequestException or KeyValueException)
+        {
+            var inDoubt = failure is ProposalIndeterminateException or AdministrationIndeterminateException;
+            throw Explain(failure, inDoubt ? ExitCodes.InDoubt : ExitCodes.Failure, (failure as RaftRequestException)?.Facts.NoAnswerFrom);
+        }
+        finally
+        {
+            if (_connection is not null)
+            {
+                await _connection.DisposeAsync();
+            }
+        }
+    }
+
+    /// <summary>
+    /// The program's own nodes run only the store, and a path already selects a state machine. Both save this round trip.
+    /// </summary>
+    private async Task ChooseStateMachineAsync()
+    {
+        var name = parsed.GetValue<string?>(StateMachineChoice.Option);
+        var hasPaths = Given.Any(contact => contact.Contains("/user/", StringComparison.Ordinal));
+        if (name is not null && hasPaths)
+        {
+            throw new NodeException(
+                $"Select the state machine with {StateMachineChoice.Option} or with a path, not both.", ExitCodes.WrongUse);
+        }
+
+        if (name is null && (hasPaths || SystemName == ContactPoint.SystemName))
+        {
+            return;
+        }
+
+        var connection = Connect();
+        _serverPath = await StateMachineChoice.PathAsync(connection.Client.System, Contacts, name, Timeout);
+
+        // The command connects again, with the chosen path and with the settings that it needs.
+        _connection = null;
+        await connection.DisposeAsync();
+    }
+
+    private NodeException Explain(Exception failure, int exitCode, IReadOnlyList<string>? unresponsive)
+    {
+        var noneAnswered = Contacts.All(contact => unresponsive?.Any(name => name.Contains(ContactPoint.ShortName(contact))) == true);
+        var message = noneAnswered ? $"{failure.Message} {LikelyCauses(Contacts[0])}" : failure.Message;
+        return new NodeException(message, exitCode, failure);
+    }
+
+    private TlsIdentity? LoadIdentity()
+    {
+        var validateHostName = parsed.GetValue<bool>(TlsHostName);
+        return (FileAt(TlsCa), FileAt(TlsCertificate), FileAt(TlsKey)) switch
+        {
+            (_, null, not null) => throw Missing(TlsCertificate),
+            (_, not null, null) => throw Missing(TlsKey),
+            ({ } ca, var certificate, var key) => TlsIdentity.Load(new TlsFiles(ca, certificate, key, validateHostName)),
+            (null, null, null) when !validateHostName => null,
+            _ => throw Missing(TlsCa),
+        };
+
+        static NodeException Missing(string option) => new($"{option} is missing: the other TLS options need it.", ExitCodes.WrongUse);
+    }
+
+    private TlsFile? FileAt(string option) => parsed.GetValue<string?>(option) is { } path ? new TlsFile(option, path) : null;
+}

@@ -1,0 +1,79 @@
+using Akka.Actor;
+using Akka.Configuration;
+using AkkaRaft.Hosting.Tls;
+using AkkaRaft.KeyValue;
+using AkkaRaft.Remote;
+
+namespace AkkaRaft.Node.Connection;
+
+/// <summary>A client of a cluster, with an actor system of its own.</summary>
+internal sealed class ClusterConnection(ActorSystem system, TlsIdentity? identity, KeyValueClient keyValue) : IAsyncDisposable
+{
+    public RaftClient Client => keyValue.RaftClient;
+
+    public KeyValueClient KeyValue => keyValue;
+
+    public int MaxRequestBytes => RaftClientSettings.From(system.Settings.Config).MaxCommandBytes;
+
+    /// <summary>Takes ownership of the TLS identity. Opens no client session if <paramref name="isForOneCommand"/> is set.</summary>
+    public static ClusterConnection Start(
+        IReadOnlyList<string> contacts, TimeSpan timeout, TlsIdentity? identity = null, string clusterId = "", bool isForOneCommand = false,
+        Credentials? user = null)
+    {
+        var config = ConfigurationFactory.ParseString(
+            $$"""
+            akka {
+              loglevel = OFF
+              stdout-loglevel = OFF
+              log-dead-letters = off
+              # A client has no shutdown tasks, and running the empty phases takes time.
+              coordinated-shutdown.run-by-actor-system-terminate = off
+              actor {
+                provider = remote
+                serializers.json = "AkkaRaft.Wire.RefusedJsonSerializer, AkkaRaft"
+                serialization-settings.allow-unregistered-types = off
+              }
+              remote {
+                untrusted-mode = on
+                retry-gate-closed-for = 200 ms
+                # Akka's handshake occasionally gets no answer over TLS. Try again sooner than after the default of 15 s.
+                handshake-timeout = 3 s
+                dot-netty.tcp.connection-timeout = 3 s
+                dot-netty.tcp { hostname = "127.0.0.1", port = 0, enable-ssl = {{(identity is null ? "off" : "on")}} }
+              }
+            }
+            """).WithEventLoop().WithKeyValue();
+        var system = TlsSetup.Start(ContactPoint.SystemName + "-client", config, identity, mutual: identity is { IsPlaceholder: false });
+        var settings = RaftClientSettings.From(system.Settings.Config) with
+        {
+            ClusterId = clusterId,
+            Timeout = timeout,
+            Session = !isForOneCommand,
+            AsksOneFirst = isForOneCommand,
+        };
+        try
+        {
+            var client = KeyValueClient.Create(system, settings, contacts);
+            return new ClusterConnection(system, identity, user is null ? client : client.WithUser(user.Name, user.Password));
+        }
+        catch
+        {
+            _ = system.Terminate();
+            identity?.Dispose();
+            throw;
+        }
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        KeyValue.Dispose();
+        await system.Terminate();
+        identity?.Dispose();
+    }
+}
+
+/// <summary>A user of the store. The text form leaves out the password.</summary>
+internal sealed record Credentials(string Name, string Password)
+{
+    public override string ToString() => Name;
+}

@@ -1,0 +1,265 @@
+using System.Diagnostics;
+using System.Text.Json;
+using AkkaRaft.Core;
+using AkkaRaft.Diagnostics;
+using AkkaRaft.Node.Errors;
+using Spectre.Console;
+
+namespace AkkaRaft.Node.Connection;
+
+/// <summary>What is known about one node. <c>Status</c> is null if it did not answer.</summary>
+internal sealed record NodeReport(
+    string Contact, string Name, RaftStatus? Status, int? ProcessId = null, string? Ended = null, string? LastOutput = null,
+    Uri? Etcd = null);
+
+/// <summary>Asks nodes for their status, and presents the answers as a table or as JSON, with advice.</summary>
+internal static class StatusReport
+{
+    /// <summary>The width of a table in a file or a pipe. Spectre.Console would assume 80 columns, and wrap most cells.</summary>
+    private const int RedirectedWidth = 160;
+
+    /// <summary>A busy server always has some unapplied entries. Only this many deserve a note.</summary>
+    private const int NotableBacklog = 4096;
+    private const double Mebibyte = 1024 * 1024;
+
+    public static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);
+
+    public static Task<NodeReport[]> AskAllAsync(RaftClient client, IEnumerable<string> contacts, CancellationToken cancellation) =>
+        Task.WhenAll(contacts.Select(async contact =>
+            new NodeReport(contact, ContactPoint.ShortName(contact), await AskAsync(client, contact, withDigest: false, cancellation))));
+
+    /// <summary>Asks again and again for <paramref name="patience"/>, which includes the time to open the connection.</summary>
+    public static async Task<RaftStatus?> ReachAsync(RaftClient client, string contact, TimeSpan patience, bool withDigest = false)
+    {
+        var waited = Stopwatch.StartNew();
+        RaftStatus? status;
+        do
+        {
+            status = await AskAsync(client, contact, withDigest);
+        }
+        while (status is null && waited.Elapsed + Patience <= patience);
+
+        return status;
+    }
+
+    public static async Task<RaftStatus?> AskAsync(
+        RaftClient client, string contact, bool withDigest = false, CancellationToken cancellation = default)
+    {
+        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        deadline.CancelAfter(Patience);
+        try
+        {
+            return await client.StatusAsync(contact, withDigest, deadline.Token);
+        }
+        catch (Exception failure) when (failure is ContactUnreachableException or OperationCanceledException)
+        {
+            return null;
+        }
+    }
+
+    public static List<RaftStatus> RunningServers(this IEnumerable<NodeReport> all) =>
+        [.. all.Select(report => report.Status).OfType<RaftStatus>().Where(status => status.Down is null)];
+
+    public static NodeReport? LatestLeader(this IEnumerable<NodeReport> all) =>
+        all.Where(report => report.Status is { Down: null, Role: RaftRole.Leader }).MaxBy(report => report.Status!.Term);
+
+    public static IEnumerable<string> MemberContacts(this IEnumerable<NodeReport> all) =>
+        all.Select(report => report.Status).OfType<RaftStatus>().SelectMany(status => status.Members)
+            .Where(member => member.Address.Length > 0).Select(member => ContactPoint.Parse(member.Address));
+
+    public static NodeException Failure(this IEnumerable<NodeReport> all, string message, int exitCode = ExitCodes.Failure) =>
+        new(message, exitCode) { Unresponsive = [.. all.Where(report => report.Status is null).Select(report => report.Contact)] };
+
+    public static Table ToTable(IReadOnlyList<NodeReport> all)
+    {
+        List<Column> columns =
+        [
+            new("node", report => Markup.Escape(report.Status?.Server.Value ?? report.Name)),
+            new("address", report => Markup.Escape(ContactPoint.ShortName(report.Contact))),
+            new("etcd", report => report.Etcd?.Port.ToString()),
+            new("role", RoleOf),
+            new("term", Figure(status => status.Term)),
+            new("last index", Figure(status => status.LastLogIndex)),
+            new("lag", report => report.Status is { Down: null } ? LagOf(report, all)?.ToString() : null),
+            new("commit", Figure(status => status.CommitIndex)),
+            new("applied", Figure(status => status.LastApplied)),
+            new("snapshot", Figure(status => status.SnapshotIndex.Value > 0 ? $"{status.SnapshotIndex}" : null)),
+            new("free disk", Figure(status => status.IsDiskFull ? "[red]full[/]" : Gibibytes(status.FreeDiskBytes))),
+            new("leader", Figure(status => Markup.Escape(status.Leader?.Value ?? "-"))),
+            new("pid", report => report.ProcessId?.ToString()),
+            new("note", report => Markup.Escape(NotesOn(report, all))),
+        ];
+        columns.RemoveAll(column => column.Heading is "etcd" or "pid" or "note" && all.Select(column.Cell).All(string.IsNullOrEmpty));
+        var table = new Table().Border(TableBorder.Rounded).AddColumns(columns.Select(column => column.Heading).ToArray());
+        foreach (var row in all)
+        {
+            table.AddRow(columns.Select(column => column.Cell(row) ?? "-").ToArray());
+        }
+
+        return table;
+
+        static Func<NodeReport, string?> Figure(Func<RaftStatus, object?> read) =>
+            report => report.Status is { Down: null } status ? read(status)?.ToString() : null;
+
+        static string? Gibibytes(long? bytes) => bytes is null ? null : $"{bytes / Mebibyte / 1024:0.0} GiB";
+    }
+
+    public static void Write(IReadOnlyList<NodeReport> reports)
+    {
+        Console.WriteLine(ClusterSummary.Of(reports).ToText());
+        Write(ToTable(reports));
+        foreach (var line in EventReport.LinesOf(reports).Concat(AdviceOn(reports)))
+        {
+            Console.WriteLine(line);
+        }
+    }
+
+    public static void Write(Table table)
+    {
+        var console = AnsiConsole.Console;
+        if (Console.IsOutputRedirected)
+        {
+            console = AnsiConsole.Create(new AnsiConsoleSettings { Ansi = AnsiSupport.No, ColorSystem = ColorSystemSupport.NoColors });
+            console.Profile.Width = RedirectedWidth;
+        }
+
+        console.Write(table);
+        console.WriteLine();
+    }
+
+    public static string ToJson(IReadOnlyList<NodeReport> all) => JsonSerializer.Serialize(new
+    {
+        cluster = ToJson(ClusterSummary.Of(all)),
+        nodes = all.Select(report => new
+        {
+            contact = report.Contact,
+            answered = report.Status is not null,
+            down = report.Status?.Down,
+            lastFailure = report.Status?.LastFailure,
+            node = report.Status?.Server.Value,
+            role = report.Status?.Role.ToString().ToLowerInvariant(),
+            member = report.Status is { Down: null } status ? MembershipOf(status) : null,
+            term = report.Status?.Term.Value,
+            lastIndex = report.Status?.LastLogIndex.Value,
+            lag = LagOf(report, all),
+            commit = report.Status?.CommitIndex.Value,
+            applied = report.Status?.LastApplied.Value,
+            snapshot = report.Status?.SnapshotIndex.Value,
+            unapplied = report.Status?.UnappliedEntries,
+            unappliedBytes = report.Status?.UnappliedBytes,
+            leader = report.Status?.Leader?.Value,
+            diskFull = report.Status?.IsDiskFull,
+            freeDiskBytes = report.Status?.FreeDiskBytes,
+            note = NotesOn(report, all) is { Length: > 0 } note ? note : null,
+            problems = report.Status?.Problems.Select(problem => JsonNamingPolicy.SnakeCaseLower.ConvertName(problem.Kind.ToString())),
+            rules = report.Status?.RulesVersion,
+            latestRules = report.Status?.LatestRulesVersion,
+            pendingTimers = report.Status?.PendingTimers,
+            lastEvent = report.Status?.LastEventPosition,
+            handlers = report.Status?.EventHandlers.Select(EventReport.ToJson),
+            failedAt = report.Status?.StateMachineFailure?.Index.Value,
+            divergedAt = report.Status?.Divergence?.FirstDifferent.Value,
+            digest = report.Status?.Digest,
+            digestIndex = report.Status is { Digest: not null } compared ? compared.DigestIndex.Value : (long?)null,
+        }),
+        advice = AdviceOn(all),
+    });
+
+    public static string InstallText(MemberStatus progress) => $"is receiving a snapshot at index {progress.Installing!.LastIncludedIndex}:"
+        + $" {progress.InstalledBytes / Mebibyte:0.0} of {progress.Installing.SizeBytes / Mebibyte:0.0} MiB";
+
+    public static string RoleOf(NodeReport report) => report.Status switch
+    {
+        null => report.Ended is { } ended ? $"[red]{Markup.Escape(ended)}[/]" : "[grey]no answer[/]",
+        { Down: { } reason } => $"[red]down: {Markup.Escape(reason)}[/]",
+        { Role: RaftRole.Leader } => "[green]leader[/]",
+        { Membership: MembershipStatus.Voter, Role: var role } => role.ToString().ToLowerInvariant(),
+        { Membership: MembershipStatus.None, Formation: var formation } => formation is null ? "waiting to be added" : "new",
+        { } status => MembershipOf(status),
+    };
+
+    private static object ToJson(ClusterSummary summary) => new
+    {
+        id = summary.ClusterId,
+        leader = summary.Leader?.Value,
+        term = summary.Term.Value,
+        voters = summary.Voters,
+        answering = summary.Answering,
+        quorum = summary.HasQuorum,
+    };
+
+    private static long? LagOf(NodeReport report, IReadOnlyList<NodeReport> all) =>
+        all.LatestLeader()?.Status is { } leader && ProgressOf(report, leader) is { MatchIndex.Value: > 0 } progress
+            ? Math.Max(0, leader.LastLogIndex - progress.MatchIndex)
+            : null;
+
+    private static MemberStatus? ProgressOf(NodeReport report, RaftStatus? leader) =>
+        leader?.Progress.FirstOrDefault(member => member.Id.Value == (report.Status?.Server.Value ?? report.Name));
+
+    private static string MembershipOf(RaftStatus status) =>
+        status.Membership == MembershipStatus.None ? "waiting" : status.Membership.ToString().ToLowerInvariant();
+
+    private static IEnumerable<string> AdviceOn(IReadOnlyList<NodeReport> all)
+    {
+        var leader = all.LatestLeader();
+        var lost = leader?.Status?.LostMembers ?? [];
+        string?[] advice =
+        [
+            .. lost.Select(member => $"{member} has not responded for a minute. If it is gone for good:"
+                + $" akkaraft member remove {member} --contact {ContactPoint.OptionFor(leader!.Contact)}"),
+            leader is null ? AdviceOnLostMajority(all.RunningServers().FindAll(status => status.History != 0)) : null,
+            .. all.RunningServers().SelectMany(status => status.Problems).Select(AdviceOn),
+            all.Any(report => report.Status is { OtherHistories.Count: > 0 }) ? FormationText.OtherHistoryAdvice : null,
+        ];
+        return advice.OfType<string>().Distinct();
+    }
+
+    private static string? AdviceOn(ServerProblem problem) => problem switch
+    {
+        // These have their own advice, with the commands to run.
+        { Kind: ProblemKind.MemberLost or ProblemKind.OtherHistory } => null,
+        { MakesUnfit: true } or { Kind: ProblemKind.StatesDisagree } => $"Error: {problem.Description}",
+        _ => $"Warning: {problem.Description}",
+    };
+
+    private static string? AdviceOnLostMajority(List<RaftStatus> survivors)
+    {
+        if (survivors.MaxBy(status => status.LastLogIndex) is not { } latest)
+        {
+            return null;
+        }
+
+        var voters = latest.Members.Select(member => member.Id).Except(latest.Learners).ToList();
+        var withoutData = voters.Intersect(latest.MembersWithoutData).ToList();
+        var remaining = survivors.Select(status => $"{status.Server} up to entry {status.LastLogIndex}");
+        return 2 * withoutData.Count < voters.Count
+            ? null
+            : $"{string.Join(", ", withoutData)} lost their data. The cluster has stopped because the other voters are not a majority."
+                + $" Remaining data: {string.Join(", ", remaining)}. If the lost disks cannot be restored,"
+                + " stop all nodes and recover from the survivor with the latest entry: akkaraft recover DATA_DIR --config NODE.conf";
+    }
+
+    private static string NotesOn(NodeReport report, IReadOnlyList<NodeReport> all)
+    {
+        var status = report.Status;
+        var refused = string.Join(", ", status?.OtherHistories.Select(found => $"{found.Member} ({found.History:x})") ?? []);
+        var newerRules = status?.LatestRulesVersion > status?.RulesVersion ? $" (supports up to {status?.LatestRulesVersion})" : "";
+        string?[] notes =
+        [
+            status is { Formation: { } formation } ? FormationText.Of(status.Server, formation) : null,
+            status is { OtherHistories.Count: > 0 } ? $"its cluster history ({status.History:x}) differs from that of {refused}" : null,
+            status is { Down: null } && status.Problems.Any(problem => problem.MakesUnfit) ? "not fit to serve" : null,
+            status is { LastFailure: { } failure } ? $"has failed: {failure}" : null,
+            status is { LatestRulesVersion: > 1 } ? $"uses rules version {status.RulesVersion}{newerRules}" : null,
+            report.LastOutput,
+            status is { UnappliedEntries: >= NotableBacklog }
+                ? $"{status.UnappliedEntries} entries ({status.UnappliedBytes / Mebibyte:0.0} MiB) waiting to be applied"
+                : null,
+            status is { IsSnapshotUnreadable: true } ? "its snapshot is damaged and is being replaced" : null,
+            ProgressOf(report, all.LatestLeader()?.Status) is { Installing: not null } progress ? InstallText(progress) : null,
+        ];
+        return string.Join("; ", notes.OfType<string>());
+    }
+
+    private sealed record Column(string Heading, Func<NodeReport, string?> Cell);
+}

@@ -1,0 +1,44 @@
+using Akka.Persistence.Sql;
+using AkkaRaft.Journal.Files;
+using AkkaRaft.Journal.Sqlite;
+using AkkaRaft.Node.Errors;
+using AkkaRaft.Storage;
+
+namespace AkkaRaft.Node.Data;
+
+/// <summary>Finds the journal of a data directory, and interprets the option <c>--journal</c>.</summary>
+internal static class JournalSource
+{
+    public static string Locate(string dataDirectory, string serverId)
+    {
+        var file = SqliteFile.PathIn(dataDirectory);
+        var log = RaftLogFiles.Of(dataDirectory);
+        var folder = log.Location;
+        return (File.Exists(file), log.Exists(serverId)) switch
+        {
+            (true, false) => file,
+            (false, true) => folder,
+            (true, true) => throw new NodeException(
+                $"{dataDirectory} has two journals, {file} and {folder}. Pass --journal with the one in the node's configuration.",
+                ExitCodes.WrongUse),
+            _ => throw new NodeException(
+                $"There is no journal at {file} or in a raft-log folder next to it. If it is elsewhere, pass --journal with its"
+                    + " raft-log folder or PostgreSQL connection string.",
+                ExitCodes.Failure),
+        };
+    }
+
+    /// <summary>Returns null for a connection string.</summary>
+    public static IJournalFiles? FilesAt(string journal) => journal switch
+    {
+        _ when Directory.Exists(journal) => new RaftLogFiles(Path.GetFullPath(journal)),
+        _ when File.Exists(journal) => SqliteJournalFiles.At(journal),
+        _ when journal.Contains('=') => null,
+        _ => throw new NodeException($"--journal {journal} is not a folder, a file or a connection string.", ExitCodes.WrongUse),
+    };
+
+    public static RaftJournal DatabaseAt(string connectionString) => new(
+        RaftJournal.SqlPlugin,
+        RaftJournal.SqlSettings("PostgreSQL.15", connectionString),
+        RaftJournal.SqlDefaults.WithFallback(SqlPersistence.DefaultConfiguration));
+}

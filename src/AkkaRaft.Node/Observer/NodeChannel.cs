@@ -1,0 +1,120 @@
+using System.IO.Pipes;
+using System.Text.Json;
+using System.Threading.Channels;
+
+namespace AkkaRaft.Node.Observer;
+
+/// <summary>The dashboard's end of the pipe to a node. Only the current user can open it. A restarted node reconnects.</summary>
+internal sealed class NodeChannel : IAsyncDisposable
+{
+    /// <summary>Limits the queue for a paused node. The oldest orders can be dropped, because each has the full desired state.</summary>
+    private const int MaxOrders = 100;
+
+    private readonly string _name = $"akkaraft-{Guid.NewGuid():N}";
+    private readonly NamedPipeServerStream _pipe;
+    private readonly Channel<NodeOrder> _orders = Channel.CreateBounded<NodeOrder>(
+        new BoundedChannelOptions(MaxOrders) { FullMode = BoundedChannelFullMode.DropOldest });
+
+    private readonly CancellationTokenSource _stop = new();
+    private readonly Task _running;
+
+    public NodeChannel(Action<NodeView> received)
+    {
+        _pipe = new NamedPipeServerStream(
+            _name, PipeDirection.InOut, 1, PipeTransmissionMode.Byte, PipeOptions.Asynchronous | PipeOptions.CurrentUserOnly);
+        _running = RunAsync(received);
+    }
+
+    public string Setting => $"{NodeObserver.PipeKey}={_name}";
+
+    /// <summary>The desired state, which is sent to the node whenever it connects.</summary>
+    public NodeOrder State { get; set; } = NodeOrder.Normal;
+
+    public void Send(NodeOrder order) => _orders.Writer.TryWrite(order);
+
+    public async ValueTask DisposeAsync()
+    {
+        await _stop.CancelAsync();
+        await _running;
+        await _pipe.DisposeAsync();
+        _stop.Dispose();
+    }
+
+    /// <summary>Receives and sends lines of JSON until the pipe closes. Both ends use it.</summary>
+    public static async Task ExchangeAsync<TIn, TOut>(
+        Stream pipe, Action<TIn> received, Func<CancellationToken, ValueTask<TOut>> next, CancellationToken stop)
+    {
+        using var closed = CancellationTokenSource.CreateLinkedTokenSource(stop);
+        using var reader = new StreamReader(pipe, leaveOpen: true);
+        await Task.WhenAll(RepeatAsync(ReceiveAsync), RepeatAsync(SendAsync));
+
+        async Task ReceiveAsync()
+        {
+            var line = await reader.ReadLineAsync(closed.Token) ?? throw new EndOfStreamException();
+            received(JsonSerializer.Deserialize<TIn>(line, JsonSerializerOptions.Web)!);
+        }
+
+        async Task SendAsync()
+        {
+            await JsonSerializer.SerializeAsync(pipe, await next(closed.Token), JsonSerializerOptions.Web, closed.Token);
+            await pipe.WriteAsync("\n"u8.ToArray(), closed.Token);
+        }
+
+        async Task RepeatAsync(Func<Task> action)
+        {
+            try
+            {
+                while (true)
+                {
+                    await action();
+                }
+            }
+            catch (Exception end) when (end is OperationCanceledException or IOException or JsonException)
+            {
+                // This process is stopping, or the process at the other end was killed (possibly mid-line).
+                await closed.CancelAsync();
+            }
+        }
+    }
+
+    private async Task RunAsync(Action<NodeView> received)
+    {
+        while (!_stop.IsCancellationRequested)
+        {
+            try
+            {
+                await _pipe.WaitForConnectionAsync(_stop.Token);
+                while (_orders.Reader.TryRead(out _))
+                {
+                    // Discard orders meant for the previous process.
+                }
+
+                Send(State);
+                await ExchangeAsync<NodeView, NodeOrder>(_pipe, received, _orders.Reader.ReadAsync, _stop.Token);
+                _pipe.Disconnect();
+            }
+            catch (Exception end) when (end is OperationCanceledException or IOException or UnauthorizedAccessException)
+            {
+                // The cluster is stopping, or another user's process was refused.
+            }
+        }
+    }
+}
+
+/// <summary>
+/// An order from the dashboard to a node: the full desired state, plus an optional one-time action. <c>Speed</c> scales protocol time, the
+/// clock that drives Raft's timers: 1 is real time, 0 is paused.
+/// </summary>
+internal sealed record NodeOrder(
+    bool Watched, List<string> CutOff, double Speed, bool Steps = false, ProposedValue? Propose = null, bool ProposesAsRoot = false)
+{
+    /// <summary>How far a step advances protocol time: about the transit time of one message.</summary>
+    public const double StepMilliseconds = 40;
+
+    public const double StepSpeed = 0.1;
+
+    public static readonly NodeOrder Normal = new(Watched: false, CutOff: [], Speed: 1);
+}
+
+/// <summary>A write that was entered on the dashboard.</summary>
+internal sealed record ProposedValue(string Key, string Value);

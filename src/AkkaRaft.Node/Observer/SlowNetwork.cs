@@ -1,0 +1,81 @@
+using System.Collections.Immutable;
+using Akka.Actor;
+using AkkaRaft.Core;
+using AkkaRaft.Core.Messages;
+using AkkaRaft.Messages;
+using AkkaRaft.Remoting;
+
+namespace AkkaRaft.Node.Observer;
+
+/// <summary>Records sent messages for the dashboard, cuts links, and delays messages in slow motion.</summary>
+internal sealed class SlowNetwork(ActorSystem system, RaftOptions protocol) : IInterceptor, IDisposable
+{
+    /// <summary>The most messages in one report to the dashboard. A page could not animate more.</summary>
+    private const int MaxSent = 200;
+
+    private readonly SlowScheduler _scheduler = new(system);
+    private ImmutableHashSet<SentView> _sent = [];
+    private volatile NodeOrder _order = NodeOrder.Normal;
+
+    public IScheduler Scheduler => _scheduler;
+
+    public NodeOrder Order => _order;
+
+    /// <summary>The message delay in slow motion, chosen so that a round trip is shorter than the heartbeat interval.</summary>
+    public TimeSpan Transit => protocol.HeartbeatInterval * 0.4;
+
+    public void Obey(NodeOrder order)
+    {
+        _order = order;
+        TimeSpan? step = order.Steps ? TimeSpan.FromMilliseconds(NodeOrder.StepMilliseconds) : null;
+        _scheduler.Run(order.Steps ? NodeOrder.StepSpeed : order.Speed, step);
+    }
+
+    public IReadOnlyCollection<SentView> DrainSent() => Interlocked.Exchange(ref _sent, ImmutableHashSet<SentView>.Empty);
+
+    public void Intercept(Transmission transmission)
+    {
+        if (_order.Watched && _sent.Count < MaxSent && transmission.Message is PeerMessage peerMessage)
+        {
+            var (kind, refuses) = Describe(peerMessage.Message);
+            ImmutableInterlocked.Update(ref _sent, (sent, view) => sent.Add(view), new SentView(transmission.To.Value, kind, refuses));
+        }
+
+        if (_order.Speed < 1 && transmission.Message is PeerMessage)
+        {
+            DeliverLater(transmission);
+        }
+        else
+        {
+            Deliver(transmission);
+        }
+    }
+
+    public void Dispose() => _scheduler.Dispose();
+
+    private void DeliverLater(Transmission transmission) => Scheduler.Advanced.ScheduleOnce(Transit, () => Deliver(transmission));
+
+    private void Deliver(Transmission transmission)
+    {
+        if (!_order.CutOff.Contains(transmission.To.Value))
+        {
+            transmission.Deliver();
+        }
+    }
+
+    private static (string Kind, bool Refuses) Describe(RaftMessage message) => message switch
+    {
+        AppendEntries { Entries.Count: > 0 } => ("entries", false),
+        AppendEntries => ("heartbeat", false),
+        AppendEntriesReply reply => ("reply", !reply.Success),
+        PreVote or RequestVote => ("vote", false),
+        PreVoteReply reply => ("vote-reply", !reply.Granted),
+        RequestVoteReply reply => ("vote-reply", !reply.Granted),
+        InstallSnapshot => ("snapshot", false),
+        InstallSnapshotReply => ("reply", false),
+        _ => ("other", false),
+    };
+}
+
+/// <summary>A message between servers as the dashboard shows it.</summary>
+internal readonly record struct SentView(string To, string Kind, bool Refuses);

@@ -1,9 +1,0 @@
-namespace AkkaRaft.Node.Storage;
-
-/// <summary>The journals that <c>akkaraft cluster</c> can use.</summary>
-internal enum JournalKind
-{
-    Sqlite,
-
-    RaftLog,
-}

@@ -1,0 +1,31 @@
+using AkkaRaft.Sharding.Hosting;
+
+namespace AkkaRaft.Sharding;
+
+/// <summary>Verifies the data directory of a region's node without changing it, as <see cref="RaftData"/> does for a server.</summary>
+public static class RaftRegionData
+{
+    /// <summary>
+    /// Replays the journal of each replica, and verifies its snapshots. A journal in files is first copied to the folder for temporary
+    /// files. A stopped node cannot start until this returns.
+    /// </summary>
+    /// <param name="node">
+    /// Where the data is, such as <c>new RaftRegionOptions().UseSqlite("data")</c>. As at a start, a restored node whose region has not
+    /// formed yet needs its <see cref="RaftRegionOptions.RestoreFrom"/>.
+    /// </param>
+    /// <exception cref="ArgumentException"><paramref name="node"/> selects no journal.</exception>
+    /// <exception cref="RaftJournalException">No region has run in the directory, or its journal cannot be opened.</exception>
+    public static Task<RegionDataReport> InspectAsync(RaftRegionOptions node)
+    {
+        ArgumentNullException.ThrowIfNull(node);
+        return node is { Journal: { } journal, DataDirectory: { } path }
+            ? RegionInspection.RunAsync(journal, path, hasBackup: node.RestoreFrom is not null)
+            : throw new ArgumentException("The options select no journal. Call UseSqlite, UseRaftLog or UseJournal.", nameof(node));
+    }
+}
+
+/// <summary>Describes the readable part of a node's data.</summary>
+/// <param name="Region">The name of the region that owns the data.</param>
+/// <param name="Replicas">The replicas that have records, by the number of their group.</param>
+/// <param name="Faults">What is damaged or missing, in a replica or in what they share. Empty if all checksums are valid.</param>
+public sealed record RegionDataReport(string Region, IReadOnlyDictionary<int, DataReport> Replicas, IReadOnlyList<string> Faults);

@@ -1,0 +1,47 @@
+using Akka.Actor;
+using AkkaRaft.Core;
+using AkkaRaft.Server.Peers;
+using AkkaRaft.Server.Protocol;
+
+namespace AkkaRaft.Sharding.Replicas;
+
+/// <summary>
+/// The peers of a replica. A member's name says which node it is on, so it serves as the address. The node checks the
+/// senders, renews the connections and reports lost nodes, once for all its groups.
+/// </summary>
+internal sealed class GroupDirectory(Replica replica, ServerContext server) : IPeerDirectory
+{
+    /// <summary>A link between nodes carries answers only to the node that has sent the request.</summary>
+    public bool CarriesAnswers => false;
+
+    public void WatchConnections()
+    {
+    }
+
+    public string AddressOf(ServerId id) => id.Value;
+
+    public (string Logged, string Actual)? OutdatedOwnAddress() => null;
+
+    public void Tell(ServerId id, object message, IActorRef sender) => replica.Send(id, message);
+
+    public bool IsUnheard(ServerId id) => false;
+
+    public bool IsAt(ServerId id, IActorRef sender) => true;
+
+    public bool IsOn(ServerId id, Address node) => false;
+
+    public void NoteLeader(ServerId id, IActorRef sender)
+    {
+    }
+
+    public void RecordContact(ServerId id, IActorRef sender, bool reportsNoReplies)
+    {
+    }
+
+    public IReadOnlyList<ServerId> Unresponsive() =>
+        [.. server.Configuration.Members.Where(id => id != server.Id && !replica.Linked.Contains(id))];
+
+    public IReadOnlyList<ServerId> Lost() => [];
+
+    public IReadOnlyList<RaftMember> Members() => [.. server.Configuration.Members.Select(id => new RaftMember(id, AddressOf(id)))];
+}

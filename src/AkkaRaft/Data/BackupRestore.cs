@@ -1,0 +1,67 @@
+using Akka.Actor;
+using AkkaRaft.Core.Log;
+using AkkaRaft.Diagnostics;
+using AkkaRaft.Storage;
+
+namespace AkkaRaft.Data;
+
+/// <summary>Fills a server's empty journal from a backup, before the server starts.</summary>
+internal static class BackupRestore
+{
+    /// <summary>Returns false, and changes nothing, if the journal has records.</summary>
+    /// <remarks>With <c>history</c> 0, the server chooses one when it forms its cluster.</remarks>
+    public static async Task<bool> RunAsync(ActorSystem system, IStateMachine machine, RaftSettings settings, string file, long history = 0)
+    {
+        var journal = new JournalAccess(system, settings.PersistenceId, settings.JournalPluginId);
+        await using var closing = journal.ConfigureAwait(false);
+        if (await journal.ReplayAsync((_, _) => { }).ConfigureAwait(false) > 0)
+        {
+            return false;
+        }
+
+        if (machine is not ISnapshotStateMachine restorable || settings.SnapshotDirectory.Length == 0)
+        {
+            throw Refusal(file, $"a restore needs an {nameof(ISnapshotStateMachine)} and akka-raft.snapshot-directory");
+        }
+
+        if (settings.Join)
+        {
+            throw Refusal(file, "akka-raft.join is on. A restored server begins a cluster, so turn that off");
+        }
+
+        // The snapshot comes first, and the records are one atomic write. After a crash in between, the restore runs again.
+        var seed = new ClusterSeed(settings, StateFormats.Of(machine));
+        var snapshot = WriteSnapshot(seed, restorable, file);
+        await journal.WriteAsync([seed.Owner, .. seed.RecordsAfter(snapshot, history)]).ConfigureAwait(false);
+        return true;
+    }
+
+    private static SnapshotMetadata WriteSnapshot(ClusterSeed seed, ISnapshotStateMachine machine, string file)
+    {
+        try
+        {
+            using var source = SnapshotFolder.OpenToRead(file);
+            var reader = new SnapshotFileReader(source);
+            if (reader.Header.WhyNotFor(machine.StateMachineName) is { } why)
+            {
+                throw Refusal(file, why);
+            }
+
+            var supported = (machine as IVersionedStateMachine)?.LatestRulesVersion ?? 1;
+            if (reader.Header.RulesVersion > supported)
+            {
+                throw new RulesUnsupportedException(reader.Header.RulesVersion, supported);
+            }
+
+            return seed.WriteSnapshot(reader, isBackup: true, machine);
+        }
+        catch (Exception cause) when (cause is not (RaftConfigurationException or RulesUnsupportedException))
+        {
+            // The user's Restore can throw anything.
+            throw Refusal(file, $"it cannot be restored: {FailureText.Of(cause)}", cause);
+        }
+    }
+
+    private static RaftConfigurationException Refusal(string file, string why, Exception? cause = null) =>
+        new("The backup", $"'{file}'", why, cause);
+}

@@ -1,0 +1,92 @@
+using AkkaRaft.Core;
+using AkkaRaft.Core.Log;
+using AkkaRaft.Core.Membership;
+using AkkaRaft.Core.Replicated;
+using AkkaRaft.Messages;
+using AkkaRaft.Wire;
+
+namespace AkkaRaft.Data;
+
+/// <summary>
+/// Produces the snapshot and the journal records for the first server of a rebuilt cluster. The other members then join with empty data
+/// directories.
+/// </summary>
+/// <param name="settings">The first server's settings.</param>
+/// <param name="stateFormat">See <see cref="JournalOwner.StateFormat"/>.</param>
+internal sealed class ClusterSeed(RaftSettings settings, int stateFormat)
+{
+    /// <summary>The journal's first record.</summary>
+    public JournalOwner Owner { get; } = new(settings.ClusterId, settings.ServerId)
+    {
+        Incarnation = Random.Shared.NextInt64(1, ProtoReader.MaxNumber),
+        StateFormat = stateFormat,
+    };
+
+    /// <summary>The records that follow <see cref="Owner"/> if the cluster starts from a backup.</summary>
+    public object[] RecordsAfter(SnapshotMetadata restored, long history = 0)
+    {
+        var term = restored.LastIncludedTerm.Next;
+        return
+        [
+            new TermAndVote(term, null, history),
+            new SnapshotRecorded(restored, Installed: false),
+            NewMembers(restored.LastIncludedIndex, term, restored.Configuration.History),
+        ];
+    }
+
+    /// <summary>Makes this server the only voter, because no other server has the data. The others catch up as learners.</summary>
+    public EntriesAppended NewMembers(LogIndex last, Term term, long formerHistory)
+    {
+        var others = settings.Members.Select(member => member.Id).Where(member => member != settings.ServerId).ToList();
+
+        // With discovery through Akka.Cluster, the settings have no addresses.
+        var addresses = settings.Members.Where(member => member.Address.Length > 0)
+            .Select(member => KeyValuePair.Create(member.Id, member.Address));
+        var members = new ClusterConfiguration(
+            [settings.ServerId], [], others, addresses, promotable: others, [KeyValuePair.Create(settings.ServerId, Owner.Incarnation)])
+        {
+            History = formerHistory,
+        };
+        return new EntriesAppended([new LogEntry(last.Next, term, new ConfigurationChange(members))]);
+    }
+
+    /// <summary>Writes a backup or a survivor's snapshot into the server's folder, with the new cluster's id.</summary>
+    /// <param name="source">The file to copy.</param>
+    /// <param name="isBackup">A backup loses its sessions, because they lack the results of the commands that ran after it.</param>
+    /// <param name="machine">
+    /// An empty state machine that reads the state and writes it again, which proves that it can. Null copies the bytes.
+    /// </param>
+    /// <exception cref="RaftConfigurationException">The folder holds other snapshots, which the server would delete.</exception>
+    public SnapshotMetadata WriteSnapshot(SnapshotFileReader source, bool isBackup, ISnapshotStateMachine? machine)
+    {
+        var header = source.Header with { ClusterId = settings.ClusterId, IsRestored = isBackup };
+        var sessions = isBackup ? new SessionsCapture<Answer>(source.Sessions.ReplicatedTime, []) : source.Sessions;
+        using var folder = SnapshotFolder.Open(settings.SnapshotDirectory);
+        using var target = folder.BeginOwn(header.LastIncludedIndex);
+        SnapshotFileWriter.Write(target, header, sessions, state => CopyState(source, machine, state));
+        var snapshot = new SnapshotMetadata(
+            header.LastIncludedIndex, header.LastIncludedTerm, header.Configuration, target.SizeBytes, target.Checksum());
+
+        // This check comes last, so that the file of an interrupted attempt does not count.
+        if (folder.WhyForeign(settings.ClusterId, [snapshot], journalIsEmpty: true) is { } why)
+        {
+            throw new RaftConfigurationException("akka-raft.snapshot-directory", $"'{settings.SnapshotDirectory}'", why);
+        }
+
+        target.Keep(folder.PathOf(snapshot));
+        return snapshot;
+    }
+
+    private static void CopyState(SnapshotFileReader source, ISnapshotStateMachine? machine, Stream target)
+    {
+        if (machine is null)
+        {
+            source.ReadState(state => state.CopyTo(target));
+            return;
+        }
+
+        source.Restore(machine);
+        using var capture = machine.Capture();
+        capture.WriteTo(target);
+    }
+}

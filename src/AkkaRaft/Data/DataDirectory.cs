@@ -1,0 +1,245 @@
+using AkkaRaft.Core;
+using AkkaRaft.Storage;
+using static System.IO.Path;
+
+namespace AkkaRaft.Data;
+
+/// <summary>
+/// The folder with the durable state of a server or of a region's node. The program, a host and a region all open it here. It stays locked
+/// from the first check until it is disposed, so only its owner ever renames its files.
+/// </summary>
+internal sealed class DataDirectory : IDisposable
+{
+    private const string SetAsideMark = ".damaged-";
+
+    private readonly FileStream _lock;
+    private readonly Action<string> _warn;
+
+    private DataDirectory(string path, RaftJournal journal, DirectoryIdentity owner, FileStream held, Action<string> warn)
+    {
+        Path = path;
+        Journal = journal;
+        Owner = owner;
+        _lock = held;
+        _warn = warn;
+
+        // A journal of the user's may keep its files under any name.
+        OtherJournals = journal.Files is null ? [] : KnownJournals("Call UseSqlite", "Call UseRaftLog");
+    }
+
+    public string Path { get; }
+
+    public RaftJournal Journal { get; }
+
+    public DirectoryIdentity Owner { get; }
+
+    /// <summary>Where the owner could have a journal from before a change of the settings.</summary>
+    public IReadOnlyList<OtherJournal> OtherJournals { get; set; }
+
+    /// <summary>Whether a server has run here. After a repair it has, even if it has not received the data yet.</summary>
+    public bool IsUsed => WasRepaired || HasIdentity;
+
+    /// <summary>Whether a repair has left files here. Its owner then belongs to a cluster that exists, and must not begin another.</summary>
+    public bool WasRepaired => Directory.GetFiles(Path, $"{DirectoryIdentity.FileName}{SetAsideMark}*").Length > 0;
+
+    private bool HasIdentity => DirectoryIdentity.ExistsIn(Path);
+
+    /// <summary>Creates the directory if necessary, locks it, and checks whose it is.</summary>
+    /// <param name="path">The directory.</param>
+    /// <param name="journal">The journal that the settings select.</param>
+    /// <param name="owner">Who wants to use it.</param>
+    /// <param name="warn">Tells the operator what happens.</param>
+    /// <exception cref="RaftJournalException">The directory is in use, cannot be written, or has another format.</exception>
+    /// <exception cref="RaftConfigurationException">The directory has another owner.</exception>
+    public static DataDirectory Lock(string path, RaftJournal journal, DirectoryIdentity owner, Action<string> warn)
+    {
+        path = GetFullPath(path);
+
+        // This check comes before the lock is written, so that the directory stays untouched for the version that can read it.
+        if (IdentityIn(path) is { } former && former.IsSameOwner(owner)
+            && StateFormats.WhyRefused(former.StateFormat, owner.StateFormat) is { } why)
+        {
+            throw new RaftJournalException($"The data directory {path} {why}.");
+        }
+
+        var held = Writing(path, () => DirectoryLock.Take(path));
+        try
+        {
+            RequireOwner(path, owner);
+            return new DataDirectory(path, journal, owner, held, warn);
+        }
+        catch
+        {
+            held.Dispose();
+            throw;
+        }
+    }
+
+    public static bool IsSetAside(string path) => GetFileName(path).Contains(SetAsideMark, StringComparison.Ordinal);
+
+    /// <summary>The places of AkkaRaft's journals in this directory, each with the advice that selects it.</summary>
+    public IReadOnlyList<OtherJournal> KnownJournals(string forSqlite, string forRaftLog) =>
+    [
+        new(Combine(Path, "raft.db"), forSqlite),
+        new(Combine(Path, "raft-log", Owner.Server), forRaftLog),
+        new(Combine(Path, "log", Owner.Server), forRaftLog),
+    ];
+
+    /// <summary>Checks the journal, or creates it. A failure leaves the directory locked, for a repair or a retry.</summary>
+    /// <exception cref="RaftConfigurationException">The owner has a journal of another kind.</exception>
+    /// <exception cref="DataDamagedException">The journal has lost records.</exception>
+    /// <exception cref="RaftJournalException">The journal cannot be used.</exception>
+    public void OpenJournal()
+    {
+        RefuseOtherJournal();
+        RequireJournal();
+        Journal.Prepare(new ServerId(Owner.Server));
+
+        // Nothing may be acknowledged while a power cut could still take the new files out of their folders.
+        Writing(Path, () => DirectorySync.FlushWithParent(Path));
+        if (PrivateFiles.RestrictDataDirectory(Path) is { } warning)
+        {
+            _warn(warning);
+        }
+    }
+
+    /// <summary>
+    /// Names the owner. Call it once the journal has its first record: from then on, a missing journal is damage. Until then, the operator
+    /// can still correct a name, or ask for a restore.
+    /// </summary>
+    /// <exception cref="RaftJournalException">The file cannot be written.</exception>
+    public void WriteIdentity() => Writing(Path, () => Owner.WriteIfMissing(Path));
+
+    /// <summary>Tells the operator what happens, after the owner's name.</summary>
+    public void Warn(string text) => _warn($"{(Owner.IsRegion ? Owner.Cluster : Owner.Server)}: {text}");
+
+    /// <summary>Renames the identity, the given files and the journal, and opens a new journal. The plugin must be idle.</summary>
+    /// <exception cref="RaftJournalException">A file cannot be renamed.</exception>
+    public void SetAside(IEnumerable<string> otherFiles, DateTimeOffset now)
+    {
+        Journal.Files?.ClosePool();
+        string[] candidates = [Combine(Path, DirectoryIdentity.FileName), .. otherFiles, .. OwnJournal()];
+        var suffix = $"{SetAsideMark}{now.UtcDateTime:yyyyMMdd-HHmmss}";
+        foreach (var path in candidates.Where(Exists).Select(Normalized))
+        {
+            try
+            {
+                Directory.Move(path, path + suffix);
+            }
+            catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+            {
+                throw new RaftJournalException($"{path} cannot be renamed to {path}{suffix}: {failure.Message}", failure);
+            }
+
+            Warn($"renamed {path} to {GetFileName(path)}{suffix}. Keep it until this node votes again.");
+        }
+
+        // A replay of the stopped server may have opened another connection to the old file meanwhile.
+        Journal.Files?.ClosePool();
+        OpenJournal();
+    }
+
+    public void Dispose()
+    {
+        using (_lock)
+        {
+            // A later owner in this process would get a pooled connection to the old files, even if they have been moved.
+            Journal.Files?.ClosePool();
+        }
+    }
+
+    private static DirectoryIdentity? IdentityIn(string path) => DirectoryIdentity.ExistsIn(path) ? DirectoryIdentity.Read(path) : null;
+
+    private static void RequireOwner(string path, DirectoryIdentity owner)
+    {
+        if (IdentityIn(path) is { } former && !former.IsSameOwner(owner))
+        {
+            var advice = former.IsRegion || owner.IsRegion
+                ? "Give each region and each server a directory of its own"
+                : "Set akka-raft.server-id and akka-raft.cluster-id to match the directory, or choose another one";
+            throw Refusal(path, $"it belongs to {former.Name}, not to {owner.Name}. {advice}");
+        }
+    }
+
+    private static RaftConfigurationException Refusal(string path, string why) => new("The data directory", $"'{path}'", why);
+
+    private static string Normalized(string path) => TrimEndingDirectorySeparator(GetFullPath(path));
+
+    /// <summary>The settings may reach one journal by two paths.</summary>
+    private static string WithoutLinks(string path)
+    {
+        path = Normalized(path);
+        if (GetDirectoryName(path) is not { } parent)
+        {
+            return path;
+        }
+
+        var entry = new FileInfo(Combine(WithoutLinks(parent), GetFileName(path)));
+        return entry.LinkTarget is null ? entry.FullName : WithoutLinks(entry.ResolveLinkTarget(returnFinalTarget: true)!.FullName);
+    }
+
+    private static void Writing(string path, Action write) => Writing(path, () =>
+    {
+        write();
+        return true;
+    });
+
+    private static T Writing<T>(string path, Func<T> write)
+    {
+        try
+        {
+            return write();
+        }
+        catch (IOException conflict) when (DirectoryLock.IsConflict(conflict))
+        {
+            throw new RaftJournalException(
+                $"The data directory {path} is in use by another process or server. Stop that one, or choose another directory.", conflict);
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        {
+            throw new RaftJournalException(
+                $"The data directory {path} cannot be {(Directory.Exists(path) ? "written" : "created")}: {failure.Message}", failure);
+        }
+    }
+
+    private IEnumerable<string> OwnJournal() => Journal.Files?.PathsOf(Owner.Server) ?? [];
+
+    /// <summary>Otherwise the missing journal would count as damage, and a repair would leave the other as an older copy.</summary>
+    private void RefuseOtherJournal()
+    {
+        var own = OwnJournal().Select(WithoutLinks).ToList();
+        if (OtherJournals.FirstOrDefault(other => other.HasData && !own.Contains(WithoutLinks(other.Path))) is { } found)
+        {
+            throw Refusal(
+                Path,
+                $"its journal is {found.Path}, and the settings select another one. The server would forget its votes and entries."
+                + $" {found.HowToSelect}. To switch journals, give one node at a time an empty data directory, while a majority of the"
+                + " others runs. If the other members have the same error, keep the files of all of them");
+        }
+    }
+
+    /// <summary>A deleted journal would otherwise look like a new one.</summary>
+    private void RequireJournal()
+    {
+        if (Journal.Files is not { } files || files.Exists(Owner.Server) || !HasIdentity)
+        {
+            return;
+        }
+
+        // The settings may point at the journal of another server. That is no damage, so it must not cause a repair.
+        if (files.OtherOwner(Owner.Server) is { } other)
+        {
+            throw new RaftJournalException(
+                $"The journal {files.Location} belongs to the server '{other}', not to '{Owner.Server}'. Check the journal's directory.");
+        }
+
+        throw new DataDamagedException($"The journal {files.Location} is missing or empty, but the data directory is not new.");
+    }
+}
+
+/// <summary>A file or folder that may hold a journal, and what the user does to select that journal.</summary>
+internal sealed record OtherJournal(string Path, string HowToSelect)
+{
+    /// <summary>The folder <c>log</c> may also be the user's, so only the segments of a raft-log count.</summary>
+    public bool HasData => Directory.Exists(Path) ? Directory.EnumerateFiles(Path, "*.segment").Any() : JournalCopy.SizeOf(Path) > 0;
+}

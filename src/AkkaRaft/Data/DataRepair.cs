@@ -1,0 +1,89 @@
+using System.Runtime.ExceptionServices;
+using Akka.Actor;
+
+namespace AkkaRaft.Data;
+
+/// <summary>
+/// Moves damaged data aside, so that its owner can catch up from the other nodes. It first waits until those run with intact data. A
+/// subclass says who the others are.
+/// </summary>
+/// <param name="directory">The data directory. Other servers may have theirs inside it.</param>
+/// <param name="isEnabled">If false, damage stops the owner.</param>
+internal abstract class DataRepair(DataDirectory directory, bool isEnabled)
+{
+    /// <summary>The time between two rounds of questions to the other nodes.</summary>
+    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
+
+    /// <summary>Members that start at the same time need a few rounds to find each other.</summary>
+    private const int RoundsPerWarning = 5;
+
+    /// <summary>Damage that was found before the server was created. The server must not open that journal.</summary>
+    public DataDamagedException? KnownDamage { get; private set; }
+
+    protected DataDirectory Data => directory;
+
+    /// <summary>What the repair waits for, in words that follow "once".</summary>
+    protected abstract string Condition { get; }
+
+    /// <summary>Calls <see cref="DataDirectory.OpenJournal"/>. Damage that can be repaired is kept for <see cref="RunAsync"/>.</summary>
+    public async Task OpenJournalAsync()
+    {
+        try
+        {
+            directory.OpenJournal();
+        }
+        catch (DataDamagedException damage)
+        {
+            await RequirePossibleAsync(damage).ConfigureAwait(false);
+            KnownDamage = damage;
+        }
+    }
+
+    /// <summary>Waits for the other nodes, and leaves an empty journal. No server of the directory is running.</summary>
+    /// <exception cref="DataDamagedException">A repair is not possible. Nothing was changed.</exception>
+    /// <exception cref="RaftJournalException">A file cannot be renamed.</exception>
+    public async Task RunAsync(ActorSystem system, DataDamagedException damage, CancellationToken cancellation)
+    {
+        await RequirePossibleAsync(damage).ConfigureAwait(false);
+        directory.Warn($"{damage.Message} The node will repair itself once {Condition}.");
+        await WaitForOthersAsync(system, cancellation).ConfigureAwait(false);
+        await directory.Journal.Files!.ClosePluginAsync(system, directory.Journal.Plugin, directory.Owner.Server).ConfigureAwait(false);
+
+        // A host that is stopping is about to unlock the directory.
+        cancellation.ThrowIfCancellationRequested();
+        directory.SetAside(OtherFiles(), DateTimeOffset.UtcNow);
+    }
+
+    /// <summary>Whether enough other nodes are known that could have the data.</summary>
+    protected abstract Task<bool> KnowsOthersAsync();
+
+    protected abstract Task WaitForOthersAsync(ActorSystem system, CancellationToken cancellation);
+
+    /// <summary>Asks until there is no obstacle. Only an operator can end some waits, so the log says what is missing.</summary>
+    protected async Task WaitWhileAsync(Func<Task<string?>> obstacle, CancellationToken cancellation)
+    {
+        string? logged = null;
+        for (var round = 1L; await obstacle().ConfigureAwait(false) is { } why; round++)
+        {
+            if (round % RoundsPerWarning == 0 && why != logged)
+            {
+                logged = why;
+                directory.Warn($"the repair is still waiting, because {why}. Keep the data of all nodes: this may be the only copy.");
+            }
+
+            await Task.Delay(Interval, cancellation).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>The files and folders that belong to the journal's records, such as snapshots.</summary>
+    protected abstract IEnumerable<string> OtherFiles();
+
+    /// <summary>Throws the damage unless the journal is in local files, and other nodes may have the data.</summary>
+    private async Task RequirePossibleAsync(DataDamagedException damage)
+    {
+        if (!isEnabled || directory.Journal.Files is null || !await KnowsOthersAsync().ConfigureAwait(false))
+        {
+            ExceptionDispatchInfo.Throw(damage);
+        }
+    }
+}

@@ -1,0 +1,126 @@
+using System.Runtime.Serialization;
+using Akka.Actor;
+using Akka.Configuration;
+using AkkaRaft.Core;
+using AkkaRaft.Core.Log;
+using AkkaRaft.Core.Membership;
+using AkkaRaft.Messages;
+using AkkaRaft.Storage;
+
+namespace AkkaRaft.Data;
+
+/// <summary>The result of replaying a journal through its plugin, up to the first fault.</summary>
+internal sealed class InspectedJournal(DirectoryIdentity identity)
+{
+    private long _trimmedUpTo;
+
+    public object? Facts { get; private init; }
+
+    public JournalOwner? Owner { get; private set; }
+
+    public PersistentState State { get; } = new();
+
+    public long Records { get; private set; }
+
+    public long LastRecord { get; private set; }
+
+    public long FirstRecord => Records == 0 ? 0 : LastRecord - Records + 1;
+
+    public List<string> Faults { get; } = [];
+
+    /// <summary>Whether the only fault is a record that this program cannot decode, although it found no damage.</summary>
+    public bool IsOnlyUnreadable { get; private set; }
+
+    public ClusterConfiguration? Configuration =>
+        State.Entries.Select(entry => entry.Payload).OfType<ConfigurationChange>().LastOrDefault()?.Configuration
+        ?? State.Snapshot?.Configuration ?? State.Bootstrap;
+
+    /// <exception cref="RaftJournalException">The files cannot be opened.</exception>
+    public static Task<InspectedJournal> OfFilesAsync(IJournalFiles files, DirectoryIdentity identity, bool isInUse) =>
+        JournalCopy.ReadAsync(files, identity.Server, isInUse, source => OfAsync(source, identity));
+
+    /// <exception cref="RaftJournalException">The files are missing or cannot be opened, or the database cannot be read.</exception>
+    public static Task<InspectedJournal> OfAsync(RaftJournal journal, DirectoryIdentity identity, bool isInUse) =>
+        JournalCopy.ReadAsync(journal, identity.Server, isInUse, source => OfAsync(source, identity));
+
+    /// <summary>Replays the records of one server. A region's journal has those of many.</summary>
+    public static async Task<InspectedJournal> OfStreamAsync(
+        ActorSystem system, JournalCopy source, string persistenceId, DirectoryIdentity identity)
+    {
+        var inspection = new InspectedJournal(identity) { Facts = source.Facts };
+        if (await inspection.ReplayAsync(new JournalAccess(system, persistenceId, source.Plugin), source).ConfigureAwait(false) is { } fault)
+        {
+            inspection.Faults.Add(source.WithOriginalPaths(fault));
+        }
+
+        return inspection;
+    }
+
+    private static async Task<InspectedJournal> OfAsync(JournalCopy source, DirectoryIdentity identity)
+    {
+        var offline = OfflineJournal.ToInspect(source, Config.Empty);
+        await using var closing = offline.ConfigureAwait(false);
+        var inspection = await OfStreamAsync(offline.System, source, identity.Server, identity).ConfigureAwait(false);
+        inspection.Faults.InsertRange(0, source.NamedFaults);
+        return inspection;
+    }
+
+    /// <summary>Returns the fault that ended the replay, or null.</summary>
+    private async Task<string?> ReplayAsync(JournalAccess journal, JournalCopy source)
+    {
+        await using var closing = journal.ConfigureAwait(false);
+        try
+        {
+            var written = await journal.ReplayAsync(Replay).ConfigureAwait(false);
+            Require(written == LastRecord, $"records {LastRecord + 1} to {written} are missing");
+            Require(Owner is not null, $"it has no owner record for '{identity.Server}'");
+            Require(FirstRecord - 1 <= _trimmedUpTo, $"records {_trimmedUpTo + 1} to {FirstRecord - 1} are missing, but were not trimmed");
+            State.Complete();
+            return null;
+        }
+        catch (RaftJournalException failure) when (source.Facts is null && Records == 0)
+        {
+            // Nothing was read from the database server, so report a connection problem rather than damage.
+            throw new RaftJournalException($"The journal's database cannot be read: {failure.Message}.", failure);
+        }
+        catch (Exception fault) when (fault is RaftJournalException or DataDamagedException or InvariantViolationException)
+        {
+            IsOnlyUnreadable = source.Faults.Count == 0 && fault.InnerException is SerializationException && !IsDamage(fault);
+            var place = fault is RaftJournalException && Records > 0 ? $", record {LastRecord + 1}" : "";
+            return $"{source.Name}{place}: {fault.Message}";
+        }
+    }
+
+    private void Replay(long number, object record)
+    {
+        Require(Records == 0 || number == LastRecord + 1, $"this record is missing; the next record is {number}");
+        if (record is JournalOwner owner)
+        {
+            Require(
+                owner.ClusterId == identity.Cluster && owner.ServerId.Value == identity.Server,
+                $"it belongs to the server '{owner.ServerId}' of the cluster '{owner.ClusterId}'");
+            Require(owner.TrimmedUpTo < number, $"it says that the journal was trimmed up to {owner.TrimmedUpTo}");
+            Owner = owner;
+            _trimmedUpTo = Math.Max(_trimmedUpTo, owner.TrimmedUpTo);
+        }
+        else
+        {
+            State.Replay(record as RaftEvent ?? throw new DataDamagedException("it was not written by AkkaRaft"));
+        }
+
+        Records++;
+        LastRecord = number;
+    }
+
+    /// <summary>A journal plugin may wrap the exception of the serializer.</summary>
+    private static bool IsDamage(Exception? fault) =>
+        fault is DataDamagedException || (fault is not null && IsDamage(fault.InnerException));
+
+    private static void Require(bool condition, string fault)
+    {
+        if (!condition)
+        {
+            throw new DataDamagedException(fault);
+        }
+    }
+}

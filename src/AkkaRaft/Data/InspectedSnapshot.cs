@@ -1,0 +1,79 @@
+using System.Runtime.Serialization;
+using System.Security.Cryptography;
+using AkkaRaft.Diagnostics;
+using Google.Protobuf;
+
+namespace AkkaRaft.Data;
+
+/// <summary>
+/// The result of reading a whole snapshot or backup file. <c>Fault</c> is null if the file is intact. <c>Digest</c> is null unless a state
+/// machine has read the state and has a digest.
+/// </summary>
+internal sealed record InspectedSnapshot(
+    string Path, long SizeBytes, string Checksum, SnapshotHeader? Header, string? Digest, string? Fault)
+{
+    public string Name => System.IO.Path.GetFileName(Path);
+
+    /// <summary>Whether this program cannot decode the file, although it found no damage. All servers may have such a file.</summary>
+    public bool IsOnlyUnreadable { get; private init; }
+
+    /// <param name="path">The file.</param>
+    /// <param name="machineFor">Returns an empty state machine that reads the state, or null to verify only the checksums.</param>
+    /// <param name="progress">Null if nobody watches.</param>
+    public static InspectedSnapshot Read(string path, Func<SnapshotHeader, ISnapshotStateMachine?> machineFor, IWorkProgress? progress)
+    {
+        SnapshotHeader? header = null;
+        var sizeBytes = 0L;
+        var checksum = "";
+        try
+        {
+            using (var file = SnapshotFolder.OpenToRead(path))
+            {
+                sizeBytes = file.Length;
+                checksum = Convert.ToHexStringLower(SHA256.HashData(progress?.Watch(file, "checking the file") ?? file));
+            }
+
+            using var source = SnapshotFolder.OpenToRead(path);
+            var reader = new SnapshotFileReader(progress?.Watch(source, "reading the state") ?? source);
+            header = reader.Header;
+            var machine = machineFor(header);
+
+            // The reader verifies all blocks, also those that nobody reads.
+            if (machine is null)
+            {
+                reader.ReadState(_ => { });
+            }
+            else
+            {
+                reader.Restore(machine);
+            }
+
+            return new InspectedSnapshot(path, sizeBytes, checksum, header, (machine as IStateDigest)?.Digest, null);
+        }
+        catch (Exception fault)
+        {
+            // The user's Restore can throw anything.
+            return new InspectedSnapshot(path, sizeBytes, checksum, header, null, FailureText.MessageOf(fault))
+            {
+                IsOnlyUnreadable = !IsDamagedOrMissing(path),
+            };
+        }
+    }
+
+    /// <summary>Reads the file again without a state machine, whose exceptions look the same as those about damage.</summary>
+    private static bool IsDamagedOrMissing(string path)
+    {
+        try
+        {
+            using var source = SnapshotFolder.OpenToRead(path);
+            new SnapshotFileReader(source).ReadState(_ => { });
+            return false;
+        }
+        catch (Exception fault)
+        {
+            // The reader decodes a block only after it has verified the checksum.
+            return fault is InvalidDataException { InnerException: not SerializationException }
+                or (IOException and not InvalidProtocolBufferException);
+        }
+    }
+}

@@ -1,0 +1,83 @@
+using Akka.Actor;
+using Akka.Pattern;
+using Akka.Persistence;
+using AkkaRaft.Core;
+using AkkaRaft.Diagnostics;
+
+namespace AkkaRaft.Data;
+
+/// <summary>Reads and writes a journal through its Akka.Persistence plugin, while no Raft server is using it.</summary>
+internal sealed class JournalAccess(ActorSystem system, string serverId, string plugin) : IAsyncDisposable
+{
+    private IActorRef _actor = ActorRefs.Nobody;
+
+    /// <summary>Whether a replay has failed because of the records, and not because of the storage or the settings.</summary>
+    public static bool IsDamage(Exception replayFailure) => replayFailure switch
+    {
+        InvariantViolationException or DataDamagedException => true,
+
+        // Akka's replay filter found records of two writers in turn. No restart can fix that.
+        IllegalStateException => replayFailure.Message.StartsWith("Invalid replayed event", StringComparison.Ordinal),
+        _ => false,
+    };
+
+    /// <summary>Passes each record to <c>read</c> with its number. Returns the highest number that was ever written.</summary>
+    public Task<long> ReplayAsync(Action<long, object> read)
+    {
+        var done = new TaskCompletionSource<long>(TaskCreationOptions.RunContinuationsAsynchronously);
+        _actor = system.ActorOf(Props.Create<PluginClient>(serverId, plugin, read, done));
+        return done.Task;
+    }
+
+    /// <summary>Writes the records atomically. The replay and the previous write must have completed.</summary>
+    public Task WriteAsync(object[] records)
+    {
+        var done = new TaskCompletionSource<long>(TaskCreationOptions.RunContinuationsAsynchronously);
+        _actor.Tell(new WriteRecords(records, done));
+        return done.Task;
+    }
+
+    /// <summary>Waits until the actor has stopped, because a journal must not have two writers with one persistence id.</summary>
+    public async ValueTask DisposeAsync()
+    {
+        if (!_actor.IsNobody())
+        {
+            var stopped = _actor.WatchAsync();
+            system.Stop(_actor);
+            await stopped.ConfigureAwait(false);
+        }
+    }
+
+    private sealed record WriteRecords(object[] Records, TaskCompletionSource<long> Done);
+
+    private sealed class PluginClient : ReceivePersistentActor
+    {
+        private TaskCompletionSource<long> _pending;
+
+        public PluginClient(string serverId, string plugin, Action<long, object> read, TaskCompletionSource<long> replayed)
+        {
+            _pending = replayed;
+            PersistenceId = serverId;
+            JournalPluginId = plugin;
+            SnapshotPluginId = "akka-raft.no-snapshot-store";
+            Recover<RecoveryCompleted>(_ => replayed.SetResult(LastSequenceNr));
+            RecoverAny(record => read(LastSequenceNr, record));
+            Command<WriteRecords>(write =>
+            {
+                _pending = write.Done;
+                PersistAll(write.Records, _ => { });
+                DeferAsync(write, _ => write.Done.TrySetResult(LastSequenceNr));
+            });
+        }
+
+        public override string PersistenceId { get; }
+
+        protected override void OnRecoveryFailure(Exception reason, object? message = null) => Fail(reason);
+
+        protected override void OnPersistFailure(Exception cause, object @event, long sequenceNr) => Fail(cause);
+
+        protected override void OnPersistRejected(Exception cause, object @event, long sequenceNr) => Fail(cause);
+
+        private void Fail(Exception cause) => _pending.TrySetException(new RaftJournalException(FailureText.Of(cause), cause));
+    }
+}

@@ -1,0 +1,213 @@
+using System.Buffers.Binary;
+using System.Runtime.Serialization;
+using System.Security.Cryptography;
+using AkkaRaft.Core.Replicated;
+using AkkaRaft.Messages;
+using AkkaRaft.Storage;
+using AkkaRaft.Wire;
+using static AkkaRaft.Data.SnapshotLayout;
+
+namespace AkkaRaft.Data;
+
+/// <summary>
+/// Reads a snapshot file. This stream returns the verified content of the current section. Disposing of it has no effect.
+/// </summary>
+internal sealed class SnapshotFileReader : ForwardStream
+{
+    private readonly byte[] _block = new byte[BlockHeadBytes + MaxContentBytes + ChecksumBytes];
+    private readonly Stream _file;
+    private SnapshotBlock _section = SnapshotBlock.Header;
+    private ReadOnlyMemory<byte> _unread;
+    private long _blocks;
+    private long _readBytes;
+
+    public SnapshotFileReader(Stream source)
+    {
+        _file = source;
+        Span<byte> head = stackalloc byte[FileHeadBytes];
+        Fill(head);
+        if (!head.StartsWith(Magic))
+        {
+            throw new InvalidDataException("The file is not an AkkaRaft snapshot.");
+        }
+
+        var version = BinaryPrimitives.ReadInt32LittleEndian(head[Magic.Length..]);
+        if (version is < 1 or > FormatVersion)
+        {
+            var why = $"The snapshot is in format {version}, but this version of AkkaRaft reads up to {FormatVersion}: "
+                + "it was written by a newer version.";
+
+            // The inner exception tells an inspection that this is no damage.
+            throw new InvalidDataException(why, new SerializationException(why));
+        }
+
+        ReadBlock();
+        if (Kind != SnapshotBlock.Header)
+        {
+            throw new InvalidDataException($"The snapshot begins with a block of kind {Kind} instead of its header.");
+        }
+
+        var header = Wire.Proto.SnapshotHeader.Parser.ParseFrom(this);
+        _section = SnapshotBlock.Context;
+        var context = Kind == SnapshotBlock.Context ? ReadContext() : ContextCapture.Empty;
+        Header = new SnapshotHeader(
+            header.ClusterId,
+            ProtoReader.Index(header.LastIncludedIndex),
+            ProtoReader.Term(header.LastIncludedTerm),
+            ProtoReader.Read(ProtoReader.Present(header.Configuration)))
+        {
+            RulesVersion = Math.Max(1, header.RulesVersion),
+            StateMachine = header.StateMachine,
+            IsRestored = header.IsRestored,
+            StateMachineTime = header.HasStateMachineTime ? ProtoReader.Time(header.StateMachineTime) : null,
+            LeftOut = header.LeftOut.Count == 0 ? [] : header.LeftOut.Select(ProtoReader.Index).ToArray(),
+            LastDecided = header.HasLastDecided ? ProtoReader.Index(header.LastDecided) : null,
+            LeaderCode = ProtoReader.Number(header.LeaderCode),
+            Context = context with { Now = ProtoReader.Utc(header.Now) },
+        };
+        _section = SnapshotBlock.Sessions;
+        Sessions = new SessionsCapture<Answer>(ProtoReader.Time(header.ReplicatedTime), ReadSessions().ToList());
+    }
+
+    public SnapshotHeader Header { get; }
+
+    public SessionsCapture<Answer> Sessions { get; }
+
+    public override bool CanRead => true;
+
+    private SnapshotBlock Kind => (SnapshotBlock)_block[0];
+
+    /// <summary>Restores the state into a new state machine. The rules come first, because they decide the shape of the state.</summary>
+    public void Restore(ISnapshotStateMachine machine)
+    {
+        (machine as IVersionedStateMachine)?.UseRules(Header.RulesVersion);
+        ReadState(machine.Restore);
+    }
+
+    public void ReadState(Action<Stream> read)
+    {
+        _section = SnapshotBlock.State;
+        read(this);
+
+        // The callback may have left bytes unread. Verify those too.
+        CopyTo(Stream.Null);
+        if (Kind != SnapshotBlock.End || _unread.Length != sizeof(long)
+            || BinaryPrimitives.ReadInt64LittleEndian(_unread.Span) != _blocks - 1 || !IsAtEnd())
+        {
+            throw new InvalidDataException($"The snapshot does not end correctly after {_blocks} blocks.");
+        }
+    }
+
+    public override int Read(Span<byte> buffer)
+    {
+        var length = SectionContinues() ? Math.Min(buffer.Length, _unread.Length) : 0;
+        _unread.Span[..length].CopyTo(buffer);
+        _unread = _unread[length..];
+        return length;
+    }
+
+    private bool IsAtEnd()
+    {
+        var padding = PaddingAfter(_readBytes);
+        var rest = _file.ReadAtLeast(_block, _block.Length, throwOnEndOfStream: false);
+        return rest == 0 || (rest == padding + SHA256.HashSizeInBytes && !_block.AsSpan(0, padding).ContainsAnyExcept((byte)0));
+    }
+
+    private bool SectionContinues()
+    {
+        while (Kind == _section && _unread.IsEmpty)
+        {
+            ReadBlock();
+        }
+
+        return Kind == _section;
+    }
+
+    private void ReadBlock()
+    {
+        Fill(_block.AsSpan(0, BlockHeadBytes));
+        var length = BinaryPrimitives.ReadInt32LittleEndian(_block.AsSpan(1));
+        if (length is < 0 or > MaxContentBytes)
+        {
+            throw new InvalidDataException($"Block {_blocks} of the snapshot is damaged: it claims {length} bytes.");
+        }
+
+        Fill(_block.AsSpan(BlockHeadBytes, length + ChecksumBytes));
+        var end = BlockHeadBytes + length;
+        if (BinaryPrimitives.ReadUInt32LittleEndian(_block.AsSpan(end)) != Crc32C.Of(_block.AsSpan(0, end)))
+        {
+            throw new InvalidDataException($"Block {_blocks} of the snapshot is damaged: its checksum does not match.");
+        }
+
+        _unread = _block.AsMemory(BlockHeadBytes, length);
+        _blocks++;
+    }
+
+    private void Fill(Span<byte> target)
+    {
+        _readBytes += target.Length;
+        if (_file.ReadAtLeast(target, target.Length, throwOnEndOfStream: false) < target.Length)
+        {
+            throw new InvalidDataException($"The snapshot is truncated after block {_blocks}.");
+        }
+    }
+
+    private ContextCapture ReadContext()
+    {
+        using var reader = new BinaryReader(this);
+        var head = Wire.Proto.SnapshotContext.Parser.ParseFrom(ReadMessage(reader));
+        List<ReplicatedTimer> timers = [];
+        while (timers.Count < head.Timers)
+        {
+            timers.Add(ProtoReader.Read(Wire.Proto.SnapshotTimer.Parser.ParseFrom(ReadMessage(reader)), number: timers.Count + 1));
+        }
+
+        List<StoredEvent> events = [];
+        while (events.Count < head.Events)
+        {
+            events.Add(ProtoReader.Read(Wire.Proto.StoredEvent.Parser.ParseFrom(ReadMessage(reader))));
+        }
+
+        if (SectionContinues())
+        {
+            throw new InvalidDataException("The snapshot has more timers or events than it announces.");
+        }
+
+        return new ContextCapture(
+            default, timers, new EventsCapture(head.NextPosition, head.DiscardedUpTo, head.EventHash, events, [.. head.Handlers]));
+    }
+
+    private IEnumerable<SessionCapture<Answer>> ReadSessions()
+    {
+        using var reader = new BinaryReader(this);
+        while (SectionContinues())
+        {
+            var session = Wire.Proto.SnapshotSession.Parser.ParseFrom(ReadMessage(reader));
+            var answers = new Dictionary<long, Answer>();
+            for (var left = ProtoReader.Number(session.Answers); left > 0; left--)
+            {
+                var kept = Wire.Proto.SnapshotAnswer.Parser.ParseFrom(ReadMessage(reader));
+                answers.Add(ProtoReader.Number(kept.Sequence), ProtoReader.Read(ProtoReader.Present(kept.Answer)));
+            }
+
+            TimeSpan? idleSince = session.HasIdleSince ? ProtoReader.Time(session.IdleSince) : null;
+            yield return new SessionCapture<Answer>(
+                ProtoReader.Session(session.Id), ProtoReader.Time(session.Timeout), idleSince, ProtoReader.Number(session.Acknowledged),
+                answers);
+        }
+    }
+
+    private byte[] ReadMessage(BinaryReader reader)
+    {
+        try
+        {
+            var bytes = new byte[ProtoReader.Number(reader.Read7BitEncodedInt())];
+            ReadExactly(bytes);
+            return bytes;
+        }
+        catch (Exception cause) when (cause is EndOfStreamException or FormatException)
+        {
+            throw new InvalidDataException($"The {_section} section of the snapshot is truncated.", cause);
+        }
+    }
+}

@@ -1,0 +1,73 @@
+using AkkaRaft.Core;
+using AkkaRaft.Core.Membership;
+using AkkaRaft.Core.Replicated;
+
+namespace AkkaRaft.Data;
+
+/// <summary>The first section of a snapshot file: whose state it is, and as of which entry.</summary>
+internal sealed record SnapshotHeader(
+    string ClusterId, LogIndex LastIncludedIndex, Term LastIncludedTerm, ClusterConfiguration Configuration)
+{
+    public int RulesVersion { get; init; } = 1;
+
+    /// <summary>See <see cref="IStateMachine.StateMachineName"/>. Empty if it is unknown.</summary>
+    public string StateMachine { get; init; } = "";
+
+    /// <summary>Whether a restore wrote this file. A cluster's own snapshots are not checked by name, so that a class can be renamed.</summary>
+    public bool IsRestored { get; init; }
+
+    /// <summary>The clock of an <see cref="ITimedStateMachine"/>. Null if it equals that of the sessions.</summary>
+    public TimeSpan? StateMachineTime { get; init; }
+
+    /// <summary>The entries that were left out, if the entry that decides so comes after the snapshot.</summary>
+    public IReadOnlyList<LogIndex> LeftOut { get; init; } = [];
+
+    /// <summary>The highest entry whose decision the snapshot includes. Null if it is unknown.</summary>
+    public LogIndex? LastDecided { get; init; }
+
+    /// <summary>The fingerprint of the code of the leader of the last included term, or 0 if it is unknown.</summary>
+    public long LeaderCode { get; init; }
+
+    /// <summary>The time, timers and events. All but the time follow the header in blocks of their own.</summary>
+    public ContextCapture Context { get; init; } = ContextCapture.Empty;
+
+    public bool HasContextBlocks => Context.Timers.Count > 0 || Context.Events is not { Next: 1, Handlers.Count: 0 };
+
+    /// <summary>Returns why a state machine must not take this state from a backup, or null.</summary>
+    public string? WhyNotFor(string stateMachine)
+    {
+        if (StateMachine.Length == 0 || StateMachine == stateMachine)
+        {
+            return null;
+        }
+
+        return $"it holds the state of {StateMachine}, and this server runs {stateMachine}. If the class was only renamed, return"
+            + $" \"{StateMachine}\" from its {nameof(IStateMachine.StateMachineName)}";
+    }
+}
+
+/// <summary>The kinds of block in a snapshot file. Do not change the values: they are stored on disk.</summary>
+internal enum SnapshotBlock : byte
+{
+    Header = 1,
+    Sessions = 2,
+    State = 3,
+    End = 4,
+    Context = 5,
+}
+
+/// <summary>See <c>snapshot.proto</c> for the file format.</summary>
+internal static class SnapshotLayout
+{
+    /// <summary>Format 2 adds timers and events. A snapshot without any is written in format 1.</summary>
+    public const int FormatVersion = 2;
+    public const int MaxContentBytes = 64 * 1024;
+    public const int BlockHeadBytes = 1 + sizeof(int);
+    public const int ChecksumBytes = sizeof(uint);
+    public const int FileHeadBytes = 8 + sizeof(int);
+
+    public static ReadOnlySpan<byte> Magic => "AKRFSNAP"u8;
+
+    /// <summary>The padding size for a backup saved by etcdctl: zeros up to a multiple of 512 bytes, followed by a SHA-256.</summary>
+    public static int PaddingAfter(long sizeBytes) => (int)(-sizeBytes & 511);
+}

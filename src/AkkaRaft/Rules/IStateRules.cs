@@ -1,0 +1,44 @@
+using AkkaRaft.Core;
+using AkkaRaft.Core.Engine;
+
+namespace AkkaRaft.Rules;
+
+/// <summary>
+/// One of the user's <see cref="StateMachine{TState, TCommand, TQuery}"/> classes, as a function of a state that is kept elsewhere.
+/// <see cref="RulesChain"/> selects the class of the active version.
+/// </summary>
+internal interface IStateRules
+{
+    /// <summary>The class of the earlier versions, which has another type of state; null for the first class.</summary>
+    IStateRules? Previous { get; }
+
+    /// <summary>The first version that this class serves.</summary>
+    int FirstVersion { get; }
+
+    Type StateType { get; }
+
+    /// <summary>The initial state. Only the first class has one.</summary>
+    object? Initial { get; }
+
+    void UseContext(IStateMachineContext context);
+
+    void UseVersion(int version);
+
+    (object? State, object? Result) Apply(LogIndex index, object? state, object command);
+
+    object? Query(object? state, object query);
+
+    /// <summary>Turns a state of the version before into one of this version.</summary>
+    object? Migrate(object? state, int version);
+
+    object? BeginHistory(object? state, HistoryStart history);
+
+    /// <summary>Copies the mutable parts of a state, if that is possible without JSON.</summary>
+    bool TryCopy(object? state, out object? copy);
+}
+
+/// <summary>A state machine whose rules can serve states that it does not hold itself.</summary>
+internal interface IHasRules : IVersionedStateMachine
+{
+    RulesChain Rules { get; }
+}

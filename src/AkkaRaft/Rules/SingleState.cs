@@ -1,0 +1,53 @@
+using System.Text.Json;
+using AkkaRaft.Core;
+using AkkaRaft.Core.Engine;
+using AkkaRaft.Wire.Json;
+
+namespace AkkaRaft.Rules;
+
+/// <summary>Holds the one state of a single group. Its snapshot is that state as JSON.</summary>
+internal sealed class SingleState(RulesChain rules)
+{
+    private object? _state = rules.InitialState();
+
+    public object? Apply(LogIndex index, object command)
+    {
+        (_state, var result) = rules.Active.Apply(index, _state, command);
+        return result;
+    }
+
+    public object? Query(object query) => rules.Active.Query(_state, query);
+
+    public void Migrate(int version) => _state = rules.Active.Migrate(_state, version);
+
+    public void BeginHistory(HistoryStart history) => _state = rules.Active.BeginHistory(_state, history);
+
+    /// <summary>If the state can be copied only through JSON, the capture keeps that JSON, which halves the pause.</summary>
+    public IStateCapture Capture() => rules.Active.TryCopy(_state, out var copy)
+        ? new Unchanging(copy, rules.StateType)
+        : new Serialized(RulesChain.Write(_state, rules.StateType), rules.StateType);
+
+    public void Restore(Stream source) =>
+        _state = DeepStack.Run(() => JsonSerializer.Deserialize(source, rules.StateType, RaftJson.States));
+
+    public Func<string?> BeginCheck()
+    {
+        var state = _state;
+        var type = rules.StateType;
+        return rules.BeginCheck(() => StateCheck.ProblemOf(state, type));
+    }
+
+    private sealed class Unchanging(object? state, Type type) : IStateCapture, IStateDigest
+    {
+        public string Digest => $"{ValueDigest.Of(state, type):x32}";
+
+        public void WriteTo(Stream target) => DeepStack.Run(() => JsonSerializer.Serialize(target, state, type, RaftJson.States));
+    }
+
+    private sealed class Serialized(byte[] json, Type type) : IStateCapture, IStateDigest
+    {
+        public string Digest => $"{ValueDigest.Of(RulesChain.Read(json, type), type):x32}";
+
+        public void WriteTo(Stream target) => target.Write(json);
+    }
+}

@@ -1,0 +1,141 @@
+using AkkaRaft.Core;
+using AkkaRaft.Core.Engine;
+using AkkaRaft.Core.Log;
+using AkkaRaft.Core.Replicated;
+using AkkaRaft.Data;
+using AkkaRaft.Diagnostics;
+using AkkaRaft.Messages;
+
+namespace AkkaRaft.Rules;
+
+/// <summary>Connects the current instance of the user's state machine to the core's <see cref="ReplicatedState{TAnswer}"/>.</summary>
+internal sealed class UserStateMachine : IStateMachineCode<Answer>
+{
+    private readonly RaftSettings _settings;
+    private readonly StateMachineFactory _stateMachines;
+
+    public UserStateMachine(RaftSettings settings, StateMachineFactory stateMachines, Action<StoredEvent>? onPublished)
+    {
+        _settings = settings;
+        _stateMachines = stateMachines;
+        State = new ReplicatedState<Answer>(this, settings.EventRetentionBytes) { OnPublished = onPublished };
+        Machine = WithContext(stateMachines.Create());
+    }
+
+    public ReplicatedState<Answer> State { get; }
+
+    public IStateMachine Machine { get; private set; }
+
+    public LogIndex LastApplied => State.LastApplied;
+
+    public bool HasSnapshots => Machine is ISnapshotStateMachine;
+
+    /// <summary>The digest of the timers and events. Empty if there are neither.</summary>
+    public string ContextDigest => State.Context.Digest is not 0 and var hash ? $"{hash:x16}" : "";
+
+    public bool ApplyIsAtomic => Machine.ApplyIsAtomic;
+
+    public bool NeedsTime => Machine is ITimedStateMachine { NeedsTime: true };
+
+    /// <summary>Lets other threads read this instance. Call it only when the state may be read.</summary>
+    public void Attach(LocalServer server)
+    {
+        _stateMachines.Attached = Machine as IAttachedStateMachine;
+        _stateMachines.Attached?.Attach(server);
+    }
+
+    public WriteSnapshot Capture()
+    {
+        var capture = State.Capture();
+        var header = new SnapshotHeader(_settings.ClusterId, capture.LastIncludedIndex, capture.LastIncludedTerm, capture.Configuration)
+        {
+            RulesVersion = capture.RulesVersion,
+            StateMachine = _stateMachines.Name,
+            StateMachineTime = capture.StateMachineTime,
+            LeftOut = capture.LeftOut,
+            LastDecided = capture.LastDecided,
+            LeaderCode = capture.LeaderCode,
+            Context = capture.Context,
+        };
+        return new WriteSnapshot(header, capture.Sessions, ((ISnapshotStateMachine)Machine).Capture());
+    }
+
+    /// <summary>Switches to a restored instance, and returns the rest of its snapshot for the replicated state.</summary>
+    public ReplicatedCapture<Answer> Replace(StateRestored restored)
+    {
+        var header = restored.Header;
+        if (header.LastIncludedIndex == LogIndex.Zero && ReferenceEquals(restored.Machine, Machine))
+        {
+            throw new InvariantViolationException(
+                $"The state must be rebuilt, but the factory has returned the same {Machine.GetType().Name} again. Create a new instance"
+                + " in each call.");
+        }
+
+        Machine = WithContext(restored.Machine);
+        return new ReplicatedCapture<Answer>(header.LastIncludedIndex, header.LastIncludedTerm, header.Configuration, restored.Sessions)
+        {
+            RulesVersion = header.RulesVersion,
+            StateMachineTime = header.StateMachineTime ?? restored.Sessions.ReplicatedTime,
+            LeftOut = header.LeftOut,
+
+            // An older snapshot does not say which decisions it has seen, so any decision about one of its entries may be a repeat.
+            LastDecided = header.LastDecided ?? header.LastIncludedIndex,
+            LeaderCode = header.LeaderCode,
+            Context = header.Context,
+        };
+    }
+
+    public object Decode(Command command, object? request) =>
+        (request as ProposeRequest)?.Decoded ?? _stateMachines.Decode(command, isCommand: true);
+
+    public object? Apply(LogIndex index, object command) => Machine.Apply(index, command);
+
+    public void AdvanceTime(LogIndex index, TimeSpan now) => (Machine as ITimedStateMachine)?.AdvanceTime(index, now);
+
+    public void BeginHistory(LogIndex index, long history)
+    {
+        var start = new HistoryStart(history);
+        if (Machine is IWithContext)
+        {
+            State.Context.AdvanceTo(start.Time.UtcDateTime);
+            State.Context.Events.ContinueAfter(start.ContinueAfter(State.Context.Events.Last));
+        }
+
+        (Machine as IHistoryStateMachine)?.BeginHistory(index, start);
+    }
+
+    public void RequireRules(int version) => _stateMachines.RequireRules(version);
+
+    public void UseRules(int version) => (Machine as IVersionedStateMachine)?.UseRules(version);
+
+    public void Migrate(int version) => (Machine as IVersionedStateMachine)?.Migrate(version);
+
+    /// <summary>This also serves for queries.</summary>
+    public Answer AnswerOf(LogIndex index, object command, object? result) =>
+        _stateMachines.Codec.AnswerOf(index, result, command, _settings.MaxAnswerBytes);
+
+    /// <summary>The answer has no term, because servers apply the entry in different terms.</summary>
+    public Answer FailureOf(string error) =>
+        new FailureAnswer(0, new Rejection(Term.Zero, null, RejectionReason.CommandFailed) { Detail = error }, null, []);
+
+    public EntryFailure Describe(LogEntry entry, object? command, Exception cause)
+    {
+        var description = $"{cause.GetType().Name}: {FailureText.Of(cause)} (applying {TextFor(entry.Payload, command)})";
+        return new EntryFailure(entry.Index, cause, CommandFailedException.ErrorOf(cause), description);
+    }
+
+    private IStateMachine WithContext(IStateMachine machine)
+    {
+        (machine as IWithContext)?.Context = new StateMachineContext(_stateMachines, State);
+        return machine;
+    }
+
+    private static string TextFor(EntryPayload payload, object? decoded) => (decoded, payload) switch
+    {
+        (EntityMessage entity, _) => $"{entity.Message.GetType().Name} of the entity '{entity.Id}'",
+        (not null, _) => decoded.GetType().Name,
+        (_, Command command) => $"a command with serializer {command.SerializerId}, manifest '{command.Manifest}'",
+        (_, SessionCommand { Command: var command }) => TextFor(command, decoded: null),
+        _ => payload.GetType().Name,
+    };
+}

@@ -1,0 +1,184 @@
+using System.Runtime.Serialization;
+using Akka.Actor;
+using AkkaRaft.Core;
+using AkkaRaft.Core.Engine;
+using AkkaRaft.Diagnostics;
+using AkkaRaft.Messages;
+using AkkaRaft.Remoting;
+using AkkaRaft.Rules;
+using AkkaRaft.Server.Backups;
+using AkkaRaft.Server.Events;
+using AkkaRaft.Settings;
+
+namespace AkkaRaft.Server.Applying;
+
+/// <summary>
+/// Answers queries, and holds blocking queries until they have an answer. <c>due</c> lists the queries to rerun after the next batch of
+/// entries. A rerun reads a later state, so it still meets the query's consistency level.
+/// </summary>
+internal sealed class QueryRunner(
+    RaftSettings settings, StateMachineFactory stateMachines, UserStateMachine user, BackupService backups, EventFeed events,
+    ReplyBatcher replies, List<WaitingQuery> due, ITimeProvider clock, ITimerScheduler timers)
+{
+    /// <summary>The blocking queries that have no answer yet, ordered by deadline. Removing one does not visit the others.</summary>
+    private readonly LinkedList<WaitingQuery> _waiting = [];
+
+    private TimeSpan Now => clock.HighResMonotonicClock;
+
+    public void Serve(QueryRequest query)
+    {
+        try
+        {
+            // An empty query, such as ServerHealth's, only requests the applied index.
+            var decoded = query.Query is null ? null : stateMachines.Decode(query.Query, isCommand: false);
+            var result = decoded switch
+            {
+                null => new ResultAnswer(0, user.LastApplied, null),
+                TakeBackup when WhyNoBackup(query) is { } refusal => refusal,
+                _ => Run(decoded),
+            };
+            replies.Add(query, result as Answer ?? Hold(query, decoded!, (BlockingQuery)result));
+        }
+        catch (SerializationException cause)
+        {
+            replies.Add(query, new NoResultAnswer(0, user.LastApplied, FailureText.MessageOf(cause)));
+        }
+    }
+
+    public void RunDue() => Rerun([.. due]);
+
+    public void RunAll() => Rerun([.. _waiting]);
+
+    public void EndAll(string why)
+    {
+        foreach (var waiting in _waiting)
+        {
+            waiting.Blocking?.End();
+            replies.Add(waiting.Query, TimedOut(why));
+        }
+
+        _waiting.Clear();
+        due.Clear();
+    }
+
+    /// <summary>Times out expired queries. Woken queries run first, because a timeout would lose the event that woke them.</summary>
+    public void OnWaitOver()
+    {
+        RunDue();
+        var now = Now;
+        while (_waiting.First?.Value is { } waiting && waiting.Until <= now)
+        {
+            _waiting.RemoveFirst();
+            replies.Add(waiting.Query, waiting.Blocking?.End() is { } result
+                ? user.AnswerOf(user.LastApplied, waiting.Decoded, result)
+                : TimedOut($"the awaited change did not happen within {SettingsReader.ToText(settings.QueryWaitMax)}"));
+        }
+
+        due.RemoveAll(waiting => waiting.Until <= now);
+        replies.Flush();
+        if (_waiting.First?.Value is { } next)
+        {
+            timers.StartSingleTimer(nameof(WaitIsOver), new WaitIsOver(), next.Until - now);
+        }
+    }
+
+    public void Stop() => backups.Stop();
+
+    /// <summary>The client retries if its permission is not known yet.</summary>
+    private Answer? WhyNoBackup(QueryRequest query) => stateMachines.MayAdminister(query.Token) switch
+    {
+        true => null,
+        false => new NoResultAnswer(0, user.LastApplied, IAttachedStateMachine.Denied),
+        null => TimedOut("the permission is still being checked"),
+    };
+
+    /// <summary>Returns an <see cref="Answer"/>, or a <see cref="BlockingQuery"/> if the query has to wait.</summary>
+    private object Run(object query)
+    {
+        object? result;
+        try
+        {
+            result = query switch
+            {
+                BackupQuery backup => backups.Answer(backup),
+                ReadEvents read => events.Answer(read),
+                _ => user.Machine.Query(query),
+            };
+        }
+        catch (Exception cause)
+        {
+            // A query changes nothing, so only its client is affected.
+            var why = $"the state machine threw {cause.GetType().Name}: {FailureText.MessageOf(cause)}";
+            return new NoResultAnswer(0, user.LastApplied, why);
+        }
+
+        return result is BlockingQuery ? result : user.AnswerOf(user.LastApplied, query, result);
+    }
+
+    private Answer Hold(QueryRequest query, object decoded, BlockingQuery blocking)
+    {
+        if (_waiting.Count >= settings.MaxWaitingQueries)
+        {
+            blocking.End();
+            var detail = $"{settings.MaxWaitingQueries} queries are already waiting; raise akka-raft.max-waiting-queries";
+            return new FailureAnswer(0, new Rejection(replies.Term, null, RejectionReason.Overloaded) { Detail = detail }, null, []);
+        }
+
+        var waiting = new WaitingQuery(query, Now + settings.QueryWaitMax) { Decoded = decoded };
+        waiting.Place = _waiting.AddLast(waiting);
+        Wait(waiting, blocking);
+        if (!timers.IsTimerActive(nameof(WaitIsOver)))
+        {
+            timers.StartSingleTimer(nameof(WaitIsOver), new WaitIsOver(), settings.QueryWaitMax);
+        }
+
+        return new WaitingAnswer(0, settings.QueryWaitMax);
+    }
+
+    private void Rerun(WaitingQuery[] queries)
+    {
+        due.Clear();
+        foreach (var waiting in queries)
+        {
+            // A state machine may still wake a query that has timed out.
+            if (waiting.Place?.List is null)
+            {
+                continue;
+            }
+
+            switch (Run(waiting.Decoded))
+            {
+                case BlockingQuery blocking:
+                    Wait(waiting, blocking);
+                    break;
+                case Answer answer:
+                    waiting.Blocking = null;
+                    _waiting.Remove(waiting.Place);
+                    replies.Add(waiting.Query, answer);
+                    break;
+            }
+        }
+
+        replies.Flush();
+    }
+
+    private void Wait(WaitingQuery waiting, BlockingQuery blocking)
+    {
+        waiting.Blocking = blocking;
+        if (blocking == BlockingQuery.Instance)
+        {
+            due.Add(waiting);
+            return;
+        }
+
+        blocking.Woken = query =>
+        {
+            waiting.Decoded = query;
+            due.Add(waiting);
+        };
+    }
+
+    private NoResultAnswer TimedOut(string why) => new(0, user.LastApplied, why) { TimedOut = true };
+}
+
+internal sealed record WaitIsOver;

@@ -1,0 +1,86 @@
+using AkkaRaft.Core;
+using AkkaRaft.Core.Engine;
+using AkkaRaft.Core.Messages;
+using AkkaRaft.Messages;
+using AkkaRaft.Rules;
+using AkkaRaft.Server.Peers;
+using AkkaRaft.Server.Protocol;
+
+namespace AkkaRaft.Server.Applying;
+
+/// <summary>Carries the protocol's reports on the state machine between members. Digests and tokens travel with them.</summary>
+internal sealed class ReportTransport(RaftSettings settings, ServerContext server, PeerTransport peers, StateMachineFactory stateMachines)
+{
+    private readonly Dictionary<ServerId, IReadOnlyList<StateDigest>> _received = [];
+
+    /// <summary>The last term whose leader has sent its token. A leader that restarts has a new token, and a new term.</summary>
+    private Term _leaderTokenTerm;
+
+    /// <summary>This server's latest digests.</summary>
+    public List<StateDigest> Digests { get; } = [];
+
+    public IEnumerable<ServerId> OtherMembers => server.Configuration.Members.Where(member => member != server.Id);
+
+    public IReadOnlyList<StateDigest> DigestsOf(ServerId member) => member == server.Id ? Digests : _received.GetValueOrDefault(member, []);
+
+    public void Send(StateReport report)
+    {
+        var message = new ReportMessage(settings.ClusterId, report, [.. Digests])
+        {
+            Token = stateMachines.Attached is null ? "" : stateMachines.MemberTokens.Own,
+        };
+        peers.Directory.Tell(report.To, message, server.Self);
+    }
+
+    /// <summary>Sends this server's report to all members, and asks for theirs.</summary>
+    public void AskAll()
+    {
+        foreach (var member in OtherMembers)
+        {
+            Ask(member);
+        }
+
+        foreach (var removed in _received.Keys.Except(OtherMembers).ToList())
+        {
+            _received.Remove(removed);
+        }
+    }
+
+    public void AskForLeaderToken()
+    {
+        if (stateMachines.Attached is null || server.Leader is not { } leader || _leaderTokenTerm == server.CurrentTerm)
+        {
+            return;
+        }
+
+        if (leader == server.Id)
+        {
+            stateMachines.MemberTokens.OfLeader = stateMachines.MemberTokens.Own;
+        }
+        else
+        {
+            Ask(leader);
+        }
+    }
+
+    /// <summary>Keeps the digests and the token of a message. Returns false if the protocol must not see its report.</summary>
+    public bool Accept(ReportMessage message)
+    {
+        var report = message.Report;
+        if (!server.Protocol.Accepts(report) || !peers.Filter.Accepts(message.Route))
+        {
+            return false;
+        }
+
+        _received[report.From] = message.Digests;
+        if (report.From == server.Leader)
+        {
+            stateMachines.MemberTokens.OfLeader = message.Token;
+            _leaderTokenTerm = server.CurrentTerm;
+        }
+
+        return true;
+    }
+
+    private void Ask(ServerId member) => Send(server.Protocol.ReportTo(member, wantsReply: true));
+}

@@ -1,0 +1,363 @@
+using System.Diagnostics;
+using Akka.Actor;
+using AkkaRaft.Core;
+using AkkaRaft.Core.Engine;
+using AkkaRaft.Core.Log;
+using AkkaRaft.Core.Membership;
+using AkkaRaft.Core.Replicated;
+using AkkaRaft.Data;
+using AkkaRaft.Diagnostics;
+using AkkaRaft.Dispatch;
+using AkkaRaft.Messages;
+using AkkaRaft.Remoting;
+using AkkaRaft.Rules;
+using AkkaRaft.Server.Backups;
+using AkkaRaft.Server.Events;
+using AkkaRaft.Server.Host;
+using AkkaRaft.Server.Snapshots;
+
+namespace AkkaRaft.Server.Applying;
+
+/// <summary>
+/// Runs the user's state machine on its own mailbox and replies to clients directly. The core's <see cref="Applier{TAnswer}"/> decides what
+/// runs when. A query is queued after the entries that it must see.
+/// </summary>
+internal sealed class StateMachineActor : ReceiveActor, IWithTimers, IWithUnboundedStash, IApplierShell<Answer>
+{
+    private readonly ServerDiagnostics _diagnostics;
+    private readonly ITimeProvider _clock;
+    private readonly LocalServer _server;
+    private readonly StateDigests _digests;
+    private readonly StateChecks _checks;
+    private readonly UserStateMachine _user;
+    private readonly Applier<Answer> _applier;
+    private readonly ReplyBatcher _replies;
+    private readonly QueryRunner _queries;
+    private readonly List<WaitingQuery> _dueQueries = [];
+    private readonly SnapshotRestorer _restorer;
+    private readonly EventFeed _events;
+    private bool _isRerunQueued;
+    private Activity? _span;
+
+    public StateMachineActor(
+        IServerHost host, StateMachineFactory stateMachines, ServerDiagnostics diagnostics, ServerAvailability availability)
+    {
+        var self = Self;
+        var settings = host.Settings;
+        _clock = host.Hooks.SchedulerOf(Context.System);
+        _diagnostics = diagnostics;
+        _digests = new StateDigests(Context.Parent, host.Background);
+        _checks = new StateChecks(Context.Parent, host.Background);
+        _user = new UserStateMachine(settings, stateMachines, host.Hooks.OnPublished);
+        _applier = new Applier<Answer>(_user.State, this);
+        _replies = new ReplyBatcher(settings, Context.Parent);
+        var backups = new BackupService(settings, _user, () => self.Tell(new RunDueQueries(), self));
+        _events = new EventFeed(settings, _user);
+        _queries = new QueryRunner(
+            settings, stateMachines, _user, backups, _events, _replies, _dueQueries, Context.System.Scheduler, Timers);
+        _restorer = new SnapshotRestorer(settings, stateMachines, host.Background);
+        _server = new LocalServer(Context.System, settings, Context.Parent.Path.Parent, () => (_replies.Term, _replies.History))
+        {
+            Availability = availability,
+            MemberTokens = stateMachines.MemberTokens,
+        };
+        _user.Attach(_server);
+        Receive<EntryBatch>(OnApply);
+        Receive<ServeQueries>(serve => _applier.Read(new StateReader(() => Serve(serve), why => Refuse(serve, why))));
+        Receive<CaptureState>(OnCapture);
+        Receive<FailEntry>(_applier.LeaveOut);
+        Receive<StateMachineFailure>(OnHalted);
+        Receive<RestoreSnapshot>(OnRestore);
+        Receive<RebuildState>(OnRebuild);
+        Receive<WaitIsOver>(_ => OnWaitOver());
+        Receive<RunDueQueries>(_ => OnRunDueQueries());
+        Receive<EndWaitingQueries>(OnEndWaitingQueries);
+        Receive<AddDigest>(OnAddDigest);
+        Receive<StateBegins>(OnBegins);
+    }
+
+    public ITimerScheduler Timers { get; set; } = null!;
+
+    public IStash Stash { get; set; } = null!;
+
+    public static Props PropsOf(
+        IServerHost host, StateMachineFactory stateMachines, ServerDiagnostics diagnostics, ServerAvailability availability) =>
+        Props.Create(() => new StateMachineActor(host, stateMachines, diagnostics, availability))
+            .WithDispatcher(host.Settings.StateMachineDispatcher).WithMailbox(GuardedMailbox.Id);
+
+    protected override void PostStop()
+    {
+        _restorer.Stop();
+        _queries.Stop();
+        base.PostStop();
+    }
+
+    // Entries.
+
+    private void OnBegins(StateBegins begins)
+    {
+        _user.State.Configuration = begins.Configuration;
+        _replies.History = _user.State.History;
+    }
+
+    private void OnApply(EntryBatch batch)
+    {
+        CrashPoint.Reached(CrashPoint.BeforeApply);
+        _replies.Term = batch.Term;
+        _applier.Apply(batch);
+
+        // A halted state machine has refused the batch's requests.
+        _replies.Flush();
+    }
+
+    void IApplierShell<Answer>.BeforeEntry(EntryBatch batch, LogEntry entry, object? request)
+    {
+        if (request is not null)
+        {
+            _replies.Term = batch.Term;
+        }
+
+        _span = request is ProposeRequest { Span: { } replicated }
+            ? RaftTracing.Start("raft.apply", ActivityKind.Internal, replicated.Context, _diagnostics)
+            : null;
+    }
+
+    void IApplierShell<Answer>.AfterEntry(LogEntry entry, object? request, Outcome<Answer> outcome)
+    {
+        RaftTracing.End(_span);
+        _span = null;
+        _replies.History = _user.State.History;
+        if (request is ClientRequest proposal)
+        {
+            _replies.Add(proposal, AnswerOf(entry, outcome));
+        }
+    }
+
+    void IApplierShell<Answer>.AfterBatch(EntryBatch batch)
+    {
+        RaftTracing.End(_span, "failed");
+        _span = null;
+        if (RaftMetrics.ApplyDuration.Enabled && batch.CommittedAt is { } committedAt)
+        {
+            _diagnostics.Applied(_clock.HighResMonotonicClock - committedAt);
+        }
+
+        CrashPoint.Reached(CrashPoint.AfterApply);
+        _replies.Flush();
+        CrashPoint.Reached(CrashPoint.AfterAnswer);
+        WakeQueries();
+    }
+
+    void IApplierShell<Answer>.Compare(LogIndex index) => _digests.Compute(_user.Machine, _user.ContextDigest, index);
+
+    /// <summary>A command's outcome is unknown: it may yet be applied or skipped. Membership changes need no state machine.</summary>
+    void IApplierShell<Answer>.Abandon(LogEntry entry, object request, string? haltedBecause)
+    {
+        // Only a former leader gets a snapshot. Its client can ask the new one for the result.
+        var reason = haltedBecause is null ? IndeterminateReason.LeadershipLost : IndeterminateReason.StateMachineFailed;
+        Answer answer = entry.Payload is ConfigurationChange or SkipEntry
+            ? new ResultAnswer(0, entry.Index, null)
+            : new FailureAnswer(0, new UnknownOutcome(_replies.Term, null, reason) { Detail = haltedBecause }, null, []);
+        _replies.Add((ClientRequest)request, answer);
+    }
+
+    void IApplierShell<Answer>.Report(RaftInput input) => Context.Parent.Tell(input);
+
+    private Answer AnswerOf(LogEntry entry, Outcome<Answer> outcome) => outcome switch
+    {
+        { Answer: { } answer } => answer,
+        { Verdict: SessionVerdict.Forgotten } =>
+            new NoResultAnswer(0, entry.Index, "the result was discarded after the client acknowledged it"),
+        { Verdict: SessionVerdict.TooFarAhead } => FailureAnswer.Refusal(_replies.Term, RejectionReason.Overloaded),
+        { Verdict: SessionVerdict.Expired } => FailureAnswer.Refusal(_replies.Term, RejectionReason.SessionExpired),
+        { Refusal: { } why } => Rejected(RejectionReason.InvalidChange, why),
+        _ => new ResultAnswer(0, entry.Index, null) { OpenedSession = (entry.Payload as OpenSession)?.IdAt(entry.Index) },
+    };
+
+    private FailureAnswer Rejected(RejectionReason reason, string why) =>
+        new(0, new Rejection(_replies.Term, null, reason) { Detail = why }, null, []);
+
+    private void OnHalted(StateMachineFailure failure)
+    {
+        if (_applier.Halt(failure.Index, failure.ToString()))
+        {
+            _queries.EndAll("the state machine has failed");
+            _replies.Flush();
+        }
+    }
+
+    // Queries.
+
+    private void Serve(ServeQueries serve)
+    {
+        if (_user.LastApplied < serve.ReadIndex)
+        {
+            throw new InvariantViolationException($"Queries that must see {serve.ReadIndex} arrived at entry {_user.LastApplied}.");
+        }
+
+        _replies.Term = serve.Term;
+        foreach (var query in serve.Queries)
+        {
+            _queries.Serve(query);
+        }
+
+        _replies.Flush();
+    }
+
+    private void Refuse(ServeQueries serve, string why)
+    {
+        _replies.Term = serve.Term;
+        foreach (var query in serve.Queries)
+        {
+            _replies.Add(query, Rejected(RejectionReason.StateMachineFailed, why));
+        }
+
+        _replies.Flush();
+    }
+
+    private void WakeQueries()
+    {
+        _events.WakeIfPublished();
+        if (_dueQueries.Count > 0 && !_isRerunQueued)
+        {
+            // Rerun the queries after all batches that are already in the mailbox, instead of after each batch.
+            _isRerunQueued = true;
+            Self.Tell(new RunDueQueries());
+        }
+    }
+
+    /// <summary>Blocking queries must not see a state that a failed command has changed. They all run again once it is rebuilt.</summary>
+    private void OnRunDueQueries()
+    {
+        _isRerunQueued = false;
+        if (_applier.IsReadable)
+        {
+            _queries.RunDue();
+        }
+    }
+
+    private void OnWaitOver()
+    {
+        if (_applier.IsReadable)
+        {
+            _queries.OnWaitOver();
+        }
+    }
+
+    private void OnEndWaitingQueries(EndWaitingQueries request)
+    {
+        _queries.EndAll(request.Why);
+        _replies.Flush();
+    }
+
+    private void OnAddDigest(AddDigest request)
+    {
+        var applied = _user.LastApplied;
+        var digest = _applier.IsWaiting ? null : _digests.ForStatus(_user.Machine, _user.ContextDigest);
+        var status = request.Answer.Status with { Digest = digest, DigestIndex = applied, LastApplied = applied };
+        request.Client.Tell(request.Answer with { Status = status }, Context.Parent);
+    }
+
+    // Snapshots.
+
+    private void OnCapture(CaptureState request)
+    {
+        if (_user.HasSnapshots)
+        {
+            _applier.Read(new StateReader(() => Capture(request), _ => RefuseCapture()));
+        }
+        else
+        {
+            Context.Parent.Tell(new StateNotCaptured());
+        }
+    }
+
+    private void Capture(CaptureState request)
+    {
+        if (_user.LastApplied < request.AtLeast)
+        {
+            RefuseCapture();
+            return;
+        }
+
+        try
+        {
+            if (request.WithCheck)
+            {
+                _checks.Begin(_user.Machine);
+            }
+
+            request.Store.Tell(_user.Capture(), Context.Parent);
+        }
+        catch (Exception cause)
+        {
+            // The state did not change, so commands can still be applied. The server tries again later.
+            var why = $"the state cannot be captured: {cause.GetType().Name}: {FailureText.MessageOf(cause)}";
+            Context.Parent.Tell(new SnapshotNotWritten(why));
+        }
+    }
+
+    private void RefuseCapture() =>
+        Context.Parent.Tell(new SnapshotNotWritten($"the state machine has applied only up to entry {_user.LastApplied}"));
+
+    private void OnRestore(RestoreSnapshot request) => PauseToRestore(request.Snapshot, restored =>
+    {
+        _applier.Restore(restored);
+        CrashPoint.Reached(CrashPoint.AfterRestore);
+    });
+
+    private void OnRebuild(RebuildState rebuild)
+    {
+        if (_applier.Awaits(rebuild))
+        {
+            PauseToRestore(rebuild.Snapshot, restored => _applier.Rebuild(rebuild, restored));
+        }
+    }
+
+    /// <summary>Reads a snapshot in the background, and stashes all messages meanwhile.</summary>
+    private void PauseToRestore(SnapshotMetadata snapshot, Action<ReplicatedCapture<Answer>> then)
+    {
+        var self = Self;
+        _restorer.RestoreAsync(snapshot).ContinueWith(done => self.Tell(done, ActorRefs.NoSender), TaskScheduler.Default);
+        BecomeStacked(() =>
+        {
+            Receive<Task<StateRestored>>(done =>
+            {
+                then(_user.Replace(done.GetAwaiter().GetResult()));
+
+                // A rebuild's replay reports no progress, so it must count as part of the restore. A long one would look like a hang.
+                Context.Parent.Tell(new StateReplaced());
+                UnbecomeStacked();
+                Stash.UnstashAll();
+            });
+            ReceiveAny(_ => Stash.Stash());
+        });
+    }
+
+    void IApplierShell<Answer>.OnReplaced()
+    {
+        _user.Attach(_server);
+        _replies.History = _user.State.History;
+        _events.Reset();
+        _queries.RunAll();
+
+        // The wait of a blocking query may have ended while the state could not be read.
+        _queries.OnWaitOver();
+    }
+
+    private sealed record RunDueQueries;
+}
+
+internal sealed record ServeQueries(Term Term, LogIndex ReadIndex, IReadOnlyList<QueryRequest> Queries);
+
+/// <summary>Only the TestKit causes this message: see <see cref="GetStatus.AfterApplying"/>.</summary>
+internal sealed record AddDigest(IActorRef Client, StatusAnswer Answer);
+
+internal sealed record StateBegins(ClusterConfiguration Configuration);
+
+/// <summary>The server no longer serves. Blocking queries time out, so that their clients ask again and are sent elsewhere.</summary>
+internal sealed record EndWaitingQueries(string Why);
+
+internal sealed record StateReplaced : IMonitorMessage;
+
+internal sealed record ComparisonFailed(string What, Exception Cause) : IMonitorMessage;

@@ -1,0 +1,241 @@
+using Akka.Actor;
+using AkkaRaft.Core;
+using AkkaRaft.Core.Engine;
+using AkkaRaft.Core.Log;
+using AkkaRaft.Core.Replicated;
+using AkkaRaft.Diagnostics;
+using AkkaRaft.Messages;
+using AkkaRaft.Rules;
+using AkkaRaft.Server.Backups;
+using AkkaRaft.Server.Events;
+using AkkaRaft.Server.Peers;
+using AkkaRaft.Server.Protocol;
+using AkkaRaft.Server.Requests;
+
+namespace AkkaRaft.Server.Applying;
+
+/// <summary>Feeds the state machine's actor, reports its failures, and watches for hangs and diverged states.</summary>
+internal sealed class StateMachineDriver
+{
+    /// <summary>How often the server checks its state machine.</summary>
+    public static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
+
+    /// <summary>Enough batches that the state machine never waits for the server.</summary>
+    private const long BatchesInMailbox = 4;
+
+    /// <summary>How often a server checks itself while its group sleeps and nothing is wrong.</summary>
+    private static readonly TimeSpan RestingInterval = TimeSpan.FromSeconds(30);
+
+    /// <summary>A flood of bad commands must not flood the log with stack traces.</summary>
+    private static readonly TimeSpan FailureLogInterval = TimeSpan.FromSeconds(1);
+
+    private readonly ServerContext _server;
+    private readonly StateMachineFactory _stateMachines;
+    private readonly ReportTransport _reports;
+    private readonly StateComparison _comparison;
+    private readonly HangDetector _hangs;
+    private readonly AccessControl _access;
+    private LogIndex _applied;
+    private bool _isResting;
+    private string? _stateProblem;
+    private TimeSpan? _failureLoggedAt;
+    private long _unloggedFailures;
+
+    public StateMachineDriver(
+        IActorRef actor, RaftSettings settings, ServerContext server, IPeerDirectory directory, StateMachineFactory stateMachines,
+        ReportTransport reports, ClientRequestHandler requests)
+    {
+        _server = server;
+        _stateMachines = stateMachines;
+        _reports = reports;
+        Queue = new StateMachineQueue(actor, BatchesInMailbox * settings.Protocol.MaxBatchEntries);
+        EventHandlers = requests.EventHandlers;
+        _comparison = new StateComparison(server, stateMachines, reports, requests, directory);
+        _access = requests.Access;
+        _hangs = new HangDetector(settings, server, reports, Queue);
+    }
+
+    public StateMachineQueue Queue { get; }
+
+    public EventHandlerTable EventHandlers { get; }
+
+    public StateDivergence? Divergence => _comparison.Divergence;
+
+    public ServerProblem? ProblemOfState => _stateMachines.Attached?.Problem;
+
+    public bool Hangs => _hangs.Hangs;
+
+    /// <summary>Whether the tick has nothing to watch. A thousand sleeping groups would otherwise keep their node busy.</summary>
+    private bool MayRest => _server.Protocol is { IsAsleep: true, UnappliedEntries: 0, Unfitness: Unfitness.None }
+        && Divergence is null && !_comparison.AwaitsDigests;
+
+    public void Start()
+    {
+        _isResting = MayRest;
+        _server.StartTimer(nameof(StateMachineDriver), new Tick(), _isResting ? RestingInterval : Interval);
+    }
+
+    /// <summary>Call this whenever the server has handled a message.</summary>
+    public void EndRestIfNeeded()
+    {
+        if (_isResting && !MayRest)
+        {
+            Start();
+        }
+    }
+
+    /// <summary>Queues committed entries. <c>requests</c> has the client's request for each entry, or null.</summary>
+    public void Apply(IReadOnlyList<LogEntry> entries, ClientRequest?[] requests) =>
+        Queue.Tell(new EntryBatch(entries, requests, _server.CurrentTerm, _server.Now));
+
+    public void Serve(LogIndex readIndex, IReadOnlyList<QueryRequest> queries) =>
+        Queue.Tell(new ServeQueries(_server.CurrentTerm, readIndex, queries));
+
+    public RaftStatus AddTo(RaftStatus status) => status with
+    {
+        StateMachineFailure = _server.Failure,
+        Divergence = _comparison.Divergence,
+        RulesVersion = _server.State.RulesVersion,
+        LatestRulesVersion = _stateMachines.LatestRulesVersion,
+        PendingTimers = _server.State.Timers,
+        LastEventPosition = _server.State.LastEvent,
+        EventHandlers = EventHandlers.Statuses(),
+    };
+
+    /// <summary>Adds the last digest that was computed for a comparison. Computing one here would hold up commands.</summary>
+    public RaftStatus AddDigestTo(RaftStatus status) =>
+        _reports.Digests is [.., var last] ? status with { Digest = last.Value, DigestIndex = last.Index } : status;
+
+    /// <summary>Call this before the protocol learns of the state machine's progress. It makes room in the mailbox.</summary>
+    public void BeforeApplied(Applied applied)
+    {
+        if (applied.State.RulesVersion > _server.State.RulesVersion)
+        {
+            _server.Logger.UsesRules(_server.CurrentTerm, applied.State.RulesVersion);
+        }
+
+        _applied = applied.UpTo;
+        Queue.Update(_applied, hasFailed: _server.Protocol.FailedAt > applied.UpTo);
+        _hangs.OnApplied();
+    }
+
+    public IReadOnlyList<RaftInput> AfterApplied()
+    {
+        PublishGauges();
+        return _access.CatchUp();
+    }
+
+    /// <summary>The state machine has thrown, or waits for a rebuild.</summary>
+    public void OnStuck()
+    {
+        Queue.Update(_applied, hasFailed: true);
+        PublishGauges();
+    }
+
+    public void OnLeftOut(EntryFailure failure)
+    {
+        _server.Diagnostics.CommandFailed();
+        if (_server.Now - _failureLoggedAt < FailureLogInterval)
+        {
+            _unloggedFailures++;
+            return;
+        }
+
+        _server.Logger.CommandFailed(_server.CurrentTerm, failure, _unloggedFailures);
+        _failureLoggedAt = _server.Now;
+        _unloggedFailures = 0;
+    }
+
+    public void OnHalted(StateMachineHalted halt)
+    {
+        var failure = StateMachineFailure.Of(halt);
+        _server.Logger.StateMachineFailed(_server.CurrentTerm, failure, halt.Failure.Cause);
+        Queue.Tell(failure);
+        PublishGauges();
+    }
+
+    /// <summary>Stops the server, by throwing. The supervisor starts it again later.</summary>
+    public void OnLocalFault(FaultIsLocal fault)
+    {
+        var cause = new ApplyFailedException(fault.Failure);
+        var appliedBy = string.Join(", ", fault.AppliedBy);
+        _server.ReportFailure($"{cause.Message}; {appliedBy} applied it, so the fault is local to this server", cause);
+        throw cause;
+    }
+
+    public IReadOnlyList<RaftInput> OnMessage(IMonitorMessage message)
+    {
+        List<RaftInput> inputs = [];
+        switch (message)
+        {
+            case HandlerFailed failed:
+                EventHandlers.OnFailed(failed);
+                break;
+            case StateReplaced:
+                Queue.OnReplaced();
+                break;
+            case StateDigest digest:
+                _comparison.OnDigest(digest);
+                break;
+            case StateChecked check:
+                OnStateChecked(check.Problem);
+                break;
+            case BackupEnded { Failure: { } why }:
+                _server.Problems.Report(ProblemKind.BackupsFail, why);
+                break;
+            case BackupEnded:
+                _server.Problems.Clear(ProblemKind.BackupsFail);
+                break;
+            case ComparisonFailed failed:
+                _comparison.OnFailed(failed);
+                break;
+            case ReportMessage received when _reports.Accept(received):
+                inputs.Add(new ReportReceived(_server.Now, received.Report));
+                _comparison.Review(isOverdue: false);
+                break;
+            case Tick:
+                Start();
+                inputs.AddRange(_access.CatchUp());
+                _reports.AskForLeaderToken();
+                inputs.AddRange(_comparison.OnTick());
+                _hangs.OnTick();
+                break;
+        }
+
+        PublishGauges();
+
+        // Without a majority nobody knows which state is right, and no other server would serve better.
+        var hasDiverged = Divergence is { Majority.Count: > 0 } divergence && divergence.Servers.Contains(_server.Id);
+        if (hasDiverged != _server.Protocol.Unfitness.HasFlag(Unfitness.Diverged))
+        {
+            inputs.Add(new DivergenceChanged(_server.Now, hasDiverged));
+        }
+
+        return inputs;
+    }
+
+    private void PublishGauges() => _server.Diagnostics.StateMachine = _server.Diagnostics.StateMachine with
+    {
+        Sessions = _server.State.Sessions,
+        RulesVersion = _server.State.RulesVersion,
+        FailedAt = _server.Protocol.AwaitsDecision ? LogIndex.Zero : _server.Protocol.FailedAt,
+        DivergedAt = _comparison.Divergence?.FirstDifferent,
+    };
+
+    private void OnStateChecked(string? problem)
+    {
+        if (problem is null)
+        {
+            _server.Problems.Clear(ProblemKind.StateNotRestorable);
+        }
+        else if (problem != _stateProblem)
+        {
+            _server.Logger.StateWouldChange(_server.CurrentTerm, problem);
+            _server.Problems.Report(ProblemKind.StateNotRestorable, $"the state would not survive a snapshot: {problem}");
+        }
+
+        _stateProblem = problem;
+    }
+
+    private sealed record Tick : IMonitorMessage;
+}

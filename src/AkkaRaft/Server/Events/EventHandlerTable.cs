@@ -1,0 +1,66 @@
+using AkkaRaft.Core;
+using AkkaRaft.Core.Replicated;
+using AkkaRaft.Messages;
+using AkkaRaft.Server.Protocol;
+
+namespace AkkaRaft.Server.Events;
+
+/// <summary>The server's view of the event handlers: it reports their progress and their failures.</summary>
+internal sealed class EventHandlerTable(RaftSettings settings, ServerContext server)
+{
+    private readonly Dictionary<string, HandlerFailed> _failures = [];
+
+    public void OnFailed(HandlerFailed failed)
+    {
+        server.Diagnostics.HandlerFailed(failed.Name);
+        if (_failures.GetValueOrDefault(failed.Name)?.Position != failed.Position)
+        {
+            server.Logger.HandlerFailed(server.CurrentTerm, failed.Name, failed.Position, failed.Cause);
+        }
+
+        _failures[failed.Name] = failed;
+    }
+
+    public IReadOnlyList<EventHandlerStatus> Statuses() => [.. server.State.Handlers.Select(StatusOf)];
+
+    public IEnumerable<ServerProblem> Problems()
+    {
+        var failures = Statuses().Select(WhyNoProgress).OfType<string>().ToList();
+        if (failures.Count > 0)
+        {
+            yield return new(ProblemKind.EventHandlerFails, string.Join("; ", failures));
+        }
+
+        if (server.Protocol.OverloadedHandler is { } overloaded)
+        {
+            yield return new(ProblemKind.EventBacklogFull, $"commands are rejected: {Describe(overloaded)} (akka-raft.max-event-backlog)");
+        }
+    }
+
+    public static string Describe(HandlerProgress handler) => $"the event handler '{handler.Name}' has {handler.Backlog} events to handle";
+
+    /// <summary>A failure is over once the handler's committed position has passed its event.</summary>
+    private EventHandlerStatus StatusOf(HandlerProgress handler)
+    {
+        var status = new EventHandlerStatus(handler.Name, handler.Position, handler.Backlog);
+        return server.Role == RaftRole.Leader && _failures.TryGetValue(handler.Name, out var failed) && failed.Position > handler.Position
+            ? status with { FailedPosition = failed.Position, Error = CommandFailedException.ErrorOf(failed.Cause) }
+            : status;
+    }
+
+    private string? WhyNoProgress(EventHandlerStatus handler)
+    {
+        var name = handler.Name;
+        if (handler.Error is { } error)
+        {
+            return $"the event handler '{name}' fails at event {handler.FailedPosition}: {error.TrimEnd('.')}. It is tried again until it"
+                + $" succeeds, or until you run: akkaraft handler skip {name} {handler.FailedPosition}";
+        }
+
+        var isMissing = server.Role == RaftRole.Leader && settings.EventHandlers.All(own => own.Name != name);
+        return isMissing ? $"{server.Id} has no event handler '{name}'. Deploy code with it, or run: akkaraft handler remove {name}" : null;
+    }
+}
+
+/// <summary>An attempt of an event handler on this server has failed.</summary>
+internal sealed record HandlerFailed(string Name, long Position, Exception Cause) : IMonitorMessage, Akka.Event.IDeadLetterSuppression;

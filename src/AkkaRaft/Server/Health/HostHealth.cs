@@ -1,0 +1,143 @@
+using System.Text.Json;
+using Akka.Actor;
+
+namespace AkkaRaft.Server.Health;
+
+/// <summary>
+/// The health checks of a host, over its servers: one for a single group, and many for a region's node. A host is live unless restarting
+/// its process would help. It is ready if its servers have started, are full members, are fit, and have leaders.
+/// </summary>
+/// <remarks>
+/// A check fails if at least half of the servers fail it, and otherwise only warns. One group that halts has the same problem on all its
+/// nodes, and must not take them away from the callers of the other groups.
+/// </remarks>
+internal abstract class HostHealth
+{
+    /// <summary>Why a server is down until it has started for the first time.</summary>
+    public const string Starting = "it is starting";
+
+    protected static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);
+
+    private const string ServerCheck = "server";
+
+    /// <summary>An outage gives hundreds of servers the same failure.</summary>
+    private const int MaxListed = 3;
+
+    private static readonly string NoAnswer = $"it has not answered within {Patience.TotalSeconds:0} s";
+
+    public async Task<IReadOnlyList<HealthCheck>> LiveAsync()
+    {
+        if (await TryAskAsync().ConfigureAwait(false) is not { } host)
+        {
+            return [new(ServerCheck, NoAnswer)];
+        }
+
+        var problems = host.Servers.SelectMany(server => server.Problems);
+        return [new(ServerCheck, problems.FirstOrDefault(problem => problem.RestartHelps)?.Description)];
+    }
+
+    public async Task<IReadOnlyList<HealthCheck>> ReadyAsync()
+    {
+        var host = await TryAskAsync().ConfigureAwait(false) ?? HostCondition.Waiting(NoAnswer);
+        var running = WhyWaiting(host) is { } why ? new HealthCheck(ServerCheck, why) : Judge(ServerCheck, host, server => server.Down);
+        if (running.Failure is not null)
+        {
+            return [running, NotAsked("member"), NotAsked("fitness"), NotAsked("leader"), NotAsked("applied")];
+        }
+
+        var fitness = Judge("fitness", host, WhyUnfit);
+        var leader = Judge("leader", host, server => server.WhyNoLeader);
+        List<HealthCheck> checks = [running, Judge("member", host, server => server.WhyNoFullMember), fitness, leader];
+        if (host.WhyUnreadableAsync is { } read)
+        {
+            var canRead = fitness.Failure is null && leader.Failure is null;
+            checks.Add(canRead ? new HealthCheck("applied", await read().ConfigureAwait(false)) : NotAsked("applied"));
+        }
+
+        var warnings = host.Servers.SelectMany(server => server.Problems).Concat(host.Warnings).Where(problem => !problem.MakesUnfit);
+        return [.. checks, .. warnings.GroupBy(problem => problem.Kind).Select(WarningOf)];
+    }
+
+    /// <exception cref="AskTimeoutException">There was no answer within <see cref="Patience"/>.</exception>
+    protected abstract Task<HostCondition> AskAsync();
+
+    /// <summary>A rolling restart must not stop the next node while any server here is still starting.</summary>
+    private static string? WhyWaiting(HostCondition host) =>
+        host.WhyWaiting ?? (host.Servers.Any(server => server.Down == Starting) ? Starting : null);
+
+    private static string? WhyUnfit(ServerCondition server)
+    {
+        var reasons = server.Problems.Where(problem => problem.MakesUnfit).Select(problem => problem.Description).ToList();
+        return reasons.Count > 0 ? string.Join("; ", reasons) : null;
+    }
+
+    private static HealthCheck Judge(string name, HostCondition host, Func<ServerCondition, string?> failureOf)
+    {
+        var failures = host.Servers.Select(failureOf).OfType<string>().ToList();
+        if (failures.Count == 0)
+        {
+            return new HealthCheck(name, Failure: null);
+        }
+
+        var text = Summarize(failures);
+        return 2 * failures.Count >= host.Servers.Count ? new HealthCheck(name, text) : new HealthCheck(name, null) { Warning = text };
+    }
+
+    private static HealthCheck WarningOf(IGrouping<ProblemKind, ServerProblem> problems)
+    {
+        var name = JsonNamingPolicy.SnakeCaseLower.ConvertName(problems.Key.ToString());
+        return new HealthCheck(name, Failure: null) { Warning = Summarize([.. problems.Select(problem => problem.Description)]) };
+    }
+
+    private static string Summarize(List<string> texts)
+    {
+        var listed = string.Join("; ", texts.Take(MaxListed));
+        return texts.Count > MaxListed ? $"{listed}; and {texts.Count - MaxListed} more" : listed;
+    }
+
+    private static HealthCheck NotAsked(string name) => new(name, "not checked because an earlier check failed");
+
+    /// <summary>Returns null if there is no answer in time.</summary>
+    private async Task<HostCondition?> TryAskAsync()
+    {
+        try
+        {
+            return await AskAsync().ConfigureAwait(false);
+        }
+        catch (AskTimeoutException)
+        {
+            return null;
+        }
+    }
+}
+
+/// <summary>What the health checks need to know about a host.</summary>
+internal sealed record HostCondition(IReadOnlyList<ServerCondition> Servers)
+{
+    /// <summary>Why the host does not have its servers yet, or null.</summary>
+    public string? WhyWaiting { get; init; }
+
+    /// <summary>The problems that belong to none of its servers.</summary>
+    public IReadOnlyList<ServerProblem> Warnings { get; init; } = [];
+
+    /// <summary>Tries a linearizable read. Null in a region, where each check would wake all sleeping groups.</summary>
+    public Func<Task<string?>>? WhyUnreadableAsync { get; init; }
+
+    public static HostCondition Waiting(string why) => new([]) { WhyWaiting = why };
+}
+
+/// <summary>What the health checks need to know about a server. Each text names the server, and is null if all is well.</summary>
+internal sealed record ServerCondition(IReadOnlyList<ServerProblem> Problems)
+{
+    public string? Down { get; init; }
+
+    public string? WhyNoFullMember { get; init; }
+
+    public string? WhyNoLeader { get; init; }
+}
+
+/// <summary>The result of one check. A check with a warning still passes.</summary>
+internal sealed record HealthCheck(string Name, string? Failure)
+{
+    public string? Warning { get; init; }
+}

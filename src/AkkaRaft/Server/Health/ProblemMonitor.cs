@@ -1,0 +1,202 @@
+using Akka.Actor;
+using AkkaRaft.Core;
+using AkkaRaft.Diagnostics;
+using AkkaRaft.Rules;
+using AkkaRaft.Server.Applying;
+using AkkaRaft.Server.Host;
+using AkkaRaft.Server.Peers;
+using AkkaRaft.Server.Protocol;
+using AkkaRaft.Settings;
+
+namespace AkkaRaft.Server.Health;
+
+/// <summary>
+/// Lists the server's lasting problems, logs when each begins and ends, and sends clients away while the server is unfit.
+/// </summary>
+internal sealed class ProblemMonitor(
+    IServerHost host, ServerContext server, IPeerDirectory directory, StateMachineDriver stateMachine,
+    ServerAvailability availability, ITimeProvider clock)
+{
+    /// <summary>The kinds that are logged here. The code that detects any other kind logs it, with the exception or the evidence.</summary>
+    private static readonly ProblemKind[] LoggedHere =
+    [
+        ProblemKind.JournalStalled, ProblemKind.ApplyLagging, ProblemKind.StateMachineHangs, ProblemKind.Removed, ProblemKind.SecondCluster,
+        ProblemKind.CertificateExpires, ProblemKind.StaleMemberList, ProblemKind.AddressChanged, ProblemKind.BackupsFail,
+        ProblemKind.EventHandlerFails, ProblemKind.EventBacklogFull, ProblemKind.ClockBehind, ProblemKind.HistoryTooShort,
+    ];
+
+    private static readonly TimeSpan MaxClockLag = TimeSpan.FromMinutes(1);
+
+    private HashSet<ProblemKind> _logged = [];
+    private bool? _serves;
+
+    private ServerId Id => host.Settings.ServerId;
+
+    public IReadOnlyList<ServerProblem> Current() =>
+        [.. Unfit(), .. Warnings(), .. stateMachine.EventHandlers.Problems(), .. server.Problems.All];
+
+    /// <summary>Call this after each step of the protocol.</summary>
+    public void UpdateAvailability()
+    {
+        var serves = server.Protocol.Serves;
+        if (serves == _serves)
+        {
+            return;
+        }
+
+        _serves = serves;
+        if (serves)
+        {
+            availability.Resume();
+            return;
+        }
+
+        var why = Unfit().Last().Description;
+        availability.Refuse(why);
+        stateMachine.Queue.Tell(new EndWaitingQueries(why));
+    }
+
+    /// <summary>Logs the problems that have begun or ended, and returns all current ones.</summary>
+    public IReadOnlyList<ServerProblem> LogChanges()
+    {
+        var all = Current();
+        var current = all.Where(problem => LoggedHere.Contains(problem.Kind)).ToList();
+        foreach (var problem in current.Where(problem => !_logged.Contains(problem.Kind)))
+        {
+            server.Logger.ProblemBegan(server.CurrentTerm, problem);
+        }
+
+        var kinds = current.Select(problem => problem.Kind).ToHashSet();
+        foreach (var kind in _logged.Except(kinds))
+        {
+            server.Logger.ProblemEnded(server.CurrentTerm, kind);
+        }
+
+        _logged = kinds;
+        return all;
+    }
+
+    /// <summary>Describes the protocol's verdict, with the gravest reason last.</summary>
+    private IEnumerable<ServerProblem> Unfit()
+    {
+        var reasons = server.Protocol.Unfitness;
+        if (reasons.HasFlag(Unfitness.JournalStalled))
+        {
+            var limit = SettingsReader.ToText(host.Settings.Protocol.MaxWriteStall);
+            yield return new(
+                ProblemKind.JournalStalled, $"the journal of {Id} has confirmed no write for {limit}. Check its disk or database");
+        }
+
+        if (reasons.HasFlag(Unfitness.DiskFull))
+        {
+            yield return new(ProblemKind.DiskFull, $"the disk of {Id} is full. Free some space, or lower akka-raft.min-free-disk");
+        }
+
+        if (reasons.HasFlag(Unfitness.ApplyLagging))
+        {
+            yield return DescribeLag();
+        }
+
+        if (reasons.HasFlag(Unfitness.StateMachineFailed))
+        {
+            yield return new(ProblemKind.StateMachineFailed, server.Failure?.ToString() ?? $"the state machine of {Id} has failed");
+        }
+
+        if (reasons.HasFlag(Unfitness.Diverged))
+        {
+            yield return new(ProblemKind.Diverged, $"{stateMachine.Divergence}");
+        }
+
+        if (reasons.HasFlag(Unfitness.Removed))
+        {
+            yield return new(ProblemKind.Removed, $"{Id} was removed from the cluster. Stop it, and send its clients to a member");
+        }
+
+        if (server.Protocol.OlderHistory is { } older)
+        {
+            yield return new(
+                ProblemKind.SecondCluster,
+                $"{Id} has stopped serving: its cluster was formed while an older one was unreachable, and {older.Member} lists it as a"
+                + $" member there. Move the data directory of {Id} aside, and start it with akka-raft.join = on. The writes that it has"
+                + " accepted since it formed are only in that directory");
+        }
+    }
+
+    private ServerProblem DescribeLag()
+    {
+        var next = server.LastApplied.Next;
+        if (stateMachine.Hangs)
+        {
+            return new(
+                ProblemKind.StateMachineHangs,
+                $"the state machine of {Id} hangs at or after entry {next}, which other members have applied. Take a stack dump, and"
+                + " restart the process");
+        }
+
+        if (server.Protocol.AwaitsDecision)
+        {
+            return new(
+                ProblemKind.ApplyLagging,
+                $"the command at entry {next} has thrown on {Id}, and later ones wait until it is left out. That needs a leader and a"
+                + " majority that have reached the entry. A mutable state must also be rebuilt");
+        }
+
+        var limit = SettingsReader.ToText(host.Settings.Protocol.MaxApplyDelay);
+        return new(
+            ProblemKind.ApplyLagging,
+            $"the state machine of {Id} is slow or blocked: entry {next} has waited for more than {limit} (akka-raft.max-apply-delay)");
+    }
+
+    private IEnumerable<ServerProblem> Warnings()
+    {
+        if (stateMachine.Divergence is { } divergence && !server.Protocol.Unfitness.HasFlag(Unfitness.Diverged))
+        {
+            yield return new(ProblemKind.StatesDisagree, divergence.ToString());
+        }
+
+        if (stateMachine.ProblemOfState is { } problem)
+        {
+            yield return problem;
+        }
+
+        if (CertificateInUse.ProblemOf(host.Certificates, Id, clock.Now) is { } expiry)
+        {
+            yield return expiry;
+        }
+
+        if (server.Protocol.ClockLag is var lag && lag > MaxClockLag)
+        {
+            yield return new(
+                ProblemKind.ClockBehind,
+                $"the clock of {Id} is {lag.TotalMinutes:0} minutes behind the state machine's time. Check the clocks of all members");
+        }
+
+        var unlisted = server.Configuration.Voters.Except(host.Settings.Members.Select(member => member.Id)).ToList();
+        if (unlisted.Count > 0 && !host.Settings.Join && server.Configuration.IsMember(Id))
+        {
+            yield return new(
+                ProblemKind.StaleMemberList,
+                $"akka-raft.members on {Id} lacks {string.Join(", ", unlisted)}. If the listed servers lose their data while the others"
+                + $" are unreachable, they form a second cluster. Set akka-raft.join = on for the next start of {Id}");
+        }
+
+        if (directory.OutdatedOwnAddress() is var (logged, actual))
+        {
+            yield return new(
+                ProblemKind.AddressChanged,
+                $"the log has the address {logged} for {Id}, which now listens at {actual}. Run: akkaraft member move {Id} {actual}. If"
+                + " a majority has moved, first restart all members with akka-raft.use-configured-addresses = on");
+        }
+
+        if (server.Protocol.OtherHistories is { Count: > 0 } others)
+        {
+            var names = string.Join(", ", others.Select(other => other.Member));
+            yield return new(ProblemKind.OtherHistory, $"the cluster history of {Id} differs from that of {names}");
+        }
+
+        if (directory.Lost() is { Count: > 0 } lost)
+        {
+            yield return new(ProblemKind.MemberLost, $"no answer from {string.Join(", ", lost)} for a minute");
+        }
+    }
+}

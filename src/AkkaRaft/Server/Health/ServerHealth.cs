@@ -1,0 +1,71 @@
+using Akka.Actor;
+using AkkaRaft.Client;
+using AkkaRaft.Core;
+using AkkaRaft.Diagnostics;
+using AkkaRaft.Messages;
+
+namespace AkkaRaft.Server.Health;
+
+/// <summary>The health of a host with a single server. To be ready, that server must also serve a linearizable read.</summary>
+internal sealed class ServerHealth : HostHealth
+{
+    private volatile IActorRef? _raft;
+    private volatile string _whyAbsent = Starting;
+
+    public void Watch(IActorRef raft) => _raft = raft;
+
+    /// <summary>Reports that the process has no server at the moment, for example because it is waiting for its database.</summary>
+    public void Wait(string why)
+    {
+        _whyAbsent = why;
+        _raft = null;
+    }
+
+    protected override async Task<HostCondition> AskAsync()
+    {
+        if (_raft is not { } raft)
+        {
+            return HostCondition.Waiting(_whyAbsent);
+        }
+
+        var status = (await raft.Ask<StatusAnswer>(new GetHealth(), Patience).ConfigureAwait(false)).Status;
+        var server = new ServerCondition(status.Problems)
+        {
+            Down = status.Down is null or Starting ? status.Down : $"{status.Server} is down: {status.Down}",
+            WhyNoFullMember = WhyNoFullMember(status),
+            WhyNoLeader = status.Leader is null ? $"{status.Server} has no leader (role {status.Role}, term {status.Term})" : null,
+        };
+        return new HostCondition([server]) { WhyUnreadableAsync = () => WhyUnreadableAsync(raft, status) };
+    }
+
+    /// <summary>A rolling restart must not stop the next member until this one is a full member.</summary>
+    private static string? WhyNoFullMember(RaftStatus status) => status switch
+    {
+        { Formation: { } formation } => $"{status.Server} {FormationText.Of(status.Server, formation)}",
+        { Membership: MembershipStatus.None } => $"{status.Server} is waiting to be added to a cluster",
+        { Membership: MembershipStatus.Joining } => $"{status.Server} is receiving the cluster's data and does not vote yet",
+        _ => null,
+    };
+
+    private static async Task<string?> WhyUnreadableAsync(IActorRef raft, RaftStatus status)
+    {
+        try
+        {
+            var read = new ClientMessage(new QueryRequest(Query: null, Consistency.LinearizableLocal));
+            var answer = (await raft.Ask<Answers>(read, Patience).ConfigureAwait(false)).Items[0];
+            return answer switch
+            {
+                ResultAnswer => null,
+                FailureAnswer { Failure: Rejection rejected } => $"a read was rejected: {Refusal.Of(rejected, status.Server).Text}",
+                _ => $"a read returned an unexpected {answer.GetType().Name}",
+            };
+        }
+        catch (AskTimeoutException)
+        {
+            return $"a linearizable read timed out after {Patience.TotalSeconds:0} s; the applied index is {status.LastApplied}";
+        }
+    }
+}
+
+/// <summary>Requests a <see cref="StatusAnswer"/>. Unlike <see cref="GetStatus"/>, it does not wait for a replay to end.</summary>
+internal sealed record GetHealth;

@@ -1,0 +1,104 @@
+using Akka.Actor;
+using AkkaRaft.Core;
+using AkkaRaft.Diagnostics;
+using AkkaRaft.Messages;
+using AkkaRaft.Server.Applying;
+using AkkaRaft.Server.Host;
+using AkkaRaft.Server.Peers;
+using AkkaRaft.Server.Persistence;
+using AkkaRaft.Server.Protocol;
+using AkkaRaft.Server.Snapshots;
+
+namespace AkkaRaft.Server.Health;
+
+/// <summary>Collects the server's status from its parts, for clients and for the metrics.</summary>
+internal sealed class StatusReporter(
+    IServerHost host,
+    ServerContext server,
+    ServerJournal journal,
+    DiskMonitor disk,
+    PeerTransport peers,
+    StateMachineDriver stateMachine,
+    SnapshotCoordinator snapshots,
+    ProblemMonitor problems,
+    string? lastFailure)
+{
+    private readonly TimeSpan _startedAt = server.Now;
+
+    public void OnGetStatus(GetStatus request, IActorRef client)
+    {
+        var status = stateMachine.AddTo(Collect());
+        if (request.AfterApplying)
+        {
+            stateMachine.Queue.Tell(new AddDigest(client, new StatusAnswer(request.Id, status)));
+            return;
+        }
+
+        if (request.WithDigest)
+        {
+            status = stateMachine.AddDigestTo(status);
+        }
+
+        client.Tell(new StatusAnswer(request.Id, status));
+    }
+
+    /// <summary>Answers a request that asked the server to do something. <c>refusal</c> is null if it was accepted.</summary>
+    public void Answer(ServerRequest request, IActorRef client, string? refusal, LogPage? log = null) =>
+        client.Tell(new StatusAnswer(request.Id, stateMachine.AddTo(Collect()), refusal) { Log = log });
+
+    public void PublishMetricsIfDue()
+    {
+        // Checking for a listener first saves reading the clock in every step.
+        if (RaftMetrics.Term.Enabled && host.HasGaugesPerServer && server.Diagnostics.MustPublish(server.Now))
+        {
+            server.Diagnostics.Publish(server.Now, stateMachine.AddTo(Collect()), journal.PendingWrites, journal.Waited);
+        }
+    }
+
+    private RaftStatus Collect()
+    {
+        var protocol = server.Protocol;
+        return new RaftStatus
+        {
+            ClusterId = host.Settings.ClusterId,
+            Server = host.Settings.ServerId,
+            Role = server.Role,
+            Term = server.CurrentTerm,
+            LastLogIndex = server.LastLogIndex,
+            CommitIndex = server.CommitIndex,
+            LastApplied = server.LastApplied,
+            Leader = server.Leader,
+            Members = protocol.Formation is null ? peers.Directory.Members() : host.Settings.Members,
+            UnresponsiveMembers = peers.Directory.Unresponsive(),
+            LostMembers = peers.Directory.Lost(),
+            PendingWrites = journal.PendingWrites,
+            DroppedMessages = peers.Filter.Dropped,
+            UnappliedEntries = protocol.UnappliedEntries,
+            UnappliedBytes = protocol.UnappliedBytes,
+            Learners = protocol.Configuration.Learners,
+            Membership = protocol.Membership,
+            Formation = protocol.Formation,
+            MembersWithoutData = protocol.MembersWithoutData,
+            OtherHistories = protocol.OtherHistories,
+            IsChangingMembers = protocol.IsChangingMembers,
+            History = protocol.History,
+            IsRestored = protocol.IsRestored,
+            Problems = problems.Current(),
+            SnapshotFailures = snapshots.Failures,
+            SnapshotIndex = server.SnapshotIndex,
+            TakesSnapshots = snapshots.TakesSnapshots,
+            SnapshotSizeBytes = protocol.Snapshot?.SizeBytes ?? 0,
+            SnapshotWrittenBytes = snapshots.WrittenBytes,
+            IsSnapshotUnreadable = protocol.IsSnapshotUnreadable,
+            LastIncludedIndex = protocol.LastIncludedIndex,
+            SnapshotWork = snapshots.Work + journal.TrimWork,
+            LongestLeaderContactGap = server.Role == RaftRole.Leader ? TimeSpan.Zero : peers.LongestContactGap,
+            IsDiskFull = protocol.Unfitness.HasFlag(Unfitness.DiskFull),
+            FreeDiskBytes = disk.FreeBytes,
+            LastFailure = server.Now - _startedAt <= host.Settings.RestartBackoffMax ? lastFailure : null,
+            Progress = protocol.Progress,
+            Incarnation = journal.Extent.HasOwner ? journal.Incarnation : 0,
+            IsWaiting = !protocol.Configuration.Members.Any(),
+        };
+    }
+}

@@ -1,0 +1,86 @@
+using AkkaRaft.Core;
+using AkkaRaft.Core.Engine;
+using AkkaRaft.Server.Protocol;
+
+namespace AkkaRaft.Server.Host;
+
+/// <summary>Keeps a server in step with its host: it takes turns, and reports its changes.</summary>
+internal sealed class HostLink(IServerHost host, ServerContext server)
+{
+    private GroupReport? _reported;
+    private IReadOnlyList<ServerProblem> _problems = [];
+    private bool _isGathering;
+
+    /// <summary>The timeout that the host will send back.</summary>
+    private ElectionTimeout? _awaited;
+
+    /// <summary>The inputs that follow <see cref="Started"/>.</summary>
+    public IReadOnlyList<RaftInput> OnStarted() =>
+        host.Initial is { } initial ? [new Bootstrap(server.Now, initial), .. host.NewsFor(server)] : host.NewsFor(server);
+
+    /// <summary>
+    /// Holds back a timeout that would start an election, until the host has room for it. If all groups campaigned at once, their votes
+    /// would queue for longer than the timeout, and each round would start another.
+    /// </summary>
+    public bool MustAwaitTurn(TimerTick tick)
+    {
+        if (tick is not ElectionTimeout timeout || ReferenceEquals(timeout, _awaited))
+        {
+            return false;
+        }
+
+        var protocol = server.Protocol;
+        var hasLeader = protocol.Role == RaftRole.Leader || protocol.ReliesOnLink;
+        if (hasLeader || server.Now < protocol.ElectionDeadline || !protocol.Configuration.IsVoter(server.Id))
+        {
+            return false;
+        }
+
+        _awaited = timeout;
+        return host.TryDefer(timeout);
+    }
+
+    /// <summary>
+    /// Holds back a leader's proposals while earlier ones are under way. Each of many groups gets its commands one by one, and a round of
+    /// replication costs about the same for one as for several. The wait ends when entries are applied, or at the next timer.
+    /// </summary>
+    public bool Gathers(bool canWait)
+    {
+        _isGathering = host.GathersProposals && canWait && server.Role == RaftRole.Leader && server.LastApplied < server.LastLogIndex;
+        return _isGathering;
+    }
+
+    /// <summary>Returns whether proposals were held back.</summary>
+    public bool EndGathering()
+    {
+        var wasGathering = _isGathering;
+        _isGathering = false;
+        return wasGathering;
+    }
+
+    public void OnProblems(IReadOnlyList<ServerProblem> problems)
+    {
+        if (!problems.SequenceEqual(_problems))
+        {
+            _problems = problems;
+        }
+
+        ReportIfChanged();
+    }
+
+    /// <summary>Call this after each step, before its messages are sent.</summary>
+    public void ReportIfChanged()
+    {
+        var protocol = server.Protocol;
+        var leader = protocol.Role == RaftRole.Leader || protocol.ReliesOnLink ? protocol.Leader : null;
+        var isSettled = !protocol.IsChangingMembers;
+        var isSame = _reported is { } last && last.Role == protocol.Role && last.Term == protocol.CurrentTerm && last.Leader == leader
+            && ReferenceEquals(last.Configuration, protocol.Configuration) && last.IsSettled == isSettled
+            && ReferenceEquals(last.Problems, _problems);
+        if (!isSame)
+        {
+            _reported = new GroupReport(protocol.Role, protocol.CurrentTerm, leader, protocol.Configuration, isSettled, _problems);
+            host.Report(_reported);
+        }
+    }
+}

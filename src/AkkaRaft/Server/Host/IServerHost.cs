@@ -1,0 +1,107 @@
+using Akka.Actor;
+using Akka.Event;
+using AkkaRaft.Core;
+using AkkaRaft.Core.Engine;
+using AkkaRaft.Core.Membership;
+using AkkaRaft.Data;
+using AkkaRaft.Diagnostics;
+using AkkaRaft.Messages;
+using AkkaRaft.Server.Peers;
+using AkkaRaft.Server.Protocol;
+
+namespace AkkaRaft.Server.Host;
+
+/// <summary>
+/// What surrounds a server. Every server has one. <see cref="SingleServerHost"/> is for a server that has its own disk and connections. A
+/// region's replica shares those with the other servers of its node, which also limits what they do at once. Thread-safe.
+/// </summary>
+internal interface IServerHost
+{
+    RaftSettings Settings { get; }
+
+    ServerHooks Hooks { get; }
+
+    // Resources.
+
+    /// <summary>Runs the long work on a state: snapshots, restores, digests and checks.</summary>
+    TaskScheduler Background { get; }
+
+    /// <summary>The id of the storage that the server shares; null if it has a journal of its own, and draws an id for it.</summary>
+    long? Incarnation { get; }
+
+    /// <summary>The first configuration of a group that the host has founded; null if the server forms or joins one itself.</summary>
+    ClusterConfiguration? Initial { get; }
+
+    /// <summary>Null if a server with damaged data stays down.</summary>
+    DataRepair? Repair { get; }
+
+    // Peers and clients.
+
+    /// <summary>The actor that finds the members' addresses, or null.</summary>
+    Props? Finder { get; }
+
+    /// <summary>All state machines of the host, for clients that ask. It may be empty.</summary>
+    StateMachineList StateMachines { get; }
+
+    /// <summary>Whether the host has already checked the members that it asks to add.</summary>
+    bool ChecksNewMembers { get; }
+
+    /// <summary>Called by each new server actor.</summary>
+    IPeerDirectory CreateDirectory(IActorContext context, ServerContext server);
+
+    /// <summary>Returns a client of the server's group, and the contact point at which it reaches this server.</summary>
+    (RaftClient Client, string Contact) CreateClient(ActorSystem system, IActorRef supervisor);
+
+    // Diagnostics.
+
+    /// <summary>The level at which the server logs ordinary events, such as a change of its role.</summary>
+    LogLevel RoutineLogLevel { get; }
+
+    MetricSeries Metrics { get; }
+
+    /// <summary>Whether the server publishes its own gauges. If not, the host sums them up.</summary>
+    bool HasGaugesPerServer { get; }
+
+    /// <summary>The certificates to warn about before they expire.</summary>
+    IReadOnlyList<CertificateInUse> Certificates { get; }
+
+    // Turns.
+
+    /// <summary>Whether a leader holds back a few proposals while earlier ones are under way.</summary>
+    bool GathersProposals { get; }
+
+    /// <summary>Returns true if the host keeps the timeout, and sends it back once the server may campaign or no longer needs to.</summary>
+    bool TryDefer(ElectionTimeout timeout);
+
+    /// <summary>Whether the server may send a chunk of a snapshot now. If not, the protocol tries again later.</summary>
+    bool MaySend(SendSnapshotChunk chunk);
+
+    // News, in both directions.
+
+    /// <summary>What the host knows about links and the disk. It sends the server <see cref="HostChanged"/> when that changes.</summary>
+    IReadOnlyList<RaftInput> NewsFor(ServerContext server);
+
+    /// <summary>Tells the host the server's current actor; null once that has stopped.</summary>
+    void Attach(IActorRef? server);
+
+    void Report(GroupReport report);
+
+    /// <summary>The server has stopped, and will not be restarted. Its status says why.</summary>
+    void OnRefused(RaftStatus status);
+}
+
+/// <summary>What a server tells its host whenever any of it changes.</summary>
+/// <param name="Role">Its role.</param>
+/// <param name="Term">Its term.</param>
+/// <param name="Leader">The leader, if that is this server or the link vouches for it; otherwise null.</param>
+/// <param name="Configuration">The latest configuration in its log.</param>
+/// <param name="IsSettled">Whether that configuration is committed and not joint.</param>
+/// <param name="Problems">Its problems.</param>
+internal sealed record GroupReport(
+    RaftRole Role, Term Term, ServerId? Leader, ClusterConfiguration Configuration, bool IsSettled, IReadOnlyList<ServerProblem> Problems)
+{
+    /// <summary>The problem to show if there is room for only one. Of those that make a server unfit, the gravest comes last.</summary>
+    public ServerProblem? Gravest => Problems.LastOrDefault(problem => problem.MakesUnfit) ?? (Problems is [var first, ..] ? first : null);
+}
+
+internal sealed record HostChanged : IDeadLetterSuppression;

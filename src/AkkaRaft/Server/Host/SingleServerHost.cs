@@ -1,0 +1,78 @@
+using Akka.Actor;
+using Akka.Event;
+using AkkaRaft.Core.Engine;
+using AkkaRaft.Core.Membership;
+using AkkaRaft.Data;
+using AkkaRaft.Diagnostics;
+using AkkaRaft.Messages;
+using AkkaRaft.Server.Peers;
+using AkkaRaft.Server.Protocol;
+
+namespace AkkaRaft.Server.Host;
+
+/// <summary>
+/// The host of a server that has its own journal and connections: in <c>akkaraft</c>, in a user's host, or in a plain actor system. Such a
+/// server watches its peers and its disk itself, and never waits for a turn.
+/// </summary>
+internal sealed record SingleServerHost(RaftSettings Settings) : IServerHost
+{
+    public ServerHooks Hooks { get; init; } = ServerHooks.None;
+
+    /// <summary>Null if the settings list the members' addresses.</summary>
+    public ClusterDiscovery? Discovery { get; init; }
+
+    public DataRepair? Repair { get; init; }
+
+    public StateMachineList StateMachines { get; init; } = new([]);
+
+    public IReadOnlyList<CertificateInUse> Certificates { get; init; } = [];
+
+    public Action? WhenRefused { get; init; }
+
+    /// <summary>Each piece of work gets a thread of its own.</summary>
+    public TaskScheduler Background => TaskScheduler.Default;
+
+    public long? Incarnation => null;
+
+    public ClusterConfiguration? Initial => null;
+
+    public Props? Finder => Discovery?.Finder;
+
+    public bool ChecksNewMembers => false;
+
+    public LogLevel RoutineLogLevel => LogLevel.InfoLevel;
+
+    public MetricSeries Metrics => new(Settings.ClusterId, Settings.ServerId);
+
+    public bool HasGaugesPerServer => true;
+
+    public bool GathersProposals => false;
+
+    public IPeerDirectory CreateDirectory(IActorContext context, ServerContext server) =>
+        new PeerDirectory(context, Settings, server, Discovery, Hooks.Interceptor);
+
+    public (RaftClient Client, string Contact) CreateClient(ActorSystem system, IActorRef supervisor)
+    {
+        var contact = supervisor.Path.ToStringWithAddress(((ExtendedActorSystem)system).Provider.DefaultAddress);
+        var ofServer = RaftClientSettings.From(system.Settings.Config) with { ClusterId = Settings.ClusterId, Home = Settings.ServerId };
+        return (RaftClient.Create(system, ofServer, [contact]), contact);
+    }
+
+    public bool TryDefer(ElectionTimeout timeout) => false;
+
+    public bool MaySend(SendSnapshotChunk chunk) => true;
+
+    public IReadOnlyList<RaftInput> NewsFor(ServerContext server) => [];
+
+    public void Attach(IActorRef? server)
+    {
+        // Peers find the actor by its path.
+    }
+
+    public void Report(GroupReport report)
+    {
+        // Health checks and clients ask for the status when they need it.
+    }
+
+    public void OnRefused(RaftStatus status) => WhenRefused?.Invoke();
+}

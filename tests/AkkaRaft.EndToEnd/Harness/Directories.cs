@@ -1,0 +1,15 @@
+using Akka.Configuration;
+using AkkaRaft.Data;
+using AkkaRaft.Storage;
+
+namespace AkkaRaft.EndToEnd.Harness;
+
+/// <summary>Data directories without a journal.</summary>
+internal static class Directories
+{
+    public static DataDirectory Lock(string path, string cluster, string server) => DataDirectory.Lock(
+        path,
+        new RaftJournal("none", Config.Empty, Config.Empty),
+        new DirectoryIdentity(DirectoryIdentity.LatestFormat, cluster, server),
+        Assert.Fail);
+}

@@ -1,0 +1,209 @@
+using Akka.Actor;
+using Akka.Cluster;
+using AkkaRaft.Data;
+using AkkaRaft.Hosting;
+using AkkaRaft.Testing;
+using Microsoft.Data.Sqlite;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
+
+namespace AkkaRaft.Sharding.Tests;
+
+/// <summary>A node finds damage in its data directory, and repairs itself as a single server does.</summary>
+[Trait("Lane", "real-time")]
+public sealed class DamageTests
+{
+    [Theory]
+    [InlineData("sqlite", "raft.db")]
+    [InlineData("sqlite", "placement")]
+    [InlineData("raft-log", "*.segment")]
+    [InlineData("raft-log", "placement")]
+    public async Task A_damaged_node_gets_all_its_replicas_again(string journal, string file)
+    {
+        await using var cluster = new RegionCluster(groups: 2);
+        cluster.Configure = (region, node) => Select(region, journal, cluster.DirectoryOf(node));
+        await cluster.StartAsync(1, 2, 3);
+        await cluster.DepositEverywhereAsync(3);
+        await cluster.StopAsync(3);
+        Damage(cluster.DirectoryOf(3), file);
+        cluster.Hocon = $"""akka.cluster.seed-nodes = ["akka.tcp://app@127.0.0.1:{cluster.Hosts.PortOf(1)}"]""";
+        cluster.Joins = false;
+
+        await cluster.StartAsync(3);
+
+        await cluster.KillAsync(1);
+        Assert.All(await cluster.DepositEverywhereAsync(3), balance => Assert.Equal(2m, balance));
+        Assert.Single(Directory.GetFiles(cluster.DirectoryOf(3), "placement.damaged-*"));
+    }
+
+    [Fact]
+    public async Task A_damaged_node_keeps_its_files_until_each_group_has_a_leader_without_it()
+    {
+        await using var cluster = new RegionCluster(groups: 2);
+        await cluster.StartAsync(1, 2, 3);
+        await cluster.DepositEverywhereAsync(3);
+        await cluster.KillAsync(2);
+        await cluster.StopAsync(3);
+        await cluster.AwaitAsync(1, "no leaders", status => status.Groups.All(group => group.Leader is null));
+        Damage(cluster.DirectoryOf(3), "raft.db");
+
+        // The host's start does not end before the repair.
+        var starting = Task.Run(() => cluster.LaunchAsync(3));
+        await AwaitLogAsync(cluster, "the repair is still waiting, because there is no leader in 3 of 3 groups");
+        Assert.Empty(Directory.GetFiles(cluster.DirectoryOf(3), "*.damaged-*"));
+
+        await cluster.LaunchAsync(2);
+        await starting.WaitAsync(Eventually.Patience);
+        Assert.All(await cluster.BalancesAsync(3), balance => Assert.Equal(1m, balance));
+    }
+
+    [Fact]
+    public async Task The_last_copy_is_not_set_aside_for_a_region_that_began_again()
+    {
+        await using var cluster = new RegionCluster(groups: 1);
+        await cluster.StartAsync(1, 2, 3);
+        await cluster.DepositEverywhereAsync(3);
+        await cluster.KillAsync(1, 2, 3);
+        Directory.Delete(cluster.DirectoryOf(1), recursive: true);
+        Directory.Delete(cluster.DirectoryOf(2), recursive: true);
+        Damage(cluster.DirectoryOf(3), "raft.db");
+        await cluster.StartAsync(1, 2, 4);
+
+        var starting = Task.Run(() => cluster.LaunchAsync(3));
+
+        await AwaitLogAsync(cluster, "the other nodes have formed or restored another region");
+        Assert.Empty(Directory.GetFiles(cluster.DirectoryOf(3), "*.damaged-*"));
+        await cluster.LastStarted.Terminate();
+        await Assert.ThrowsAsync<RaftStartException>(() => starting);
+    }
+
+    [Fact]
+    public async Task A_node_that_returns_empty_at_another_address_is_not_ready_until_the_replicas_are_rebuilt()
+    {
+        await using var cluster = new RegionCluster(groups: 2);
+        await cluster.StartAsync(1, 2, 3);
+        await cluster.DepositEverywhereAsync(1);
+        var former = await cluster.IdOfAsync(3);
+        await cluster.KillAsync(3);
+        Cluster.Get(cluster.SystemOf(1)).Down(new Address("akka.tcp", "app", "127.0.0.1", cluster.Hosts.PortOf(3)));
+
+        await cluster.LaunchAsync(4);
+        await cluster.AwaitHealthAsync(4, HealthStatus.Unhealthy, $"this node is new, and {former} at ");
+        await cluster[4].RemoveNodeAsync(former);
+        await cluster.AwaitHealthAsync(4, HealthStatus.Healthy);
+
+        await cluster.KillAsync(1);
+        Assert.All(await cluster.DepositEverywhereAsync(4), balance => Assert.Equal(2m, balance));
+    }
+
+    [Fact]
+    public async Task A_repaired_node_neither_restores_its_backup_nor_forms_a_region()
+    {
+        await using var cluster = new RegionCluster(groups: 1);
+        Directory.CreateDirectory(cluster.DirectoryOf(1));
+        await File.WriteAllTextAsync(Path.Combine(cluster.DirectoryOf(1), "identity.json.damaged-20260101-000000"), "");
+        cluster.Configure = (region, node) => region.RestoreFrom = node == 1 ? cluster.PathOf("missing.zip") : null;
+
+        await cluster.LaunchAsync(1);
+
+        await cluster.AwaitAsync(1, "the reason", status => status.WhyWaiting!.Contains("waits for the placement from another node"));
+    }
+
+    [Theory]
+    [InlineData("raft.db", "raft.db is missing or empty")]
+    [InlineData("placement", "The file 'placement' is missing")]
+    public async Task Without_repair_a_lost_file_stops_the_host(string file, string error)
+    {
+        await using var cluster = new RegionCluster(groups: 1) { Configure = (region, _) => region.Repair = false };
+        await cluster.StartAsync(1, 2, 3);
+        await cluster.DepositEverywhereAsync(3);
+        await cluster.KillAsync(3);
+        Array.ForEach(Directory.GetFiles(cluster.DirectoryOf(3), $"{file}*"), File.Delete);
+
+        var failure = await Assert.ThrowsAsync<RaftStartException>(() => cluster.LaunchAsync(3));
+
+        Assert.IsType<DataDamagedException>(failure.InnerException);
+        Assert.Contains(error, failure.Message);
+        Assert.Contains("If the other nodes have the same error, keep the directories", failure.Message);
+    }
+
+    [Fact]
+    public async Task A_record_with_another_serializer_is_damage_and_no_wrong_setting()
+    {
+        await using var cluster = new RegionCluster(groups: 1) { Configure = (region, _) => region.Repair = false };
+        await cluster.StartAsync(1, 2, 3);
+        await cluster.KillAsync(3);
+        using (var database = new SqliteConnection($"Data Source={Path.Combine(cluster.DirectoryOf(3), "raft.db")};Pooling=False"))
+        {
+            database.Open();
+            using var command = new SqliteCommand("UPDATE journal SET identifier = 57 WHERE sequence_number = 2", database);
+            command.ExecuteNonQuery();
+        }
+
+        var failure = await Assert.ThrowsAsync<RaftStartException>(() => cluster.LaunchAsync(3));
+
+        Assert.Contains("record 2 has an invalid column", failure.Message);
+    }
+
+    [Theory]
+    [InlineData("sqlite", "raft.db", "file is not a database")]
+    [InlineData("raft-log", "*.segment", "the checksum of its header is wrong")]
+    public async Task An_inspection_reads_each_replica_and_finds_damage_in_each_kind_of_file(
+        string journal, string journalFile, string journalFault)
+    {
+        await using var cluster = new RegionCluster(groups: 2) { Hocon = "akka-raft.snapshot-entries = 5" };
+        cluster.Configure = (region, node) => Select(region, journal, cluster.DirectoryOf(node));
+        await cluster.StartAsync(1, 2, 3);
+        for (var round = 0; round < 20; round++)
+        {
+            await cluster.DepositEverywhereAsync(3);
+        }
+
+        var directory = cluster.DirectoryOf(3);
+        var options = Select(new RaftRegionOptions(), journal, directory);
+        await Eventually.IsTrueAsync("a snapshot", async () => (await RaftRegionData.InspectAsync(options)).Replicas[1].Snapshots.Count > 0);
+        await cluster.StopAsync(3);
+
+        var healthy = await RaftRegionData.InspectAsync(options);
+        Assert.Empty(healthy.Faults);
+        Assert.Equal([RegionGroup.Placement, 0, 1], healthy.Replicas.Keys);
+        Assert.Equal(3, healthy.Replicas[1].Members.Count);
+
+        Damage(Directory.GetDirectories(Path.Combine(directory, "groups"), "1.*").Single(), $"*{SnapshotFolder.Ending}");
+        Assert.StartsWith("wallets-1: ", await FaultsAsync());
+        Damage(directory, "placement");
+        Assert.Contains("placement is damaged", await FaultsAsync());
+        Damage(directory, journalFile);
+        Assert.Contains(journalFault, await FaultsAsync());
+
+        async Task<string> FaultsAsync()
+        {
+            try
+            {
+                return string.Join('\n', (await RaftRegionData.InspectAsync(options)).Faults);
+            }
+            catch (RaftJournalException unopened)
+            {
+                return unopened.Message;
+            }
+        }
+    }
+
+    private static Task AwaitLogAsync(RegionCluster cluster, string words) =>
+        Eventually.IsTrueAsync($"the log to say: {words}", () => cluster.Log.Any(line => line.Contains(words)));
+
+    private static RaftRegionOptions Select(RaftRegionOptions options, string journal, string directory) =>
+        journal == "sqlite" ? options.UseSqlite(directory) : options.UseRaftLog(directory);
+
+    /// <summary>Flips a byte in the header of each matching file.</summary>
+    private static void Damage(string directory, string pattern)
+    {
+        var files = Directory.GetFiles(directory, pattern, SearchOption.AllDirectories);
+        Assert.NotEmpty(files);
+        foreach (var file in files)
+        {
+            var bytes = File.ReadAllBytes(file);
+            bytes[12] ^= 0xFF;
+            File.WriteAllBytes(file, bytes);
+        }
+    }
+}

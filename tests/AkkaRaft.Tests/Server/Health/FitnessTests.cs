@@ -1,0 +1,137 @@
+using AkkaRaft.Core;
+using AkkaRaft.Core.Engine;
+using AkkaRaft.TestKit;
+using AkkaRaft.Tests.Diagnostics;
+using AkkaRaft.Tests.Server.Applying;
+
+namespace AkkaRaft.Tests.Server.Health;
+
+/// <summary>Servers whose state machine hangs, whose disk is frozen, or that were removed.</summary>
+public sealed class FitnessTests : LedgerKit
+{
+    [Fact]
+    public async Task After_a_hung_Apply_on_the_leader_writes_resume_within_five_seconds()
+    {
+        await Deposit(1);
+        var leader = await AwaitLeader();
+        HoldStateMachine(leader);
+        var before = Elapsed;
+
+        Assert.Equal(2, await Deposit(1));
+
+        Assert.InRange(Elapsed - before, TimeSpan.FromSeconds(3), TimeSpan.FromSeconds(5));
+        Assert.NotEqual(leader, await AwaitLeader());
+        Assert.Equal([ProblemKind.ApplyLagging], KindsOn(leader));
+        ReleaseStateMachine(leader);
+        Assert.Equal(2, await BalanceOn(leader));
+        Assert.Empty(KindsOn(leader));
+    }
+
+    [Fact]
+    public async Task A_hang_is_logged_once_and_calls_for_a_restart_only_after_ten_times_the_delay()
+    {
+        await Deposit(1);
+        var hung = await FollowerAsync();
+        HoldStateMachine(hung);
+        await Deposit(1);
+
+        await EventFilter.Warning(contains: "is slow or blocked").ExpectOneAsync(() => Advance(TimeSpan.FromSeconds(25)));
+        Assert.False(Assert.Single(Status(hung).Problems).RestartHelps);
+
+        await Await(() => KindsOn(hung) is [ProblemKind.StateMachineHangs], "the verdict", TimeSpan.FromSeconds(12));
+        ReleaseStateMachine(hung);
+    }
+
+    [Fact]
+    public async Task When_all_state_machines_hang_the_leader_stays_and_no_restart_is_asked_for()
+    {
+        await Deposit(1);
+        var leader = await AwaitLeader();
+        await Advance(TimeSpan.FromSeconds(1));
+        var term = Status(leader).Term;
+        Members.ToList().ForEach(HoldStateMachine);
+        Propose(leader, new Deposit("a", 1));
+
+        await Advance(TimeSpan.FromSeconds(40));
+
+        Assert.Equal((RaftRole.Leader, term), (Status(leader).Role, Status(leader).Term));
+        Assert.All(Members, server => Assert.Equal([ProblemKind.ApplyLagging], KindsOn(server)));
+        Members.ToList().ForEach(ReleaseStateMachine);
+    }
+
+    [Fact]
+    public async Task A_slow_follower_is_refused_as_the_next_leader_and_sends_its_readers_elsewhere()
+    {
+        await Deposit(1);
+        var slow = await FollowerAsync();
+        HoldStateMachine(slow);
+        await Deposit(1);
+        await Advance(TimeSpan.FromSeconds(4));
+
+        var transfer = await Assert.ThrowsAsync<AdministrationRejectedException>(() => Await(Client.TransferLeadershipAsync(slow)));
+        var read = await Assert.ThrowsAsync<QueryFailedException>(() => BalanceOn(slow));
+
+        Assert.Contains($"{slow} is not fit to lead", transfer.Message);
+        Assert.Equal(RejectionReason.Unfit, read.Reason);
+        var client = CreateClient(AddressOf(slow), AddressOf(await AwaitLeader()));
+        Assert.Equal(2, await Await(client.QueryAsync(new Balance("a"), Consistency.Local)));
+        ReleaseStateMachine(slow);
+    }
+
+    [Fact]
+    public async Task A_follower_with_a_frozen_disk_is_unfit_until_it_thaws()
+    {
+        using var measurements = new MeasurementLog(SpecConfiguration.ClusterId);
+        await Deposit(1);
+        var frozen = await FollowerAsync();
+        Journal(frozen).Stall();
+        await Deposit(1);
+
+        await Await(() => KindsOn(frozen) is [ProblemKind.JournalStalled], "the problem");
+        await Advance(TimeSpan.FromMilliseconds(300));
+        Assert.Contains(
+            measurements.Observe("raft.server.problem"),
+            each => each.Value == 1 && each["raft.server.id"] == frozen.Value && each["raft.problem.kind"] == "journal_stalled");
+
+        Journal(frozen).Resume();
+        await Await(() => KindsOn(frozen) is [], "the recovery");
+    }
+
+    [Fact]
+    public async Task A_removed_member_refuses_local_reads_and_says_why()
+    {
+        await Deposit(1);
+        var removed = await FollowerAsync();
+
+        await Await(Client.RemoveMemberAsync(removed));
+        await Await(() => KindsOn(removed) is [ProblemKind.Removed], "the member to notice");
+
+        var read = await Assert.ThrowsAsync<QueryFailedException>(
+            () => Await(Client.QueryAsync(new Balance("a"), Consistency.Local, AddressOf(removed))));
+        Assert.Contains("it was removed", read.Message);
+    }
+
+    [Fact]
+    public async Task A_founder_warns_once_its_member_list_lacks_a_voter()
+    {
+        await Deposit(1);
+        Assert.Empty(KindsOn(Members[0]));
+
+        await AddNewcomer();
+        await Await(() => Status(Newcomer).Membership == MembershipStatus.Voter, "the newcomer to vote");
+        await AwaitConvergence();
+
+        var warning = Assert.Single(Status(Members[0]).Problems);
+        Assert.Equal((ProblemKind.StaleMemberList, false), (warning.Kind, warning.MakesUnfit));
+        Assert.Contains("lacks node4", warning.Description);
+        Assert.Empty(KindsOn(Newcomer));
+    }
+
+    private ProblemKind[] KindsOn(ServerId server) => [.. Status(server).Problems.Select(problem => problem.Kind)];
+
+    private async Task<ServerId> FollowerAsync()
+    {
+        var leader = await AwaitLeader();
+        return Members.First(server => server != leader);
+    }
+}

@@ -1,0 +1,37 @@
+using AkkaRaft.Server.Health;
+using AkkaRaft.TestKit;
+
+namespace AkkaRaft.Tests.Server.Health;
+
+/// <summary>Liveness fails only when a restart would help.</summary>
+public sealed class LivenessTests() : RaftTestKit(servers: 1)
+{
+    [Fact]
+    public async Task A_server_whose_journal_keeps_failing_is_live_but_not_ready()
+    {
+        var server = await AwaitLeader();
+        var health = new ServerHealth();
+        health.Watch(RaftOf(server));
+
+        Journal(server).FailNext(writes: 100);
+        Propose(server, "lost");
+        await Await(() => Status(server).Down is not null, "the server to stop");
+
+        Assert.Null(Assert.Single(await health.LiveAsync()).Failure);
+        Assert.Contains("node1 is down", (await health.ReadyAsync())[0].Failure);
+    }
+
+    [Fact]
+    public async Task A_server_that_takes_long_to_start_is_live_but_not_ready()
+    {
+        // The start is not complete until the first record is durable. That stands in for a long replay.
+        var journal = Journal(Servers[0]);
+        journal.Stall();
+        var settings = SpecConfiguration.SettingsOf(Sys.Settings.Config, Servers[0], joins: false);
+        var health = new ServerHealth();
+        health.Watch(Raft.Start(Sys, () => new EchoStateMachine(), settings, "slow"));
+
+        Assert.Null(Assert.Single(await health.LiveAsync()).Failure);
+        Assert.Equal(ServerHealth.Starting, (await health.ReadyAsync())[0].Failure);
+    }
+}
