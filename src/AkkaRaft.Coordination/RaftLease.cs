@@ -2,6 +2,7 @@ using System.Runtime.CompilerServices;
 using Akka.Actor;
 using Akka.Coordination;
 using Akka.Event;
+using AkkaRaft.Diagnostics;
 using AkkaRaft.KeyValue;
 using AkkaRaft.KeyValue.Client;
 using AkkaRaft.Settings;
@@ -28,7 +29,7 @@ public sealed class RaftLease : Lease
 
     private readonly RaftLeaseSettings _settings;
     private readonly TimeProvider _clock;
-    private readonly ILoggingAdapter _logger;
+    private readonly BoundedLog _logger;
     private readonly LeaseKey _key;
     private readonly StoreOutageLog _outages;
 
@@ -54,7 +55,7 @@ public sealed class RaftLease : Lease
         _settings = new RaftLeaseSettings(settings, SystemConfig.Of(system, store), store);
         _outages = StoreOutageLog.Of(system);
         _clock = clock;
-        _logger = Logging.GetLogger(system, typeof(RaftLease));
+        _logger = BoundedLog.For(system, typeof(RaftLease));
         _key = new LeaseKey(_settings, system, clock, _logger);
         system.RegisterOnTermination(() => _held?.Renewal.Lose("the owner's actor system has terminated"));
     }

@@ -2,6 +2,7 @@ using System.Globalization;
 using Akka.Actor.Setup;
 using Akka.Hosting;
 using Akka.Hosting.Coordination;
+using AkkaRaft.Diagnostics;
 using AkkaRaft.Settings;
 
 namespace AkkaRaft.Coordination;

@@ -1,5 +1,6 @@
 using Akka.Actor;
 using Akka.Event;
+using AkkaRaft.Diagnostics;
 
 namespace AkkaRaft.Coordination;
 
@@ -29,7 +30,7 @@ internal sealed class StoreOutageLog(ActorSystem system) : IExtension
             _loggedAt = now;
         }
 
-        Logging.GetLogger(system, typeof(RaftLease)).Error(
+        BoundedLog.For(system, typeof(RaftLease)).Error(
             "This node cannot acquire leases, so its shards and singletons do not start, and messages to them time out. The store needs a"
             + " majority of its servers, and a new store needs all of them. In a rolling deployment, add the servers to all nodes first,"
             + " and turn the lease on in a second deployment. {Why}",

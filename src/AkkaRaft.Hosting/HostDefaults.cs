@@ -1,5 +1,6 @@
 using Akka.Configuration;
 using Akka.Hosting;
+using AkkaRaft.Diagnostics;
 using AkkaRaft.Settings;
 
 namespace AkkaRaft.Hosting;

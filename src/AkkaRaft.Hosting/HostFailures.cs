@@ -1,5 +1,6 @@
 using Akka.Actor;
 using Akka.DependencyInjection;
+using AkkaRaft.Diagnostics;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
@@ -58,7 +59,7 @@ internal sealed class HostFailures
     public RaftStartException CannotStart(string why, Exception cause)
     {
         var log = _services.GetService<ILoggerFactory>()?.CreateLogger(RaftLogger.Category);
-        log?.LogCritical("Raft cannot start: {Why}", why);
+        log?.LogCritical("Raft cannot start: {Why}", FailureText.ForLog(why));
         return new RaftStartException(why, cause, isLogged: log?.IsEnabled(LogLevel.Critical) == true);
     }
 

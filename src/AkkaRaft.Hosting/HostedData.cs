@@ -1,6 +1,7 @@
 using Akka.Actor;
 using Akka.Event;
 using AkkaRaft.Data;
+using AkkaRaft.Diagnostics;
 using AkkaRaft.Storage;
 
 namespace AkkaRaft.Hosting;
@@ -11,7 +12,7 @@ internal sealed class HostedData
     private readonly RaftServerOptions _options;
     private readonly ActorSystem _system;
     private readonly RaftSettings _settings;
-    private readonly ILoggingAdapter _log;
+    private readonly BoundedLog _log;
 
     /// <summary>Null if HOCON selects the journal.</summary>
     private readonly DataDirectory? _directory;
@@ -22,7 +23,7 @@ internal sealed class HostedData
         _options = options;
         _system = system;
         _settings = settings;
-        _log = Logging.GetLogger(system, typeof(HostedServer));
+        _log = BoundedLog.For(system, typeof(HostedServer));
         if (options is { Journal: { } journal, DataDirectory: { } path })
         {
             _directory = Lock(system, path, journal, DirectoryIdentity.Of(settings, stateFormat));
@@ -91,7 +92,7 @@ internal sealed class HostedData
         new($"{nameof(RaftServerOptions)}.{nameof(RaftServerOptions.RecoverFrom)}", $"'{survivor}'", why);
 
     private static Action<string> WarningsOf(ActorSystem system) =>
-        line => Logging.GetLogger(system, typeof(HostedServer)).Warning("{Warning}", line);
+        line => BoundedLog.For(system, typeof(HostedServer)).Warning("{Warning}", line);
 
     private async Task RestoreAsync(Func<IStateMachine> stateMachine, string backup)
     {

@@ -4,6 +4,7 @@ using Akka.Actor;
 using Akka.DependencyInjection;
 using Akka.Event;
 using Akka.Hosting;
+using AkkaRaft.Diagnostics;
 using AkkaRaft.Hosting.Tls;
 using AkkaRaft.Rules;
 using AkkaRaft.Server.Health;
@@ -137,7 +138,7 @@ internal sealed class HostedServer(RaftServerOptions options, Type type, Func<IS
         }
     }
 
-    private static ILoggingAdapter LogOf(ActorSystem system) => Logging.GetLogger(system, typeof(HostedServer));
+    private static BoundedLog LogOf(ActorSystem system) => BoundedLog.For(system, typeof(HostedServer));
 
     public static bool IsRefusal(Exception cause) => cause
         is RaftConfigurationException or RaftJournalException or DataDamagedException or RulesUnsupportedException

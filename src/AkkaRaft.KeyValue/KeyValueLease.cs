@@ -1,4 +1,5 @@
 using Akka.Event;
+using AkkaRaft.Diagnostics;
 using AkkaRaft.KeyValue.Client;
 using AkkaRaft.Settings;
 
@@ -84,7 +85,7 @@ public sealed class KeyValueLease : IAsyncDisposable
         }
         catch (AggregateException failure)
         {
-            Logging.GetLogger(_client.RaftClient.System, typeof(KeyValueLease))
+            BoundedLog.For(_client.RaftClient.System, typeof(KeyValueLease))
                 .Error(failure, "A callback for the loss of the lease {0} failed.", Id);
         }
     }

@@ -136,12 +136,14 @@ internal sealed class EventLoopTransport : Transport
     private async Task AcceptAsync(Socket server)
     {
         var listener = await _listener.Task.ConfigureAwait(false);
+        var failuresInRow = 0L;
         while (!_isShutDown)
         {
             Socket? socket = null;
             try
             {
                 socket = await server.AcceptAsync().ConfigureAwait(false);
+                failuresInRow = 0;
                 Configure(socket);
                 var remote = (IPEndPoint)socket.RemoteEndPoint!;
                 if (Connected(socket, AddressOf(remote.Address.ToString(), remote.Port)) is { } connection)
@@ -157,7 +159,12 @@ internal sealed class EventLoopTransport : Transport
             {
                 // The peer disconnected or descriptors ran out. Keep accepting.
                 socket?.Dispose();
-                _log.Warning("A connection could not be accepted: {0}", cause.Message);
+                failuresInRow++;
+                if (long.IsPow2(failuresInRow))
+                {
+                    _log.Warning("A connection could not be accepted ({0} in a row): {1}", failuresInRow, cause.Message);
+                }
+
                 await Task.Delay(PauseAfterFailedAccept).ConfigureAwait(false);
             }
         }

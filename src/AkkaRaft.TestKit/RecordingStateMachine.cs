@@ -13,7 +13,8 @@ internal class RecordingStateMachine(IStateMachine inner, StateMachineRecord rec
     : ITimedStateMachine, IHistoryStateMachine, IVersionedStateMachine, IStateDigest, ICheckedStateMachine, IWithContext,
         IStateMachineWrapper
 {
-    private string? _digest;
+    /// <summary>Keeps an exception too. The kit asks after each step, and a cyclic state takes seconds to fail.</summary>
+    private Lazy<string>? _digest;
     private RecordingContext? _context;
 
     public IStateMachineContext Context
@@ -31,7 +32,7 @@ internal class RecordingStateMachine(IStateMachine inner, StateMachineRecord rec
 
     public bool ApplyIsAtomic => inner.ApplyIsAtomic;
 
-    public string Digest => _digest ??= (check is null ? (inner as IStateDigest)?.Digest : StateDigests.Of(inner)) ?? "";
+    public string Digest => (_digest ??= new Lazy<string>(ComputeDigest)).Value;
 
     public bool NeedsTime => inner is ITimedStateMachine { NeedsTime: true };
 
@@ -90,6 +91,8 @@ internal class RecordingStateMachine(IStateMachine inner, StateMachineRecord rec
     public Acceptance Accepts(object command) => inner.Accepts(command);
 
     public object? Query(object query) => inner.Query(query);
+
+    private string ComputeDigest() => (check is null ? (inner as IStateDigest)?.Digest : StateDigests.Of(inner)) ?? "";
 
     private string? SnapshotProblemAfter(LogIndex index, object command)
     {

@@ -270,7 +270,7 @@ public sealed class Raft
         if (((ExtendedActorSystem)system).Provider is IRemoteActorRefProvider { RemoteSettings.RetryGateClosedFor: var gate }
             && gate > timeout / 4)
         {
-            system.Log.Warning(
+            BoundedLog.For(system).Warning(
                 "{0} is {1}: Akka.Remote waits that long to reconnect, and requests time out after {2} (akka-raft.client.timeout). "
                 + "Add Raft.DefaultConfig as a fallback to the system's configuration, or lower the reconnect delay to 500 ms.",
                 "akka.remote.retry-gate-closed-for",

@@ -1,4 +1,5 @@
 using Akka.Event;
+using AkkaRaft.Diagnostics;
 using AkkaRaft.Messages;
 
 namespace AkkaRaft;
@@ -18,7 +19,7 @@ public static class RaftClientReadiness
     public static async Task WhenReadyAsync(this RaftClient client, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(client);
-        var log = Logging.GetLogger(client.System, typeof(RaftClient));
+        var log = BoundedLog.For(client.System, typeof(RaftClient));
         var nextLine = TimeSpan.MinValue;
         while (true)
         {

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Security;
 using Akka.Actor;
+using AkkaRaft.Diagnostics;
 using AkkaRaft.Etcd.Services;
 using AkkaRaft.KeyValue.Auth;
 using AkkaRaft.KeyValue.Client;
@@ -40,6 +41,7 @@ internal sealed class EtcdServer(IServiceProvider services, EtcdOptions options,
     private static readonly TimeSpan PublishRetryAfter = TimeSpan.FromSeconds(1);
 
     private readonly ILogger _logger = loggers.CreateLogger(LogCategory);
+    private readonly RepeatedEntries _failures = new();
     private readonly TaskCompletionSource<LocalMember> _member = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource _hasServed = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
@@ -158,7 +160,14 @@ internal sealed class EtcdServer(IServiceProvider services, EtcdOptions options,
             return known;
         }
 
-        _logger.LogError(failure, "The call {Path} failed unexpectedly.", http.Request.Path);
+        var path = http.Request.Path;
+        var now = TimeSpan.FromMilliseconds(Environment.TickCount64);
+        if (_failures.Admits(Akka.Event.LogLevel.ErrorLevel, path, failure, now, out var leftOut))
+        {
+            var repeats = RepeatedEntries.NoteOn(leftOut);
+            _logger.LogError(ShortenedException.Of(failure), "The call {Path} failed unexpectedly.{Repeats}", path, repeats);
+        }
+
         return EtcdErrors.Unknown("Exception was thrown by handler.");
     }
 

@@ -3,6 +3,7 @@ using System.Diagnostics;
 using System.Text.RegularExpressions;
 using Akka.Actor;
 using Akka.Event;
+using AkkaRaft.Diagnostics;
 
 namespace AkkaRaft.Hosting.Tls;
 
@@ -19,7 +20,7 @@ internal sealed partial class TlsLog(ActorSystem system)
     private static readonly TimeSpan EchoOfRefusal = TimeSpan.FromSeconds(1);
 
     private readonly ConcurrentDictionary<string, long> _writtenAt = new();
-    private readonly ILoggingAdapter _log = Logging.GetLogger(system, typeof(TlsLog));
+    private readonly BoundedLog _log = BoundedLog.For(system, typeof(TlsLog));
 
     /// <summary>Starts one second in the past, so that the first event is not taken for an echo.</summary>
     private long _refusedOutgoingAt = Stopwatch.GetTimestamp() - Stopwatch.Frequency;

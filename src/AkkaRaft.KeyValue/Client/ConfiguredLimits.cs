@@ -1,5 +1,6 @@
 using Akka.Configuration;
 using Akka.Event;
+using AkkaRaft.Diagnostics;
 using AkkaRaft.KeyValue.Proto;
 using AkkaRaft.KeyValue.Store;
 using AkkaRaft.Settings;
@@ -36,7 +37,7 @@ internal static class ConfiguredLimits
     public static async Task ApplyAsync(LocalStore local, KeyValueLimits limits)
     {
         var system = local.Server.System;
-        var log = Logging.GetLogger(system, typeof(ConfiguredLimits));
+        var log = BoundedLog.For(system, typeof(ConfiguredLimits));
         using var client = new LocalClient(local);
         while (!system.WhenTerminated.IsCompleted)
         {

@@ -1,5 +1,6 @@
 using Akka.Event;
 using AkkaRaft.Core;
+using AkkaRaft.Diagnostics;
 using AkkaRaft.KeyValue.Auth;
 using AkkaRaft.KeyValue.Proto;
 using AkkaRaft.KeyValue.Store;
@@ -101,7 +102,7 @@ internal sealed class StoreConnection(RaftClient client, Credentials? user = nul
         }
         catch (Exception failure) when (failure is RaftRequestException or ObjectDisposedException)
         {
-            Logging.GetLogger(client.System, typeof(StoreConnection)).Debug(failure, "Cannot renew a token. The next read will try again.");
+            BoundedLog.For(client.System, typeof(StoreConnection)).Debug(failure, "Cannot renew a token. The next read will try again.");
         }
 
         lock (_gate)

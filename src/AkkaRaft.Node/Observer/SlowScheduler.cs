@@ -1,5 +1,6 @@
 using Akka.Actor;
 using Akka.Dispatch;
+using AkkaRaft.Diagnostics;
 
 namespace AkkaRaft.Node.Observer;
 
@@ -24,7 +25,7 @@ internal sealed class SlowScheduler : SchedulerBase, IDisposable
     private long _order;
 
     public SlowScheduler(ActorSystem system)
-        : base(system.Settings.Config, system.Log)
+        : base(system.Settings.Config, BoundedLog.For(system))
     {
         _real = system.Scheduler;
         _changedAtReal = _real.HighResMonotonicClock;

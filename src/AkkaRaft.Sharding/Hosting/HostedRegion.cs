@@ -6,6 +6,7 @@ using Akka.DependencyInjection;
 using Akka.Event;
 using Akka.Hosting;
 using AkkaRaft.Client;
+using AkkaRaft.Diagnostics;
 using AkkaRaft.Dispatch;
 using AkkaRaft.Hosting;
 using AkkaRaft.Hosting.Tls;
@@ -144,7 +145,8 @@ internal sealed class HostedRegion(
         await Task.WhenAny(node.Ask<Done>(request, timeout: null, over.Token), node.WatchAsync(over.Token)).ConfigureAwait(false);
         if (over.IsCancellationRequested)
         {
-            Running.System.Log.Warning("{Region}: stopping without waiting longer for its groups. The other nodes elect new leaders", name);
+            BoundedLog.For(Running.System).Warning(
+                "{Region}: stopping without waiting longer for its groups. The other nodes elect new leaders", name);
         }
 
         await over.CancelAsync().ConfigureAwait(false);

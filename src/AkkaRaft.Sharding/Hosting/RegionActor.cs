@@ -3,6 +3,7 @@ using Akka.Cluster.Sharding;
 using Akka.Event;
 using AkkaRaft.Core;
 using AkkaRaft.Core.Engine;
+using AkkaRaft.Diagnostics;
 using AkkaRaft.Hosting;
 using AkkaRaft.Messages;
 using AkkaRaft.Server.Backups;
@@ -24,7 +25,7 @@ internal sealed class RegionActor : ReceiveActor, IWithUnboundedStash
     private readonly EntityRequests _requests;
     private readonly IActorRef _node;
     private readonly int _maxPending;
-    private readonly ILoggingAdapter _log = Context.GetLogger();
+    private readonly BoundedLog _log = BoundedLog.For(Context);
 
     /// <summary>For each sender and entity with a request under way, the requests after it.</summary>
     private readonly Dictionary<Lane, Queue<EntityRequest>> _lanes = [];
@@ -52,11 +53,10 @@ internal sealed class RegionActor : ReceiveActor, IWithUnboundedStash
     public IStash Stash { get; set; } = null!;
 
     /// <summary>A node that does not take part in its groups must not look healthy, so its failure stops the host.</summary>
-    protected override SupervisorStrategy SupervisorStrategy() => new OneForOneStrategy(cause =>
+    protected override SupervisorStrategy SupervisorStrategy() => BoundedLog.StopAndReport(cause =>
     {
         _log.Error(cause, "{Region}: the region has stopped on this node: {Why}", _region.Name, cause.Message);
         new HostFailures(Context.System).Fail(stopsHost: true);
-        return Directive.Stop;
     });
 
     private void Running()

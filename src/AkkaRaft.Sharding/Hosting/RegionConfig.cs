@@ -3,6 +3,7 @@ using Akka.Configuration;
 using Akka.Event;
 using AkkaRaft.Core;
 using AkkaRaft.Core.Engine;
+using AkkaRaft.Diagnostics;
 using AkkaRaft.Dispatch;
 using AkkaRaft.Settings;
 using AkkaRaft.Sharding.Journal;
@@ -83,7 +84,7 @@ internal sealed class RegionConfig(string name, RaftRegionOptions options)
         PluginChecks.CheckPackages(system, single);
         foreach (var (key, why) in Ignored.Where(setting => !HoconLines.HasDefault(system.Settings.Config, setting.Key)))
         {
-            system.Log.Warning("The region '{Region}' ignores {Setting}. {Why}.", name, key, why);
+            BoundedLog.For(system).Warning("The region '{Region}' ignores {Setting}. {Why}.", name, key, why);
         }
 
         return single with

@@ -125,12 +125,12 @@ internal static class RegionData
         {
             await RegionBackup.RestoreAsync(system, setup, Path.GetFullPath(backup!)).ConfigureAwait(false);
             streams = await StreamsOfAsync(setup.Journal).ConfigureAwait(false);
-            system.Log.Info("Restored the backup {Backup}. Start the other nodes with empty data directories.", backup);
+            BoundedLog.For(system).Info("Restored the backup {Backup}. Start the other nodes with empty data directories.", backup);
         }
         else if (backup is not null)
         {
             var why = map is null ? "has set damaged data aside, and gets its data from the others" : "has data";
-            system.Log.Info("The backup {Backup} is not restored, because this node {Why}.", backup, why);
+            BoundedLog.For(system).Info("The backup {Backup} is not restored, because this node {Why}.", backup, why);
         }
 
         PrivateFiles.CreateDirectory(setup.GroupsDirectory);

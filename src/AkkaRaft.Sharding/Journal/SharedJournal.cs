@@ -30,7 +30,7 @@ internal sealed class SharedJournal : UntypedActor, IWithTimers, IWithUnboundedS
 
     private readonly IActorRef _storage;
     private readonly RaftMessageSerializer _serializer = new((ExtendedActorSystem)Context.System);
-    private readonly ILoggingAdapter _log = Context.GetLogger();
+    private readonly BoundedLog _log = BoundedLog.For(Context);
     private readonly Queue<GroupWrite> _waiting = new();
     private readonly List<GroupWrite> _writing = [];
     private readonly List<(long Position, Proto.Batch Batch)> _loaded = [];

@@ -1,6 +1,7 @@
 using Akka.Actor;
 using Akka.Event;
 using AkkaRaft.Core.Links;
+using AkkaRaft.Diagnostics;
 using AkkaRaft.Remoting;
 using AkkaRaft.Sharding.Placement;
 using AkkaRaft.Sharding.Wire;
@@ -25,7 +26,7 @@ internal sealed class PeerNodes(IActorContext context, NodeSetup setup, Action<P
 
     private readonly Dictionary<NodeId, Peer> _peers = [];
     private readonly Associations _associations = Associations.Of(context.System, setup.Settings.LiftQuarantine);
-    private readonly ILoggingAdapter _log = context.GetLogger();
+    private readonly BoundedLog _log = BoundedLog.For(context);
     private readonly string _path = context.Self.Path.ToStringWithoutAddress();
     private PlacementMap? _map;
     private TimeSpan _nextComplaint;

@@ -49,7 +49,7 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
     private readonly NodeSetup _setup;
     private readonly CallQueue _calls;
     private readonly RaftMessageSerializer _serializer = new((ExtendedActorSystem)Context.System);
-    private readonly ILoggingAdapter _log = Context.GetLogger();
+    private readonly BoundedLog _log = BoundedLog.For(Context);
     private IActorRef? _awaitsHandOver;
     private bool _isDiskFull;
     private bool _isRetrySet;

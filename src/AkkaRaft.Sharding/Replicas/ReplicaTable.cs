@@ -1,5 +1,6 @@
 using Akka.Actor;
 using Akka.Event;
+using AkkaRaft.Diagnostics;
 using AkkaRaft.Rules;
 using AkkaRaft.Server;
 using AkkaRaft.Server.Host;
@@ -21,7 +22,7 @@ internal sealed class ReplicaTable(IActorContext context, NodeSetup setup, PeerN
     private readonly Replica?[] _replicas = new Replica?[setup.Groups - RegionGroup.Placement];
     private readonly Queue<Replica> _unstarted = new();
     private readonly Dictionary<IActorRef, Replica> _dropped = [];
-    private readonly ILoggingAdapter _log = context.GetLogger();
+    private readonly BoundedLog _log = BoundedLog.For(context);
     private bool _hasMap;
 
     /// <summary>Other threads may read this for the metrics. They then see each replica either before or after a change.</summary>

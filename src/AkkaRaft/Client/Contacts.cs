@@ -1,5 +1,6 @@
 using Akka.Actor;
 using Akka.Event;
+using AkkaRaft.Diagnostics;
 using AkkaRaft.Messages;
 using AkkaRaft.Remoting;
 using AkkaRaft.Settings;
@@ -120,7 +121,7 @@ internal sealed class Contacts : IServerView
         {
             if (isForeign && contact.OtherCluster != clusterId)
             {
-                _context.GetLogger().Warning(
+                BoundedLog.For(_context).Warning(
                     "{0} belongs to the cluster '{1}', but this client uses '{2}'. Ignoring it.", path, clusterId, ClusterId);
             }
 

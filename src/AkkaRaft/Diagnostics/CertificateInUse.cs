@@ -49,7 +49,7 @@ internal sealed record CertificateInUse(string Role, DateTimeOffset NotBefore, D
         }
         catch (CryptographicException failure)
         {
-            system.Log.Warning("AkkaRaft cannot read {0}, and will not warn before it expires: {1}", path, failure.Message);
+            BoundedLog.For(system).Warning("AkkaRaft cannot read {0}, and will not warn before it expires: {1}", path, failure.Message);
             return [];
         }
     }

@@ -5,6 +5,9 @@ namespace AkkaRaft.Diagnostics;
 /// <summary>Turns exceptions into short phrases for log lines and replies.</summary>
 internal static class FailureText
 {
+    /// <summary>The longest field of a log entry. It has room for a few shortened messages and our advice.</summary>
+    public const int MaxLoggedLength = 8000;
+
     private const int MaxLength = 2000;
 
     /// <summary>
@@ -41,6 +44,15 @@ internal static class FailureText
 
         var length = char.IsHighSurrogate(text[MaxLength - 1]) ? MaxLength - 1 : MaxLength;
         return $"{StoredText.Of(text[..length])} …";
+    }
+
+    /// <summary>Cuts out the middle of a long text, because our messages end with what to do.</summary>
+    public static string ForLog(string text)
+    {
+        const int kept = MaxLoggedLength / 2;
+        return text.Length <= MaxLoggedLength
+            ? text
+            : StoredText.Of($"{text[..kept]} … ({text.Length - MaxLoggedLength} more characters) … {text[^kept..]}");
     }
 
     /// <summary>Returns the shortened message. The user's exception may override that property, so it may be null or throw.</summary>

@@ -10,11 +10,11 @@ using AkkaRaft.Core.Replicated;
 namespace AkkaRaft.Diagnostics;
 
 /// <summary>All log messages of a server. Structured loggers also receive the cluster id as a field.</summary>
-internal sealed class RaftServerLogger(ILoggingAdapter log, RaftSettings settings, LogLevel routine)
+internal sealed class RaftServerLogger(BoundedLog log, RaftSettings settings, LogLevel routine)
 {
     private const string Prefix = "{Server} term {Term}: ";
 
-    private readonly ILoggingAdapter _log = log.WithContext("Cluster", settings.ClusterId);
+    private readonly BoundedLog _log = log.WithContext("Cluster", settings.ClusterId);
 
     /// <summary>The state machines of a host share the server id, so a named one adds its name.</summary>
     private readonly string _server = settings.Name is { } name ? $"{name}/{settings.ServerId}" : settings.ServerId.Value;
@@ -164,12 +164,21 @@ internal sealed class RaftServerLogger(ILoggingAdapter log, RaftSettings setting
     public void RestartsIn(TimeSpan backoff, string why) => _log.Warning(
         "{Server} term unknown: is down ({Why}); restarting from its journal in {Milliseconds} ms", _server, why, Milliseconds(backoff));
 
+    public void Crashed(Exception cause)
+    {
+        // These are logged as the reason why the server cannot run.
+        if (cause is not (DataDamagedException or RulesUnsupportedException))
+        {
+            _log.Error(cause, "{Server} term unknown: an actor has failed: {Why}", _server, FailureText.Of(cause));
+        }
+    }
+
     public void Refused(Exception cause) =>
         _log.Error(cause, "{Server} term unknown: cannot run and will not be restarted: {Why}", _server, cause.Message);
 
     private void Info(Term term, string template, params object[] fields) => Info(_log, term, template, fields);
 
-    private void Info(ILoggingAdapter target, Term term, string template, params object[] fields) =>
+    private void Info(BoundedLog target, Term term, string template, params object[] fields) =>
         target.Log(routine, Prefix + template, WithPrefix(term, fields));
 
     private void Warning(Term term, string template, params object[] fields) => _log.Warning(Prefix + template, WithPrefix(term, fields));
@@ -178,7 +187,7 @@ internal sealed class RaftServerLogger(ILoggingAdapter log, RaftSettings setting
 
     private static long Milliseconds(TimeSpan time) => (long)time.TotalMilliseconds;
 
-    private ILoggingAdapter At(LogIndex index) => _log.WithContext("Index", index.Value);
+    private BoundedLog At(LogIndex index) => _log.WithContext("Index", index.Value);
 
     private static string NameOf(ServerId? id) => id?.Value ?? "nobody";
 }

@@ -62,7 +62,7 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
         _server = new ServerContext(Context, settings.ServerId, Timers)
         {
             Scheduler = host.Hooks.SchedulerOf(Context.System),
-            Logger = new RaftServerLogger(Context.GetLogger(), settings, host.RoutineLogLevel),
+            Logger = new RaftServerLogger(BoundedLog.For(Context), settings, host.RoutineLogLevel),
             Diagnostics = new ServerDiagnostics(host.Metrics, _options.MaxWriteStall)
             {
                 CertificateExpiry = host.Certificates.Min(certificate => (DateTimeOffset?)certificate.NotAfter),
@@ -729,6 +729,9 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
     }
 
     // Failures. The supervisor restarts the server from its journal.
+
+    /// <summary>Akka.Persistence logs the journal's failures here.</summary>
+    protected override ILoggingAdapter Log => BoundedLog.For(Context);
 
     /// <summary>The failure of a child stops the server too.</summary>
     protected override SupervisorStrategy SupervisorStrategy() => new OneForOneStrategy(cause =>

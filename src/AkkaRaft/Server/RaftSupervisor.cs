@@ -66,7 +66,7 @@ internal sealed class RaftSupervisor : UntypedActor, IWithTimers
         _settings = settings;
         _stateMachines = stateMachines;
         _repair = host.Repair;
-        _logger = new RaftServerLogger(Context.GetLogger(), settings, host.RoutineLogLevel);
+        _logger = new RaftServerLogger(BoundedLog.For(Context), settings, host.RoutineLogLevel);
         _leadership = new LeadershipFeed(Context.System.EventStream, settings.ClusterId, settings.ServerId);
         _asks = new PendingAsks(settings, stateMachines.Codec, Context, Timers);
         _bareMessages = new BareMessages(settings.ServerId, _logger);
@@ -105,7 +105,7 @@ internal sealed class RaftSupervisor : UntypedActor, IWithTimers
             .WithDispatcher(host.Settings.Dispatcher).WithMailbox(GuardedMailbox.Id);
     }
 
-    protected override SupervisorStrategy SupervisorStrategy() => new OneForOneStrategy(_ => Directive.Stop);
+    protected override SupervisorStrategy SupervisorStrategy() => BoundedLog.StopAndReport(_logger.Crashed);
 
     protected override void PreStart()
     {

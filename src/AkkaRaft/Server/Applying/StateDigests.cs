@@ -1,6 +1,7 @@
 using System.Text;
 using Akka.Actor;
 using AkkaRaft.Core;
+using AkkaRaft.Diagnostics;
 using AkkaRaft.Messages;
 using AkkaRaft.Wire.Json;
 
@@ -69,7 +70,9 @@ internal sealed class StateDigests(IActorRef server, TaskScheduler background)
         }
         catch (Exception cause)
         {
-            server.Tell(new ComparisonFailed("cannot compute the digest of its state", cause), ActorRefs.NoSender);
+            // A cyclic state fails with a stack so deep that measuring it would delay the server's heartbeats.
+            var shortened = ShortenedException.Of(cause);
+            server.Tell(new ComparisonFailed("cannot compute the digest of its state", shortened), ActorRefs.NoSender);
         }
     }
 }

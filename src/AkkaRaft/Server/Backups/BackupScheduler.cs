@@ -15,7 +15,7 @@ internal sealed class BackupScheduler : ReceiveActor, IWithTimers
 
     private static readonly TimeSpan ShortestCheck = TimeSpan.FromMilliseconds(100);
 
-    private readonly ILoggingAdapter _logger = Context.GetLogger();
+    private readonly BoundedLog _logger = BoundedLog.For(Context);
     private readonly StopSignal _stopped = new();
     private readonly RaftSettings _settings;
     private readonly BackupFolder _folder;

@@ -2,6 +2,7 @@ using System.Diagnostics.CodeAnalysis;
 using Akka.Actor;
 using Akka.Event;
 using AkkaRaft.Core.Replicated;
+using AkkaRaft.Diagnostics;
 using AkkaRaft.Dispatch;
 using AkkaRaft.Rules;
 using AkkaRaft.Server.Host;
@@ -71,7 +72,7 @@ internal sealed class EventHandlerHost : ReceiveActor
     {
         _term = new CancellationTokenSource();
         var stop = _term.Token;
-        var log = Context.GetLogger();
+        var log = BoundedLog.For(Context);
         foreach (var (name, handle) in _handlers)
         {
             var runner = new EventHandlerRunner(name, handle, _client, _contact, Context.Parent);

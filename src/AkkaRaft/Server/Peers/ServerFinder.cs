@@ -18,7 +18,7 @@ internal sealed class ServerFinder(RaftSettings settings, IServerNodes nodes, st
 
     private static readonly TimeSpan LongestWait = TimeSpan.FromMinutes(1);
 
-    private readonly RaftServerLogger _logger = new(Context.GetLogger(), settings, LogLevel.InfoLevel);
+    private readonly RaftServerLogger _logger = new(BoundedLog.For(Context), settings, LogLevel.InfoLevel);
     private int _turn;
     private int _refusals;
     private TimeSpan _nextReview;

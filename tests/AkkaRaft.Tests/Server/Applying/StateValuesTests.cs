@@ -106,6 +106,18 @@ public sealed class StateValuesTests
     }
 
     [Fact]
+    public async Task A_cyclic_state_is_logged_once_and_briefly()
+    {
+        var errors = new List<string>();
+
+        await Assert.ThrowsAsync<RaftTestException>(() => ShopKit.CollectErrors(errors, "cycle"));
+
+        var error = Assert.Single(errors);
+        Assert.Contains("cannot compute the digest of its state", error);
+        Assert.InRange(error.Length, 1, 12_000);
+    }
+
+    [Fact]
     public Task Sharing_what_cannot_change_is_fine() => ShopKit.Run(comparesStates: true, "harmless");
 
     [Fact]
@@ -250,6 +262,20 @@ public sealed class StateValuesTests
             {
                 await kit.AwaitAnswer(kit.Propose(await kit.AwaitLeader(), command));
             }
+        }
+
+        /// <summary>The kit asks for a digest after each step, so a state that has none fails many times.</summary>
+        public static async Task CollectErrors(List<string> errors, string command)
+        {
+            using var kit = new ShopKit(comparesStates: true, servers: 1);
+            var probe = kit.CreateTestProbe();
+            probe.IgnoreMessages(error =>
+            {
+                errors.Add($"{error}");
+                return true;
+            });
+            kit.Sys.EventStream.Subscribe(probe, typeof(Akka.Event.Error));
+            await kit.AwaitAnswer(kit.Propose(await kit.AwaitLeader(), command));
         }
 
         public async Task<object?> QueryAfter(string command)

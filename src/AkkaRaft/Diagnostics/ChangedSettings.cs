@@ -1,7 +1,8 @@
 using Akka.Actor;
 using Akka.Event;
+using AkkaRaft.Settings;
 
-namespace AkkaRaft.Settings;
+namespace AkkaRaft.Diagnostics;
 
 /// <summary>Logs which of Akka's settings AkkaRaft's defaults have changed. They affect all actors of the system.</summary>
 internal sealed class ChangedSettings : IExtension
@@ -30,7 +31,7 @@ internal sealed class ChangedSettings : IExtension
     {
         public override ChangedSettings CreateExtension(ExtendedActorSystem system)
         {
-            var log = Logging.GetLogger(system, typeof(ChangedSettings));
+            var log = BoundedLog.For(system, typeof(ChangedSettings));
             if (log.IsInfoEnabled && string.Join("; ", Of(system)) is { Length: > 0 } changes)
             {
                 log.Info("AkkaRaft changes these settings of the whole actor system. Set a key to keep your own value: {Changes}", changes);
