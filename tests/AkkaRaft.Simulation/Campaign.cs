@@ -3,76 +3,117 @@ using System.Diagnostics;
 namespace AkkaRaft.Simulation;
 
 /// <summary>
-/// Runs one seed after the other until one fails, and shows how far it is. One in a hundred is run twice: both must give the same trace,
-/// byte for byte.
+/// Runs seeds on several threads, goes on after a failure, and shows how far it is. One in a hundred is run twice: both runs must give the
+/// same trace, byte for byte.
 /// </summary>
-internal sealed class Campaign(RunSettings settings, ulong first, int seeds, TimeSpan time, TextWriter output)
+internal sealed class Campaign(CommandLine line, TextWriter output)
 {
     private const int TwiceEvery = 100;
     private static readonly TimeSpan ProgressEvery = TimeSpan.FromSeconds(5);
 
     private readonly Stopwatch _clock = Stopwatch.StartNew();
+    private readonly Lock _gate = new();
     private readonly Statistics _total = new();
+    private readonly SortedSet<ulong> _failed = [];
+    private RunReport? _firstFailure;
     private TimeSpan _nextProgress = ProgressEvery;
     private long _simulated;
     private int _done;
+    private int _endedEarly;
     private int _twice;
 
-    /// <summary>The report of the run that failed; null if none did.</summary>
-    public RunReport? Execute()
+    /// <summary>Runs one seed. Tests replace it.</summary>
+    public Func<RunSettings, Trace?, RunReport> RunSeed { get; init; } = Run.Of;
+
+    /// <summary>When a seed counts as hanging. A virtual minute takes about a third of a second.</summary>
+    public TimeSpan SeedDeadline { get; init; } = TimeSpan.FromMinutes(1) + TimeSpan.FromSeconds(line.Run.SafetyTime / Duration.Second);
+
+    /// <summary>Returns whether no seed has failed.</summary>
+    public bool Execute()
     {
-        for (var seed = first; _done < seeds && _clock.Elapsed < time; seed++)
-        {
-            var report = RunOnce(settings with { Seed = seed });
-            if (report.Broken is not null)
-            {
-                PrintProgress();
-                return report;
-            }
-
-            if (report.Statistics.EndedAtKnownLimit > 0)
-            {
-                output.WriteLine($"Seed {seed} ended early: a command was left out after other code had shown its effect.");
-            }
-
-            if (_clock.Elapsed >= _nextProgress)
-            {
-                _nextProgress += ProgressEvery;
-                PrintProgress();
-            }
-        }
+        var minutes = line.Minutes ?? double.MaxValue;
+        var numbers = Enumerable.Range(0, line.Seeds ?? int.MaxValue).TakeWhile(_ => _clock.Elapsed.TotalMinutes < minutes);
+        line.InParallel(numbers).ForAll(RunWithDeadline);
 
         PrintProgress();
+        if (_firstFailure is not null)
+        {
+            Failure.Show(_firstFailure, line, output);
+        }
+
         output.WriteLine($"In all: {_total}.");
-        output.WriteLine($"Clean: {_done} seeds from {first} on, {_twice} of them run twice with the same trace.");
-        return null;
+        if (_failed.Count > 0)
+        {
+            output.WriteLine($"Failed seeds: {string.Join(", ", _failed)}.");
+        }
+
+        output.WriteLine(
+            $"{_done} seeds from {line.First} on: {_done - _endedEarly - _failed.Count} clean, {_endedEarly} ended early,"
+            + $" {_failed.Count} failed; {_twice} of them run twice.");
+        return _failed.Count == 0;
     }
 
-    private RunReport RunOnce(RunSettings run)
+    private void RunWithDeadline(int number)
     {
-        RunReport report;
-        if (_done % TwiceEvery == TwiceEvery - 1)
+        var settings = line.Run with { Seed = line.First + (ulong)number };
+        var isTwice = number % TwiceEvery == TwiceEvery - 1;
+
+        // Nothing can interrupt a step that loops. So each seed gets a background thread, which is left behind if it hangs.
+        var run = Task.Factory.StartNew(() => isTwice ? RunTwice(settings) : RunSeed(settings, null), TaskCreationOptions.LongRunning);
+        var hasEnded = run.Wait(SeedDeadline);
+
+        using var scope = _gate.EnterScope();
+        _done++;
+        _twice += isTwice ? 1 : 0;
+        if (hasEnded)
         {
-            report = RunTwice(run);
-            _twice++;
+            Record(run.Result);
         }
         else
         {
-            report = Run.Of(run);
+            RecordFailure(settings, $"it has not ended after {SeedDeadline.TotalSeconds:0} s");
         }
 
-        _done++;
-        _simulated += report.EndedAt;
-        _total.Add(report.Statistics);
-        return report;
+        if (_clock.Elapsed >= _nextProgress)
+        {
+            _nextProgress = _clock.Elapsed + ProgressEvery;
+            PrintProgress();
+        }
     }
 
-    private static RunReport RunTwice(RunSettings run)
+    private void Record(RunReport report)
+    {
+        var seed = report.Settings.Seed;
+        _simulated += report.EndedAt;
+        _total.Add(report.Statistics);
+        if (report.Broken is { } broken)
+        {
+            RecordFailure(report.Settings, $"{broken.Invariant} is broken");
+            if (_firstFailure is null || seed < _firstFailure.Settings.Seed)
+            {
+                _firstFailure = report;
+            }
+        }
+        else if (report.Statistics.EndedAtKnownLimit > 0)
+        {
+            _endedEarly++;
+            output.WriteLine($"Seed {seed} ended early: a command was left out after other code had shown its effect.");
+        }
+    }
+
+    /// <summary>Prints the seed at once, so that a campaign that is interrupted loses no finding.</summary>
+    private void RecordFailure(RunSettings settings, string why)
+    {
+        _failed.Add(settings.Seed);
+        output.WriteLine($"Seed {settings.Seed} failed: {why}. Replay it with: {settings.ReplayCommand}");
+    }
+
+    private RunReport RunTwice(RunSettings run)
     {
         using var one = new Trace(keptLines: 1);
         using var other = new Trace(keptLines: 1);
-        var report = Run.Of(run, one);
-        Run.Of(run, other);
+        var report = RunSeed(run, one);
+        RunSeed(run, other);
         return one.Hash() == other.Hash()
             ? report
             : report with

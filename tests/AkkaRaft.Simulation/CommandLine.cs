@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Globalization;
 using AkkaRaft.Core;
 
@@ -7,15 +8,16 @@ namespace AkkaRaft.Simulation;
 internal sealed record CommandLine
 {
     public const string Usage = """
-        Simulates whole clusters from a seed, and stops where an invariant breaks.
+        Simulates whole clusters from a seed. A run ends where an invariant breaks.
 
           --seed N             one run of this seed; prints its last steps if it fails
-          --seeds N            as many runs, from seed 1 on
+          --seeds N            as many runs, from seed 1 on; lists all seeds that fail
           --minutes N          runs until so much time of the wall clock is over
           --scenario NAME      one scripted scenario; `list` names them
-          --mutations          finds each fault that can be put into the core on purpose, and prints the table
+          --mutations          checks the recorded seed of each deliberate bug, and records a new one if it no longer finds it
 
           --first N            the first seed of --seeds and --minutes (1)
+          --threads N          runs at the same time (one for each core)
           --seconds S          virtual seconds of faults in a run (60)
           --servers N          3, 4, 5 or 7 servers (drawn by the seed)
           --only-faults 1,7    of the run's faults only these (`none` for none)
@@ -44,6 +46,8 @@ internal sealed record CommandLine
 
     public ulong First { get; private init; } = 1;
 
+    public int Threads { get; private init; } = Environment.ProcessorCount;
+
     public int? TraceLines { get; private init; }
 
     public bool Shrink { get; private init; }
@@ -67,6 +71,7 @@ internal sealed record CommandLine
                 "--scenario" => line with { Scenario = Value() },
                 "--mutations" => line with { Mutations = true },
                 "--first" => line with { First = (ulong)Whole(name, Value()) },
+                "--threads" => line with { Threads = ThreadCount(Value()) },
                 "--seconds" => line with { Run = line.Run with { SafetyTime = (long)(Number(name, Value()) * Duration.Second) } },
                 "--servers" => line with { Run = line.Run with { Servers = Servers(Value()) } },
                 "--only-faults" => line with { Run = line.Run with { OnlyFaults = Faults(Value()) } },
@@ -82,6 +87,14 @@ internal sealed record CommandLine
 
         return line;
     }
+
+    /// <summary>Hands out one item at a time, because some seeds take much longer than others.</summary>
+    public ParallelQuery<T> InParallel<T>(IEnumerable<T> items) => Partitioner.Create(items, EnumerablePartitionerOptions.NoBuffering)
+        .AsParallel().AsOrdered().WithDegreeOfParallelism(Threads).WithMergeOptions(ParallelMergeOptions.NotBuffered);
+
+    private static int ThreadCount(string value) => Whole("--threads", value) is var count and >= 1 and <= 512
+        ? (int)count
+        : throw new ArgumentException("--threads takes a number from 1 to 512.");
 
     private static long Whole(string name, string value) =>
         long.TryParse(value, NumberStyles.None, CultureInfo.InvariantCulture, out var number)

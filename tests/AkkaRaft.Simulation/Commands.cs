@@ -25,11 +25,11 @@ internal static class Commands
 
         if (line.Seeds is not null || line.Minutes is not null)
         {
-            return Many(line, output);
+            return new Campaign(line, output).Execute() ? 0 : 1;
         }
 
         return line.Mutations
-            ? Mutations.FindAll(line.Run, output) ? 0 : 1
+            ? Mutations.RecordAll(line, output) ? 0 : 1
             : throw new ArgumentException("Nothing to do: say --seed, --seeds, --minutes, --scenario or --mutations.");
     }
 
@@ -48,8 +48,9 @@ internal static class Commands
             Failure.PrintTrace(trace, output);
         }
 
+        var outcome = report.Statistics.EndedAtKnownLimit > 0 ? "ended early at a known limit" : "clean";
         output.WriteLine(
-            $"Seed {settings.Seed}: clean. {report.Servers} servers, {Duration.Text(report.EndedAt)} s, {report.Begun.Count} faults, "
+            $"Seed {settings.Seed}: {outcome}. {report.Servers} servers, {Duration.Text(report.EndedAt)} s, {report.Begun.Count} faults, "
             + $"{report.Statistics.Steps} steps, {report.Statistics.Messages} messages ({report.Statistics.MessagesLost} lost), "
             + $"{report.Statistics.Operations} operations. "
             + $"Trace {trace.Hash()[..16]}, {trace.LineCount} lines.");
@@ -85,33 +86,23 @@ internal static class Commands
     {
         var seeds = line.Seeds ?? throw new ArgumentException("--hash needs --seeds.");
         using var all = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
-        for (var seed = line.First; seed < line.First + (ulong)seeds; seed++)
+        var hasFailed = false;
+        foreach (var (report, hash) in line.InParallel(Enumerable.Range(0, seeds)).Select(Traced))
         {
-            using var trace = new Trace(keptLines: 1);
-            var report = Run.Of(line.Run with { Seed = seed }, trace);
-            if (report.Broken is not null)
-            {
-                Failure.Show(report, line, output);
-                return 1;
-            }
-
-            all.AppendData(Encoding.UTF8.GetBytes(trace.Hash()));
-            output.WriteLine($"{seed} {trace.Hash()[..16]}");
+            hasFailed |= report.Broken is not null;
+            all.AppendData(Encoding.UTF8.GetBytes(hash));
+            var failure = report.Broken is { } broken ? $" failed: {broken.Invariant} is broken" : "";
+            output.WriteLine($"{report.Settings.Seed} {hash[..16]}{failure}");
         }
 
         output.WriteLine($"{seeds} seeds from {line.First} on: {Convert.ToHexString(all.GetHashAndReset())}");
-        return 0;
-    }
+        return hasFailed ? 1 : 0;
 
-    private static int Many(CommandLine line, TextWriter output)
-    {
-        var time = line.Minutes is { } minutes ? TimeSpan.FromMinutes(minutes) : TimeSpan.MaxValue;
-        if (new Campaign(line.Run, line.First, line.Seeds ?? int.MaxValue, time, output).Execute() is not { } failing)
+        (RunReport Report, string Hash) Traced(int number)
         {
-            return 0;
+            using var trace = new Trace(keptLines: 1);
+            var report = Run.Of(line.Run with { Seed = line.First + (ulong)number }, trace);
+            return (report, trace.Hash());
         }
-
-        Failure.Show(failing, line, output);
-        return 1;
     }
 }

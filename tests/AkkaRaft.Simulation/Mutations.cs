@@ -1,54 +1,62 @@
-using System.Diagnostics;
+using System.Text.Json;
 using AkkaRaft.Core;
+using AkkaRaft.Testing;
 
 namespace AkkaRaft.Simulation;
 
-/// <summary>How a fault in the core was found.</summary>
-/// <param name="Mutation">The fault.</param>
-/// <param name="Report">The run that found it; null if none did.</param>
-/// <param name="Seed">The seed that found it, or the last that was tried.</param>
-/// <param name="Time">How long that took on the wall clock.</param>
-internal sealed record Finding(RaftFault Mutation, RunReport? Report, int Seed, TimeSpan Time);
-
-/// <summary>Do the invariants bite? Puts faults into the core on purpose, and counts the seeds that it takes to find each.</summary>
+/// <summary>Do the invariants bite? Puts faults into the core on purpose, and keeps a seed that finds each.</summary>
 internal static class Mutations
 {
-    /// <summary>The last seed that a fault may take.</summary>
+    public const string RecordCommand = "dotnet run --project tests/AkkaRaft.Simulation -- --mutations";
+
+    /// <summary>The last seed that a fault may take. If none up to here finds it, the simulator has become too weak.</summary>
     public const int MaxSeeds = 200;
+
+    private static readonly JsonSerializerOptions Json = new() { WriteIndented = true, NewLine = "\n" };
 
     public static IEnumerable<RaftFault> All => Enum.GetValues<RaftFault>().Where(fault => fault != RaftFault.None);
 
-    /// <summary>Runs seeds until one finds the fault.</summary>
-    public static Finding Find(RaftFault mutation, RunSettings settings)
+    private static string SeedsFile => Path.Combine(Checkout.Root, "tests", "AkkaRaft.Simulation", "mutations.json");
+
+    /// <summary>The seed for each mutation, by its name.</summary>
+    public static Dictionary<string, int> RecordedSeeds() =>
+        JsonSerializer.Deserialize<Dictionary<string, int>>(File.ReadAllText(SeedsFile))!;
+
+    /// <summary>Returns the run of the recorded seed, or null if there is none or it does not find the fault.</summary>
+    public static RunReport? Replay(RaftFault mutation) =>
+        RecordedSeeds().TryGetValue($"{mutation}", out var seed) ? Try(mutation, seed) : null;
+
+    /// <summary>Tries the recorded seed, and then all others. Returns null if none finds the fault.</summary>
+    public static RunReport? Find(RaftFault mutation) => Replay(mutation)
+        ?? Enumerable.Range(1, MaxSeeds).Select(seed => Try(mutation, seed)).FirstOrDefault(report => report is not null);
+
+    /// <summary>Finds all of them, prints a table and records their seeds. Returns false if one was not found.</summary>
+    public static bool RecordAll(CommandLine line, TextWriter output)
     {
-        var clock = Stopwatch.StartNew();
-        for (var seed = 1; seed <= MaxSeeds; seed++)
+        output.WriteLine("| fault | found by | seed | after virtual seconds |");
+        output.WriteLine("| --- | --- | --- | --- |");
+        var seeds = new SortedDictionary<string, ulong>(StringComparer.Ordinal);
+        foreach (var (mutation, report) in line.InParallel(All).Select(mutation => (mutation, Find(mutation))))
         {
-            var report = Run.Of(settings with { Seed = (ulong)seed, CoreFaults = mutation });
-            if (report.Broken is not null)
+            if (report is null)
             {
-                return new Finding(mutation, report, seed, clock.Elapsed);
+                output.WriteLine($"| {mutation} | not found | – | – |");
+                continue;
             }
+
+            seeds[$"{mutation}"] = report.Settings.Seed;
+            output.WriteLine($"| {mutation} | {report.Broken!.Invariant} | {report.Settings.Seed} | {Duration.Text(report.EndedAt)} |");
         }
 
-        return new Finding(mutation, null, MaxSeeds, clock.Elapsed);
+        File.WriteAllText(SeedsFile, $"{JsonSerializer.Serialize(seeds, Json)}\n");
+        output.WriteLine($"Recorded seeds for {seeds.Count} of {All.Count()} mutations in {SeedsFile}.");
+        return seeds.Count == All.Count();
     }
 
-    /// <summary>Finds all of them and prints a table; false if one was not found.</summary>
-    public static bool FindAll(RunSettings settings, TextWriter output)
+    /// <summary>An invariant must find the fault. A crash of the core or of the simulator does not count.</summary>
+    private static RunReport? Try(RaftFault mutation, int seed)
     {
-        output.WriteLine("| fault | found by | seed | after virtual seconds | wall time |");
-        output.WriteLine("| --- | --- | --- | --- | --- |");
-        var all = true;
-        foreach (var mutation in All)
-        {
-            var (_, report, seed, time) = Find(mutation, settings);
-            all &= report is not null;
-            output.WriteLine(report is null
-                ? $"| {mutation} | not found | – | – | {time.TotalSeconds:0.0} s |"
-                : $"| {mutation} | {report.Broken!.Invariant} | {seed} | {Duration.Text(report.EndedAt)} | {time.TotalSeconds:0.0} s |");
-        }
-
-        return all;
+        var report = Run.Of(new RunSettings { Seed = (ulong)seed, CoreFaults = mutation });
+        return report.Broken is { Invariant: not ("CoreAssertion" or "Unexpected") } ? report : null;
     }
 }

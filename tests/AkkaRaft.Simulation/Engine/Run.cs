@@ -71,7 +71,16 @@ internal sealed class Run
     /// <summary>Runs a seed to its end, or to where an invariant breaks.</summary>
     public static RunReport Of(RunSettings settings, Trace? trace = null)
     {
-        var run = new Run(settings, trace);
+        Run run;
+        try
+        {
+            run = new Run(settings, trace);
+        }
+        catch (Exception unexpected)
+        {
+            return new RunReport(settings, Unexpected(unexpected), EndedAt: 0, Servers: 0, [], new Statistics());
+        }
+
         InvariantBrokenException? broken = null;
         try
         {
@@ -90,16 +99,17 @@ internal sealed class Run
             trace?.Note($"ENDED {limit.Message}");
         }
         catch (Exception unexpected)
-            when (unexpected is InvariantViolationException or ArgumentException or InvalidOperationException or NullReferenceException)
         {
-            // The simulator itself has met what it did not expect: as much a finding as any other, and as worth a seed.
-            broken = new InvariantBrokenException("Unexpected", unexpected.ToString());
+            broken = Unexpected(unexpected);
         }
 
         var world = run._world;
         return new RunReport(
             settings, broken, world.Now, world.InitialServers, [.. run._plan.Where(fault => fault.At <= world.Now)], world.Statistics);
     }
+
+    /// <summary>The simulator itself has met what it did not expect. That is a finding like any other, and needs its seed.</summary>
+    public static InvariantBrokenException Unexpected(Exception cause) => new("Unexpected", cause.ToString());
 
     /// <summary>
     /// Settings that all of the cluster's servers have, small bounds among them; in some clusters they differ in pre-vote.

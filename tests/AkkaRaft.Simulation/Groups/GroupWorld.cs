@@ -32,6 +32,7 @@ internal sealed class GroupWorld
     private readonly Dictionary<(SimulatedNode From, SimulatedNode To), TimeSpan> _lastArrival = [];
     private readonly Dictionary<(int Group, Term Term), ServerId> _leaders = [];
     private readonly Dictionary<(int Group, LogIndex Index), Term> _applied = [];
+    private readonly EventLimit _limit = new();
     private long _scheduled;
 
     public GroupWorld(ulong seed, int nodes, LinkFault fault = LinkFault.None)
@@ -76,6 +77,7 @@ internal sealed class GroupWorld
         while (_events.TryPeek(out _, out var next) && next.At <= end)
         {
             Now = next.At;
+            _limit.Count((long)Now.TotalSeconds);
             _events.Dequeue()();
         }
 

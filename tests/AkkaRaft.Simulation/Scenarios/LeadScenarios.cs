@@ -32,8 +32,10 @@ internal static class LeadScenarios
         stage.Check(within.Answer is { Output.Value: "1" }, "within its lease a leader reads at once");
 
         stage.CutOff(old);
+        var deadline = stage.World.Now + (10 * Duration.Second);
         while (!stage.Others(old).Any(other => other.IsLeader))
         {
+            stage.Check(stage.World.Now < deadline, "the others elect a leader");
             stage.Ask(old, new ReadRegister("x"));
             stage.RunFor(2 * Duration.Millisecond);
         }

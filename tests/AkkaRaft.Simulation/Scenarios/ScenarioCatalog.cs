@@ -28,5 +28,9 @@ internal static class ScenarioCatalog
         {
             return broken;
         }
+        catch (Exception unexpected)
+        {
+            return Run.Unexpected(unexpected);
+        }
     }
 }

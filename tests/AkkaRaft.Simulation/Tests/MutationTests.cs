@@ -7,15 +7,20 @@ public class MutationTests
 {
     public static TheoryData<string> All => [.. Mutations.All.Select(mutation => mutation.ToString())];
 
-    [Theory]
-    [MemberData(nameof(All))]
-    public void Is_found_within_200_seeds(string mutation)
+    [Fact]
+    public void Each_has_a_recorded_seed_among_the_first_200()
     {
-        var settings = new RunSettings { Seed = 0, SafetyTime = 60 * Duration.Second };
+        var seeds = Mutations.RecordedSeeds();
 
-        var finding = Mutations.Find(Enum.Parse<RaftFault>(mutation), settings);
-
-        Assert.True(finding.Report is not null, $"{mutation} was not found up to seed {finding.Seed}.");
-        Assert.DoesNotContain(finding.Report.Broken!.Invariant, new[] { "CoreAssertion", "Unexpected" });
+        var isComplete = Mutations.All.Select(mutation => $"{mutation}").ToHashSet().SetEquals(seeds.Keys);
+        Assert.True(isComplete, $"The mutations have changed. Record their seeds with:\n  {Mutations.RecordCommand}");
+        Assert.All(seeds.Values, seed => Assert.InRange(seed, 1, Mutations.MaxSeeds));
     }
+
+    [Theory]
+    [Trait("Lane", "ci")]
+    [MemberData(nameof(All))]
+    public void Is_found_by_its_recorded_seed(string mutation) => Assert.True(
+        Mutations.Replay(Enum.Parse<RaftFault>(mutation)) is not null,
+        $"The recorded seed no longer finds {mutation}. Look for a new one with:\n  {Mutations.RecordCommand}");
 }

@@ -58,13 +58,67 @@ public sealed class ProgramTests : IDisposable
         var shown = _output.ToString();
         Assert.Contains("100 seeds, ", shown);
         Assert.Contains("states a second", shown);
-        Assert.Contains("1 of them run twice with the same trace", shown);
+        Assert.Contains("0 failed; 1 of them run twice", shown);
     }
 
     [Fact]
+    public void A_campaign_goes_on_after_a_failure_and_counts_early_ends_apart()
+    {
+        var campaign = new Campaign(CommandLine.Parse(["--seeds", "6", "--seconds", "0.5"]), _output) { RunSeed = WithOutcomes };
+
+        Assert.False(campaign.Execute());
+
+        var lines = _output.ToString().TrimEnd().Split(_output.NewLine);
+        Assert.Equal("Failed seeds: 2, 5.", lines[^2]);
+        Assert.Equal("6 seeds from 1 on: 3 clean, 1 ended early, 2 failed; 0 of them run twice.", lines[^1]);
+
+        static RunReport WithOutcomes(RunSettings settings, Trace? trace)
+        {
+            var report = Run.Of(settings, trace);
+            report.Statistics.EndedAtKnownLimit = settings.Seed == 3 ? 1 : 0;
+            return settings.Seed is 2 or 5 ? report with { Broken = new InvariantBrokenException("Liveness", "on purpose") } : report;
+        }
+    }
+
+    [Fact]
+    public void A_campaign_names_the_seeds_that_hang()
+    {
+        var never = new TaskCompletionSource<RunReport>();
+        var campaign = new Campaign(CommandLine.Parse(["--seeds", "3"]), _output) { RunSeed = Hang, SeedDeadline = TimeSpan.Zero };
+
+        Assert.False(campaign.Execute());
+
+        Assert.Contains("Failed seeds: 1, 2, 3.", _output.ToString());
+        never.SetCanceled();
+
+        RunReport Hang(RunSettings settings, Trace? trace) => never.Task.Result;
+    }
+
+    [Fact]
+    public void The_hashes_do_not_depend_on_the_number_of_threads()
+    {
+        Execute("--hash", "--seeds", "4", "--seconds", "1", "--threads", "1");
+        var alone = _output.ToString();
+
+        Execute("--hash", "--seeds", "4", "--seconds", "1", "--threads", "4");
+
+        Assert.Equal(alone + alone, _output.ToString());
+    }
+
+    [Fact]
+    public void An_exception_before_the_first_step_is_reported_with_its_seed()
+    {
+        var report = Run.Of(new RunSettings { Seed = 7, Servers = 100 });
+
+        Assert.Equal("Unexpected", report.Broken?.Invariant);
+        Assert.Equal(7UL, report.Settings.Seed);
+    }
+
+    [Fact]
+    [Trait("Lane", "ci")]
     public void A_failing_run_is_shrunk_to_a_shorter_one_that_breaks_the_same()
     {
-        var failing = Mutations.Find(RaftFault.SkipUpToDateCheck, new RunSettings { Seed = 0 }).Report!;
+        var failing = Mutations.Find(RaftFault.SkipUpToDateCheck)!;
 
         var shrunk = new Shrinker(failing, _output).Shrink();
 
@@ -79,6 +133,7 @@ public sealed class ProgramTests : IDisposable
     [InlineData("--seed", "x")]
     [InlineData("--servers", "6")]
     [InlineData("--mutation", "Nonsense")]
+    [InlineData("--threads", "0")]
     [InlineData("--unknown")]
     public void Wrong_use_is_told(params string[] arguments) => Assert.Throws<ArgumentException>(() => CommandLine.Parse(arguments));
 

@@ -5,8 +5,11 @@ public class SeedTests
 {
     private const int SeedsInAGroup = 50;
 
+    [Fact]
+    public void The_first_fifty_seeds_are_clean() => Fifty_seeds_are_clean(group: 1, servers: null);
+
     [Theory]
-    [InlineData(1, null)]
+    [Trait("Lane", "nightly-simulator")]
     [InlineData(2, null)]
     [InlineData(3, 3)]
     [InlineData(4, 4)]

@@ -8,6 +8,17 @@ public class SleepingGroupsTests
     private const double RecoverySeconds = 6;
 
     [Fact]
+    public void A_world_whose_time_stands_still_ends()
+    {
+        var world = new GroupWorld(seed: 1, nodes: 3);
+        Spin();
+
+        Assert.Equal("Liveness", Assert.Throws<InvariantBrokenException>(() => world.Run(seconds: 1)).Invariant);
+
+        void Spin() => world.After(TimeSpan.Zero, Spin);
+    }
+
+    [Fact]
     public void Idle_groups_send_nothing_and_set_no_timer() => ForSeeds(20, world =>
     {
         var before = world.GroupActivity;

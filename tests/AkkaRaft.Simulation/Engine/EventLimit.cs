@@ -1,0 +1,21 @@
+namespace AkkaRaft.Simulation;
+
+/// <summary>Ends a run whose cluster spins, so that virtual time hardly goes on. That is a finding too.</summary>
+internal sealed class EventLimit
+{
+    private const int MaxEventsInASecond = 500_000;
+
+    private long _second;
+    private int _events;
+
+    /// <summary>Counts an event of the given virtual second.</summary>
+    public void Count(long second)
+    {
+        _events = second == _second ? _events + 1 : 0;
+        _second = second;
+        if (_events > MaxEventsInASecond)
+        {
+            throw new InvariantBrokenException("Liveness", $"more than {MaxEventsInASecond} events happen within one virtual second");
+        }
+    }
+}
