@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Runtime.InteropServices;
+using AkkaRaft.Testing;
 
 namespace AkkaRaft.Benchmarks;
 
@@ -16,6 +17,6 @@ internal static class ThisProgram
             RedirectStandardInput = true,
             RedirectStandardOutput = true,
         };
-        return Process.Start(start) ?? throw new BenchmarkException($"{dotnet} could not be started.");
+        return Launcher.Start(start);
     }
 }

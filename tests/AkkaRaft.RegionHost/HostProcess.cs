@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Text.Json;
+using AkkaRaft.Testing;
 
 namespace AkkaRaft.RegionHost;
 
@@ -18,12 +19,12 @@ public sealed class HostProcess : IDisposable
     public HostProcess(HostSettings settings)
     {
         Settings = settings;
-        Process = Process.Start(new ProcessStartInfo("dotnet", [ProgramPath(), JsonSerializer.Serialize(settings)])
+        Process = Launcher.Start(new ProcessStartInfo("dotnet", [ProgramPath(), JsonSerializer.Serialize(settings)])
         {
             RedirectStandardInput = true,
             RedirectStandardOutput = true,
             RedirectStandardError = true,
-        })!;
+        });
         new Thread(ReadOutcomes) { IsBackground = true }.Start();
         new Thread(ReadLog) { IsBackground = true }.Start();
     }

@@ -31,7 +31,7 @@ public static class Eventually
         for (var tries = 1; ; tries++)
         {
             var begun = waited.Elapsed;
-            if (await probe() is { } found)
+            if (await ProbeAsync(what, probe, patience > Patience ? patience : Patience) is { } found)
             {
                 return found;
             }
@@ -45,5 +45,18 @@ public static class Eventually
 
             await Task.Delay(Interval);
         }
+    }
+
+    /// <summary>A try that began in time may finish late. One that hangs must not hide what the test was waiting for.</summary>
+    private static async Task<T?> ProbeAsync<T>(Func<string> what, Func<Task<T?>> probe, TimeSpan limit)
+    {
+        var attempt = probe();
+        await ((Task)attempt).WaitAsync(limit).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (!attempt.IsCompleted)
+        {
+            Assert.Fail($"One try has not ended after {limit.TotalSeconds:0} s, while waiting for: {what()}.");
+        }
+
+        return await attempt;
     }
 }

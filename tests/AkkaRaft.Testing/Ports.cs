@@ -13,6 +13,9 @@ public static class Ports
     private const int Last = 32_000;
     private const int BlockSize = 100;
 
+    /// <summary>All runners must see the same locks, and on Linux each has a temporary folder of its own.</summary>
+    private static readonly string LockFolder = OperatingSystem.IsLinux() ? "/tmp" : Path.GetTempPath();
+
     private static readonly Lock Gate = new();
     private static readonly List<FileStream> HeldBlocks = [];
     private static int _next;
@@ -53,8 +56,8 @@ public static class Ports
         {
             try
             {
-                var path = Path.Combine(Path.GetTempPath(), $"akkaraft-ports-{first}");
-                HeldBlocks.Add(new FileStream(path, FileMode.OpenOrCreate, FileAccess.Write, FileShare.None));
+                var path = Path.Combine(LockFolder, $"akkaraft-ports-{first}");
+                HeldBlocks.Add(new FileStream(path, FileMode.OpenOrCreate, FileAccess.Read, FileShare.None));
                 return first;
             }
             catch (Exception taken) when (taken is IOException or UnauthorizedAccessException)

@@ -1,9 +1,15 @@
 namespace AkkaRaft.Testing;
 
-/// <summary>A folder that is deleted on disposal.</summary>
+/// <summary>A folder that is deleted on disposal, or by the <see cref="Reaper"/> if this process dies first.</summary>
 public sealed class TemporaryFolder : IDisposable
 {
-    public string Path { get; } = Directory.CreateTempSubdirectory("akkaraft-").FullName;
+    public TemporaryFolder()
+    {
+        Reaper.EnsureStarted();
+        Path = Directory.CreateTempSubdirectory("akkaraft-").FullName;
+    }
+
+    public string Path { get; }
 
     public string File(string name, string content)
     {

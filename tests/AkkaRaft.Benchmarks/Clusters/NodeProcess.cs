@@ -1,25 +1,17 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
+using AkkaRaft.Testing;
 
 namespace AkkaRaft.Benchmarks.Clusters;
 
-/// <summary>The process of a node. It is killed when this process exits normally.</summary>
+/// <summary>The process of a node.</summary>
 internal sealed class NodeProcess : IDisposable
 {
     public const string ArrayPoolSize = "DOTNET_SYSTEM_BUFFERS_SHAREDARRAYPOOL_MAXARRAYSPERPARTITION";
 
     private const int KeptLines = 20;
-    private static readonly ConcurrentDictionary<NodeProcess, bool> Running = new();
     private readonly Process _process;
     private readonly ConcurrentQueue<string> _lastLines = new();
-
-    static NodeProcess() => AppDomain.CurrentDomain.ProcessExit += (_, _) =>
-    {
-        foreach (var node in Running.Keys)
-        {
-            node.Kill();
-        }
-    };
 
     /// <summary>Starts the process. If it <paramref name="takesOrders"/>, its standard output is left to <see cref="AskAsync"/>.</summary>
     public NodeProcess(string program, IEnumerable<string> arguments, bool takesOrders = false, string directory = "")
@@ -32,7 +24,7 @@ internal sealed class NodeProcess : IDisposable
             RedirectStandardError = true,
         };
         start.Environment.Remove(ArrayPoolSize);
-        _process = Process.Start(start) ?? throw new BenchmarkException($"{program} could not be started.");
+        _process = Launcher.Start(start);
         _process.OutputDataReceived += (_, line) => Keep(line.Data);
         _process.ErrorDataReceived += (_, line) => Keep(line.Data);
         _process.BeginErrorReadLine();
@@ -40,8 +32,6 @@ internal sealed class NodeProcess : IDisposable
         {
             _process.BeginOutputReadLine();
         }
-
-        Running[this] = true;
     }
 
     /// <summary>The process id.</summary>
@@ -53,11 +43,11 @@ internal sealed class NodeProcess : IDisposable
     /// <summary>What it printed last, in one line.</summary>
     public string LastOutput => string.Join(" / ", _lastLines);
 
-    /// <summary>Writes a line to the process, and returns the line that it answers.</summary>
-    public async Task<string> AskAsync(string order, CancellationToken cancellation)
+    /// <summary>Writes a line to the process, and returns the line that it answers after working for some seconds.</summary>
+    public async Task<string> AskAsync(string order, double seconds, CancellationToken cancellation)
     {
         await _process.StandardInput.WriteLineAsync(order.AsMemory(), cancellation);
-        return await _process.StandardOutput.ReadLineAsync(cancellation) ?? throw new BenchmarkException($"A host has ended: {LastOutput}");
+        return await Answers.ReadAsync(_process, seconds, cancellation) ?? throw new BenchmarkException($"A host has ended: {LastOutput}");
     }
 
     /// <summary>Ends the process at once, as <c>kill -9</c> does.</summary>
@@ -89,7 +79,6 @@ internal sealed class NodeProcess : IDisposable
     public void Dispose()
     {
         Kill();
-        Running.TryRemove(this, out _);
         _process.Dispose();
     }
 

@@ -35,7 +35,7 @@ internal sealed class EffectsProcess : IDisposable
     private async Task<T> AskAsync<T>(EffectsOrder order, CancellationToken cancellation)
     {
         await _process.StandardInput.WriteLineAsync(JsonSerializer.Serialize(order));
-        var line = await _process.StandardOutput.ReadLineAsync(cancellation)
+        var line = await Answers.ReadAsync(_process, order.Seconds, cancellation)
             ?? throw new BenchmarkException($"The cluster for '{Scenario}' has ended; see its error above.");
         return JsonSerializer.Deserialize<T>(line)!;
     }

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Formats.Tar;
+using AkkaRaft.Testing;
 
 namespace AkkaRaft.Benchmarks.LargeState;
 
@@ -56,9 +57,15 @@ internal sealed class Build(string label, string source, string output)
     public static string Run(string program, string directory, IEnumerable<string> arguments)
     {
         var start = new ProcessStartInfo(program, arguments) { WorkingDirectory = directory, RedirectStandardOutput = true };
-        using var process = Process.Start(start) ?? throw new BenchmarkException($"{program} could not be started.");
-        var printed = process.StandardOutput.ReadToEnd();
-        process.WaitForExit();
+        using var process = Launcher.Start(start);
+        var output = process.StandardOutput.ReadToEndAsync();
+        if (!process.WaitForExit(Answers.Patience) || !output.Wait(Answers.Patience))
+        {
+            process.Kill(entireProcessTree: true);
+            throw new BenchmarkException($"{program} {string.Join(' ', arguments)} has not ended after {Answers.Patience}.");
+        }
+
+        var printed = output.Result;
         return process.ExitCode == 0
             ? printed
             : throw new BenchmarkException($"{program} {string.Join(' ', arguments)} failed with exit code {process.ExitCode}. {printed}");

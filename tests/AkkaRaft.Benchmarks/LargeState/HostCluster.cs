@@ -85,13 +85,14 @@ internal sealed class HostCluster(string program, int records, bool isMutable = 
     }
 
     private static async Task<HostResult> AskAsync(NodeProcess host, HostOrder order, CancellationToken cancellation) =>
-        JsonSerializer.Deserialize<HostResult>(await host.AskAsync(JsonSerializer.Serialize(order), cancellation))!;
+        JsonSerializer.Deserialize<HostResult>(await host.AskAsync(JsonSerializer.Serialize(order), order.Seconds, cancellation))!;
 
     private double CpuSeconds() => _hosts.Sum(host => ProcessFigures.CpuSecondsOf(host.Id));
 
     private async Task<NodeProcess> LeaderAsync(CancellationToken cancellation)
     {
-        while (true)
+        var waited = Stopwatch.StartNew();
+        while (waited.Elapsed < Eventually.Patience)
         {
             foreach (var host in _hosts)
             {
@@ -103,5 +104,7 @@ internal sealed class HostCluster(string program, int records, bool isMutable = 
 
             await Task.Delay(TimeSpan.FromMilliseconds(100), cancellation);
         }
+
+        throw new BenchmarkException($"The hosts have no leader after {waited.Elapsed.TotalSeconds:0} s.");
     }
 }

@@ -59,7 +59,7 @@ internal sealed class LoadProcess : IAsyncDisposable
         await _process.StandardInput.FlushAsync(cancellation);
         await ExpectAsync(LoadEvent.Begin, cancellation);
         begin();
-        await ExpectAsync(LoadEvent.End, cancellation);
+        await ExpectAsync(LoadEvent.End, cancellation, order.Seconds);
         end();
         return (await ExpectAsync(LoadEvent.Result, cancellation)).Result!;
     }
@@ -113,9 +113,9 @@ internal sealed class LoadProcess : IAsyncDisposable
         void Tell(LoadMessage message) => output.WriteLine(LoadWire.Write(message));
     }
 
-    private async Task<LoadMessage> ExpectAsync(LoadEvent expected, CancellationToken cancellation)
+    private async Task<LoadMessage> ExpectAsync(LoadEvent expected, CancellationToken cancellation, double seconds = 0)
     {
-        var line = await _process.StandardOutput.ReadLineAsync(cancellation)
+        var line = await Answers.ReadAsync(_process, seconds, cancellation)
             ?? throw new BenchmarkException("The load process has ended; what it printed stands above.");
         var message = LoadWire.Read<LoadMessage>(line);
         return message.Event == expected

@@ -2,6 +2,7 @@ using System.ComponentModel;
 using System.Diagnostics;
 using System.Globalization;
 using System.Runtime.InteropServices;
+using AkkaRaft.Testing;
 
 namespace AkkaRaft.Benchmarks.Machine;
 
@@ -77,7 +78,7 @@ internal sealed class SyncTrace : IAsyncDisposable
     {
         var file = Path.GetTempFileName();
         string[] arguments = ["-f", "-c", "-e", $"trace={string.Join(',', Calls)}", "-o", file, "-p", $"{process}"];
-        var strace = Process.Start(new ProcessStartInfo("strace", arguments) { RedirectStandardError = true })!;
+        var strace = Launcher.Start(new ProcessStartInfo("strace", arguments) { RedirectStandardError = true });
         _traces.Add((strace, file));
         var first = await strace.StandardError.ReadLineAsync();
         if (first?.Contains("attached", StringComparison.Ordinal) != true)

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using AkkaRaft.Benchmarks.Clusters;
+using AkkaRaft.Testing;
 
 namespace AkkaRaft.Benchmarks.Reports;
 
@@ -36,7 +37,7 @@ internal sealed record MachineFacts
 
     private static string VersionOf(SystemUnderTest system)
     {
-        using var process = Process.Start(new ProcessStartInfo(system.Program, "--version") { RedirectStandardOutput = true })!;
+        using var process = Launcher.Start(new ProcessStartInfo(system.Program, "--version") { RedirectStandardOutput = true });
         var first = process.StandardOutput.ReadLine() ?? "";
         process.StandardOutput.ReadToEnd();
         process.WaitForExit();
