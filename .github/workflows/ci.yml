@@ -15,13 +15,13 @@ concurrency:
 jobs:
   test:
     runs-on: ubuntu-latest
-    timeout-minutes: 90
+    timeout-minutes: 60
     # .ci/run installs Debian packages, and needs root for that. Some tests trace processes or mount a small disk.
     container:
       image: debian:trixie
       options: --init --privileged
     steps:
-      - run: apt-get update -q && apt-get install -y -q --no-install-recommends bzip2 ca-certificates curl git libicu-dev
+      - run: apt-get update -q && apt-get install -y -q --no-install-recommends ca-certificates curl git libicu-dev
       - uses: actions/checkout@v4
         with:
           # MinVer needs the tags and the history.
@@ -30,10 +30,14 @@ jobs:
       - uses: actions/setup-dotnet@v4
         with:
           global-json-file: global.json
-      - uses: mamba-org/setup-micromamba@v2
-        with:
-          init-shell: none
       - run: .ci/run
+      - uses: actions/upload-artifact@v4
+        if: failure()
+        with:
+          name: logs
+          path: |
+            artifacts/logs
+            artifacts/test-results
 
   build:
     strategy:

@@ -10,7 +10,7 @@ using AkkaRaft.Testing;
 namespace AkkaRaft.EndToEnd;
 
 /// <summary>Clusters with a member that does not run.</summary>
-[Trait("Lane", "process")]
+[Trait("Lane", "nightly-membership")]
 public sealed class AbsentMemberTests
 {
     [Fact]

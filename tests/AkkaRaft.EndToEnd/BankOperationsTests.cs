@@ -5,7 +5,7 @@ using Xunit.Abstractions;
 namespace AkkaRaft.EndToEnd;
 
 /// <summary>The guide's operations, one after another, on the sample bank: three processes with TLS and two state machines each.</summary>
-[Trait("Lane", "process")]
+[Trait("Lane", "nightly-hosts")]
 public sealed class BankOperationsTests(ITestOutputHelper output) : IAsyncLifetime, IDisposable
 {
     private const decimal Saved = 500;

@@ -10,7 +10,7 @@ using Xunit.Abstractions;
 namespace AkkaRaft.EndToEnd;
 
 /// <summary>The sample bank as three processes. AKKARAFT_LONG=1 repeats the upgrade 20 times and sends wrong commands for a minute.</summary>
-[Trait("Lane", "process")]
+[Trait("Lane", "nightly-hosts")]
 public sealed class BankTests(ITestOutputHelper output) : IAsyncLifetime, IDisposable
 {
     private const decimal Capital = 1_000_000;

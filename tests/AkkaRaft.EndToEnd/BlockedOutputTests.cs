@@ -2,11 +2,12 @@ using System.Diagnostics;
 using System.IO.Pipes;
 using AkkaRaft.EndToEnd.Harness;
 using AkkaRaft.Node.Terminal;
+using AkkaRaft.Testing;
 
 namespace AkkaRaft.EndToEnd;
 
 /// <summary>A node whose log collector has stopped reading.</summary>
-[Trait("Lane", "process")]
+[Trait("Lane", "nightly-commands")]
 public sealed class BlockedOutputTests
 {
     private const int Terminate = 15;
@@ -47,7 +48,7 @@ public sealed class BlockedOutputTests
     {
         await using var cluster = TestCluster.Prepare(new TestClusterOptions { Nodes = 1 });
         var command = $"head -c 65536 /dev/zero; exec dotnet '{CommandLineRun.Program}' node --config '{cluster.Nodes[0].ConfigFile}' 2>&1";
-        using var node = Process.Start(new ProcessStartInfo("sh", ["-c", command]) { RedirectStandardOutput = true })!;
+        using var node = Launcher.Start(new ProcessStartInfo("sh", ["-c", command]) { RedirectStandardOutput = true });
         try
         {
             await cluster.SetAsync("colour", "blue");

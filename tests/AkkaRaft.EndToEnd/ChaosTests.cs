@@ -5,7 +5,7 @@ using Xunit.Abstractions;
 namespace AkkaRaft.EndToEnd;
 
 /// <summary>A short run of what <c>akkaraft-chaos</c> does for hours.</summary>
-[Trait("Lane", "process")]
+[Trait("Lane", "ci")]
 public sealed class ChaosTests(ITestOutputHelper output) : IDisposable
 {
     private const int LeastAnswers = 100;

@@ -7,7 +7,7 @@ using AkkaRaft.Node.Configuration;
 namespace AkkaRaft.EndToEnd;
 
 /// <summary>Nodes killed between two of their effects: they start again, and nothing acknowledged is lost or applied twice.</summary>
-[Trait("Lane", "process")]
+[Trait("Lane", "nightly-kills")]
 public sealed class CrashPointTests
 {
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(1);

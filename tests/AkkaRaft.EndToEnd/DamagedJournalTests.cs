@@ -6,16 +6,17 @@ using Microsoft.Data.Sqlite;
 namespace AkkaRaft.EndToEnd;
 
 /// <summary>Journals that were damaged on the disk: the server must neither vote nor lead on what it is not sure of.</summary>
-[Trait("Lane", "process")]
 public sealed class DamagedJournalTests
 {
     [Fact]
+    [Trait("Lane", "ci")]
     public async Task A_flipped_bit_in_the_middle_of_the_journal_stops_the_server_and_the_log_says_where() =>
         await AServerRefusesToStartAsync(
             "UPDATE journal SET message = CAST(substr(message, 1, 4) || x'5a' || substr(message, 6) AS BLOB) WHERE sequence_number = 10",
             "after record 9", "damaged");
 
     [Fact]
+    [Trait("Lane", "nightly-damaged-files")]
     public async Task A_record_that_is_missing_in_the_middle_of_the_journal_stops_the_server_and_the_log_says_where() =>
         await AServerRefusesToStartAsync("DELETE FROM journal WHERE sequence_number = 10", "after record 9", "record 10 is missing");
 

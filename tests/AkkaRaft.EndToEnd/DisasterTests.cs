@@ -6,12 +6,12 @@ using Microsoft.Data.Sqlite;
 namespace AkkaRaft.EndToEnd;
 
 /// <summary>When all else has failed: a backup, or what one survivor has, becomes a new cluster.</summary>
-[Trait("Lane", "process")]
 public sealed class DisasterTests
 {
     private static readonly TimeSpan LongTime = TimeSpan.FromHours(1);
 
     [Fact]
+    [Trait("Lane", "nightly-lost-disks")]
     public async Task A_backup_of_a_running_cluster_becomes_a_new_one()
     {
         using var folder = new TemporaryFolder();
@@ -68,6 +68,7 @@ public sealed class DisasterTests
     }
 
     [Fact]
+    [Trait("Lane", "ci")]
     public async Task A_survivor_becomes_a_new_cluster_when_it_is_accepted_that_data_is_lost()
     {
         await using var cluster = TestCluster.Start(overrides: "akka-raft { snapshot-entries = 20 }");
@@ -102,6 +103,7 @@ public sealed class DisasterTests
     }
 
     [Fact]
+    [Trait("Lane", "nightly-lost-disks")]
     public async Task A_damaged_data_directory_is_inspected_and_the_damage_is_found_where_it_is()
     {
         await using var cluster = TestCluster.Start(nodes: 1);

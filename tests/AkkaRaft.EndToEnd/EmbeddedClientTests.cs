@@ -9,7 +9,7 @@ using AkkaRaft.KeyValue;
 namespace AkkaRaft.EndToEnd;
 
 /// <summary>Clients in systems that are configured as the pages say, and servers that are restarted under them.</summary>
-[Trait("Lane", "process")]
+[Trait("Lane", "nightly-hosts")]
 public sealed partial class EmbeddedClientTests
 {
     private const string GateKey = "akka.remote.retry-gate-closed-for";

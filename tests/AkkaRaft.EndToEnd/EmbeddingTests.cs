@@ -6,7 +6,7 @@ using AkkaRaft.Testing;
 namespace AkkaRaft.EndToEnd;
 
 /// <summary>The programs that the guide prints, built and run as they stand there.</summary>
-[Trait("Lane", "process")]
+[Trait("Lane", "nightly-packages")]
 public sealed partial class EmbeddingTests
 {
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);

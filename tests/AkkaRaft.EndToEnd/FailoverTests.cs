@@ -4,7 +4,7 @@ using AkkaRaft.Testing;
 namespace AkkaRaft.EndToEnd;
 
 /// <summary>Followers detect a dead leader by its closed connections, without waiting for an election timeout.</summary>
-[Trait("Lane", "process")]
+[Trait("Lane", "nightly-kills")]
 public sealed class FailoverTests
 {
     /// <summary>Twice as long as the test may take, so that no follower times out.</summary>

@@ -8,10 +8,10 @@ using AkkaRaft.Testing;
 namespace AkkaRaft.EndToEnd;
 
 /// <summary>Disks that run full: nothing is lost, everybody is told, and nobody has to restart anything.</summary>
-[Trait("Lane", "process")]
 public sealed class FullDiskTests
 {
     [FactWith(SystemPackage.Mount)]
+    [Trait("Lane", "nightly-power-loss")]
     public void A_full_disk_is_not_reported_as_a_directory_in_use()
     {
         using var disk = new SmallDisk();
@@ -26,6 +26,7 @@ public sealed class FullDiskTests
     }
 
     [Fact]
+    [Trait("Lane", "ci")]
     public async Task Full_disks_refuse_writes_but_serve_reads_and_recover_when_space_is_freed()
     {
         using var disk = new SmallDisk();
@@ -66,6 +67,7 @@ public sealed class FullDiskTests
     }
 
     [TheoryWith(SystemPackage.Mount)]
+    [Trait("Lane", "nightly-power-loss")]
     [InlineData("sqlite")]
     [InlineData("raft-log")]
     public async Task A_journal_that_meets_the_end_of_the_disk_itself_recovers_when_there_is_room(string journal)
@@ -89,6 +91,7 @@ public sealed class FullDiskTests
     }
 
     [FactWith(SystemPackage.Mount)]
+    [Trait("Lane", "nightly-power-loss")]
     public async Task A_raft_log_with_large_segments_starts_on_a_nearly_full_disk()
     {
         using var disk = new SmallDisk();

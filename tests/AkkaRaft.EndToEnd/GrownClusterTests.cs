@@ -9,7 +9,7 @@ using Grpc.Core;
 namespace AkkaRaft.EndToEnd;
 
 /// <summary>A cluster has grown from one node to three. The file of node1 still lists only itself.</summary>
-[Trait("Lane", "process")]
+[Trait("Lane", "nightly-lost-disks")]
 public sealed class GrownClusterTests : IAsyncLifetime
 {
     private readonly TestCluster _cluster = TestCluster.Prepare(new TestClusterOptions { Nodes = 1, WithEtcd = true });

@@ -10,7 +10,7 @@ using Microsoft.Extensions.Hosting;
 namespace AkkaRaft.EndToEnd;
 
 /// <summary>A server in a generic host, with its journal in PostgreSQL.</summary>
-[Trait("Lane", "process")]
+[Trait("Lane", "nightly-postgresql")]
 public sealed class HostedPostgresTests
 {
     [FactWith(SystemPackage.PostgreSql)]

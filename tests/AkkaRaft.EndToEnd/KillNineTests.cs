@@ -8,7 +8,7 @@ using Xunit.Abstractions;
 namespace AkkaRaft.EndToEnd;
 
 /// <summary>Real processes on real disks, ended by SIGKILL: nothing acknowledged may be lost.</summary>
-[Trait("Lane", "process")]
+[Trait("Lane", "nightly-kills")]
 public sealed class KillNineTests(ITestOutputHelper output)
 {
     [Fact]

@@ -8,7 +8,7 @@ using AkkaRaft.Testing;
 namespace AkkaRaft.EndToEnd;
 
 /// <summary>Leases of Akka.Coordination that node processes keep for a system outside the cluster.</summary>
-[Trait("Lane", "process")]
+[Trait("Lane", "nightly-kills")]
 public sealed class LeaseHolderTests
 {
     [Fact]

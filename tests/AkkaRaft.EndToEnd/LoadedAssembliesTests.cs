@@ -3,7 +3,7 @@ using AkkaRaft.EndToEnd.Harness;
 namespace AkkaRaft.EndToEnd;
 
 /// <summary>A process loads what it uses, and pays for nothing else at its start.</summary>
-[Trait("Lane", "process")]
+[Trait("Lane", "nightly-commands")]
 public sealed class LoadedAssembliesTests
 {
     [Fact]

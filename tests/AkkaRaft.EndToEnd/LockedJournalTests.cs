@@ -6,7 +6,7 @@ using Microsoft.Data.Sqlite;
 namespace AkkaRaft.EndToEnd;
 
 /// <summary>A journal that another program holds the write lock of, as a backup tool may for a while.</summary>
-[Trait("Lane", "process")]
+[Trait("Lane", "nightly-power-loss")]
 public sealed class LockedJournalTests
 {
     [Fact]

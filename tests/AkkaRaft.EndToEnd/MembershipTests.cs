@@ -9,7 +9,7 @@ using AkkaRaft.Testing;
 namespace AkkaRaft.EndToEnd;
 
 /// <summary>Nodes that come, go, move and forget, as an operator meets them.</summary>
-[Trait("Lane", "process")]
+[Trait("Lane", "nightly-membership")]
 public sealed class MembershipTests
 {
     [Fact]

@@ -6,7 +6,7 @@ using AkkaRaft.Testing;
 namespace AkkaRaft.EndToEnd;
 
 /// <summary>What a node logs while others come and go.</summary>
-[Trait("Lane", "process")]
+[Trait("Lane", "nightly-commands")]
 public sealed class NodeLogTests
 {
     /// <summary>How long the member stays dead after it is reported. Attempts to reconnect must not be logged.</summary>

@@ -4,7 +4,7 @@ using AkkaRaft.Testing;
 namespace AkkaRaft.EndToEnd;
 
 /// <summary>A data directory that goes back to an earlier state: a virtual machine's snapshot, or a folder that was copied.</summary>
-[Trait("Lane", "process")]
+[Trait("Lane", "nightly-lost-disks")]
 public sealed class OlderCopyTests
 {
     [Fact]

@@ -13,7 +13,7 @@ using Microsoft.Data.Sqlite;
 namespace AkkaRaft.EndToEnd;
 
 /// <summary>A server in a program that has persistent actors of its own, with the journal section that the README shows.</summary>
-[Trait("Lane", "process")]
+[Trait("Lane", "nightly-hosts")]
 public sealed partial class OwnJournalTests
 {
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(1);

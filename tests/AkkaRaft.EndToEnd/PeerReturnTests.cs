@@ -8,7 +8,7 @@ using Xunit.Abstractions;
 namespace AkkaRaft.EndToEnd;
 
 /// <summary>Peers that were away are used again at once, and nobody has to be restarted for it.</summary>
-[Trait("Lane", "process")]
+[Trait("Lane", "nightly-network")]
 public sealed class PeerReturnTests(ITestOutputHelper output)
 {
     /// <summary>Two seconds are the aim, and what is measured is printed; busy machines need longer.</summary>

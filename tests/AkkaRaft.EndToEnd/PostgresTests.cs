@@ -7,12 +7,12 @@ using AkkaRaft.Testing;
 namespace AkkaRaft.EndToEnd;
 
 /// <summary>Journals in PostgreSQL: what holds of those in SQLite holds of them, when the database server is killed as well.</summary>
-[Trait("Lane", "process")]
 public sealed class PostgresTests
 {
     private const string Sql = "akka.persistence.journal.sql";
 
     [FactWith(SystemPackage.PostgreSql)]
+    [Trait("Lane", "ci")]
     public async Task Nodes_and_their_database_server_killed_under_load_lose_no_acknowledged_write()
     {
         await using var server = await PostgresServer.StartNewAsync();
@@ -66,6 +66,7 @@ public sealed class PostgresTests
     }
 
     [FactWith(SystemPackage.PostgreSql)]
+    [Trait("Lane", "nightly-postgresql")]
     public async Task A_missing_database_or_a_wrong_setting_is_refused_at_start_with_one_line()
     {
         await using var server = await PostgresServer.StartNewAsync();

@@ -5,7 +5,7 @@ using AkkaRaft.Testing;
 namespace AkkaRaft.EndToEnd;
 
 /// <summary>A node with a raft-log from its first start to the recovery of its data by another cluster.</summary>
-[Trait("Lane", "process")]
+[Trait("Lane", "nightly-kills")]
 public sealed class RaftLogNodeTests
 {
     private const int Keys = 40;

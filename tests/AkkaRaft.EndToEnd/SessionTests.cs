@@ -8,7 +8,7 @@ using AkkaRaft.Testing;
 namespace AkkaRaft.EndToEnd;
 
 /// <summary>Sessions, reads and the change of leader, as the processes and the command line have them.</summary>
-[Trait("Lane", "process")]
+[Trait("Lane", "nightly-kills")]
 public sealed class SessionTests
 {
     [Fact]

@@ -9,7 +9,7 @@ namespace AkkaRaft.EndToEnd;
 /// <summary>
 /// Snapshots on real disks: nodes killed in the midst of them lose nothing, disks stay small, and who is far behind gets one.
 /// </summary>
-[Trait("Lane", "process")]
+[Trait("Lane", "nightly-membership")]
 public sealed class SnapshotTests
 {
     private const int SnapshotEntries = 25;

@@ -3,7 +3,7 @@ using AkkaRaft.EndToEnd.Harness;
 namespace AkkaRaft.EndToEnd;
 
 /// <summary>The profile that short commands keep in the user's cache.</summary>
-[Trait("Lane", "process")]
+[Trait("Lane", "nightly-commands")]
 public sealed class StartupProfileTests : IDisposable
 {
     private readonly DirectoryInfo _cache = Directory.CreateTempSubdirectory("akkaraft-cache-");

@@ -15,7 +15,7 @@ using AkkaRaft.Testing;
 namespace AkkaRaft.EndToEnd;
 
 /// <summary>What strangers send to a node's port ends their connection and nothing else.</summary>
-[Trait("Lane", "process")]
+[Trait("Lane", "nightly-network")]
 public sealed class StrangerTests
 {
     private const string ShortHandshake = "akka.remote.dot-netty.tcp.connection-timeout = 2 s";

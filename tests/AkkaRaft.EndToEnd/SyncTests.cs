@@ -7,12 +7,12 @@ using AkkaRaft.Testing;
 namespace AkkaRaft.EndToEnd;
 
 /// <summary>A node's answers and the syncs of its journal, seen from the operating system.</summary>
-[Trait("Lane", "process")]
 public sealed class SyncTests
 {
     private const int DelayMilliseconds = 200;
 
     [TheoryWith(SystemPackage.Strace)]
+    [Trait("Lane", "ci")]
     [InlineData("sqlite")]
     [InlineData("raft-log")]
     public async Task No_acknowledgement_leaves_before_the_sync_that_covers_it(string journal)
@@ -51,6 +51,7 @@ public sealed class SyncTests
     }
 
     [TheoryWith(SystemPackage.Strace)]
+    [Trait("Lane", "nightly-power-loss")]
     [InlineData("sqlite")]
     [InlineData("raft-log")]
     public async Task A_sync_that_fails_acknowledges_nothing_and_stops_the_server_until_syncs_work_again(string journal)

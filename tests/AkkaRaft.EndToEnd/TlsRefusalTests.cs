@@ -6,7 +6,7 @@ using AkkaRaft.Testing;
 namespace AkkaRaft.EndToEnd;
 
 /// <summary>The program ends with one line if it cannot use its TLS files or options.</summary>
-[Trait("Lane", "process")]
+[Trait("Lane", "nightly-network")]
 public sealed class TlsRefusalTests
 {
     [Fact]

@@ -9,7 +9,7 @@ using AkkaRaft.Testing;
 namespace AkkaRaft.EndToEnd;
 
 /// <summary>New certificates are taken at the restart of one node after another, without an outage.</summary>
-[Trait("Lane", "process")]
+[Trait("Lane", "nightly-network")]
 public sealed class TlsRotationTests
 {
     private const int Clients = 2;

@@ -54,7 +54,6 @@ public sealed class TlsCluster : IAsyncLifetime, IDisposable
 }
 
 /// <summary>Who may speak to nodes with certificates, and what those who may not are told.</summary>
-[Trait("Lane", "process")]
 public sealed class TlsTests(TlsCluster fixture) : IClassFixture<TlsCluster>
 {
     private const string Patience = "5";
@@ -68,6 +67,7 @@ public sealed class TlsTests(TlsCluster fixture) : IClassFixture<TlsCluster>
     private string Contact => ContactPoint.ShortName(Cluster.Nodes[0].Contact);
 
     [Fact]
+    [Trait("Lane", "ci")]
     public async Task A_client_with_a_certificate_writes_reads_and_asks()
     {
         var written = await CommandLineRun.SetAsync(["colour", "blue", "--contact", Contact, "--timeout", AtEase, .. Tls.Options()]);
@@ -79,21 +79,25 @@ public sealed class TlsTests(TlsCluster fixture) : IClassFixture<TlsCluster>
     }
 
     [Fact]
+    [Trait("Lane", "nightly-network")]
     public async Task A_client_without_a_certificate_is_told_so() =>
         (await RunAsync(["get", "colour"], ["--tls-ca", Tls.FileOf("ca.pem")]))
             .AssertRefused(ExitCodes.Failure, Contact, "may require a client certificate", "--tls-cert");
 
     [Fact]
+    [Trait("Lane", "nightly-network")]
     public async Task A_client_with_a_certificate_of_another_CA_is_told_so() =>
         (await RunAsync(["get", "colour"], Tls.Options("stranger")))
             .AssertRefused(ExitCodes.Failure, Contact, "may refuse this client's certificate (CN=stranger, signed by CN=another CA)");
 
     [Fact]
+    [Trait("Lane", "nightly-network")]
     public async Task A_client_that_trusts_another_CA_is_told_so() =>
         (await RunAsync(["get", "colour"], ["--tls-ca", Tls.FileOf("other-ca.pem")]))
             .AssertRefused(ExitCodes.Failure, $"{Contact} presents a certificate from another CA (CN=node1, signed by CN=the CA)");
 
     [Fact]
+    [Trait("Lane", "nightly-network")]
     public async Task A_client_in_plaintext_is_told_so_and_its_frames_end_nothing()
     {
         (await RunAsync(["get", "colour"], [])).AssertRefused(ExitCodes.Failure, Contact, "may require TLS", "--tls-ca");
@@ -102,6 +106,7 @@ public sealed class TlsTests(TlsCluster fixture) : IClassFixture<TlsCluster>
     }
 
     [Theory]
+    [Trait("Lane", "nightly-network")]
     [InlineData("stranger", "presents a certificate from another CA (CN=stranger, signed by CN=another CA)")]
     [InlineData("expired", "presents a certificate that expired on ")]
     [InlineData(
@@ -126,6 +131,7 @@ public sealed class TlsTests(TlsCluster fixture) : IClassFixture<TlsCluster>
     }
 
     [Fact]
+    [Trait("Lane", "nightly-network")]
     public async Task A_client_continues_with_the_nodes_that_it_trusts()
     {
         using var impostor = new TlsListener(Tls.Certificate("expired"));
@@ -135,6 +141,7 @@ public sealed class TlsTests(TlsCluster fixture) : IClassFixture<TlsCluster>
     }
 
     [Theory]
+    [Trait("Lane", "nightly-network")]
     [InlineData(null, "presents no certificate")]
     [InlineData("stranger", "presents a certificate from another CA (CN=stranger, signed by CN=another CA)")]
     [InlineData("expired", "presents a certificate that expired on ")]
@@ -160,6 +167,7 @@ public sealed class TlsTests(TlsCluster fixture) : IClassFixture<TlsCluster>
     }
 
     [Theory]
+    [Trait("Lane", "nightly-network")]
     [InlineData("garbage")]
     [InlineData("a stranger's protocol")]
     [InlineData("a megabyte of zeros")]
@@ -176,6 +184,7 @@ public sealed class TlsTests(TlsCluster fixture) : IClassFixture<TlsCluster>
     }
 
     [Fact]
+    [Trait("Lane", "nightly-network")]
     public async Task A_client_with_TLS_reports_a_plaintext_node()
     {
         await using var plain = TestCluster.Start(nodes: 1);

@@ -12,7 +12,7 @@ using Grpc.Core;
 namespace AkkaRaft.EndToEnd;
 
 /// <summary>A node that cannot serve says so, and sends its clients elsewhere. It stays live unless a restart would help.</summary>
-[Trait("Lane", "process")]
+[Trait("Lane", "nightly-postgresql")]
 public sealed class UnfitNodeTests
 {
     [Fact]

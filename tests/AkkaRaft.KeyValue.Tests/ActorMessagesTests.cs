@@ -15,7 +15,7 @@ using AkkaRaft.Wire;
 namespace AkkaRaft.KeyValue.Tests;
 
 /// <summary>The store's public messages, from a client's actor system to a server's, over Akka.Remote.</summary>
-[Trait("Lane", "real-time")]
+[Trait("Lane", "ci")]
 public sealed class ActorMessagesTests : IAsyncLifetime
 {
     private const string Quiet = "akka { stdout-loglevel = OFF, loggers = [] }\n";

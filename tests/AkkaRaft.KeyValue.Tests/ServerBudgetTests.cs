@@ -7,7 +7,7 @@ using AkkaRaft.Testing;
 namespace AkkaRaft.KeyValue.Tests;
 
 /// <summary>The limits of a server that apply to any state machine.</summary>
-[Trait("Lane", "real-time")]
+[Trait("Lane", "ci")]
 public sealed class ServerBudgetTests
 {
     private const string Contact = "akka://app";

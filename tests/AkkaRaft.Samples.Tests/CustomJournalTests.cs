@@ -11,7 +11,7 @@ using Microsoft.Extensions.Hosting;
 namespace AkkaRaft.Samples.Tests;
 
 /// <summary>An application can bring its own journal.</summary>
-[Trait("Lane", "real-time")]
+[Trait("Lane", "ci")]
 public sealed class CustomJournalTests : IDisposable
 {
     private readonly TemporaryFolder _folder = new();

@@ -9,10 +9,10 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 namespace AkkaRaft.Sharding.Tests;
 
 /// <summary>A node finds damage in its data directory, and repairs itself as a single server does.</summary>
-[Trait("Lane", "real-time")]
 public sealed class DamageTests
 {
     [Theory]
+    [Trait("Lane", "ci")]
     [InlineData("sqlite", "raft.db")]
     [InlineData("sqlite", "placement")]
     [InlineData("raft-log", "*.segment")]
@@ -36,6 +36,7 @@ public sealed class DamageTests
     }
 
     [Fact]
+    [Trait("Lane", "nightly-regions")]
     public async Task A_damaged_node_keeps_its_files_until_each_group_has_a_leader_without_it()
     {
         await using var cluster = new RegionCluster(groups: 2);
@@ -57,6 +58,7 @@ public sealed class DamageTests
     }
 
     [Fact]
+    [Trait("Lane", "ci")]
     public async Task The_last_copy_is_not_set_aside_for_a_region_that_began_again()
     {
         await using var cluster = new RegionCluster(groups: 1);
@@ -77,6 +79,7 @@ public sealed class DamageTests
     }
 
     [Fact]
+    [Trait("Lane", "ci")]
     public async Task A_node_that_returns_empty_at_another_address_is_not_ready_until_the_replicas_are_rebuilt()
     {
         await using var cluster = new RegionCluster(groups: 2);
@@ -96,6 +99,7 @@ public sealed class DamageTests
     }
 
     [Fact]
+    [Trait("Lane", "ci")]
     public async Task A_repaired_node_neither_restores_its_backup_nor_forms_a_region()
     {
         await using var cluster = new RegionCluster(groups: 1);
@@ -109,6 +113,7 @@ public sealed class DamageTests
     }
 
     [Theory]
+    [Trait("Lane", "ci")]
     [InlineData("raft.db", "raft.db is missing or empty")]
     [InlineData("placement", "The file 'placement' is missing")]
     public async Task Without_repair_a_lost_file_stops_the_host(string file, string error)
@@ -127,6 +132,7 @@ public sealed class DamageTests
     }
 
     [Fact]
+    [Trait("Lane", "ci")]
     public async Task A_record_with_another_serializer_is_damage_and_no_wrong_setting()
     {
         await using var cluster = new RegionCluster(groups: 1) { Configure = (region, _) => region.Repair = false };
@@ -145,6 +151,7 @@ public sealed class DamageTests
     }
 
     [Theory]
+    [Trait("Lane", "ci")]
     [InlineData("sqlite", "raft.db", "file is not a database")]
     [InlineData("raft-log", "*.segment", "the checksum of its header is wrong")]
     public async Task An_inspection_reads_each_replica_and_finds_damage_in_each_kind_of_file(

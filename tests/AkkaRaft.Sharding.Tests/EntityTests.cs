@@ -10,7 +10,7 @@ using AkkaRaft.Testing;
 namespace AkkaRaft.Sharding.Tests;
 
 /// <summary>A state machine works in a region as it does alone, with one state for each entity.</summary>
-[Trait("Lane", "real-time")]
+[Trait("Lane", "ci")]
 public sealed class EntityTests(EntityTests.Shared shared) : IClassFixture<EntityTests.Shared>
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);

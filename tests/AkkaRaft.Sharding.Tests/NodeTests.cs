@@ -6,7 +6,7 @@ using AkkaRaft.Testing;
 namespace AkkaRaft.Sharding.Tests;
 
 /// <summary>Nodes come and go. The end-to-end tests do the same with processes, more groups and load.</summary>
-[Trait("Lane", "real-time")]
+[Trait("Lane", "ci")]
 public sealed class NodeTests
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);

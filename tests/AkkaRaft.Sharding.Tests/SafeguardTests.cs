@@ -5,7 +5,7 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 namespace AkkaRaft.Sharding.Tests;
 
 /// <summary>A region's node has the safeguards of a single server: health checks, scheduled backups and warnings.</summary>
-[Trait("Lane", "real-time")]
+[Trait("Lane", "ci")]
 public sealed class SafeguardTests
 {
     [Fact]

@@ -109,7 +109,7 @@ public sealed class StoredFormatTests
         });
     }
 
-    [Trait("Lane", "real-time")]
+    [Trait("Lane", "ci")]
     [Fact]
     public async Task Extreme_ids_and_timers_come_back_from_a_backup_and_invalid_ids_are_refused()
     {

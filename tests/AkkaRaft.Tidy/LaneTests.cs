@@ -1,47 +1,88 @@
 using System.Text.RegularExpressions;
+using Microsoft.CodeAnalysis;
+using Microsoft.CodeAnalysis.CSharp;
+using Microsoft.CodeAnalysis.CSharp.Syntax;
 
 namespace AkkaRaft.Tidy;
 
-/// <summary>Every test is in a lane that CI runs, and tests in real time stay out of the default lane.</summary>
+/// <summary>Each test is in exactly one lane, and something runs that lane. A test without the trait is in the default lane.</summary>
 public sealed partial class LaneTests
 {
+    /// <summary>Directory.Solution.targets looks for smoke tests only here.</summary>
     private const string SmokeProject = "tests/AkkaRaft.EndToEnd/";
 
-    private static IEnumerable<string> TestFiles =>
-        Repository.Sources("tests").Concat(Repository.Sources("samples")).Where(path => !path.EndsWith($"/{nameof(LaneTests)}.cs"));
+    private static readonly string[] NightlyLanes =
+        [.. PartPattern().Matches(Repository.Read(".ci/nightly")).Select(match => $"nightly-{match.Groups[1].Value}")];
+
+    private static readonly Test[] Tests =
+        [.. Repository.Sources("tests").Concat(Repository.Sources("samples")).SelectMany(path => TestsIn(path, Repository.Read(path)))];
 
     [Fact]
-    public void CI_runs_every_lane_that_a_test_names() => Findings.AssertNone(
-        from path in TestFiles
-        from lane in LanesOf(path)
-        let isRun = lane == "smoke" ? path.StartsWith(SmokeProject) : Repository.Read(".ci/run").Contains($"AkkaRaft.sln -p:Lane={lane}")
-        where !isRun
-        select $"{path}: nothing runs the lane '{lane}' there");
+    public void Each_test_is_in_one_lane() => Findings.AssertNone(
+        from test in Tests
+        let fault = FaultOf(test)
+        where fault is not null
+        select $"{test.Path}: {test.Name} {fault}");
 
     [Fact]
-    public void The_default_lane_leaves_out_exactly_the_lanes_that_tests_name()
+    public void Each_nightly_part_has_tests() => Findings.AssertNone(NightlyLanes.Except(Tests.SelectMany(test => test.Lanes)));
+
+    [Fact]
+    public void Each_project_with_tests_is_in_the_solution()
     {
-        var leftOut = LeftOutPattern().Matches(Repository.Read("tests/Directory.Build.props")).Select(match => match.Groups[1].Value);
+        var solution = Repository.Read("AkkaRaft.sln").Replace('\\', '/');
+        var projects = Tests.Select(test => test.Path.Split('/')).Select(path => $"{path[0]}/{path[1]}/").Distinct();
 
-        Assert.Equal(TestFiles.SelectMany(LanesOf).Distinct().Order(), leftOut.Order());
+        Findings.AssertNone(projects.Where(project => !solution.Contains(project)));
     }
 
-    [Fact]
-    public void A_test_that_starts_hosts_or_nodes_names_a_lane() => Findings.AssertNone(
-        from path in TestFiles
-        let text = Repository.Read(path)
-        where (text.Contains("[Fact") || text.Contains("[Theory")) && HarnessPattern().IsMatch(text) && !LanesOf(path).Any()
-        select path);
+    [Theory]
+    [InlineData("""class C { [Fact, Trait("Lane", "nightly-typo")] void T() { } }""", "nothing runs")]
+    [InlineData("""class C { [Fact, Trait("Lane", "smoke")] void T() { } }""", "nothing runs")]
+    [InlineData("""[Trait("Lane", "ci")] class C { [Theory, Trait("Lane", "nightly-kills")] void T() { } }""", "several lanes")]
+    [InlineData("""class C { TestHosts _hosts; [Fact] void T() { } }""", "needs a lane")]
+    [InlineData("""class C { [FactWith(SystemPackage.Strace)] void T() { } }""", "needs a lane")]
+    public void A_test_in_no_lane_or_in_the_wrong_one_is_found(string code, string fault) =>
+        Assert.Contains(fault, FaultOf(Assert.Single(TestsIn("tests/Other/C.cs", code))));
 
-    private static IEnumerable<string> LanesOf(string path) =>
-        TraitPattern().Matches(Repository.Read(path)).Select(match => match.Groups[1].Value);
+    private static string? FaultOf(Test test) => test.Lanes switch
+    {
+        [] when test.UsesHarness => "starts hosts or other programs, so it needs a lane (docs/internals/testing.md)",
+        [] or ["ci"] => null,
+        ["smoke"] when test.Path.StartsWith(SmokeProject) => null,
+        [var lane] => NightlyLanes.Contains(lane) ? null : $"is in the lane '{lane}', which nothing runs. See .ci/nightly",
+        _ => "is in several lanes. Put the trait on the class or on its tests, not on both",
+    };
 
-    [GeneratedRegex("""Trait\("Lane", "([^"]*)"\)""")]
-    private static partial Regex TraitPattern();
+    private static IEnumerable<Test> TestsIn(string path, string text) =>
+        from type in CSharpSyntaxTree.ParseText(text).GetRoot().DescendantNodes().OfType<TypeDeclarationSyntax>()
+        let tests = type.Members.OfType<MethodDeclarationSyntax>().Where(IsTest).ToList()
+        where tests.Count > 0
+        let isShared = type.ChildNodes().Except(tests).Any(NamesHarness)
+        from test in tests
+        select new Test(path, test.Identifier.Text, [.. LanesOf(type), .. LanesOf(test)], isShared || NamesHarness(test));
 
-    [GeneratedRegex(@"Lane!=([\w-]+)")]
-    private static partial Regex LeftOutPattern();
+    private static bool IsTest(MethodDeclarationSyntax method) =>
+        AttributesOf(method).Any(attribute => $"{attribute.Name}".Contains("Fact") || $"{attribute.Name}".Contains("Theory"));
 
-    [GeneratedRegex(@"\b(TestHosts?|AkkaClusterSystems|(Test|Remote|Discovery|Region|Host|Sharded)Cluster)\b")]
+    private static bool NamesHarness(SyntaxNode code) =>
+        code.DescendantNodes().OfType<IdentifierNameSyntax>().Any(name => HarnessPattern().IsMatch(name.Identifier.Text));
+
+    private static IEnumerable<string> LanesOf(MemberDeclarationSyntax member) =>
+        from attribute in AttributesOf(member)
+        where $"{attribute.Name}".Contains("Trait")
+        let arguments = attribute.ArgumentList!.Arguments.Select(argument => $"{argument}".Trim('"')).ToList()
+        where arguments[0].Equals("Lane", StringComparison.OrdinalIgnoreCase)
+        select arguments[1];
+
+    private static IEnumerable<AttributeSyntax> AttributesOf(MemberDeclarationSyntax member) =>
+        member.AttributeLists.SelectMany(list => list.Attributes);
+
+    [GeneratedRegex(@"^([a-z-]+) +\|", RegexOptions.Multiline)]
+    private static partial Regex PartPattern();
+
+    [GeneratedRegex("^(TestHosts?|AkkaClusterSystems|(Test|Tls|Remote|Discovery|Region|Host|Sharded)Cluster|Launcher|SystemPackage)$")]
     private static partial Regex HarnessPattern();
+
+    private sealed record Test(string Path, string Name, string[] Lanes, bool UsesHarness);
 }

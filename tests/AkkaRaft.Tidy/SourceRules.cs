@@ -34,6 +34,12 @@ internal static partial class SourceRules
         where UnfinishedPattern().IsMatch(line.Item)
         select $"{path}:{line.Index + 1}: unfinished work; do it, or file an issue: {line.Item.Trim()}";
 
+    /// <summary>The lines that match a regular expression.</summary>
+    public static IEnumerable<string> Matching(string path, string text, string pattern) =>
+        from line in text.Split('\n').Index()
+        where Regex.IsMatch(line.Item, pattern)
+        select $"{path}:{line.Index + 1}: {line.Item.Trim()}";
+
     /// <summary>The names of members that are not public, with where they are declared.</summary>
     public static IEnumerable<(string Name, string Where)> HiddenMembers(string path, string text) =>
         from member in Members<MemberDeclarationSyntax>(text)

@@ -15,6 +15,19 @@ public class SourceTests
     public void No_statement_assigns_a_tuple_to_a_tuple() =>
         Findings.AssertNone(Repository.Sources("src").SelectMany(path => SourceRules.TupleAssignments(path, Repository.Read(path))));
 
+    /// <summary>The transport does not depend on AkkaRaft, and sees no state or command.</summary>
+    [Fact]
+    public void All_code_logs_through_BoundedLog() => Findings.AssertNone(
+        Repository.Sources("src")
+            .Where(path => !path.StartsWith("src/AkkaRaft.Remote/") && !path.EndsWith("/BoundedLog.cs"))
+            .SelectMany(path => SourceRules.Matching(path, Repository.Read(path), @"GetLogger\(|[sS]ystem\.Log\b")));
+
+    [Fact]
+    public void Only_the_launcher_starts_processes() => Findings.AssertNone(
+        Repository.Sources("tests")
+            .Where(path => path is not ("tests/AkkaRaft.Testing/Launcher.cs" or "tests/AkkaRaft.Testing/Reaper.cs"))
+            .SelectMany(path => SourceRules.Matching(path, Repository.Read(path), @"\bProcess\.Start\(|new Process ?[({]")));
+
     [Fact]
     public void A_class_that_is_hard_to_find_is_found()
     {

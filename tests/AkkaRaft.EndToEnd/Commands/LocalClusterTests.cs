@@ -4,7 +4,7 @@ using AkkaRaft.Node.Errors;
 
 namespace AkkaRaft.EndToEnd.Commands;
 
-[Trait("Lane", "process")]
+[Trait("Lane", "nightly-commands")]
 public sealed class LocalClusterTests
 {
     [Fact]

@@ -7,9 +7,9 @@ using AkkaRaft.Testing;
 namespace AkkaRaft.EndToEnd.Commands;
 
 /// <summary><c>run-cluster.ps1</c> in a real PowerShell. It runs alone, because its build would starve the nodes of other tests.</summary>
-[Trait("Lane", "process")]
 [Collection(nameof(PowerShellScriptTests))]
 [CollectionDefinition(nameof(PowerShellScriptTests), DisableParallelization = true)]
+[Trait("Lane", "nightly-packages")]
 public sealed class PowerShellScriptTests : IDisposable
 {
     private const int Nodes = 3;

@@ -4,7 +4,7 @@ using AkkaRaft.Node.Errors;
 namespace AkkaRaft.EndToEnd.Commands;
 
 /// <summary>Long commands show how far they are to who sits at a terminal, and to nobody else.</summary>
-[Trait("Lane", "process")]
+[Trait("Lane", "nightly-commands")]
 public sealed class ProgressTests
 {
     private const int ValueBytes = 1024 * 1024;

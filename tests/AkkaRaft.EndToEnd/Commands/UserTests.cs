@@ -9,7 +9,7 @@ using AkkaRaft.Node.Errors;
 namespace AkkaRaft.EndToEnd.Commands;
 
 /// <summary>Commands and leases against a cluster with authentication.</summary>
-[Trait("Lane", "process")]
+[Trait("Lane", "nightly-commands")]
 public sealed class UserTests(UserTests.Fixture fixture) : IClassFixture<UserTests.Fixture>
 {
     private static readonly string Root = ClusterProcess.LoginOf("root");

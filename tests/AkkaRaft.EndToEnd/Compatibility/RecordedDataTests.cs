@@ -4,7 +4,7 @@ using AkkaRaft.EndToEnd.Hosts;
 namespace AkkaRaft.EndToEnd.Compatibility;
 
 /// <summary>If a test here fails, the data of a release has become unreadable. Fix the code, and not the recording.</summary>
-[Trait("Lane", "process")]
+[Trait("Lane", "ci")]
 public sealed class RecordedDataTests
 {
     public static IEnumerable<object[]> Cases =>

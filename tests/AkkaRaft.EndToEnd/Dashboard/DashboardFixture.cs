@@ -32,9 +32,9 @@ public sealed class DashboardFixture : IAsyncLifetime, IDisposable
         var ports = Ports.Free(4);
         var nodes = ClusterFiles.Write(_folder.Path, [.. ports.Take(3)], _folder.Path, "dashboard");
         _dashboard = await ClusterDashboard.StartAsync(nodes, ports[3]);
-        _cluster = LocalCluster.Start(_dashboard.Nodes, (_, _) => { });
+        _cluster = Launcher.Start(() => LocalCluster.Start(_dashboard.Nodes, (_, _) => { }));
         _dashboard.Watch(_cluster);
-        _playwright = await Playwright.CreateAsync();
+        _playwright = await Launcher.Start(Playwright.CreateAsync);
         _browser = await _playwright.Chromium.LaunchAsync(new BrowserTypeLaunchOptions { ExecutablePath = SystemPackages.Browser });
         Page = await _browser.NewPageAsync();
         Page.SetDefaultTimeout(60_000);

@@ -11,7 +11,7 @@ using static System.Net.HttpStatusCode;
 
 namespace AkkaRaft.EndToEnd.Dashboard;
 
-[Trait("Lane", "process")]
+[Trait("Lane", "nightly-dashboard")]
 public sealed class DashboardLoginTests
 {
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(1);
@@ -94,7 +94,7 @@ public sealed class DashboardLoginTests
     {
         await using var cluster = new ClusterProcess(nodes: 1);
         await cluster.StartAsync();
-        using var playwright = await Playwright.CreateAsync();
+        using var playwright = await Launcher.Start(Playwright.CreateAsync);
         await using var browser = await playwright.Chromium.LaunchAsync(new() { ExecutablePath = SystemPackages.Browser });
         var visitor = await browser.NewPageAsync(new() { HttpCredentials = new() { Username = "root", Password = "wrong" } });
         await visitor.GotoAsync($"{cluster.Dashboard}");

@@ -11,7 +11,6 @@ using static Microsoft.Playwright.Assertions;
 namespace AkkaRaft.EndToEnd.Dashboard;
 
 /// <summary>The dashboard, in a browser. Each test leaves three nodes that run, and all links mended.</summary>
-[Trait("Lane", "process")]
 public sealed partial class DashboardTests(DashboardFixture dashboard) : IClassFixture<DashboardFixture>
 {
     private static readonly string[] Nodes = ["node1", "node2", "node3"];
@@ -19,6 +18,7 @@ public sealed partial class DashboardTests(DashboardFixture dashboard) : IClassF
     private ILocator Headline => dashboard.Page.Locator("#headline");
 
     [FactWith(SystemPackage.Chromium)]
+    [Trait("Lane", "ci")]
     public async Task A_leader_that_is_killed_is_followed_by_another_and_catches_up_when_it_is_started_again()
     {
         var first = await AwaitLeaderAsync(3);
@@ -39,6 +39,7 @@ public sealed partial class DashboardTests(DashboardFixture dashboard) : IClassF
     }
 
     [FactWith(SystemPackage.Chromium)]
+    [Trait("Lane", "nightly-dashboard")]
     public async Task A_leader_whose_links_are_cut_is_followed_by_another_and_follows_it_when_they_are_mended()
     {
         var first = await AwaitLeaderAsync(3);
@@ -61,6 +62,7 @@ public sealed partial class DashboardTests(DashboardFixture dashboard) : IClassF
     }
 
     [FactWith(SystemPackage.Chromium)]
+    [Trait("Lane", "nightly-dashboard")]
     public async Task Where_time_stands_still_a_proposal_is_committed_step_by_step()
     {
         var leader = await AwaitLeaderAsync(3);
@@ -78,6 +80,7 @@ public sealed partial class DashboardTests(DashboardFixture dashboard) : IClassF
     }
 
     [TheoryWith(SystemPackage.Chromium)]
+    [Trait("Lane", "nightly-dashboard")]
     [InlineData(ColorScheme.Light)]
     [InlineData(ColorScheme.Dark)]
     public async Task Everybody_can_read_and_use_the_page(ColorScheme scheme)
@@ -93,6 +96,7 @@ public sealed partial class DashboardTests(DashboardFixture dashboard) : IClassF
     }
 
     [TheoryWith(SystemPackage.Chromium)]
+    [Trait("Lane", "nightly-dashboard")]
     [InlineData("Origin", "http://elsewhere.example", HttpStatusCode.Forbidden)]
     [InlineData("Origin", "http://127.0.0.1:1", HttpStatusCode.Forbidden)]
     [InlineData("Origin", "null", HttpStatusCode.Forbidden)]
@@ -112,6 +116,7 @@ public sealed partial class DashboardTests(DashboardFixture dashboard) : IClassF
     }
 
     [Fact]
+    [Trait("Lane", "nightly-dashboard")]
     public async Task A_port_that_is_taken_is_told_in_one_line_and_no_node_is_started()
     {
         using var taken = new TcpListener(IPAddress.Loopback, 0);

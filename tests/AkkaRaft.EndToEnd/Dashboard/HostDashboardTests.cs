@@ -18,7 +18,7 @@ using static Microsoft.Playwright.Assertions;
 namespace AkkaRaft.EndToEnd.Dashboard;
 
 /// <summary><c>MapRaftDashboard</c> in three ASP.NET Core hosts that run the bank, the store and alarms.</summary>
-[Trait("Lane", "process")]
+[Trait("Lane", "nightly-dashboard")]
 public sealed class HostDashboardTests : IAsyncLifetime, IDisposable
 {
     private readonly TemporaryFolder _folder = new();
@@ -45,7 +45,7 @@ public sealed class HostDashboardTests : IAsyncLifetime, IDisposable
     [FactWith(SystemPackage.Chromium)]
     public async Task The_page_follows_entries_roles_and_problems_of_each_state_machine()
     {
-        using var playwright = await Playwright.CreateAsync();
+        using var playwright = await Launcher.Start(Playwright.CreateAsync);
         await using var browser = await playwright.Chromium.LaunchAsync(new() { ExecutablePath = SystemPackages.Browser });
         var page = await browser.NewPageAsync();
         SetDefaultExpectTimeout(60_000);

@@ -18,7 +18,7 @@ using static Microsoft.Playwright.Assertions;
 namespace AkkaRaft.EndToEnd.Dashboard;
 
 /// <summary><c>MapRaftDashboard</c> in three ASP.NET Core hosts that run a region.</summary>
-[Trait("Lane", "process")]
+[Trait("Lane", "nightly-dashboard")]
 public sealed class RegionDashboardTests : IAsyncLifetime, IDisposable
 {
     private readonly TemporaryFolder _folder = new();
@@ -45,7 +45,7 @@ public sealed class RegionDashboardTests : IAsyncLifetime, IDisposable
     [FactWith(SystemPackage.Chromium)]
     public async Task The_page_shows_the_nodes_and_only_the_groups_with_a_problem()
     {
-        using var playwright = await Playwright.CreateAsync();
+        using var playwright = await Launcher.Start(Playwright.CreateAsync);
         await using var browser = await playwright.Chromium.LaunchAsync(new() { ExecutablePath = SystemPackages.Browser });
         var page = await browser.NewPageAsync();
         SetDefaultExpectTimeout(60_000);

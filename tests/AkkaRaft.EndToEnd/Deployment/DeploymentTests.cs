@@ -8,7 +8,7 @@ using AkkaRaft.Testing;
 namespace AkkaRaft.EndToEnd.Deployment;
 
 /// <summary>The real programs accept the files in <c>deploy</c>, and the containers' commands and settings give working clusters.</summary>
-[Trait("Lane", "process")]
+[Trait("Lane", "nightly-kubernetes")]
 public sealed class DeploymentTests : IDisposable
 {
     private readonly TestAuthority _authority = new("the CA");

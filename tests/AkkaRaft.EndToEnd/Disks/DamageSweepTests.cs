@@ -9,7 +9,7 @@ using Xunit.Abstractions;
 namespace AkkaRaft.EndToEnd.Disks;
 
 /// <summary>Damages the files of a killed node. Each time the node must have all that it acknowledged, or report the damage.</summary>
-[Trait("Lane", "process")]
+[Trait("Lane", "nightly-damaged-files")]
 public sealed class DamageSweepTests(ITestOutputHelper output)
 {
     private const int Sector = 512;

@@ -7,7 +7,7 @@ using AkkaRaft.Testing;
 namespace AkkaRaft.EndToEnd.Disks;
 
 /// <summary>Data directories with files that are missing, empty, cut short, exchanged or garbage: all commands say so in words.</summary>
-[Trait("Lane", "process")]
+[Trait("Lane", "nightly-damaged-files")]
 public sealed class DamagedFolderTests(NodeData data) : IClassFixture<NodeData>
 {
     private static readonly string[] Names = ["identity.json", "raft.db", "raft.db-wal", "snapshots", "lock"];

@@ -5,7 +5,7 @@ using AkkaRaft.Testing;
 namespace AkkaRaft.EndToEnd.Disks;
 
 /// <summary>Snapshots that are damaged on the disk of a node that runs.</summary>
-[Trait("Lane", "process")]
+[Trait("Lane", "nightly-damaged-files")]
 public sealed class DamagedSnapshotTests
 {
     [Fact]

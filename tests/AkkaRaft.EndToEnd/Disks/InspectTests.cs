@@ -8,7 +8,7 @@ using AkkaRaft.Testing;
 namespace AkkaRaft.EndToEnd.Disks;
 
 /// <summary>`inspect` reads what is damaged, tells it, and leaves everything as it is.</summary>
-[Trait("Lane", "process")]
+[Trait("Lane", "nightly-damaged-files")]
 public sealed class InspectTests(NodeData data) : IClassFixture<NodeData>
 {
     [Fact]

@@ -4,7 +4,7 @@ using AkkaRaft.Testing;
 namespace AkkaRaft.EndToEnd.Disks;
 
 /// <summary>Journals whose damage a replay does not meet: it only ends sooner, or finds nothing.</summary>
-[Trait("Lane", "process")]
+[Trait("Lane", "nightly-damaged-files")]
 public sealed class JournalEndTests(NodeData data) : IClassFixture<NodeData>
 {
     private const string Last = "(SELECT max(sequence_number) FROM journal)";

@@ -7,8 +7,8 @@ using Microsoft.Extensions.DependencyInjection;
 namespace AkkaRaft.EndToEnd.Disks;
 
 /// <summary>Only the owner can read a server's data.</summary>
-[Trait("Lane", "process")]
 [UnsupportedOSPlatform("windows")]
+[Trait("Lane", "nightly-damaged-files")]
 public sealed class PrivateFilesTests
 {
     private const UnixFileMode OwnerFile = UnixFileMode.UserRead | UnixFileMode.UserWrite;

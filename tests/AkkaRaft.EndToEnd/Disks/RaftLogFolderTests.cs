@@ -10,7 +10,7 @@ using AkkaRaft.Testing;
 namespace AkkaRaft.EndToEnd.Disks;
 
 /// <summary>Data directories with a raft-log that is damaged, missing, held by others, or not what the configuration wants.</summary>
-[Trait("Lane", "process")]
+[Trait("Lane", "nightly-damaged-files")]
 public sealed class RaftLogFolderTests(RaftLogData data) : IClassFixture<RaftLogData>
 {
     [Fact]

@@ -11,7 +11,7 @@ using Xunit.Abstractions;
 namespace AkkaRaft.EndToEnd.Effects;
 
 /// <summary>Timers, events, a handler and failing commands on three processes, whose leader is killed again and again.</summary>
-[Trait("Lane", "process")]
+[Trait("Lane", "nightly-throwing")]
 public sealed class KilledLeadersTests : IAsyncLifetime, IDisposable
 {
     private const int TimerCount = 100_000;

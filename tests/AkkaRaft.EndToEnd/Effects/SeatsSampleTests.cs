@@ -9,7 +9,7 @@ using Xunit.Abstractions;
 namespace AkkaRaft.EndToEnd.Effects;
 
 /// <summary>Three processes of samples/Seats, used over HTTP and administered with the command line.</summary>
-[Trait("Lane", "process")]
+[Trait("Lane", "nightly-hosts")]
 public sealed class SeatsSampleTests : IDisposable
 {
     private readonly TemporaryFolder _folder = new();

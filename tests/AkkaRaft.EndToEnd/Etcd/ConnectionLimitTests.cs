@@ -6,7 +6,7 @@ using AkkaRaft.Testing;
 namespace AkkaRaft.EndToEnd.Etcd;
 
 /// <summary>Clients of the etcd port cannot use up the node's file descriptors.</summary>
-[Trait("Lane", "process")]
+[Trait("Lane", "nightly-etcd")]
 public sealed class ConnectionLimitTests
 {
     private const int OpenFiles = 700;

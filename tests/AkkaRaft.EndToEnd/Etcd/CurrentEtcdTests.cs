@@ -9,7 +9,7 @@ using static AkkaRaft.EndToEnd.Etcd.Stubs;
 namespace AkkaRaft.EndToEnd.Etcd;
 
 /// <summary>Features of etcd after 3.4 that the recorded cases do not cover.</summary>
-[Trait("Lane", "process")]
+[Trait("Lane", "nightly-etcd")]
 public sealed class CurrentEtcdTests : IDisposable
 {
     private readonly HttpClient _http = new();

@@ -11,7 +11,7 @@ using static AkkaRaft.EndToEnd.Etcd.Stubs;
 namespace AkkaRaft.EndToEnd.Etcd;
 
 /// <summary>Each input has its number as its seed. AKKARAFT_LONG=1 sends a million.</summary>
-[Trait("Lane", "process")]
+[Trait("Lane", "nightly-etcd")]
 public sealed class FuzzTests(ITestOutputHelper output) : IDisposable
 {
     private const int RoundSize = 2000;

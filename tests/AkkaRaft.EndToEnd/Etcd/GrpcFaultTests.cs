@@ -12,7 +12,7 @@ using static AkkaRaft.EndToEnd.Etcd.Stubs;
 namespace AkkaRaft.EndToEnd.Etcd;
 
 /// <summary>What gRPC clients see while nodes fail. AKKARAFT_LONG=1 repeats the faults 10 times.</summary>
-[Trait("Lane", "process")]
+[Trait("Lane", "nightly-etcd")]
 public sealed class GrpcFaultTests(ITestOutputHelper output)
 {
     private const string FrequentSnapshots = "akka-raft.snapshot-entries = 50";

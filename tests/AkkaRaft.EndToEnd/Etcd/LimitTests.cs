@@ -7,8 +7,8 @@ using static AkkaRaft.EndToEnd.Etcd.Stubs;
 
 namespace AkkaRaft.EndToEnd.Etcd;
 
-[Trait("Lane", "process")]
 [Collection(nameof(LimitedNode))]
+[Trait("Lane", "nightly-etcd")]
 public sealed class LimitTests(LimitedNode node) : IDisposable
 {
     private readonly Stubs _etcd = node.Connect();

@@ -9,7 +9,7 @@ using static AkkaRaft.EndToEnd.Etcd.Stubs;
 
 namespace AkkaRaft.EndToEnd.Etcd;
 
-[Trait("Lane", "process")]
+[Trait("Lane", "nightly-etcd")]
 public sealed class ListenerTests
 {
     private readonly ConcurrentQueue<string> _lines = new();

@@ -14,7 +14,7 @@ using static AkkaRaft.EndToEnd.Etcd.Stubs;
 namespace AkkaRaft.EndToEnd.Etcd;
 
 /// <summary>The etcd API in an application's own host, set up as in the package's README.</summary>
-[Trait("Lane", "process")]
+[Trait("Lane", "nightly-etcd")]
 public sealed class OwnHostTests : IAsyncLifetime, IDisposable
 {
     /// <summary>Makes the host treat a call as if it came from another machine.</summary>

@@ -3,8 +3,8 @@ using static AkkaRaft.EndToEnd.Etcd.Stubs;
 
 namespace AkkaRaft.EndToEnd.Etcd;
 
-[Trait("Lane", "process")]
 [Collection(nameof(LimitedNode))]
+[Trait("Lane", "nightly-etcd")]
 public sealed class WatchStreamTests(LimitedNode node) : IDisposable
 {
     private readonly Stubs _etcd = node.Connect();

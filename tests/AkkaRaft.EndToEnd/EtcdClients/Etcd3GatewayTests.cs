@@ -3,7 +3,7 @@ using Xunit.Abstractions;
 
 namespace AkkaRaft.EndToEnd.EtcdClients;
 
-[Trait("Lane", "process")]
+[Trait("Lane", "nightly-etcd")]
 public sealed class Etcd3GatewayTests(ITestOutputHelper output)
 {
     [FactWith(SystemPackage.Etcd3Gateway)]

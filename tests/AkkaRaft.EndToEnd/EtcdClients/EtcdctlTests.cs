@@ -5,10 +5,10 @@ using static AkkaRaft.EndToEnd.EtcdClients.EtcdTools;
 
 namespace AkkaRaft.EndToEnd.EtcdClients;
 
-[Trait("Lane", "process")]
 public sealed class EtcdctlTests(ITestOutputHelper output)
 {
     [FactWith(SystemPackage.Etcd)]
+    [Trait("Lane", "ci")]
     public async Task Every_command_gives_the_output_and_exit_code_of_etcd_except_for_the_known_differences()
     {
         await using var cluster = await TestCluster.StartWithEtcdAsync(nodes: 3, NoElections);
@@ -20,6 +20,7 @@ public sealed class EtcdctlTests(ITestOutputHelper output)
     }
 
     [FactWith(SystemPackage.Etcd)]
+    [Trait("Lane", "nightly-etcd")]
     public async Task A_saved_snapshot_restores_keys_leases_and_users()
     {
         using var folder = new TemporaryFolder();
@@ -47,6 +48,7 @@ public sealed class EtcdctlTests(ITestOutputHelper output)
     }
 
     [FactWith(SystemPackage.Etcd)]
+    [Trait("Lane", "nightly-etcd")]
     public async Task With_a_trusted_CA_only_clients_with_its_certificates_can_write()
     {
         using var authority = new TestAuthority("ours");

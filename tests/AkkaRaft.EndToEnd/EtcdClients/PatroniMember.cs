@@ -51,7 +51,7 @@ internal sealed class PatroniMember(string name, IEnumerable<string> etcdUrls, s
         }
 
         var start = new ProcessStartInfo(command[0], command[1..]) { RedirectStandardInput = true, WorkingDirectory = _folder.Path };
-        _shell = Process.Start(start);
+        _shell = Launcher.Start(start);
     }
 
     /// <summary>Ends Patroni and all processes of PostgreSQL with SIGKILL.</summary>

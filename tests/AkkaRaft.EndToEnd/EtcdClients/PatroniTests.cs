@@ -6,7 +6,7 @@ using static AkkaRaft.EndToEnd.EtcdClients.PostgresClients;
 
 namespace AkkaRaft.EndToEnd.EtcdClients;
 
-[Trait("Lane", "process")]
+[Trait("Lane", "nightly-postgresql")]
 public sealed class PatroniTests(ITestOutputHelper output)
 {
     /// <summary>The length of the injected outage. It spans several of Patroni's leases, and no member may take over meanwhile.</summary>

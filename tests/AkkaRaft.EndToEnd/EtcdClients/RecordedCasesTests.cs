@@ -9,7 +9,7 @@ namespace AkkaRaft.EndToEnd.EtcdClients;
 /// Replays <c>cases.json</c>: requests to an empty etcd 3.5.30, in order, with its responses. <c>$any</c> matches every value, and
 /// <c>$remaining</c> a time up to the granted TTL. Any other <c>$name</c> stands for the value that it first meets.
 /// </summary>
-[Trait("Lane", "process")]
+[Trait("Lane", "nightly-etcd")]
 public sealed class RecordedCasesTests : IDisposable
 {
     /// <summary>By case and field. docs/guide/etcd.md gives the reasons.</summary>

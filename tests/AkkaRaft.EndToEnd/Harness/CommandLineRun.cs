@@ -58,7 +58,7 @@ internal sealed record CommandLineRun(int ExitCode, string Output, string Error)
     private static async Task<CommandLineRun> RunAsync(ProcessStartInfo start, byte[]? input, string[] arguments, int minutes = 1)
     {
         (start.RedirectStandardInput, start.RedirectStandardOutput, start.RedirectStandardError) = (input is not null, true, true);
-        using var process = Process.Start(start)!;
+        using var process = Launcher.Start(start);
         using var outputBytes = new MemoryStream();
         var output = process.StandardOutput.BaseStream.CopyToAsync(outputBytes);
         var error = process.StandardError.ReadToEndAsync();

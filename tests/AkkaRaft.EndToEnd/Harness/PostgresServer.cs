@@ -69,7 +69,7 @@ internal sealed class PostgresServer : IAsyncDisposable
             start.ArgumentList.Add(argument);
         }
 
-        _shell = Process.Start(start)!;
+        _shell = Launcher.Start(start);
         try
         {
             await Eventually.IsTrueAsync("PostgreSQL to answer", async () =>
@@ -176,7 +176,7 @@ internal sealed class PostgresServer : IAsyncDisposable
     private static async Task<string> RunAsync(params string[] command)
     {
         var start = new ProcessStartInfo(command[0], command[1..]) { RedirectStandardOutput = true, RedirectStandardError = true };
-        using var process = Process.Start(start)!;
+        using var process = Launcher.Start(start);
         var output = process.StandardOutput.ReadToEndAsync();
         var error = process.StandardError.ReadToEndAsync();
         await process.WaitForExitAsync();

@@ -59,7 +59,7 @@ internal static partial class ReadmeProgram
         };
         start.Environment["DOTNET_CLI_TELEMETRY_OPTOUT"] = "1";
         start.Environment["DOTNET_NOLOGO"] = "1";
-        return Process.Start(start)!;
+        return Launcher.Start(start);
     }
 
     /// <summary>Runs a program and waits for it to exit.</summary>

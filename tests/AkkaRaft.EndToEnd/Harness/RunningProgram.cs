@@ -35,7 +35,7 @@ internal sealed class RunningProgram : IDisposable
         }
 
         onLine ??= _lines.Enqueue;
-        _process = Process.Start(start)!;
+        _process = Launcher.Start(start);
         _process.OutputDataReceived += (_, line) => onLine(line.Data);
         _process.ErrorDataReceived += (_, line) => onLine(line.Data);
         _process.BeginOutputReadLine();

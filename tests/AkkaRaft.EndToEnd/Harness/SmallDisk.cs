@@ -90,7 +90,7 @@ internal sealed class SmallDisk : IDisposable
 
     private static bool Run(string program, params string[] arguments)
     {
-        using var process = Process.Start(new ProcessStartInfo(program, arguments) { RedirectStandardError = true })!;
+        using var process = Launcher.Start(new ProcessStartInfo(program, arguments) { RedirectStandardError = true });
         process.StandardError.ReadToEnd();
         process.WaitForExit();
         return process.ExitCode == 0;

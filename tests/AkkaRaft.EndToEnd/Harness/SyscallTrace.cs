@@ -34,7 +34,7 @@ internal sealed partial class SyscallTrace : IAsyncDisposable
 
         try
         {
-            _strace = Process.Start(start)!;
+            _strace = Launcher.Start(start);
         }
         catch (Win32Exception failure)
         {

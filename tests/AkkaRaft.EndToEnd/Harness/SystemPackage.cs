@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using AkkaRaft.Testing;
 
 namespace AkkaRaft.EndToEnd.Harness;
 
@@ -88,7 +89,7 @@ internal static class SystemPackages
     private static bool HasEtcd34()
     {
         var start = new ProcessStartInfo("etcd", "--version") { RedirectStandardOutput = true };
-        using var etcd = Find("etcd") is null ? null : Process.Start(start);
+        using var etcd = Find("etcd") is null ? null : Launcher.Start(start);
         return etcd is not null && etcd.StandardOutput.ReadToEnd().Contains("etcd Version: 3.4.");
     }
 

@@ -247,8 +247,8 @@ internal sealed class TestCluster : IAsyncDisposable
         var before = _processes[node];
         _processes[node] = null;
         before?.Dispose();
-        _processes[node] = new NodeProcess(
-            Nodes[node], _options.Output, crashAt is null ? null : new Dictionary<string, string> { ["AKKARAFT_CRASH_AT"] = crashAt });
+        var environment = crashAt is null ? null : new Dictionary<string, string> { ["AKKARAFT_CRASH_AT"] = crashAt };
+        _processes[node] = Launcher.Start(() => new NodeProcess(Nodes[node], _options.Output, environment));
     }
 
     public bool IsRunning(int node) => _processes[node] is { IsRunning: true };

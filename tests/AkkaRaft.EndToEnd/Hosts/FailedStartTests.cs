@@ -6,7 +6,7 @@ using AkkaRaft.Testing;
 namespace AkkaRaft.EndToEnd.Hosts;
 
 /// <summary>A host's process that cannot start exits with 1, and gives the reason once and without a stack trace.</summary>
-[Trait("Lane", "process")]
+[Trait("Lane", "nightly-hosts")]
 public sealed class FailedStartTests : IDisposable
 {
     private readonly TemporaryFolder _folder = new();

@@ -8,7 +8,7 @@ using static AkkaRaft.EndToEnd.Hosts.HostCluster;
 namespace AkkaRaft.EndToEnd.Hosts;
 
 /// <summary>Recovery, restore and inspection from code, and with <c>akkaraft</c> on the directory of a host.</summary>
-[Trait("Lane", "process")]
+[Trait("Lane", "nightly-hosts")]
 public sealed class HostRecoveryTests
 {
     [Theory]

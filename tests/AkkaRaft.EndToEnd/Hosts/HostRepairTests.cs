@@ -5,7 +5,7 @@ using static AkkaRaft.EndToEnd.Hosts.HostCluster;
 namespace AkkaRaft.EndToEnd.Hosts;
 
 /// <summary>A host replaces damaged files with the data of its peers, while its actor system keeps running.</summary>
-[Trait("Lane", "process")]
+[Trait("Lane", "nightly-hosts")]
 public sealed class HostRepairTests
 {
     private const string SetAside = "*.damaged-*";

@@ -12,7 +12,7 @@ using Microsoft.Extensions.Hosting;
 namespace AkkaRaft.EndToEnd.Hosts;
 
 /// <summary><c>WithRaftTls</c> in the bank's processes, and in hosts within the test.</summary>
-[Trait("Lane", "process")]
+[Trait("Lane", "nightly-network")]
 public sealed class HostedTlsTests : IDisposable
 {
     private readonly TestAuthority _authority = new("the CA");

@@ -11,7 +11,7 @@ using Microsoft.Extensions.Hosting;
 namespace AkkaRaft.EndToEnd.Hosts;
 
 /// <summary>The lease in users' hosts: in a rolling deployment with Akka.Cluster.Sharding, and next to another state machine.</summary>
-[Trait("Lane", "process")]
+[Trait("Lane", "nightly-hosts")]
 public sealed class LeaseDeploymentTests
 {
     private const string Alarm = "This node cannot acquire leases";

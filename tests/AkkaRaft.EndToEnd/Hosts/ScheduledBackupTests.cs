@@ -7,7 +7,7 @@ using AkkaRaft.Testing;
 namespace AkkaRaft.EndToEnd.Hosts;
 
 /// <summary>A server takes its scheduled backups of the store even when clients need the role root for that.</summary>
-[Trait("Lane", "process")]
+[Trait("Lane", "nightly-hosts")]
 public sealed class ScheduledBackupTests
 {
     private const string Password = "root-password";

@@ -9,7 +9,7 @@ using static AkkaRaft.EndToEnd.Harness.HealthChecks;
 namespace AkkaRaft.EndToEnd.Http;
 
 /// <summary>What nodes serve by HTTP.</summary>
-[Trait("Lane", "process")]
+[Trait("Lane", "nightly-dashboard")]
 public sealed partial class NodeHttpTests : IDisposable
 {
     private readonly HttpClient _http = new() { Timeout = TimeSpan.FromSeconds(20) };

@@ -5,7 +5,7 @@ using AkkaRaft.Testing;
 namespace AkkaRaft.EndToEnd.Http;
 
 /// <summary>What a node sends to a collector.</summary>
-[Trait("Lane", "process")]
+[Trait("Lane", "nightly-dashboard")]
 public sealed class OtlpTests
 {
     [Fact]

@@ -8,10 +8,10 @@ using AkkaRaft.Testing;
 namespace AkkaRaft.EndToEnd.KeyValue;
 
 /// <summary>Actors as clients of three real nodes.</summary>
-[Trait("Lane", "process")]
 public sealed class ActorSelectionTests
 {
     [Fact]
+    [Trait("Lane", "ci")]
     public async Task The_sample_continues_when_the_leader_is_killed()
     {
         await using var cluster = TestCluster.Start();
@@ -30,6 +30,7 @@ public sealed class ActorSelectionTests
     }
 
     [Fact]
+    [Trait("Lane", "nightly-commands")]
     public async Task Any_node_accepts_messages_and_a_subscription_survives_the_leader()
     {
         await using var cluster = TestCluster.Start();

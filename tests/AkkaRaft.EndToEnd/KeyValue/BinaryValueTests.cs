@@ -7,7 +7,7 @@ using AkkaRaft.Testing;
 namespace AkkaRaft.EndToEnd.KeyValue;
 
 /// <summary>Any bytes go in and come out on the command line as they are.</summary>
-[Trait("Lane", "process")]
+[Trait("Lane", "nightly-commands")]
 public sealed class BinaryValueTests
 {
     private static readonly byte[] AllBytes = [.. Enumerable.Range(0, 256).Select(value => (byte)(255 - value))];

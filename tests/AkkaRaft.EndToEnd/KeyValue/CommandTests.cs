@@ -5,7 +5,7 @@ using AkkaRaft.Node.Connection;
 namespace AkkaRaft.EndToEnd.KeyValue;
 
 /// <summary>The store's commands as people and scripts use them.</summary>
-[Trait("Lane", "process")]
+[Trait("Lane", "nightly-commands")]
 public sealed class CommandTests
 {
     [Fact]

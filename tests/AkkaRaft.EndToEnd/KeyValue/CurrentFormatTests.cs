@@ -10,7 +10,7 @@ namespace AkkaRaft.EndToEnd.KeyValue;
 /// A node wrote this data directory and this backup in format 3. The directory has no snapshot, and its journal has every kind of command.
 /// Never write them again: if a test here fails, users' data has become unreadable or replays differently.
 /// </summary>
-[Trait("Lane", "process")]
+[Trait("Lane", "nightly-commands")]
 public sealed class CurrentFormatTests
 {
     private const int KindsOfCommands = 22;

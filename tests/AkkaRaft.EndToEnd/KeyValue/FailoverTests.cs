@@ -7,7 +7,7 @@ using AkkaRaft.Testing;
 namespace AkkaRaft.EndToEnd.KeyValue;
 
 /// <summary>Watches, locks and leases on real processes whose leader is killed.</summary>
-[Trait("Lane", "process")]
+[Trait("Lane", "nightly-kills")]
 public sealed class FailoverTests
 {
     [Fact]

@@ -11,7 +11,7 @@ using AkkaRaft.Testing;
 namespace AkkaRaft.EndToEnd.KeyValue;
 
 /// <summary>Values of 1.5 MiB, the largest request of etcd, with the program's own settings.</summary>
-[Trait("Lane", "process")]
+[Trait("Lane", "nightly-commands")]
 public sealed class LargeValueTests
 {
     private const int LargestValue = 1536 * 1024;

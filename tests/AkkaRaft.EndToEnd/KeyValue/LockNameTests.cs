@@ -4,7 +4,7 @@ using AkkaRaft.KeyValue;
 namespace AkkaRaft.EndToEnd.KeyValue;
 
 /// <summary>Names of locks are opaque: none has to do with another that begins alike, nor with plain keys.</summary>
-[Trait("Lane", "process")]
+[Trait("Lane", "nightly-commands")]
 public sealed class LockNameTests
 {
     private static readonly TimeSpan TimeToLive = TimeSpan.FromMinutes(5);

@@ -11,7 +11,7 @@ using Microsoft.Extensions.Hosting;
 namespace AkkaRaft.EndToEnd.KeyValue;
 
 /// <summary>The store refuses the data of another state machine, which has the same names for its server and its cluster.</summary>
-[Trait("Lane", "process")]
+[Trait("Lane", "nightly-commands")]
 public sealed class OtherFormatTests
 {
     private const string Refusal = "was written by another state machine or by an older version";

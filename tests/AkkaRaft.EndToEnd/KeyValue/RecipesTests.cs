@@ -10,7 +10,7 @@ using AkkaRaft.Testing;
 namespace AkkaRaft.EndToEnd.KeyValue;
 
 /// <summary>The code of docs/guide/locks-and-leases.md, run as it stands there.</summary>
-[Trait("Lane", "process")]
+[Trait("Lane", "nightly-commands")]
 public sealed partial class RecipesTests
 {
     [Fact]

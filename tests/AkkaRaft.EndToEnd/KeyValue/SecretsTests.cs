@@ -15,7 +15,7 @@ using Grpc.Core;
 namespace AkkaRaft.EndToEnd.KeyValue;
 
 /// <summary>Two nodes with authentication. Their snapshots are older than <c>auth enable</c>, and "guest" has no role.</summary>
-[Trait("Lane", "process")]
+[Trait("Lane", "nightly-commands")]
 public sealed class SecretsTests(SecretsTests.Fixture fixture) : IClassFixture<SecretsTests.Fixture>
 {
     private const string Password = "correct horse";

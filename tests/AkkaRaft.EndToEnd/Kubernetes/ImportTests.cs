@@ -8,7 +8,7 @@ using static AkkaRaft.EndToEnd.Kubernetes.KubeObjects;
 namespace AkkaRaft.EndToEnd.Kubernetes;
 
 /// <summary><c>akkaraft import</c> from a real etcd.</summary>
-[Trait("Lane", "process")]
+[Trait("Lane", "nightly-kubernetes")]
 public sealed class ImportTests : IDisposable
 {
     private readonly TemporaryFolder _folder = new();

@@ -10,7 +10,7 @@ using static AkkaRaft.EndToEnd.Kubernetes.KubeObjects;
 namespace AkkaRaft.EndToEnd.Kubernetes;
 
 /// <summary>kube-apiserver on three nodes with <c>hocon/kubernetes.conf</c> and client certificates, as the guide describes.</summary>
-[Trait("Lane", "process")]
+[Trait("Lane", "nightly-kubernetes")]
 public sealed class KubernetesTests(ITestOutputHelper output) : IDisposable
 {
     private const string Widgets = "/apis/example.test/v1/namespaces/default/widgets";

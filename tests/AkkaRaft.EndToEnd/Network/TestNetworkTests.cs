@@ -6,7 +6,7 @@ using AkkaRaft.Testing;
 namespace AkkaRaft.EndToEnd.Network;
 
 /// <summary>The tests' network does to bytes what it says, link by link.</summary>
-[Trait("Lane", "process")]
+[Trait("Lane", "nightly-network")]
 public sealed class TestNetworkTests : IDisposable
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);

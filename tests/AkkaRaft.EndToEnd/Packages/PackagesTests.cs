@@ -10,7 +10,7 @@ using AkkaRaft.Testing;
 namespace AkkaRaft.EndToEnd.Packages;
 
 /// <summary>What `dotnet pack` gives, used as a user does: outside of the repository, from a folder.</summary>
-[Trait("Lane", "process")]
+[Trait("Lane", "nightly-packages")]
 public sealed partial class PackagesTests(PackageFeed feed) : IClassFixture<PackageFeed>
 {
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);

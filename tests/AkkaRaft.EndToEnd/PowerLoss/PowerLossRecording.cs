@@ -7,6 +7,7 @@ using AkkaRaft.KeyValue;
 using AkkaRaft.KeyValue.Store;
 using AkkaRaft.Node.Configuration;
 using AkkaRaft.Node.Hosting;
+using AkkaRaft.Testing;
 
 namespace AkkaRaft.EndToEnd.PowerLoss;
 
@@ -137,7 +138,7 @@ internal sealed class PowerLossRecording
 
         try
         {
-            var process = Process.Start(start)!;
+            var process = Launcher.Start(start);
             _ = process.StandardOutput.ReadToEndAsync();
             _ = process.StandardError.ReadToEndAsync();
             return process;

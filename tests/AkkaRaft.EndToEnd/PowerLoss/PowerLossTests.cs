@@ -7,12 +7,12 @@ namespace AkkaRaft.EndToEnd.PowerLoss;
 /// The files of a node with a journal in SQLite, recorded, and played again up to a moment with what was not synced lost, torn or kept:
 /// kill -9 cannot lose that.
 /// </summary>
-[Trait("Lane", "process")]
 public sealed class PowerLossTests(PowerLossTests.Recorded recorded) : IClassFixture<PowerLossTests.Recorded>
 {
     private const int Seed = 20261128;
 
     [FactWith(SystemPackage.Strace)]
+    [Trait("Lane", "ci")]
     public async Task No_acknowledged_write_is_lost_with_the_power_and_the_node_leads_again()
     {
         const int states = 14;
@@ -27,6 +27,7 @@ public sealed class PowerLossTests(PowerLossTests.Recorded recorded) : IClassFix
     }
 
     [TheoryWith(SystemPackage.Strace)]
+    [Trait("Lane", "nightly-power-loss")]
     [InlineData(nameof(SyncFault.NoSyncs))]
     [InlineData(nameof(SyncFault.LastSyncIsLate))]
     public async Task A_node_that_acknowledges_before_its_sync_is_detected(string fault)

@@ -4,7 +4,7 @@ using AkkaRaft.Node.Configuration;
 namespace AkkaRaft.EndToEnd.PowerLoss;
 
 /// <summary>The same of a node with a raft-log. Its log is opened on many states, and a whole node started on some.</summary>
-[Trait("Lane", "process")]
+[Trait("Lane", "nightly-power-loss")]
 public sealed class RaftLogPowerLossTests(RaftLogPowerLossTests.Recorded recorded) : IClassFixture<RaftLogPowerLossTests.Recorded>
 {
     private const int Seed = 20261128;

@@ -4,7 +4,7 @@ using AkkaRaft.Testing;
 namespace AkkaRaft.EndToEnd.Regions;
 
 /// <summary>Akka.Cluster ends a host that leaves or is downed. Its status then differs from that after SIGTERM.</summary>
-[Trait("Lane", "process")]
+[Trait("Lane", "nightly-regions")]
 public sealed class ClusterExitTests : IDisposable
 {
     private readonly RegionProcesses _region = new(groups: 8);

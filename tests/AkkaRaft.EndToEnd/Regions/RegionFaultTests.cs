@@ -6,9 +6,9 @@ namespace AkkaRaft.EndToEnd.Regions;
 
 /// <summary>A region with 256 groups under load, while its processes come and go. One history covers all steps.</summary>
 /// <remarks>It runs alone, because five hosts keep both cores busy.</remarks>
-[Trait("Lane", "process")]
 [Collection(nameof(RegionFaultTests))]
 [CollectionDefinition(nameof(RegionFaultTests), DisableParallelization = true)]
+[Trait("Lane", "nightly-regions")]
 public sealed class RegionFaultTests(ITestOutputHelper output) : IDisposable
 {
     private const int Groups = 256;

@@ -4,14 +4,18 @@ using Xunit.Abstractions;
 namespace AkkaRaft.EndToEnd.Throwing;
 
 /// <summary>The shortest form of <see cref="ThrowingCommand"/>, with each kind of fault once.</summary>
-[Trait("Lane", "process")]
 public sealed class ThrowingTests(ITestOutputHelper output)
 {
     private const int ShownLogLines = 60;
 
+    [Fact]
+    [Trait("Lane", "ci")]
+    public Task No_fault_halts_a_group_with_a_mutable_state() =>
+        No_fault_halts_hosts_whose_commands_and_timers_throw(Subject.Group, StateKind.Mutable, seed: 2);
+
     [Theory]
+    [Trait("Lane", "nightly-throwing")]
     [InlineData(Subject.Group, StateKind.Immutable, 1)]
-    [InlineData(Subject.Group, StateKind.Mutable, 2)]
     [InlineData(Subject.Region, StateKind.Immutable, 3)]
     [InlineData(Subject.Region, StateKind.Mutable, 4)]
     public async Task No_fault_halts_hosts_whose_commands_and_timers_throw(Subject subject, StateKind state, int seed)

@@ -7,7 +7,7 @@ using AkkaRaft.KeyValue.Proto;
 namespace AkkaRaft.KeyValue.Tests.Client;
 
 /// <summary>The client and a server in one actor system.</summary>
-[Trait("Lane", "real-time")]
+[Trait("Lane", "ci")]
 public sealed class KeyValueClientTests : IAsyncLifetime
 {
     private readonly ActorSystem _system = ActorSystem.Create("app", ConfigurationFactory.ParseString(

@@ -3,7 +3,7 @@ using AkkaRaft.Tests.Remoting;
 namespace AkkaRaft.Tests.Client;
 
 /// <summary>Clients that live in the systems of the servers, and share their associations.</summary>
-[Trait("Lane", "real-time")]
+[Trait("Lane", "ci")]
 public sealed class OwnProcessClientTests : IAsyncLifetime
 {
     private RemoteCluster _cluster = null!;

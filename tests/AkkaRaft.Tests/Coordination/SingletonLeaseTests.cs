@@ -9,7 +9,7 @@ using AkkaRaft.Testing;
 namespace AkkaRaft.Tests.Coordination;
 
 /// <summary>Akka.Cluster's own singleton with <c>use-lease</c>, in real time.</summary>
-[Trait("Lane", "real-time")]
+[Trait("Lane", "ci")]
 public sealed class SingletonLeaseTests : IAsyncLifetime
 {
     private readonly ConcurrentQueue<string> _happened = new();

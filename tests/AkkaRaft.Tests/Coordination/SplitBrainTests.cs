@@ -4,7 +4,7 @@ using AkkaRaft.Testing;
 namespace AkkaRaft.Tests.Coordination;
 
 /// <summary>Akka.Cluster's own split-brain resolver with <c>lease-majority</c>, in real time.</summary>
-[Trait("Lane", "real-time")]
+[Trait("Lane", "ci")]
 public sealed class SplitBrainTests
 {
     [Fact]

@@ -7,7 +7,7 @@ namespace AkkaRaft.Tests.Dispatch;
 /// User code that blocks threads. Akka.Persistence confirms writes by an actor on the default dispatcher, whatever the journal's own is, so
 /// only what needs no write goes on while that is blocked: heartbeats, and so the leader stays.
 /// </summary>
-[Trait("Lane", "real-time")]
+[Trait("Lane", "ci")]
 public sealed class BlockedDispatcherTests
 {
     /// <summary>Longer than the longest election timeout of the cluster, which is far above what a busy machine takes for a heartbeat.</summary>

@@ -7,7 +7,7 @@ using AkkaRaft.Testing;
 namespace AkkaRaft.Tests.Hosting;
 
 /// <summary>In a host, because the TestKit gives each state machine a digest of its own, and those are not paced.</summary>
-[Trait("Lane", "real-time")]
+[Trait("Lane", "ci")]
 public sealed class ComparisonPaceTests : IDisposable
 {
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("akkaraft-hosts-");

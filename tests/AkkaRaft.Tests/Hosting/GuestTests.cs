@@ -13,7 +13,7 @@ using Microsoft.Extensions.DependencyInjection;
 namespace AkkaRaft.Tests.Hosting;
 
 /// <summary>AkkaRaft changes only the listed settings of the actor system, says so, and leaves the application's values alone.</summary>
-[Trait("Lane", "real-time")]
+[Trait("Lane", "ci")]
 public sealed partial class GuestTests : IDisposable
 {
     private const string FrameKey = "akka.remote.dot-netty.tcp.maximum-frame-size";

@@ -10,7 +10,7 @@ using Microsoft.Extensions.DependencyInjection;
 namespace AkkaRaft.Tests.Hosting;
 
 /// <summary>How a host reports wrong options and failures.</summary>
-[Trait("Lane", "real-time")]
+[Trait("Lane", "ci")]
 public sealed class HostFailureTests : IDisposable
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("akkaraft-host-").FullName;

@@ -7,7 +7,7 @@ using AkkaRaft.Tests.Server.Applying;
 namespace AkkaRaft.Tests.Hosting;
 
 /// <summary>A host takes backups on a schedule, and starts from one.</summary>
-[Trait("Lane", "real-time")]
+[Trait("Lane", "ci")]
 public sealed class HostedBackupTests : IDisposable
 {
     private static readonly TimeSpan Often = TimeSpan.FromMilliseconds(200);

@@ -9,7 +9,7 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 namespace AkkaRaft.Tests.Hosting;
 
 /// <summary>Three hosts with a server each, on journals in AkkaRaft's own log, in real time.</summary>
-[Trait("Lane", "real-time")]
+[Trait("Lane", "ci")]
 public sealed class HostedClusterTests : IDisposable
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("akkaraft-hosts-").FullName;

@@ -10,7 +10,7 @@ using Xunit.Abstractions;
 namespace AkkaRaft.Tests.Hosting;
 
 /// <summary>Hosts with a state machine that blocks, in real time and with the default settings.</summary>
-[Trait("Lane", "real-time")]
+[Trait("Lane", "ci")]
 public sealed class HostedFitnessTests(ITestOutputHelper output) : IAsyncLifetime
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("akkaraft-fitness-").FullName;

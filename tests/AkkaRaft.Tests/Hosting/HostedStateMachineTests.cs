@@ -10,7 +10,7 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace AkkaRaft.Tests.Hosting;
 
-[Trait("Lane", "real-time")]
+[Trait("Lane", "ci")]
 public sealed class HostedStateMachineTests : IDisposable
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("akkaraft-hosts-").FullName;

@@ -13,7 +13,7 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 namespace AkkaRaft.Tests.Hosting;
 
 /// <summary>Hosts that run more than one state machine, in real time.</summary>
-[Trait("Lane", "real-time")]
+[Trait("Lane", "ci")]
 public sealed class SeveralStateMachinesTests : IDisposable
 {
     private const string Patient = "akka-raft { client.timeout = 1m, listen-before-forming = 1ms }";

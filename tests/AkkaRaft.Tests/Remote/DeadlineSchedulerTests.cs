@@ -7,7 +7,7 @@ using AkkaRaft.Remote;
 namespace AkkaRaft.Tests.Remote;
 
 /// <summary>What Akka's own scheduler promises, on a thread that sleeps until a timer is due.</summary>
-[Trait("Lane", "real-time")]
+[Trait("Lane", "ci")]
 public sealed class DeadlineSchedulerTests : IDisposable
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);

@@ -10,7 +10,7 @@ using Google.Protobuf;
 namespace AkkaRaft.Tests.Remote;
 
 /// <summary>The loop's thread, a connection on it, and the bytes between.</summary>
-[Trait("Lane", "real-time")]
+[Trait("Lane", "ci")]
 public sealed class EventLoopTests : IDisposable
 {
     private const int MaxFrameBytes = 1000;

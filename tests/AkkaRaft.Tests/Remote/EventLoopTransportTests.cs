@@ -10,7 +10,7 @@ using AkkaRaft.Remote;
 namespace AkkaRaft.Tests.Remote;
 
 /// <summary>The event loop in the place of Akka's own transport: it carries what that carries, and the two understand each other.</summary>
-[Trait("Lane", "real-time")]
+[Trait("Lane", "ci")]
 public sealed class EventLoopTransportTests : IAsyncLifetime
 {
     private const int FrameBytes = 2 * 1024 * 1024;

@@ -8,7 +8,7 @@ using AkkaRaft.Remoting;
 namespace AkkaRaft.Tests.Remoting;
 
 /// <summary>What Akka.Remote does with associations, and how one that is dead on one side only comes back.</summary>
-[Trait("Lane", "real-time")]
+[Trait("Lane", "ci")]
 public sealed class AssociationsTests : IAsyncLifetime
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);

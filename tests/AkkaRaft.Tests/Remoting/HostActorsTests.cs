@@ -5,7 +5,7 @@ using Akka.Remote;
 namespace AkkaRaft.Tests.Remoting;
 
 /// <summary>The other actors of a host must not notice that its Raft server is down.</summary>
-[Trait("Lane", "real-time")]
+[Trait("Lane", "ci")]
 public sealed class HostActorsTests
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);

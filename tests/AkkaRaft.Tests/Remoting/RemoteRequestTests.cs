@@ -6,7 +6,7 @@ using AkkaRaft.Core.Engine;
 namespace AkkaRaft.Tests.Remoting;
 
 /// <summary>Requests by <c>ActorSelection</c> from a system without a server, to nodes that trust nobody more than they must.</summary>
-[Trait("Lane", "real-time")]
+[Trait("Lane", "ci")]
 public sealed class RemoteRequestTests : IAsyncLifetime
 {
     private const string Guarded =

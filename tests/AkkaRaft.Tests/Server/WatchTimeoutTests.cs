@@ -9,7 +9,7 @@ using AkkaRaft.KeyValue.Store;
 namespace AkkaRaft.Tests.Server;
 
 /// <summary>Watches whose wait ends at a bad moment; in real time.</summary>
-[Trait("Lane", "real-time")]
+[Trait("Lane", "ci")]
 public sealed class WatchTimeoutTests : IAsyncLifetime
 {
     private static readonly TimeSpan WaitMax = TimeSpan.FromMilliseconds(300);

@@ -10,7 +10,7 @@ using AkkaRaft.Tests.Coordination;
 namespace AkkaRaft.Tests.Server.Peers;
 
 /// <summary><c>akka-raft.discovery = cluster</c> with real nodes of an Akka.Cluster.</summary>
-[Trait("Lane", "real-time")]
+[Trait("Lane", "ci")]
 public sealed class ClusterDiscoveryTests
 {
     [Fact]
