@@ -28,7 +28,8 @@ public sealed class AccountsSampleTests(ITestOutputHelper output) : IDisposable
     [Fact]
     public async Task A_dead_node_is_shown_and_is_replaced_on_command()
     {
-        await StartAsync(1, 2, 3);
+        Start(1, 2, 3);
+        await DepositsAsync(1, 2, 3);
         var healthy = await ShowsAsync("accounts: 64 groups, 0 moving, 0 with a problem");
         var third = healthy.Split('\n').Single(line => line.Contains($":{_port + 2}"))[..8];
         Assert.Matches(@"\nplacement +\d+ ", (await RunAsync("accounts", "--all")).Output);
@@ -39,26 +40,28 @@ public sealed class AccountsSampleTests(ITestOutputHelper output) : IDisposable
         (await RunAsync("accounts", "--remove-node", third)).AssertRefused(ExitCodes.Failure, "Start another node first");
         (await RunAsync("accounts", "--remove-node", "nobody")).AssertRefused(ExitCodes.Failure, "no node 'nobody'", third);
 
-        await StartAsync(4);
+        // The new node could be the dead one with an empty disk, so it is ready only when that one has been replaced.
+        Start(4);
         await ShowsAsync($":{_port + 3}");
         (await RunAsync("accounts", "--remove-node", third)).AssertSucceeded();
         await ShowsAsync($"{third}  removed, unreachable          0        0");
+        await DepositsAsync(4);
 
         var nodes = JsonElement.Parse((await RunAsync("accounts", "--json")).Output).GetProperty("nodes");
         Assert.Equal([0, 64, 64, 64], nodes.EnumerateArray().Select(node => node.GetProperty("replicas").GetInt32()).Order());
         Assert.Equal(0, await _hosts[4].TerminateAsync());
     }
 
-    private async Task StartAsync(params int[] nodes)
+    private void Start(params int[] nodes)
     {
         var program = ReadmeProgram.SampleAssembly("Accounts");
         foreach (var node in nodes)
         {
             _hosts[node] = new RunningProgram(_folder.Path, ["dotnet", program, $"--node={node}", $"--port={_port}"]);
         }
-
-        await Task.WhenAll(nodes.Select(node => _hosts[node].PrintsAsync(", in group ")));
     }
+
+    private Task DepositsAsync(params int[] nodes) => Task.WhenAll(nodes.Select(node => _hosts[node].PrintsAsync(", in group ")));
 
     private Task<string> ShowsAsync(string text) => Eventually.GetAsync(
         $"the output '{text}'",
