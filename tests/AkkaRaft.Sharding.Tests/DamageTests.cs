@@ -57,9 +57,12 @@ public sealed class DamageTests
         Assert.All(await cluster.BalancesAsync(3), balance => Assert.Equal(1m, balance));
     }
 
-    [Fact]
+    [Theory]
     [Trait("Lane", "ci")]
-    public async Task The_last_copy_is_not_set_aside_for_a_region_that_began_again()
+    [InlineData("the other nodes have formed or restored another region", "raft.db")]
+    [InlineData("the other nodes have formed or restored another region", "placement")]
+    [InlineData("neither the journal nor the placement says", "raft.db", "placement")]
+    public async Task The_last_copy_is_not_set_aside_for_a_region_that_began_again(string why, params string[] damaged)
     {
         await using var cluster = new RegionCluster(groups: 1);
         await cluster.StartAsync(1, 2, 3);
@@ -67,12 +70,14 @@ public sealed class DamageTests
         await cluster.KillAsync(1, 2, 3);
         Directory.Delete(cluster.DirectoryOf(1), recursive: true);
         Directory.Delete(cluster.DirectoryOf(2), recursive: true);
-        Damage(cluster.DirectoryOf(3), "raft.db");
+        Array.ForEach(damaged, file => Damage(cluster.DirectoryOf(3), file));
         await cluster.StartAsync(1, 2, 4);
+        cluster.Hocon = $"""akka.cluster.seed-nodes = ["akka.tcp://app@127.0.0.1:{cluster.Hosts.PortOf(1)}"]""";
+        cluster.Joins = false;
 
         var starting = Task.Run(() => cluster.LaunchAsync(3));
 
-        await AwaitLogAsync(cluster, "the other nodes have formed or restored another region");
+        await AwaitLogAsync(cluster, why);
         Assert.Empty(Directory.GetFiles(cluster.DirectoryOf(3), "*.damaged-*"));
         await cluster.LastStarted.Terminate();
         await Assert.ThrowsAsync<RaftStartException>(() => starting);

@@ -33,6 +33,10 @@ internal static class RegionData
         try
         {
             setup.Data.OpenJournal();
+
+            // If the placement turns out to be damaged, only this id tells the repair which region has the node's data.
+            await StreamsOfAsync(setup.Journal).ConfigureAwait(false);
+            setup = setup with { Self = await ReadIdAsync(system, setup.Settings.JournalPluginId).ConfigureAwait(false) };
             return await ReadAsync(system, setup).ConfigureAwait(false);
         }
         catch (DataDamagedException damage)

@@ -59,6 +59,12 @@ internal sealed class RegionRepair(ActorSystem system, NodeSetup setup) : DataRe
 
     private async Task<string?> ObstacleAsync(CancellationToken cancellation)
     {
+        if (_map is null && setup.Self == default)
+        {
+            return "neither the journal nor the placement says which region this node belongs to."
+                + " If the other nodes have your data, move this directory aside, and start the node again";
+        }
+
         var answers = await Task.WhenAll(Others().Select(node => StatusOfAsync(node, cancellation))).ConfigureAwait(false);
         var formed = answers.OfType<RegionStatus>().Where(status => status.WhyWaiting is null).ToList();
         if (formed.Count == 0)
@@ -67,7 +73,7 @@ internal sealed class RegionRepair(ActorSystem system, NodeSetup setup) : DataRe
         }
 
         // Nodes that lost their disks may have begun again, empty.
-        var ofHistory = formed.Where(status => _map is null || status.History == _map.History).ToList();
+        var ofHistory = formed.Where(IsOwnRegion).ToList();
         if (ofHistory.Count == 0)
         {
             return "the other nodes have formed or restored another region, which does not have this node's data";
@@ -76,6 +82,9 @@ internal sealed class RegionRepair(ActorSystem system, NodeSetup setup) : DataRe
         var leaderless = ofHistory.Min(status => status.Groups.Count(group => group.Leader is null));
         return leaderless == 0 ? null : $"there is no leader in {leaderless} of {ofHistory[0].Groups.Count} groups";
     }
+
+    private bool IsOwnRegion(RegionStatus status) =>
+        _map is null ? status.Nodes.Any(node => node.Id == $"{setup.Self}") : status.History == _map.History;
 
     private async Task<RegionStatus?> StatusOfAsync(Address node, CancellationToken cancellation)
     {
