@@ -25,7 +25,8 @@ public sealed partial class LaneTests
         select $"{test.Path}: {test.Name} {fault}");
 
     [Fact]
-    public void Each_nightly_part_has_tests() => Findings.AssertNone(NightlyLanes.Except(Tests.SelectMany(test => test.Lanes)));
+    public void Each_lane_has_tests() =>
+        Findings.AssertNone(NightlyLanes.Concat(["smoke", "ci"]).Except(Tests.SelectMany(test => test.Lanes)));
 
     [Fact]
     public void Each_project_with_tests_is_in_the_solution()
