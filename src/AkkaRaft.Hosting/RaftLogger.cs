@@ -1,6 +1,7 @@
 using Akka.Actor;
 using Akka.Event;
 using Akka.Hosting.Logging;
+using AkkaRaft.Diagnostics;
 using Microsoft.Extensions.Logging;
 using LogLevel = Microsoft.Extensions.Logging.LogLevel;
 
@@ -19,6 +20,7 @@ internal sealed class RaftLogger : LoggerFactoryLogger
     private static readonly TimeSpan RepeatInterval = TimeSpan.FromMinutes(1);
 
     private readonly HashSet<string> _recent = [];
+    private readonly RepeatedEntries _repeats = new();
     private readonly ILogger _raft = Context.System.Settings.Setup.Get<LoggerFactorySetup>().Value.LoggerFactory.CreateLogger(Category);
     private DateTime _recentSince;
 
@@ -32,7 +34,7 @@ internal sealed class RaftLogger : LoggerFactoryLogger
         {
             _raft.LogDebug(log.Cause, "{Remoting}", log.Message);
         }
-        else if (!IsRepetition(log))
+        else if (!IsRepetition(log) && !_repeats.IsRepeatedBadInput(log))
         {
             base.Log(log, path);
         }

@@ -53,7 +53,7 @@ internal sealed class EventLoopTransport : Transport
             KeepAlive: config.GetBoolean("tcp-keepalive", true),
             SendBuffer: config.GetByteSize("send-buffer-size", null),
             ReceiveBuffer: config.GetByteSize("receive-buffer-size", null));
-        _log = Logging.GetLogger(system, typeof(EventLoopTransport));
+        _log = new ConnectionLog(Logging.GetLogger(system, typeof(EventLoopTransport)));
         _loop = EventLoopDispatcher.LoopOf(system);
     }
 
@@ -136,14 +136,12 @@ internal sealed class EventLoopTransport : Transport
     private async Task AcceptAsync(Socket server)
     {
         var listener = await _listener.Task.ConfigureAwait(false);
-        var failuresInRow = 0L;
         while (!_isShutDown)
         {
             Socket? socket = null;
             try
             {
                 socket = await server.AcceptAsync().ConfigureAwait(false);
-                failuresInRow = 0;
                 Configure(socket);
                 var remote = (IPEndPoint)socket.RemoteEndPoint!;
                 if (Connected(socket, AddressOf(remote.Address.ToString(), remote.Port)) is { } connection)
@@ -159,12 +157,7 @@ internal sealed class EventLoopTransport : Transport
             {
                 // The peer disconnected or descriptors ran out. Keep accepting.
                 socket?.Dispose();
-                failuresInRow++;
-                if (long.IsPow2(failuresInRow))
-                {
-                    _log.Warning("A connection could not be accepted ({0} in a row): {1}", failuresInRow, cause.Message);
-                }
-
+                _log.Warning("A connection could not be accepted: {0}", cause.Message);
                 await Task.Delay(PauseAfterFailedAccept).ConfigureAwait(false);
             }
         }

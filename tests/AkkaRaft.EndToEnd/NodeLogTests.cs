@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Net.Sockets;
 using AkkaRaft.EndToEnd.Harness;
 using AkkaRaft.Node.Connection;
 using AkkaRaft.Testing;
@@ -43,5 +44,25 @@ public sealed class NodeLogTests
 
         Task LineAsync(string words) => Eventually.IsTrueAsync(
             $"the line '{words}'", () => Task.FromResult(log.Any(line => line.Node != name && line.Line.Contains(words, StringComparison.Ordinal))));
+    }
+
+    [Fact]
+    public async Task A_stranger_that_keeps_connecting_costs_ten_lines_for_each_kind_of_mistake()
+    {
+        var log = new ConcurrentQueue<string>();
+        await using var cluster = TestCluster.Start(new TestClusterOptions { Nodes = 1, Output = (_, line) => log.Enqueue(line) });
+        await cluster.SetAsync("before", "the stranger");
+        byte[][] mistakes = [[.. "GET / HTTP/1.1\r\n\r\n"u8], [4, 0, 0, 0, .. "oops"u8]];
+
+        foreach (var bytes in mistakes.SelectMany(mistake => Enumerable.Repeat(mistake, 30)))
+        {
+            using var stranger = new TcpClient("127.0.0.1", new Uri(cluster.Contacts[0]).Port);
+            await stranger.GetStream().WriteAsync(bytes);
+            await stranger.GetStream().CopyToAsync(Stream.Null).WaitAsync(Eventually.Patience);
+        }
+
+        await cluster.StopAsync(0);
+        Assert.Equal(10, log.Count(line => line.Contains("sent a frame of")));
+        Assert.Equal(10, log.Count(line => line.Contains("] Error while decoding")));
     }
 }

@@ -162,9 +162,8 @@ internal sealed class EtcdServer(IServiceProvider services, EtcdOptions options,
 
         var path = http.Request.Path;
         var now = TimeSpan.FromMilliseconds(Environment.TickCount64);
-        if (_failures.Admits(Akka.Event.LogLevel.ErrorLevel, path, failure, now, out var leftOut))
+        if (_failures.Admits(Akka.Event.LogLevel.ErrorLevel, path, failure, now, out var repeats))
         {
-            var repeats = RepeatedEntries.NoteOn(leftOut);
             _logger.LogError(ShortenedException.Of(failure), "The call {Path} failed unexpectedly.{Repeats}", path, repeats);
         }
 

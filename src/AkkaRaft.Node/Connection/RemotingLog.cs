@@ -1,12 +1,13 @@
 using System.Text.RegularExpressions;
 using Akka.Event;
+using AkkaRaft.Diagnostics;
 
 namespace AkkaRaft.Node.Connection;
 
-/// <summary>Filters out Akka.Remote's log lines about lost connections. The server reports unresponsive members itself.</summary>
+/// <summary>Filters out Akka.Remote's log lines about lost connections, which the server reports itself, and repeated ones.</summary>
 internal static partial class RemotingLog
 {
-    public static LogFilterSetup Filter() => new LogFilterBuilder().ExcludeMessageRegex(LostNodes()).Build();
+    public static LogFilterSetup Filter() => new LogFilterBuilder().ExcludeMessageRegex(LostNodes()).Add(new BadInputFilter()).Build();
 
     // Matched against the whole log line.
     [GeneratedRegex(
@@ -15,4 +16,14 @@ internal static partial class RemotingLog
         + @"|Tried to associate with unreachable|Quarantined address .* is still unreachable|Removing receive buffers|Disassociated)",
         RegexOptions.Singleline)]
     private static partial Regex LostNodes();
+
+    private sealed class BadInputFilter : LogFilterBase
+    {
+        private readonly RepeatedEntries _repeats = new();
+
+        public override LogFilterType FilterType => LogFilterType.Content;
+
+        public override LogFilterDecision ShouldKeepMessage(LogEvent content, string? expandedMessage = null) =>
+            _repeats.IsRepeatedBadInput(content) ? LogFilterDecision.Drop : LogFilterDecision.Keep;
+    }
 }

@@ -330,7 +330,9 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
         var isStalled = journal.Waited >= _setup.Settings.Protocol.MaxWriteStall;
         if (isStalled && !_peers.IsSilent)
         {
-            _log.Warning("{Region}: the journal has stalled, so the other nodes take over all groups. Check its disk", _setup.Name);
+            _log.Warning(
+                "{Region}: the journal has stalled, so the other nodes take over all groups. Check its disk and the host's thread pool",
+                _setup.Name);
         }
 
         _peers.IsSilent = isStalled;

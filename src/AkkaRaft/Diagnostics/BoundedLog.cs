@@ -11,12 +11,14 @@ internal sealed class BoundedLog : LoggingAdapterBase
 {
     private readonly ILoggingAdapter _target;
     private readonly ActorSystem _system;
+    private readonly string? _subject;
 
-    private BoundedLog(ILoggingAdapter target, ActorSystem system)
+    private BoundedLog(ILoggingAdapter target, ActorSystem system, string? subject = null)
         : base(target.Formatter)
     {
         _target = target;
         _system = system;
+        _subject = subject;
     }
 
     public override bool IsDebugEnabled => _target.IsDebugEnabled;
@@ -46,7 +48,10 @@ internal sealed class BoundedLog : LoggingAdapterBase
     }
 
     /// <summary>Adds a field to each entry. Akka's method of this name drops the field for any adapter but its own.</summary>
-    public BoundedLog WithContext(string name, object value) => new(_target.WithContext(name, value), _system);
+    public BoundedLog WithContext(string name, object value) => new(_target.WithContext(name, value), _system, _subject);
+
+    /// <summary>Compares entries by this subject instead of their fields, for an error that has a new index each time.</summary>
+    public BoundedLog About(string subject) => new(_target, _system, subject);
 
     protected override void NotifyLog(LogLevel logLevel, object message, Exception? cause = null)
     {
@@ -60,14 +65,14 @@ internal sealed class BoundedLog : LoggingAdapterBase
         object?[] fields = [.. (structured?.Parameters() ?? [message]).Select(Shortened)];
         if (logLevel >= LogLevel.WarningLevel)
         {
-            var entry = $"{template} {string.Join(' ', fields)}";
-            if (!RepeatedEntries.Of(_system).Admits(logLevel, entry, cause, _system.Scheduler.MonotonicClock, out var leftOut))
+            var entry = $"{template} {_subject ?? string.Join(' ', fields)}";
+            if (!RepeatedEntries.Of(_system).Admits(logLevel, entry, cause, _system.Scheduler.MonotonicClock, out var note))
             {
                 return;
             }
 
-            // The count is not a field, because a template cannot mix named and numbered ones.
-            template += RepeatedEntries.NoteOn(leftOut);
+            // The note is not a field, because a template cannot mix named and numbered ones.
+            template += note;
         }
 
         _target.Log(logLevel, cause is null ? null : ShortenedException.Of(cause), template, fields);

@@ -136,16 +136,16 @@ internal sealed class RaftServerLogger(BoundedLog log, RaftSettings settings, Lo
     public void StateMachineFailed(Term term, StateMachineFailure failure, Exception cause) =>
         At(failure.Index).Error(cause, "{Server} term {Term}: {Failure}", _server, term.Value, failure.ToString());
 
-    public void CommandFailed(Term term, EntryFailure failure, long unlogged) => At(failure.Index).Error(
+    /// <summary>The subject names no group, because the same bug fails in all groups of a region.</summary>
+    public void CommandFailed(Term term, EntryFailure failure) => At(failure.Index).About(settings.ServerId.Value).Error(
         failure.Cause,
-        "{Server} term {Term}: the command at entry {Entry} failed and was left out: {Error}{More}",
+        "{Server} term {Term}: the command at entry {Entry} failed and was left out: {Error}",
         _server,
         term.Value,
         failure.Index.Value,
-        failure.Description,
-        unlogged > 0 ? $". Since the last such line, {unlogged} others have failed" : "");
+        failure.Description);
 
-    public void HandlerFailed(Term term, string handler, long position, Exception cause) => _log.Warning(
+    public void HandlerFailed(Term term, string handler, long position, Exception cause) => _log.About(handler).Warning(
         cause, "{Server} term {Term}: the event handler {Handler} failed at event {Position}", _server, term.Value, handler, position);
 
     public void Diverged(Term term, StateDivergence divergence) =>

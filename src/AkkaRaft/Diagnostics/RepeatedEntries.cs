@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Runtime.CompilerServices;
 using Akka.Actor;
 using Akka.Event;
@@ -13,8 +14,11 @@ internal sealed class RepeatedEntries
     /// <summary>A warning often reports a change, such as a peer that is down again. The operator must see several of those.</summary>
     public const int WarningsPerWindow = 10;
 
-    public static readonly TimeSpan Window = TimeSpan.FromMinutes(5);
+    /// <summary>Enough to get past the framework's own methods that throw.</summary>
+    private const int ComparedFrames = 8;
 
+    private static readonly TimeSpan Window = TimeSpan.FromMinutes(5);
+    private static readonly string[] BadInput = ["Error while decoding incoming", "Deserialization failed", "Error caught channel"];
     private static readonly ConditionalWeakTable<ActorSystem, RepeatedEntries> BySystem = [];
 
     private readonly Dictionary<Fingerprint, Occurrences> _seen = [];
@@ -23,19 +27,28 @@ internal sealed class RepeatedEntries
     /// <summary>The counts belong to the system, so that they outlast an actor that fails and starts again.</summary>
     public static RepeatedEntries Of(ActorSystem system) => BySystem.GetOrCreateValue(system);
 
-    public static string NoteOn(long leftOut) => leftOut == 0 ? "" : $" (repeated {leftOut} times since it was last logged)";
+    /// <summary>
+    /// Whether Akka.Remote has reported this kind of bad input often enough. It would log each connection or message of a stranger.
+    /// </summary>
+    public bool IsRepeatedBadInput(LogEvent log)
+    {
+        var template = log.Message is LogMessage structured ? structured.Format : log.Message as string ?? "";
+        var kind = Array.Find(BadInput, start => template.StartsWith(start, StringComparison.Ordinal));
+        return kind is not null && !Admits(LogLevel.WarningLevel, kind, null, TimeSpan.FromMilliseconds(Environment.TickCount64), out _);
+    }
 
-    /// <summary>Whether to log an entry now. If so, <c>leftOut</c> counts the equal ones that were not logged before it.</summary>
-    public bool Admits(LogLevel level, string entry, Exception? cause, TimeSpan now, out long leftOut)
+    /// <summary>Whether to log an entry now. If so, append <c>note</c>, which tells the reader about the ones that are left out.</summary>
+    public bool Admits(LogLevel level, string entry, Exception? cause, TimeSpan now, out string note)
     {
         var allowed = level == LogLevel.ErrorLevel ? 1 : WarningsPerWindow;
-        var key = new Fingerprint(entry.GetHashCode(), entry.Length, cause?.GetType());
+        var key = new Fingerprint(entry.GetHashCode(), entry.Length, OriginOf(cause));
         using var scope = _gate.EnterScope();
         if (_seen.TryGetValue(key, out var seen) && now - seen.Since < Window)
         {
-            _seen[key] = seen with { Count = seen.Count + 1 };
-            leftOut = 0;
-            return seen.Count < allowed;
+            var count = seen.Count + 1;
+            _seen[key] = seen with { Count = count };
+            note = count == allowed ? " (further such warnings are left out for up to five minutes)" : "";
+            return count <= allowed;
         }
 
         if (_seen.Count >= MaxEntries)
@@ -45,12 +58,21 @@ internal sealed class RepeatedEntries
         }
 
         _seen[key] = new Occurrences(now, Count: 1);
-        leftOut = Math.Max(0, seen.Count - allowed);
+        note = seen.Count > allowed ? $" (repeated {seen.Count - allowed} times since it was last logged)" : "";
         return true;
     }
 
+    /// <summary>Hashes the type and the place of an exception. Its message often has a value that differs each time.</summary>
+    private static int OriginOf(Exception? cause) => cause switch
+    {
+        null => 0,
+        ShortenedException shortened => shortened.OriginalType.GetHashCode(),
+        _ => new StackTrace(cause).GetFrames().Take(ComparedFrames)
+            .Aggregate(cause.GetType().GetHashCode(), (hash, frame) => HashCode.Combine(hash, frame.GetMethod()?.Name)),
+    };
+
     /// <summary>Stands for an entry, whose text can take many kilobytes.</summary>
-    private readonly record struct Fingerprint(int Hash, int Length, Type? Cause);
+    private readonly record struct Fingerprint(int Hash, int Length, int Origin);
 
     private readonly record struct Occurrences(TimeSpan Since, long Count);
 }

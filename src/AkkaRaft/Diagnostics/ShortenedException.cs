@@ -16,13 +16,18 @@ internal sealed class ShortenedException : Exception
     private ShortenedException(Exception original)
         : base($"{original.GetType()}: {FailureText.Of(original)}")
     {
+        OriginalType = original.GetType();
+
         // Reading a deep stack takes long, so the logger's thread does it.
         _text = new Lazy<string>(() => Describe(original));
     }
 
+    public Type OriginalType { get; }
+
     public override string StackTrace => _text.Value;
 
     /// <summary>Returns an ordinary exception as it is, so that loggers and event filters see its type.</summary>
+    /// <remarks>Measuring a very deep stack can take half a second. So call this where the user's code ran, and not in the server.</remarks>
     public static Exception Of(Exception failure) => failure is ShortenedException || IsShort(failure)
         ? failure
         : new ShortenedException(failure);
@@ -52,7 +57,13 @@ internal sealed class ShortenedException : Exception
     private static string Describe(Exception failure)
     {
         var text = new StringBuilder();
-        foreach (var each in WithCauses(failure).Take(MaxExceptions))
+        var root = failure;
+        while (root.InnerException is { } inner)
+        {
+            root = inner;
+        }
+
+        foreach (var each in WithCauses(failure).Take(MaxExceptions).Union([root]))
         {
             var frames = new StackTrace(each).GetFrames();
             text.Append(text.Length == 0 ? "" : " ---> ");

@@ -121,7 +121,7 @@ internal sealed class UserStateMachine : IStateMachineCode<Answer>
     public EntryFailure Describe(LogEntry entry, object? command, Exception cause)
     {
         var description = $"{cause.GetType().Name}: {FailureText.Of(cause)} (applying {TextFor(entry.Payload, command)})";
-        return new EntryFailure(entry.Index, cause, CommandFailedException.ErrorOf(cause), description);
+        return new EntryFailure(entry.Index, ShortenedException.Of(cause), CommandFailedException.ErrorOf(cause), description);
     }
 
     private IStateMachine WithContext(IStateMachine machine)

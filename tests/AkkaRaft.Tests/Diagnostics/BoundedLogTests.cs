@@ -1,5 +1,7 @@
 using System.Runtime.CompilerServices;
 using Akka.Event;
+using AkkaRaft.Core;
+using AkkaRaft.Core.Replicated;
 using AkkaRaft.Diagnostics;
 
 namespace AkkaRaft.Tests.Diagnostics;
@@ -46,7 +48,7 @@ public sealed class BoundedLogTests : Akka.TestKit.Xunit2.TestKit
     [Theory]
     [InlineData("deep", "BoundedLogTests.Recurse")]
     [InlineData("wordy", "FormatException: xxx")]
-    [InlineData("nested", "FormatException: level 10000")]
+    [InlineData("nested", "FormatException: root")]
     [InlineData("wide", "FormatException: part 1")]
     [InlineData("broken", "its Message threw")]
     public void A_long_exception_is_shortened(string kind, string kept)
@@ -56,7 +58,7 @@ public sealed class BoundedLogTests : Akka.TestKit.Xunit2.TestKit
         {
             "deep" => Record.Exception(() => Recurse(2000)),
             "wordy" => new FormatException(new string('x', 1_000_000)),
-            "nested" => numbers.Aggregate(new FormatException(), (inner, level) => new FormatException($"level {level}", inner)),
+            "nested" => numbers.Aggregate(new FormatException("root"), (inner, level) => new FormatException($"level {level}", inner)),
             "wide" => new AggregateException(numbers.Select(part => new FormatException($"part {part}"))),
             _ => new BrokenException(),
         };
@@ -89,8 +91,29 @@ public sealed class BoundedLogTests : Akka.TestKit.Xunit2.TestKit
         var admitted = Enumerable.Range(0, 300).Count(second => entries.Admits(level, "a", null, TimeSpan.FromSeconds(second), out _));
 
         Assert.Equal(logged, admitted);
-        Assert.True(entries.Admits(level, "a", null, TimeSpan.FromMinutes(5), out var leftOut));
-        Assert.Equal(300 - logged, leftOut);
+        Assert.True(entries.Admits(level, "a", null, TimeSpan.FromMinutes(5), out var note));
+        Assert.Contains($"repeated {300 - logged} times", note);
+    }
+
+    [Fact]
+    public void Commands_that_throw_at_one_place_are_one_error_whatever_their_group_and_index()
+    {
+        var cause = Record.Exception(() => Recurse(0));
+        var elsewhere = Record.Exception(() => int.Parse("x"));
+
+        Fail("accounts-1", index: 1, cause);
+        Fail("accounts-2", index: 2, cause);
+        Fail("accounts-2", index: 3, elsewhere);
+
+        Assert.Contains("at entry 1 ", $"{ExpectMsg<Error>().Message}");
+        Assert.Contains("at entry 3 ", $"{ExpectMsg<Error>().Message}");
+
+        void Fail(string group, long index, Exception failure)
+        {
+            var settings = Wire.StoredValues.Settings with { Name = group };
+            var logger = new RaftServerLogger(_log, settings, LogLevel.InfoLevel);
+            logger.CommandFailed(new Term(index), new EntryFailure(new LogIndex(index), failure, "error", $"command {index}"));
+        }
     }
 
     [Fact]

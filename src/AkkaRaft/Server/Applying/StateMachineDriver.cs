@@ -26,9 +26,6 @@ internal sealed class StateMachineDriver
     /// <summary>How often a server checks itself while its group sleeps and nothing is wrong.</summary>
     private static readonly TimeSpan RestingInterval = TimeSpan.FromSeconds(30);
 
-    /// <summary>A flood of bad commands must not flood the log with stack traces.</summary>
-    private static readonly TimeSpan FailureLogInterval = TimeSpan.FromSeconds(1);
-
     private readonly ServerContext _server;
     private readonly StateMachineFactory _stateMachines;
     private readonly ReportTransport _reports;
@@ -38,8 +35,6 @@ internal sealed class StateMachineDriver
     private LogIndex _applied;
     private bool _isResting;
     private string? _stateProblem;
-    private TimeSpan? _failureLoggedAt;
-    private long _unloggedFailures;
 
     public StateMachineDriver(
         IActorRef actor, RaftSettings settings, ServerContext server, IPeerDirectory directory, StateMachineFactory stateMachines,
@@ -135,15 +130,7 @@ internal sealed class StateMachineDriver
     public void OnLeftOut(EntryFailure failure)
     {
         _server.Diagnostics.CommandFailed();
-        if (_server.Now - _failureLoggedAt < FailureLogInterval)
-        {
-            _unloggedFailures++;
-            return;
-        }
-
-        _server.Logger.CommandFailed(_server.CurrentTerm, failure, _unloggedFailures);
-        _failureLoggedAt = _server.Now;
-        _unloggedFailures = 0;
+        _server.Logger.CommandFailed(_server.CurrentTerm, failure);
     }
 
     public void OnHalted(StateMachineHalted halt)

@@ -1,5 +1,6 @@
 using AkkaRaft.Core;
 using AkkaRaft.Core.Replicated;
+using AkkaRaft.Diagnostics;
 using AkkaRaft.Messages;
 using AkkaRaft.Server.Protocol;
 
@@ -15,7 +16,7 @@ internal sealed class EventHandlerTable(RaftSettings settings, ServerContext ser
         server.Diagnostics.HandlerFailed(failed.Name);
         if (_failures.GetValueOrDefault(failed.Name)?.Position != failed.Position)
         {
-            server.Logger.HandlerFailed(server.CurrentTerm, failed.Name, failed.Position, failed.Cause);
+            server.Logger.HandlerFailed(server.CurrentTerm, failed.Name, failed.Position, failed.LoggedCause);
         }
 
         _failures[failed.Name] = failed;
@@ -63,4 +64,7 @@ internal sealed class EventHandlerTable(RaftSettings settings, ServerContext ser
 }
 
 /// <summary>An attempt of an event handler on this server has failed.</summary>
-internal sealed record HandlerFailed(string Name, long Position, Exception Cause) : IMonitorMessage, Akka.Event.IDeadLetterSuppression;
+internal sealed record HandlerFailed(string Name, long Position, Exception Cause) : IMonitorMessage, Akka.Event.IDeadLetterSuppression
+{
+    public Exception LoggedCause { get; } = ShortenedException.Of(Cause);
+}

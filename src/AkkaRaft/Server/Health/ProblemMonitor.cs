@@ -84,7 +84,8 @@ internal sealed class ProblemMonitor(
         {
             var limit = SettingsReader.ToText(host.Settings.Protocol.MaxWriteStall);
             yield return new(
-                ProblemKind.JournalStalled, $"the journal of {Id} has confirmed no write for {limit}. Check its disk or database");
+                ProblemKind.JournalStalled,
+                $"the journal of {Id} has confirmed no write for {limit}. Check its disk or database, and the host's thread pool");
         }
 
         if (reasons.HasFlag(Unfitness.DiskFull))
