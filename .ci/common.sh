@@ -12,7 +12,7 @@ begin() {
     mkdir -p "$logs"
     touch "$logs/output" "$logs/times"
 
-    local mark=TEST_RUNNER_$$_$RANDOM folder
+    mark=TEST_RUNNER_$$_$RANDOM
     folder=$(mktemp -d)
     chmod 1777 "$folder"
     exec 9> >(setsid sh tests/AkkaRaft.Testing/reaper.sh "$mark" "$folder")
@@ -38,8 +38,19 @@ step() {
 # count OUTCOME: adds up the summaries of all projects.
 count() { sed -nE "s/^[A-Za-z]+! .*$1: +([0-9]+),.*/\1/p" "$logs/output" | awk '{ sum += $1 } END { print sum + 0 }'; }
 
+# Lets the reaper clean up, and waits for that. It removes the folder last.
+clean_up() {
+    unset "$mark" TMPDIR
+    exec 9>&-
+    for _ in {1..100}; do
+        [ -d "$folder" ] || break
+        sleep 0.1
+    done
+}
+
 report() {
     local status=$? failed
+    clean_up
     failed=$(count Failed)
     # Repeats the failures, because their own output may be thousands of lines above.
     { grep -E -A2 '^  Failed |^The test running when' "$logs/output" || true; } | cut -c1-300

@@ -6,6 +6,7 @@ public class SeedTests
     private const int SeedsInAGroup = 50;
 
     [Fact]
+    [Trait("Lane", "ci")]
     public void The_first_fifty_seeds_are_clean() => Fifty_seeds_are_clean(group: 1, servers: null);
 
     [Theory]

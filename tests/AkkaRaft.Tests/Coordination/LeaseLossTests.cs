@@ -3,6 +3,7 @@ using Akka.Coordination;
 namespace AkkaRaft.Tests.Coordination;
 
 /// <summary>Leases that cannot be renewed.</summary>
+[Trait("Lane", "ci")]
 public sealed class LeaseLossTests : LeaseTestKit
 {
     [Fact]

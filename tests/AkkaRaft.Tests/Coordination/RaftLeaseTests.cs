@@ -3,6 +3,7 @@ using AkkaRaft.KeyValue;
 namespace AkkaRaft.Tests.Coordination;
 
 /// <summary>The operations of a lease on a cluster that is well.</summary>
+[Trait("Lane", "ci")]
 public sealed class RaftLeaseTests : LeaseTestKit
 {
     [Fact]

@@ -4,6 +4,7 @@ using AkkaRaft.Core.Messages;
 
 namespace AkkaRaft.Tests.Server.Effects;
 
+[Trait("Lane", "ci")]
 public sealed class FailingCommandTests : AgendaKit
 {
     [Fact]
