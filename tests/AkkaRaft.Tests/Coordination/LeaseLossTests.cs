@@ -3,6 +3,7 @@ using Akka.Coordination;
 namespace AkkaRaft.Tests.Coordination;
 
 /// <summary>Leases that cannot be renewed.</summary>
+[Collection(nameof(LongSpecs))]
 [Trait("Lane", "ci")]
 public sealed class LeaseLossTests : LeaseTestKit
 {
@@ -20,6 +21,7 @@ public sealed class LeaseLossTests : LeaseTestKit
 
         // The last renewal that succeeded was sent an interval before the crash at the earliest.
         Assert.InRange(Elapsed - from, LocalTimeToLive - Interval - TimeSpan.FromSeconds(1), LocalTimeToLive);
+        await AwaitCallback();
         Assert.Equal(["a lost"], Happened.All);
     }
 

@@ -3,6 +3,7 @@ using AkkaRaft.KeyValue;
 namespace AkkaRaft.Tests.Coordination;
 
 /// <summary>The operations of a lease on a cluster that is well.</summary>
+[Collection(nameof(LongSpecs))]
 [Trait("Lane", "ci")]
 public sealed class RaftLeaseTests : LeaseTestKit
 {
@@ -73,6 +74,7 @@ public sealed class RaftLeaseTests : LeaseTestKit
         Assert.Equal((commands, token), (Applied(leader).Count, lease.FencingToken));
         await DeleteKey("akka-lease/job");
         await Await(() => !lease.CheckLease(), "the lease to be lost", Interval * 2);
+        await AwaitCallback();
         Assert.Equal(["second"], Happened.All);
     }
 

@@ -4,6 +4,7 @@ using AkkaRaft.Core.Messages;
 
 namespace AkkaRaft.Tests.Server.Effects;
 
+[Collection(nameof(LongSpecs))]
 [Trait("Lane", "ci")]
 public sealed class FailingCommandTests : AgendaKit
 {

@@ -1,0 +1,5 @@
+namespace AkkaRaft.Tests;
+
+/// <summary>Specs in the CI lane that let much virtual time pass. They keep a core busy, so they run after the tests in real time.</summary>
+[CollectionDefinition(nameof(LongSpecs), DisableParallelization = true)]
+public sealed class LongSpecs;
