@@ -20,7 +20,11 @@ public class MutationTests
     [Theory]
     [Trait("Lane", "ci")]
     [MemberData(nameof(All))]
-    public void Is_found_by_its_recorded_seed(string mutation) => Assert.True(
-        Mutations.Replay(Enum.Parse<RaftFault>(mutation)) is not null,
-        $"The recorded seed no longer finds {mutation}. Look for a new one with:\n  {Mutations.RecordCommand}");
+    public void Is_found_by_its_recorded_seed(string mutation)
+    {
+        var report = Mutations.Replay(Enum.Parse<RaftFault>(mutation));
+
+        Assert.True(report is not null, $"The recorded seed no longer finds {mutation}. Find a new one:\n  {Mutations.RecordCommand}");
+        Assert.DoesNotContain(report.Broken!.Invariant, new[] { "CoreAssertion", "Unexpected" });
+    }
 }
