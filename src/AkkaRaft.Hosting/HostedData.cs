@@ -49,7 +49,7 @@ internal sealed class HostedData
     {
         try
         {
-            await (Repair?.OpenJournalAsync() ?? Task.CompletedTask).ConfigureAwait(false);
+            await (Repair?.OpenJournalAsync(_system.Settings.Config) ?? Task.CompletedTask).ConfigureAwait(false);
             return null;
         }
         catch (RaftJournalException outage) when (outage.IsTransient)

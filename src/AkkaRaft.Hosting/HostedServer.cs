@@ -69,7 +69,7 @@ internal sealed class HostedServer(RaftServerOptions options, Type type, Func<IS
             RequireSnapshots(settings, first);
             StopWithSystem(system, settings);
             data = new HostedData(options, system, settings, StateFormats.Of(first));
-            if (await data.PrepareAsync().ConfigureAwait(false) is { } outage)
+            if (await PrepareAsync(data).ConfigureAwait(false) is { } outage)
             {
                 // Let the host start meanwhile, so that its health checks are served.
                 LogOf(system).Warning("The Raft server is waiting for its database. {Why}", outage.Message);
@@ -144,6 +144,14 @@ internal sealed class HostedServer(RaftServerOptions options, Type type, Func<IS
         is RaftConfigurationException or RaftJournalException or DataDamagedException or RulesUnsupportedException
         or SerializationException or IOException or UnauthorizedAccessException;
 
+    /// <summary>Checks the journal. Returns an outage of its database, which the health checks then show too.</summary>
+    private async Task<RaftJournalException?> PrepareAsync(HostedData data)
+    {
+        var outage = await data.PrepareAsync().ConfigureAwait(false);
+        Health.Wait(outage is null ? HostHealth.Starting : $"it is waiting. {outage.Message}");
+        return outage;
+    }
+
     private async Task StartAfterOutageAsync(ActorSystem system, HostedData data, HostFailures host, Func<Task> startServer)
     {
         try
@@ -152,7 +160,7 @@ internal sealed class HostedServer(RaftServerOptions options, Type type, Func<IS
             {
                 await Task.Delay(OutageInterval, host.Stopping).ConfigureAwait(false);
             }
-            while (await data.PrepareAsync().ConfigureAwait(false) is not null && !system.WhenTerminated.IsCompleted);
+            while (await PrepareAsync(data).ConfigureAwait(false) is not null && !system.WhenTerminated.IsCompleted);
 
             host.Stopping.ThrowIfCancellationRequested();
             await startServer().ConfigureAwait(false);

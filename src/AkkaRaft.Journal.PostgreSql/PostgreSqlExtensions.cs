@@ -15,8 +15,9 @@ public static class PostgreSqlExtensions
         ArgumentNullException.ThrowIfNull(options);
         ArgumentException.ThrowIfNullOrWhiteSpace(connectionString);
 
-        // Time out before the circuit breaker does, so that errors name the cause. The connection string can override these defaults.
-        const string defaults = "Timeout=3;Command Timeout=5;Maximum Pool Size=8;";
+        // Time out before the circuit breaker does, so that errors name the cause. One connection writes, and the other trims.
+        // The connection string can override these defaults.
+        const string defaults = "Timeout=3;Command Timeout=5;Maximum Pool Size=2;";
         return options.UseJournal(new PostgreSqlRaftJournal(defaults + connectionString), directory);
     }
 }

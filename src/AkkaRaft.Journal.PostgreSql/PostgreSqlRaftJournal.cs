@@ -1,37 +1,70 @@
-using Akka.Persistence.Sql;
+using System.Data;
+using System.Data.Common;
+using Akka.Actor;
+using Akka.Actor.Setup;
+using Akka.Persistence.Sql.Config;
 using AkkaRaft.Core;
+using LinqToDB;
 using Npgsql;
 
 namespace AkkaRaft.Journal.PostgreSql;
 
-/// <summary>A journal in PostgreSQL. It uses the SQL dialect of version 15, which also works with newer versions.</summary>
-internal sealed class PostgreSqlRaftJournal(string connectionString) : RaftJournal(
-    SqlPlugin, SqlSettings("PostgreSQL.15", WithSynchronousCommit(connectionString), createsTables: true),
-    SqlDefaults.WithFallback(SqlPersistence.DefaultConfiguration))
+/// <summary>Akka.Persistence.Sql on PostgreSQL. This class gives it safe connections, and checks the database before each start.</summary>
+internal sealed class PostgreSqlRaftJournal(string connectionString)
+    : RaftJournal(SqlPlugin, SqlSettings(Provider, WithSynchronousCommit(connectionString)), SqlDefaults)
 {
-    /// <summary>Returns the first reason why the database could lose an acknowledged write, or null.</summary>
-    private const string WhyUnsafe =
-        """
-        SELECT CASE
-          WHEN pg_is_in_recovery() THEN 'it is a standby. Connect to the primary'
-          WHEN current_setting('transaction_read_only') = 'on' THEN 'it is read-only. Turn default_transaction_read_only off'
-          WHEN current_setting('fsync') = 'off' THEN 'it has fsync = off, so a power cut loses acknowledged writes. Turn fsync on'
-          WHEN current_setting('full_page_writes') = 'off'
-            THEN 'it has full_page_writes = off, so a power cut can damage it. Turn full_page_writes on'
-          WHEN current_setting('synchronous_commit') = 'off'
-            THEN 'it has synchronous_commit = off, although the connection asks for on. Turn it on for the database or the user'
-          WHEN current_setting('zero_damaged_pages') = 'on'
-            THEN 'it has zero_damaged_pages = on, which silently drops damaged records. Turn zero_damaged_pages off'
-          WHEN EXISTS (SELECT FROM pg_class WHERE oid = to_regclass('journal') AND relpersistence <> 'p')
-            THEN 'its table journal is unlogged, so a crash empties it. Run ALTER TABLE journal SET LOGGED'
-        END
-        """;
+    /// <summary>This dialect also works with newer versions.</summary>
+    private const string Provider = "PostgreSQL.15";
 
-    public override void Prepare(ServerId server) => CheckConnection(WithSynchronousCommit(connectionString));
+    private readonly string _connectionString = WithSynchronousCommit(connectionString);
+
+    /// <summary>Without options of its own, the plugin would use the database in the application's <c>DataOptionsSetup</c>.</summary>
+    public override Setup SetupFor(IEnumerable<Setup> existing)
+    {
+        // An actor system holds only one setup of each type. The plugin opens all its connections asynchronously.
+        var connections = existing.OfType<MultiDataOptionsSetup>().FirstOrDefault() ?? new MultiDataOptionsSetup();
+        var options = new DataOptions()
+            .UseConnectionString(Provider, _connectionString)
+            .UseAfterConnectionOpened(_ => { }, ReopenIfDeadAsync);
+        connections.AddDataOptions(Plugin, options);
+        return connections;
+    }
+
+    public override void CheckSetup(ActorSystem system)
+    {
+        var connections = system.Settings.Setup.Get<MultiDataOptionsSetup>();
+        if (!connections.HasValue || !connections.Value.TryGetDataOptionsFor(Plugin, out _))
+        {
+            throw new RaftJournalException(
+                $"Another {nameof(MultiDataOptionsSetup)} has replaced the journal's connection options. Add that setup before WithRaft.");
+        }
+    }
+
+    public override void Prepare(ServerId server) => JournalDatabase.Prepare(_connectionString);
+
+    /// <summary>
+    /// A timeout, an administrator or a restart may have closed a pooled connection, and Npgsql does not check that. A failed write would
+    /// restart the server. Before the transaction, it is still safe to try again.
+    /// </summary>
+    private static async Task ReopenIfDeadAsync(DbConnection connection, CancellationToken cancellation)
+    {
+        try
+        {
+            using var ping = connection.CreateCommand();
+            ping.CommandText = "SELECT 1";
+            await ping.ExecuteNonQueryAsync(cancellation).ConfigureAwait(false);
+        }
+        catch (NpgsqlException) when (connection.State != ConnectionState.Open)
+        {
+            // The other idle connections are probably closed too.
+            NpgsqlConnection.ClearPool((NpgsqlConnection)connection);
+            await connection.OpenAsync(cancellation).ConfigureAwait(false);
+        }
+    }
 
     /// <summary>Makes each commit wait for the disk, whatever the server, the database or the user has as a default.</summary>
     /// <remarks>A startup option survives the reset of a pooled connection, and costs no round trip.</remarks>
-    public static string WithSynchronousCommit(string connectionString)
+    private static string WithSynchronousCommit(string connectionString)
     {
         try
         {
@@ -42,41 +75,8 @@ internal sealed class PostgreSqlRaftJournal(string connectionString) : RaftJourn
         }
         catch (ArgumentException)
         {
-            // CheckConnection reports the malformed string.
+            // Prepare reports the malformed string.
             return connectionString;
         }
     }
-
-    /// <summary>
-    /// Refuses a database that could lose writes. Fails fast if it is unreachable: the plugin would retry forever and flood the log.
-    /// </summary>
-    public static void CheckConnection(string connectionString)
-    {
-        try
-        {
-            // A pooled connection may be left from before a restart of the database.
-            using var connection = new NpgsqlConnection($"{connectionString};Pooling=false");
-            connection.Open();
-            using var command = new NpgsqlCommand(WhyUnsafe, connection);
-            if (command.ExecuteScalar() is string why)
-            {
-                throw new RaftJournalException($"The journal's database cannot be used: {why}.");
-            }
-        }
-        catch (Exception cause) when (cause is NpgsqlException or ArgumentException or System.Net.Sockets.SocketException)
-        {
-            throw new RaftJournalException(
-                $"The journal's database cannot be opened: {Describe(cause)}. Check PostgreSQL and connection-string.", cause);
-        }
-    }
-
-    /// <summary>Adds the root cause, because Npgsql's own message may say only that it failed to connect.</summary>
-    private static string Describe(Exception failure)
-    {
-        var noticed = OneLine(failure);
-        var root = OneLine(failure.GetBaseException());
-        return noticed.Contains(root, StringComparison.Ordinal) ? noticed : $"{noticed}: {root}";
-    }
-
-    private static string OneLine(Exception failure) => failure.Message.ReplaceLineEndings(" ").TrimEnd('.');
 }

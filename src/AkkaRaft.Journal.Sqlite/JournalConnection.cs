@@ -1,4 +1,3 @@
-using AkkaRaft.Storage;
 using Microsoft.Data.Sqlite;
 using SQLitePCL;
 
@@ -6,7 +5,7 @@ namespace AkkaRaft.Journal.Sqlite;
 
 /// <summary>The connection that Akka.Persistence.Sql uses. It syncs each commit, and then updates the journal's end mark.</summary>
 /// <remarks>The plugin opens a connection for each transaction, and closes it before it confirms the write.</remarks>
-internal sealed class JournalConnection(string connectionString) : SqliteConnection(connectionString)
+internal sealed class JournalConnection(SqliteJournalFiles files) : SqliteConnection(files.PooledConnectionString)
 {
     // A checkpoint blocks writes. Keep it short, and vary the interval so that servers rarely checkpoint at the same time.
     private const int MinCheckpointPages = 400;
@@ -14,16 +13,19 @@ internal sealed class JournalConnection(string connectionString) : SqliteConnect
 
     private static readonly int CheckpointPages = Random.Shared.Next(MinCheckpointPages, MaxCheckpointPages);
 
+    /// <summary>Without a size limit, the write-ahead log would keep the largest size that a slow reader has ever caused.</summary>
+    private static readonly string Pragmas = $"{SqliteFile.SyncPragmas}; PRAGMA journal_size_limit={WriteAheadLog.KeptBytes}";
+
     private int _changesAtOpen;
 
     public override void Open()
     {
         base.Open();
-        SqliteFile.MakeSafe(this);
 
-        // A write can meet a deletion. Without this, Microsoft.Data.Sqlite would sleep for 150 ms each time that it finds the lock taken.
-        SqliteException.ThrowExceptionForRC(raw.sqlite3_busy_timeout(Handle, DefaultTimeout * 1000), Handle);
-        SqliteException.ThrowExceptionForRC(raw.sqlite3_wal_autocheckpoint(Handle, CheckpointPages), Handle);
+        // Without a busy timeout, Microsoft.Data.Sqlite would sleep for 150 ms each time that another writer has the lock.
+        Check(raw.sqlite3_busy_timeout(Handle, DefaultTimeout * 1000));
+        Check(raw.sqlite3_wal_autocheckpoint(Handle, CheckpointPages));
+        Check(raw.sqlite3_exec(Handle, Pragmas));
         _changesAtOpen = raw.sqlite3_total_changes(Handle);
     }
 
@@ -34,7 +36,7 @@ internal sealed class JournalConnection(string connectionString) : SqliteConnect
             // Outside a transaction, a connection sees only rows that are synced. So the mark is right even after a rollback.
             if (Handle is { } handle && raw.sqlite3_total_changes(handle) != _changesAtOpen && raw.sqlite3_get_autocommit(handle) != 0)
             {
-                MarkEnd();
+                files.MarkEnd(this);
             }
         }
         finally
@@ -43,13 +45,5 @@ internal sealed class JournalConnection(string connectionString) : SqliteConnect
         }
     }
 
-    private void MarkEnd()
-    {
-        if (SqliteFile.Scalar(this, "SELECT max(ordering) FROM journal") is long synced)
-        {
-            // The file is opened each time, because a repair renames it.
-            using var mark = new EndMark(SqliteFile.EndMarkOf(SqliteFile.NameOf(ConnectionString)));
-            mark.Write(synced);
-        }
-    }
+    private void Check(int result) => SqliteException.ThrowExceptionForRC(result, Handle);
 }

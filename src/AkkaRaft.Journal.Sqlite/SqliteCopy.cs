@@ -1,4 +1,3 @@
-using Akka.Persistence.Sql;
 using AkkaRaft.Storage;
 using Microsoft.Data.Sqlite;
 using static AkkaRaft.Journal.Sqlite.SqliteFile;
@@ -42,8 +41,7 @@ internal static class SqliteCopy
         }
 
         copy.Open();
-        var settings = RaftJournal.SqlSettings(Provider, copy.ConnectionString)
-            .WithFallback(RaftJournal.SqlDefaults).WithFallback(SqlPersistence.DefaultConfiguration);
+        var settings = RaftJournal.SqlSettings(Provider, copy.ConnectionString).WithFallback(RaftJournal.SqlDefaults);
         var source = new JournalCopy(Path.GetFileName(path), RaftJournal.SqlPlugin, settings);
         source.Facts = new SqliteFacts(
             JournalCopy.SizeOf(path),
@@ -60,7 +58,7 @@ internal static class SqliteCopy
         {
             var integrity = Scalar(copy, "SELECT group_concat(integrity_check, char(10)) FROM pragma_integrity_check");
             source.Faults.AddRange($"{integrity}".Split('\n').Where(line => line != "ok").Take(MaxShownFaults));
-            if ((FaultOfTail(copy, serverId) ?? FaultOfEnd(copy, path, synced)) is { } fault)
+            if (new JournalRows(copy, serverId).FaultOfEnd(path, synced) is { } fault)
             {
                 source.Faults.Add(fault);
             }

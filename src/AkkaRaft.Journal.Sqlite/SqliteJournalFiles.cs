@@ -1,15 +1,55 @@
 using Akka.Actor;
+using Akka.Configuration;
 using AkkaRaft.Storage;
 using Microsoft.Data.Sqlite;
 
 namespace AkkaRaft.Journal.Sqlite;
 
 /// <summary>The database of a SQLite journal, with its write-ahead log and its end mark.</summary>
+#pragma warning disable CA1001 // ClosePool closes the mark, and the files can be prepared again.
 internal sealed class SqliteJournalFiles(string connectionString) : IJournalFiles
+#pragma warning restore CA1001
 {
+    private readonly Lock _gate = new();
+
+    /// <summary>It stays open, so that a write needs no free file descriptor.</summary>
+    private EndMark? _mark;
+
+    /// <summary>Null until the journal has been checked. An earlier write must not change the mark, which may prove damage.</summary>
+    private string? _serverId;
+
     public string Location => SqliteFile.NameOf(connectionString);
 
+    /// <summary>
+    /// The plugin's connection string. It never creates a missing file. Each text has its own pool, so the application's connections to the
+    /// same file cannot leave their pragmas here. Without a pool, each write would end with a checkpoint.
+    /// </summary>
+    public string PooledConnectionString { get; } = $"{connectionString};Mode=ReadWrite;Cache=Private;Pooling=True";
+
     public static SqliteJournalFiles At(string file) => new(new SqliteConnectionStringBuilder { DataSource = file }.ConnectionString);
+
+    /// <summary>Calls <see cref="SqliteFile.Prepare"/>. From then on, each write updates the end mark.</summary>
+    public void Prepare(string serverId)
+    {
+        SqliteFile.Prepare(connectionString, serverId);
+        lock (_gate)
+        {
+            _serverId = serverId;
+        }
+    }
+
+    /// <summary>Marks the server's last row. Rows of other persistent actors do not count, because they may be deleted.</summary>
+    public void MarkEnd(SqliteConnection connection)
+    {
+        lock (_gate)
+        {
+            if (_serverId is not null)
+            {
+                _mark ??= new EndMark(SqliteFile.EndMarkOf(Location));
+                _mark.Write(new JournalRows(connection, _serverId).LastOrdering());
+            }
+        }
+    }
 
     public IJournalFiles In(string dataDirectory) => At(SqliteFile.PathIn(dataDirectory));
 
@@ -18,16 +58,59 @@ internal sealed class SqliteJournalFiles(string connectionString) : IJournalFile
     /// <summary>A missing file has no owner. The check of an existing one names it.</summary>
     public string? OtherOwner(string serverId) => null;
 
+    public string? OtherUser(string serverId, string plugin, Config config) =>
+        OtherUsers.InFile(connectionString, serverId) ?? OtherUsers.InSettings(Location, plugin, config);
+
     public IEnumerable<string> PathsOf(string serverId) => [SqliteFile.EndMarkOf(Location), $"{Location}-wal", $"{Location}-shm", Location];
 
     public JournalCopy Copy(string serverId, string temporary, bool isInUse) => SqliteCopy.Make(Location, serverId, temporary, isInUse);
+
+    /// <summary>SQLite shrinks its write-ahead log only in a write, and a server with a full disk writes nothing.</summary>
+    public string? ReclaimSpace()
+    {
+        const long unusual = 2 * WriteAheadLog.KeptBytes;
+        try
+        {
+            var log = WriteAheadLog.PathOf(Location);
+            if (JournalCopy.SizeOf(log) > WriteAheadLog.KeptBytes)
+            {
+                TryCheckpoint();
+            }
+
+            return JournalCopy.SizeOf(log) > unusual
+                ? $"{log} has grown beyond {unusual >> 20} MiB. It shrinks once no other connection keeps a transaction open on the journal"
+                : null;
+        }
+        catch (Exception failure) when (failure is SqliteException or IOException or UnauthorizedAccessException)
+        {
+            return $"the write-ahead log of {Location} cannot be merged into it: {failure.Message}";
+        }
+    }
 
     /// <summary>The plugin returns each connection to the pool.</summary>
     public Task ClosePluginAsync(ActorSystem system, string plugin, string serverId) => Task.CompletedTask;
 
     public void ClosePool()
     {
-        using var connection = new SqliteConnection(connectionString);
+        lock (_gate)
+        {
+            _mark?.Dispose();
+            _mark = null;
+            _serverId = null;
+        }
+
+        using var connection = new SqliteConnection(PooledConnectionString);
         SqliteConnection.ClearPool(connection);
+    }
+
+    /// <summary>This connection has no busy timeout. If it waited for a reader, it would block all writes meanwhile.</summary>
+    private void TryCheckpoint()
+    {
+        using var connection = SqliteFile.OpenExisting(connectionString);
+        SqliteFile.Scalar(connection, SqliteFile.SyncPragmas);
+
+        // The first checkpoint does the copying, because it takes no write lock.
+        SqliteFile.Scalar(connection, "PRAGMA wal_checkpoint(PASSIVE)");
+        SqliteFile.Scalar(connection, "PRAGMA wal_checkpoint(TRUNCATE)");
     }
 }

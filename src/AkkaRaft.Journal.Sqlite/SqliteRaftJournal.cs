@@ -1,6 +1,5 @@
 using Akka.Actor;
 using Akka.Actor.Setup;
-using Akka.Persistence.Sql;
 using Akka.Persistence.Sql.Config;
 using AkkaRaft.Core;
 using LinqToDB;
@@ -18,13 +17,13 @@ internal sealed class SqliteRaftJournal : RaftJournal
     /// <summary>The lock timeout. It expires before the circuit breaker's timeout, so that errors say "database is locked".</summary>
     private const int LockTimeoutSeconds = 8;
 
-    private readonly string _connectionString;
+    private readonly SqliteJournalFiles _files;
 
     public SqliteRaftJournal(string connectionString)
-        : base(SqlPlugin, SqlSettings(SqliteFile.Provider, connectionString), SqlDefaults.WithFallback(SqlPersistence.DefaultConfiguration))
+        : base(SqlPlugin, SqlSettings(SqliteFile.Provider, connectionString), SqlDefaults)
     {
-        _connectionString = connectionString;
-        Files = new SqliteJournalFiles(connectionString);
+        _files = new SqliteJournalFiles(connectionString);
+        Files = _files;
     }
 
     public static SqliteRaftJournal In(string directory) => new(
@@ -35,15 +34,15 @@ internal sealed class SqliteRaftJournal : RaftJournal
         // An actor system holds only one setup of each type. If the application already has a MultiDataOptionsSetup, add to that one.
         var connections = existing.OfType<MultiDataOptionsSetup>().FirstOrDefault() ?? new MultiDataOptionsSetup();
         var options = new DataOptions()
-            .UseConnectionString(SqliteFile.Provider, _connectionString)
-            .UseConnectionFactory(SQLiteTools.GetDataProvider(SQLiteProvider.Microsoft), _ => new JournalConnection(_connectionString));
+            .UseConnectionString(SqliteFile.Provider, _files.PooledConnectionString)
+            .UseConnectionFactory(SQLiteTools.GetDataProvider(SQLiteProvider.Microsoft), _ => new JournalConnection(_files));
         connections.AddDataOptions(Plugin, options);
         return connections;
     }
 
-    public override void Prepare(ServerId server) => SqliteFile.Prepare(_connectionString, server.Value);
+    public override void Prepare(ServerId server) => _files.Prepare(server.Value);
 
-    internal override void CheckSetup(ActorSystem system)
+    public override void CheckSetup(ActorSystem system)
     {
         var connections = system.Settings.Setup.Get<MultiDataOptionsSetup>();
         if (!connections.HasValue || !connections.Value.TryGetDataOptionsFor(Plugin, out _))

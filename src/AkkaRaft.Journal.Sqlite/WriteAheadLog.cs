@@ -13,6 +13,9 @@ namespace AkkaRaft.Journal.Sqlite;
 /// </remarks>
 internal static class WriteAheadLog
 {
+    /// <summary>The size to which the file shrinks. Ordinary writes stay below it, because reusing the file is faster.</summary>
+    public const long KeptBytes = 16 * 1024 * 1024;
+
     private const int HeaderLength = 32;
     private const int FrameHeaderLength = 24;
     private const int SectorLength = 512;
@@ -32,14 +35,41 @@ internal static class WriteAheadLog
     /// <summary>Returns a description of the damage, or null. It only reads the file.</summary>
     public static string? FaultOf(string path)
     {
-        if (!HasFrames(path))
+        // If a writer overtakes the scan, new frames seem to follow an invalid one. Only real damage stays in one place.
+        return Scan(path) is { } fault && fault == Scan(path) ? fault : null;
+    }
+
+    /// <summary>Syncs the log. A killed process may have left a commit in the page cache only, and SQLite treats it as durable.</summary>
+    public static void Sync(string path)
+    {
+        if (HasFrames(path))
+        {
+            using var file = File.OpenHandle(path, FileMode.Open, FileAccess.Write, FileShare.ReadWrite | FileShare.Delete);
+            RandomAccess.FlushToDisk(file);
+        }
+    }
+
+    private static FileStream? TryOpen(string path)
+    {
+        try
+        {
+            return HasFrames(path) ? new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete) : null;
+        }
+        catch (FileNotFoundException)
+        {
+            // Another connection has just merged the log into the database.
+            return null;
+        }
+    }
+
+    private static string? Scan(string path)
+    {
+        using var file = TryOpen(path);
+        var header = new byte[HeaderLength];
+        if (file is null || file.ReadAtLeast(header, HeaderLength, throwOnEndOfStream: false) < HeaderLength)
         {
             return null;
         }
-
-        using var file = new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete);
-        var header = new byte[HeaderLength];
-        file.ReadExactly(header);
 
         // The header has the magic number at byte 0, the page size at 8, the salt at 16, and the checksum of all that at 24.
         var magic = BinaryPrimitives.ReadUInt32BigEndian(header);
@@ -74,16 +104,6 @@ internal static class WriteAheadLog
         }
 
         return null;
-    }
-
-    /// <summary>Syncs the log. A killed process may have left a commit in the page cache only, and SQLite treats it as durable.</summary>
-    public static void Sync(string path)
-    {
-        if (HasFrames(path))
-        {
-            using var file = File.OpenHandle(path, FileMode.Open, FileAccess.Write, FileShare.ReadWrite | FileShare.Delete);
-            RandomAccess.FlushToDisk(file);
-        }
     }
 
     private static bool BeginsTransaction(Frame frame, Frame previous)

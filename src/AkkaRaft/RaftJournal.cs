@@ -24,7 +24,7 @@ public class RaftJournal(string plugin, Config settings, Config defaults)
     /// <summary>The section of <see cref="SqlDefaults"/> and <see cref="SqlSettings"/>.</summary>
     public const string SqlPlugin = "akka.persistence.journal.raft-sql";
 
-    /// <summary>Defaults for a journal on Akka.Persistence.Sql. Add that package's own defaults as a fallback.</summary>
+    /// <summary>Defaults for a journal on Akka.Persistence.Sql.</summary>
     public static Config SqlDefaults => ConfigurationFactory.FromResource("AkkaRaft.sql-journal.conf", typeof(RaftJournal).Assembly);
 
     /// <summary>
@@ -44,11 +44,15 @@ public class RaftJournal(string plugin, Config settings, Config defaults)
     /// <summary>Returns the settings for a journal on Akka.Persistence.Sql.</summary>
     /// <param name="provider">The name of a linq2db provider, such as <c>SqlServer.2022</c>.</param>
     /// <param name="connectionString">The connection string. Servers should not share a database.</param>
-    /// <param name="createsTables">Whether the plugin creates missing tables, unless HOCON turns <c>auto-initialize</c> off.</param>
+    /// <param name="createsTables">
+    /// Whether the plugin creates missing tables, unless HOCON turns <c>auto-initialize</c> off. If false, <see cref="Prepare"/> provides
+    /// the plugin's default tables, and HOCON that selects others is refused.
+    /// </param>
     public static Config SqlSettings(string provider, string connectionString, bool createsTables = false) => new HoconLines()
         .Add($"{SqlPlugin}.provider-name", provider)
         .Add($"{SqlPlugin}.connection-string", connectionString)
         .Add($"{SqlPlugin}.auto-initialize", createsTables ? null : false)
+        .Add($"{SqlPlugin}.{PluginChecks.FixedTablesKey}", !createsTables)
         .ToConfig();
 
     /// <summary>Returns an additional actor system setup that the plugin needs, or null.</summary>
@@ -65,8 +69,9 @@ public class RaftJournal(string plugin, Config settings, Config defaults)
     {
     }
 
-    /// <summary>Throws if a system lacks what <see cref="SetupFor"/> has returned.</summary>
-    internal virtual void CheckSetup(ActorSystem system)
+    /// <summary>Checks that a host's system has what <see cref="SetupFor"/> has returned. A later setup may have replaced it.</summary>
+    /// <exception cref="RaftJournalException">The setup is missing, and the host fails to start.</exception>
+    public virtual void CheckSetup(ActorSystem system)
     {
     }
 

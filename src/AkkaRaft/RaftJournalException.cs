@@ -6,5 +6,5 @@ namespace AkkaRaft;
 public sealed class RaftJournalException(string message, Exception? cause = null) : Exception(message, cause)
 {
     /// <summary>Whether the journal's database is only down for now.</summary>
-    internal bool IsTransient => InnerException is DbException { IsTransient: true };
+    internal bool IsTransient { get; init; } = cause is DbException { IsTransient: true };
 }

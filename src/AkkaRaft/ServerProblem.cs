@@ -92,4 +92,7 @@ public enum ProblemKind
 
     /// <summary>The key-value store has compacted its history before a client did, so that client may rely on more than there is.</summary>
     HistoryTooShort,
+
+    /// <summary>The write-ahead log of a SQLite journal cannot shrink, usually because another program keeps a transaction open.</summary>
+    JournalHoldsSpace,
 }

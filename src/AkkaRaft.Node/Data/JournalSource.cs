@@ -1,4 +1,3 @@
-using Akka.Persistence.Sql;
 using AkkaRaft.Journal.Files;
 using AkkaRaft.Journal.Sqlite;
 using AkkaRaft.Node.Errors;
@@ -37,8 +36,6 @@ internal static class JournalSource
         _ => throw new NodeException($"--journal {journal} is not a folder, a file or a connection string.", ExitCodes.WrongUse),
     };
 
-    public static RaftJournal DatabaseAt(string connectionString) => new(
-        RaftJournal.SqlPlugin,
-        RaftJournal.SqlSettings("PostgreSQL.15", connectionString),
-        RaftJournal.SqlDefaults.WithFallback(SqlPersistence.DefaultConfiguration));
+    public static RaftJournal DatabaseAt(string connectionString) =>
+        new(RaftJournal.SqlPlugin, RaftJournal.SqlSettings("PostgreSQL.15", connectionString), RaftJournal.SqlDefaults);
 }

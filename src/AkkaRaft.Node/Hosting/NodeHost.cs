@@ -42,7 +42,7 @@ internal static class NodeHost
         var repair = new ServerRepair(directory, node.Server, node.Repairs);
         try
         {
-            await OpenJournalAsync(node.Server, repair, services, stop.Token);
+            await OpenJournalAsync(node, repair, services, stop.Token);
             await RunAsync(node, identity, directory, repair, services, stop.Token);
         }
         catch (OperationCanceledException) when (stop.Token.IsCancellationRequested)
@@ -53,22 +53,22 @@ internal static class NodeHost
         return ExitCodes.Success;
     }
 
-    /// <summary>Waits while the journal's database is down.</summary>
-    private static async Task OpenJournalAsync(RaftSettings settings, DataRepair repair, NodeServices services, CancellationToken stop)
+    /// <summary>Waits while the journal's database is down or locked.</summary>
+    private static async Task OpenJournalAsync(NodeSettings node, DataRepair repair, NodeServices services, CancellationToken stop)
     {
         for (var attempt = 0; ; attempt++)
         {
             try
             {
-                await repair.OpenJournalAsync();
+                await repair.OpenJournalAsync(node.Config);
                 return;
             }
             catch (RaftJournalException outage) when (outage.IsTransient)
             {
-                services.Wait($"{settings.ServerId} is waiting. {outage.Message}");
+                services.Wait($"{node.Server.ServerId} is waiting. {outage.Message}");
                 if (attempt % AttemptsPerMessage == 0)
                 {
-                    Console.WriteLine($"{settings.ServerId} is waiting. {outage.Message}");
+                    Console.WriteLine($"{node.Server.ServerId} is waiting. {outage.Message}");
                 }
 
                 await Task.Delay(RetryInterval, stop);

@@ -3,6 +3,7 @@ using Akka.Configuration;
 using Akka.Event;
 using Akka.Persistence;
 using AkkaRaft.Diagnostics;
+using AkkaRaft.Server.Persistence;
 using AkkaRaft.Sharding.Wire;
 using AkkaRaft.Storage;
 using AkkaRaft.Wire;
@@ -30,7 +31,6 @@ internal sealed class SharedJournal : UntypedActor, IWithTimers, IWithUnboundedS
 
     private readonly IActorRef _storage;
     private readonly RaftMessageSerializer _serializer = new((ExtendedActorSystem)Context.System);
-    private readonly BoundedLog _log = BoundedLog.For(Context);
     private readonly Queue<GroupWrite> _waiting = new();
     private readonly List<GroupWrite> _writing = [];
     private readonly List<(long Position, Proto.Batch Batch)> _loaded = [];
@@ -39,6 +39,8 @@ internal sealed class SharedJournal : UntypedActor, IWithTimers, IWithUnboundedS
     private readonly List<ReplayMessages> _deferred = [];
     private GroupStreams _streams = new();
     private Exception? _loadFailure;
+    private string? _failure;
+    private string? _trimFailure;
     private string _writerId = "";
     private long _deletedUpTo;
     private bool _isFlushQueued;
@@ -67,7 +69,7 @@ internal sealed class SharedJournal : UntypedActor, IWithTimers, IWithUnboundedS
                 Become(Loading);
                 break;
             case CheckJournal:
-                Sender.Tell(new JournalChecked(Waited: TimeSpan.Zero));
+                Sender.Tell(new JournalChecked(Waited: TimeSpan.Zero, _failure, _trimFailure));
                 break;
             case CloseJournal:
                 Sender.Tell(Akka.Done.Instance);
@@ -125,9 +127,16 @@ internal sealed class SharedJournal : UntypedActor, IWithTimers, IWithUnboundedS
                 delete.PersistentActor.Tell(new DeleteMessagesSuccess(delete.ToSequenceNr));
                 ScheduleTrim();
                 break;
+            case DeleteMessagesSuccess:
+                _trimFailure = null;
+                break;
             case DeleteMessagesFailure failure:
-                // The next deletion covers these records too.
-                _log.Warning("The region's journal could not be trimmed: {Why}", FailureText.Of(failure.Cause));
+                _trimFailure = $"this node cannot trim its journal: {FailureText.Of(failure.Cause)}";
+                Timers.StartSingleTimer(nameof(DeleteAgain), new DeleteAgain(failure.ToSequenceNr), DeleteAgain.Delay);
+                break;
+            case DeleteAgain retry when retry.UpTo <= _deletedUpTo:
+                // After a load, the first write deletes all trimmed records anyway.
+                _storage.Tell(new DeleteMessagesTo(PersistenceId, retry.UpTo, Self));
                 break;
             case RemoveStream remove:
                 _streams.Remove(remove.Name);
@@ -137,7 +146,7 @@ internal sealed class SharedJournal : UntypedActor, IWithTimers, IWithUnboundedS
                 Sender.Tell(new StreamList([.. _streams.Names]));
                 break;
             case CheckJournal:
-                Sender.Tell(new JournalChecked(Now - _writingSince ?? TimeSpan.Zero));
+                Sender.Tell(new JournalChecked(Now - _writingSince ?? TimeSpan.Zero, _failure, _trimFailure));
                 break;
             case CloseJournal:
                 Become(OnReceive);
@@ -198,6 +207,7 @@ internal sealed class SharedJournal : UntypedActor, IWithTimers, IWithUnboundedS
     {
         _loaded.Clear();
         _loadFailure = cause;
+        _failure = $"journal replay failed: {FailureText.Of(cause)}";
         Become(Failing);
         Stash.UnstashAll();
         Self.Tell(new TryAgain());
@@ -257,6 +267,7 @@ internal sealed class SharedJournal : UntypedActor, IWithTimers, IWithUnboundedS
 
     private void OnWritten()
     {
+        _failure = null;
         Reply(_writing, failure: null);
         _writing.Clear();
         _writingSince = null;
@@ -279,6 +290,7 @@ internal sealed class SharedJournal : UntypedActor, IWithTimers, IWithUnboundedS
 
     private void OnWriteFailed(Exception cause)
     {
+        _failure = $"a write to the journal failed: {FailureText.Of(cause)}";
         Reply(_writing.Concat(_waiting), cause);
         _writing.Clear();
         _waiting.Clear();
@@ -318,13 +330,12 @@ internal sealed class SharedJournal : UntypedActor, IWithTimers, IWithUnboundedS
             return;
         }
 
-        var serialization = Context.System.Serialization;
         try
         {
             foreach (var record in _streams.RecordsOf(replay.PersistenceId))
             {
                 var bytes = record.Data.ToByteArray();
-                var payload = RaftMessageSerializer.ReadForReplay(bytes, RaftMessageSerializer.Id, record.Manifest, serialization);
+                var payload = RaftMessageSerializer.ReadForReplay(bytes, record.Manifest);
                 replay.PersistentActor.Tell(new ReplayedMessage(new Persistent(payload, record.Number, record.Stream)), ActorRefs.NoSender);
             }
 
@@ -359,5 +370,7 @@ internal sealed record CloseJournal;
 
 internal sealed record CheckJournal : IDeadLetterSuppression;
 
-/// <summary>How long the write that is under way has taken so far.</summary>
-internal sealed record JournalChecked(TimeSpan Waited) : IDeadLetterSuppression;
+/// <param name="Waited">How long the write that is under way has taken so far.</param>
+/// <param name="Failure">Why a write or a replay has failed since the last successful write, or null.</param>
+/// <param name="TrimFailure">Why the last deletion has failed, or null.</param>
+internal sealed record JournalChecked(TimeSpan Waited, string? Failure, string? TrimFailure) : IDeadLetterSuppression;

@@ -96,7 +96,7 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
         Receive<RetryCalls>(_ => OnRetry());
         Receive<StartReplicas>(_ => _replicas.StartSome());
         Receive<JournalChecked>(OnJournalChecked);
-        Receive<MeasureDisk>(_ => DiskMonitor.MeasureAsync(setup.Settings, _isDiskFull)?.PipeTo(self));
+        Receive<MeasureDisk>(_ => DiskMonitor.MeasureAsync(setup.Settings, setup.Data, _isDiskFull)?.PipeTo(self));
         Receive<DiskMeasured>(OnDiskMeasured);
         Receive<MapSaved>(OnMapSaved);
         Receive<MapCommitted>(committed => _maps.Offer(committed.Map, isNews: true));
@@ -173,7 +173,7 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
                     _maps.Offer(MapFormat.Read(map), isNews: false);
                     break;
                 case { ReportRequest: not null }:
-                    Sender.Tell(_peers.Stamp(new Proto.Envelope { Report = RegionSurvey.ReportOf(_replicas.All) }, new(envelope.From)));
+                    Sender.Tell(_peers.Stamp(new Proto.Envelope { Report = Report() }, new(envelope.From)));
                     break;
                 case { Items: { } items } when envelope.To == _setup.Self.Value && envelope.History == _maps.Current?.History:
                     foreach (var item in items.All)
@@ -336,11 +336,14 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
         }
 
         _peers.IsSilent = isStalled;
+        _condition.JournalFailure = journal.Failure;
+        _condition.Update(ProblemKind.JournalNotTrimmed, journal.TrimFailure);
     }
 
     private void OnDiskMeasured(DiskMeasured disk)
     {
         Timers.StartSingleTimer(nameof(MeasureDisk), new MeasureDisk(), DiskMonitor.Interval);
+        _condition.Update(ProblemKind.JournalHoldsSpace, disk.WhySpaceIsHeld);
         if (disk.IsFull != _isDiskFull)
         {
             _isDiskFull = disk.IsFull;
@@ -395,8 +398,10 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
     {
         var requests = _peers.All.Where(peer => peer.IsUp).Select(
             peer => new PeerRequest(peer.Speaker, _peers.Stamp(new Proto.Envelope { ReportRequest = new() }, peer.Id)));
-        return new NodeView(_setup.Self, _maps.Current, WhyWaiting(), RegionSurvey.ReportOf(_replicas.All), [.. requests]);
+        return new NodeView(_setup.Self, _maps.Current, WhyWaiting(), Report(), [.. requests]);
     }
+
+    private Proto.Report Report() => RegionSurvey.ReportOf(_replicas.All, _condition.JournalFailure);
 
     private void OnHandOver()
     {

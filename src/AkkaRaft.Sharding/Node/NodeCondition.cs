@@ -1,6 +1,7 @@
 using Akka.Event;
 using AkkaRaft.Diagnostics;
 using AkkaRaft.Server.Health;
+using AkkaRaft.Sharding.Journal;
 using AkkaRaft.Sharding.Links;
 using AkkaRaft.Sharding.Placement;
 using AkkaRaft.Sharding.Replicas;
@@ -15,6 +16,9 @@ internal sealed class NodeCondition(
 
     /// <summary>Whether the node has no data of its own yet. It may then be any silent node, with an empty disk and a new address.</summary>
     private bool _isNew = setup.Map is not { } map || map.Groups.All(group => group.On(setup.Self) is null);
+
+    /// <inheritdoc cref="JournalChecked.Failure" />
+    public string? JournalFailure { get; set; }
 
     /// <summary>Whether the node holds its share of the placement, and all its replicas have a leader.</summary>
     public bool IsReady(PlacementMap map) => WhyWaiting(map) is null && replicas.All.All(replica => replica.State?.Leader is not null);
@@ -53,7 +57,7 @@ internal sealed class NodeCondition(
         _problems[kind] = new ServerProblem(kind, description);
     }
 
-    private static ServerCondition Describe(Replica replica)
+    private ServerCondition Describe(Replica replica)
     {
         var group = replica.Group == RegionGroup.Placement ? "the placement group" : $"group {replica.Group}";
         var problems = replica.State?.Problems ?? replica.Refusal?.Problems ?? [];
@@ -74,6 +78,7 @@ internal sealed class NodeCondition(
             Down = replica switch
             {
                 { Refusal: { } refusal } => $"the replica of {group} is down: {refusal.Down}",
+                { HasRun: true } when JournalFailure is { } why => $"the replica of {group} is being restarted: {why}",
                 { HasRun: true } => $"the replica of {group} has failed, and is being restarted",
                 _ when isArriving => $"the replica of {group} is starting",
                 _ => HostHealth.Starting,

@@ -13,13 +13,14 @@ internal static class RegionSurvey
     /// <summary>The problems of all nodes must fit into one frame. A node's log has them all.</summary>
     private const int MaxProblems = 20;
     private const int MaxProblemLength = 400;
+    private const string SeeLog = "see that node's log";
 
     /// <summary>A node that does not answer within this time is shown as unreachable.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
 
-    public static Proto.Report ReportOf(IEnumerable<Replica> replicas)
+    public static Proto.Report ReportOf(IEnumerable<Replica> replicas, string? journalFailure)
     {
-        var report = new Proto.Report();
+        var report = new Proto.Report { JournalFailure = journalFailure ?? "" };
         var problems = 0;
         foreach (var replica in replicas)
         {
@@ -32,7 +33,7 @@ internal static class RegionSurvey
             if (problem.Length > 0)
             {
                 problems++;
-                problem = problems <= MaxProblems ? string.Concat(problem.Take(MaxProblemLength)) : "see that node's log";
+                problem = problems <= MaxProblems ? Shortened(problem) : SeeLog;
             }
 
             report.Replicas.Add(
@@ -51,8 +52,8 @@ internal static class RegionSurvey
 
         var answers = await Task.WhenAll(view.Peers.Select(peer => AskAsync(peer, cancellationToken))).ConfigureAwait(false);
         var reports = answers.OfType<Proto.Envelope>().DistinctBy(answer => answer.From)
-            .ToDictionary(answer => new NodeId(answer.From), answer => ByGroup(answer.Report));
-        reports[view.Self] = ByGroup(view.Own);
+            .ToDictionary(answer => new NodeId(answer.From), answer => new NodeReport(answer.Report));
+        reports[view.Self] = new NodeReport(view.Own);
         var nodes = map.Nodes.OrderBy(node => node.Id.Value)
             .Select(node => new RegionNode($"{node.Id}", node.Address, node.State, reports.ContainsKey(node.Id)));
         return new RegionStatus(name, $"{view.Self}", [.. nodes], [.. map.Numbers.Select(group => GroupOf(group, map[group], reports))])
@@ -61,7 +62,7 @@ internal static class RegionSurvey
         };
     }
 
-    private static ILookup<int, Proto.ReplicaReport> ByGroup(Proto.Report report) => report.Replicas.ToLookup(replica => replica.Group);
+    private static string Shortened(string problem) => string.Concat(problem.Take(MaxProblemLength));
 
     private static async Task<Proto.Envelope?> AskAsync(PeerRequest peer, CancellationToken cancellationToken)
     {
@@ -75,10 +76,10 @@ internal static class RegionSurvey
         }
     }
 
-    private static RegionGroup GroupOf(int number, GroupPlacement placement, Dictionary<NodeId, ILookup<int, Proto.ReplicaReport>> reports)
+    private static RegionGroup GroupOf(int number, GroupPlacement placement, Dictionary<NodeId, NodeReport> reports)
     {
         var reachable = placement.All.Where(replica => reports.ContainsKey(replica.Node))
-            .Select(replica => (replica.Node, Report: reports[replica.Node][number].FirstOrDefault()))
+            .Select(replica => (replica.Node, Report: reports[replica.Node].Of(number)))
             .ToList();
         var term = reachable.Max(replica => replica.Report?.Term) ?? 0;
         var leader = reachable.Where(replica => replica.Report is { Leads: true } report && report.Term == term)
@@ -88,7 +89,7 @@ internal static class RegionSurvey
         // During a move, a replica may be just starting or stopping.
         var problems = reachable.Select(replica => replica.Report switch
         {
-            null when !placement.IsMoving => $"its replica on {replica.Node} is not running; see that node's log",
+            null when !placement.IsMoving => $"its replica on {replica.Node} is not running; {reports[replica.Node].NextExplanation()}",
             { Problem.Length: > 0 } report => $"on {replica.Node}: {report.Problem}",
             _ => null,
         });
@@ -97,6 +98,21 @@ internal static class RegionSurvey
             IsMoving = placement.IsMoving,
             Problem = problems.OfType<string>().FirstOrDefault() ?? (leader is null ? "it has no leader" : null),
         };
+    }
+
+    private sealed class NodeReport(Proto.Report report)
+    {
+        private readonly ILookup<int, Proto.ReplicaReport> _byGroup = report.Replicas.ToLookup(replica => replica.Group);
+        private int _explained;
+
+        public Proto.ReplicaReport? Of(int group) => _byGroup[group].FirstOrDefault();
+
+        /// <summary>Says why one more replica is not running. A failed journal stops all of them.</summary>
+        public string NextExplanation()
+        {
+            _explained++;
+            return report.JournalFailure.Length > 0 && _explained <= MaxProblems ? Shortened(report.JournalFailure) : SeeLog;
+        }
     }
 }
 

@@ -42,7 +42,8 @@ internal sealed class DataDirectory : IDisposable
     /// <summary>Whether a repair has left files here. Its owner then belongs to a cluster that exists, and must not begin another.</summary>
     public bool WasRepaired => Directory.GetFiles(Path, $"{DirectoryIdentity.FileName}{SetAsideMark}*").Length > 0;
 
-    private bool HasIdentity => DirectoryIdentity.ExistsIn(Path);
+    /// <summary>Whether the journal has had a record since the last repair.</summary>
+    public bool HasIdentity => DirectoryIdentity.ExistsIn(Path);
 
     /// <summary>Creates the directory if necessary, locks it, and checks whose it is.</summary>
     /// <param name="path">The directory.</param>

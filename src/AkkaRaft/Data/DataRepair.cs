@@ -1,5 +1,6 @@
 using System.Runtime.ExceptionServices;
 using Akka.Actor;
+using Akka.Configuration;
 
 namespace AkkaRaft.Data;
 
@@ -20,13 +21,13 @@ internal abstract class DataRepair(DataDirectory directory, bool isEnabled)
     /// <summary>Damage that was found before the server was created. The server must not open that journal.</summary>
     public DataDamagedException? KnownDamage { get; private set; }
 
-    protected DataDirectory Data => directory;
+    public DataDirectory Data => directory;
 
     /// <summary>What the repair waits for, in words that follow "once".</summary>
     protected abstract string Condition { get; }
 
     /// <summary>Calls <see cref="DataDirectory.OpenJournal"/>. Damage that can be repaired is kept for <see cref="RunAsync"/>.</summary>
-    public async Task OpenJournalAsync()
+    public async Task OpenJournalAsync(Config config)
     {
         try
         {
@@ -34,6 +35,7 @@ internal abstract class DataRepair(DataDirectory directory, bool isEnabled)
         }
         catch (DataDamagedException damage)
         {
+            RefuseShared(config, damage);
             await RequirePossibleAsync(damage).ConfigureAwait(false);
             KnownDamage = damage;
         }
@@ -41,13 +43,17 @@ internal abstract class DataRepair(DataDirectory directory, bool isEnabled)
 
     /// <summary>Waits for the other nodes, and leaves an empty journal. No server of the directory is running.</summary>
     /// <exception cref="DataDamagedException">A repair is not possible. Nothing was changed.</exception>
-    /// <exception cref="RaftJournalException">A file cannot be renamed.</exception>
+    /// <exception cref="RaftJournalException">A file cannot be renamed, or also has the application's data.</exception>
     public async Task RunAsync(ActorSystem system, DataDamagedException damage, CancellationToken cancellation)
     {
+        RefuseShared(system.Settings.Config, damage);
         await RequirePossibleAsync(damage).ConfigureAwait(false);
         directory.Warn($"{damage.Message} The node will repair itself once {Condition}.");
         await WaitForOthersAsync(system, cancellation).ConfigureAwait(false);
         await directory.Journal.Files!.ClosePluginAsync(system, directory.Journal.Plugin, directory.Owner.Server).ConfigureAwait(false);
+
+        // The application has been running during the wait.
+        RefuseShared(system.Settings.Config, damage);
 
         // A host that is stopping is about to unlock the directory.
         cancellation.ThrowIfCancellationRequested();
@@ -77,6 +83,17 @@ internal abstract class DataRepair(DataDirectory directory, bool isEnabled)
 
     /// <summary>The files and folders that belong to the journal's records, such as snapshots.</summary>
     protected abstract IEnumerable<string> OtherFiles();
+
+    /// <summary>No other node has a copy of the application's data. So the usual advice, to move the files aside, is wrong too.</summary>
+    private void RefuseShared(Config config, DataDamagedException damage)
+    {
+        if (directory.Journal.Files is { } files && files.OtherUser(directory.Owner.Server, directory.Journal.Plugin, config) is { } other)
+        {
+            throw new RaftJournalException(
+                $"{damage.Message} This node does not repair itself, because it shares {files.Location} with {other}. Leave that file to"
+                + $" the application, and check its data. Give this node a new, empty data directory once {Condition}.");
+        }
+    }
 
     /// <summary>Throws the damage unless the journal is in local files, and other nodes may have the data.</summary>
     private async Task RequirePossibleAsync(DataDamagedException damage)

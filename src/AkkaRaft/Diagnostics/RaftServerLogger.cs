@@ -45,9 +45,6 @@ internal sealed class RaftServerLogger(BoundedLog log, RaftSettings settings, Lo
     public void SnapshotsNotDeleted(Term term, string why) =>
         Warning(term, "could not delete snapshots that are no longer needed: {Why}", why);
 
-    public void NotTrimmed(Term term, long upTo, Exception cause) =>
-        Warning(term, "could not trim the journal up to record {Record}: {Why}", upTo, cause.Message);
-
     public void RoleChanged(RaftRole role, Term term, ServerId? leader) => Info(term, "is {Role}, leader {Leader}", role, NameOf(leader));
 
     public void LosesLeader(Term term, ServerId leader) => Info(term, "lost the connection to the leader {Leader}", leader);

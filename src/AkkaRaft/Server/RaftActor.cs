@@ -70,7 +70,7 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
         };
         _protocolTimers = new ProtocolTimers(_server, _options);
         _journal = new ServerJournal(settings, _server, stateMachines.StateFormat, host.Incarnation);
-        _disk = new DiskMonitor(settings, _server);
+        _disk = new DiskMonitor(settings, host.Repair?.Data, _server);
         _leadership = new LeadershipAnnouncer(_server, leadership);
 
         host.Attach(Self);
@@ -205,6 +205,9 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
                 break;
             case DeleteMessagesFailure failure:
                 _journal.OnNotDeleted(failure);
+                break;
+            case DeleteAgain retry:
+                DeleteMessages(retry.UpTo);
                 break;
             case DiskMeasured disk:
                 Step(_disk.OnMeasured(disk));

@@ -190,7 +190,7 @@ internal sealed class RaftSupervisor : UntypedActor, IWithTimers
         switch (message)
         {
             // After a failed write, the journal would fail again if the disk is still full.
-            case StartServer when _failure is { OfJournal: true } && DiskMonitor.MeasureAsync(_settings, wasFull: true) is { } measuring:
+            case StartServer when _failure is { OfJournal: true } && MeasureDiskAsync() is { } measuring:
                 measuring.PipeTo(Self);
                 break;
             case StartServer or DiskMeasured { IsFull: false }:
@@ -211,7 +211,7 @@ internal sealed class RaftSupervisor : UntypedActor, IWithTimers
         switch (message)
         {
             case MeasureDisk:
-                DiskMonitor.MeasureAsync(_settings, wasFull: true)!.PipeTo(Self);
+                MeasureDiskAsync()!.PipeTo(Self);
                 break;
             case DiskMeasured { IsFull: false }:
                 BecomeStarting();
@@ -406,6 +406,8 @@ internal sealed class RaftSupervisor : UntypedActor, IWithTimers
         }
     }
 
+    private Task<DiskMeasured>? MeasureDiskAsync() => DiskMonitor.MeasureAsync(_settings, _host.Repair?.Data, wasFull: true);
+
     // The transitions.
 
     private void BecomeStarting()
@@ -444,7 +446,8 @@ internal sealed class RaftSupervisor : UntypedActor, IWithTimers
 
     private void BecomeWaitingForDisk(DiskMeasured full)
     {
-        SetDown($"its disk is full; it will restart when space is available: {_failure?.Why}; {full.Details}");
+        var held = full.WhySpaceIsHeld is { } why ? $"; {why}" : "";
+        SetDown($"its disk is full; it will restart when space is available: {_failure?.Why}; {full.Details}{held}");
         Timers.StartSingleTimer(nameof(MeasureDisk), new MeasureDisk(), DiskMonitor.Interval);
         Become(WaitingForDisk);
     }

@@ -44,6 +44,14 @@ internal sealed class ServerStart(
     public StartPhase OnReplayed(long lastSequenceNr)
     {
         replay.Complete(lastSequenceNr);
+        if (replay.LastRecord == 0 && host.Repair?.Data is { HasIdentity: true } directory)
+        {
+            // The server would forget its votes, and a single one would begin a new cluster.
+            server.RefuseDamaged(
+                $"The journal has no records of '{settings.ServerId}', but the data directory {directory.Path} is not new."
+                + " Check that the settings still select the same database.");
+        }
+
         if (snapshots is not null)
         {
             snapshots.Tell(new OpenSnapshots([.. replay.State.Snapshots], JournalIsEmpty: replay.LastRecord == 0));

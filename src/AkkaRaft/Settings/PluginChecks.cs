@@ -8,6 +8,9 @@ namespace AkkaRaft.Settings;
 /// <summary>Checks the settings of the journal and the dispatchers. Akka itself would accept a journal that forgets.</summary>
 internal static class PluginChecks
 {
+    /// <summary>Marks a section of Akka.Persistence.Sql whose tables a <see cref="RaftJournal"/> creates and checks.</summary>
+    public const string FixedTablesKey = "fixed-tables";
+
     private const string JournalKey = "akka-raft.journal-plugin-id";
     private const string AllowVolatile = "or set akka-raft.allow-volatile-journal = on in a test";
     private static readonly string[] SqliteSources = ["Data Source", "DataSource", "Filename", "FullUri"];
@@ -56,6 +59,11 @@ internal static class PluginChecks
             throw reader.Wrong($"{plugin}.connection-string", $"{why}. Set Data Source to the path of a file, {AllowVolatile}");
         }
 
+        if (reader.Config.GetBoolean($"{plugin}.{FixedTablesKey}"))
+        {
+            CheckTables(reader, plugin);
+        }
+
         CheckSegmentSize(reader.Config, $"{plugin}.segment-size", settings);
         var modeKey = $"{plugin}.replay-filter.mode";
         var mode = reader.Text(reader.Config.HasPath(modeKey) ? modeKey : "akka.persistence.journal-plugin-fallback.replay-filter.mode");
@@ -86,6 +94,24 @@ internal static class PluginChecks
         var reader = new SettingsReader(config.WithFallback(Akka.Persistence.Persistence.DefaultConfig()));
         var plugin = settings.JournalPluginId.Length > 0 ? settings.JournalPluginId : reader.Text("akka.persistence.journal.plugin");
         return (reader, plugin.Length > 0 ? plugin : "akka.persistence.journal.inmem");
+    }
+
+    /// <summary>With other values, the plugin would miss the tables or the connections that were prepared for it.</summary>
+    private static void CheckTables(SettingsReader reader, string plugin)
+    {
+        Require("plugin-id", plugin);
+        Require("table-mapping", "default");
+        Require("default.schema-name", "");
+        Require("default.journal.table-name", "journal");
+        Require("default.tag.table-name", "tags");
+        Require("tag-write-mode", "TagTable");
+        Require("default.journal.use-writer-uuid-column", "on", "true", "yes");
+        Require("delete-compatibility-mode", "off", "false", "no");
+
+        void Require(string key, params string[] allowed) => reader.Require(
+            allowed.Contains(reader.Config.GetString($"{plugin}.{key}") ?? ""),
+            $"{plugin}.{key}",
+            "AkkaRaft sets up this journal's tables and connections itself. Remove this setting");
     }
 
     /// <summary>Checks that a segment fits in min-free-disk, because the raft-log journal rewrites a segment at startup.</summary>

@@ -1,4 +1,5 @@
 using Akka.Actor;
+using Akka.Configuration;
 
 namespace AkkaRaft.Storage;
 
@@ -15,6 +16,15 @@ internal interface IJournalFiles
 
     /// <summary>Returns another server that has data in the same place, or null.</summary>
     string? OtherOwner(string serverId);
+
+    /// <summary>Describes something else that keeps its data in the server's files, or returns null. The files may be damaged.</summary>
+    /// <param name="serverId">The server.</param>
+    /// <param name="plugin">The server's own section in <c>config</c>.</param>
+    /// <param name="config">The settings of the actor system.</param>
+    string? OtherUser(string serverId, string plugin, Config config) => null;
+
+    /// <summary>Frees disk space that other programs have made the journal hold. Returns why that is not possible yet, or null.</summary>
+    string? ReclaimSpace() => null;
 
     /// <summary>The files and folders that belong to this server alone. The one that <see cref="Exists"/> looks for comes last.</summary>
     IEnumerable<string> PathsOf(string serverId);

@@ -74,10 +74,10 @@ public sealed class RaftMessageSerializer : SerializerWithStringManifest
     private AskCodec Asks => field ??= CreateAskCodec();
 
     /// <inheritdoc />
-    public override string Manifest(object o) => FormatOf(o).Manifest;
+    public override string Manifest(object o) => o is SerializedRecord record ? record.Manifest : FormatOf(o).Manifest;
 
     /// <inheritdoc />
-    public override byte[] ToBinary(object obj) => FormatOf(obj).Write(obj);
+    public override byte[] ToBinary(object obj) => obj is SerializedRecord record ? record.Bytes : FormatOf(obj).Write(obj);
 
     /// <inheritdoc />
     /// <exception cref="SerializationException">The manifest is unknown, the bytes are invalid, or a newer version wrote them.</exception>
@@ -85,10 +85,10 @@ public sealed class RaftMessageSerializer : SerializerWithStringManifest
         Read(bytes, manifest, manifest is not null && _byManifest.TryGetValue(manifest, out var format) ? format : null);
 
     /// <summary>Reads a journal record for a server's replay. Its entries are decoded later, if they are needed.</summary>
-    internal static object ReadForReplay(byte[] bytes, int serializerId, string manifest, Serialization serialization) =>
-        serializerId == Id && manifest == EntriesManifest && JournalRecord.OutlineOf(bytes, manifest) is var (first, count)
+    internal static object ReadForReplay(byte[] bytes, string manifest) =>
+        manifest == EntriesManifest && JournalRecord.OutlineOf(bytes, manifest) is var (first, count)
             ? new EntriesAppended(new StoredEntries(first, count, bytes.Length, () => ((EntriesAppended)Read(bytes, manifest)).Entries))
-            : serialization.Deserialize(bytes, serializerId, manifest);
+            : Read(bytes, manifest);
 
     internal static object Read(byte[] bytes, string manifest) =>
         Read(bytes, manifest, Array.Find(InternalFormats, format => format.Manifest == manifest));

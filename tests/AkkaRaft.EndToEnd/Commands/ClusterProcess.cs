@@ -8,7 +8,7 @@ using AkkaRaft.Testing;
 namespace AkkaRaft.EndToEnd.Commands;
 
 /// <summary>A process of <c>akkaraft cluster</c> on free ports. Each user's password is NAME:ä.</summary>
-internal sealed class ClusterProcess(int nodes) : IAsyncDisposable
+internal sealed class ClusterProcess(int nodes, params string[] options) : IAsyncDisposable
 {
     private readonly TemporaryFolder _folder = new();
     private readonly HttpClient _http = new();
@@ -31,9 +31,12 @@ internal sealed class ClusterProcess(int nodes) : IAsyncDisposable
     public async Task StartAsync(string until = " leads in term ")
     {
         Lines.Clear();
-        _process = ReadmeProgram.Start(
-            "dotnet", Folder, CommandLineRun.Program, "cluster", "--nodes", $"{nodes}", "--port", $"{Port}", "--etcd-port", $"{EtcdPort}",
-            "--dashboard-port", $"{Dashboard.Port}", "--data", ".");
+        string[] arguments =
+        [
+            CommandLineRun.Program, "cluster", "--nodes", $"{nodes}", "--port", $"{Port}", "--etcd-port", $"{EtcdPort}",
+            "--dashboard-port", $"{Dashboard.Port}", "--data", ".", .. options,
+        ];
+        _process = ReadmeProgram.Start("dotnet", Folder, arguments);
         _process.OutputDataReceived += (_, line) => Lines.Enqueue(line.Data ?? "");
         _process.BeginOutputReadLine();
         await LineAsync(until);

@@ -91,12 +91,13 @@ internal sealed class PostgresServer : IAsyncDisposable
         }
     }
 
-    public async Task ExecuteAsync(string statement, string database = "postgres")
+    /// <summary>Runs statements as the superuser, and returns the first value that they select.</summary>
+    public async Task<object?> ExecuteAsync(string statement, string database = "postgres")
     {
         await using var connection = new NpgsqlConnection($"{ConnectionString};Database={database};Pooling=false");
         await connection.OpenAsync();
         await using var command = new NpgsqlCommand(statement, connection);
-        await command.ExecuteNonQueryAsync();
+        return await command.ExecuteScalarAsync();
     }
 
     /// <summary>Makes the stopped server start as a standby.</summary>

@@ -2,6 +2,7 @@ using Akka.Actor;
 using Akka.Actor.Setup;
 using Akka.Configuration;
 using Akka.Persistence;
+using AkkaRaft.Core;
 using AkkaRaft.Journal.Sqlite;
 using AkkaRaft.Node.Configuration;
 using AkkaRaft.Storage;
@@ -19,8 +20,9 @@ public sealed class SqliteJournalTests
     public async Task A_connection_that_somebody_left_unsafe_in_the_pool_syncs_in_the_journals_hands()
     {
         using var folder = new TemporaryFolder();
-        var (config, connectionString) = ConfigFor(folder);
-        SqliteFile.Prepare(connectionString, "writer");
+        var (config, configured) = ConfigFor(folder);
+        SqliteFile.Prepare(configured, "writer");
+        var connectionString = new SqliteJournalFiles(configured).PooledConnectionString;
         Assert.Equal(0L, Execute(connectionString, "PRAGMA synchronous=OFF; PRAGMA synchronous"));
         Assert.Equal(0L, Execute(connectionString, "PRAGMA synchronous"));
 
@@ -49,7 +51,7 @@ public sealed class SqliteJournalTests
         using var plugins = new TemporaryFolder();
         SqliteFile.Prepare(ConfigFor(ours).ConnectionString, "writer");
 
-        await WriteOneEventAsync(ConfigFor(plugins).Config, then: () => { }, overrides: $"{NodeJournal.SqlPlugin}.auto-initialize = on");
+        await WriteOneEventAsync(ConfigFor(plugins).Config, then: () => { }, pluginCreatesTables: true);
 
         Assert.Equal(Execute(ConfigFor(plugins).ConnectionString, columns), Execute(ConfigFor(ours).ConnectionString, columns));
     }
@@ -80,10 +82,16 @@ public sealed class SqliteJournalTests
         Assert.NotNull(NodeJournal.Of(config.WithFallback(ConfigFor(folder).Config)).SetupFor([]));
     }
 
-    private static async Task WriteOneEventAsync(Config config, Action then, string overrides = "")
+    private static async Task WriteOneEventAsync(Config config, Action then, bool pluginCreatesTables = false)
     {
         var journal = NodeJournal.Of(config);
-        var whole = ConfigurationFactory.ParseString(overrides)
+        journal.Prepare(new ServerId("writer"));
+        if (pluginCreatesTables)
+        {
+            Execute($"Data Source={journal.Files!.Location};Pooling=False", "DROP TABLE journal; DROP TABLE tags");
+        }
+
+        var whole = ConfigurationFactory.ParseString(pluginCreatesTables ? $"{NodeJournal.SqlPlugin}.auto-initialize = on" : "")
             .WithFallback(journal.Settings).WithFallback(config).WithFallback(journal.Defaults);
         var system = ActorSystem.Create("test", ActorSystemSetup.Create(BootstrapSetup.Create().WithConfig(whole), journal.SetupFor([])));
         try

@@ -35,8 +35,7 @@ public sealed class StoredFormatTests : IDisposable
 
         ForAll(StoredValues.Appends, count: 400, assert: record =>
         {
-            var replayed = RaftMessageSerializer.ReadForReplay(
-                _serializer.ToBinary(record), RaftMessageSerializer.Id, _serializer.Manifest(record), _system.Serialization);
+            var replayed = RaftMessageSerializer.ReadForReplay(_serializer.ToBinary(record), _serializer.Manifest(record));
 
             Assert.Equal(record.Entries, ((EntriesAppended)replayed).Entries.ToList());
             Assert.Equal(record.Entries, ReadBack(record).Entries);

@@ -23,6 +23,7 @@ internal sealed class ProblemMonitor(
         ProblemKind.JournalStalled, ProblemKind.ApplyLagging, ProblemKind.StateMachineHangs, ProblemKind.Removed, ProblemKind.SecondCluster,
         ProblemKind.CertificateExpires, ProblemKind.StaleMemberList, ProblemKind.AddressChanged, ProblemKind.BackupsFail,
         ProblemKind.EventHandlerFails, ProblemKind.EventBacklogFull, ProblemKind.ClockBehind, ProblemKind.HistoryTooShort,
+        ProblemKind.JournalNotTrimmed, ProblemKind.JournalHoldsSpace,
     ];
 
     private static readonly TimeSpan MaxClockLag = TimeSpan.FromMinutes(1);

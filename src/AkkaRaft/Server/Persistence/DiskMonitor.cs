@@ -1,11 +1,12 @@
 using Akka.Actor;
 using AkkaRaft.Core.Engine;
+using AkkaRaft.Data;
 using AkkaRaft.Server.Protocol;
 
 namespace AkkaRaft.Server.Persistence;
 
 /// <summary>Detects a full disk before the journal does. The server then refuses new entries but keeps running.</summary>
-internal sealed class DiskMonitor(RaftSettings settings, ServerContext server)
+internal sealed class DiskMonitor(RaftSettings settings, DataDirectory? data, ServerContext server)
 {
     public static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
 
@@ -14,17 +15,32 @@ internal sealed class DiskMonitor(RaftSettings settings, ServerContext server)
     public long? FreeBytes { get; private set; }
 
     /// <summary>Measures free space in the background, since a stalled disk would block. Returns null if monitoring is off.</summary>
-    public static Task<DiskMeasured>? MeasureAsync(RaftSettings settings, bool wasFull) =>
-        settings is { MinFreeDiskBytes: > 0, DiskDirectory.Length: > 0 }
-            ? Task.Run(() => Measure(Path.GetFullPath(settings.DiskDirectory), settings.MinFreeDiskBytes, wasFull))
-            : null;
+    public static Task<DiskMeasured>? MeasureAsync(RaftSettings settings, DataDirectory? data, bool wasFull)
+    {
+        if (settings is not { MinFreeDiskBytes: > 0, DiskDirectory.Length: > 0 })
+        {
+            return null;
+        }
 
-    public void Measure() => MeasureAsync(settings, IsFull)?.PipeTo(server.Self);
+        return Task.Run(() =>
+        {
+            var held = data?.Journal.Files?.ReclaimSpace();
+            return Measure(Path.GetFullPath(settings.DiskDirectory), settings.MinFreeDiskBytes, wasFull) with { WhySpaceIsHeld = held };
+        });
+    }
+
+    public void Measure() => MeasureAsync(settings, data, IsFull)?.PipeTo(server.Self);
 
     public IReadOnlyList<RaftInput> OnMeasured(DiskMeasured disk)
     {
         FreeBytes = disk.FreeBytes;
         server.StartTimer(nameof(MeasureDisk), new MeasureDisk(), Interval);
+        server.Problems.Clear(ProblemKind.JournalHoldsSpace);
+        if (disk.WhySpaceIsHeld is { } why)
+        {
+            server.Problems.Report(ProblemKind.JournalHoldsSpace, $"on {server.Id}, {why}");
+        }
+
         if (disk.IsFull == IsFull)
         {
             return [];
@@ -56,4 +72,8 @@ internal sealed class DiskMonitor(RaftSettings settings, ServerContext server)
 internal sealed record MeasureDisk;
 
 /// <summary><c>FreeBytes</c> is null if the measurement failed.</summary>
-internal sealed record DiskMeasured(long? FreeBytes, bool IsFull, string Details);
+internal sealed record DiskMeasured(long? FreeBytes, bool IsFull, string Details)
+{
+    /// <summary>Why the journal cannot free space that it no longer needs, or null.</summary>
+    public string? WhySpaceIsHeld { get; init; }
+}

@@ -123,15 +123,20 @@ internal sealed class ServerJournal(RaftSettings settings, ServerContext server,
 
     public void OnDeleted() => server.Problems.Clear(ProblemKind.JournalNotTrimmed);
 
-    /// <summary>Logs a failed deletion. No retry is needed, because the next trim deletes these records too.</summary>
+    /// <summary>Schedules a retry. The next snapshot may be far away, and on a full disk it never comes.</summary>
     public void OnNotDeleted(DeleteMessagesFailure failure)
     {
-        IsDeleting = false;
-        server.Logger.NotTrimmed(server.CurrentTerm, failure.ToSequenceNr, failure.Cause);
+        server.StartTimer(nameof(DeleteAgain), new DeleteAgain(failure.ToSequenceNr), DeleteAgain.Delay);
         server.Problems.Report(ProblemKind.JournalNotTrimmed, $"{server.Id} cannot trim its journal: {FailureText.Of(failure.Cause)}");
     }
 
     private TimeSpan? MeasuredNow() => RaftMetrics.WriteDuration.Enabled ? server.Now : null;
+}
+
+/// <summary>Repeats a deletion that has failed.</summary>
+internal sealed record DeleteAgain(long UpTo)
+{
+    public static readonly TimeSpan Delay = TimeSpan.FromSeconds(5);
 }
 
 /// <summary>A write that the journal has not fully confirmed. <c>BegunAt</c> is null if metrics are off.</summary>

@@ -1,0 +1,153 @@
+using Npgsql;
+
+namespace AkkaRaft.Journal.PostgreSql;
+
+/// <summary>Sets up and checks the database of a journal.</summary>
+internal static class JournalDatabase
+{
+    /// <summary>Returns the first reason why the database could lose an acknowledged write, or null.</summary>
+    private const string WhyUnsafe =
+        """
+        SELECT CASE
+          WHEN pg_is_in_recovery() THEN 'it is a standby. Connect to the primary'
+          WHEN current_setting('transaction_read_only') = 'on' THEN 'it is read-only. Turn default_transaction_read_only off'
+          WHEN current_setting('fsync') = 'off' THEN 'it has fsync = off, so a power cut loses acknowledged writes. Turn fsync on'
+          WHEN current_setting('full_page_writes') = 'off'
+            THEN 'it has full_page_writes = off, so a power cut can damage it. Turn full_page_writes on'
+          WHEN current_setting('synchronous_commit') = 'off'
+            THEN 'it has synchronous_commit = off, although the connection asks for on. Turn it on for the database or the user'
+          WHEN current_setting('zero_damaged_pages') = 'on'
+            THEN 'it has zero_damaged_pages = on, which silently drops damaged records. Turn zero_damaged_pages off'
+          WHEN EXISTS (SELECT FROM pg_class WHERE oid = to_regclass('journal') AND relpersistence <> 'p')
+            THEN 'its table journal is unlogged, so a crash empties it. Run ALTER TABLE journal SET LOGGED'
+        END
+        """;
+
+    /// <summary>Returns the statements that would give the user the rights that the plugin needs, or null if it has them.</summary>
+    private const string MissingGrants =
+        """
+        SELECT string_agg(format('GRANT %s ON %I.%I TO %I;', privilege, nspname, relname, current_user), ' ')
+        FROM (VALUES ('journal', 'SELECT'), ('journal', 'INSERT'), ('journal', 'UPDATE'), ('journal', 'DELETE'),
+          ('tags', 'SELECT'), ('tags', 'DELETE')) AS needed (name, privilege)
+        JOIN pg_class ON pg_class.oid = to_regclass(name)
+        JOIN pg_namespace ON pg_namespace.oid = relnamespace
+        WHERE NOT has_table_privilege(name, privilege)
+        """;
+
+    /// <summary>
+    /// The plugin's tables. With <c>auto-initialize</c>, it would alter them at each start. Only their owner may do that, and it has to
+    /// wait for each reader, such as pg_dump.
+    /// </summary>
+    private const string JournalColumns =
+        """
+        ordering bigint GENERATED ALWAYS AS IDENTITY PRIMARY KEY,
+        created bigint NOT NULL,
+        deleted boolean NOT NULL,
+        persistence_id text NOT NULL,
+        sequence_number bigint NOT NULL,
+        message bytea NOT NULL,
+        manifest text,
+        identifier integer,
+        writer_uuid text,
+        CONSTRAINT journal_uq UNIQUE (persistence_id, sequence_number)
+        """;
+
+    private const string TagsColumns =
+        """
+        ordering_id bigint NOT NULL,
+        tag text NOT NULL,
+        sequence_nr bigint NOT NULL,
+        persistence_id text NOT NULL,
+        PRIMARY KEY (ordering_id, tag)
+        """;
+
+    /// <summary>Fails if a column is missing. Unlike a query, a prepared statement needs no rights.</summary>
+    private const string CheckColumns =
+        """
+        PREPARE columns AS
+        SELECT ordering, created, deleted, sequence_number, message, manifest, identifier, writer_uuid, sequence_nr
+        FROM journal JOIN tags USING (persistence_id);
+        DEALLOCATE columns
+        """;
+
+    /// <summary>Creates missing tables. Refuses a database that is unreachable, could lose writes, or would fail them.</summary>
+    public static void Prepare(string connectionString)
+    {
+        try
+        {
+            // A pooled connection may be left from before a restart of the database.
+            using var connection = new NpgsqlConnection($"{connectionString};Pooling=false");
+            connection.Open();
+            if (Scalar(connection, WhyUnsafe) is string why)
+            {
+                throw new RaftJournalException($"The journal's database cannot be used: {why}.");
+            }
+
+            CreateIfMissing(connection, "journal", JournalColumns);
+            CreateIfMissing(connection, "tags", TagsColumns);
+            Scalar(connection, CheckColumns);
+            if (Scalar(connection, MissingGrants) is string grants)
+            {
+                throw new RaftJournalException($"The journal's user lacks rights in the database {connection.Database}. Run: {grants}");
+            }
+        }
+        catch (PostgresException cause) when (cause.SqlState == PostgresErrorCodes.UndefinedColumn)
+        {
+            throw new RaftJournalException(
+                $"The journal's database has a table 'journal' or 'tags' with other columns: {cause.MessageText}. Give this server its own"
+                + " database, or name a schema of its own as Search Path in the connection string.",
+                cause);
+        }
+        catch (Exception cause) when (cause is NpgsqlException or ArgumentException or System.Net.Sockets.SocketException)
+        {
+            throw new RaftJournalException(
+                $"The journal's database cannot be opened: {Describe(cause)}. Check PostgreSQL and connection-string.", cause);
+        }
+    }
+
+    private static void CreateIfMissing(NpgsqlConnection connection, string table, string columns)
+    {
+        // IF NOT EXISTS would need the right to create tables, even if this one exists.
+        if (Exists())
+        {
+            return;
+        }
+
+        try
+        {
+            Scalar(connection, $"CREATE TABLE {table} ({columns})");
+        }
+        catch (PostgresException cause) when (cause.SqlState == PostgresErrorCodes.InsufficientPrivilege)
+        {
+            var grant = Scalar(connection, "SELECT format('GRANT CREATE ON SCHEMA %I TO %I;', current_schema, current_user)");
+            throw new RaftJournalException(
+                $"The journal's user may not create the table '{table}' in the database {connection.Database}. Run: {grant}", cause);
+        }
+        catch (PostgresException cause) when (!cause.IsTransient)
+        {
+            // The application's own plugin may have created it at the same time.
+            if (!Exists())
+            {
+                throw;
+            }
+        }
+
+        bool Exists() => Scalar(connection, $"SELECT to_regclass('{table}') IS NOT NULL") is true;
+    }
+
+    private static object? Scalar(NpgsqlConnection connection, string statement)
+    {
+        using var command = new NpgsqlCommand(statement, connection);
+        return command.ExecuteScalar();
+    }
+
+    /// <summary>Adds the root cause, because Npgsql's own message may say only that it failed to connect.</summary>
+    private static string Describe(Exception failure)
+    {
+        var noticed = OneLine(failure);
+        var root = OneLine(failure.GetBaseException());
+        return noticed.Contains(root, StringComparison.Ordinal) ? noticed : $"{noticed}: {root}";
+    }
+
+    private static string OneLine(Exception failure) => failure.Message.ReplaceLineEndings(" ").TrimEnd('.');
+}

@@ -1,0 +1,91 @@
+using Akka.Configuration;
+using Akka.Configuration.Hocon;
+using AkkaRaft.Storage;
+using Microsoft.Data.Sqlite;
+
+namespace AkkaRaft.Journal.Sqlite;
+
+/// <summary>Finds out who else keeps data in a journal's file. A repair must not rename such a file.</summary>
+internal static class OtherUsers
+{
+    private const string OtherTable =
+        "SELECT name FROM sqlite_master WHERE type = 'table' AND name NOT IN ('journal', 'tags') AND name NOT GLOB 'sqlite_*'";
+
+    private static readonly string[] Orders = ["persistence_id", "persistence_id DESC", "ordering", "ordering DESC"];
+
+    /// <summary>Looks at the readable part of the file, and changes nothing.</summary>
+    /// <exception cref="RaftJournalException">The file cannot be read for another reason than damage.</exception>
+    public static string? InFile(string connectionString, string serverId)
+    {
+        // SQLite would delete the write-ahead log of an empty database.
+        if (JournalCopy.SizeOf(SqliteFile.NameOf(connectionString)) == 0)
+        {
+            return null;
+        }
+
+        foreach (var order in Orders)
+        {
+            if (TryRead(connectionString, connection => new JournalRows(connection, serverId).OtherActor(order)) is { } actor)
+            {
+                return $"the persistent actor '{actor}'";
+            }
+        }
+
+        var table = TryRead(connectionString, connection => SqliteFile.Scalar(connection, OtherTable) as string);
+        return table is null ? null : $"the owner of the table '{table}'";
+    }
+
+    /// <summary>Looks for another plugin on the same file. It may have written nothing yet, or only to the damaged part.</summary>
+    public static string? InSettings(string file, string plugin, Config config)
+    {
+        var other = SectionsOn(Path.GetFullPath(file), config.Root, "").FirstOrDefault(section => section != plugin);
+        return other is null ? null : $"the plugin {other}";
+    }
+
+    private static IEnumerable<string> SectionsOn(string file, HoconValue? section, string path)
+    {
+        foreach (var (key, value) in section?.GetObject()?.Items ?? [])
+        {
+            if (key == "connection-string" && IsOn(file, value.GetString()))
+            {
+                yield return path;
+            }
+
+            foreach (var inner in SectionsOn(file, value, path.Length == 0 ? key : $"{path}.{key}"))
+            {
+                yield return inner;
+            }
+        }
+    }
+
+    private static bool IsOn(string file, string connectionString)
+    {
+        try
+        {
+            return Path.GetFullPath(SqliteFile.NameOf(connectionString)) == file;
+        }
+        catch (Exception failure) when (failure is ArgumentException or FormatException)
+        {
+            // The connection string is empty, or for another database.
+            return false;
+        }
+    }
+
+    private static string? TryRead(string connectionString, Func<SqliteConnection, string?> read)
+    {
+        try
+        {
+            using var connection = SqliteFile.OpenExisting(connectionString);
+            return read(connection);
+        }
+        catch (SqliteException failure) when (SqliteFile.IsDamage(failure))
+        {
+            // The caller reports the damage.
+            return null;
+        }
+        catch (SqliteException failure)
+        {
+            throw SqliteFile.CannotOpen(SqliteFile.NameOf(connectionString), failure);
+        }
+    }
+}

@@ -1,0 +1,143 @@
+using Akka.Hosting;
+using Akka.Persistence.Sql.Config;
+using AkkaRaft.EndToEnd.Disks;
+using AkkaRaft.EndToEnd.Harness;
+using AkkaRaft.EndToEnd.Hosts;
+using AkkaRaft.Journal.Sqlite;
+using AkkaRaft.Testing;
+using LinqToDB;
+using Microsoft.Data.Sqlite;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
+
+namespace AkkaRaft.EndToEnd.Journals;
+
+/// <summary>A SQLite journal is not alone with its file or with its plugin.</summary>
+public sealed class SqliteNeighborTests
+{
+    [Fact]
+    [Trait("Lane", "ci")]
+    public async Task The_applications_events_in_the_journals_file_survive_a_restart_and_damage()
+    {
+        await using var cluster = new HostCluster(HostCluster.Typed, HostCluster.Sqlite, size: 3);
+        var directory = cluster.DirectoryOf(0);
+        cluster.Hocon = host => CartsIn(cluster.DirectoryOf(host));
+        await cluster.StartAllAsync();
+        await cluster.AddAsync(0, "ann");
+        await cluster.TakeSnapshotAsync(0);
+        await Cart.AddAsync(cluster.ClientOf(0).System, 5);
+
+        await cluster.StopAsync(0);
+        await cluster.StartAsync(0);
+        Assert.Equal(5, await Cart.AddAsync(cluster.ClientOf(0).System, 0));
+
+        // The server finds damaged snapshots after the replay, and a lost record before it.
+        await cluster.StopAsync(0);
+        var shared = $"it shares {SqliteFile.PathIn(directory)} with the persistent actor 'cart'";
+        Array.ForEach(Directory.GetFiles(directory, "*.snapshot", SearchOption.AllDirectories), file => File.WriteAllText(file, "junk"));
+        Assert.Contains(shared, await cluster.RefusalAsync(0));
+        NodeData.Execute(directory, "DELETE FROM journal WHERE ordering = (SELECT max(ordering) FROM journal WHERE persistence_id = 'a')");
+        Assert.Contains(shared, await cluster.RefusalAsync(0));
+        Assert.Empty(Directory.GetFileSystemEntries(directory, "*.damaged-*"));
+
+        // This is what the error advises.
+        await cluster.StartAsync(0, raft => raft.UseSqlite(cluster.PathOf("new")));
+        await cluster.UntilVoterAsync(0);
+        Assert.Equal(["ann"], await cluster.ReadAsync(0));
+        Assert.Equal(5, await Cart.AddAsync(cluster.ClientOf(0).System, 0));
+    }
+
+    [Fact]
+    [Trait("Lane", "ci")]
+    public async Task A_server_moves_into_a_file_that_the_applications_plugin_has_created()
+    {
+        await using var host = OnSqlite();
+        Directory.CreateDirectory(host.Directory);
+        host.Before = akka => akka.WithActors((system, _) => Cart.AddAsync(system, 1));
+
+        // These settings come last, so the server's defaults must not hide them.
+        host.After = akka => akka.AddHocon(CartsIn(host.Directory), HoconAddMode.Append);
+        await host.StartAsync();
+        await host.CauseTrimAsync();
+
+        await host.StartAsync();
+
+        Assert.Equal(5, await host.AddAsync(1));
+        Assert.Equal(2, await Cart.AddAsync(host.System, 0));
+    }
+
+    [Fact]
+    [Trait("Lane", "ci")]
+    public async Task The_applications_options_and_table_names_never_move_the_log()
+    {
+        await using var host = OnSqlite();
+        await host.StartAsync();
+        await host.AddAsync(100);
+
+        host.After = akka => akka.AddSetup(new MultiDataOptionsSetup());
+        Assert.Contains("Add that setup before WithRaft", await host.RefusalAsync());
+        host.Before = host.After;
+        host.After = akka => akka.AddHocon($"{RaftJournal.SqlPlugin}.default.journal.table-name = events", HoconAddMode.Prepend);
+        Assert.Contains($"{RaftJournal.SqlPlugin}.default.journal.table-name", await host.RefusalAsync());
+
+        var other = new DataOptions().UseConnectionString(SqliteFile.Provider, $"Data Source={host.Directory}/app.db");
+        host.After = akka => akka.AddSetup(new DataOptionsSetup(other));
+        await host.StartAsync();
+        Assert.Equal(101, await host.AddAsync(1));
+    }
+
+    [Fact]
+    [Trait("Lane", "nightly-hosts")]
+    public async Task A_host_waits_for_a_file_that_a_tool_has_locked_and_its_probe_says_so()
+    {
+        await using var host = OnSqlite();
+        await host.StartAsync();
+        await host.AddAsync(100);
+        await host.StopAsync();
+
+        using (Hold(host.Directory, "PRAGMA locking_mode=EXCLUSIVE; BEGIN EXCLUSIVE"))
+        {
+            await host.StartAsync();
+            await host.AwaitHealthAsync(HealthStatus.Unhealthy, "database is locked");
+        }
+
+        await host.AwaitHealthAsync(HealthStatus.Healthy);
+        Assert.Equal(101, await host.AddAsync(1));
+    }
+
+    [Fact]
+    [Trait("Lane", "ci")]
+    public async Task A_long_reader_is_reported_and_the_space_comes_back_without_a_write()
+    {
+        await using var cluster = TestCluster.Start(nodes: 1);
+        await cluster.SetAsync("colour", "blue");
+
+        using (Hold(cluster.DataFolder(0), "BEGIN; SELECT count(*) FROM journal"))
+        {
+            for (var i = 0; i < 40; i++)
+            {
+                await cluster.SetAsync("large", new string('v', 1_000_000));
+            }
+
+            await Eventually.IsTrueAsync("the warning", async () => (await ProblemsAsync()).Contains(ProblemKind.JournalHoldsSpace));
+        }
+
+        await Eventually.IsTrueAsync("the warning to end", async () => !(await ProblemsAsync()).Contains(ProblemKind.JournalHoldsSpace));
+        Assert.InRange(new FileInfo($"{cluster.JournalFile(0)}-wal").Length, 0, WriteAheadLog.KeptBytes);
+
+        async Task<IEnumerable<ProblemKind>> ProblemsAsync() =>
+            (await cluster.Client.StatusAsync(cluster.Contacts[0])).Problems.Select(problem => problem.Kind);
+    }
+
+    private static CountingHost OnSqlite() => new((raft, directory) => raft.UseSqlite(directory));
+
+    private static string CartsIn(string directory) => Cart.JournalOn(SqliteFile.Provider, $"Data Source={SqliteFile.PathIn(directory)}");
+
+    /// <summary>Runs statements, and keeps their locks until the connection is disposed.</summary>
+    private static SqliteConnection Hold(string directory, string statements)
+    {
+        var connection = new SqliteConnection($"Data Source={SqliteFile.PathIn(directory)};Pooling=False");
+        connection.Open();
+        SqliteFile.Scalar(connection, statements);
+        return connection;
+    }
+}

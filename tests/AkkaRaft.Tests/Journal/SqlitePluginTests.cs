@@ -1,0 +1,253 @@
+using System.Collections.Concurrent;
+using System.Runtime.Serialization;
+using Akka.Actor;
+using Akka.Actor.Setup;
+using Akka.Configuration;
+using Akka.Pattern;
+using Akka.Persistence;
+using Akka.Persistence.Sql.Config;
+using AkkaRaft.Core;
+using AkkaRaft.Core.Log;
+using AkkaRaft.Journal.Sqlite;
+using AkkaRaft.Storage;
+using AkkaRaft.Wire;
+using LinqToDB;
+using Microsoft.Data.Sqlite;
+using Proto = AkkaRaft.Wire.Proto;
+
+namespace AkkaRaft.Tests.Journal;
+
+/// <summary>What the server relies on when Akka.Persistence.Sql writes, trims and replays a SQLite journal.</summary>
+public sealed class SqlitePluginTests : Akka.TestKit.Xunit2.TestKit
+{
+    private const string Id = "node1";
+
+    private readonly SqliteRaftJournal _sqlite;
+    private readonly ConcurrentBag<Thread> _connectingThreads;
+    private readonly IActorRef _journal;
+
+    public SqlitePluginTests()
+        : this(SqliteRaftJournal.In(Directory.CreateTempSubdirectory("akkaraft-journal-").FullName), [])
+    {
+    }
+
+    private SqlitePluginTests(SqliteRaftJournal sqlite, ConcurrentBag<Thread> connectingThreads)
+        : base(SetupOf(sqlite, connectingThreads))
+    {
+        _sqlite = sqlite;
+        _connectingThreads = connectingThreads;
+        Prepare();
+        _journal = Persistence.Instance.Apply(Sys).JournalFor(RaftJournal.SqlPlugin);
+    }
+
+    private string Database => _sqlite.Files!.Location;
+
+    private string ConnectionString => $"Data Source={Database};Pooling=False";
+
+    [Fact]
+    public void Writes_and_trims_take_turns_on_one_thread_so_that_neither_sleeps_on_the_lock()
+    {
+        Write(1);
+        var deleter = CreateTestProbe();
+        for (var number = 2; number <= 20; number++)
+        {
+            _journal.Tell(new DeleteMessagesTo(Id, number - 1, deleter));
+            Write(number);
+            deleter.ExpectMsg<DeleteMessagesSuccess>();
+        }
+
+        Assert.False(Assert.Single(_connectingThreads.Distinct()).IsThreadPoolThread);
+        Assert.Equal(2L, Execute("SELECT count(*) FROM journal"));
+    }
+
+    [Fact]
+    public void A_record_that_cannot_be_serialized_fails_its_batch_and_leaves_no_gap()
+    {
+        var unwritable = new StoredEntries(new LogIndex(2), count: 1, sizeBytes: 1, () => throw new InsufficientMemoryException());
+        var second = new AtomicWrite(new Persistent(new EntriesAppended(unwritable), 2, Id));
+
+        _journal.Tell(new WriteMessages([WriteOf(1), second, WriteOf(3)], TestActor, actorInstanceId: 1));
+
+        Assert.IsType<InsufficientMemoryException>(ExpectMsg<WriteMessagesFailed>().Cause);
+        Assert.Equal(0L, Execute("SELECT count(*) FROM journal"));
+    }
+
+    [Fact]
+    public void A_batch_of_several_statements_is_one_transaction()
+    {
+        Write(1);
+        Execute("CREATE TRIGGER quota BEFORE INSERT ON journal WHEN new.sequence_number = 150 BEGIN SELECT raise(ABORT, 'quota'); END");
+
+        _journal.Tell(new WriteMessages([.. Enumerable.Range(2, 200).Select(number => WriteOf(number))], TestActor, actorInstanceId: 1));
+
+        ExpectMsg<WriteMessagesFailed>();
+        Assert.Equal(1L, Execute("SELECT count(*) FROM journal"));
+        Assert.Equal(1, EndMark.Read(SqliteFile.EndMarkOf(Database)));
+    }
+
+    [Fact]
+    public void The_highest_number_survives_the_deletion_of_all_records()
+    {
+        Write(1, 2, 3);
+        _journal.Tell(new DeleteMessagesTo(Id, long.MaxValue, TestActor));
+        ExpectMsg<DeleteMessagesSuccess>();
+
+        Replay();
+
+        Assert.Equal(3, ExpectMsg<RecoverySuccess>().HighestSequenceNr);
+    }
+
+    [Fact]
+    public void Events_of_other_actors_are_no_damage_even_after_they_are_deleted()
+    {
+        AddEventOf("cart");
+        Prepare();
+        Write(1, 2);
+        AddEventOf("order");
+        Prepare();
+
+        Execute($"DELETE FROM journal WHERE persistence_id <> '{Id}'");
+
+        Prepare();
+    }
+
+    [Fact]
+    public void Later_events_of_other_actors_do_not_hide_lost_records()
+    {
+        Write(1, 2, 3);
+        Execute("DELETE FROM journal WHERE sequence_number = 3");
+        AddEventOf("cart");
+
+        Assert.Contains("it ends at row 2, but rows up to 3 were written", Assert.Throws<DataDamagedException>(Prepare).Message);
+    }
+
+    [Fact]
+    public void Events_tables_and_plugins_each_reveal_another_user_of_the_file()
+    {
+        Write(1);
+        Assert.Null(OtherUser(""));
+        Assert.Null(OtherUser("""carts.connection-string = "Host=db1" """));
+        Assert.Equal("the plugin carts", OtherUser($"""carts.connection-string = "Filename={Database.Replace('\\', '/')}" """));
+
+        Execute("CREATE TABLE customers (name)");
+        Assert.Equal("the owner of the table 'customers'", OtherUser(""));
+
+        AddEventOf("cart");
+        Assert.Equal("the persistent actor 'cart'", OtherUser(""));
+
+        string? OtherUser(string hocon) => _sqlite.Files!.OtherUser(Id, _sqlite.Plugin, Sys.Settings.Config.WithFallback(hocon));
+    }
+
+    [Fact]
+    public void An_applications_own_table_named_journal_is_refused_and_not_called_damaged()
+    {
+        Execute("DROP TABLE journal; CREATE TABLE journal (day, amount)");
+
+        Assert.Contains("has a table 'journal' with other columns", Assert.Throws<RaftJournalException>(Prepare).Message);
+    }
+
+    [Fact]
+    public void Later_writes_shrink_a_write_ahead_log_that_has_grown()
+    {
+        Write(1);
+        Execute($"CREATE TABLE large AS SELECT zeroblob({WriteAheadLog.KeptBytes + 100_000})");
+        Assert.True(new FileInfo($"{Database}-wal").Length > WriteAheadLog.KeptBytes);
+
+        Write(2, 3);
+
+        Assert.Equal(WriteAheadLog.KeptBytes, new FileInfo($"{Database}-wal").Length);
+    }
+
+    [Fact]
+    public void A_row_that_the_plugin_has_marked_as_deleted_counts_but_is_not_replayed()
+    {
+        Write(1, 2, 3);
+        Execute("UPDATE journal SET deleted = 1 WHERE sequence_number <> 2");
+
+        Replay();
+
+        var replayed = Assert.IsType<EntriesAppended>(ExpectMsg<ReplayedMessage>().Persistent.Payload);
+        Assert.Equal(EntryAt(2), Assert.Single(replayed.Entries));
+        Assert.Equal(3, ExpectMsg<RecoverySuccess>().HighestSequenceNr);
+    }
+
+    [Fact]
+    public void Two_writers_in_turn_fail_the_replay()
+    {
+        // Akka.Persistence.Sql 1.5.73 stores an id of its own instance, and not the record's WriterGuid. So writers are processes.
+        Write(1, 2, 3);
+        Execute("UPDATE journal SET writer_uuid = 'another process' WHERE sequence_number = 2");
+
+        Replay();
+
+        Assert.IsType<IllegalStateException>(FishForMessage<ReplayMessagesFailure>(_ => true).Cause);
+    }
+
+    [Fact]
+    public void A_damaged_record_fails_the_replay()
+    {
+        Write(1);
+        Execute("UPDATE journal SET message = zeroblob(length(message))");
+
+        Replay();
+
+        Assert.IsType<DataDamagedException>(ExpectMsg<ReplayMessagesFailure>().Cause);
+    }
+
+    [Fact]
+    public void A_record_in_a_newer_format_fails_the_replay()
+    {
+        Write(1);
+        var newer = JournalRecord.Seal(new Proto.EntriesAppended { Format = 2, FirstIndex = 1, Entries = { new Proto.Entry() } });
+        Execute($"UPDATE journal SET message = x'{Convert.ToHexString(newer)}'");
+
+        Replay();
+
+        Assert.Contains("format 2", Assert.IsType<SerializationException>(ExpectMsg<ReplayMessagesFailure>().Cause).Message);
+    }
+
+    protected override void AfterAll()
+    {
+        base.AfterAll();
+        _sqlite.Files!.ClosePool();
+        Directory.Delete(Path.GetDirectoryName(Database)!, recursive: true);
+    }
+
+    private static ActorSystemSetup SetupOf(SqliteRaftJournal journal, ConcurrentBag<Thread> connectingThreads)
+    {
+        var connections = (MultiDataOptionsSetup)journal.SetupFor([]);
+        connections.TryGetDataOptionsFor(journal.Plugin, out var options);
+        connections.AddDataOptions(journal.Plugin, options!.UseAfterConnectionOpened(_ => connectingThreads.Add(Thread.CurrentThread)));
+        var config = ConfigurationFactory.ParseString("akka.test.single-expect-default = 30s")
+            .WithFallback(journal.Settings).WithFallback(journal.Defaults).WithFallback(Raft.DefaultConfig);
+        return BootstrapSetup.Create().WithConfig(config).And(connections);
+    }
+
+    private static AtomicWrite WriteOf(long number) => new(new Persistent(new EntriesAppended([EntryAt(number)]), number, Id));
+
+    private static LogEntry EntryAt(long index) => new(new LogIndex(index), new Term(1), NoOp.Instance);
+
+    private void Write(params long[] numbers)
+    {
+        foreach (var number in numbers)
+        {
+            _journal.Tell(new WriteMessages([WriteOf(number)], TestActor, actorInstanceId: 1));
+            ExpectMsg<WriteMessagesSuccessful>();
+            ExpectMsg<WriteMessageSuccess>();
+        }
+    }
+
+    private void Replay() => _journal.Tell(new ReplayMessages(1, long.MaxValue, long.MaxValue, Id, TestActor));
+
+    private void Prepare() => _sqlite.Prepare(new ServerId(Id));
+
+    private void AddEventOf(string actor) =>
+        Execute($"INSERT INTO journal (created, deleted, persistence_id, sequence_number, message) VALUES (0, 0, '{actor}', 1, x'01')");
+
+    private object? Execute(string statement)
+    {
+        using var connection = new SqliteConnection(ConnectionString);
+        connection.Open();
+        return SqliteFile.Scalar(connection, statement);
+    }
+}
