@@ -1,46 +1,25 @@
 using System.Data;
 using System.Data.Common;
-using Akka.Actor;
-using Akka.Actor.Setup;
-using Akka.Persistence.Sql.Config;
 using AkkaRaft.Core;
+using AkkaRaft.Journal.Sqlite.Plugin;
 using LinqToDB;
 using Npgsql;
 
 namespace AkkaRaft.Journal.PostgreSql;
 
 /// <summary>Akka.Persistence.Sql on PostgreSQL. This class gives it safe connections, and checks the database before each start.</summary>
-internal sealed class PostgreSqlRaftJournal(string connectionString)
-    : RaftJournal(SqlPlugin, SqlSettings(Provider, WithSynchronousCommit(connectionString)), SqlDefaults)
+internal sealed class PostgreSqlRaftJournal(string connectionString) : SqlRaftJournal(Provider, WithSynchronousCommit(connectionString))
 {
     /// <summary>This dialect also works with newer versions.</summary>
     private const string Provider = "PostgreSQL.15";
 
     private readonly string _connectionString = WithSynchronousCommit(connectionString);
 
-    /// <summary>Without options of its own, the plugin would use the database in the application's <c>DataOptionsSetup</c>.</summary>
-    public override Setup SetupFor(IEnumerable<Setup> existing)
-    {
-        // An actor system holds only one setup of each type. The plugin opens all its connections asynchronously.
-        var connections = existing.OfType<MultiDataOptionsSetup>().FirstOrDefault() ?? new MultiDataOptionsSetup();
-        var options = new DataOptions()
-            .UseConnectionString(Provider, _connectionString)
-            .UseAfterConnectionOpened(_ => { }, ReopenIfDeadAsync);
-        connections.AddDataOptions(Plugin, options);
-        return connections;
-    }
-
-    public override void CheckSetup(ActorSystem system)
-    {
-        var connections = system.Settings.Setup.Get<MultiDataOptionsSetup>();
-        if (!connections.HasValue || !connections.Value.TryGetDataOptionsFor(Plugin, out _))
-        {
-            throw new RaftJournalException(
-                $"Another {nameof(MultiDataOptionsSetup)} has replaced the journal's connection options. Add that setup before WithRaft.");
-        }
-    }
-
     public override void Prepare(ServerId server) => JournalDatabase.Prepare(_connectionString);
+
+    /// <remarks>The plugin opens all its connections asynchronously.</remarks>
+    protected override DataOptions CreateOptions() =>
+        new DataOptions().UseConnectionString(Provider, _connectionString).UseAfterConnectionOpened(_ => { }, ReopenIfDeadAsync);
 
     /// <summary>
     /// A timeout, an administrator or a restart may have closed a pooled connection, and Npgsql does not check that. A failed write would

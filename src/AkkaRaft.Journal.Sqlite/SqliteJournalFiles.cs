@@ -14,6 +14,7 @@ internal sealed class SqliteJournalFiles(string connectionString) : IJournalFile
 
     /// <summary>It stays open, so that a write needs no free file descriptor.</summary>
     private EndMark? _mark;
+    private long _marked;
 
     /// <summary>Null until the journal has been checked. An earlier write must not change the mark, which may prove damage.</summary>
     private string? _serverId;
@@ -43,10 +44,13 @@ internal sealed class SqliteJournalFiles(string connectionString) : IJournalFile
     {
         lock (_gate)
         {
-            if (_serverId is not null)
+            // The mark never goes back, or it would hide the loss of records.
+            var last = _serverId is null ? 0 : new JournalRows(connection, _serverId).LastOrdering();
+            if (last > _marked)
             {
                 _mark ??= new EndMark(SqliteFile.EndMarkOf(Location));
-                _mark.Write(new JournalRows(connection, _serverId).LastOrdering());
+                _mark.Write(last);
+                _marked = last;
             }
         }
     }
@@ -96,6 +100,7 @@ internal sealed class SqliteJournalFiles(string connectionString) : IJournalFile
         {
             _mark?.Dispose();
             _mark = null;
+            _marked = 0;
             _serverId = null;
         }
 

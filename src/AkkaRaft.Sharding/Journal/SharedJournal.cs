@@ -132,7 +132,7 @@ internal sealed class SharedJournal : UntypedActor, IWithTimers, IWithUnboundedS
                 break;
             case DeleteMessagesFailure failure:
                 _trimFailure = $"this node cannot trim its journal: {FailureText.Of(failure.Cause)}";
-                Timers.StartSingleTimer(nameof(DeleteAgain), new DeleteAgain(failure.ToSequenceNr), DeleteAgain.Delay);
+                Timers.StartSingleTimer(nameof(DeleteAgain), new DeleteAgain(failure.ToSequenceNr), JournalTrim.RetryDelay);
                 break;
             case DeleteAgain retry when retry.UpTo <= _deletedUpTo:
                 // After a load, the first write deletes all trimmed records anyway.
@@ -356,6 +356,8 @@ internal sealed class SharedJournal : UntypedActor, IWithTimers, IWithUnboundedS
     }
 
     private sealed record TryAgain;
+
+    private sealed record DeleteAgain(long UpTo);
 }
 
 internal sealed record ListStreams;

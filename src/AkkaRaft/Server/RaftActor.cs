@@ -201,13 +201,14 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
                 Step(_snapshots.OnOutcome(outcome));
                 break;
             case DeleteMessagesSuccess:
-                OnDeleted();
+                _journal.OnDeleted();
                 break;
             case DeleteMessagesFailure failure:
                 _journal.OnNotDeleted(failure);
                 break;
-            case DeleteAgain retry:
-                DeleteMessages(retry.UpTo);
+            case DeletionDue due:
+                _journal.OnDeleting();
+                DeleteMessages(due.UpTo);
                 break;
             case DiskMeasured disk:
                 Step(_disk.OnMeasured(disk));
@@ -556,27 +557,8 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
         PersistAsync(trimPoint, record =>
         {
             _journal.OnTrimPointWritten(LastSequenceNr, record);
-            if (!_journal.IsDeleting)
-            {
-                DeleteNextBatch();
-            }
-
             ReportIfFinished();
         });
-    }
-
-    private void OnDeleted()
-    {
-        _journal.OnDeleted();
-        DeleteNextBatch();
-    }
-
-    private void DeleteNextBatch()
-    {
-        if (_journal.NextDeletion() is { } upTo)
-        {
-            DeleteMessages(upTo);
-        }
     }
 
     // Starting.
@@ -640,7 +622,7 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
         _disk.Measure();
         if (_start.HasUnfinishedTrim)
         {
-            DeleteNextBatch();
+            _journal.BeginDeleting();
         }
 
         _stateMachine.Start();

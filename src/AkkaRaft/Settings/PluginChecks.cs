@@ -53,7 +53,8 @@ internal static class PluginChecks
             throw new RaftConfigurationException(JournalKey, $"'{plugin}', an in-memory journal", advice);
         }
 
-        var isSqlite = $"{className} {Text("provider-name")}".Contains("sqlite", StringComparison.OrdinalIgnoreCase);
+        var database = Text("provider-name") is { Length: > 0 } provider ? provider : className;
+        var isSqlite = database.Contains("sqlite", StringComparison.OrdinalIgnoreCase);
         if (mustBeDurable && isSqlite && WhyVolatile(Text("connection-string")) is { } why)
         {
             throw reader.Wrong($"{plugin}.connection-string", $"{why}. Set Data Source to the path of a file, {AllowVolatile}");

@@ -217,7 +217,7 @@ public sealed class SqlitePluginTests : Akka.TestKit.Xunit2.TestKit
     {
         var connections = (MultiDataOptionsSetup)journal.SetupFor([]);
         connections.TryGetDataOptionsFor(journal.Plugin, out var options);
-        connections.AddDataOptions(journal.Plugin, options!.UseAfterConnectionOpened(_ => connectingThreads.Add(Thread.CurrentThread)));
+        connections.AddDataOptions(journal.Plugin, options!.UseBeforeConnectionOpened(_ => connectingThreads.Add(Thread.CurrentThread)));
         var config = ConfigurationFactory.ParseString("akka.test.single-expect-default = 30s")
             .WithFallback(journal.Settings).WithFallback(journal.Defaults).WithFallback(Raft.DefaultConfig);
         return BootstrapSetup.Create().WithConfig(config).And(connections);

@@ -14,10 +14,6 @@ namespace AkkaRaft.Server.Persistence;
 /// </summary>
 internal sealed class ServerJournal(RaftSettings settings, ServerContext server, int stateFormat, long? sharedIncarnation)
 {
-    // Records are deleted in small batches, because a deletion blocks writes.
-    private const int RecordsPerDeletion = 256;
-    private const long BytesPerDeletion = 1024 * 1024;
-
     /// <summary>When the wait for the next write confirmation began. Null if metrics are off.</summary>
     private TimeSpan? _progressAt;
     private int _pendingTrims;
@@ -30,14 +26,14 @@ internal sealed class ServerJournal(RaftSettings settings, ServerContext server,
 
     public JournalExtent Extent { get; } = new();
 
-    public bool IsDeleting { get; private set; }
-
-    public int TrimWork => _pendingTrims + (IsDeleting ? 1 : 0);
+    public int TrimWork => _pendingTrims + (Trim.IsWorking ? 1 : 0);
 
     public int PendingWrites { get; private set; }
 
     /// <summary>How long the journal has confirmed nothing while writes were pending.</summary>
     public TimeSpan Waited => PendingWrites > 0 && _progressAt is { } since ? server.Now - since : TimeSpan.Zero;
+
+    private JournalTrim Trim => field ??= new JournalTrim(Extent);
 
     public PendingWrite BeginWrite(Persist persist)
     {
@@ -110,33 +106,46 @@ internal sealed class ServerJournal(RaftSettings settings, ServerContext server,
     {
         OnOwnerWritten(sequenceNr, trimPoint);
         _pendingTrims--;
+        BeginDeleting();
     }
 
-    /// <summary>Returns the last sequence number of the next batch to delete, or null if nothing is left.</summary>
-    public long? NextDeletion()
+    /// <summary>Begins to delete the records up to the trim point, unless that is under way.</summary>
+    public void BeginDeleting() => Schedule(Trim.Begin());
+
+    public void OnDeleting() => Trim.OnSent(server.Now);
+
+    public void OnDeleted()
     {
-        CrashPoint.Reached(CrashPoint.AfterJournalTrim);
-        var upTo = Extent.TakeStep(Extent.TrimmedUpTo, RecordsPerDeletion, BytesPerDeletion);
-        IsDeleting = upTo is not null;
-        return upTo;
+        server.Problems.Clear(ProblemKind.JournalNotTrimmed);
+        Schedule(Trim.OnDeleted(server.Now, areWritesWaiting: PendingWrites > 0));
     }
 
-    public void OnDeleted() => server.Problems.Clear(ProblemKind.JournalNotTrimmed);
-
-    /// <summary>Schedules a retry. The next snapshot may be far away, and on a full disk it never comes.</summary>
     public void OnNotDeleted(DeleteMessagesFailure failure)
     {
-        server.StartTimer(nameof(DeleteAgain), new DeleteAgain(failure.ToSequenceNr), DeleteAgain.Delay);
         server.Problems.Report(ProblemKind.JournalNotTrimmed, $"{server.Id} cannot trim its journal: {FailureText.Of(failure.Cause)}");
+        Schedule(Trim.OnFailed(failure.ToSequenceNr));
+    }
+
+    private void Schedule(DeletionDue? deletion)
+    {
+        CrashPoint.Reached(CrashPoint.AfterJournalTrim);
+        if (deletion is null)
+        {
+            return;
+        }
+
+        // A timer would wait for the scheduler's next tick.
+        if (deletion.Delay == TimeSpan.Zero)
+        {
+            server.Self.Tell(deletion, server.Self);
+        }
+        else
+        {
+            server.StartTimer(nameof(DeletionDue), deletion, deletion.Delay);
+        }
     }
 
     private TimeSpan? MeasuredNow() => RaftMetrics.WriteDuration.Enabled ? server.Now : null;
-}
-
-/// <summary>Repeats a deletion that has failed.</summary>
-internal sealed record DeleteAgain(long UpTo)
-{
-    public static readonly TimeSpan Delay = TimeSpan.FromSeconds(5);
 }
 
 /// <summary>A write that the journal has not fully confirmed. <c>BegunAt</c> is null if metrics are off.</summary>

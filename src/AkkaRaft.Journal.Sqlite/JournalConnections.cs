@@ -1,0 +1,52 @@
+using System.Data.Common;
+using LinqToDB.Data;
+using LinqToDB.Interceptors;
+using Microsoft.Data.Sqlite;
+using SQLitePCL;
+
+namespace AkkaRaft.Journal.Sqlite;
+
+/// <summary>Makes the connections of Akka.Persistence.Sql sync each commit, and then updates the journal's end mark.</summary>
+/// <remarks>The plugin opens a connection for each transaction, and closes it before it confirms the write.</remarks>
+internal sealed class JournalConnections(SqliteJournalFiles files) : DataContextInterceptor
+{
+    // A checkpoint blocks writes. Keep it short, and vary the interval so that servers rarely checkpoint at the same time.
+    private const int MinCheckpointPages = 400;
+    private const int MaxCheckpointPages = 700;
+
+    private static readonly int CheckpointPages = Random.Shared.Next(MinCheckpointPages, MaxCheckpointPages);
+
+    /// <summary>Without a size limit, the write-ahead log would keep the largest size that a slow reader has ever caused.</summary>
+    private static readonly string Pragmas = $"{SqliteFile.SyncPragmas}; PRAGMA journal_size_limit={WriteAheadLog.KeptBytes}";
+
+    public static void OnOpened(DbConnection opened)
+    {
+        var connection = (SqliteConnection)opened;
+        var handle = connection.Handle;
+
+        // Without a busy timeout, Microsoft.Data.Sqlite would sleep for 150 ms each time that another writer has the lock.
+        Check(raw.sqlite3_busy_timeout(handle, connection.DefaultTimeout * 1000));
+        Check(raw.sqlite3_wal_autocheckpoint(handle, CheckpointPages));
+        Check(raw.sqlite3_exec(handle, Pragmas));
+
+        void Check(int result) => SqliteException.ThrowExceptionForRC(result, handle);
+    }
+
+    public override void OnClosing(DataContextEventData eventData)
+    {
+        // linq2db would not close the connection after an exception here.
+        using var connection = (SqliteConnection?)((DataConnection)eventData.Context).TryGetDbConnection();
+
+        // Outside a transaction, a connection sees only rows that are synced. So the mark is right even after a rollback.
+        if (connection is { Handle: { } handle } && raw.sqlite3_get_autocommit(handle) != 0)
+        {
+            files.MarkEnd(connection);
+        }
+    }
+
+    public override Task OnClosingAsync(DataContextEventData eventData)
+    {
+        OnClosing(eventData);
+        return Task.CompletedTask;
+    }
+}
