@@ -46,6 +46,20 @@ public sealed class StoredFormatTests : IDisposable
     }
 
     [Fact]
+    public void The_adapter_of_the_SQL_journals_does_not_change_what_is_stored()
+    {
+        var adapter = new SerializingAdapter((ExtendedActorSystem)_system);
+
+        ForAll(StoredValues.Appends, count: 20, assert: record =>
+        {
+            var adapted = adapter.ToJournal(record);
+
+            Assert.Equal(_serializer.Manifest(record), _serializer.Manifest(adapted));
+            Assert.Equal(_serializer.ToBinary(record), _serializer.ToBinary(adapted));
+        });
+    }
+
+    [Fact]
     public void The_other_journal_records_come_back() =>
         ForAll(StoredValues.OtherRecords, record => Assert.Equal(record, ReadBack(record)));
 
