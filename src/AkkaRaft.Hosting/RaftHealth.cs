@@ -25,12 +25,13 @@ internal sealed class RaftHealth(string name, string actorName, HostHealth healt
         var checking = kind == "live" ? health.LiveAsync() : health.ReadyAsync();
         var checks = await checking.ConfigureAwait(false);
         var failures = string.Join("; ", from check in checks where check.Failure != null select $"{check.Name}: {check.Failure}");
+        var warnings = string.Join("; ", from check in checks where check.Warning != null select $"{check.Name}: {check.Warning}");
         if (failures.Length > 0)
         {
-            return new HealthCheckResult(registration.FailureStatus, failures);
+            // A warning may name the cause.
+            return new HealthCheckResult(registration.FailureStatus, warnings.Length > 0 ? $"{failures}; {warnings}" : failures);
         }
 
-        var warnings = string.Join("; ", from check in checks where check.Warning != null select $"{check.Name}: {check.Warning}");
         return warnings.Length > 0 ? HealthCheckResult.Degraded(warnings) : HealthCheckResult.Healthy();
     }
 }

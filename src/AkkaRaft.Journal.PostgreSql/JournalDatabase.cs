@@ -5,7 +5,7 @@ namespace AkkaRaft.Journal.PostgreSql;
 /// <summary>Sets up and checks the database of a journal.</summary>
 internal static class JournalDatabase
 {
-    /// <summary>Returns the first reason why the database could lose an acknowledged write, or null.</summary>
+    /// <summary>Returns the first reason why the database would fail a write or could lose it, or null.</summary>
     private const string WhyUnsafe =
         """
         SELECT CASE
@@ -20,6 +20,9 @@ internal static class JournalDatabase
             THEN 'it has zero_damaged_pages = on, which silently drops damaged records. Turn zero_damaged_pages off'
           WHEN EXISTS (SELECT FROM pg_class WHERE oid = to_regclass('journal') AND relpersistence <> 'p')
             THEN 'its table journal is unlogged, so a crash empties it. Run ALTER TABLE journal SET LOGGED'
+          WHEN current_schema IS NULL
+            THEN format('%I can use no schema in its search path, %s. Create one, or grant USAGE on it', current_user,
+              current_setting('search_path'))
         END
         """;
 
@@ -38,27 +41,31 @@ internal static class JournalDatabase
     /// The plugin's tables. With <c>auto-initialize</c>, it would alter them at each start. Only their owner may do that, and it has to
     /// wait for each reader, such as pg_dump.
     /// </summary>
-    private const string JournalColumns =
+    private const string CreateJournal =
         """
-        ordering bigint GENERATED ALWAYS AS IDENTITY PRIMARY KEY,
-        created bigint NOT NULL,
-        deleted boolean NOT NULL,
-        persistence_id text NOT NULL,
-        sequence_number bigint NOT NULL,
-        message bytea NOT NULL,
-        manifest text,
-        identifier integer,
-        writer_uuid text,
-        CONSTRAINT journal_uq UNIQUE (persistence_id, sequence_number)
+        CREATE TABLE journal (
+          ordering bigint GENERATED ALWAYS AS IDENTITY PRIMARY KEY,
+          created bigint NOT NULL,
+          deleted boolean NOT NULL,
+          persistence_id text NOT NULL,
+          sequence_number bigint NOT NULL,
+          message bytea NOT NULL,
+          manifest text,
+          identifier integer,
+          writer_uuid text,
+          CONSTRAINT journal_uq UNIQUE (persistence_id, sequence_number))
         """;
 
-    private const string TagsColumns =
+    /// <summary>A server writes no tags. But each trim deletes from this table, which the application may fill.</summary>
+    private const string CreateTags =
         """
-        ordering_id bigint NOT NULL,
-        tag text NOT NULL,
-        sequence_nr bigint NOT NULL,
-        persistence_id text NOT NULL,
-        PRIMARY KEY (ordering_id, tag)
+        CREATE TABLE tags (
+          ordering_id bigint NOT NULL,
+          tag text NOT NULL,
+          sequence_nr bigint NOT NULL,
+          persistence_id text NOT NULL,
+          PRIMARY KEY (ordering_id, tag));
+        CREATE INDEX tags_persistence_id_sequence_nr_idx ON tags (persistence_id, sequence_nr)
         """;
 
     /// <summary>Fails if a column is missing. Unlike a query, a prepared statement needs no rights.</summary>
@@ -83,8 +90,8 @@ internal static class JournalDatabase
                 throw new RaftJournalException($"The journal's database cannot be used: {why}.");
             }
 
-            CreateIfMissing(connection, "journal", JournalColumns);
-            CreateIfMissing(connection, "tags", TagsColumns);
+            CreateIfMissing(connection, "journal", CreateJournal);
+            CreateIfMissing(connection, "tags", CreateTags);
             Scalar(connection, CheckColumns);
             if (Scalar(connection, MissingGrants) is string grants)
             {
@@ -105,7 +112,7 @@ internal static class JournalDatabase
         }
     }
 
-    private static void CreateIfMissing(NpgsqlConnection connection, string table, string columns)
+    private static void CreateIfMissing(NpgsqlConnection connection, string table, string create)
     {
         // IF NOT EXISTS would need the right to create tables, even if this one exists.
         if (Exists())
@@ -115,7 +122,7 @@ internal static class JournalDatabase
 
         try
         {
-            Scalar(connection, $"CREATE TABLE {table} ({columns})");
+            Scalar(connection, create);
         }
         catch (PostgresException cause) when (cause.SqlState == PostgresErrorCodes.InsufficientPrivilege)
         {

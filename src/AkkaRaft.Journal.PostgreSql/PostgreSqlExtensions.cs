@@ -15,9 +15,9 @@ public static class PostgreSqlExtensions
         ArgumentNullException.ThrowIfNull(options);
         ArgumentException.ThrowIfNullOrWhiteSpace(connectionString);
 
-        // Time out before the circuit breaker does, so that errors name the cause. One connection writes, and the other trims.
+        // Time out before the circuit breaker does, so that errors name the cause. Writes and trims share one connection.
         // The connection string can override these defaults.
-        const string defaults = "Timeout=3;Command Timeout=5;Maximum Pool Size=2;";
+        const string defaults = "Timeout=6;Command Timeout=5;Maximum Pool Size=1;";
         return options.UseJournal(new PostgreSqlRaftJournal(defaults + connectionString), directory);
     }
 }

@@ -14,30 +14,49 @@ internal sealed class PostgreSqlRaftJournal(string connectionString) : SqlRaftJo
     private const string Provider = "PostgreSQL.15";
 
     private readonly string _connectionString = WithSynchronousCommit(connectionString);
+    private string _serverId = "";
 
-    public override void Prepare(ServerId server) => JournalDatabase.Prepare(_connectionString);
+    public override void Prepare(ServerId server)
+    {
+        _serverId = server.Value;
+        JournalDatabase.Prepare(_connectionString);
+    }
 
     /// <remarks>The plugin opens all its connections asynchronously.</remarks>
     protected override DataOptions CreateOptions() =>
-        new DataOptions().UseConnectionString(Provider, _connectionString).UseAfterConnectionOpened(_ => { }, ReopenIfDeadAsync);
+        new DataOptions().UseConnectionString(Provider, _connectionString).UseAfterConnectionOpened(_ => { }, CheckAsync);
 
     /// <summary>
     /// A timeout, an administrator or a restart may have closed a pooled connection, and Npgsql does not check that. A failed write would
     /// restart the server. Before the transaction, it is still safe to try again.
     /// </summary>
-    private static async Task ReopenIfDeadAsync(DbConnection connection, CancellationToken cancellation)
+    private async Task CheckAsync(DbConnection opened, CancellationToken cancellation)
     {
+        var connection = (NpgsqlConnection)opened;
         try
         {
-            using var ping = connection.CreateCommand();
-            ping.CommandText = "SELECT 1";
-            await ping.ExecuteNonQueryAsync(cancellation).ConfigureAwait(false);
+            await RequireRecordsAsync(connection, cancellation).ConfigureAwait(false);
         }
         catch (NpgsqlException) when (connection.State != ConnectionState.Open)
         {
-            // The other idle connections are probably closed too.
-            NpgsqlConnection.ClearPool((NpgsqlConnection)connection);
+            // Any other idle connections are probably closed too.
+            NpgsqlConnection.ClearPool(connection);
             await connection.OpenAsync(cancellation).ConfigureAwait(false);
+            await RequireRecordsAsync(connection, cancellation).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>A new connection may lead to an older copy of the database, for example after a failover.</summary>
+    private async Task RequireRecordsAsync(NpgsqlConnection connection, CancellationToken cancellation)
+    {
+        var confirmed = LastConfirmed;
+        using var query = new NpgsqlCommand("SELECT max(sequence_number) FROM journal WHERE persistence_id = $1", connection);
+        query.Parameters.AddWithValue(_serverId);
+        var last = await query.ExecuteScalarAsync(cancellation).ConfigureAwait(false) as long? ?? 0;
+        if (last < confirmed)
+        {
+            throw new DataDamagedException(
+                $"The journal has lost records while in use: it ends at record {last}, but records up to {confirmed} were written.");
         }
     }
 

@@ -26,9 +26,13 @@ internal sealed class JournalRows(SqliteConnection connection, string serverId)
     public string? OtherServer() =>
         LastOrdering() == 0 && OfLastRecord("persistence_id") is string owner && owner != serverId ? $"'{owner}'{OfCluster()}" : null;
 
-    /// <summary>Returns the persistence id of another actor. Each order reads other pages, so one of them may get past damage.</summary>
-    public string? OtherActor(string order = "persistence_id") =>
-        Query($"SELECT persistence_id FROM journal WHERE persistence_id <> @id AND NOT {IsRecord} ORDER BY {order} LIMIT 1") as string;
+    /// <summary>Returns the persistence id of another actor, which sorts before or after the server's.</summary>
+    /// <remarks>The id comes from the index, and the rest from the table. So damage to either cannot look like another actor.</remarks>
+    public string? OtherActor(bool sortsBefore) => Query(
+        $"""
+        SELECT persistence_id FROM journal WHERE persistence_id {(sortsBefore ? '<' : '>')} @id AND NOT {IsRecord}
+        ORDER BY persistence_id LIMIT 1
+        """) as string;
 
     /// <summary>Checks for lost or damaged rows at the end.</summary>
     /// <param name="file">The database, for the message.</param>
@@ -42,10 +46,10 @@ internal sealed class JournalRows(SqliteConnection connection, string serverId)
             return fault;
         }
 
-        // SQLite's counter helps if the mark is old or missing. But it also counts the rows of other actors, even deleted ones.
-        if (hasTable && last != synced && Written() is { } written && written != last && OtherActor() is null)
+        // SQLite's counter also counts rows that the application has removed, so it decides only if the mark is old or missing.
+        if (hasTable && last != synced && FaultOfCounter() is { } missing)
         {
-            return $"{written} rows were written to it, but it ends at row {last}";
+            return missing;
         }
 
         return last < synced
@@ -103,7 +107,13 @@ internal sealed class JournalRows(SqliteConnection connection, string serverId)
         }
     }
 
-    private long? Written() => Query("SELECT seq FROM sqlite_sequence WHERE name = 'journal'") as long?;
+    private string? FaultOfCounter()
+    {
+        var last = Query("SELECT max(ordering) FROM journal") as long? ?? 0;
+        return Query("SELECT seq FROM sqlite_sequence WHERE name = 'journal'") is long written && written != last
+            ? $"{written} rows were written to it, but it ends at row {last}"
+            : null;
+    }
 
     /// <summary>Finds the last record even if its persistence id, its serializer or the index is damaged.</summary>
     private object? OfLastRecord(string column) =>

@@ -1,3 +1,4 @@
+using System.Text;
 using Akka.Configuration;
 using Akka.Configuration.Hocon;
 using AkkaRaft.Storage;
@@ -8,10 +9,32 @@ namespace AkkaRaft.Journal.Sqlite;
 /// <summary>Finds out who else keeps data in a journal's file. A repair must not rename such a file.</summary>
 internal static class OtherUsers
 {
+    /// <summary>Litestream adds tables to the databases that it copies. They hold none of the application's data.</summary>
     private const string OtherTable =
-        "SELECT name FROM sqlite_master WHERE type = 'table' AND name NOT IN ('journal', 'tags') AND name NOT GLOB 'sqlite_*'";
+        """
+        SELECT name FROM sqlite_master
+        WHERE type = 'table' AND name NOT IN ('journal', 'tags') AND name NOT GLOB 'sqlite_*' AND name NOT GLOB '_litestream_*'
+        """;
 
-    private static readonly string[] Orders = ["persistence_id", "persistence_id DESC", "ordering", "ordering DESC"];
+    /// <summary>Returns the path of the file that names another user. It stays readable when the database no longer is.</summary>
+    public static string NoteOf(string file) => $"{file}-shared";
+
+    /// <summary>Writes that note if the database is shared. Returns whether it is.</summary>
+    public static bool Note(string connectionString, string serverId)
+    {
+        var note = NoteOf(SqliteFile.NameOf(connectionString));
+        var other = InFile(connectionString, serverId);
+        if (other is not null && JournalCopy.SizeOf(note) == 0)
+        {
+            using var stream = PrivateFiles.Open(note, FileMode.Create, FileShare.ReadWrite);
+            stream.Write(Encoding.UTF8.GetBytes(other));
+            stream.Flush(flushToDisk: true);
+        }
+
+        return other is not null;
+    }
+
+    public static string? InNote(string file) => JournalCopy.SizeOf(NoteOf(file)) > 0 ? File.ReadAllText(NoteOf(file)) : null;
 
     /// <summary>Looks at the readable part of the file, and changes nothing.</summary>
     /// <exception cref="RaftJournalException">The file cannot be read for another reason than damage.</exception>
@@ -23,12 +46,11 @@ internal static class OtherUsers
             return null;
         }
 
-        foreach (var order in Orders)
+        var actor = TryRead(connectionString, connection => new JournalRows(connection, serverId).OtherActor(sortsBefore: true))
+            ?? TryRead(connectionString, connection => new JournalRows(connection, serverId).OtherActor(sortsBefore: false));
+        if (actor is not null)
         {
-            if (TryRead(connectionString, connection => new JournalRows(connection, serverId).OtherActor(order)) is { } actor)
-            {
-                return $"the persistent actor '{actor}'";
-            }
+            return $"the persistent actor '{actor}'";
         }
 
         var table = TryRead(connectionString, connection => SqliteFile.Scalar(connection, OtherTable) as string);

@@ -44,6 +44,8 @@ internal static class SqliteFile
           sequence_nr INTEGER NOT NULL,
           persistence_id NVarChar(255) NOT NULL,
           CONSTRAINT PK_tags PRIMARY KEY (ordering_id, tag));
+        -- Each trim deletes from this table, which the application may fill.
+        CREATE INDEX IF NOT EXISTS tags_persistence_id_sequence_nr_idx ON tags (persistence_id, sequence_nr);
         """;
 
     public static string PathIn(string directory) => Path.Combine(directory, "raft.db");
@@ -80,6 +82,10 @@ internal static class SqliteFile
             using var connection = Open(connectionString);
             Initialize(connection, file);
             WriteAheadLog.Sync(log);
+            if (!OtherUsers.Note(connectionString, serverId))
+            {
+                File.Delete(OtherUsers.NoteOf(file));
+            }
         }
         catch (Exception failure) when (failure is SqliteException or IOException or UnauthorizedAccessException)
         {
@@ -174,7 +180,7 @@ internal static class SqliteFile
 
         if (synced == 0)
         {
-            RequireColumns(connection, file);
+            RequireColumns(connection, file, "journal", Columns);
         }
 
         if (rows.OtherServer() is { } owner)
@@ -187,16 +193,16 @@ internal static class SqliteFile
     }
 
     /// <summary>Until this server has written to it, a table with other columns is not damaged. It belongs to the application.</summary>
-    private static void RequireColumns(SqliteConnection connection, string file)
+    private static void RequireColumns(SqliteConnection connection, string file, string table, string columns)
     {
         try
         {
-            Scalar(connection, $"SELECT {Columns} FROM journal LIMIT 0");
+            Scalar(connection, $"SELECT {columns} FROM {table} LIMIT 0");
         }
         catch (SqliteException failure) when (failure.SqliteErrorCode == raw.SQLITE_ERROR)
         {
             throw new RaftJournalException(
-                $"{file} has a table 'journal' with other columns: {failure.Message} Give this server a directory of its own.", failure);
+                $"{file} has a table '{table}' with other columns: {failure.Message} Give this server a directory of its own.", failure);
         }
     }
 
@@ -215,6 +221,11 @@ internal static class SqliteFile
         // Creating the tables takes the write lock, so skip this step if they already exist.
         if (Scalar(connection, "SELECT count(*) FROM sqlite_master WHERE name IN ('journal', 'journal_uq', 'tags')") is not 3L)
         {
+            if (Scalar(connection, "SELECT count(*) FROM pragma_table_info('tags')") is > 0L)
+            {
+                RequireColumns(connection, file, "tags", "persistence_id, sequence_nr");
+            }
+
             Scalar(connection, $"BEGIN IMMEDIATE; {Tables} COMMIT");
         }
 

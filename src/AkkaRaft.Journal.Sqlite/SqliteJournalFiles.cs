@@ -10,7 +10,10 @@ namespace AkkaRaft.Journal.Sqlite;
 internal sealed class SqliteJournalFiles(string connectionString) : IJournalFiles
 #pragma warning restore CA1001
 {
+    private const int RoundsPerNote = 30;
+
     private readonly Lock _gate = new();
+    private int _rounds;
 
     /// <summary>It stays open, so that a write needs no free file descriptor.</summary>
     private EndMark? _mark;
@@ -44,8 +47,13 @@ internal sealed class SqliteJournalFiles(string connectionString) : IJournalFile
     {
         lock (_gate)
         {
-            // The mark never goes back, or it would hide the loss of records.
             var last = _serverId is null ? 0 : new JournalRows(connection, _serverId).LastOrdering();
+            if (last < _marked)
+            {
+                throw new DataDamagedException(
+                    $"The journal {Location} has lost records while in use: it ends at row {last}, but rows up to {_marked} were written.");
+            }
+
             if (last > _marked)
             {
                 _mark ??= new EndMark(SqliteFile.EndMarkOf(Location));
@@ -63,14 +71,57 @@ internal sealed class SqliteJournalFiles(string connectionString) : IJournalFile
     public string? OtherOwner(string serverId) => null;
 
     public string? OtherUser(string serverId, string plugin, Config config) =>
-        OtherUsers.InFile(connectionString, serverId) ?? OtherUsers.InSettings(Location, plugin, config);
+        OtherUsers.InFile(connectionString, serverId) ?? OtherUsers.InNote(Location) ?? OtherUsers.InSettings(Location, plugin, config);
 
     public IEnumerable<string> PathsOf(string serverId) => [SqliteFile.EndMarkOf(Location), $"{Location}-wal", $"{Location}-shm", Location];
 
     public JournalCopy Copy(string serverId, string temporary, bool isInUse) => SqliteCopy.Make(Location, serverId, temporary, isInUse);
 
+    public string? Maintain()
+    {
+        if (Interlocked.Increment(ref _rounds) % RoundsPerNote == 0)
+        {
+            TryNoteOtherUsers();
+        }
+
+        return ReclaimSpace();
+    }
+
+    /// <summary>The plugin returns each connection to the pool.</summary>
+    public Task ClosePluginAsync(ActorSystem system, string plugin, string serverId) => Task.CompletedTask;
+
+    public void ClosePool()
+    {
+        TryNoteOtherUsers();
+        lock (_gate)
+        {
+            _mark?.Dispose();
+            _mark = null;
+            _marked = 0;
+            _serverId = null;
+        }
+
+        using var connection = new SqliteConnection(PooledConnectionString);
+        SqliteConnection.ClearPool(connection);
+    }
+
+    private void TryNoteOtherUsers()
+    {
+        try
+        {
+            if (_serverId is { } serverId)
+            {
+                OtherUsers.Note(connectionString, serverId);
+            }
+        }
+        catch (Exception failure) when (failure is RaftJournalException or IOException or UnauthorizedAccessException)
+        {
+            // The file is locked or the disk is full, which the server reports itself. The next start does not succeed without the note.
+        }
+    }
+
     /// <summary>SQLite shrinks its write-ahead log only in a write, and a server with a full disk writes nothing.</summary>
-    public string? ReclaimSpace()
+    private string? ReclaimSpace()
     {
         const long unusual = 2 * WriteAheadLog.KeptBytes;
         try
@@ -89,23 +140,6 @@ internal sealed class SqliteJournalFiles(string connectionString) : IJournalFile
         {
             return $"the write-ahead log of {Location} cannot be merged into it: {failure.Message}";
         }
-    }
-
-    /// <summary>The plugin returns each connection to the pool.</summary>
-    public Task ClosePluginAsync(ActorSystem system, string plugin, string serverId) => Task.CompletedTask;
-
-    public void ClosePool()
-    {
-        lock (_gate)
-        {
-            _mark?.Dispose();
-            _mark = null;
-            _marked = 0;
-            _serverId = null;
-        }
-
-        using var connection = new SqliteConnection(PooledConnectionString);
-        SqliteConnection.ClearPool(connection);
     }
 
     /// <summary>This connection has no busy timeout. If it waited for a reader, it would block all writes meanwhile.</summary>

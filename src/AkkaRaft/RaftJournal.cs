@@ -38,6 +38,12 @@ public class RaftJournal(string plugin, Config settings, Config defaults)
     /// <summary>Settings that the application's HOCON can override.</summary>
     public Config Defaults { get; private set; } = defaults ?? throw new ArgumentNullException(nameof(defaults));
 
+    /// <summary>
+    /// The sequence number of the last record that the plugin has confirmed to the running server, or 0. Storage that ends earlier has lost
+    /// records. It is always 0 in a region.
+    /// </summary>
+    protected internal long LastConfirmed { get; internal set; }
+
     /// <summary>Null unless the journal is in local files that AkkaRaft can copy and repair.</summary>
     internal IJournalFiles? Files { get; init; }
 

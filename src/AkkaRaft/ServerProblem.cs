@@ -95,4 +95,7 @@ public enum ProblemKind
 
     /// <summary>The write-ahead log of a SQLite journal cannot shrink, usually because another program keeps a transaction open.</summary>
     JournalHoldsSpace,
+
+    /// <summary>A write to the journal has failed, and none has succeeded since.</summary>
+    JournalFails,
 }

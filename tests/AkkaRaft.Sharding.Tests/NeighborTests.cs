@@ -15,7 +15,8 @@ public sealed class NeighborTests
         await cluster.StartAsync(1, 2, 3);
         await cluster.DepositEverywhereAsync(3);
         await cluster.StopAsync(3);
-        Execute(cluster, "INSERT INTO journal (created, deleted, persistence_id, sequence_number, message) VALUES (0, 0, 'cart', 1, x'01')");
+        Execute(
+            cluster, "INSERT INTO journal (created, deleted, persistence_id, sequence_number, message) VALUES (0, 0, 'cart', 1, x'01')");
 
         await cluster.StartAsync(3);
         Assert.Equal([2m], await cluster.DepositEverywhereAsync(3));

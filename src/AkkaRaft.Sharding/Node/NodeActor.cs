@@ -336,7 +336,7 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
         }
 
         _peers.IsSilent = isStalled;
-        _condition.JournalFailure = journal.Failure;
+        _condition.Update(ProblemKind.JournalFails, journal.Failure ?? (isStalled ? "the journal of this node has stalled" : null));
         _condition.Update(ProblemKind.JournalNotTrimmed, journal.TrimFailure);
     }
 

@@ -1,7 +1,6 @@
 using Akka.Event;
 using AkkaRaft.Diagnostics;
 using AkkaRaft.Server.Health;
-using AkkaRaft.Sharding.Journal;
 using AkkaRaft.Sharding.Links;
 using AkkaRaft.Sharding.Placement;
 using AkkaRaft.Sharding.Replicas;
@@ -17,8 +16,7 @@ internal sealed class NodeCondition(
     /// <summary>Whether the node has no data of its own yet. It may then be any silent node, with an empty disk and a new address.</summary>
     private bool _isNew = setup.Map is not { } map || map.Groups.All(group => group.On(setup.Self) is null);
 
-    /// <inheritdoc cref="JournalChecked.Failure" />
-    public string? JournalFailure { get; set; }
+    public string? JournalFailure => _problems.GetValueOrDefault(ProblemKind.JournalFails)?.Description;
 
     /// <summary>Whether the node holds its share of the placement, and all its replicas have a leader.</summary>
     public bool IsReady(PlacementMap map) => WhyWaiting(map) is null && replicas.All.All(replica => replica.State?.Leader is not null);

@@ -29,7 +29,7 @@ internal static class RegionSurvey
                 continue;
             }
 
-            var problem = state.Gravest is { } gravest ? $"{gravest.Kind}: {gravest.Description}" : "";
+            var problem = state.Gravest is { } gravest ? $"{gravest.Kind}: {gravest.Description}" : report.JournalFailure;
             if (problem.Length > 0)
             {
                 problems++;

@@ -94,6 +94,7 @@ internal sealed class DataDirectory : IDisposable
     {
         RefuseOtherJournal();
         RequireJournal();
+        Journal.LastConfirmed = 0;
         Journal.Prepare(new ServerId(Owner.Server));
 
         // Nothing may be acknowledged while a power cut could still take the new files out of their folders.

@@ -91,7 +91,8 @@ internal abstract class DataRepair(DataDirectory directory, bool isEnabled)
         {
             throw new RaftJournalException(
                 $"{damage.Message} This node does not repair itself, because it shares {files.Location} with {other}. Leave that file to"
-                + $" the application, and check its data. Give this node a new, empty data directory once {Condition}.");
+                + $" the application, and check its data. Give this node a new, empty data directory once {Condition}."
+                + " If no other node has the data, restore a backup into the new directory.");
         }
     }
 

@@ -52,7 +52,7 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
 
     public RaftActor(
         RaftSettings settings, IServerHost host, StateMachineFactory stateMachines, LeadershipFeed leadership,
-        ServerAvailability availability, string? lastFailure)
+        ServerAvailability availability, ServerFailed? lastFailure)
     {
         PersistenceId = settings.PersistenceId;
         JournalPluginId = settings.JournalPluginId;
@@ -69,7 +69,8 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
             },
         };
         _protocolTimers = new ProtocolTimers(_server, _options);
-        _journal = new ServerJournal(settings, _server, stateMachines.StateFormat, host.Incarnation);
+        _journal = new ServerJournal(settings, _server, stateMachines.StateFormat, host.Incarnation, host.Repair?.Data.Journal);
+        _journal.OnRestarted(lastFailure);
         _disk = new DiskMonitor(settings, host.Repair?.Data, _server);
         _leadership = new LeadershipAnnouncer(_server, leadership);
 
@@ -87,7 +88,7 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
         _stateMachine = new StateMachineDriver(machine, settings, _server, directory, stateMachines, _reports, _requests);
         _snapshots = new SnapshotCoordinator(Context, host, _server, _peers, machine);
         _problems = new ProblemMonitor(host, _server, directory, _stateMachine, availability, Context.System.Scheduler);
-        _status = new StatusReporter(host, _server, _journal, _disk, _peers, _stateMachine, _snapshots, _problems, lastFailure);
+        _status = new StatusReporter(host, _server, _journal, _disk, _peers, _stateMachine, _snapshots, _problems, lastFailure?.Why);
         _logReader = new LogReader(settings, _server, stateMachines.Codec);
 
         var replay = new JournalReplay(settings, _journal, _server);

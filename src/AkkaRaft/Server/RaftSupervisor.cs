@@ -412,9 +412,7 @@ internal sealed class RaftSupervisor : UntypedActor, IWithTimers
 
     private void BecomeStarting()
     {
-        // Props.Create compiles code for each argument that is not a plain variable or field.
-        var lastFailure = _failure?.Why;
-        var props = Props.Create(() => new RaftActor(_settings, _host, _stateMachines, _leadership, _availability, lastFailure));
+        var props = Props.Create(() => new RaftActor(_settings, _host, _stateMachines, _leadership, _availability, _failure));
         var server = Context.ActorOf(props.WithDispatcher(_settings.Dispatcher).WithMailbox(GuardedMailbox.Id), "server");
         Context.Watch(server);
         _startedAt = Now;

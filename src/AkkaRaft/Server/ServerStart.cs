@@ -44,12 +44,9 @@ internal sealed class ServerStart(
     public StartPhase OnReplayed(long lastSequenceNr)
     {
         replay.Complete(lastSequenceNr);
-        if (replay.LastRecord == 0 && host.Repair?.Data is { HasIdentity: true } directory)
+        if (host.Repair?.Data is { } directory)
         {
-            // The server would forget its votes, and a single one would begin a new cluster.
-            server.RefuseDamaged(
-                $"The journal has no records of '{settings.ServerId}', but the data directory {directory.Path} is not new."
-                + " Check that the settings still select the same database.");
+            RefuseShortened(directory);
         }
 
         if (snapshots is not null)
@@ -190,6 +187,25 @@ internal sealed class ServerStart(
             SerializationException => new SerializationException($"{why}.", cause),
             _ => cause,
         });
+    }
+
+    /// <summary>The server would forget its votes and entries. With an empty journal, a single one would begin a new cluster.</summary>
+    private void RefuseShortened(DataDirectory directory)
+    {
+        if (replay.LastRecord == 0 && directory.HasIdentity)
+        {
+            server.RefuseDamaged(
+                $"The journal has no records of '{settings.ServerId}', but the data directory {directory.Path} is not new."
+                + " Check that the settings still select the same database.");
+        }
+
+        var confirmed = directory.Journal.LastConfirmed;
+        if (replay.LastRecord < confirmed)
+        {
+            server.RefuseDamaged($"The journal ends at record {replay.LastRecord}, but records up to {confirmed} were written.");
+        }
+
+        directory.Journal.LastConfirmed = replay.LastRecord;
     }
 
     private StartPhase Begin(int snapshotRules)

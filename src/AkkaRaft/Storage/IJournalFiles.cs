@@ -23,8 +23,8 @@ internal interface IJournalFiles
     /// <param name="config">The settings of the actor system.</param>
     string? OtherUser(string serverId, string plugin, Config config) => null;
 
-    /// <summary>Frees disk space that other programs have made the journal hold. Returns why that is not possible yet, or null.</summary>
-    string? ReclaimSpace() => null;
+    /// <summary>Called each second, in the background. Returns why needless disk space cannot be freed yet, or null.</summary>
+    string? Maintain() => null;
 
     /// <summary>The files and folders that belong to this server alone. The one that <see cref="Exists"/> looks for comes last.</summary>
     IEnumerable<string> PathsOf(string serverId);

@@ -36,7 +36,7 @@ public sealed class PostgresNeighborTests
     public async Task A_write_commits_without_a_restart_after_the_database_has_closed_idle_connections()
     {
         await using var server = await StartServerAsync();
-        await server.ExecuteAsync("ALTER ROLE raft SET idle_session_timeout = '1s'");
+        await server.ExecuteAsync("ALTER ROLE raft SET idle_session_timeout = '3s'");
         await using var host = HostOn(server);
         await host.StartAsync();
         await host.AddAsync(100);
@@ -76,7 +76,9 @@ public sealed class PostgresNeighborTests
     {
         await using var server = await StartServerAsync();
         await using var host = HostOn(server);
-        await server.ExecuteAsync("REVOKE CREATE ON SCHEMA public FROM raft, public");
+        await server.ExecuteAsync("REVOKE ALL ON SCHEMA public FROM raft, public");
+        Assert.Contains("grant USAGE", await host.RefusalAsync());
+        await server.ExecuteAsync("GRANT USAGE ON SCHEMA public TO raft");
         await FollowAdviceAsync();
         await host.AddAsync(100);
         await host.StopAsync();
@@ -172,6 +174,54 @@ public sealed class PostgresNeighborTests
         await host.StartAsync();
 
         Assert.Equal(1, await host.AddAsync(1));
+    }
+
+    [FactWith(SystemPackage.PostgreSql)]
+    [Trait("Lane", "nightly-postgresql")]
+    public async Task A_server_that_reconnects_to_an_older_copy_writes_nothing_to_it()
+    {
+        await using var server = await StartServerAsync();
+        await using var host = HostOn(server);
+        await host.StartAsync();
+        await host.AddAsync(100);
+
+        // The lock waits for a write that is under way.
+        await server.ExecuteAsync(
+            """
+            BEGIN;
+            LOCK journal;
+            DELETE FROM journal WHERE sequence_number > 2;
+            SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename = 'raft';
+            COMMIT
+            """);
+        var adding = host.AddAsync(1);
+
+        await host.AwaitHealthAsync(HealthStatus.Unhealthy, "has lost records while in use");
+        Assert.False(adding.IsCompletedSuccessfully);
+        Assert.Equal(2L, await server.ExecuteAsync("SELECT count(*) FROM journal"));
+    }
+
+    [FactWith(SystemPackage.PostgreSql)]
+    [Trait("Lane", "nightly-postgresql")]
+    public async Task One_connection_is_enough_for_writes_and_trims()
+    {
+        await using var server = await StartServerAsync();
+        await using var host = HostOn(server);
+        host.Before = akka => akka.AddHocon("akka-raft.snapshot-entries = 20", HoconAddMode.Prepend);
+        await host.StartAsync();
+        await host.AddAsync(0);
+        var term = (await host.StatusAsync()).Term;
+        await server.ExecuteAsync("ALTER ROLE raft CONNECTION LIMIT 1");
+
+        for (var sum = 1; sum <= 300; sum++)
+        {
+            Assert.Equal(sum, await host.AddAsync(1));
+        }
+
+        await AwaitTrimAsync(server);
+        var status = await host.StatusAsync();
+        Assert.Equal(term, status.Term);
+        Assert.Empty(status.Problems);
     }
 
     private static async Task<PostgresServer> StartServerAsync()

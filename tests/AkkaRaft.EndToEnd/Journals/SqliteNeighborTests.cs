@@ -105,6 +105,24 @@ public sealed class SqliteNeighborTests
     }
 
     [Fact]
+    [Trait("Lane", "nightly-hosts")]
+    public async Task A_restarted_server_names_the_write_lock_until_a_write_succeeds()
+    {
+        await using var host = OnSqlite();
+        await host.StartAsync();
+        await host.AddAsync(100);
+
+        using var writer = Hold(host.Directory, "BEGIN IMMEDIATE");
+        var adding = host.AddAsync(1);
+        await host.AwaitHealthAsync(HealthStatus.Unhealthy, "has written nothing since a write to the journal failed: SQLite Error 5");
+        Assert.Contains((await host.StatusAsync()).Problems, problem => problem.Kind == ProblemKind.JournalFails);
+        await writer.CloseAsync();
+
+        Assert.Equal(101, await adding);
+        await host.AwaitHealthAsync(HealthStatus.Healthy);
+    }
+
+    [Fact]
     [Trait("Lane", "ci")]
     public async Task A_long_reader_is_reported_and_the_space_comes_back_without_a_write()
     {

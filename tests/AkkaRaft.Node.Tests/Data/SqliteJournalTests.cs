@@ -14,7 +14,8 @@ namespace AkkaRaft.Node.Tests.Data;
 /// <summary>The connections and the tables of a SQLite journal.</summary>
 public sealed class SqliteJournalTests
 {
-    private static readonly string[] OwnSchema = ["table journal", "table tags", "index journal_uq"];
+    private static readonly string[] OwnSchema =
+        ["table journal", "table tags", "index journal_uq", "index tags_persistence_id_sequence_nr_idx"];
 
     [Fact]
     public async Task A_connection_that_somebody_left_unsafe_in_the_pool_syncs_in_the_journals_hands()

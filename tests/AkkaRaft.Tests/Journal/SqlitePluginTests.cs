@@ -139,11 +139,76 @@ public sealed class SqlitePluginTests : Akka.TestKit.Xunit2.TestKit
     }
 
     [Fact]
-    public void An_applications_own_table_named_journal_is_refused_and_not_called_damaged()
+    public void A_file_stays_known_as_shared_when_it_becomes_unreadable()
     {
-        Execute("DROP TABLE journal; CREATE TABLE journal (day, amount)");
+        Write(1);
+        AddEventOf("cart");
+        _sqlite.Files!.ClosePool();
 
-        Assert.Contains("has a table 'journal' with other columns", Assert.Throws<RaftJournalException>(Prepare).Message);
+        File.WriteAllBytes(Database, new byte[4096]);
+
+        Assert.Equal("the persistent actor 'cart'", _sqlite.Files.OtherUser(Id, _sqlite.Plugin, Config.Empty));
+    }
+
+    [Fact]
+    public void No_zeroed_part_of_the_file_looks_like_another_user()
+    {
+        const int length = 64;
+        Write(1, 2, 3, 4, 5, 6);
+        _sqlite.Files!.ClosePool();
+        var healthy = File.ReadAllBytes(Database);
+
+        foreach (var offset in Enumerable.Range(0, healthy.Length / length).Select(part => part * length))
+        {
+            File.WriteAllBytes(Database, [.. healthy[..offset], .. new byte[length], .. healthy[(offset + length)..]]);
+            Assert.Null(OtherUsers.InFile(ConnectionString, Id));
+        }
+    }
+
+    [Fact]
+    public void Earlier_events_of_other_actors_do_not_hide_lost_records_if_the_end_mark_is_lost_too()
+    {
+        AddEventOf("cart");
+        Write(1, 2, 3);
+        Execute("DELETE FROM journal WHERE sequence_number = 3");
+        File.Delete(SqliteFile.EndMarkOf(Database));
+
+        Assert.Contains("4 rows were written to it, but it ends at row 3", Assert.Throws<DataDamagedException>(Prepare).Message);
+    }
+
+    [Fact]
+    public void Records_that_vanish_while_the_journal_is_in_use_fail_the_next_replay()
+    {
+        Write(1, 2, 3);
+        Execute("DELETE FROM journal WHERE sequence_number = 3");
+
+        Replay();
+
+        Assert.IsType<DataDamagedException>(ExpectMsg<ReplayMessagesFailure>().Cause);
+    }
+
+    [Fact]
+    public void Failed_trims_do_not_fail_a_write()
+    {
+        Write(1, 2);
+        Execute("CREATE TRIGGER kept BEFORE DELETE ON journal BEGIN SELECT raise(ABORT, 'kept'); END");
+        for (var i = 0; i < 20; i++)
+        {
+            _journal.Tell(new DeleteMessagesTo(Id, 2, TestActor));
+            ExpectMsg<DeleteMessagesFailure>();
+        }
+
+        Write(3);
+    }
+
+    [Theory]
+    [InlineData("journal")]
+    [InlineData("tags")]
+    public void An_applications_own_table_of_the_same_name_is_refused_and_not_called_damaged(string table)
+    {
+        Execute($"DROP TABLE journal; DROP TABLE tags; CREATE TABLE {table} (day, amount)");
+
+        Assert.Contains($"has a table '{table}' with other columns", Assert.Throws<RaftJournalException>(Prepare).Message);
     }
 
     [Fact]

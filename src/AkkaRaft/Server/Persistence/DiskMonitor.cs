@@ -24,7 +24,7 @@ internal sealed class DiskMonitor(RaftSettings settings, DataDirectory? data, Se
 
         return Task.Run(() =>
         {
-            var held = data?.Journal.Files?.ReclaimSpace();
+            var held = data?.Journal.Files?.Maintain();
             return Measure(Path.GetFullPath(settings.DiskDirectory), settings.MinFreeDiskBytes, wasFull) with { WhySpaceIsHeld = held };
         });
     }

@@ -12,7 +12,8 @@ namespace AkkaRaft.Server.Persistence;
 /// The books of the server's journal: which writes are pending, and which records a snapshot has made needless. The actor does the writing
 /// and deleting itself, through Akka.Persistence.
 /// </summary>
-internal sealed class ServerJournal(RaftSettings settings, ServerContext server, int stateFormat, long? sharedIncarnation)
+internal sealed class ServerJournal(
+    RaftSettings settings, ServerContext server, int stateFormat, long? sharedIncarnation, RaftJournal? storage)
 {
     /// <summary>When the wait for the next write confirmation began. Null if metrics are off.</summary>
     private TimeSpan? _progressAt;
@@ -35,6 +36,15 @@ internal sealed class ServerJournal(RaftSettings settings, ServerContext server,
 
     private JournalTrim Trim => field ??= new JournalTrim(Extent);
 
+    /// <summary>A replay proves little: a journal that is locked, or over its quota, can still be read.</summary>
+    public void OnRestarted(ServerFailed? failure)
+    {
+        if (failure is { OfJournal: true })
+        {
+            server.Problems.Report(ProblemKind.JournalFails, $"{server.Id} has written nothing since {failure.Why}");
+        }
+    }
+
     public PendingWrite BeginWrite(Persist persist)
     {
         var now = MeasuredNow();
@@ -52,7 +62,7 @@ internal sealed class ServerJournal(RaftSettings settings, ServerContext server,
     /// <summary>Akka confirms the records of a write one by one, although they are written atomically.</summary>
     public void OnWritten(PendingWrite write, long sequenceNr, object record)
     {
-        Extent.Note(sequenceNr, record);
+        OnConfirmed(sequenceNr, record);
         write.Confirmed++;
         if (!write.IsComplete)
         {
@@ -85,7 +95,7 @@ internal sealed class ServerJournal(RaftSettings settings, ServerContext server,
     public void OnOwnerWritten(long sequenceNr, JournalOwner owner)
     {
         PendingWrites--;
-        Extent.Note(sequenceNr, owner);
+        OnConfirmed(sequenceNr, owner);
     }
 
     /// <summary>Returns the record that marks the new trim point, or null if there is nothing to trim.</summary>
@@ -124,6 +134,13 @@ internal sealed class ServerJournal(RaftSettings settings, ServerContext server,
     {
         server.Problems.Report(ProblemKind.JournalNotTrimmed, $"{server.Id} cannot trim its journal: {FailureText.Of(failure.Cause)}");
         Schedule(Trim.OnFailed(failure.ToSequenceNr));
+    }
+
+    private void OnConfirmed(long sequenceNr, object record)
+    {
+        Extent.Note(sequenceNr, record);
+        storage?.LastConfirmed = sequenceNr;
+        server.Problems.Clear(ProblemKind.JournalFails);
     }
 
     private void Schedule(DeletionDue? deletion)
