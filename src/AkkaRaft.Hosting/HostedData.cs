@@ -40,7 +40,19 @@ internal sealed class HostedData
     {
         journal.CheckSetup(system);
         var directory = DataDirectory.Lock(path, journal, owner, WarningsOf(system));
-        system.RegisterOnTermination(directory.Dispose);
+        var closed = new TaskCompletionSource<Akka.Done>(TaskCreationOptions.RunContinuationsAsynchronously);
+        system.RegisterOnTermination(() =>
+        {
+            directory.Dispose();
+            closed.SetResult(Akka.Done.Instance);
+        });
+
+        // Akka waits only for the callback that was registered last. A stopped host must have closed its journal too.
+        if (system.Settings.CoordinatedShutdownTerminateActorSystem)
+        {
+            CoordinatedShutdown.Get(system).AddTask(CoordinatedShutdown.PhaseActorSystemTerminate, "akka-raft-data", () => closed.Task);
+        }
+
         return directory;
     }
 

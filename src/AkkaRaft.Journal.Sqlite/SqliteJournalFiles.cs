@@ -10,9 +10,11 @@ namespace AkkaRaft.Journal.Sqlite;
 internal sealed class SqliteJournalFiles(string connectionString) : IJournalFiles
 #pragma warning restore CA1001
 {
-    private const int RoundsPerNote = 30;
+    /// <summary>How often <see cref="Maintain"/> looks for other users. Each start does that too.</summary>
+    public const int RoundsPerNote = 5;
 
     private readonly Lock _gate = new();
+    private readonly Lock _maintenance = new();
     private int _rounds;
 
     /// <summary>It stays open, so that a write needs no free file descriptor.</summary>
@@ -92,7 +94,7 @@ internal sealed class SqliteJournalFiles(string connectionString) : IJournalFile
 
     public void ClosePool()
     {
-        TryNoteOtherUsers();
+        using var scope = _maintenance.EnterScope();
         lock (_gate)
         {
             _mark?.Dispose();
@@ -109,6 +111,8 @@ internal sealed class SqliteJournalFiles(string connectionString) : IJournalFile
     {
         try
         {
+            // Opening the database creates its -wal file, which must not happen after ClosePool.
+            using var scope = _maintenance.EnterScope();
             if (_serverId is { } serverId)
             {
                 OtherUsers.Note(connectionString, serverId);

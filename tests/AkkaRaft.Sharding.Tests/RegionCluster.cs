@@ -93,10 +93,17 @@ internal sealed class RegionCluster(int groups = 8) : IAsyncDisposable
     public async Task<RegionStatus> AwaitAsync(int node, string what, Func<RegionStatus, bool> condition) => await Eventually.GetAsync(
         what, async () => await this[node].StatusAsync() is var status && condition(status) ? status : null, TimeSpan.FromSeconds(90));
 
-    public Task AwaitHealthAsync(int node, HealthStatus status, string words = "") => Eventually.IsTrueAsync(
-        $"node {node} to be {status}: {words}",
-        async () => await Hosts[node].HealthAsync("ready") is var health && health.Status == status && health.Words.Contains(words),
-        TimeSpan.FromSeconds(90));
+    public Task AwaitHealthAsync(int node, HealthStatus status, string words = "")
+    {
+        (HealthStatus Status, string Words) health = default;
+        return Eventually.IsTrueAsync(
+            () => $"node {node} to be {status}: {words}. It is {health}, and the log ends with: {string.Join('\n', Log.TakeLast(20))}",
+            async () =>
+            {
+                health = await Hosts[node].HealthAsync("ready");
+                return health.Status == status && health.Words.Contains(words);
+            });
+    }
 
     /// <summary>Returns the id of one entity in each group.</summary>
     public string[] EntityPerGroup(int node = 1) =>

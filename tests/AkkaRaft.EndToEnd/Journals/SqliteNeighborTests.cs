@@ -146,6 +146,21 @@ public sealed class SqliteNeighborTests
             (await cluster.Client.StatusAsync(cluster.Contacts[0])).Problems.Select(problem => problem.Kind);
     }
 
+    [Fact]
+    [Trait("Lane", "nightly-hosts")]
+    public async Task A_host_has_closed_its_journal_when_its_stop_returns()
+    {
+        await using var host = OnSqlite();
+        await host.StartAsync();
+        await host.AddAsync(100);
+
+        // Akka 1.5.75 runs these callbacks in reverse order, and WhenTerminated completes after the first.
+        host.System.RegisterOnTermination(() => { });
+        await host.StopAsync();
+
+        Assert.False(File.Exists($"{SqliteFile.PathIn(host.Directory)}-wal"));
+    }
+
     private static CountingHost OnSqlite() => new((raft, directory) => raft.UseSqlite(directory));
 
     private static string CartsIn(string directory) => Cart.JournalOn(SqliteFile.Provider, $"Data Source={SqliteFile.PathIn(directory)}");

@@ -143,8 +143,12 @@ public sealed class SqlitePluginTests : Akka.TestKit.Xunit2.TestKit
     {
         Write(1);
         AddEventOf("cart");
-        _sqlite.Files!.ClosePool();
+        for (var round = 0; round < SqliteJournalFiles.RoundsPerNote; round++)
+        {
+            _sqlite.Files!.Maintain();
+        }
 
+        _sqlite.Files!.ClosePool();
         File.WriteAllBytes(Database, new byte[4096]);
 
         Assert.Equal("the persistent actor 'cart'", _sqlite.Files.OtherUser(Id, _sqlite.Plugin, Config.Empty));
