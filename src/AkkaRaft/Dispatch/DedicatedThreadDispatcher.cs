@@ -10,19 +10,5 @@ namespace AkkaRaft.Dispatch;
 internal sealed class DedicatedThreadDispatcher(Config config, IDispatcherPrerequisites prerequisites)
     : MessageDispatcherConfigurator(config, prerequisites)
 {
-    private readonly Executors _executors = new(config, prerequisites);
-
-    public override MessageDispatcher Dispatcher() => new Dispatcher(
-        this,
-        Config.GetString("id"),
-        Config.GetInt("throughput"),
-        Config.GetTimeSpan("throughput-deadline-time").Ticks,
-        _executors,
-        Config.GetTimeSpan("shutdown-timeout"));
-
-    private sealed class Executors(Config config, IDispatcherPrerequisites prerequisites)
-        : ExecutorServiceConfigurator(config, prerequisites)
-    {
-        public override ExecutorService Produce(string id) => new DedicatedThread(id);
-    }
+    public override MessageDispatcher Dispatcher() => DispatcherFactory.Create(this, id => new DedicatedThread(id));
 }

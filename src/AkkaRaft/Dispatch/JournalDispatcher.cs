@@ -12,21 +12,9 @@ internal sealed class JournalDispatcher : MessageDispatcherConfigurator
     private readonly MessageDispatcher _dispatcher;
 
     public JournalDispatcher(Config config, IDispatcherPrerequisites prerequisites)
-        : base(config, prerequisites) => _dispatcher = new Dispatcher(
-            this,
-            Config.GetString("id"),
-            Config.GetInt("throughput"),
-            Config.GetTimeSpan("throughput-deadline-time").Ticks,
-            new Executors(config, prerequisites),
-            Config.GetTimeSpan("shutdown-timeout"));
+        : base(config, prerequisites) => _dispatcher = DispatcherFactory.Create(this, id => new Executor(new DedicatedThread(id)));
 
     public override MessageDispatcher Dispatcher() => _dispatcher;
-
-    private sealed class Executors(Config config, IDispatcherPrerequisites prerequisites)
-        : ExecutorServiceConfigurator(config, prerequisites)
-    {
-        public override ExecutorService Produce(string id) => new Executor(new DedicatedThread(id));
-    }
 
     private sealed class Executor(DedicatedThread thread) : ExecutorService(thread.Id)
     {

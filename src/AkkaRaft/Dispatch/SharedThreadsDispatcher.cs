@@ -12,21 +12,9 @@ internal sealed class SharedThreadsDispatcher : MessageDispatcherConfigurator
     private readonly MessageDispatcher _dispatcher;
 
     public SharedThreadsDispatcher(Config config, IDispatcherPrerequisites prerequisites)
-        : base(config, prerequisites) => _dispatcher = new Dispatcher(
-            this,
-            Config.GetString("id"),
-            Config.GetInt("throughput"),
-            Config.GetTimeSpan("throughput-deadline-time").Ticks,
-            new Executors(config, prerequisites),
-            Config.GetTimeSpan("shutdown-timeout"));
+        : base(config, prerequisites) => _dispatcher = DispatcherFactory.Create(this, id => new Pool(id, Config.GetInt("threads")));
 
     public override MessageDispatcher Dispatcher() => _dispatcher;
-
-    private sealed class Executors(Config config, IDispatcherPrerequisites prerequisites)
-        : ExecutorServiceConfigurator(config, prerequisites)
-    {
-        public override ExecutorService Produce(string id) => new Pool(id, Config.GetInt("threads"));
-    }
 
     private sealed class Pool(string id, int maxThreads) : ExecutorService(id)
     {
