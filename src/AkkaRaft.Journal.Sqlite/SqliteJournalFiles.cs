@@ -14,6 +14,8 @@ internal sealed class SqliteJournalFiles(string connectionString) : IJournalFile
     public const int RoundsPerNote = 5;
 
     private readonly Lock _gate = new();
+
+    /// <summary>A second lock, so that a long checkpoint does not block <see cref="MarkEnd"/>.</summary>
     private readonly Lock _maintenance = new();
     private int _rounds;
 
@@ -81,12 +83,29 @@ internal sealed class SqliteJournalFiles(string connectionString) : IJournalFile
 
     public string? Maintain()
     {
-        if (Interlocked.Increment(ref _rounds) % RoundsPerNote == 0)
+        // After ClosePool, the files may be renamed or have another owner.
+        using var scope = _maintenance.EnterScope();
+        if (_serverId is not { } serverId)
         {
-            TryNoteOtherUsers();
+            return null;
         }
 
-        return ReclaimSpace();
+        try
+        {
+            // This comes first, because the note needs free space.
+            var whyHeld = ReclaimSpace();
+            _rounds++;
+            if (_rounds % RoundsPerNote == 0)
+            {
+                OtherUsers.Note(connectionString, serverId);
+            }
+
+            return whyHeld;
+        }
+        catch (Exception failure) when (failure is RaftJournalException or SqliteException or IOException or UnauthorizedAccessException)
+        {
+            return $"the maintenance of {Location} has failed: {failure.Message}";
+        }
     }
 
     /// <summary>The plugin returns each connection to the pool.</summary>
@@ -107,43 +126,19 @@ internal sealed class SqliteJournalFiles(string connectionString) : IJournalFile
         SqliteConnection.ClearPool(connection);
     }
 
-    private void TryNoteOtherUsers()
-    {
-        try
-        {
-            // Opening the database creates its -wal file, which must not happen after ClosePool.
-            using var scope = _maintenance.EnterScope();
-            if (_serverId is { } serverId)
-            {
-                OtherUsers.Note(connectionString, serverId);
-            }
-        }
-        catch (Exception failure) when (failure is RaftJournalException or IOException or UnauthorizedAccessException)
-        {
-            // The file is locked or the disk is full, which the server reports itself. The next start does not succeed without the note.
-        }
-    }
-
     /// <summary>SQLite shrinks its write-ahead log only in a write, and a server with a full disk writes nothing.</summary>
     private string? ReclaimSpace()
     {
         const long unusual = 2 * WriteAheadLog.KeptBytes;
-        try
+        var log = WriteAheadLog.PathOf(Location);
+        if (JournalCopy.SizeOf(log) > WriteAheadLog.KeptBytes)
         {
-            var log = WriteAheadLog.PathOf(Location);
-            if (JournalCopy.SizeOf(log) > WriteAheadLog.KeptBytes)
-            {
-                TryCheckpoint();
-            }
+            TryCheckpoint();
+        }
 
-            return JournalCopy.SizeOf(log) > unusual
-                ? $"{log} has grown beyond {unusual >> 20} MiB. It shrinks once no other connection keeps a transaction open on the journal"
-                : null;
-        }
-        catch (Exception failure) when (failure is SqliteException or IOException or UnauthorizedAccessException)
-        {
-            return $"the write-ahead log of {Location} cannot be merged into it: {failure.Message}";
-        }
+        return JournalCopy.SizeOf(log) > unusual
+            ? $"{log} has grown beyond {unusual >> 20} MiB. It shrinks once no other connection keeps a transaction open on the journal"
+            : null;
     }
 
     /// <summary>This connection has no busy timeout. If it waited for a reader, it would block all writes meanwhile.</summary>

@@ -23,7 +23,7 @@ internal interface IJournalFiles
     /// <param name="config">The settings of the actor system.</param>
     string? OtherUser(string serverId, string plugin, Config config) => null;
 
-    /// <summary>Called each second, in the background. Returns why needless disk space cannot be freed yet, or null.</summary>
+    /// <summary>Frees disk space and notes other users, each second in the background. Returns what prevents that, or null.</summary>
     string? Maintain() => null;
 
     /// <summary>The files and folders that belong to this server alone. The one that <see cref="Exists"/> looks for comes last.</summary>
