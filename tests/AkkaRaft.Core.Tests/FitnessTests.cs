@@ -61,6 +61,30 @@ public class FitnessTests
     }
 
     [Fact]
+    public void A_reply_that_waited_for_a_stalled_journal_reports_the_strain()
+    {
+        var scene = Scene.FollowerOf(S2, log: [1]);
+        scene.Receive(scene.Append(S2, 1, 1, LogFrom(2, 1), commit: 0));
+        scene.Pass(Settings.MaxWriteStall.TotalMilliseconds);
+
+        var reply = Assert.Single(scene.DiskCatchesUp().Sent<AppendEntriesReply>());
+
+        Assert.Equal(I(2), reply.MatchIndex);
+        Assert.Equal(Fitness.Strained, reply.Fitness);
+    }
+
+    [Fact]
+    public void The_reply_to_a_request_of_an_earlier_term_does_not_call_an_unfit_follower_fit()
+    {
+        var scene = Scene.FollowerOf(S2, term: 2, log: [1]);
+        scene.DiskIsFull();
+
+        var effects = scene.Receive(scene.Append(S2, 1, 1, Nothing, commit: 1) with { Term = T(1) });
+
+        Assert.Equal(Fitness.Unfit, Assert.Single(effects.Sent<AppendEntriesReply>()).Fitness);
+    }
+
+    [Fact]
     public void An_unfit_follower_campaigns_one_timeout_later_than_a_fit_one()
     {
         var scene = Scene.ReadyFollower(log: [1]);

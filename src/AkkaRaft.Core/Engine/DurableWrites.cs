@@ -111,7 +111,7 @@ internal sealed class DurableWrites(ServerState state, LogIndex durableIndex)
         var needed = Math.Max(acknowledged <= DurableIndex ? 0 : SequenceThatWrites(acknowledged), _termSequence);
         if (!state.Rules.MustWait(needed, DurableSequence))
         {
-            state.Emit(new Send(message));
+            SendNow(message);
         }
         else if (_held.Count < state.Options.MaxHeldMessages || message is RequestVote)
         {
@@ -145,11 +145,25 @@ internal sealed class DurableWrites(ServerState state, LogIndex durableIndex)
             }
             else
             {
-                state.Emit(new Send(held.Message));
+                SendNow(held.Message);
             }
         }
 
         _held.RemoveRange(kept, _held.Count - kept);
+    }
+
+    /// <summary>
+    /// A reply gets its fitness only when it leaves. One that has waited for a stalled journal would otherwise say that this server is fit,
+    /// and a leader with the same stall would hand over to it.
+    /// </summary>
+    private void SendNow(RaftMessage message)
+    {
+        if (message is AppendEntriesReply reply && reply.Fitness != state.Fitness.Level)
+        {
+            message = reply with { Fitness = state.Fitness.Level };
+        }
+
+        state.Emit(new Send(message));
     }
 
     private long SequenceThatWrites(LogIndex index) => _pending.Find(write => write.LastIndex >= index).Sequence;

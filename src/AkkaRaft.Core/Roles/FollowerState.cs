@@ -220,7 +220,6 @@ internal sealed class FollowerState(
             State.Id, request.From, State.CurrentTerm, request.HeartbeatSequence, true, match, LogIndex.Zero, LogIndex.Zero, Term.Zero)
         {
             Priority = State.Options.Priority,
-            Fitness = State.Fitness.Level,
         };
         State.Post(reply, acknowledged: match);
     }
@@ -230,10 +229,7 @@ internal sealed class FollowerState(
         var conflict = State.Log.LastIndexWithTermAtMost(request.PrevLogTerm, request.PrevLogIndex) ?? State.Log.LastIncludedIndex;
         State.Post(new AppendEntriesReply(
             State.Id, request.From, State.CurrentTerm, request.HeartbeatSequence, Success: false, MatchIndex: LogIndex.Zero,
-            RejectedIndex: request.PrevLogIndex, ConflictIndex: conflict, ConflictTerm: State.Log.TermAt(conflict))
-        {
-            Fitness = State.Fitness.Level,
-        });
+            RejectedIndex: request.PrevLogIndex, ConflictIndex: conflict, ConflictTerm: State.Log.TermAt(conflict)));
     }
 
     private void EndTransfer()

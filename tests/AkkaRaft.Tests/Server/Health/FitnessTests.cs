@@ -100,6 +100,34 @@ public sealed class FitnessTests : LedgerKit
     }
 
     [Fact]
+    public async Task When_all_disks_freeze_the_leader_stays_even_if_its_own_thaws_last()
+    {
+        await Deposit(1);
+        var leader = await AwaitLeader();
+        var term = Status(leader).Term;
+        var request = await FreezeAllDisksAndThawTheFollowers(leader);
+
+        Journal(leader).Resume();
+        await Await(() => KindsOn(leader) is [], "the recovery");
+
+        Assert.True(request.Succeeded);
+        Assert.Equal((RaftRole.Leader, term), (Status(leader).Role, Status(leader).Term));
+    }
+
+    [Fact]
+    public async Task When_all_disks_freeze_the_leader_yields_if_only_its_own_stays_frozen()
+    {
+        await Deposit(1);
+        var leader = await AwaitLeader();
+        await FreezeAllDisksAndThawTheFollowers(leader);
+
+        await Await(() => Status(leader).Role != RaftRole.Leader, "the leader to step down", TimeSpan.FromSeconds(4));
+
+        Assert.Equal(3, await Deposit(1));
+        Journal(leader).Resume();
+    }
+
+    [Fact]
     public async Task A_removed_member_refuses_local_reads_and_says_why()
     {
         await Deposit(1);
@@ -127,6 +155,24 @@ public sealed class FitnessTests : LedgerKit
         Assert.Equal((ProblemKind.StaleMemberList, false), (warning.Kind, warning.MakesUnfit));
         Assert.Contains("lacks node4", warning.Description);
         Assert.Empty(KindsOn(Newcomer));
+    }
+
+    private async Task<TestRequest> FreezeAllDisksAndThawTheFollowers(ServerId leader)
+    {
+        foreach (var server in Members)
+        {
+            Journal(server).Stall();
+        }
+
+        var request = Propose(leader, new Deposit("a", 1));
+        await Await(() => Members.All(server => KindsOn(server).Contains(ProblemKind.JournalStalled)), "all journals to stall");
+        foreach (var follower in Members.Except([leader]))
+        {
+            Journal(follower).Resume();
+        }
+
+        await Advance(TimeSpan.FromMilliseconds(500));
+        return request;
     }
 
     private ProblemKind[] KindsOn(ServerId server) => [.. Status(server).Problems.Select(problem => problem.Kind)];
