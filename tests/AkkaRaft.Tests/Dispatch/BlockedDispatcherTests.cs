@@ -1,4 +1,5 @@
 using Akka.Actor;
+using AkkaRaft.Testing;
 using AkkaRaft.Tests.Remoting;
 
 namespace AkkaRaft.Tests.Dispatch;
@@ -52,7 +53,14 @@ public sealed class BlockedDispatcherTests
     {
         await using var cluster = await RemoteCluster.StartAsync(LongTimeouts + overrides);
         using var client = cluster.Client(0, cluster.Address(0), cluster.Address(1), cluster.Address(2));
-        await client.ProposeAsync<long>(1L);
+        var first = await client.ProposeAsync<long>(1L);
+
+        // A no-op follows the command. If the block began after only a follower had written it, the leader would rightly hand over.
+        await Eventually.IsTrueAsync("all servers to write the leader's no-op", async () =>
+        {
+            var statuses = await cluster.StatusesAsync(client);
+            return statuses.All(status => status.LastLogIndex > first.Index && status.PendingWrites == 0);
+        });
         var before = (await cluster.StatusesAsync(client)).Max(status => status.Term);
 
         await block(cluster, client);

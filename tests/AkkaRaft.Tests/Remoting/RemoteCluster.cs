@@ -40,7 +40,7 @@ internal sealed class RemoteCluster : IAsyncDisposable
         return cluster;
     }
 
-    /// <summary>A client in a server's own system, without a session: so that nothing is written while nobody proposes.</summary>
+    /// <summary>A client in a server's own system, without a session, so that it writes nothing but its commands.</summary>
     public RaftClient Client(int node, params IEnumerable<string> contacts) => RaftClient.Create(
         Systems[node],
         RaftClientSettings.From(Systems[node].Settings.Config) with { Timeout = TimeSpan.FromSeconds(60), Session = false },
