@@ -74,6 +74,20 @@ public class FitnessTests
     }
 
     [Fact]
+    public void A_long_apply_delay_does_not_prolong_the_strain_of_a_stalled_journal()
+    {
+        var scene = Scene.FollowerOf(S2, log: [1], options: Settings with { MaxApplyDelay = TimeSpan.FromMinutes(1) });
+        scene.Receive(scene.Append(S2, 1, 1, LogFrom(2, 1), commit: 0));
+        scene.Pass(Settings.MaxWriteStall.TotalMilliseconds);
+        scene.DiskCatchesUp();
+
+        scene.Pass(Settings.MaxWriteStall.TotalMilliseconds);
+
+        var reply = Assert.Single(scene.Receive(scene.Append(S2, 2, 1, Nothing, commit: 0)).Sent<AppendEntriesReply>());
+        Assert.Equal(Fitness.Fit, reply.Fitness);
+    }
+
+    [Fact]
     public void The_reply_to_a_request_of_an_earlier_term_does_not_call_an_unfit_follower_fit()
     {
         var scene = Scene.FollowerOf(S2, term: 2, log: [1]);

@@ -13,7 +13,8 @@ internal sealed class ServerFitness(ServerState state)
     /// <summary>Reasons that load can cause on all members at once.</summary>
     private const Unfitness Slowness = Unfitness.JournalStalled | Unfitness.ApplyLagging;
 
-    private TimeSpan? _strainedAt;
+    private TimeSpan _applyStrainEnds;
+    private TimeSpan _journalStrainEnds;
 
     public bool HasFailed => state.Failures.HasHalted;
 
@@ -48,7 +49,7 @@ internal sealed class ServerFitness(ServerState state)
                 return Fitness.Unfit;
             }
 
-            var wasSlow = _strainedAt is { } strainedAt && state.Now - strainedAt < state.Options.MaxApplyDelay;
+            var wasSlow = state.Now < _applyStrainEnds || state.Now < _journalStrainEnds;
             return wasSlow && state.Hooks.ReportsStrain ? Fitness.Strained : Fitness.Fit;
         }
     }
@@ -131,10 +132,14 @@ internal sealed class ServerFitness(ServerState state)
     /// </summary>
     public void Observe()
     {
-        var appliesSlowly = 2 * state.Commits.Backlog.Delay.Ticks >= state.Options.MaxApplyDelay.Ticks && !OnlyWaitsForDecision;
-        if (appliesSlowly || 2 * state.Writes.Waited.Ticks >= state.Options.MaxWriteStall.Ticks)
+        if (2 * state.Commits.Backlog.Delay.Ticks >= state.Options.MaxApplyDelay.Ticks && !OnlyWaitsForDecision)
         {
-            _strainedAt = state.Now;
+            _applyStrainEnds = state.Now + state.Options.MaxApplyDelay;
+        }
+
+        if (2 * state.Writes.Waited.Ticks >= state.Options.MaxWriteStall.Ticks)
+        {
+            _journalStrainEnds = state.Now + state.Options.MaxWriteStall;
         }
     }
 
