@@ -165,7 +165,7 @@ internal sealed class HostedServer(RaftServerOptions options, Type type, Func<IS
             host.Stopping.ThrowIfCancellationRequested();
             await startServer().ConfigureAwait(false);
         }
-        catch (OperationCanceledException) when (host.Stopping.IsCancellationRequested)
+        catch (Exception end) when (end is OperationCanceledException or ObjectDisposedException && host.Stopping.IsCancellationRequested)
         {
             LogOf(system).Info("The host stopped while the Raft server was waiting for its database.");
         }

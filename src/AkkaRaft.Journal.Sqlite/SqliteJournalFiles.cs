@@ -10,14 +10,14 @@ namespace AkkaRaft.Journal.Sqlite;
 internal sealed class SqliteJournalFiles(string connectionString) : IJournalFiles
 #pragma warning restore CA1001
 {
-    /// <summary>How often <see cref="Maintain"/> looks for other users. Each start does that too.</summary>
+    /// <summary>How often <see cref="Maintain"/> looks for other users. Each start and each stop do that too.</summary>
     public const int RoundsPerNote = 5;
 
     private readonly Lock _gate = new();
 
     /// <summary>A second lock, so that a long checkpoint does not block <see cref="MarkEnd"/>.</summary>
     private readonly Lock _maintenance = new();
-    private int _rounds;
+    private int _roundsSinceNote;
 
     /// <summary>It stays open, so that a write needs no free file descriptor.</summary>
     private EndMark? _mark;
@@ -83,30 +83,24 @@ internal sealed class SqliteJournalFiles(string connectionString) : IJournalFile
 
     public string? Maintain()
     {
-        // After ClosePool, the files may be renamed or have another owner.
         using var scope = _maintenance.EnterScope();
-        if (_serverId is not { } serverId)
-        {
-            return null;
-        }
 
-        try
-        {
-            // This comes first, because the note needs free space.
-            var whyHeld = ReclaimSpace();
-            _rounds++;
-            if (_rounds % RoundsPerNote == 0)
-            {
-                OtherUsers.Note(connectionString, serverId);
-            }
-
-            return whyHeld;
-        }
-        catch (Exception failure) when (failure is RaftJournalException or SqliteException or IOException or UnauthorizedAccessException)
-        {
-            return $"the maintenance of {Location} has failed: {failure.Message}";
-        }
+        // This comes first, because the note needs free space.
+        var whyHeld = TryWhileOpen(_ => ReclaimSpace());
+        _roundsSinceNote++;
+        var whyNotNoted = _roundsSinceNote >= RoundsPerNote ? NoteOtherUsers() : null;
+        return whyHeld ?? whyNotNoted;
     }
+
+    public string? NoteOtherUsers() => TryWhileOpen(serverId =>
+    {
+        // A stop waits for this, so it gives up on a locked file after a second.
+        OtherUsers.Note($"{connectionString};Default Timeout=1", serverId);
+
+        // A failed note stays due, so that the status shows the failure until it ends.
+        _roundsSinceNote = 0;
+        return null;
+    });
 
     /// <summary>The plugin returns each connection to the pool.</summary>
     public Task ClosePluginAsync(ActorSystem system, string plugin, string serverId) => Task.CompletedTask;
@@ -124,6 +118,26 @@ internal sealed class SqliteJournalFiles(string connectionString) : IJournalFile
 
         using var connection = new SqliteConnection(PooledConnectionString);
         SqliteConnection.ClearPool(connection);
+    }
+
+    /// <summary>Runs a step of maintenance with the server's id. Returns the step's problem or failure, or null.</summary>
+    private string? TryWhileOpen(Func<string, string?> step)
+    {
+        // After ClosePool, the files may be renamed or have another owner.
+        using var scope = _maintenance.EnterScope();
+        if (_serverId is not { } serverId)
+        {
+            return null;
+        }
+
+        try
+        {
+            return step(serverId);
+        }
+        catch (Exception failure) when (failure is RaftJournalException or SqliteException or IOException or UnauthorizedAccessException)
+        {
+            return $"the maintenance of {Location} has failed: {failure.Message}";
+        }
     }
 
     /// <summary>SQLite shrinks its write-ahead log only in a write, and a server with a full disk writes nothing.</summary>

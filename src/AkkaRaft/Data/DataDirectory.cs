@@ -15,6 +15,10 @@ internal sealed class DataDirectory : IDisposable
     private readonly FileStream _lock;
     private readonly Action<string> _warn;
 
+    /// <summary>A check or a repair may be running when the owner stops. It must end before the directory is unlocked.</summary>
+    private readonly Lock _gate = new();
+    private bool _isDisposed;
+
     private DataDirectory(string path, RaftJournal journal, DirectoryIdentity owner, FileStream held, Action<string> warn)
     {
         Path = path;
@@ -92,6 +96,8 @@ internal sealed class DataDirectory : IDisposable
     /// <exception cref="RaftJournalException">The journal cannot be used.</exception>
     public void OpenJournal()
     {
+        using var scope = _gate.EnterScope();
+        ObjectDisposedException.ThrowIf(_isDisposed, this);
         RefuseOtherJournal();
         RequireJournal();
         Journal.LastConfirmed = 0;
@@ -119,6 +125,8 @@ internal sealed class DataDirectory : IDisposable
     /// <exception cref="RaftJournalException">A file cannot be renamed.</exception>
     public void SetAside(IEnumerable<string> otherFiles, DateTimeOffset now)
     {
+        using var scope = _gate.EnterScope();
+        ObjectDisposedException.ThrowIf(_isDisposed, this);
         Journal.Files?.ClosePool();
         string[] candidates = [Combine(Path, DirectoryIdentity.FileName), .. otherFiles, .. OwnJournal()];
         var suffix = $"{SetAsideMark}{now.UtcDateTime:yyyyMMdd-HHmmss}";
@@ -143,8 +151,15 @@ internal sealed class DataDirectory : IDisposable
 
     public void Dispose()
     {
+        using var scope = _gate.EnterScope();
+        _isDisposed = true;
         using (_lock)
         {
+            if (Journal.Files?.NoteOtherUsers() is { } failure)
+            {
+                Warn(failure);
+            }
+
             // A later owner in this process would get a pooled connection to the old files, even if they have been moved.
             Journal.Files?.ClosePool();
         }

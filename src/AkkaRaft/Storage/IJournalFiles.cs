@@ -26,6 +26,9 @@ internal interface IJournalFiles
     /// <summary>Frees disk space and notes other users, each second in the background. Returns what prevents that, or null.</summary>
     string? Maintain() => null;
 
+    /// <summary>Records that the files are shared, in case they become unreadable. Returns what prevents that, or null.</summary>
+    string? NoteOtherUsers() => null;
+
     /// <summary>The files and folders that belong to this server alone. The one that <see cref="Exists"/> looks for comes last.</summary>
     IEnumerable<string> PathsOf(string serverId);
 

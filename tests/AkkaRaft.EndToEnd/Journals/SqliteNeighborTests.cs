@@ -48,6 +48,26 @@ public sealed class SqliteNeighborTests
 
     [Fact]
     [Trait("Lane", "ci")]
+    public async Task A_stop_notes_the_applications_table_so_that_a_repair_does_not_rename_it()
+    {
+        await using var cluster = new HostCluster(HostCluster.Typed, HostCluster.Sqlite, size: 3);
+        var directory = cluster.DirectoryOf(0);
+
+        // This turns off the periodic note.
+        cluster.Hocon = _ => "akka-raft.min-free-disk = 0";
+        await cluster.StartAllAsync();
+        await cluster.AddAsync(0, "ann");
+        NodeData.Execute(directory, "CREATE TABLE orders (amount)");
+        await cluster.StopAsync(0);
+
+        await File.WriteAllBytesAsync(SqliteFile.PathIn(directory), new byte[4096]);
+
+        Assert.Contains("the owner of the table 'orders'", await cluster.RefusalAsync(0));
+        Assert.Empty(Directory.GetFileSystemEntries(directory, "*.damaged-*"));
+    }
+
+    [Fact]
+    [Trait("Lane", "ci")]
     public async Task A_server_moves_into_a_file_that_the_applications_plugin_has_created()
     {
         await using var host = OnSqlite();

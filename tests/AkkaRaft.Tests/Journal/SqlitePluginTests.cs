@@ -143,15 +143,40 @@ public sealed class SqlitePluginTests : Akka.TestKit.Xunit2.TestKit
     {
         Write(1);
         AddEventOf("cart");
-        for (var round = 0; round < SqliteJournalFiles.RoundsPerNote; round++)
-        {
-            _sqlite.Files!.Maintain();
-        }
+        MaintainUntilANoteIsDue();
 
         _sqlite.Files!.ClosePool();
         File.WriteAllBytes(Database, new byte[4096]);
 
         Assert.Equal("the persistent actor 'cart'", _sqlite.Files.OtherUser(Id, _sqlite.Plugin, Config.Empty));
+    }
+
+    [Fact]
+    public void A_failed_note_is_reported_in_each_round_until_it_is_written()
+    {
+        AddEventOf("cart");
+        var obstacle = Directory.CreateDirectory(OtherUsers.NoteOf(Database));
+        MaintainUntilANoteIsDue();
+
+        Assert.Contains($"the maintenance of {Database} has failed", _sqlite.Files!.Maintain());
+
+        obstacle.Delete();
+        Assert.Null(_sqlite.Files.Maintain());
+        Assert.Equal("the persistent actor 'cart'", OtherUsers.InNote(Database));
+    }
+
+    [Fact]
+    public void Maintenance_leaves_the_files_of_a_closed_journal_alone()
+    {
+        using var nextOwner = new SqliteConnection(ConnectionString);
+        nextOwner.Open();
+        SqliteFile.Scalar(nextOwner, $"CREATE TABLE large AS SELECT zeroblob({WriteAheadLog.KeptBytes + 100_000})");
+        _sqlite.Files!.ClosePool();
+
+        MaintainUntilANoteIsDue();
+
+        Assert.True(new FileInfo($"{Database}-wal").Length > WriteAheadLog.KeptBytes);
+        Assert.Null(OtherUsers.InNote(Database));
     }
 
     [Fact]
@@ -307,6 +332,14 @@ public sealed class SqlitePluginTests : Akka.TestKit.Xunit2.TestKit
     }
 
     private void Replay() => _journal.Tell(new ReplayMessages(1, long.MaxValue, long.MaxValue, Id, TestActor));
+
+    private void MaintainUntilANoteIsDue()
+    {
+        for (var round = 0; round < SqliteJournalFiles.RoundsPerNote; round++)
+        {
+            _sqlite.Files!.Maintain();
+        }
+    }
 
     private void Prepare() => _sqlite.Prepare(new ServerId(Id));
 
