@@ -165,8 +165,9 @@ internal sealed class HostedServer(RaftServerOptions options, Type type, Func<IS
             host.Stopping.ThrowIfCancellationRequested();
             await startServer().ConfigureAwait(false);
         }
-        catch (Exception end) when (end is OperationCanceledException or ObjectDisposedException && host.Stopping.IsCancellationRequested)
+        catch (Exception end) when (host.Stopping.IsCancellationRequested && end is OperationCanceledException or ObjectDisposedException)
         {
+            // The stop has cancelled the wait, or closed the data directory just before the next check.
             LogOf(system).Info("The host stopped while the Raft server was waiting for its database.");
         }
         catch (Exception cause)
