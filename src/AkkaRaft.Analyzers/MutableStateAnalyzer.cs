@@ -12,8 +12,8 @@ public sealed class MutableStateAnalyzer : DiagnosticAnalyzer
     private static readonly DiagnosticDescriptor Mutable = new(
         "RAFT010", "A mutable state makes exceptions expensive",
         "The state is mutable, because {0}. After each exception in Apply, every server rebuilds the state from its last snapshot and"
-        + " the log while commands wait. In a region, it rebuilds all entities of the group. Use immutable types, or report expected"
-        + " failures in the result.",
+        + " the log while commands wait. A region copies the entity before each command instead. Use immutable types, or report"
+        + " expected failures in the result.",
         "Performance", DiagnosticSeverity.Info, isEnabledByDefault: true);
 
     /// <inheritdoc />

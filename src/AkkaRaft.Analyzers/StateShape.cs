@@ -2,7 +2,7 @@ using Microsoft.CodeAnalysis;
 
 namespace AkkaRaft.Analyzers;
 
-/// <summary>Finds a part of a state that can be changed in place. It follows <c>JsonShape</c>, which decides that at run time.</summary>
+/// <summary>Finds a part of a state that can be changed in place. It follows <c>FieldShape</c>, which decides that at run time.</summary>
 internal sealed class StateShape
 {
     /// <summary>A generic type can contain ever larger instances of itself.</summary>
@@ -10,13 +10,48 @@ internal sealed class StateShape
 
     private const string Serialization = "System.Text.Json.Serialization.";
 
+    private static readonly string[] ImmutableClasses = ["Tuple", "Uri", "Version"];
+
+    /// <summary>The structs of the framework that are views of an array. Their private fields are not visible here.</summary>
+    private static readonly string[] Views = ["Memory", "ReadOnlyMemory", "ArraySegment", "ReadOnlySequence"];
+
     private readonly HashSet<ITypeSymbol> _visited = new(SymbolEqualityComparer.Default);
 
+    /// <summary>The fields that are not stored member by member, and so may hold any subclass of their types.</summary>
+    private readonly Queue<(ITypeSymbol Type, string Path)> _hidden = new();
+    private bool _isInHidden;
+
     /// <summary>Returns a clause that names the first mutable member, or null if there is none.</summary>
-    public static string? WhyMutable(ITypeSymbol state) => new StateShape().Visit(state, "state");
+    public static string? WhyMutable(ITypeSymbol state)
+    {
+        var shape = new StateShape();
+        return shape.Visit(state, "state") ?? shape.VisitHidden();
+    }
+
+    /// <summary>These come last, because a type that is also stored somewhere need not be sealed.</summary>
+    private string? VisitHidden()
+    {
+        _isInHidden = true;
+        while (_hidden.Count > 0)
+        {
+            var (type, path) = _hidden.Dequeue();
+            if (Visit(type, path) is { } why)
+            {
+                return why;
+            }
+        }
+
+        return null;
+    }
 
     private string? Visit(ITypeSymbol type, string path)
     {
+        if (!_isInHidden && HasConverter(type))
+        {
+            _hidden.Enqueue((type, path));
+            return null;
+        }
+
         if (_visited.Count == MaxTypes || !_visited.Add(type))
         {
             return null;
@@ -32,21 +67,22 @@ internal sealed class StateShape
             return null;
         }
 
-        if (Attributes(type, "JsonConverterAttribute").Any())
+        if (IsFromFramework(type))
         {
-            return VisitConverted(type, path);
+            return VisitContainer(named, path);
         }
 
-        return IsCollection(type) || IsFromFramework(type) ? VisitContainer(named, path) : VisitObject(named, path);
+        // A collection of the user's is not stored member by member either.
+        var mayBeSubclass = !type.IsSealed && (_isInHidden || IsCollection(type));
+        return mayBeSubclass ? $"{HasType(named, path)}, which is not sealed" : VisitObject(named, path);
     }
 
     /// <summary>Visits a collection, a tuple or another type of the framework.</summary>
     private string? VisitContainer(INamedTypeSymbol type, string path)
     {
-        // An interface such as IReadOnlyList counts as mutable, because its value is read back as a List.
-        if (type.IsReferenceType && NamespaceOf(type) != "System.Collections.Immutable" && type.Name != "Tuple")
+        if (IsMutableContainer(type))
         {
-            return $"'{path}' has the type {type.ToDisplayString(SymbolDisplayFormat.MinimallyQualifiedFormat)}";
+            return HasType(type, path);
         }
 
         var inner = IsCollection(type) ? $"{path}[]" : path;
@@ -55,12 +91,22 @@ internal sealed class StateShape
 
     private string? VisitObject(INamedTypeSymbol type, string path)
     {
+        if (type.TypeKind == TypeKind.Delegate || InheritsCollection(type))
+        {
+            return HasType(type, path);
+        }
+
         var members = MembersOf(type).ToList();
 
         // A struct is copied, so only what it refers to can change.
         if (type.TypeKind == TypeKind.Class && FirstOf(members.Select(NameIfWritable)) is { } writable)
         {
             return $"'{path}.{writable}' can be assigned";
+        }
+
+        foreach (var field in members.OfType<IFieldSymbol>())
+        {
+            _hidden.Enqueue((field.Type, $"{path}.{NameOf(field)}"));
         }
 
         var derivedTypes = Attributes(type, "JsonDerivedTypeAttribute")
@@ -73,31 +119,35 @@ internal sealed class StateShape
     private string? VisitMember(ISymbol member, string owner)
     {
         var type = member is IPropertySymbol property ? property.Type : ((IFieldSymbol)member).Type;
-        var path = $"{owner}.{member.Name}";
-        return Attributes(member, "JsonConverterAttribute").Any() ? VisitConverted(type, path) : Visit(type, path);
+        return HasConverter(member) ? null : Visit(type, $"{owner}.{member.Name}");
     }
 
-    private static string? VisitConverted(ITypeSymbol type, string path) =>
-        HasReferences(type, MaxTypes) ? $"'{path}' has a JSON converter, which may return a mutable object" : null;
-
-    /// <summary>The depth ends the search in a struct that contains itself, which the compiler reports.</summary>
-    private static bool HasReferences(ITypeSymbol type, int depth)
+    /// <summary>An interface such as IReadOnlyList counts as mutable, because its value is read back as a List.</summary>
+    private static bool IsMutableContainer(INamedTypeSymbol type)
     {
-        if (!type.IsValueType)
+        if (NamespaceOf(type) is "System.Collections.Immutable" or "System.Collections.Frozen")
         {
-            return !IsString(type);
+            // The nested types are builders and enumerators.
+            return type.ContainingType is not null;
         }
 
-        var parts = IsFromFramework(type) && type is INamedTypeSymbol named
-            ? named.TypeArguments
-            : MembersOf(type).OfType<IFieldSymbol>().Select(field => field.Type);
-        return depth == 0 || type.Name == "ImmutableArray" || parts.Any(part => HasReferences(part, depth - 1));
+        return type.IsValueType ? Views.Contains(type.Name) : !ImmutableClasses.Contains(type.Name);
     }
+
+    private static bool InheritsCollection(ITypeSymbol type) =>
+        type.BaseType is { } parent && IsCollection(parent) && (IsFromFramework(parent) || InheritsCollection(parent));
+
+    private static string HasType(INamedTypeSymbol type, string path) =>
+        $"'{path}' has the type {type.ToDisplayString(SymbolDisplayFormat.MinimallyQualifiedFormat)}";
+
+    private static bool HasConverter(ISymbol symbol) => Attributes(symbol, "JsonConverterAttribute").Any();
+
+    /// <summary>The compiler names the field of a property or of a primary constructor's parameter like <c>&lt;Total&gt;P</c>.</summary>
+    private static string NameOf(IFieldSymbol field) => field.Name.TrimStart('<').Split('>')[0];
 
     private static string? NameIfWritable(ISymbol member) => member switch
     {
-        // The compiler names the field of a property or of a primary constructor's parameter like <Total>k__BackingField.
-        IFieldSymbol { IsReadOnly: false } field => field.Name.TrimStart('<').Split('>')[0],
+        IFieldSymbol { IsReadOnly: false } field => NameOf(field),
 
         // The private fields of another assembly are not visible, but a setter needs one.
         IPropertySymbol { SetMethod.IsInitOnly: false, DeclaringSyntaxReferences.IsEmpty: true } => member.Name,

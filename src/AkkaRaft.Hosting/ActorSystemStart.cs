@@ -1,13 +1,14 @@
 using Akka.Actor;
 using Akka.Hosting;
+using AkkaRaft.Settings;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 
 namespace AkkaRaft.Hosting;
 
 /// <summary>
-/// Creates the actor system just before Akka.Hosting would. A port that is in use or a bad certificate then costs one message instead of
-/// four stack traces.
+/// Checks Akka's settings, and creates the actor system just before Akka.Hosting would. A wrong setting, a port that is in use or a bad
+/// certificate then costs one message instead of four stack traces.
 /// </summary>
 internal sealed class ActorSystemStart : IHostedService
 {
@@ -34,7 +35,15 @@ internal sealed class ActorSystemStart : IHostedService
     }
 
     /// <exception cref="RaftStartException">The actor system cannot start, for a reason that has been logged.</exception>
-    public static ActorSystem SystemOf(IServiceProvider services) => Explained(services, services.GetRequiredService<ActorSystem>);
+    public static ActorSystem SystemOf(IServiceProvider services) => Explained(services, () =>
+    {
+        if (services.GetService<AkkaConfigurationBuilder>()?.Configuration is { HasValue: true, Value: var config })
+        {
+            AkkaChecks.Check(config);
+        }
+
+        return services.GetRequiredService<ActorSystem>();
+    });
 
     public Task StartAsync(CancellationToken cancellationToken)
     {

@@ -36,7 +36,16 @@ public static class KeyValueAdministration
     public static Task SkipEntryAsync(this KeyValueClient client, LogIndex index, CancellationToken cancellationToken = default)
     {
         ArgumentOutOfRangeException.ThrowIfNegativeOrZero(index.Value, nameof(index));
-        var skip = new ProposeRequest(new SkipEntry(index)) { Token = client.Connection.PasswordToken };
-        return client.RaftClient.CallAsync(skip, cancellationToken);
+        return client.SkipAsync(new SkipEntry(index), cancellationToken);
     }
+
+    /// <summary>Skips entries like <see cref="RaftAdministration.SkipEntriesAsync"/>, as this client's user.</summary>
+    public static Task SkipEntriesAsync(this KeyValueClient client, LogIndex first, CancellationToken cancellationToken = default)
+    {
+        ArgumentOutOfRangeException.ThrowIfNegativeOrZero(first.Value, nameof(first));
+        return client.SkipAsync(new SkipEntry(first) { Covers = "" }, cancellationToken);
+    }
+
+    private static Task SkipAsync(this KeyValueClient client, SkipEntry skip, CancellationToken cancellationToken) =>
+        client.RaftClient.CallAsync(new ProposeRequest(skip) { Token = client.Connection.PasswordToken }, cancellationToken);
 }

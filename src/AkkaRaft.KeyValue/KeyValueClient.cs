@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using Akka.Actor;
 using AkkaRaft.Core;
+using AkkaRaft.Dispatch;
 using AkkaRaft.KeyValue.Client;
 using AkkaRaft.KeyValue.Proto;
 using AkkaRaft.KeyValue.Store;
@@ -395,7 +396,7 @@ public sealed class KeyValueClient : IDisposable
             catch (RaftRequestException failure) when (failure is not QueryFailedException { IsFinal: true })
             {
                 // A login that the watch needs is a proposal, which fails during an outage too.
-                await Task.Delay(WatchRetryAfter, cancellationToken).ConfigureAwait(false);
+                await RaftClient.System.DelayAsync(WatchRetryAfter, cancellationToken).ConfigureAwait(false);
             }
         }
 

@@ -33,6 +33,9 @@ public sealed class KeyValueStore : ISnapshotStateMachine, ITimedStateMachine, I
     /// <inheritdoc />
     public string Digest => State.Digest;
 
+    /// <summary>No user's code reads the store's format, so reading it back would only cost time and memory.</summary>
+    bool ISnapshotStateMachine.VerifiesSnapshots => false;
+
     /// <inheritdoc />
     public bool NeedsTime => State.Leases.Count > 0 || Auth.Tokens.Count > 0 || State.Compactor.NeedsTime || State.Import.IsRunning;
 

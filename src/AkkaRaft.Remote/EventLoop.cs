@@ -12,12 +12,16 @@ internal sealed class EventLoop : ExecutorService
     /// <summary>Large enough for a frame of Akka's default maximum size, so that most frames need no reassembly.</summary>
     private const int ReadBufferBytes = 128 * 1024;
 
+    /// <summary>Twice the work items that a request and its reply need on their way through Akka.Remote and a server.</summary>
+    private const int RunsPerFrame = 16;
+
     private readonly ConcurrentQueue<IRunnable> _work = new();
     private readonly Epoll _epoll = new();
     private readonly Dictionary<int, TcpConnection> _connections = [];
     private readonly List<TcpConnection> _unflushed = [];
     private readonly Thread _thread;
     private int _lastNumber;
+    private long _runs;
     private int _isAsleep;
     private volatile bool _isShutDown;
     private volatile bool _hasEnded;
@@ -83,6 +87,12 @@ internal sealed class EventLoop : ExecutorService
     /// <summary>Flushes the connection after the current batch of work. Call it only on the loop's thread.</summary>
     public void FlushLater(TcpConnection connection) => _unflushed.Add(connection);
 
+    /// <summary>The count of work items by which frames that arrive now should be handled. Call it only on the loop's thread.</summary>
+    public long RunsAfter(int frames) => _runs + ((long)frames * RunsPerFrame);
+
+    /// <summary>Whether the loop has no work, or has reached a count from <see cref="RunsAfter"/>. Call it only on its thread.</summary>
+    public bool HasCaughtUp(long runs) => _runs >= runs || _work.IsEmpty;
+
     private void Wake()
     {
         // Publish the enqueued work before reading _isAsleep, or a wake-up could be lost.
@@ -100,6 +110,7 @@ internal sealed class EventLoop : ExecutorService
             for (var runs = 0; runs < MaxRuns && _work.TryDequeue(out var run); runs++)
             {
                 run.Run();
+                _runs++;
             }
 
             foreach (var connection in _unflushed)

@@ -200,16 +200,18 @@ internal sealed class EventLoopTransport : Transport
         return found.Length > 0 ? found[0] : throw new SocketException((int)SocketError.HostNotFound);
     }
 
-    private void Configure(Socket socket)
+    internal void Configure(Socket socket)
     {
         socket.NoDelay = _options.NoDelay;
         socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, _options.KeepAlive);
-        if (_options.SendBuffer is { } sendBytes)
+
+        // As in Akka's transport, 0 keeps the platform's default. The socket would take it for its minimum of a few kilobytes.
+        if (_options.SendBuffer is > 0 and var sendBytes)
         {
             socket.SendBufferSize = (int)sendBytes;
         }
 
-        if (_options.ReceiveBuffer is { } receiveBytes)
+        if (_options.ReceiveBuffer is > 0 and var receiveBytes)
         {
             socket.ReceiveBufferSize = (int)receiveBytes;
         }

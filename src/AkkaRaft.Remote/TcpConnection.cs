@@ -38,6 +38,7 @@ internal sealed class TcpConnection : AssociationHandle
     private readonly Lock _sending = new();
     private SendState _state;
     private bool _isClosed;
+    private long _readAfterRuns;
     private IHandleEventListener? _listener;
 
     public TcpConnection(
@@ -111,7 +112,9 @@ internal sealed class TcpConnection : AssociationHandle
             Flush();
         }
 
-        if ((events & ~EpollEvents.Writable) != 0 && !_isClosed)
+        // One read can bring more work than the loop does between two polls. A flood would pile up in mailboxes, and delay the heartbeats
+        // that pass through them. So it stays in the socket, where it slows down its sender. Each poll reports the unread bytes again.
+        if ((events & ~EpollEvents.Writable) != 0 && !_isClosed && _loop.HasCaughtUp(_readAfterRuns))
         {
             Read();
         }
@@ -245,13 +248,16 @@ internal sealed class TcpConnection : AssociationHandle
     private ReadOnlySpan<byte> DeliverFrames(ReadOnlySpan<byte> bytes)
     {
         uint length;
+        var frames = 0;
         while (BinaryPrimitives.TryReadUInt32LittleEndian(bytes, out length)
             && length <= _maxFrameBytes && length <= bytes.Length - LengthBytes)
         {
             _listener!.Notify(new InboundPayload(ByteString.CopyFrom(bytes.Slice(LengthBytes, (int)length))));
             bytes = bytes[(LengthBytes + (int)length)..];
+            frames++;
         }
 
+        _readAfterRuns = _loop.RunsAfter(frames);
         if (length <= _maxFrameBytes)
         {
             return bytes;

@@ -51,6 +51,12 @@ public sealed class RaftRegionOptions : IJournalOptions
     /// </summary>
     public long LogMemoryBytes { get; set; } = 512L << 20;
 
+    /// <summary>
+    /// Up to how many bytes a mutable entity is copied before each command, so that an exception concerns no other entity. If a command
+    /// throws on a larger one, its whole group is rebuilt. The default keeps a copy well below a millisecond.
+    /// </summary>
+    public long MaxEntityCopyBytes { get; set; } = 64 << 10;
+
     /// <summary>The most threads that run the state machines of a node's groups. A state machine that blocks occupies one.</summary>
     public int StateMachineThreads { get; set; } = 32;
 
@@ -93,6 +99,7 @@ public sealed class RaftRegionOptions : IJournalOptions
         Require(MaxMoves > 0, nameof(MaxMoves), MaxMoves, positive);
         Require(MaxSnapshotTransfers > 0, nameof(MaxSnapshotTransfers), MaxSnapshotTransfers, positive);
         Require(StateMachineThreads > 0, nameof(StateMachineThreads), StateMachineThreads, positive);
+        Require(MaxEntityCopyBytes >= 0, nameof(MaxEntityCopyBytes), MaxEntityCopyBytes, "it cannot be negative");
         Require(LogMemoryBytes >= 1 << 20, nameof(LogMemoryBytes), LogMemoryBytes, "at least 1 MiB is expected");
         Require(!Join || RestoreFrom is null, nameof(Join), Join, $"{nameof(RestoreFrom)} begins a new region. Choose one of them");
     }

@@ -2,6 +2,7 @@ using Akka.Actor;
 using Akka.TestKit.Xunit;
 using Akka.TestKit.Xunit.Attributes;
 using Akka.TestKit.Xunit.Internals;
+using AkkaRaft.TestKit.Xunit;
 using Xunit;
 
 namespace AkkaRaft.TestKit;
@@ -18,7 +19,7 @@ public abstract class RaftTestKit : RaftTestKitBase
     /// <param name="servers">The number of servers, named node1, node2 and so on.</param>
     /// <param name="stateMachine">Creates a state machine. The default echoes each command.</param>
     /// <param name="config">HOCON overrides, such as <c>akka-raft.forward-to-leader = off</c>.</param>
-    /// <param name="seed">The seed for election timeouts and network faults.</param>
+    /// <param name="seed">The seed for timeouts, faults and the order of messages. <see cref="SeedsAttribute"/> replaces it.</param>
     /// <param name="output">Receives the log.</param>
     /// <param name="joining">The number of extra servers that wait to be added.</param>
     /// <param name="snapshots">Whether servers take snapshots, in temporary folders.</param>
@@ -30,11 +31,37 @@ public abstract class RaftTestKit : RaftTestKitBase
         ITestOutputHelper? output = null,
         int joining = 0,
         bool snapshots = false)
-        : base(new XunitAssertions(), servers, stateMachine, config, seed, joining, snapshots)
+        : base(new XunitAssertions(), servers, stateMachine, config, SeedsTestCase.Current?.BeginSeed() ?? seed, joining, snapshots)
     {
+        Replay = SeedsTestCase.Current?.Replay ?? Replay;
         if (output is not null)
         {
             AddLogger(Props.Create(() => new TestOutputLogger(output)));
+        }
+    }
+
+    /// <inheritdoc />
+    protected override void Dispose(bool disposing)
+    {
+        var hasFailed = TestContext.Current.TestState is { Result: TestResult.Failed };
+        if (hasFailed && !SeedRange.HasReport(TestContext.Current.TestState!.ExceptionMessages ?? []))
+        {
+            TestContext.Current.TestOutputHelper?.WriteLine(Report());
+        }
+
+        // The last checks can fail too.
+        var hasPassed = false;
+        try
+        {
+            base.Dispose(disposing);
+            hasPassed = !hasFailed;
+        }
+        finally
+        {
+            if (!hasPassed)
+            {
+                SeedsTestCase.Current?.OnFailed();
+            }
         }
     }
 }

@@ -1,6 +1,7 @@
 using Akka.Actor;
 using Akka.TestKit.Xunit2;
 using Akka.TestKit.Xunit2.Internals;
+using AkkaRaft.TestKit.Xunit2;
 using Xunit.Abstractions;
 
 namespace AkkaRaft.TestKit;
@@ -11,12 +12,14 @@ namespace AkkaRaft.TestKit;
 /// </summary>
 public abstract class RaftTestKit : RaftTestKitBase
 {
+    private ITestOutputHelper? _reportTo;
+
     /// <summary>Creates a cluster. Its servers start the first time the test waits for something.</summary>
     /// <param name="servers">The number of servers, named node1, node2 and so on.</param>
     /// <param name="stateMachine">Creates a state machine. The default echoes each command.</param>
     /// <param name="config">HOCON overrides, such as <c>akka-raft.forward-to-leader = off</c>.</param>
-    /// <param name="seed">The seed for election timeouts and network faults.</param>
-    /// <param name="output">Receives the log.</param>
+    /// <param name="seed">The seed for timeouts, faults and the order of messages. <see cref="SeedsAttribute"/> replaces it.</param>
+    /// <param name="output">Receives the log and, at the end of a test, the last events.</param>
     /// <param name="joining">The number of extra servers that wait to be added.</param>
     /// <param name="snapshots">Whether servers take snapshots, in temporary folders.</param>
     protected RaftTestKit(
@@ -27,11 +30,30 @@ public abstract class RaftTestKit : RaftTestKitBase
         ITestOutputHelper? output = null,
         int joining = 0,
         bool snapshots = false)
-        : base(new XunitAssertions(), servers, stateMachine, config, seed, joining, snapshots)
+        : base(new XunitAssertions(), servers, stateMachine, config, SeedRun.Current?.Seed ?? seed, joining, snapshots)
     {
+        if (SeedRun.Current is { } run)
+        {
+            run.Kit = this;
+            Replay = run.Replay;
+        }
+        else
+        {
+            _reportTo = output;
+        }
+
         if (output is not null)
         {
             AddLogger(Props.Create(() => new TestOutputLogger(output)));
         }
+    }
+
+    /// <inheritdoc />
+    protected override void Dispose(bool disposing)
+    {
+        // xunit v2 does not say whether a fact has failed, but its runners show the output only then.
+        _reportTo?.WriteLine(Report());
+        _reportTo = null;
+        base.Dispose(disposing);
     }
 }

@@ -17,6 +17,7 @@ internal sealed class ClusterInvariants
     /// <summary>Forgets a stopped server's status, because its commit index and last applied index may be lower after a restart.</summary>
     public void Forget(ServerId server) => _last.Remove(server);
 
+    /// <summary>Checks a server's status, its committed entries, and the commands that it has applied since the last call.</summary>
     public void Check(RaftStatus status, JournalStore journal, IReadOnlyList<AppliedCommand> applied)
     {
         if (status.Down is not null)
@@ -104,7 +105,7 @@ internal sealed class ClusterInvariants
 
     private void CheckCommitted(RaftStatus status, JournalStore journal)
     {
-        foreach (var entry in journal.Entries.TakeWhile(each => each.Index <= status.CommitIndex))
+        foreach (var entry in journal.TakeUnchecked(upTo: status.CommitIndex))
         {
             var other = KeepFirst(_committed, entry.Index, new Seen<LogEntry>(entry, status.Server));
             if (other.Value != entry)

@@ -17,7 +17,7 @@ internal sealed class DeterminismCheck(Func<IStateMachine> code, PayloadCodec co
     /// <summary>Each step copies the whole state, so only the start of a long test is checked.</summary>
     private const int MaxSteps = 200;
 
-    /// <summary>A server may still add steps during the check, for example if the test has just released its state machine.</summary>
+    /// <summary>A server may still add steps during the check, if one of the spec's other threads sends a command.</summary>
     private readonly ConcurrentQueue<Step> _steps = [];
 
     public int Steps => _steps.Count;

@@ -18,12 +18,13 @@ public sealed class JournalStore
 
     private PersistentState _state = new();
     private long _highestSequenceNr;
+
+    /// <summary>The entries up to here have not changed since <see cref="TakeUnchecked"/> returned them.</summary>
+    private LogIndex _checked;
     private bool _stalled;
-    private int _delayed;
     private TimeSpan _delay;
     private int _writesToFail;
     private int _writesToReject;
-    private long _writes;
 
     internal JournalStore(ActorSystem system, string persistenceId)
     {
@@ -43,11 +44,6 @@ public sealed class JournalStore
     /// <summary>The durable term.</summary>
     public Term CurrentTerm => _lock.Run(() => _state.CurrentTerm);
 
-    /// <summary>The number of pending writes that the test has stalled or delayed.</summary>
-    internal int HeldWrites => _lock.Run(() => _stalled ? _held.Count : _delayed);
-
-    internal long Activity => Interlocked.Read(ref _writes);
-
     internal long HighestSequenceNr => _lock.Run(() => _highestSequenceNr);
 
     /// <summary>Delays all future writes.</summary>
@@ -57,7 +53,7 @@ public sealed class JournalStore
     public void Stall() => _lock.Run(() => _stalled = true);
 
     /// <summary>Ends <see cref="Stall"/> and completes the held writes.</summary>
-    public void Resume()
+    public void Resume() => ((VirtualScheduler)_system.Scheduler).Thread.Run(() =>
     {
         lock (_lock)
         {
@@ -67,7 +63,7 @@ public sealed class JournalStore
                 WriteHeld();
             }
         }
-    }
+    });
 
     /// <summary>Fails the next writes without storing them, like a broken disk.</summary>
     public void FailNext(int writes = 1) => _lock.Run(() => _writesToFail = writes);
@@ -75,10 +71,23 @@ public sealed class JournalStore
     /// <summary>Rejects the next writes without storing them, like a failing serializer.</summary>
     public void RejectNext(int writes = 1) => _lock.Run(() => _writesToReject = writes);
 
+    /// <summary>Returns each entry up to an index once, and again if it has been overwritten. So a long spec does not slow down.</summary>
+    internal IReadOnlyList<LogEntry> TakeUnchecked(LogIndex upTo)
+    {
+        lock (_lock)
+        {
+            var after = LogIndex.Max(_checked, _state.LastIncludedIndex);
+            var entries = _state.EntriesAfter(after).TakeWhile(entry => entry.Index <= upTo).ToList();
+            _checked = entries.Count == 0 ? _checked : entries[^1].Index;
+            return entries;
+        }
+    }
+
     internal void Trim(long toSequenceNr)
     {
         lock (_lock)
         {
+            _checked = LogIndex.Zero;
             _records.RemoveAll(record => record.SequenceNr <= toSequenceNr);
             _state = new PersistentState();
             foreach (var raftEvent in _records.Select(record => Load(record).Payload).OfType<RaftEvent>())
@@ -114,21 +123,23 @@ public sealed class JournalStore
             _held.Enqueue(request);
             if (!_stalled && _delay > TimeSpan.Zero)
             {
-                _delayed++;
-                _system.Scheduler.Advanced.ScheduleOnce(_delay, WriteDelayed);
+                _system.Scheduler.Advanced.ScheduleOnce(_delay, () => WriteUpTo(request));
                 return;
             }
 
-            WriteHeld();
+            WriteUpTo(request);
         }
     }
 
-    private void WriteDelayed()
+    /// <summary>Writes complete in order. If a crash or a resume has ended this one, its timer must not hurry a later one.</summary>
+    private void WriteUpTo(WriteMessages request)
     {
         lock (_lock)
         {
-            _delayed--;
-            WriteHeld();
+            while (!_stalled && _held.Any(held => ReferenceEquals(held, request)))
+            {
+                WriteHeld();
+            }
         }
     }
 
@@ -139,7 +150,6 @@ public sealed class JournalStore
             return;
         }
 
-        Interlocked.Increment(ref _writes);
         var writes = request.Messages.OfType<AtomicWrite>().ToList();
         var writer = request.ActorInstanceId;
         if (_writesToFail > 0)
@@ -198,6 +208,11 @@ public sealed class JournalStore
         if (journalEvent is RaftEvent raftEvent)
         {
             _state.Replay(raftEvent);
+        }
+
+        if (journalEvent is EntriesAppended { Entries: [var first, ..] })
+        {
+            _checked = LogIndex.Min(_checked, first.Index.Previous);
         }
     }
 

@@ -1,34 +1,33 @@
 using AkkaRaft.Core.Messages;
-using AkkaRaft.Remoting;
 
 namespace AkkaRaft.TestKit;
 
 /// <summary>A fault that a <see cref="TestNetwork"/> applies to matching messages until <c>Heal</c> removes the rule.</summary>
 public sealed class NetworkRule
 {
-    private readonly Func<RaftMessage?, bool> _matches;
+    private readonly Func<RaftMessage, bool> _matches;
     private readonly int _maxHits;
-    private readonly Action<Transmission> _fault;
+    private readonly Func<TimeSpan, TimeSpan[]> _fault;
 
-    internal NetworkRule(Func<RaftMessage?, bool> matches, int maxHits, Action<Transmission> fault)
+    /// <summary>The fault takes the delay of one copy of a message, and returns the delays of the copies that it leaves.</summary>
+    internal NetworkRule(Func<RaftMessage, bool> matches, int maxHits, Func<TimeSpan, TimeSpan[]> fault)
     {
         _matches = matches;
         _maxHits = maxHits;
         _fault = fault;
     }
 
-    /// <summary>The number of messages affected so far.</summary>
+    /// <summary>The number of messages that have matched so far, including those that another rule has dropped.</summary>
     public int Hits { get; private set; }
 
-    internal bool TryApply(RaftMessage? message, Transmission transmission)
+    internal TimeSpan[] Apply(RaftMessage message, TimeSpan[] delays)
     {
         if (Hits >= _maxHits || !_matches(message))
         {
-            return false;
+            return delays;
         }
 
         Hits++;
-        _fault(transmission);
-        return true;
+        return [.. delays.SelectMany(_fault)];
     }
 }

@@ -1,3 +1,4 @@
+using System.Runtime.ExceptionServices;
 using Akka.Actor;
 using Akka.TestKit;
 using AkkaRaft.Core;
@@ -15,7 +16,8 @@ namespace AkkaRaft.TestKit;
 
 /// <summary>
 /// Runs real servers in one process, with journals that survive crashes and a network that the test controls. Virtual time advances only
-/// while the test waits. After each event, the kit waits until all actors are idle and checks Raft's invariants, so runs are repeatable.
+/// while the test waits. The actors take one message at a time, in an order that follows from the seed, so one seed gives one run. Whenever
+/// they are idle, the kit checks Raft's invariants.
 /// </summary>
 /// <remarks>
 /// With xunit, derive from <c>RaftTestKit</c> in AkkaRaft.TestKit.Xunit2 or AkkaRaft.TestKit.Xunit. With another framework, derive from
@@ -35,15 +37,17 @@ public abstract class RaftTestKitBase : VirtualTimeTestKit
     private readonly List<IActorRef> _others = [];
     private readonly List<RaftEventHandler> _handlers = [];
     private readonly EventTap _events;
+    private readonly ClusterTrace _trace;
     private readonly int _founders;
     private readonly string? _snapshotRoot;
+    private bool _hasStarted;
 
     /// <summary>Creates a cluster. Its servers start the first time the test waits for something.</summary>
     /// <param name="assertions">Reports failed expectations to the test framework.</param>
     /// <param name="servers">The number of servers, named node1, node2 and so on.</param>
     /// <param name="stateMachine">Creates a state machine. The default echoes each command.</param>
     /// <param name="config">HOCON overrides, such as <c>akka-raft.forward-to-leader = off</c>.</param>
-    /// <param name="seed">The seed for election timeouts and network faults.</param>
+    /// <param name="seed">The seed for election timeouts, network faults and the order of messages.</param>
     /// <param name="joining">The number of extra servers that wait to be added.</param>
     /// <param name="snapshots">Whether servers take snapshots, in temporary folders.</param>
     protected RaftTestKitBase(
@@ -60,12 +64,22 @@ public abstract class RaftTestKitBase : VirtualTimeTestKit
         _snapshotRoot = snapshots ? Directory.CreateTempSubdirectory("akkaraft-spec-").FullName : null;
         Raft.Prepare(Sys);
         _stateMachine = stateMachine ?? (() => new EchoStateMachine());
-        _client = new SpecClient(Sys);
-        _events = new EventTap(new PayloadCodec(Sys, Sys.Settings.Config.GetBoolean("akka-raft.allow-json-payloads")));
+        CurrentSeed = seed;
+        _client = new SpecClient(Sys, Scheduler.Thread);
+        var codec = new PayloadCodec(Sys, Sys.Settings.Config.GetBoolean("akka-raft.allow-json-payloads"));
+        _events = new EventTap(codec);
         Servers = [.. SpecConfiguration.Names(servers + joining)];
-        Network = new TestNetwork(Sys.Scheduler, Servers, seed);
-        _servers = Servers.ToDictionary(id => id, id => new TestServer(id, Sys, Network, seed));
+        _trace = new ClusterTrace(Scheduler, Servers, codec);
+        Network = new TestNetwork(Scheduler, Servers, seed, _trace);
+        _servers = Servers.ToDictionary(id => id, id => new TestServer(id, Sys, seed, _trace));
+        Scheduler.HoldsBack = HoldsBack;
     }
+
+    /// <summary>How to run the test again with this seed.</summary>
+    internal string Replay { get; init; } = "run the test again.";
+
+    /// <summary>The seed of this run. Use it for the test's own random choices too: <c>new Random(CurrentSeed)</c>.</summary>
+    protected int CurrentSeed { get; }
 
     /// <summary>The servers' names, in order.</summary>
     protected IReadOnlyList<ServerId> Servers { get; }
@@ -134,23 +148,31 @@ public abstract class RaftTestKitBase : VirtualTimeTestKit
     /// <summary>Creates a client with modified settings. It contacts all servers by default.</summary>
     protected RaftClient CreateClient(Func<RaftClientSettings, RaftClientSettings> change, params string[] contactPoints)
     {
+        SpecContext.Enter(Scheduler.Thread);
         var settings = change(RaftClientSettings.From(Sys.Settings.Config));
         var client = RaftClient.Create(Sys, settings, contactPoints.Length > 0 ? contactPoints : ContactPoints);
         _clients.Add(client);
         return client;
     }
 
-    /// <summary>Keeps virtual time from advancing until this actor has processed the messages in its mailbox.</summary>
-    protected void WaitFor(IActorRef actor) => _others.Add(actor);
+    /// <summary>
+    /// Keeps virtual time from advancing until this actor has processed the messages in its mailbox. Only an actor with a dispatcher of its
+    /// own needs this.
+    /// </summary>
+    protected void WaitFor(IActorRef actor)
+    {
+        if (actor is not ActorRefWithCell { Underlying: ActorCell { Dispatcher: SeededDispatcher } })
+        {
+            _others.Add(actor);
+        }
+    }
 
     /// <summary>Sends each later event of a type to an actor, once, so that the test can wait for it with <c>ExpectMsg</c>.</summary>
     /// <typeparam name="TEvent">An event type, or the base type of several.</typeparam>
     /// <param name="subscriber">The test actor by default.</param>
     protected void SubscribeToEvents<TEvent>(IActorRef? subscriber = null) => _events.Subscribe<TEvent>(subscriber ?? TestActor);
 
-    /// <summary>
-    /// Gives an event handler to each server that starts from now on. It runs on the thread pool, and virtual time does not wait for it.
-    /// </summary>
+    /// <summary>Gives an event handler to each server that starts from now on. It runs on the actors' thread, and must not block.</summary>
     protected void AddEventHandler<TEvent>(string name, IRaftEventHandler<TEvent> handler) =>
         _handlers.Add(RaftEventHandler.Create<TEvent>(name, handler.HandleAsync));
 
@@ -167,7 +189,7 @@ public abstract class RaftTestKitBase : VirtualTimeTestKit
             var next = NextTimer() is { } due && due < end ? due : end;
             if (next - UtcNow > RunUp)
             {
-                ((VirtualScheduler)Sys.Scheduler).Shift(next - UtcNow - RunUp);
+                Scheduler.Shift(next - UtcNow - RunUp);
             }
 
             await Advance(next - UtcNow).ConfigureAwait(false);
@@ -188,28 +210,31 @@ public abstract class RaftTestKitBase : VirtualTimeTestKit
     protected TestRequest Query(ServerId server, object query) => _client.Query(RelayOf(server), query);
 
     /// <summary>Stops a server immediately. It loses everything that is not on disk.</summary>
-    protected async Task Crash(ServerId server)
+    protected Task Crash(ServerId server) => Act(() =>
     {
-        await _servers[server].Crash(Sys).ConfigureAwait(false);
+        // Requests that the test has just sent race with the crash.
+        StartCluster();
+        _servers[server].Crash();
         _invariants.Forget(server);
-        await Settle().ConfigureAwait(false);
-    }
+        Settle();
+    });
 
     /// <summary>Stops a server gracefully, like <see cref="Raft.StopAsync"/>.</summary>
-    protected async Task Stop(ServerId server)
+    protected Task Stop(ServerId server) => VirtualTime.Run(() =>
     {
-        await Settle().ConfigureAwait(false);
-        _servers[server].Stop();
-        await Await(() => _servers[server].Raft is null, $"{server} to stop").ConfigureAwait(false);
+        Time.BetweenMessages(Settle);
+        Time.BetweenMessages(_servers[server].Stop);
+        Time.Await(() => _servers[server].Raft is null, $"{server} to stop", limit: null);
         _invariants.Forget(server);
-    }
+    });
 
     /// <summary>Starts a crashed server from its disk.</summary>
-    protected async Task Restart(ServerId server)
+    /// <exception cref="RaftTestException">The server is running.</exception>
+    protected Task Restart(ServerId server) => Act(() =>
     {
         StartServer(server);
-        await Settle().ConfigureAwait(false);
-    }
+        Settle();
+    });
 
     /// <summary>
     /// Restarts a server with a new state machine factory, which later restarts use too. Each factory counts as another build, so pass the
@@ -217,7 +242,7 @@ public abstract class RaftTestKitBase : VirtualTimeTestKit
     /// </summary>
     protected async Task Upgrade(ServerId server, Func<IStateMachine> stateMachine)
     {
-        await Settle().ConfigureAwait(false);
+        await Act(Settle).ConfigureAwait(false);
         if (_servers[server].Raft is not null)
         {
             await Stop(server).ConfigureAwait(false);
@@ -230,10 +255,10 @@ public abstract class RaftTestKitBase : VirtualTimeTestKit
     }
 
     /// <summary>Blocks a server's state machine at its next command, until <see cref="ReleaseStateMachine"/>.</summary>
-    protected void HoldStateMachine(ServerId server) => _servers[server].Record.Hold();
+    protected void HoldStateMachine(ServerId server) => Time.BetweenMessages(_servers[server].HoldStateMachine);
 
     /// <summary>Ends <see cref="HoldStateMachine"/>.</summary>
-    protected void ReleaseStateMachine(ServerId server) => _servers[server].Record.Release();
+    protected void ReleaseStateMachine(ServerId server) => Time.BetweenMessages(_servers[server].ReleaseStateMachine);
 
     /// <summary>Advances virtual time until a client's request ends.</summary>
     protected async Task Await(Task request)
@@ -257,14 +282,18 @@ public abstract class RaftTestKitBase : VirtualTimeTestKit
         return LeaderOfMajority(except)!.Value;
     }
 
-    /// <summary>Makes a server the leader by dropping the others' vote requests until it wins.</summary>
+    /// <summary>Makes a server the leader by dropping the others' vote requests and heartbeats until it wins.</summary>
     protected async Task Elect(ServerId server)
     {
-        var preVotes = Network.Drop<PreVote>(when: message => message.From != server);
-        var votes = Network.Drop<RequestVote>(when: message => message.From != server);
-        await Await(() => LeaderOfMajority([]) == server, $"{server} to become leader").ConfigureAwait(false);
-        Network.Heal(preVotes);
-        Network.Heal(votes);
+        var rule = Network.Drop<RaftMessage>(when: message => message is PreVote or RequestVote or AppendEntries && message.From != server);
+        try
+        {
+            await Await(() => LeaderOfMajority([]) == server, $"{server} to become leader").ConfigureAwait(false);
+        }
+        finally
+        {
+            Network.Heal(rule);
+        }
     }
 
     /// <summary>Waits until a request is answered.</summary>
@@ -276,31 +305,14 @@ public abstract class RaftTestKitBase : VirtualTimeTestKit
     /// <inheritdoc />
     protected override void AfterAll()
     {
+        _trace.End();
         foreach (var client in _clients)
         {
             client.Dispose();
         }
 
-        foreach (var server in _servers.Values)
-        {
-            server.Record.OnStopped();
-        }
-
         base.AfterAll();
-        if (_servers.Values.Select(server => server.Record.StateProblem).OfType<string>().FirstOrDefault() is { } problem)
-        {
-            throw new RaftTestException(problem);
-        }
-
-        foreach (var check in _servers.Values.SelectMany(server => server.Record.Checks).Where(check => check.Steps > 0))
-        {
-            check.Run();
-        }
-
-        if (ComparesStates && _invariants.Divergence is { } divergence)
-        {
-            throw new RaftTestException(divergence);
-        }
+        WithReport(CheckAtEnd);
     }
 
     /// <inheritdoc />
@@ -323,7 +335,56 @@ public abstract class RaftTestKitBase : VirtualTimeTestKit
     /// <summary>Lets AkkaRaft's own specs change limits that have no HOCON key.</summary>
     private protected virtual RaftSettings Adjust(RaftSettings settings) => settings;
 
+    /// <summary>Returns the end of the trace and the seed, for a failure that does not have them yet.</summary>
+    internal string Report() => Describe();
+
     private ActorSelection RelayOf(ServerId server) => Sys.ActorSelection(_servers[server].Address);
+
+    private Task Act(Action action) => VirtualTime.Run(() => Time.BetweenMessages(action));
+
+    private bool HoldsBack(SeededDispatcher.Delivery delivery)
+    {
+        switch (delivery.Message)
+        {
+            case ClientMessage { Forwarding: null } message when ServerOf(delivery.Receiver) is { } server:
+                _trace.OnRequests(delivery.Sender, server.Id, message);
+                break;
+            case Answers answers:
+                _trace.OnAnswers(delivery.Receiver, answers);
+                break;
+        }
+
+        foreach (var server in _servers.Values)
+        {
+            if (server.HoldsBack(delivery))
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
+
+    /// <summary>Returns the server whose <c>RaftActor</c> this is. A request passes several actors, but that one only once.</summary>
+    private TestServer? ServerOf(IActorRef actor) => _servers.Values.FirstOrDefault(server => server.Name == actor.Path.Parent.Name);
+
+    private void StartCluster()
+    {
+        if (_hasStarted)
+        {
+            return;
+        }
+
+        // Seed the order only now, so that it does not depend on how the system was set up.
+        _hasStarted = true;
+        Scheduler.Thread.Queue.Seed(CurrentSeed);
+        foreach (var server in Servers.Where(id => _servers[id].Starts == 0))
+        {
+            StartServer(server);
+        }
+
+        Scheduler.Thread.RunUntilIdle();
+    }
 
     private void StartServer(ServerId server)
     {
@@ -333,7 +394,7 @@ public abstract class RaftTestKitBase : VirtualTimeTestKit
             SnapshotDirectory = _snapshotRoot is null ? "" : SnapshotFolder(server),
         };
         var hooks = new ServerHooks { Interceptor = Network, OnPublished = _events.OnEvent };
-        _servers[server].Start(Sys, settings, hooks, _stateMachine, ComparesStates);
+        _servers[server].Start(settings, hooks, _stateMachine, ComparesStates);
     }
 
     /// <summary>An overdue timer is waiting for a leader, so it does not count.</summary>
@@ -372,54 +433,110 @@ public abstract class RaftTestKitBase : VirtualTimeTestKit
 
     private IEnumerable<TestServer> Running() => _servers.Values.Where(server => server.Status is { Down: null });
 
-    private protected override string Describe() =>
-        string.Join(Environment.NewLine, _servers.Values.Select(server => $"  {server.Id}: {server.Describe()}"));
-
-    private protected override async Task Settle()
+    private protected override string Describe()
     {
-        foreach (var server in Servers.Where(id => _servers[id].Starts == 0))
-        {
-            StartServer(server);
-        }
-
-        // A round can miss a message that is on its way between two actors, so the cluster is idle only after two quiet rounds.
-        var quietRounds = 0;
-        while (quietRounds < 2)
-        {
-            var before = Activity();
-            await Task.WhenAll(_servers.Values.Select(server => server.RefreshStatus(_client))).ConfigureAwait(false);
-
-            // Drain twice, because a client receives a reply in one message and acts on it in the next.
-            await DrainMailboxes(_clients.Select(client => client.Actor)).ConfigureAwait(false);
-            await DrainMailboxes(_clients.Select(client => client.Actor)).ConfigureAwait(false);
-            await DrainMailboxes(_others).ConfigureAwait(false);
-            await Task.WhenAll(_servers.Values.Select(server => server.DrainRelays())).ConfigureAwait(false);
-
-            var wasQuiet = Activity() == before && _servers.Values.All(server => server.IsAtRest);
-            quietRounds = wasQuiet ? quietRounds + 1 : 0;
-        }
-
-        CheckInvariants();
+        string[] lines =
+        [
+            .. _servers.Values.Select(server => $"  {server.Id}: {server.Describe()}"),
+            "",
+            ClusterTrace.Heading,
+            _trace.ToText(),
+            "",
+            _trace.ToMermaid(),
+            "",
+            $"The seed is {CurrentSeed}. To repeat this run: {Replay}",
+        ];
+        return string.Join(Environment.NewLine, lines);
     }
 
-    /// <summary>Completes when the actors have processed all messages that are already in their mailboxes.</summary>
-    private static Task DrainMailboxes(IEnumerable<ICanTell> actors) =>
-        Task.WhenAll(actors.Select(actor => actor.Ask<ActorIdentity>(new Identify(null!), TestServer.Patience)));
+    private protected override void Settle()
+    {
+        StartCluster();
+        Scheduler.Thread.SendDeferred();
+        Scheduler.Thread.RunUntilIdle();
+        foreach (var actor in _others)
+        {
+            AwaitMailbox(actor);
+        }
 
-    private long Activity() =>
-        Network.Activity + _client.Activity
-        + _servers.Values.Sum(server => server.Journal.Activity + server.Record.AppliedCount + server.Starts);
+        foreach (var server in _servers.Values)
+        {
+            server.ReadStatus();
+        }
+
+        WithReport(CheckInvariants);
+    }
+
+    /// <summary>Keeps the spec's actors running meanwhile, because the other actor may be waiting for one of them.</summary>
+    private void AwaitMailbox(IActorRef actor)
+    {
+        var answer = actor.Ask<ActorIdentity>(new Identify(null!), Scheduler.Thread.Patience);
+        while (Task.WaitAny([answer], TimeSpan.FromMilliseconds(1)) < 0)
+        {
+            Scheduler.Thread.RunUntilIdle();
+        }
+
+        answer.Block();
+        Scheduler.Thread.RunUntilIdle();
+    }
+
+    private void WithReport(Action check)
+    {
+        try
+        {
+            check();
+        }
+        catch (RaftTestException failure)
+        {
+            throw new RaftTestException($"{failure.Message}{Environment.NewLine}{Describe()}", failure.InnerException);
+        }
+    }
+
+    private void ThrowIfFailed()
+    {
+        if (Scheduler.Thread.TakeFailure() is { } failure)
+        {
+            ExceptionDispatchInfo.Throw(failure);
+        }
+    }
 
     private void CheckInvariants()
     {
-        foreach (var server in _servers.Values.Where(server => server.Status is not null))
+        ThrowIfFailed();
+        var changed = _servers.Values.Where(server => server.TakeChange()).ToList();
+        foreach (var server in changed)
         {
-            _invariants.Check(server.Status!, server.Journal, server.Record.Applied);
+            _invariants.Check(server.Status!, server.Journal, server.Record.TakeUnchecked());
         }
 
-        foreach (var (left, right) in Running().Zip(Running().Skip(1)))
+        if (changed.Count == 0)
         {
-            ClusterInvariants.CheckLogMatching(left.Id, left.Journal.Entries, right.Id, right.Journal.Entries);
+            return;
+        }
+
+        var logs = Running().Select(server => new { server.Id, server.Journal.Entries }).ToList();
+        foreach (var (left, right) in logs.Zip(logs.Skip(1)))
+        {
+            ClusterInvariants.CheckLogMatching(left.Id, left.Entries, right.Id, right.Entries);
+        }
+    }
+
+    private void CheckAtEnd()
+    {
+        ThrowIfFailed();
+        if (_servers.Values.Select(server => server.Record.StateProblem).OfType<string>().FirstOrDefault() is { } problem)
+        {
+            throw new RaftTestException(problem);
+        }
+
+        foreach (var check in _servers.Values.SelectMany(server => server.Record.Checks).Where(check => check.Steps > 0))
+        {
+            check.Run();
+        }
+
+        if (ComparesStates && _invariants.Divergence is { } divergence)
+        {
+            throw new RaftTestException(divergence);
         }
     }
 }

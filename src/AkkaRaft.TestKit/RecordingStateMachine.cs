@@ -44,11 +44,12 @@ internal class RecordingStateMachine(IStateMachine inner, StateMachineRecord rec
 
     public Type QueryType => inner.QueryType;
 
-    public static RecordingStateMachine Around(IStateMachine inner, StateMachineRecord record, DeterminismCheck? check)
+    public static RecordingStateMachine Around(Func<IStateMachine> code, StateMachineRecord record, DeterminismCheck? check)
     {
+        var inner = code();
         record.OnStarted();
         return inner is ISnapshotStateMachine machine
-            ? new WithSnapshots(machine, record, check)
+            ? new WithSnapshots(machine, code, record, check)
             : new RecordingStateMachine(inner, record, check);
     }
 
@@ -110,9 +111,19 @@ internal class RecordingStateMachine(IStateMachine inner, StateMachineRecord rec
         check?.Add(step, rules, _context?.TakeAnswers());
     }
 
-    private sealed class WithSnapshots(ISnapshotStateMachine inner, StateMachineRecord record, DeterminismCheck? check)
-        : RecordingStateMachine(inner, record, check), ISnapshotStateMachine
+    private sealed class WithSnapshots(
+        ISnapshotStateMachine inner, Func<IStateMachine> code, StateMachineRecord record, DeterminismCheck? check)
+        : RecordingStateMachine(inner, record, check), ISnapshotStateMachine, ISpareSource
     {
+        public bool VerifiesSnapshots => inner.VerifiesSnapshots;
+
+        /// <summary>A spare is not recorded, because it would look like a restart of the server.</summary>
+        public IStateMachine? CreateSpare()
+        {
+            var spare = code();
+            return ReferenceEquals(spare, inner) ? null : spare;
+        }
+
         public IStateCapture Capture() => inner.Capture();
 
         public void Restore(Stream source)

@@ -1,27 +1,57 @@
 using Akka.Configuration;
+using Akka.Dispatch;
+using Akka.TestKit;
 using AkkaRaft.Core;
+using AkkaRaft.Settings;
+using AkkaRaft.TestKit.Time;
 
 namespace AkkaRaft.TestKit;
 
-/// <summary>Builds the HOCON of a test cluster: its members, their journals and the virtual clock.</summary>
+/// <summary>Builds the HOCON of a test cluster: its members, their journals, the virtual clock and the dispatcher.</summary>
 internal static class SpecConfiguration
 {
     public const string ClusterId = "spec";
+
+    private const string SchedulerKey = "akka.scheduler.implementation";
+
+    private static readonly Config VirtualClock = ConfigurationFactory.ParseString($"{SchedulerKey} = \"{NameOf<VirtualScheduler>()}\"");
+
+    /// <summary>
+    /// These take precedence, so that a spec can share the HOCON of its service. Loggers run at once, so that the log level has no effect
+    /// on the order of the other actors.
+    /// </summary>
+    private static readonly Config Threads = ConfigurationFactory.ParseString($$"""
+        akka.actor.default-dispatcher.type = "{{NameOf<SeededDispatcher.Factory>()}}"
+        akka.actor.internal-dispatcher.type = "{{NameOf<SeededDispatcher.Factory>()}}"
+        akka.loggers-dispatcher = akka.test.calling-thread-dispatcher
+        akka-raft {
+          dispatcher = {{Dispatchers.DefaultDispatcherId}}
+          state-machine-dispatcher = {{Dispatchers.DefaultDispatcherId}}
+          client.dispatcher = {{Dispatchers.DefaultDispatcherId}}
+          default-snapshot-dispatcher.type = "{{NameOf<SeededDispatcher.Factory>()}}"
+        }
+        """);
 
     public static IEnumerable<ServerId> Names(int servers) => Enumerable.Range(1, servers).Select(number => new ServerId($"node{number}"));
 
     public static Config Of(int servers, int joining, string config)
     {
+        var own = ConfigurationFactory.ParseString(config);
+        if (own.GetString(SchedulerKey) is { } scheduler && Type.GetType(scheduler) != typeof(VirtualScheduler))
+        {
+            throw new RaftConfigurationException(
+                SchedulerKey, $"'{scheduler}'", "a spec has its own virtual time. Remove this setting, and call Advance");
+        }
+
         var journals = Names(servers + joining).Select(id => $$"""
             akka-raft-testkit.journal.{{id}} {
-              class = "AkkaRaft.TestKit.TestJournal, AkkaRaft.TestKit"
-              plugin-dispatcher = "akka.actor.default-dispatcher"
+              class = "{{NameOf<TestJournal>()}}"
+              plugin-dispatcher = {{Dispatchers.DefaultDispatcherId}}
               store = "{{id}}"
               replay-filter.mode = fail
             }
             """);
         var defaults = ConfigurationFactory.ParseString($$"""
-            akka.scheduler.implementation = "AkkaRaft.TestKit.Time.VirtualScheduler, AkkaRaft.TestKit"
             akka.persistence.journal-plugin-fallback.replay-filter.mode = fail
 
             # Virtual time has no GC or scheduling pauses, so tests can use the short timeouts from the Raft paper.
@@ -29,7 +59,16 @@ internal static class SpecConfiguration
             {{string.Join('\n', journals)}}
             akka-raft { cluster-id = {{ClusterId}}, members = [{{string.Join(", ", Names(servers).Select(MemberOf))}}] }
             """);
-        return ConfigurationFactory.ParseString(config).WithFallback(defaults).WithFallback(Raft.DefaultConfig);
+        var whole = VirtualClock.WithFallback(own).WithFallback(defaults).WithFallback(Raft.DefaultConfig);
+        if (!own.IsEmpty)
+        {
+            // A mistake in a dispatcher's type is reported although the kit replaces that type, because the service would fail with it.
+            AkkaChecks.Check(whole.WithFallback(TestKitBase.DefaultConfig));
+            AkkaChecks.RefuseSerializedMessages(whole);
+            ValueForms.Check(own, "akka.test", TestKitBase.DefaultConfig.GetValue("akka.test"));
+        }
+
+        return Threads.WithFallback(whole);
     }
 
     public static string RelayName(ServerId server) => $"net-{server.Value}";
@@ -45,4 +84,6 @@ internal static class SpecConfiguration
     }
 
     private static string MemberOf(ServerId server) => $"{{ id = {server}, address = \"{RelayAddress(server)}\" }}";
+
+    private static string NameOf<T>() => $"{typeof(T).FullName}, {typeof(T).Assembly.GetName().Name}";
 }

@@ -3,12 +3,11 @@ using AkkaRaft.Rules;
 
 namespace AkkaRaft.TestKit;
 
-/// <summary>The commands applied since the server last started, and a gate that can block the next one.</summary>
-internal sealed class StateMachineRecord
+/// <summary>The commands applied since the server last started, and the checks of its state machine.</summary>
+internal sealed class StateMachineRecord(Action<AppliedCommand> onApplied)
 {
     private readonly ConcurrentQueue<AppliedCommand> _applied = new();
-    private TaskCompletionSource? _hold;
-    private volatile bool _isStopped;
+    private readonly ConcurrentQueue<AppliedCommand> _unchecked = new();
 
     public Func<IStateMachine>? Code { get; set; }
 
@@ -25,36 +24,22 @@ internal sealed class StateMachineRecord
     /// <summary>The server's timers and events. Read it only while the server is idle.</summary>
     public StateMachineContext? Context { get; set; }
 
-    public bool IsHeld => Volatile.Read(ref _hold) is not null;
-
     public IReadOnlyList<AppliedCommand> Applied => _applied.ToArray();
 
-    public int AppliedCount => _applied.Count;
-
-    public void Hold() => Interlocked.CompareExchange(ref _hold, new TaskCompletionSource(), null);
-
-    public void Release() => Interlocked.Exchange(ref _hold, null)?.SetResult();
-
-    public void OnStarted()
-    {
-        _applied.Clear();
-        _isStopped = false;
-    }
-
-    public void OnStopped()
-    {
-        _isStopped = true;
-        Release();
-    }
+    public void OnStarted() => _applied.Clear();
 
     public void Add(AppliedCommand command)
     {
-        Volatile.Read(ref _hold)?.Task.Wait();
-        if (_isStopped)
-        {
-            throw new OperationCanceledException("The server has crashed.");
-        }
-
         _applied.Enqueue(command);
+        _unchecked.Enqueue(command);
+        onApplied(command);
+    }
+
+    /// <summary>Returns the commands that were applied since the last call. Call it while the server is idle.</summary>
+    public IReadOnlyList<AppliedCommand> TakeUnchecked()
+    {
+        var commands = _unchecked.ToArray();
+        _unchecked.Clear();
+        return commands;
     }
 }

@@ -11,6 +11,10 @@ namespace AkkaRaft.TestKit;
 /// The network between the servers of a test's cluster. Messages arrive immediately and in order, unless a rule matches them or
 /// their link is cut. Client traffic bypasses this network.
 /// </summary>
+/// <remarks>
+/// Every rule that matches a message applies to it, in whichever order the rules were added. Delays add up, a duplicate is delayed like its
+/// original, and a drop removes all copies.
+/// </remarks>
 public sealed class TestNetwork : IInterceptor
 {
     private const int MaxCaptured = 100_000;
@@ -19,21 +23,21 @@ public sealed class TestNetwork : IInterceptor
     private readonly HashSet<Link> _cuts = [];
     private readonly Queue<RaftMessage> _captured = new();
     private readonly Random _random;
-    private readonly IScheduler _scheduler;
+    private readonly VirtualScheduler _scheduler;
     private readonly IReadOnlyList<ServerId> _servers;
 
-    private long _passed;
-
-    internal TestNetwork(IScheduler scheduler, IReadOnlyList<ServerId> servers, int seed)
+    internal TestNetwork(VirtualScheduler scheduler, IReadOnlyList<ServerId> servers, int seed, ClusterTrace trace)
     {
         _scheduler = scheduler;
         _servers = servers;
-        _random = new Random(seed);
+        Trace = trace;
+        _random = SeededQueue.RandomOf(seed, "network");
     }
 
-    IScheduler IInterceptor.Scheduler => _scheduler;
+    /// <summary>What has happened in the cluster so far. A failure shows the end of it.</summary>
+    public ClusterTrace Trace { get; }
 
-    internal long Activity => Interlocked.Read(ref _passed);
+    IScheduler IInterceptor.Scheduler => _scheduler;
 
     /// <summary>Drops messages of the given type.</summary>
     /// <typeparam name="T">The message type. Use <see cref="RaftMessage"/> to match all messages.</typeparam>
@@ -42,34 +46,48 @@ public sealed class TestNetwork : IInterceptor
     /// <param name="when">Filters by content.</param>
     /// <param name="probability">The chance that a matching message is affected, from 0 to 1.</param>
     /// <param name="first">The maximum number of messages to affect.</param>
+    /// <exception cref="ArgumentException">A server is unknown, or a number is out of range.</exception>
     public NetworkRule Drop<T>(
         ServerId? from = null, ServerId? to = null, Func<T, bool>? when = null, double probability = 1, int first = int.MaxValue)
-        where T : RaftMessage => Add(from, to, when, probability, first, _ => { });
+        where T : RaftMessage => Add(from, to, when, probability, first, _ => []);
 
     /// <summary>Delays messages by a fixed time. See <see cref="Drop{T}"/> for the filters.</summary>
     public NetworkRule Delay<T>(
         TimeSpan by,
         ServerId? from = null, ServerId? to = null, Func<T, bool>? when = null, double probability = 1, int first = int.MaxValue)
-        where T : RaftMessage => Add(from, to, when, probability, first, sent => Later(by, sent));
+        where T : RaftMessage
+    {
+        ArgumentOutOfRangeException.ThrowIfLessThan(by, TimeSpan.Zero);
+        return Add(from, to, when, probability, first, delay => [delay + by]);
+    }
 
-    /// <summary>Delivers messages immediately and again after a delay. See <see cref="Drop{T}"/> for the filters.</summary>
+    /// <summary>Delivers messages a second time, after a delay. See <see cref="Drop{T}"/> for the filters.</summary>
     public NetworkRule Duplicate<T>(
         TimeSpan after,
         ServerId? from = null, ServerId? to = null, Func<T, bool>? when = null, double probability = 1, int first = int.MaxValue)
-        where T : RaftMessage => Add(from, to, when, probability, first, sent =>
-        {
-            sent.Deliver();
-            Later(after, sent);
-        });
+        where T : RaftMessage
+    {
+        ArgumentOutOfRangeException.ThrowIfLessThan(after, TimeSpan.Zero);
+        return Add(from, to, when, probability, first, delay => [delay, delay + after]);
+    }
 
     /// <summary>Reorders messages by delaying each for a random time. See <see cref="Drop{T}"/> for the filters.</summary>
     public NetworkRule Reorder<T>(
         TimeSpan within,
         ServerId? from = null, ServerId? to = null, Func<T, bool>? when = null, double probability = 1, int first = int.MaxValue)
-        where T : RaftMessage => Add(from, to, when, probability, first, sent => Later(within * _random.NextDouble(), sent));
+        where T : RaftMessage
+    {
+        ArgumentOutOfRangeException.ThrowIfLessThan(within, TimeSpan.Zero);
+        return Add(from, to, when, probability, first, delay => [delay + (within * _random.NextDouble())]);
+    }
 
     /// <summary>Cuts the link from one server to another, in this direction only.</summary>
-    public void Cut(ServerId from, ServerId to) => _lock.Run(() => _cuts.Add(new Link(from, to)));
+    public void Cut(ServerId from, ServerId to)
+    {
+        RequireKnown(from, nameof(from));
+        RequireKnown(to, nameof(to));
+        _lock.Run(() => _cuts.Add(new Link(from, to)));
+    }
 
     /// <summary>Partitions these servers from the rest. They stay connected to each other.</summary>
     public void CutOff(params ServerId[] servers)
@@ -104,49 +122,69 @@ public sealed class TestNetwork : IInterceptor
     /// <summary>Routes a message. A cut link drops everything, even forwarded requests; rules affect only Raft protocol messages.</summary>
     void IInterceptor.Intercept(Transmission transmission)
     {
-        lock (_lock)
+        var delays = _lock.Run(() => DelaysOf(transmission));
+        Trace.OnSent(transmission, delays);
+        foreach (var delay in delays)
         {
-            var message = (transmission.Message as PeerMessage)?.Message;
-            if (message is not null)
+            if (delay == TimeSpan.Zero)
             {
-                _captured.Enqueue(message);
+                transmission.Deliver();
             }
-
-            if (_captured.Count > MaxCaptured)
+            else
             {
-                _captured.Dequeue();
-            }
-
-            if (!_cuts.Contains(new Link(transmission.From, transmission.To)))
-            {
-                Route(message, transmission);
+                ((IScheduler)_scheduler).Advanced.ScheduleOnce(delay, transmission.Deliver);
             }
         }
-
-        CountMessage();
     }
 
-    internal void CountMessage() => Interlocked.Increment(ref _passed);
-
-    /// <summary>Passes a message to the first rule that matches it, or delivers it.</summary>
-    private void Route(RaftMessage? message, Transmission transmission)
+    /// <summary>Returns the delay of each copy that arrives.</summary>
+    private TimeSpan[] DelaysOf(Transmission transmission)
     {
-        foreach (var rule in _rules)
+        var isCut = _cuts.Contains(new Link(transmission.From, transmission.To));
+        TimeSpan[] delays = isCut ? [] : [TimeSpan.Zero];
+        if (transmission.Message is not PeerMessage { Message: var message })
         {
-            if (rule.TryApply(message, transmission))
-            {
-                return;
-            }
+            return delays;
         }
 
-        transmission.Deliver();
+        _captured.Enqueue(message);
+        if (_captured.Count > MaxCaptured)
+        {
+            _captured.Dequeue();
+        }
+
+        try
+        {
+            return isCut ? delays : _rules.Aggregate(delays, (copies, rule) => rule.Apply(message, copies));
+        }
+        catch (Exception cause)
+        {
+            // This runs in a server's actor, which would restart without failing the spec.
+            _scheduler.Thread.Fail(new RaftTestException($"The filter of a network rule has thrown at {message}: {cause.Message}", cause));
+            return delays;
+        }
     }
 
-    private void Later(TimeSpan delay, Transmission sent) => _scheduler.Advanced.ScheduleOnce(delay, () => sent.Deliver());
+    private void RequireKnown(ServerId? server, string parameter)
+    {
+        if (server is { } id && !_servers.Contains(id))
+        {
+            throw new ArgumentException($"There is no server '{id}'. Use one of {string.Join(", ", _servers)}.", parameter);
+        }
+    }
 
-    private NetworkRule Add<T>(ServerId? from, ServerId? to, Func<T, bool>? when, double probability, int first, Action<Transmission> fault)
+    private NetworkRule Add<T>(
+        ServerId? from, ServerId? to, Func<T, bool>? when, double probability, int first, Func<TimeSpan, TimeSpan[]> fault)
         where T : RaftMessage
     {
+        RequireKnown(from, nameof(from));
+        RequireKnown(to, nameof(to));
+        ArgumentOutOfRangeException.ThrowIfNegative(first);
+        if (probability is not (>= 0 and <= 1))
+        {
+            throw new ArgumentOutOfRangeException(nameof(probability), probability, "Use a number from 0 to 1, such as 0.3 for 30%.");
+        }
+
         var rule = new NetworkRule(Matches, first, fault);
         lock (_lock)
         {
@@ -155,7 +193,7 @@ public sealed class TestNetwork : IInterceptor
 
         return rule;
 
-        bool Matches(RaftMessage? message) =>
+        bool Matches(RaftMessage message) =>
             message is T typed && (from is null || typed.From == from) && (to is null || typed.To == to)
             && (when is null || when(typed)) && (probability >= 1 || _random.NextDouble() < probability);
     }

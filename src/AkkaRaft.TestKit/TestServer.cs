@@ -1,36 +1,41 @@
 using Akka.Actor;
 using AkkaRaft.Core;
 using AkkaRaft.Core.Replicated;
+using AkkaRaft.Server;
 using AkkaRaft.Server.Host;
+using AkkaRaft.Storage;
+using AkkaRaft.TestKit.Time;
 using AkkaRaft.Wire;
 
 namespace AkkaRaft.TestKit;
 
-/// <summary>One server of a test cluster, across its crashes and restarts.</summary>
+/// <summary>One server of a test cluster, across its crashes and restarts. Its methods run on the actors' thread.</summary>
 internal sealed class TestServer
 {
-    public static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
-
-    /// <summary>How long to wait before retrying a status request. A server that is stopping drops these requests.</summary>
-    private static readonly TimeSpan AskAgainAfter = TimeSpan.FromMilliseconds(250);
-
+    private readonly ActorSystem _system;
     private readonly int _seed;
-    private readonly IActorRef _relay;
-    private Task? _stopped;
+    private readonly ClusterTrace _trace;
+    private readonly MarkSlot _mark = new();
+    private StatusSources _sources = new();
+    private StateMachineHold? _hold;
+    private Position? _checked;
 
-    public TestServer(ServerId id, ActorSystem system, TestNetwork network, int seed)
+    public TestServer(ServerId id, ActorSystem system, int seed, ClusterTrace trace)
     {
         Id = id;
+        _system = system;
         _seed = seed;
+        _trace = trace;
         Journal = TestJournal.StoreOf(system, id.Value);
-        _relay = system.ActorOf(Props.Create(() => new Relay(this, network, "")), SpecConfiguration.RelayName(id));
+        Record = new StateMachineRecord(applied => trace.Note(id, applied));
+        system.ActorOf(Props.Create(() => new Relay(this, false)), SpecConfiguration.RelayName(id));
     }
 
     public ServerId Id { get; }
 
     public JournalStore Journal { get; }
 
-    public StateMachineRecord Record { get; } = new();
+    public StateMachineRecord Record { get; }
 
     public IActorRef? Raft { get; private set; }
 
@@ -40,82 +45,94 @@ internal sealed class TestServer
 
     public int Starts { get; private set; }
 
-    /// <summary>True if the server has no disk work pending, or if the test has stalled or delayed the server's writes.</summary>
-    public bool IsAtRest =>
-        Status is not { Down: null } status || (status.PendingWrites == 0 && !WorksOnSnapshot(status)) || Journal.HeldWrites > 0;
+    /// <summary>The server's actor name. It changes with each start, so that a message to an earlier start is lost.</summary>
+    public string Name { get; private set; } = "not-started";
 
-    /// <summary>The server's actor name. It changes with each start, because a stopped actor's name may not be free yet.</summary>
-    private string NameOfStart => $"raft-{Id.Value}-{Starts}";
-
-    public void Start(ActorSystem system, RaftSettings settings, ServerHooks hooks, Func<IStateMachine> stateMachine, bool comparesStates)
+    public void Start(RaftSettings settings, ServerHooks hooks, Func<IStateMachine> stateMachine, bool comparesStates)
     {
+        if (Raft is not null)
+        {
+            throw new RaftTestException($"{Id} is still running. Call Crash or Stop first.");
+        }
+
         Starts++;
+        Name = $"raft-{Id.Value}-{Starts}";
+        _sources = new StatusSources();
+        _trace.Note(Id, "starts");
 
         // Each server and each start needs its own random numbers. The two primes keep the seeds of different tests and starts apart.
         var seedOfStart = (ulong)((_seed * 1_000_003) + (Starts * 7919));
         var seed = seedOfStart + (ulong)Id.Value.Sum(character => character);
-        var ids = new Random((int)seed);
-        hooks = hooks with { Seed = () => seed, NewId = () => ids.NextInt64(1, SessionLimits.HighestId) };
+        var ids = SeededQueue.RandomOf(_seed, Name);
+        hooks = hooks with
+        {
+            Seed = () => seed,
+            NewId = () => ids.NextInt64(1, SessionLimits.HighestId),
+            OnStep = (input, effects) => _trace.OnStep(Id, input, effects),
+            Status = _sources,
+        };
         var code = Record.Code ?? stateMachine;
-        Raft = AkkaRaft.Raft.Start(system, Create, new SingleServerHost(settings) { Hooks = hooks }, NameOfStart);
+        Raft = AkkaRaft.Raft.Start(_system, Create, new SingleServerHost(settings) { Hooks = hooks, Mark = _mark }, Name);
 
         IStateMachine Create()
         {
-            var check = new DeterminismCheck(code, new PayloadCodec(system, settings.AllowJsonPayloads));
+            var check = new DeterminismCheck(code, new PayloadCodec(_system, settings.AllowJsonPayloads));
             Record.Checks.Enqueue(check);
-            return RecordingStateMachine.Around(code(), Record, comparesStates ? check : null);
+            return RecordingStateMachine.Around(code, Record, comparesStates ? check : null);
         }
     }
 
-    public async Task Crash(ActorSystem system)
+    public void Crash()
     {
-        var raft = Raft ?? throw new RaftTestException($"{Id} is not running.");
-        Raft = null;
-        Status = null;
-        system.Stop(raft);
-        Record.OnStopped();
-        Journal.LoseHeldWrites();
-        await raft.WatchAsync().WaitAsync(Patience).ConfigureAwait(false);
+        _system.Stop(Running());
+        _trace.Note(Id, "crashes");
     }
 
-    public void Stop() => _stopped = AkkaRaft.Raft.StopAsync(Raft ?? throw new RaftTestException($"{Id} is not running."));
-
-    /// <summary>Fetches the status. The server replies only after it has processed the messages already in its mailbox.</summary>
-    public async Task RefreshStatus(SpecClient client)
+    public void Stop()
     {
-        var deadline = DateTime.UtcNow + Patience;
-        while (Raft is { } raft)
+        Running().Tell(new StopGracefully(), ActorRefs.NoSender);
+        _trace.Note(Id, "is told to stop");
+    }
+
+    public void HoldStateMachine() => _hold ??= new StateMachineHold();
+
+    public void ReleaseStateMachine()
+    {
+        _hold?.Release();
+        _hold = null;
+    }
+
+    public bool HoldsBack(SeededDispatcher.Delivery delivery) => _hold?.TryHold(delivery, Name) == true;
+
+    /// <summary>Call this when the actors are idle.</summary>
+    public void ReadStatus()
+    {
+        if (Raft is not null && _sources.Supervisor is null)
         {
-            var answer = client.Status(raft, withDigest: !Record.IsHeld);
-            await ((Task)answer.WaitAsync(AskAgainAfter)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            if (answer.IsCompleted)
-            {
-                Status = await answer.ConfigureAwait(false);
-                return;
-            }
-
-            if (_stopped is { IsCompletedSuccessfully: true })
-            {
-                _stopped = null;
-                Raft = null;
-                Status = null;
-                Record.OnStopped();
-                return;
-            }
-
-            if (DateTime.UtcNow > deadline)
-            {
-                throw new RaftTestException($"{Id} has not answered for {Patience.TotalSeconds} s.");
-            }
+            OnStopped();
         }
+
+        var status = _sources.Server?.Invoke();
+        var current = status is null || _hold is not null ? status : _sources.StateMachine!(status);
+        current ??= _sources.Supervisor?.Invoke();
+        if (current?.Down is { } why && Status?.Down is null)
+        {
+            _trace.Note(Id, $"is down: {why}");
+        }
+
+        Status = current;
     }
 
-    /// <summary>Completes when both relays have passed on the messages that are already in their mailboxes.</summary>
-    public Task DrainRelays()
+    /// <summary>Whether anything that the invariants look at has changed since the last call. Most events are only heartbeats.</summary>
+    public bool TakeChange()
     {
-        var drained = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        _relay.Tell(new Drain(drained), ActorRefs.NoSender);
-        return drained.Task.WaitAsync(Patience);
+        var before = _checked;
+        _checked = Status is { } status
+            ? new Position(
+                Starts, status.Down, status.Role, status.Term, status.LastLogIndex, status.CommitIndex, status.LastApplied, status.Digest,
+                Journal.HighestSequenceNr)
+            : null;
+        return _checked is not null && _checked != before;
     }
 
     public string Describe() => Status is { } status
@@ -123,31 +140,45 @@ internal sealed class TestServer
             + $"commit {status.CommitIndex}, applied {status.LastApplied}{(status.Down is { } down ? $", down: {down}" : "")}"
         : "crashed";
 
-    /// <summary>A capture that is queued after a failed or held entry does no work. It waits for virtual time to pass.</summary>
-    private static bool WorksOnSnapshot(RaftStatus status) => status.SnapshotWork > 0 && status.LastApplied >= status.CommitIndex;
+    private IActorRef Running() => Raft ?? throw new RaftTestException($"{Id} is not running.");
 
-    private sealed record Drain(TaskCompletionSource Drained) : INoSerializationVerificationNeeded;
+    private void OnStopped()
+    {
+        Raft = null;
+        _hold = null;
+        Journal.LoseHeldWrites();
+    }
+
+    private readonly record struct Position(
+        int Starts, string? Down, RaftRole Role, Term Term, LogIndex Last, LogIndex Commit, LogIndex Applied, string? Digest, long Records);
 
     /// <summary>Gives the server an address that survives restarts. Clients use the relay; peers use its child actor.</summary>
-    private sealed class Relay : ReceiveActor
+    private sealed class Relay : UntypedActor
     {
-        public Relay(TestServer server, TestNetwork network, string child)
+        private readonly TestServer _server;
+        private readonly bool _isForPeers;
+        private string? _name;
+        private ActorSelection? _target;
+
+        public Relay(TestServer server, bool isForPeers)
         {
-            if (child.Length == 0)
+            _server = server;
+            _isForPeers = isForPeers;
+            if (!isForPeers)
             {
-                var forPeers = Context.ActorOf(Props.Create(() => new Relay(server, network, "/server")), "server");
-                Receive<Drain>(forPeers.Forward);
+                Context.ActorOf(Props.Create(() => new Relay(server, true)), "server");
             }
-            else
+        }
+
+        protected override void OnReceive(object message)
+        {
+            if (_name != _server.Name)
             {
-                Receive<Drain>(drain => drain.Drained.SetResult());
+                _name = _server.Name;
+                _target = Context.ActorSelection(_isForPeers ? $"/user/{_name}/server" : $"/user/{_name}");
             }
 
-            ReceiveAny(message =>
-            {
-                Context.ActorSelection($"/user/{server.NameOfStart}{child}").Tell(message, Sender);
-                network.CountMessage();
-            });
+            _target!.Tell(message, Sender);
         }
     }
 }

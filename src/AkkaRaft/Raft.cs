@@ -139,7 +139,8 @@ public sealed class Raft
     /// <exception cref="RulesUnsupportedException">The state machine's code is older than the active rules.</exception>
     public static async Task WhenStarted(IActorRef raft, CancellationToken cancellationToken = default)
     {
-        var answer = await raft.Ask<object>(new AwaitStarted(), cancellationToken).ConfigureAwait(false);
+        // A replay may take longer than the application's akka.actor.ask-timeout.
+        var answer = await raft.Ask<object>(new AwaitStarted(), Timeout.InfiniteTimeSpan, cancellationToken).ConfigureAwait(false);
         if (answer is ServerRefused refused)
         {
             throw refused.Cause;
@@ -170,7 +171,7 @@ public sealed class Raft
     {
         ArgumentNullException.ThrowIfNull(raft);
         using var over = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        var asked = raft.Ask<LeadershipFeed>(new GetLeadershipFeed(), over.Token);
+        var asked = raft.Ask<LeadershipFeed>(new GetLeadershipFeed(), Timeout.InfiniteTimeSpan, over.Token);
         if (await Task.WhenAny(asked, raft.WatchAsync(over.Token)).ConfigureAwait(false) != asked)
         {
             await over.CancelAsync().ConfigureAwait(false);
@@ -209,11 +210,11 @@ public sealed class Raft
         }
         else
         {
-            CheckAddress(system, settings);
+            OwnAddress.Check(system, settings);
         }
 
         PluginChecks.CheckPackages(system, settings);
-        host = host with { Certificates = [.. CertificateInUse.OfRemoting(system), .. host.Certificates] };
+        host = host with { Certificates = [.. CertificateInUse.OfRemoting(system), .. host.Certificates], Background = system.Tasks() };
 
         // Load the extension here: adding defaults to a system is not thread-safe, and several servers may start at once.
         Akka.Persistence.Persistence.Instance.Apply(system);
@@ -222,8 +223,13 @@ public sealed class Raft
         return system.ActorOf(RaftSupervisor.PropsOf(host, stateMachines), name);
     }
 
-    internal static RaftSettings SettingsOf(ActorSystem system, string? name = null) =>
-        RaftSettings.From(SystemConfig.Of(system, name)) with { Name = name };
+    internal static RaftSettings SettingsOf(ActorSystem system, string? name = null)
+    {
+        // The system has started, but Akka reads some of its settings only later.
+        var config = SystemConfig.Of(system, name);
+        AkkaChecks.Check(config);
+        return RaftSettings.From(config) with { Name = name };
+    }
 
     /// <summary>Adds AkkaRaft's defaults and serializers to a system that was created without them.</summary>
     internal static void Prepare(ActorSystem system)
@@ -235,7 +241,7 @@ public sealed class Raft
             system.Settings.InjectTopLevelFallback(DefaultConfig);
         }
 
-        RefuseArtery(system);
+        AkkaChecks.RefuseUnsupported(system.Settings.Config);
         WarnOfLongGate(system);
 
         // Akka caches the result per type, so look up only the bound type and none of its subtypes.
@@ -249,16 +255,6 @@ public sealed class Raft
             var settings = DefaultConfig.GetConfig("akka.actor.serialization-settings.primitive");
             var serializer = new PrimitiveSerializers((ExtendedActorSystem)system, settings);
             Bind(system, "primitive", serializer, typeof(string), typeof(int), typeof(long));
-        }
-    }
-
-    /// <summary>Artery, the second transport of Akka.NET 1.6, would ignore our settings for TLS, frames and reconnecting.</summary>
-    private static void RefuseArtery(ActorSystem system)
-    {
-        const string key = "akka.remote.artery.enabled";
-        if (system.Settings.Config.GetBoolean(key))
-        {
-            throw new RaftConfigurationException(key, "on", "AkkaRaft supports only classic remoting. Turn Artery off");
         }
     }
 
@@ -288,19 +284,6 @@ public sealed class Raft
         }
     }
 
-    private static void CheckAddress(ActorSystem system, RaftSettings settings)
-    {
-        var own = ActorPath.Parse(settings.Members.First(member => member.Id == settings.ServerId).ServerPath).Address;
-        var actual = ((ExtendedActorSystem)system).Provider.DefaultAddress;
-        if (own.HasGlobalScope && own != actual)
-        {
-            throw new RaftConfigurationException(
-                "akka-raft.members",
-                $"'{own}' for {settings.ServerId}",
-                $"this actor system's address is {actual}. The two must match");
-        }
-    }
-
     /// <summary>
     /// A request that any local or remote actor can send to <c>/user/raft</c> with <c>Ask</c> or <c>Tell</c>. Each request gets one
     /// <see cref="Reply"/>. These requests use no session, so a command that is sent twice may be applied twice.
@@ -313,6 +296,12 @@ public sealed class Raft
 
         /// <summary>The target cluster; servers of other clusters reject the request. Empty matches any cluster.</summary>
         public string ClusterId { get; init; } = "";
+
+        /// <summary>
+        /// A number of your choice, which the reply repeats. Set it if you use <c>Tell</c>, because replies can arrive in any order.
+        /// Servers do not interpret it: two commands with the same number are both applied.
+        /// </summary>
+        public long? CorrelationId { get; init; }
 
         // Only Akka's fallback serializers call this, so the system lacks ours. The server could not read their output or reply to it.
         // Akka.Remote logs the exception in the sender's system.
@@ -351,6 +340,9 @@ public sealed class Raft
         private protected Reply()
         {
         }
+
+        /// <summary>The request's <see cref="Request.CorrelationId"/>; null if it had none.</summary>
+        public long? CorrelationId { get; init; }
     }
 
     /// <summary>The command is committed, durable on a majority, and applied.</summary>

@@ -76,12 +76,25 @@ public static class RaftAdministration
     /// members that join later also skip the entry. Throws like <see cref="ChangeMembersAsync"/>.
     /// </summary>
     /// <param name="client">A client of the cluster.</param>
-    /// <param name="index">The entry's index. Every member must have failed to apply this entry.</param>
+    /// <param name="index">The entry's index. Every member must answer, and none may have applied this entry.</param>
     /// <param name="cancellationToken">Cancels the wait; the entry may still be skipped.</param>
     public static Task SkipEntryAsync(this RaftClient client, LogIndex index, CancellationToken cancellationToken = default)
     {
         ArgumentOutOfRangeException.ThrowIfNegativeOrZero(index.Value, nameof(index));
         return client.CallAsync(new ProposeRequest(new SkipEntry(index)), cancellationToken);
+    }
+
+    /// <summary>
+    /// Like <see cref="SkipEntryAsync"/>, and also skips each later entry that is in the log now and fails with the same type of exception.
+    /// That includes commands that clients have seen succeed. The servers get to those entries after the task has completed.
+    /// </summary>
+    /// <param name="client">A client of the cluster.</param>
+    /// <param name="first">The entry at which the state machine has halted.</param>
+    /// <param name="cancellationToken">Cancels the wait; the entries may still be skipped.</param>
+    public static Task SkipEntriesAsync(this RaftClient client, LogIndex first, CancellationToken cancellationToken = default)
+    {
+        ArgumentOutOfRangeException.ThrowIfNegativeOrZero(first.Value, nameof(first));
+        return client.CallAsync(new ProposeRequest(new SkipEntry(first) { Covers = "" }), cancellationToken);
     }
 
     /// <summary>Activates a version of the state machine's rules. Throws like <see cref="ChangeMembersAsync"/>.</summary>

@@ -6,6 +6,7 @@ using AkkaRaft.Client;
 using AkkaRaft.Core;
 using AkkaRaft.Core.Log;
 using AkkaRaft.Diagnostics;
+using AkkaRaft.Dispatch;
 using AkkaRaft.Messages;
 using AkkaRaft.Remoting;
 using AkkaRaft.Settings;
@@ -255,7 +256,7 @@ public sealed class RaftClient : IDisposable
 
             var request = new TakeSnapshotRequest(first.LastApplied);
             status = await StatusAsync(request, contactPoint, cancellationToken).ConfigureAwait(false);
-            await Task.Delay(SnapshotPollInterval, cancellationToken).ConfigureAwait(false);
+            await System.PollDelayAsync(SnapshotPollInterval, cancellationToken).ConfigureAwait(false);
         }
     }
 
@@ -325,13 +326,13 @@ public sealed class RaftClient : IDisposable
             return Task.FromException<CallResult>(new ObjectDisposedException(typeof(RaftClient).FullName));
         }
 
-        return cancellationToken.CanBeCanceled ? WaitOrCancelAsync(call, cancellationToken) : call.Task;
+        return cancellationToken.CanBeCanceled ? WaitOrCancelAsync(call, cancellationToken) : System.Resumed(call.Task);
     }
 
     private async Task<CallResult> WaitOrCancelAsync(Call call, CancellationToken cancellationToken)
     {
         using var registration = cancellationToken.Register(() => Actor.Tell(new CancelCall(call), ActorRefs.NoSender));
-        return await call.Task.WaitAsync(cancellationToken).ConfigureAwait(false);
+        return await System.Resumed(call.Task).WaitAsync(cancellationToken).ConfigureAwait(false);
     }
 
     private async Task<RaftStatus> StatusAsync(ServerRequest request, string contactPoint, CancellationToken cancellationToken)

@@ -1,5 +1,6 @@
 using Akka.Event;
 using AkkaRaft.Diagnostics;
+using AkkaRaft.Dispatch;
 using AkkaRaft.Messages;
 
 namespace AkkaRaft;
@@ -42,7 +43,7 @@ public static class RaftClientReadiness
 
                 if (failure.Facts.Elapsed < ShortestAttempt)
                 {
-                    await Task.Delay(ShortestAttempt, cancellationToken).ConfigureAwait(false);
+                    await client.System.PollDelayAsync(ShortestAttempt, cancellationToken).ConfigureAwait(false);
                 }
             }
         }

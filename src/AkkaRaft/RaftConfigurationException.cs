@@ -12,4 +12,7 @@ public sealed class RaftConfigurationException : Exception
 
     /// <summary>The full path of the invalid key.</summary>
     public string Key { get; }
+
+    /// <summary>The key that <see cref="Key"/> contradicts, if the mistake may as well be there.</summary>
+    internal string? OtherKey { get; init; }
 }

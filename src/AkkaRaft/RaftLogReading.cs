@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using AkkaRaft.Core;
 using AkkaRaft.Core.Engine;
+using AkkaRaft.Dispatch;
 using AkkaRaft.Messages;
 
 namespace AkkaRaft;
@@ -80,7 +81,7 @@ public static class RaftLogReading
                 throw new InvalidOperationException(failure);
             }
 
-            await Task.Delay(RetryInterval, cancellationToken).ConfigureAwait(false);
+            await client.System.PollDelayAsync(RetryInterval, cancellationToken).ConfigureAwait(false);
         }
     }
 }

@@ -129,6 +129,11 @@ public sealed record RaftStatus
     /// <summary>A difference between the members' states; null if none is known.</summary>
     public StateDivergence? Divergence { get; init; }
 
+    /// <summary>
+    /// Eight hexadecimal digits that identify the code of the state machine and of its program. Empty while the server is down.
+    /// </summary>
+    public string Build { get; init; } = "";
+
     /// <summary>The version of the state machine's rules that is active (<see cref="IVersionedStateMachine"/>).</summary>
     public int RulesVersion { get; init; } = 1;
 
@@ -176,15 +181,40 @@ public sealed record RaftStatus
 /// <param name="Members">The number of members in the cluster.</param>
 public sealed record StateMachineFailure(LogIndex Index, string Error, IReadOnlyList<ServerId> Servers, int Members)
 {
-    private const string NotLeftOut = ". It is not left out automatically, because a client may have seen it succeed";
+    /// <summary>The members that have applied the entry. If there are any, it cannot be skipped.</summary>
+    public IReadOnlyList<ServerId> AppliedBy { get; init; } = [];
+
+    private string Advice
+    {
+        get
+        {
+            if (AppliedBy.Count > 0)
+            {
+                var members = string.Join(", ", AppliedBy);
+                return $"{members} applied it, so it cannot be skipped. Run the same build and settings on this server";
+            }
+
+            var condition = Servers.Count < Members ? "A skip needs all members, so start or remove those that are down. " : "";
+            return $"{condition}Deploy code that can apply the entry, or skip it with: akkaraft skip {Index}";
+        }
+    }
 
     /// <inheritdoc />
     public override string ToString() =>
-        $"the state machine failed on {Servers.Count} of {Members} servers at entry {Index}: {Error}. Deploy code that can apply the"
-        + $" entry, or skip it with: akkaraft skip {Index}";
+        $"the state machine failed on {Servers.Count} of {Members} servers at entry {Index}: {Error}. {Advice}";
 
     internal static StateMachineFailure Of(StateMachineHalted halt) =>
-        new(halt.Failure.Index, halt.Failure.Description + (halt.MayHaveSucceeded ? NotLeftOut : ""), halt.Servers, halt.Members);
+        new(halt.Failure.Index, halt.Failure.Description + ExplanationOf(halt), halt.Servers, halt.Members) { AppliedBy = halt.AppliedBy };
+
+    private static string ExplanationOf(StateMachineHalted halt) => halt.Reason switch
+    {
+        HaltReason.WasApplied => ". It is not left out automatically, because a client may have seen it succeed",
+        HaltReason.LeaderUnheard =>
+            ". It is not left out automatically, because a client may have seen it succeed on a former leader that is down or has forgotten"
+            + " it. If a member is down, starting it may be enough",
+        _ when OutOfMemory.IsCauseOf(halt.Failure.Cause) => ". If the command is valid, restart the servers with more memory",
+        _ => "",
+    };
 }
 
 /// <summary>Servers have different states after applying the same entries.</summary>

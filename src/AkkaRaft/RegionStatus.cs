@@ -30,7 +30,11 @@ public sealed record RegionStatus(string Name, string Node, IReadOnlyList<Region
 /// <param name="Address">The last known address of its actor system.</param>
 /// <param name="State">Whether it should hold replicas.</param>
 /// <param name="IsReachable">Whether the answering node has a working link to it.</param>
-public sealed record RegionNode(string Id, string Address, RegionNodeState State, bool IsReachable);
+public sealed record RegionNode(string Id, string Address, RegionNodeState State, bool IsReachable)
+{
+    /// <summary>See <see cref="RaftStatus.Build"/>. Empty if the node is unreachable.</summary>
+    public string Build { get; init; } = "";
+}
 
 /// <summary>Whether a node of a region should hold replicas.</summary>
 public enum RegionNodeState

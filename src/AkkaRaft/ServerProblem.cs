@@ -54,7 +54,7 @@ public enum ProblemKind
     /// <summary>The state would not come back from a snapshot as it is.</summary>
     StateNotRestorable,
 
-    /// <summary>The last snapshot could not be taken or stored, so the log keeps growing.</summary>
+    /// <summary>The last snapshot could not be taken, read back or stored, so the log keeps growing.</summary>
     SnapshotsFail,
 
     /// <summary>Snapshots that are no longer needed could not be deleted.</summary>
@@ -98,4 +98,10 @@ public enum ProblemKind
 
     /// <summary>A write to the journal has failed, and none has succeeded since.</summary>
     JournalFails,
+
+    /// <summary>The leader and a member have different values for Akka.Remote's <c>maximum-frame-size</c>.</summary>
+    FrameSizesDiffer,
+
+    /// <summary>A command was left out while a server that had applied it was away. A client may have seen it succeed.</summary>
+    CommandLost,
 }

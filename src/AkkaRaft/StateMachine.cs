@@ -49,6 +49,12 @@ public abstract class StateMachine<TState, TCommand, TQuery>
     /// <inheritdoc />
     public virtual string StateMachineName => GetType().Name;
 
+    /// <summary>
+    /// Whether a server reads each snapshot and backup back before it keeps the file. That happens in the background, and needs memory for
+    /// a second state. Return false only if it does not fit.
+    /// </summary>
+    public virtual bool VerifiesSnapshots => true;
+
     /// <summary>The version of the rules that is active. In a replay it is the version that was active at the time.</summary>
     protected int RulesVersion { get; private set; } = 1;
 

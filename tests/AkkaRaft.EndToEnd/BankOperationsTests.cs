@@ -145,7 +145,7 @@ public sealed class BankOperationsTests(ITestOutputHelper output) : IAsyncLifeti
         var entry = await _hosts.AskAsync("savings", "log", "--from", $"{failure.Index}", "--to", $"{failure.Index}");
         Assert.Contains($"{decimal.MaxValue}", entry);
         Assert.Contains("FAILED", entry);
-        await _hosts.AskAsync("savings", "skip", $"{failure.Index}");
+        await _hosts.AskAsync("savings", "skip", $"{failure.Index}", "--all");
 
         await AssertMoneyAsync(1, 2, 3);
     }

@@ -130,6 +130,35 @@ public sealed class EntityTests(EntityTests.Shared shared) : IClassFixture<Entit
         Assert.Equal(4m, reply.Result);
     }
 
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    public async Task Each_reply_of_a_region_repeats_the_correlation_id(int sender)
+    {
+        var path = $"akka.tcp://app@127.0.0.1:{Cluster.Hosts.PortOf(1)}/user/raft-region-wallets";
+        var region = Cluster.SystemOf(sender).ActorSelection(path);
+        var deposit = new Raft.Propose(new ShardingEnvelope($"matched{sender}", new Deposit(4m)));
+        var balance = new Raft.Query(new ShardingEnvelope($"matched{sender}", new Balance()));
+
+        var committed = await Ask<Raft.Committed>(deposit with { ClusterId = "wallets" }, 1);
+        var answered = await Ask<Raft.Answered>(balance with { Consistency = Consistency.AtIndex(committed.Index) }, 2);
+        var foreign = await Ask<Raft.Rejected>(deposit with { ClusterId = "another" }, 3);
+        var withoutEntity = await Ask<Raft.Rejected>(new Raft.Propose(new Deposit(1m)), 4);
+        var status = await Ask<Raft.Rejected>(new Raft.Status(), 5);
+
+        Assert.Equal((4m, 4m), (committed.Result, answered.Result));
+        Assert.Equal((RejectionReason.WrongCluster, RejectionReason.InvalidCommand), (foreign.Reason, status.Reason));
+        Assert.Contains("Wrap it in a ShardingEnvelope", withoutEntity.Message);
+
+        async Task<T> Ask<T>(Raft.Request request, long id)
+        {
+            var reply = await region.Ask<Raft.Reply>(request with { CorrelationId = id }, Patience);
+            Assert.True(reply is T, $"{reply}");
+            Assert.Equal(id, reply.CorrelationId);
+            return Assert.IsType<T>(reply);
+        }
+    }
+
     [Fact]
     public async Task An_extractor_that_throws_or_finds_no_id_fails_only_that_request()
     {

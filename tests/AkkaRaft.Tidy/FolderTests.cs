@@ -5,13 +5,14 @@ public sealed class FolderTests
 {
     private static IEnumerable<IGrouping<string, string>> Folders => Repository.Sources("src").GroupBy(path => path[..path.LastIndexOf('/')]);
 
-    // Extension methods such as UseSqlite are in the namespace of the type that they extend. RaftTestKit has one name for both versions
-    // of xunit, so that tests need no change when they move.
+    // Extension methods such as UseSqlite are in the namespace of the type that they extend. RaftTestKit and [Seeds] have one name for
+    // both versions of xunit, so that tests need no change when they move.
     [Fact]
     public void A_namespace_matches_its_folder() => Findings.AssertNone(
         from folder in Folders
         from path in folder
-        where !path.EndsWith("Extensions.cs") && !path.EndsWith("Program.cs") && !path.EndsWith("/RaftTestKit.cs")
+        where !path.EndsWith("Extensions.cs") && !path.EndsWith("Program.cs")
+            && !path.EndsWith("/RaftTestKit.cs") && !path.EndsWith("/SeedsAttribute.cs")
             && !Repository.Read(path).Contains($"namespace {folder.Key["src/".Length..].Replace('/', '.')};")
         select path);
 

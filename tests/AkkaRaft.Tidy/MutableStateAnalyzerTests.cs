@@ -24,7 +24,7 @@ public class MutableStateAnalyzerTests
     [InlineData("byte[]", "", "'state' is an array")]
     [InlineData("S", "record S(int Count, Dictionary<int, int> Items);", "'state.Items' has the type Dictionary<int, int>")]
     [InlineData("S", "record S(IReadOnlyList<int> Items);", "'state.Items'")]
-    [InlineData("S", "record S(Uri Link);", "'state.Link'")]
+    [InlineData("S", "record S(System.Text.Json.Nodes.JsonNode Node);", "'state.Node'")]
     [InlineData("S", "class S { public int Total { get; set; } }", "'state.Total' can be assigned")]
     [InlineData("S", "class S { [JsonIgnore] private int _cache; }", "'state._cache'")]
     [InlineData("S", "class S(int total) { public int Total => total; }", "'state.total'")]
@@ -35,8 +35,22 @@ public class MutableStateAnalyzerTests
     [InlineData("ImmutableSortedDictionary<string, S>", "record S(HashSet<int> Items);", "'state[].Items'")]
     [InlineData("ImmutableArray<List<int>>", "", "'state[]'")]
     [InlineData("S", """[JsonDerivedType(typeof(D), "d")] abstract record S; record D(List<int> Items) : S;""", "'D.Items'")]
-    [InlineData("S", "[JsonConverter(typeof(Converter<S>))] record S;", "'state' has a JSON converter")]
-    [InlineData("S", "record I; record S([property: JsonConverter(typeof(Converter<I>))] I Id);", "'state.Id' has a JSON converter")]
+    [InlineData("S", "[JsonConverter(typeof(Converter<S>))] record S;", "'state' has the type S, which is not sealed")]
+    [InlineData("S", "record I; record S([property: JsonConverter(typeof(Converter<I>))] I Id);", "'state.Id' has the type I, which")]
+    [InlineData("S", "[JsonConverter(typeof(Converter<S>))] sealed record S(int[] Items);", "'state.Items' is an array")]
+    [InlineData("S", "record S { [JsonIgnore] public List<int> Cache { get; } = []; }", "'state.Cache' has the type List<int>")]
+    [InlineData("S", "record S(Memory<int> Items);", "'state.Items' has the type Memory<int>")]
+    [InlineData("S", "record S(ReadOnlyMemory<byte> Bytes);", "'state.Bytes'")]
+    [InlineData("S", "sealed class S : List<int>;", "'state' has the type S")]
+    [InlineData("S", "record S { [JsonIgnore] readonly ImmutableList<int>.Builder? _items; }", "'state._items'")]
+    [InlineData("S", "record S { [JsonIgnore] readonly ImmutableList<int[]> _items = []; }", "'state._items[]' is an array")]
+    [InlineData("S", "record S { [JsonIgnore] readonly Func<int>? _next; }", "'state._next'")]
+    [InlineData("S", "interface I; record S { [JsonIgnore] readonly I? _part; }", "'state._part' has the type I")]
+    [InlineData("S", "sealed class I { public int N; } record S { [JsonIgnore] readonly I? _part; }", "'state._part.N' can be assigned")]
+    [InlineData(
+        "S",
+        "class S(ImmutableArray<int> items) { readonly List<int> _items = [.. items]; public ImmutableArray<int> Items => [.. _items]; }",
+        "'state._items' has the type List<int>")]
     public async Task A_mutable_state_gets_one_message_that_names_the_member(string state, string types, string member)
     {
         var compilation = Compile(state, types);
@@ -57,7 +71,11 @@ public class MutableStateAnalyzerTests
     [InlineData("S", "record S(Guid Id, DateTimeOffset? At, DayOfWeek Day, ImmutableArray<byte> Bytes, S? Next);")]
     [InlineData("S", "class S { public static int Shared; public int Total { get; init; } }")]
     [InlineData("S", "record struct S(int Total);")]
-    [InlineData("S", "record S { [JsonIgnore] public List<int> Cache { get; } = []; }")]
+    [InlineData("S", "record S(Uri Link, Version Version, decimal Price, DateOnly Day, TimeSpan Time, Int128 Big, JsonElement Json);")]
+    [InlineData("S", "record I; record S(ImmutableList<I> Items) { [JsonIgnore] readonly ImmutableDictionary<int, I>? _index; }")]
+    [InlineData("S", "record S { [JsonIgnore] readonly System.Collections.Frozen.FrozenDictionary<string, int>? _index; }")]
+    [InlineData("S", "record S([property: JsonConverter(typeof(Converter<BigInteger>))] BigInteger Total);")]
+    [InlineData("S", "[JsonConverter(typeof(Converter<S>))] sealed record S(string Text);")]
     [InlineData("S", """[JsonDerivedType(typeof(D), "d")] abstract record S; record D(int Total) : S;""")]
     [InlineData("S", "[JsonConverter(typeof(Converter<S>))] record struct S(string Text, int Number);")]
     public async Task An_immutable_state_gets_none(string state, string types)
@@ -87,6 +105,7 @@ public class MutableStateAnalyzerTests
     {
         var compilation = Compiler.Compile($$"""
             using System.Collections.Immutable;
+            using System.Numerics;
             using System.Text.Json;
             using System.Text.Json.Serialization;
             using AkkaRaft;

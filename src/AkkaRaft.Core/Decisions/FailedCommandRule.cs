@@ -7,66 +7,78 @@ using AkkaRaft.Core.Replicated;
 namespace AkkaRaft.Core.Decisions;
 
 /// <summary>
-/// Decides whether a leader may leave out a committed entry at which the state machine has thrown an exception. The Raft paper assumes
+/// Decides whether a leader may leave out a committed entry at which its state machine has thrown an exception. The Raft paper assumes
 /// that applying never fails.
 /// </summary>
 /// <remarks>
-/// A majority must have failed, or the fault is local. That is not enough: a leader answers as soon as it has applied a command itself, so
-/// a former leader with other code may have reported success. After a bad deployment, all servers can even fail at an entry that is days
-/// old. So each leader records its code and its progress in the log.
+/// A leader answers as soon as it has applied a command itself, so the log cannot say that nobody has seen a success. Each leader since
+/// the entry must say it, from its <see cref="AppliedMark"/>.
 /// </remarks>
-internal static class FailedCommandRule
+internal sealed class FailedCommandRule(ServerState state, EntryFailure failure)
 {
-    /// <param name="state">The server that has failed.</param>
-    /// <param name="failure">Its failure.</param>
-    /// <param name="witnesses">The servers that have failed at the same entry, including this one.</param>
-    /// <param name="isUnanswered">
-    /// Whether the command's client has sent it again in the leader's term. That client ignores the answers of earlier leaders.
-    /// </param>
-    public static FailureVerdict Judge(ServerState state, EntryFailure failure, IReadOnlyList<FailureWitness> witnesses, bool isUnanswered)
+    private LogIndex Index => failure.Index;
+
+    public FailureVerdict Judge()
     {
-        if (!AreMajority(state.Configuration, witnesses))
+        // Only a snapshot removes an entry from the log, so a server has applied it in that case too.
+        if ((WasApplied() && state.Hooks.ProtectsSuccesses) || Index <= state.Log.LastIncludedIndex)
         {
-            return FailureVerdict.NoMajority;
+            return FailureVerdict.Applied;
         }
 
-        if (!state.Hooks.ProtectsSuccesses)
+        var reports = state.Reports.All.ToList();
+        if (!Quorum.IsMajority(state.Configuration, [.. reports.Where(Agrees).Select(report => report.From)]))
         {
-            return FailureVerdict.LeaveOut;
+            return FailureVerdict.Undecided;
         }
 
-        // Only a snapshot removes an entry from the log, so a server has applied it in either case. This needs no trust in the code.
-        var wasApplied = failure.Index <= state.LeaderApplied && state.Hooks.HeedsLeadersProgress;
-        if (wasApplied || failure.Index <= state.Log.LastIncludedIndex)
+        var unheard = LeadersSince().Where(leader => !reports.Exists(report => Denies(report, leader))).Select(each => each.NoOp).ToList();
+        if (unheard.Count == 0 || !state.Hooks.AsksFormerLeaders || !state.Hooks.ProtectsSuccesses)
         {
-            return FailureVerdict.MayHaveSucceeded;
+            return FailureVerdict.Failed;
         }
 
-        // The same code throws at the same command, so none of the leaders can have gone past the entry.
-        if (CodesSince(state.Log, failure).All(code => code != 0 && witnesses.Any(witness => witness.Code == code)))
+        // Without any mark, a restart would leave nothing to protect the last commands with, however long ago they succeeded.
+        var mayPresume = !(state.Machine.Profile.ForgetsMark && state.Failures.IsInherited);
+
+        // The same code throws at the same command, unless it depends on something else, such as a setting.
+        var throwingCodes = reports.Where(Threw).Select(report => report.Code).ToList();
+        if (mayPresume && unheard.TrueForAll(leader => leader.LeaderCode != 0 && throwingCodes.Contains(leader.LeaderCode)))
         {
-            return FailureVerdict.LeaveOut;
+            return FailureVerdict.PresumedFailed;
         }
 
-        // A leader with other code is gone, as in an upgrade. A timer has no client that it could have answered. In both cases, later
-        // commands may have built on the entry if a majority once applied it.
-        var hasNoSuccess = isUnanswered || state.Log[failure.Index].Payload is FireTimer;
-        return hasNoSuccess && AreMajority(state.Configuration, [.. witnesses.Where(witness => witness.IsFirstAttempt)])
-            ? FailureVerdict.LeaveOut
-            : FailureVerdict.MayHaveSucceeded;
+        var areOnlySlow = unheard.TrueForAll(leader => state.Reports.Recent.Any(report => IsFrom(report, leader)));
+        return areOnlySlow ? FailureVerdict.Undecided : FailureVerdict.LeaderUnheard;
     }
 
-    private static bool AreMajority(ClusterConfiguration configuration, IReadOnlyList<FailureWitness> witnesses) =>
-        Quorum.Reached(configuration, witnesses, static (all, voter) => all.Any(witness => witness.Server == voter) ? 1 : 0) == 1;
+    public bool WasApplied() => Index <= state.LeaderApplied || state.Reports.All.Any(HasEverApplied);
 
-    /// <summary>
-    /// The code of each leader that may have applied the entry and answered a client. A leader answers only after it has committed the
-    /// no-op of its term, so that entry is in the log.
-    /// </summary>
-    private static IEnumerable<long> CodesSince(RaftLog log, EntryFailure failure)
+    /// <summary>Whether a member has thrown too, or has other code and waits for the leader's outcome.</summary>
+    public bool Agrees(StateReport report) => Threw(report) || state.Reports.IsHeldBefore(Index, report);
+
+    /// <summary>A member may have left the entry out instead. A leader would have that decision, but a follower may not.</summary>
+    public bool HasEverApplied(StateReport report) => report.EverApplied >= Index
+        && (state.Term.Role == RaftRole.Leader || report.LastLeftOut < Index || state.Skips.About(report.LastLeftOut) is not null);
+
+    private static bool IsFrom(StateReport report, NoOp leader) => leader.LeaderMark != 0 && report.MarkId == leader.LeaderMark;
+
+    private bool Threw(StateReport report) => report.FailedAt == Index && report.MayLeaveOut;
+
+    /// <summary>Whether a report proves that a term's leader has not reported a success, and never will.</summary>
+    private bool Denies(StateReport report, LeaderOfTerm leader)
     {
-        yield return failure.LeaderCode;
-        var term = log.TermAt(failure.Index);
+        var hasFailed = report.Term >= leader.Term && report.FailedAt == Index;
+        var hasMovedOn = report.Term > leader.Term && report.AnswersUpTo < Index;
+        return IsFrom(report, leader.NoOp) && report.EverApplied < Index && (hasFailed || hasMovedOn);
+    }
+
+    /// <summary>A leader answers only after it has committed the no-op of its term, so that entry is in the log.</summary>
+    private IEnumerable<LeaderOfTerm> LeadersSince()
+    {
+        var log = state.Log;
+        var term = log.TermAt(Index);
+        yield return new LeaderOfTerm(term, failure.Leader);
         while (term < log.LastTerm)
         {
             var first = log[log.LastIndexWithTermAtMost(term, log.LastIndex)!.Value.Next];
@@ -75,21 +87,29 @@ internal static class FailedCommandRule
             // A restore or a recovery writes a configuration in a term that had no leader.
             if (first.Payload is NoOp noOp)
             {
-                yield return noOp.LeaderCode;
+                yield return new LeaderOfTerm(term, noOp);
             }
         }
     }
+
+    private readonly record struct LeaderOfTerm(Term Term, NoOp NoOp);
 }
 
 /// <summary>The result of <see cref="FailedCommandRule.Judge"/>.</summary>
 internal enum FailureVerdict
 {
-    /// <summary>Too few servers have failed so far.</summary>
-    NoMajority,
+    /// <summary>Too few members have reached the entry so far.</summary>
+    Undecided,
 
-    /// <summary>A client may have been told that the command succeeded. Only an operator can skip it.</summary>
-    MayHaveSucceeded,
+    /// <summary>A server has applied the entry. Only an operator can skip it.</summary>
+    Applied,
 
-    /// <summary>The leader may propose a <see cref="SkipEntry"/> with the error.</summary>
-    LeaveOut,
+    /// <summary>A former leader may have applied the entry. It cannot be asked, and its code proves nothing.</summary>
+    LeaderUnheard,
+
+    /// <summary>A former leader cannot be asked, but its code has thrown at the entry on another server.</summary>
+    PresumedFailed,
+
+    /// <summary>No leader has applied the entry.</summary>
+    Failed,
 }

@@ -6,59 +6,59 @@ using AkkaRaft.Core.Replicated;
 namespace AkkaRaft.Core.Decisions;
 
 /// <summary>
-/// A leader's part in the agreement about a command that threw. It appends the decision to leave the entry out once
-/// <see cref="FailedCommandRule"/> allows it, and no member that can be reached has applied the entry.
+/// A leader's part in the agreement about a command that threw. It appends the decision once <see cref="FailedCommandRule"/> allows it,
+/// and records it if a decision turns out to be wrong.
 /// </summary>
 internal sealed class FailedCommands(ServerState state, ProgressTracker followers, IOwnEntries log)
 {
-    /// <summary>Each client sends its pending commands again once per leader. Further retries are not noted, which is safe.</summary>
-    private const int MaxRetries = 100_000;
-
     /// <summary>How long the leader waits for a member that has the entry, but has neither applied it nor failed.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromMilliseconds(250);
-
-    /// <summary>The commands that their clients have sent again in this term.</summary>
-    private readonly HashSet<CommandId> _retried = [];
 
     /// <summary>Members that have used up the patience once. The leader does not wait for them until they keep up again.</summary>
     private readonly HashSet<ServerId> _slow = [];
 
-    public void OnRetried(CommandRetried retry)
-    {
-        if (retry.Term == state.CurrentTerm && _retried.Count < MaxRetries)
-        {
-            _retried.Add(new CommandId(retry.Session, retry.Sequence));
-        }
-    }
+    private LogIndex _lastLossEntry;
+
+    private IEnumerable<Progress> Responding =>
+        followers.Peers.Where(peer => state.Now - peer.Contact.Last < state.Options.ElectionTimeoutMin);
 
     /// <summary>Call this after each input.</summary>
-    public void DecideIfAllowed()
+    public void AppendDue()
     {
-        if (state.Failures is not { Witness: not null, Current: { } failure } || state.Skips.About(failure.Index) is not null)
+        if (state.Failures is { MayLeaveOut: true, Current: { } failure } && state.Skips.About(failure.Index) is null)
         {
-            return;
+            DecideIfAllowed(failure);
         }
 
-        // A member that has applied the entry may have shown its effect in a read or an event.
-        var isAllowed = state.Failures.Judge(IsUnanswered(failure.Index)) == FailureVerdict.LeaveOut
-            && state.Reports.All.All(report => report.LastApplied < failure.Index);
-        if (isAllowed && !MustWaitForOthers(failure))
+        if (state.Machine.UpTo >= _lastLossEntry && state.Reports.TakeLoss() is { } loss && log.TryAppend(loss))
         {
-            log.TryAppend(new SkipEntry(failure.Index) { Error = failure.Error });
+            _lastLossEntry = state.Log.LastIndex;
         }
     }
 
-    private bool IsUnanswered(LogIndex index) => _retried.Count > 0 && state.Log.HasEntry(index)
-        && state.Log[index].Payload is SessionCommand command && _retried.Contains(new CommandId(command.SessionId, command.Sequence));
+    private void DecideIfAllowed(EntryFailure failure)
+    {
+        var rule = new FailedCommandRule(state, failure);
+        var verdict = rule.Judge();
+        var isPresumed = verdict == FailureVerdict.PresumedFailed && !FormerLeaderMayStillReport();
+        if ((isPresumed || verdict == FailureVerdict.Failed) && !MustWaitForOthers(failure, rule))
+        {
+            log.TryAppend(new SkipEntry(failure.Index) { Error = failure.Error, IsPresumed = isPresumed && state.Hooks.KeepsPresumed });
+        }
+    }
+
+    /// <summary>The former leader may be any member that answers heartbeats, or one that is still starting.</summary>
+    private bool FormerLeaderMayStillReport() =>
+        state.Failures.IsStarting || Responding.Any(peer => state.Reports.Of(peer.Id)?.Term != state.CurrentTerm);
 
     /// <summary>A member that has not been sent the entry is harmless: it will get the decision before it may apply the entry.</summary>
-    private bool MustWaitForOthers(EntryFailure failure)
+    private bool MustWaitForOthers(EntryFailure failure, FailedCommandRule rule)
     {
-        _slow.RemoveWhere(member => HasFailedToo(member) || followers.Of(member) is null);
-        var undecided = followers.Peers
-            .Where(peer => peer.NextIndex > failure.Index && state.Now - peer.Contact.Last < state.Options.ElectionTimeoutMin)
+        _slow.RemoveWhere(member => Agrees(member) || followers.Of(member) is null);
+        var undecided = Responding
+            .Where(peer => peer.NextIndex > failure.Index)
             .Select(peer => peer.Id)
-            .Where(member => !HasFailedToo(member) && !_slow.Contains(member))
+            .Where(member => !Agrees(member) && !_slow.Contains(member))
             .ToList();
         if (undecided.Count > 0 && !state.Alarm.HasReached(state.Failures.Since + Patience))
         {
@@ -68,8 +68,6 @@ internal sealed class FailedCommands(ServerState state, ProgressTracker follower
         _slow.UnionWith(undecided);
         return false;
 
-        bool HasFailedToo(ServerId member) => state.Reports.Of(member)?.FailedAt == failure.Index;
+        bool Agrees(ServerId member) => state.Reports.Of(member) is { } report && rule.Agrees(report);
     }
-
-    private readonly record struct CommandId(SessionId Session, long Sequence);
 }

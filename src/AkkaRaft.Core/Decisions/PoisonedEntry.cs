@@ -1,4 +1,5 @@
 using AkkaRaft.Core.Engine;
+using AkkaRaft.Core.Membership;
 using AkkaRaft.Core.Messages;
 using AkkaRaft.Core.Replicated;
 
@@ -28,18 +29,33 @@ internal sealed class PoisonedEntry(ServerState state)
     /// <summary>When the state machine failed.</summary>
     public TimeSpan Since { get; private set; }
 
-    /// <summary>Set if this server agrees to leave the entry out.</summary>
-    public FailureWitness? Witness { get; private set; }
+    /// <summary>Whether this server agrees to leave the entry out.</summary>
+    public bool MayLeaveOut => Current is { IsOfCommand: true } && state.Machine.Profile.FailsCommands;
 
     /// <summary>The failure as clients see it. It is set once the other members have had time to report.</summary>
     public StateMachineHalted? Halt { get; private set; }
 
-    public bool HasHalted => Current is not null && (Witness is null || Halt is not null);
+    public bool HasHalted => Current is not null && (!MayLeaveOut || Halt is not null);
+
+    /// <summary>Whether another member has applied the entry, so that no decision will come.</summary>
+    public bool IsAppliedElsewhere { get; private set; }
+
+    /// <summary>The entry that has failed, if any server has ever applied it; otherwise 0.</summary>
+    public LogIndex KnownAsApplied =>
+        Current is { } failure && state.Skips.About(failure.Index) is null && new FailedCommandRule(state, failure).WasApplied()
+            ? failure.Index
+            : LogIndex.Zero;
 
     public bool AwaitsDecision => Current is not null && !HasHalted;
 
+    /// <summary>Whether the entry is from before this server's start.</summary>
+    public bool IsInherited => FailedAt <= _lastIndexAtStart;
+
+    /// <summary>Whether that start is recent. Other members may then be starting too.</summary>
+    public bool IsStarting => IsInherited && state.Now - state.Term.StartedAt < 2 * state.Options.MaxApplyDelay;
+
     /// <summary>A decision may take an election. Members that are down may take longer, and a node may have many groups.</summary>
-    private TimeSpan ExchangeInterval => Halt is null && state.Now - Since < state.Options.MaxApplyDelay
+    private TimeSpan ExchangeInterval => AwaitsDecision && state.Now - Since < state.Options.MaxApplyDelay
         ? UndecidedInterval
         : StateReports.Interval;
 
@@ -49,15 +65,7 @@ internal sealed class PoisonedEntry(ServerState state)
         Current = failure;
         Since = state.Now;
         _nextExchange = state.Now + UndecidedInterval;
-
-        // In a rebuild, the state machine may fail at an entry that it has applied before.
-        var profile = state.Machine.Profile;
-        if (failure.IsOfCommand && profile.FailsCommands && failure.Index > state.Commits.LastApplied)
-        {
-            Witness = new FailureWitness(state.Id, IsFirstAttempt: failure.Index > _lastIndexAtStart, profile.Code);
-        }
-
-        state.Reports.TellLeader();
+        state.Reports.InformLeader();
     }
 
     public void OnApplied(LogIndex upTo)
@@ -67,7 +75,7 @@ internal sealed class PoisonedEntry(ServerState state)
             return;
         }
 
-        if (state.Skips.About(failure.Index) is { Error: not null })
+        if (state.Skips.About(failure.Index) is { Entry.Error: not null })
         {
             state.Emit(new CommandLeftOut(failure));
         }
@@ -79,22 +87,23 @@ internal sealed class PoisonedEntry(ServerState state)
     {
         if (Current is not null)
         {
-            state.Reports.TellLeader();
+            state.Reports.InformLeader();
         }
     }
 
     public void Clear()
     {
         Current = null;
-        Witness = null;
         Halt = null;
+        IsAppliedElsewhere = false;
         _blockedSince = null;
     }
 
     /// <summary>Call this after each input.</summary>
     public void AskIfDue()
     {
-        if (Current is null || !state.Alarm.HasReached(_nextExchange))
+        var hasNews = Current is not null || state.Machine.Summary.UnrecordedLoss is not null;
+        if (!hasNews || !state.Alarm.HasReached(_nextExchange))
         {
             return;
         }
@@ -117,60 +126,61 @@ internal sealed class PoisonedEntry(ServerState state)
         }
 
         var reports = state.Reports.All.ToList();
-        var voters = state.Configuration.Voters;
-        var applied = reports.Where(HasApplied).Select(report => report.From).Order().ToList();
-        if (applied.Count(voters.Contains) > voters.Length / 2)
+        var rule = new FailedCommandRule(state, failure);
+        var applied = reports.Where(report => HasApplied(report, rule)).Select(report => report.From).Order().ToList();
+        IsAppliedElsewhere = applied.Count > 0;
+
+        // The last server with an old build can fail at a fixed command while its host is shutting down. Give it time to stop.
+        var mayBeReplacedSoon = state.Now - Since < state.Options.MaxApplyDelay
+            && reports.Exists(report => applied.Contains(report.From) && state.Machine.IsOtherCode(report.Code));
+        if (Quorum.IsMajority(state.Configuration, applied) && !mayBeReplacedSoon)
         {
-            state.Emit(new FaultIsLocal(failure, [.. applied.Where(voters.Contains)]));
+            state.Emit(new FaultIsLocal(failure, [.. applied.Where(state.Configuration.IsVoter)]));
             return;
         }
 
         var failed = reports.Where(report => report.FailedAt == failure.Index).Select(report => report.From).Order().ToList();
         var members = state.OtherMembers.Count() + 1;
-        var verdict = Judge(isUnanswered: false);
-        if (Halt is not null || MustHalt(verdict, reports, haveAllFailed: failed.Count == members))
+        var verdict = rule.Judge();
+        if (Halt is not null || MustHalt(verdict, haveAllFailed: failed.Count == members))
         {
-            Announce(new StateMachineHalted(failure, failed, members, Witness is not null && verdict == FailureVerdict.MayHaveSucceeded));
+            Announce(new StateMachineHalted(failure, failed, members, ReasonOf(verdict), applied));
         }
     }
 
-    public FailureVerdict Judge(bool isUnanswered)
-    {
-        var witnesses = state.Reports.All.Where(report => report.FailedAt == FailedAt).Select(report => report.Witness);
-        return FailedCommandRule.Judge(state, Current!, [.. witnesses.OfType<FailureWitness>()], isUnanswered);
-    }
+    /// <summary>Whether a member's state has the entry now. It may have skipped it by a decision that is not committed here yet.</summary>
+    private bool HasApplied(StateReport report, FailedCommandRule rule) =>
+        report.LastApplied >= FailedAt && report.CommitIndex <= state.Commits.CommitIndex && rule.HasEverApplied(report);
 
-    /// <summary>
-    /// Members that have left the entry out report it as applied too. So a report counts only if this server would have that decision.
-    /// </summary>
-    private bool HasApplied(StateReport report)
+    private bool MustHalt(FailureVerdict verdict, bool haveAllFailed)
     {
-        var mayHaveLeftOut = report.FirstLeftOut != LogIndex.Zero && report.FirstLeftOut <= FailedAt;
-        return report.LastApplied >= FailedAt && !mayHaveLeftOut && report.CommitIndex <= state.Commits.CommitIndex;
-    }
-
-    private bool MustHalt(FailureVerdict verdict, List<StateReport> reports, bool haveAllFailed)
-    {
-        if (Witness is null)
+        if (!MayLeaveOut)
         {
             // The wait only serves to say how many members have failed.
             return haveAllFailed || state.Now - Since >= StateReports.Interval;
         }
 
         // An old report of a halt says nothing about this entry: the member may have recovered, and gone down later.
-        var isBlocked = verdict == FailureVerdict.MayHaveSucceeded
-            || reports.Exists(HasApplied)
-            || (verdict == FailureVerdict.NoMajority && state.Reports.Recent.Any(report => report.HasHalted));
+        var isBlocked = verdict == FailureVerdict.Applied
+            || (verdict == FailureVerdict.LeaderUnheard && !IsStarting)
+            || (verdict == FailureVerdict.Undecided && state.Reports.Recent.Any(report => report.HasHalted));
         _blockedSince = isBlocked ? _blockedSince ?? state.Now : null;
 
-        // The verdict can still change, with a former leader's report or a retry of the command's client.
+        // A former leader may still report, and a majority may still turn out to have applied the entry.
         return state.Now - _blockedSince >= state.Options.MaxApplyDelay;
     }
+
+    private HaltReason ReasonOf(FailureVerdict verdict) => verdict switch
+    {
+        FailureVerdict.Applied => HaltReason.WasApplied,
+        FailureVerdict.LeaderUnheard when MayLeaveOut => HaltReason.LeaderUnheard,
+        _ => HaltReason.CannotLeaveOut,
+    };
 
     private void Announce(StateMachineHalted halt)
     {
         var isKnown = Halt is { } known && known.Servers.Count == halt.Servers.Count && known.Members == halt.Members
-            && known.MayHaveSucceeded == halt.MayHaveSucceeded;
+            && known.Reason == halt.Reason && known.AppliedBy.SequenceEqual(halt.AppliedBy);
         if (!isKnown)
         {
             Halt = halt;

@@ -6,7 +6,7 @@ using AkkaRaft.Core.Replicated;
 namespace AkkaRaft.Core.Decisions;
 
 /// <summary>
-/// A leader's decisions that need every member. Before an operator's skip, it checks that every member has failed to apply the entry.
+/// A leader's decisions that need every member. Before an operator's skip, it checks that no member has applied the entry or will.
 /// Before it activates a version of the rules, it checks that every member supports that version.
 /// </summary>
 internal sealed class StateMachineDecisions(ServerState state, IOwnEntries log)
@@ -44,6 +44,13 @@ internal sealed class StateMachineDecisions(ServerState state, IOwnEntries log)
             return null;
         }
 
+        // The entry has been left out already, so the skip only ends the report of this loss and all earlier ones.
+        if (request.Decision is SkipEntry { Skipped: var index } && state.Machine.Summary.IsLost(index))
+        {
+            _pending = null;
+            return new Proposal(request.Request, new CommandsLost(LogIndex.Zero, index) { IsAccepted = true }, Forwarded: true);
+        }
+
         var silent = state.OtherMembers.Where(member => Reports.Of(member, round) is null).ToList();
         if (silent.Count > 0 && !state.Alarm.HasReached(askedAt + StateReports.Interval))
         {
@@ -61,8 +68,23 @@ internal sealed class StateMachineDecisions(ServerState state, IOwnEntries log)
             return null;
         }
 
+        var decision = request.Decision is SkipEntry { Covers: not null } skip
+            ? skip with { Covers = state.Failures.Current!.Kind }
+            : request.Decision;
+
         // The proposal counts as forwarded, so that it is not passed to another leader, which has not checked it.
-        return new Proposal(request.Request, request.Decision, Forwarded: true);
+        return new Proposal(request.Request, decision, Forwarded: true);
+    }
+
+    /// <summary>Skips an entry that an operator's earlier skip covers, after the same checks. Call this after each input.</summary>
+    public void SkipIfCovered()
+    {
+        var isCovered = state.Failures.Current is { } failure && state.Skips.About(failure.Index) is null
+            && state.Skips.Cover(failure.Index, failure.Kind);
+        if (isCovered && state.Configuration.Members.All(AgreesToSkip))
+        {
+            log.TryAppend(new SkipEntry(state.Failures.FailedAt));
+        }
     }
 
     /// <summary>Activates the latest rules that all members support. Call this after each input.</summary>
@@ -101,6 +123,9 @@ internal sealed class StateMachineDecisions(ServerState state, IOwnEntries log)
         }
     }
 
+    private bool AgreesToSkip(ServerId member) =>
+        Reports.Of(member) is { } report && ObjectionToSkip(state.Failures.FailedAt, report) is null;
+
     /// <summary>Call this only when every member has reported.</summary>
     private string? FirstObjection(EntryPayload decision) =>
         state.Configuration.Members.Select(member => ObjectionTo(decision, Reports.Of(member)!)).OfType<string>().FirstOrDefault();
@@ -112,7 +137,7 @@ internal sealed class StateMachineDecisions(ServerState state, IOwnEntries log)
         _ => null,
     };
 
-    private static string? ObjectionToSkip(LogIndex entry, StateReport report)
+    private string? ObjectionToSkip(LogIndex entry, StateReport report)
     {
         var member = report.From;
         if (report.FailedAt != LogIndex.Zero)
@@ -120,8 +145,13 @@ internal sealed class StateMachineDecisions(ServerState state, IOwnEntries log)
             return report.FailedAt == entry ? null : $"{member} failed at entry {report.FailedAt}, not {entry}";
         }
 
-        return report.LastApplied >= entry
-            ? $"{member} has applied entry {entry}, so it cannot be skipped; deploy the same code on the failed servers"
+        if (report.LastApplied >= entry)
+        {
+            return $"{member} has applied entry {entry}, so it cannot be skipped; deploy the same code on the failed servers";
+        }
+
+        return Reports.IsHeldBefore(entry, report)
+            ? null
             : $"{member} has not reached entry {entry}: it has applied up to {report.LastApplied}";
     }
 

@@ -1,5 +1,7 @@
 using AkkaRaft.Core.Engine;
+using AkkaRaft.Core.Log;
 using AkkaRaft.Core.Messages;
+using AkkaRaft.Core.Replicated;
 
 namespace AkkaRaft.Core.Decisions;
 
@@ -10,6 +12,7 @@ internal sealed class StateReports(ServerState state)
     public static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
 
     private readonly Dictionary<ServerId, ReceivedReport> _received = [];
+    private CommandsLost? _reportedLoss;
 
     public long Round { get; private set; }
 
@@ -27,7 +30,9 @@ internal sealed class StateReports(ServerState state)
             return To(member, wantsReply: false);
         }
 
-        return _received.TryGetValue(member, out var latest) && latest.Round >= since ? latest.Report : null;
+        // A restored server changes its history as it forms the cluster, and the new one reuses indexes.
+        var isValid = _received.TryGetValue(member, out var latest) && latest.Round >= since && latest.Report.History == state.History.Id;
+        return isValid ? latest!.Report : null;
     }
 
     /// <summary>Returns this server's report.</summary>
@@ -38,10 +43,36 @@ internal sealed class StateReports(ServerState state)
             state.Id, member, state.History.Id, machine.UpTo, state.Failures.FailedAt, machine.Profile.LatestRulesVersion, wantsReply)
         {
             CommitIndex = state.Commits.CommitIndex,
-            FirstLeftOut = machine.Summary.FirstLeftOut,
+            Term = state.CurrentTerm,
+            Code = machine.Profile.Code,
+            MarkId = machine.Profile.Mark.Id,
+            EverApplied = machine.EverApplied,
+            LastLeftOut = machine.LastLeftOut,
+            AnswersUpTo = state.Commits.AnswersUpTo,
+            MayLeaveOut = state.Failures.MayLeaveOut,
             HasHalted = state.Fitness.HasFailed,
-            Witness = state.Failures.Witness,
+            UnrecordedLoss = machine.Summary.UnrecordedLoss,
         };
+    }
+
+    /// <summary>Returns the reports of a server whose state machine has ended, so that nobody has to wait for its return.</summary>
+    public IEnumerable<StateReport> Last(AppliedMark mark) => state.OtherMembers.Select(member => To(member, wantsReply: false) with
+    {
+        EverApplied = LogIndex.Max(mark.Applied, state.Machine.EverApplied),
+        LastLeftOut = LogIndex.Max(mark.LeftOut, state.Machine.LastLeftOut),
+        AnswersUpTo = LogIndex.Zero,
+    });
+
+    /// <summary>Whether a member has other code than this leader, and so will not try an entry before the leader has applied it.</summary>
+    public bool IsHeldBefore(LogIndex index, StateReport report) =>
+        state.Machine.IsOtherCode(report.Code) && report.Term == state.CurrentTerm && report.CommitIndex < index;
+
+    /// <summary>Returns a loss that a member or this server has found, or null. A member repeats it until the log has it.</summary>
+    public CommandsLost? TakeLoss()
+    {
+        var loss = _reportedLoss ?? state.Machine.Summary.UnrecordedLoss;
+        _reportedLoss = null;
+        return loss is not null && state.Machine.Summary.IsNews(loss) ? loss : null;
     }
 
     /// <summary>Begins a round: sends this server's report to all members, and asks for theirs.</summary>
@@ -54,10 +85,14 @@ internal sealed class StateReports(ServerState state)
         }
     }
 
-    /// <summary>Sends this server's report to the leader, unless it is the leader.</summary>
-    public void TellLeader()
+    /// <summary>Sends this server's report to the leader. The leader itself asks for those of all members.</summary>
+    public void InformLeader()
     {
-        if (state.Term.Leader is { } leader && leader != state.Id)
+        if (state.Term.Leader == state.Id)
+        {
+            Exchange();
+        }
+        else if (state.Term.Leader is { } leader)
         {
             state.Emit(new SendReport(To(leader, wantsReply: false)));
         }
@@ -77,6 +112,14 @@ internal sealed class StateReports(ServerState state)
         }
 
         _received[report.From] = new ReceivedReport(report, Round);
+
+        // A member whose snapshot has the command stops before its state machine can find the loss. Its mark shows that loss anyway.
+        var loss = report.UnrecordedLoss ?? new CommandsLost(report.LastLeftOut.Next, report.EverApplied);
+        if (state.Machine.Summary.IsNews(loss))
+        {
+            _reportedLoss = loss with { IsAccepted = false };
+        }
+
         if (report.WantsReply)
         {
             state.Emit(new SendReport(To(report.From, wantsReply: false)));

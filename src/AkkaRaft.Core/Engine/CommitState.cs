@@ -19,6 +19,9 @@ internal sealed class CommitState(ServerState state, LogIndex commitIndex)
     /// <summary>The last entry passed to the state machine. It trails the commit index while a SkipEntry is uncommitted.</summary>
     public LogIndex LastIssued { get; private set; } = commitIndex;
 
+    /// <summary>The last entry that this server has passed to the state machine as a leader. Only those have clients to answer.</summary>
+    public LogIndex AnswersUpTo { get; private set; }
+
     public LogIndex LastApplied { get; private set; }
 
     public LogIndex AppliedOrRestored =>
@@ -82,9 +85,15 @@ internal sealed class CommitState(ServerState state, LogIndex commitIndex)
 
     private void OnDecided(SkipDecision decision)
     {
+        // This server has applied the entry, and may have to stop because of that. The leader must learn of the loss first.
+        if (decision.Entry.IsPresumed && decision.Skipped > state.Machine.LastLeftOut && decision.Skipped <= state.Machine.EverApplied)
+        {
+            state.Reports.InformLeader();
+        }
+
         if (decision.Skipped > _applyBase && decision.Skipped <= LastIssued)
         {
-            state.Emit(new FailEntry(decision.Skipped, decision.Error));
+            state.Emit(EffectOf(decision));
         }
     }
 
@@ -101,6 +110,11 @@ internal sealed class CommitState(ServerState state, LogIndex commitIndex)
         }
 
         LastIssued = LogIndex.Max(LastIssued, end);
+        if (proposers is not null)
+        {
+            AnswersUpTo = LastIssued;
+        }
+
         ServeReads();
     }
 
@@ -185,8 +199,11 @@ internal sealed class CommitState(ServerState state, LogIndex commitIndex)
     }
 
     private LogEntry ToApply(LogEntry entry) => state.Skips.About(entry.Index) is { } decision && decision.At <= CommitIndex
-        ? entry with { Payload = FailedEntry.InPlaceOf(entry.Payload, decision.Error) }
+        ? entry with { Payload = FailedEntry.InPlaceOf(entry.Payload, EffectOf(decision)) }
         : entry;
+
+    private static FailEntry EffectOf(SkipDecision decision) =>
+        new(decision.Skipped, decision.Entry.Error) { IsPresumed = decision.Entry.IsPresumed };
 
     private readonly record struct ReadAtIndex(LogIndex Index, WaitingRead Read);
 }

@@ -27,6 +27,8 @@ internal sealed class DurableWrites(ServerState state, LogIndex durableIndex)
 
     public bool TermAndVoteAreDurable => _termSequence <= DurableSequence;
 
+    public bool AreAllDurable => DurableSequence == _issuedSequence && _events.Count == 0 && !_termIsDirty;
+
     /// <summary>How long the journal has had writes and confirmed none.</summary>
     public TimeSpan Waited => DurableSequence < _issuedSequence ? state.Now - _lastProgress : TimeSpan.Zero;
 

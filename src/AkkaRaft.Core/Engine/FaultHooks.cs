@@ -56,7 +56,13 @@ internal class FaultHooks
 
     public virtual bool ProtectsSuccesses => true;
 
-    public virtual bool HeedsLeadersProgress => true;
+    public virtual bool AsksFormerLeaders => true;
+
+    public virtual bool StoresMark => true;
+
+    public virtual bool HoldsOtherCode => true;
+
+    public virtual bool KeepsPresumed => true;
 
     public virtual bool AsksAllForRules => true;
 

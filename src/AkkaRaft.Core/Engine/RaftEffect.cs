@@ -36,7 +36,11 @@ public sealed record Apply(IReadOnlyList<LogEntry> Entries, IReadOnlyList<Reques
 /// <param name="Index">The entry.</param>
 /// <param name="Error">The error for its client, or null if an operator has skipped it.</param>
 [Experimental("RAFT100")]
-public sealed record FailEntry(LogIndex Index, string? Error) : RaftEffect;
+public sealed record FailEntry(LogIndex Index, string? Error) : RaftEffect
+{
+    /// <summary>See <see cref="SkipEntry.IsPresumed"/>.</summary>
+    public bool IsPresumed { get; init; }
+}
 
 /// <summary>Answers <see cref="RebuildWanted"/>. Read the snapshot, and pass it to <see cref="Applier{TAnswer}.Rebuild"/>.</summary>
 /// <param name="Number">The request's number.</param>
@@ -57,10 +61,25 @@ public sealed record CommandLeftOut(EntryFailure Failure) : RaftEffect;
 /// <param name="Failure">The exception.</param>
 /// <param name="Servers">The servers that have failed at the same entry.</param>
 /// <param name="Members">The number of members.</param>
-/// <param name="MayHaveSucceeded">Whether the command is kept only because a client may have seen it succeed.</param>
+/// <param name="Reason">Why the entry is not left out.</param>
+/// <param name="AppliedBy">The members whose state has the entry. If there are any, it cannot be skipped.</param>
 [Experimental("RAFT100")]
-public sealed record StateMachineHalted(EntryFailure Failure, IReadOnlyList<ServerId> Servers, int Members, bool MayHaveSucceeded)
-    : RaftEffect;
+public sealed record StateMachineHalted(
+    EntryFailure Failure, IReadOnlyList<ServerId> Servers, int Members, HaltReason Reason, IReadOnlyList<ServerId> AppliedBy) : RaftEffect;
+
+/// <summary>Why the servers do not leave out an entry by themselves.</summary>
+[Experimental("RAFT100")]
+public enum HaltReason
+{
+    /// <summary>The kind of failure or a member's settings rule that out.</summary>
+    CannotLeaveOut,
+
+    /// <summary>A server has applied the entry, now or in an earlier run.</summary>
+    WasApplied,
+
+    /// <summary>A former leader may have applied the entry. It is away or has forgotten, and its code proves nothing.</summary>
+    LeaderUnheard,
+}
 
 /// <summary>Stop the server, and start it again later: a majority has applied an entry at which it has failed.</summary>
 /// <param name="Failure">The exception.</param>

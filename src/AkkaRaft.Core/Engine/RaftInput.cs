@@ -50,10 +50,6 @@ public sealed record Propose(TimeSpan Now, IReadOnlyList<Proposal> Proposals) : 
 [Experimental("RAFT100")]
 public readonly record struct Proposal(RequestId Request, EntryPayload Payload, bool Forwarded);
 
-/// <summary>A client has sent a command again to the leader of a term. From now on, it ignores the answers of earlier leaders.</summary>
-[Experimental("RAFT100")]
-public sealed record CommandRetried(TimeSpan Now, SessionId Session, long Sequence, Term Term) : RaftInput(Now);
-
 /// <summary>
 /// An operator requests a <see cref="SkipEntry"/> or <see cref="ActivateRules"/>. The leader appends it once every member has agreed. It is
 /// never forwarded.
@@ -77,7 +73,7 @@ public sealed record RebuildWanted(TimeSpan Now, long Number, LogIndex UpTo, Log
 [Experimental("RAFT100")]
 public sealed record ReportReceived(TimeSpan Now, StateReport Report) : RaftInput(Now);
 
-/// <summary>The server is about to stop. It no longer appends entries for timers and sessions.</summary>
+/// <summary>Begins an orderly stop. Watch <see cref="RaftServer.StopPhase"/>, and pass on no further requests.</summary>
 [Experimental("RAFT100")]
 public sealed record Stopping(TimeSpan Now) : RaftInput(Now);
 
@@ -129,7 +125,11 @@ public sealed record SnapshotReceptionFailed(TimeSpan Now, SnapshotMetadata Snap
 /// <param name="Target">The new leader, or null to choose the most suitable voter.</param>
 /// <param name="Forwarded">Whether another server forwarded the request. If so, it is not forwarded again.</param>
 [Experimental("RAFT100")]
-public sealed record TransferLeadership(TimeSpan Now, RequestId? Request, ServerId? Target, bool Forwarded) : RaftInput(Now);
+public sealed record TransferLeadership(TimeSpan Now, RequestId? Request, ServerId? Target, bool Forwarded) : RaftInput(Now)
+{
+    /// <summary>Whether it only spreads the load. It is then refused while the target runs other code.</summary>
+    public bool IsOptional { get; init; }
+}
 
 /// <summary>Requests membership changes that take effect together (dissertation, chapter 4). Forwarded at most once.</summary>
 [Experimental("RAFT100")]

@@ -190,6 +190,9 @@ public sealed class RaftServer
     /// <summary>How far this server's wall clock was behind the replicated time at the last input; zero if it was not.</summary>
     public TimeSpan ClockLag => _state.Machine.EntryTime - _state.Machine.UtcNow;
 
+    /// <summary>How far an orderly stop has come.</summary>
+    public StopPhase StopPhase => _state.Stop.Phase;
+
     internal ProtocolRules Rules
     {
         get => _state.Rules;
@@ -203,6 +206,9 @@ public sealed class RaftServer
 
     /// <summary>Returns this server's report on its state machine, for a shell that asks the members on its own account.</summary>
     public StateReport ReportTo(ServerId member, bool wantsReply) => _state.Reports.To(member, wantsReply);
+
+    /// <summary>Returns the reports to send at the end of an orderly stop. The state machine must have ended with the given mark.</summary>
+    public IEnumerable<StateReport> LastReports(AppliedMark mark) => _state.Reports.Last(mark);
 
     /// <summary>Returns a member's latest report, or null.</summary>
     public StateReport? ReportOf(ServerId member) => _state.Reports.Of(member);
@@ -227,6 +233,10 @@ public sealed class RaftServer
         }
 
         _state.Require(_started || input is Started, $"the first input must be Started, but was {input}");
+        if (_state.Stop.Ignores(input))
+        {
+            return [];
+        }
 
         _state.Fitness.Observe();
 
@@ -247,6 +257,7 @@ public sealed class RaftServer
         var newRole = NoteRoleChange();
         _state.Failures.AskIfDue();
         (_role as LeaderState)?.AppendOwnEntries();
+        _state.Stop.Continue(isTransferring: _role is LeaderState { IsTransferring: true } or FollowerState { Transfer: not null });
         AssertInvariants(before);
         return DrainEffects(newRole);
     }
@@ -298,6 +309,7 @@ public sealed class RaftServer
         _state.Term.Leader = Id;
         _snapshots.Followers = leader.Followers;
         _state.Fitness.WasToldOfRemoval = false;
+        _state.BlocksCandidate = false;
         leader.Begin();
     }
 
@@ -342,6 +354,7 @@ public sealed class RaftServer
                 _state.Machine.OnApplied(applied);
                 _state.Failures.OnApplied(applied.UpTo);
                 _snapshots.TakeIfDue();
+                _role.Handle(input);
                 break;
             case Read read when IsAnsweredHere(read) && !_state.Fitness.Serves:
                 _state.Fitness.Refuse(read.Request);
@@ -387,7 +400,8 @@ public sealed class RaftServer
                 OnReport(report);
                 break;
             case Stopping:
-                _state.IsStopping = true;
+                _state.Stop.Begin();
+                _role.Handle(input);
                 break;
             case SnapshotWanted:
                 _snapshots.OnWanted();

@@ -33,6 +33,7 @@ internal sealed class ServerState
         Machine = new StateMachineView(this, stateMachine);
         Reports = new StateReports(this);
         Failures = new PoisonedEntry(this);
+        Stop = new OrderlyStop(this);
         foreach (var entry in entries)
         {
             Track(entry);
@@ -79,7 +80,7 @@ internal sealed class ServerState
 
     public PoisonedEntry Failures { get; }
 
-    public bool IsStopping { get; set; }
+    public OrderlyStop Stop { get; }
 
     /// <summary>
     /// The highest <see cref="LogEntry.LeaderApplied"/> that this server has seen. It stays true if its entry is truncated.
@@ -100,9 +101,13 @@ internal sealed class ServerState
 
     /// <summary>
     /// Whether this server is a voter, or a former voter whose removal is not committed yet. Such a former voter must still campaign,
-    /// because it may be the only server that can win an election (dissertation, section 4.2.2).
+    /// because it may be the only server that can win an election (dissertation, section 4.2.2). So must a learner that blocks a candidate.
     /// </summary>
-    public bool MayBeNeededAsLeader => Configurations.IsVoterSince(SettledIndex, Id);
+    public bool MayBeNeededAsLeader =>
+        Configurations.IsVoterSince(SettledIndex, Id) || (BlocksCandidate && Configuration.Learners.Contains(Id));
+
+    /// <summary>Whether this server has refused a candidate because of its older log, and has had no leader since.</summary>
+    public bool BlocksCandidate { get; set; }
 
     /// <summary>Whether this server's data directory id differs from the configuration's. If so, it cannot vote or campaign.</summary>
     public bool HasStaleIncarnation =>

@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using AkkaRaft.Core.Replicated;
 
 namespace AkkaRaft.Core.Engine;
 
@@ -7,10 +8,16 @@ namespace AkkaRaft.Core.Engine;
 public sealed record StateMachineProfile
 {
     /// <summary>
-    /// A fingerprint of the state machine's code, or 0 if it is unknown. Servers with the same fingerprint are trusted to throw at the same
-    /// commands.
+    /// A fingerprint of the state machine's code, or 0 if it is unknown. A follower with other code than its leader's applies
+    /// only what the leader has applied.
     /// </summary>
     public long Code { get; init; }
+
+    /// <summary>The mark that the server has found at its start.</summary>
+    public AppliedMark Mark { get; init; }
+
+    /// <summary>Whether the server has no place for its mark, so that each start finds a new one.</summary>
+    public bool ForgetsMark { get; init; }
 
     /// <summary>
     /// Whether the servers may agree to leave out a command that throws. If not, every exception halts the state machine.

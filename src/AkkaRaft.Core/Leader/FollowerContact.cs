@@ -13,6 +13,8 @@ internal sealed class FollowerContact(TimeSpan now)
 
     public Fitness Fitness { get; set; }
 
+    public bool HasOtherCode { get; set; }
+
     public void Record(long sequence, TimeSpan time)
     {
         AnsweredSequence = Math.Max(AnsweredSequence, sequence);

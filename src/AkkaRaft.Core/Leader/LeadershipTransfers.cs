@@ -4,6 +4,10 @@ using AkkaRaft.Core.Messages;
 namespace AkkaRaft.Core.Leader;
 
 /// <summary>Leadership transfer (dissertation, section 3.10): brings the target up to date, then sends it TimeoutNow.</summary>
+/// <remarks>
+/// During a deployment, leadership stays with the leader's code for as long as it can. A leader with the new code might apply a command
+/// that the old code cannot, and the members that still run the old code would have to wait for their turn.
+/// </remarks>
 internal sealed class LeadershipTransfers(ServerState state, ProgressTracker progress, Replicator replicator, ProposalTracker proposals)
 {
     private TimeSpan _since = state.Now;
@@ -44,6 +48,10 @@ internal sealed class LeadershipTransfers(ServerState state, ProgressTracker pro
         else if (progress.Of(id)?.Contact.Fitness == Fitness.Unfit)
         {
             Refuse($"{id} is not fit to lead; its status says why");
+        }
+        else if (transfer.IsOptional && progress.Of(id) is { Contact.HasOtherCode: true })
+        {
+            Refuse($"{id} runs another build");
         }
         else
         {
@@ -96,7 +104,8 @@ internal sealed class LeadershipTransfers(ServerState state, ProgressTracker pro
     }
 
     private Progress? PreferredTarget() => PossibleLeaders()
-        .OrderBy(peer => peer.Contact.Fitness)
+        .OrderBy(peer => peer.Contact.HasOtherCode)
+        .ThenBy(peer => peer.Contact.Fitness)
         .ThenByDescending(peer => peer.Contact.Priority)
         .ThenByDescending(peer => peer.MatchIndex)
         .ThenBy(peer => state.RankOf(peer.Id))
@@ -106,6 +115,7 @@ internal sealed class LeadershipTransfers(ServerState state, ProgressTracker pro
     public ServerId? Successor() => PossibleLeaders()
         .Where(peer => peer.MatchIndex >= state.Commits.CommitIndex)
         .OrderByDescending(peer => peer.MatchIndex)
+        .ThenBy(peer => peer.Contact.HasOtherCode)
         .ThenBy(peer => peer.Contact.Fitness)
         .ThenByDescending(peer => peer.Contact.Priority)
         .FirstOrDefault()?.Id;
@@ -113,8 +123,8 @@ internal sealed class LeadershipTransfers(ServerState state, ProgressTracker pro
     /// <summary>Hands over to a voter with a higher priority, once it has caught up.</summary>
     public void BeginIfAnotherIsPreferred()
     {
-        if (MayBeginUnasked && PreferredTarget() is { Contact.Fitness: Fitness.Fit } best && best.MatchIndex >= state.Commits.CommitIndex
-            && best.Contact.Priority > state.Options.Priority)
+        if (MayBeginUnasked && PreferredTarget() is { Contact: { Fitness: Fitness.Fit, HasOtherCode: false } } best
+            && best.MatchIndex >= state.Commits.CommitIndex && best.Contact.Priority > state.Options.Priority)
         {
             Begin(best.Id, null);
         }
@@ -128,7 +138,7 @@ internal sealed class LeadershipTransfers(ServerState state, ProgressTracker pro
             return;
         }
 
-        if (PreferredTarget() is { } best && state.Fitness.IsWorseThan(best.Contact.Fitness))
+        if (PreferredTarget() is { } best && state.Fitness.IsWorseThan(best.Contact.Fitness) && !OnlyLooksFaster(best))
         {
             // An attempt holds proposals back for up to one election timeout. If it fails, leave as much time for them.
             _nextAttemptIfUnfit = state.Now + (2 * state.Options.ElectionTimeoutMax);
@@ -143,6 +153,14 @@ internal sealed class LeadershipTransfers(ServerState state, ProgressTracker pro
             Begin(successor, null);
         }
     }
+
+    /// <summary>
+    /// A follower with other code waits for this leader's state machine, so it looks fit even if all of them are slow. If it is the best
+    /// one, the voters with this leader's code are in trouble too. It gets its chance only when the lag has become very long.
+    /// </summary>
+    private bool OnlyLooksFaster(Progress best) => best.Contact.HasOtherCode && state.Fitness.Reasons == Unfitness.ApplyLagging
+        && RespondingVoters().Any(peer => peer.Contact is { HasOtherCode: false, Fitness: not Fitness.Fit })
+        && state.Commits.Backlog.Delay < 10 * state.Options.MaxApplyDelay;
 
     private IEnumerable<Progress> RespondingVoters() => progress.Peers.Where(peer =>
         state.Configuration.Voters.Contains(peer.Id)

@@ -110,6 +110,17 @@ internal sealed class Replicator(ServerState state, ProgressTracker progress, Sn
         }
     }
 
+    public void OnApplied()
+    {
+        foreach (var peer in progress.Peers)
+        {
+            if (peer.Contact.HasOtherCode)
+            {
+                SendCommitIfIdle(peer);
+            }
+        }
+    }
+
     public void DismissFormerMembers()
     {
         foreach (var peer in progress.Peers)
@@ -139,22 +150,31 @@ internal sealed class Replicator(ServerState state, ProgressTracker progress, Sn
                     > Math.Max(snapshot.SizeBytes, (long)state.Options.MaxInFlight * state.Options.MaxBatchBytes));
     }
 
-    private bool LacksCommit(Progress peer) => peer.IsIdle && peer.SentCommit < LogIndex.Min(CommitFor(peer.MatchIndex), peer.MatchIndex);
+    private bool LacksCommit(Progress peer) =>
+        peer.IsIdle && peer.SentCommit < LogIndex.Min(CommitFor(peer, peer.MatchIndex), peer.MatchIndex);
 
     /// <summary>
     /// The commit index to send to a follower. If an entry is skipped, the index stays below that entry until the follower also has the
     /// SkipEntry. Otherwise the follower would apply the skipped entry.
     /// </summary>
-    private LogIndex CommitFor(LogIndex held) => state.Rules.LastToApply(state.Skips, state.Commits.CommitIndex, held);
+    private LogIndex CommitFor(Progress peer, LogIndex held)
+    {
+        // A follower with other code would wait for the leader's state machine anyway, and then need a second notice.
+        var committed = state.Commits.CommitIndex;
+        var wanted = peer.Contact.HasOtherCode ? LogIndex.Min(committed, state.Machine.EverApplied) : committed;
+        return state.Rules.LastToApply(state.Skips, wanted, held);
+    }
 
     private void Send(Progress peer, IReadOnlyList<LogEntry> entries)
     {
         var previous = peer.Installing?.LastIncludedIndex ?? LogIndex.Max(peer.NextIndex.Previous, state.Log.LastIncludedIndex);
         var term = peer.Installing?.LastIncludedTerm ?? state.Log.TermAt(previous);
-        var commit = CommitFor(previous + entries.Count);
+        var commit = CommitFor(peer, previous + entries.Count);
         state.Post(new AppendEntries(state.Id, peer.Id, state.CurrentTerm, previous, term, entries, commit, progress.Sequence)
         {
             Initial = previous == LogIndex.Zero ? state.Configurations.At(LogIndex.Zero) : null,
+            LeaderCode = state.Machine.Profile.Code,
+            LeaderApplied = state.Machine.EverApplied,
         });
         if (peer.Installing is null)
         {

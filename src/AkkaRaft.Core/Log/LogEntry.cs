@@ -16,8 +16,8 @@ public sealed record LogEntry(LogIndex Index, Term Term, EntryPayload Payload)
     public DateTime Time { get; init; }
 
     /// <summary>
-    /// The last entry that the leader had applied when it appended this one, or 0 if an earlier entry already says so. The servers never
-    /// leave out such an entry by themselves, because a client may have seen it succeed.
+    /// The last entry that the leader knew to be applied when it appended this one, or 0 if an earlier entry already says so. The servers
+    /// never leave out such an entry by themselves, even if those that have applied it are gone or have forgotten.
     /// </summary>
     public LogIndex LeaderApplied { get; init; }
 
@@ -36,17 +36,17 @@ public abstract record EntryPayload
     public abstract int SizeBytes { get; }
 }
 
-/// <summary>
-/// The empty entry that a new leader appends, to learn which entries are committed (Raft paper, section 8). An idle leader also appends
-/// one after its last command, to carry <see cref="LogEntry.LeaderApplied"/>.
-/// </summary>
+/// <summary>The empty entry that a new leader appends, to learn which entries are committed (Raft paper, section 8).</summary>
 public sealed record NoOp : EntryPayload
 {
-    /// <summary>The shared instance, without a leader's code.</summary>
+    /// <summary>The shared instance, which says nothing about a leader.</summary>
     public static readonly NoOp Instance = new();
 
-    /// <summary>In the first entry of a term: the <see cref="StateMachineProfile.Code"/> of its leader, or 0 if it is unknown.</summary>
+    /// <summary>The <see cref="StateMachineProfile.Code"/> of its leader, or 0 if it is unknown.</summary>
     public long LeaderCode { get; init; }
+
+    /// <summary>The id of its leader's <see cref="Replicated.AppliedMark"/>, or 0 if it is unknown.</summary>
+    public long LeaderMark { get; init; }
 
     /// <inheritdoc />
     public override int SizeBytes => 0;
@@ -200,12 +200,16 @@ public sealed record FailedEntry(EntryPayload Original, string Error) : EntryPay
 {
     private const string ByOperator = "an operator skipped the entry";
 
+    /// <summary>See <see cref="SkipEntry.IsPresumed"/>.</summary>
+    public bool IsPresumed { get; init; }
+
     /// <inheritdoc />
     public override int SizeBytes => Original.SizeBytes;
 
-    /// <summary>Returns what the state machine receives for an entry, given the <see cref="SkipEntry.Error"/> of its decision.</summary>
-    internal static EntryPayload InPlaceOf(EntryPayload original, string? error) =>
-        error is null && original is not FireTimer ? NoOp.Instance : new FailedEntry(original, error ?? ByOperator);
+    /// <summary>Returns what the state machine receives for an entry that is left out.</summary>
+    internal static EntryPayload InPlaceOf(EntryPayload original, FailEntry decision) => decision.Error is null && original is not FireTimer
+        ? NoOp.Instance
+        : new FailedEntry(original, decision.Error ?? ByOperator) { IsPresumed = decision.IsPresumed };
 }
 
 /// <summary>
@@ -221,8 +225,32 @@ public sealed record SkipEntry(LogIndex Skipped) : EntryPayload
     /// </summary>
     public string? Error { get; init; }
 
+    /// <summary>Whether a former leader could not be asked about the entry. See <see cref="Replicated.PresumedFailure"/>.</summary>
+    public bool IsPresumed { get; init; }
+
+    /// <summary>
+    /// If set, the operator also skips the entries between the two that fail with this <see cref="Replicated.EntryFailure.Kind"/>. Each
+    /// still gets a decision of its own. A client sends an empty text, and the leader fills it in.
+    /// </summary>
+    public string? Covers { get; init; }
+
     /// <inheritdoc />
-    public override int SizeBytes => sizeof(long) + (3 * (Error?.Length ?? 0));
+    public override int SizeBytes => sizeof(long) + (3 * ((Error?.Length ?? 0) + (Covers?.Length ?? 0)));
+}
+
+/// <summary>Records that a server has applied all commands in a range that the others have presumed to fail, and have left out.</summary>
+/// <param name="First">The first entry of the range.</param>
+/// <param name="Last">The last one.</param>
+[Experimental("RAFT100")]
+public sealed record CommandsLost(LogIndex First, LogIndex Last) : EntryPayload
+{
+    /// <summary>Whether an operator has dealt with the losses in the range instead. The servers then forget them.</summary>
+    public bool IsAccepted { get; init; }
+
+    /// <inheritdoc />
+    public override int SizeBytes => 2 * sizeof(long);
+
+    internal bool Covers(LogIndex index) => index >= First && index <= Last;
 }
 
 /// <summary>Activates a version of the state machine's rules, which applies to all later entries.</summary>

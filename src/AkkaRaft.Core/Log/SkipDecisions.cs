@@ -19,7 +19,7 @@ internal sealed class SkipDecisions
     public void Add(LogIndex at, SkipEntry skip)
     {
         // A client that retries can put the same decision into the log twice. Only the first one counts.
-        var decision = new SkipDecision(at, skip.Skipped, skip.Error);
+        var decision = new SkipDecision(at, skip);
         if (skip.Skipped > _lastSkippedInSnapshot && _bySkipped.TryAdd(skip.Skipped, decision))
         {
             _decisions.Add(decision);
@@ -57,6 +57,10 @@ internal sealed class SkipDecisions
     /// <summary>The decision about an entry, committed or not.</summary>
     public SkipDecision? About(LogIndex index) => _decisions.Count > 0 ? _bySkipped.GetValueOrDefault(index) : null;
 
+    /// <summary>Whether an operator has skipped an earlier entry together with all that were waiting and fail in this way.</summary>
+    public bool Cover(LogIndex index, string kind) =>
+        _decisions.Skip(CountUpTo(index)).Any(decision => decision.Skipped < index && decision.Entry.Covers == kind);
+
     /// <summary>The decisions that are in the log after the first index, up to and including the second.</summary>
     public IReadOnlyList<SkipDecision> Between(LogIndex after, LogIndex upTo)
     {
@@ -87,5 +91,8 @@ internal sealed class SkipDecisions
     }
 }
 
-/// <summary>The SkipEntry at <c>At</c> skips the entry at <c>Skipped</c>.</summary>
-internal sealed record SkipDecision(LogIndex At, LogIndex Skipped, string? Error);
+/// <summary>A SkipEntry, and its own index.</summary>
+internal sealed record SkipDecision(LogIndex At, SkipEntry Entry)
+{
+    public LogIndex Skipped => Entry.Skipped;
+}

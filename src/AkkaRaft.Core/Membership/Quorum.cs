@@ -30,6 +30,9 @@ internal static class Quorum
         return configuration.IsJoint ? Math.Min(incoming, ReachedByMajority(configuration.OutgoingVoters, state, valueOf)) : incoming;
     }
 
+    public static bool IsMajority(ClusterConfiguration configuration, IReadOnlyList<ServerId> servers) =>
+        Reached(configuration, servers, static (all, voter) => all.Contains(voter) ? 1 : 0) == 1;
+
     public static VoteResult Tally(ClusterConfiguration configuration, IReadOnlyDictionary<ServerId, bool> votes) =>
         (VoteResult)Reached(configuration, votes, static (all, voter) => (long)VoteOf(all, voter));
 

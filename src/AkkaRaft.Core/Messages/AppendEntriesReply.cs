@@ -32,4 +32,7 @@ public sealed record AppendEntriesReply(
 
     /// <summary>How well the follower would do as the leader.</summary>
     public Fitness Fitness { get; init; }
+
+    /// <summary>The fingerprint of the follower's code, or 0 if it is unknown.</summary>
+    public long Code { get; init; }
 }

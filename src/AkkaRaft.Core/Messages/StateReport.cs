@@ -1,10 +1,12 @@
 using System.Diagnostics.CodeAnalysis;
 using AkkaRaft.Core.Engine;
+using AkkaRaft.Core.Log;
+using AkkaRaft.Core.Replicated;
 
 namespace AkkaRaft.Core.Messages;
 
 /// <summary>
-/// A member's report on its state machine. Reports travel outside the log, and speak only of committed entries. So they need no term.
+/// A member's report on its state machine. Reports travel outside the log and the term rule, and speak only of committed entries.
 /// </summary>
 /// <param name="From">The member that reports.</param>
 /// <param name="To">The recipient.</param>
@@ -20,19 +22,30 @@ public sealed record StateReport(
     /// <summary>The sender's commit index.</summary>
     public LogIndex CommitIndex { get; init; }
 
-    /// <summary>The first entry that it has left out by a decision that comes after <see cref="LastApplied"/>, or 0.</summary>
-    public LogIndex FirstLeftOut { get; init; }
+    /// <summary>The sender's term.</summary>
+    public Term Term { get; init; }
+
+    /// <summary>The sender's <see cref="StateMachineProfile.Code"/>.</summary>
+    public long Code { get; init; }
+
+    /// <summary>The id of its <see cref="AppliedMark"/>.</summary>
+    public long MarkId { get; init; }
+
+    /// <summary>The last entry that it has applied or left out, in this run or an earlier one.</summary>
+    public LogIndex EverApplied { get; init; }
+
+    /// <summary>The last entry that it has left out, in this run or an earlier one.</summary>
+    public LogIndex LastLeftOut { get; init; }
+
+    /// <summary>The last entry that it has committed as a leader in this run. It may still answer the clients of such entries.</summary>
+    public LogIndex AnswersUpTo { get; init; }
+
+    /// <summary>Whether it agrees to leave out <see cref="FailedAt"/>.</summary>
+    public bool MayLeaveOut { get; init; }
 
     /// <summary>Whether it no longer expects the servers to get past <see cref="FailedAt"/> by themselves.</summary>
     public bool HasHalted { get; init; }
 
-    /// <summary>Set if the sender agrees to leave out <see cref="FailedAt"/>.</summary>
-    public FailureWitness? Witness { get; init; }
+    /// <summary>See <see cref="StateSummary.UnrecordedLoss"/>.</summary>
+    public CommandsLost? UnrecordedLoss { get; init; }
 }
-
-/// <summary>A server whose <c>Apply</c> has thrown at an entry, and that has not applied that entry since it started.</summary>
-/// <param name="Server">The server.</param>
-/// <param name="IsFirstAttempt">Whether it received the entry after it started, so that it has never applied it.</param>
-/// <param name="Code">Its <see cref="StateMachineProfile.Code"/>.</param>
-[Experimental("RAFT100")]
-public sealed record FailureWitness(ServerId Server, bool IsFirstAttempt, long Code);

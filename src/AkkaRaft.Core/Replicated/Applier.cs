@@ -15,10 +15,13 @@ namespace AkkaRaft.Core.Replicated;
 /// <typeparam name="TAnswer">The type of a command's answer.</typeparam>
 /// <param name="state">The state.</param>
 /// <param name="shell">Answers requests, and passes reports to the server.</param>
+/// <param name="mark">The mark that the server has found at its start.</param>
 [Experimental("RAFT100")]
-public sealed class Applier<TAnswer>(ReplicatedState<TAnswer> state, IApplierShell<TAnswer> shell)
+public sealed class Applier<TAnswer>(ReplicatedState<TAnswer> state, IApplierShell<TAnswer> shell, AppliedMark mark)
     where TAnswer : class
 {
+    private readonly MarkKeeper _mark = new(mark);
+
     /// <summary>Batches and readers. The server limits its unapplied entries, and rejects reads once the wait has become long.</summary>
     private readonly LinkedList<object> _work = [];
 
@@ -82,6 +85,12 @@ public sealed class Applier<TAnswer>(ReplicatedState<TAnswer> state, IApplierShe
             _haltedBecause = null;
         }
 
+        if (decision.Index <= state.LastApplied)
+        {
+            // This server may have reported that a later entry has failed. After the rebuild, it must not report a success instead.
+            AbandonAll(haltedBecause: null);
+        }
+
         // An entry that an operator skips must leave no trace at all, but the attempt has already used its session.
         if (decision.Index <= state.LastApplied || (decision.Index == _failedAt && decision.Error is null))
         {
@@ -107,18 +116,7 @@ public sealed class Applier<TAnswer>(ReplicatedState<TAnswer> state, IApplierShe
         }
 
         _haltedBecause = why;
-        foreach (var work in TakeWork())
-        {
-            if (work is EntryBatch batch)
-            {
-                _work.AddLast(WithoutRequests(batch, why));
-            }
-            else
-            {
-                ((StateReader)work).Refuse(why);
-            }
-        }
-
+        AbandonAll(why);
         return true;
     }
 
@@ -190,7 +188,8 @@ public sealed class Applier<TAnswer>(ReplicatedState<TAnswer> state, IApplierShe
     private void ApplyBatch(EntryBatch batch)
     {
         var failure = ApplyUntilFailure(batch);
-        var needsRebuild = failure is not null && !state.IsIntactAfter(failure);
+        var summary = StoreMark();
+        var needsRebuild = failure is { NeedsRebuild: true };
         if (needsRebuild)
         {
             _readableFrom ??= state.LastApplied;
@@ -202,7 +201,7 @@ public sealed class Applier<TAnswer>(ReplicatedState<TAnswer> state, IApplierShe
         }
 
         shell.AfterBatch(batch);
-        shell.Report(new Applied(default, state.LastApplied) { State = state.Summary });
+        shell.Report(new Applied(default, state.LastApplied) { State = summary });
         if (failure is not null)
         {
             shell.Report(new EntryFailed(default, failure));
@@ -212,6 +211,18 @@ public sealed class Applier<TAnswer>(ReplicatedState<TAnswer> state, IApplierShe
         {
             AskForRebuild(undone: null);
         }
+    }
+
+    /// <summary>Returns the summary of the state, with what the mark has revealed.</summary>
+    private StateSummary StoreMark()
+    {
+        var summary = state.Summary;
+        if (_mark.Update(state.LastApplied, summary.LastLeftOut, summary.Presumed) && state.Hooks.StoresMark)
+        {
+            shell.Store(_mark.ToStore);
+        }
+
+        return _mark.UnrecordedLoss is { } loss ? summary with { UnrecordedLoss = loss } : summary;
     }
 
     private EntryFailure? ApplyUntilFailure(EntryBatch batch)
@@ -251,7 +262,7 @@ public sealed class Applier<TAnswer>(ReplicatedState<TAnswer> state, IApplierShe
             _failedAt = null;
         }
 
-        return entry with { Payload = FailedEntry.InPlaceOf(entry.Payload, decision.Error) };
+        return entry with { Payload = FailedEntry.InPlaceOf(entry.Payload, decision) };
     }
 
     /// <summary>A replayed batch can hold many of these entries, and only the last one matters.</summary>
@@ -271,7 +282,23 @@ public sealed class Applier<TAnswer>(ReplicatedState<TAnswer> state, IApplierShe
         shell.Report(_rebuild);
     }
 
-    private EntryBatch WithoutRequests(EntryBatch batch, string haltedBecause)
+    /// <summary>Readers keep waiting, unless the state machine has halted.</summary>
+    private void AbandonAll(string? haltedBecause)
+    {
+        foreach (var work in TakeWork())
+        {
+            if (work is StateReader reader && haltedBecause is not null)
+            {
+                reader.Refuse(haltedBecause);
+            }
+            else
+            {
+                _work.AddLast(work is EntryBatch batch ? WithoutRequests(batch, haltedBecause) : work);
+            }
+        }
+    }
+
+    private EntryBatch WithoutRequests(EntryBatch batch, string? haltedBecause)
     {
         AbandonRequests(batch, batch.Entries.Count, haltedBecause);
         return batch with { Requests = new object?[batch.Entries.Count] };

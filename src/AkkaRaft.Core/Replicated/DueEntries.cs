@@ -4,8 +4,8 @@ using AkkaRaft.Core.Log;
 namespace AkkaRaft.Core.Replicated;
 
 /// <summary>
-/// The entries that a leader appends for the replicated state: it registers its event handlers, fires timers, expires sessions, advances
-/// the state machine's clock and records its progress. It appends each of them when it is due, and at no other time.
+/// The entries that a leader appends for the replicated state: it registers its event handlers, fires timers, expires sessions and advances
+/// the state machine's clock. It appends each of them when it is due, and at no other time.
 /// </summary>
 /// <remarks>
 /// A second <see cref="FireTimer"/> or registration changes nothing. A second <see cref="TimeEntry"/> would, so each one covers its own
@@ -13,9 +13,6 @@ namespace AkkaRaft.Core.Replicated;
 /// </remarks>
 internal sealed class DueEntries(ServerState state, IOwnEntries log)
 {
-    /// <summary>How long a leader waits for another batch to carry its progress. Only slower traffic pays for an extra entry.</summary>
-    private static readonly TimeSpan ProgressDelay = TimeSpan.FromSeconds(1);
-
     private readonly SessionClock _sessions = new(state.Now);
     private int _registeredHandlers;
 
@@ -40,8 +37,7 @@ internal sealed class DueEntries(ServerState state, IOwnEntries log)
     /// <summary>Call this after each input.</summary>
     public void AppendDue()
     {
-        RecordProgress();
-        if (state.IsStopping || state.Fitness.HasFailed)
+        if (state.Stop.Phase != StopPhase.None || state.Fitness.HasFailed)
         {
             _clockCountedUpTo = null;
             return;
@@ -53,18 +49,6 @@ internal sealed class DueEntries(ServerState state, IOwnEntries log)
             RegisterHandlers();
             FireTimers();
             ExpireSessions();
-        }
-    }
-
-    /// <summary>
-    /// Each batch records how far the leader has applied, so only the last commands before a pause lack that record. They need it if a
-    /// change that the fingerprint misses makes them throw in a replay: the servers must then halt, and not leave them out.
-    /// </summary>
-    private void RecordProgress()
-    {
-        if (Machine.HasUnrecordedCommand && (state.IsStopping || state.Alarm.HasReached(Machine.LastBatchAt + ProgressDelay)))
-        {
-            log.TryAppend(NoOp.Instance);
         }
     }
 

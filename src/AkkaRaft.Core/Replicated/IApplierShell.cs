@@ -13,8 +13,11 @@ public interface IApplierShell<TAnswer>
     /// <summary>An entry is about to be applied. <paramref name="request"/> waits for it on this server, or is null.</summary>
     void BeforeEntry(EntryBatch batch, LogEntry entry, object? request);
 
-    /// <summary>An entry was applied or left out. Answer its request.</summary>
+    /// <summary>An entry was applied or left out. Its answer and its events must not leave before <see cref="AfterBatch"/>.</summary>
     void AfterEntry(LogEntry entry, object? request, Outcome<TAnswer> outcome);
+
+    /// <summary>Store the mark, so that it survives the end of the process. No sync is needed.</summary>
+    void Store(AppliedMark mark);
 
     /// <summary>A batch has ended, or has stopped at an entry that failed.</summary>
     void AfterBatch(EntryBatch batch);
@@ -25,7 +28,7 @@ public interface IApplierShell<TAnswer>
     /// <summary>This server will not answer a request, although its entry may yet take effect.</summary>
     /// <param name="entry">The request's entry.</param>
     /// <param name="request">The request.</param>
-    /// <param name="haltedBecause">Why the state machine has halted, or null if a snapshot has overtaken the entry.</param>
+    /// <param name="haltedBecause">Why the state machine has halted, or null if this server no longer leads.</param>
     void Abandon(LogEntry entry, object request, string? haltedBecause);
 
     /// <summary>The state was restored or rebuilt, and may be read again. It is at least as recent as any state that was read.</summary>

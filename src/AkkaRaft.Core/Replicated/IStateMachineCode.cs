@@ -1,5 +1,4 @@
 using System.Diagnostics.CodeAnalysis;
-using AkkaRaft.Core.Engine;
 using AkkaRaft.Core.Log;
 
 namespace AkkaRaft.Core.Replicated;
@@ -44,7 +43,7 @@ public interface IStateMachineCode<TAnswer>
     /// <summary>Returns the answer to a command that was left out. It must be the same on all servers.</summary>
     TAnswer FailureOf(string error);
 
-    /// <summary>Describes an exception.</summary>
+    /// <summary>Describes an exception. If this throws, the server stops.</summary>
     /// <param name="entry">The entry that was being applied.</param>
     /// <param name="command">Its deserialized command, or null.</param>
     /// <param name="cause">The exception.</param>
@@ -62,6 +61,12 @@ public sealed record EntryFailure(LogIndex Index, Exception Cause, string Error,
     /// <summary>Whether it came from a command's <c>Apply</c>. Only then can the servers agree to leave the entry out.</summary>
     public bool IsOfCommand { get; init; }
 
-    /// <summary>The <see cref="StateMachineProfile.Code"/> of the leader that appended the entry, or 0 if it is unknown.</summary>
-    public long LeaderCode { get; init; }
+    /// <summary>The type of the exception. One skip can cover the failures of one kind.</summary>
+    public string Kind { get; init; } = "";
+
+    /// <summary>Whether the state must be rebuilt.</summary>
+    public bool NeedsRebuild { get; init; }
+
+    /// <summary>The no-op of the leader that appended the entry.</summary>
+    public NoOp Leader { get; init; } = NoOp.Instance;
 }

@@ -1,5 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
-using AkkaRaft.Core.Engine;
+using AkkaRaft.Core.Log;
 using AkkaRaft.Core.Membership;
 
 namespace AkkaRaft.Core.Replicated;
@@ -26,8 +26,11 @@ public sealed record ReplicatedCapture<TAnswer>(
     /// <summary>The highest entry whose decision has been applied, or 0.</summary>
     public LogIndex LastDecided { get; init; }
 
-    /// <summary>The <see cref="StateMachineProfile.Code"/> of the leader that appended the last applied entry, or 0.</summary>
-    public long LeaderCode { get; init; }
+    /// <summary>The no-op of the leader that appended the last applied entry.</summary>
+    public NoOp Leader { get; init; } = NoOp.Instance;
+
+    /// <summary>See <see cref="StateSummary.Presumed"/>.</summary>
+    public IReadOnlyList<PresumedFailure> Presumed { get; init; } = [];
 
     /// <summary>The time, timers and events.</summary>
     public ContextCapture Context { get; init; } = ContextCapture.Empty;

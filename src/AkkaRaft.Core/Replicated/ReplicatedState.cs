@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using System.Diagnostics.CodeAnalysis;
 using AkkaRaft.Core.Engine;
 using AkkaRaft.Core.Log;
@@ -31,7 +32,8 @@ public sealed class ReplicatedState<TAnswer>
     private LogIndex _lastCompared;
     private LogIndex _lastDecided;
     private Term _lastTerm;
-    private long _leaderCode;
+    private NoOp _leader = NoOp.Instance;
+    private ImmutableList<PresumedFailure> _presumed = [];
 
     /// <summary>The decoded command that is being applied, for its result type and for error messages.</summary>
     private object? _command;
@@ -81,7 +83,8 @@ public sealed class ReplicatedState<TAnswer>
         RulesVersion = RulesVersion,
         LastCommand = _lastCommand,
         LastCompared = _lastCompared,
-        FirstLeftOut = _leftOut.Min,
+        LastLeftOut = LogIndex.Max(_lastDecided, _leftOut.Max),
+        Presumed = _presumed,
         NeedsTime = _code.NeedsTime,
         Sessions = _sessions.Count,
         SessionDeadlines = _sessions.Deadlines,
@@ -107,7 +110,8 @@ public sealed class ReplicatedState<TAnswer>
             StateMachineTime = _stateMachineTime,
             LeftOut = [.. _leftOut],
             LastDecided = _lastDecided,
-            LeaderCode = Hooks.CapturesLeaderCode ? _leaderCode : 0,
+            Leader = Hooks.CapturesLeaderCode ? _leader : NoOp.Instance,
+            Presumed = _presumed,
             Context = Context.Capture(),
         };
     }
@@ -122,7 +126,8 @@ public sealed class ReplicatedState<TAnswer>
         _leftOut.Clear();
         _leftOut.UnionWith(capture.LeftOut);
         _lastDecided = capture.LastDecided;
-        _leaderCode = capture.LeaderCode;
+        _leader = capture.Leader;
+        _presumed = [.. capture.Presumed];
         _lastCommand = capture.LastIncludedIndex;
         _lastCompared = LogIndex.Zero;
         _lastTerm = capture.LastIncludedTerm;
@@ -131,9 +136,6 @@ public sealed class ReplicatedState<TAnswer>
         LastApplied = capture.LastIncludedIndex;
         RestoredAt = capture.LastIncludedIndex;
     }
-
-    /// <summary>Whether the state is as it was before the entry, so that it needs no rebuild.</summary>
-    internal bool IsIntactAfter(EntryFailure failure) => failure.IsOfCommand && (_code.ApplyIsAtomic || !Hooks.RebuildsChangedState);
 
     /// <summary>Applies the next entry. Returns null if that succeeds.</summary>
     internal EntryFailure? TryApply(LogEntry entry, object? request, out Outcome<TAnswer> outcome)
@@ -150,7 +152,7 @@ public sealed class ReplicatedState<TAnswer>
 
         if (entry.Term != _lastTerm)
         {
-            _leaderCode = (entry.Payload as NoOp)?.LeaderCode ?? 0;
+            _leader = entry.Payload as NoOp ?? NoOp.Instance;
         }
 
         _command = null;
@@ -163,12 +165,6 @@ public sealed class ReplicatedState<TAnswer>
             _lastTerm = entry.Term;
             return null;
         }
-        catch (Exception cause) when (OutOfMemory.IsCauseOf(cause))
-        {
-            // Skipping the entry would lose a valid write. The server restarts instead, and replays it.
-            throw new InsufficientMemoryException(
-                $"the process ran out of memory while applying entry {entry.Index}. Give it more memory; do not skip the entry", cause);
-        }
         catch (Exception cause) when (cause is not InvariantViolationException)
         {
             if (Hooks.DiscardsFailedCommands)
@@ -177,7 +173,11 @@ public sealed class ReplicatedState<TAnswer>
             }
 
             outcome = default;
-            return _code.Describe(entry, _command, cause) with { IsOfCommand = _isInApply, LeaderCode = _leaderCode };
+
+            // The command may be valid, and succeed with more memory.
+            var isOfCommand = _isInApply && !OutOfMemory.IsCauseOf(cause);
+            var isIntact = isOfCommand && (_code.ApplyIsAtomic || !Hooks.RebuildsChangedState);
+            return _code.Describe(entry, _command, cause) with { IsOfCommand = isOfCommand, NeedsRebuild = !isIntact, Leader = _leader };
         }
     }
 
@@ -194,9 +194,12 @@ public sealed class ReplicatedState<TAnswer>
                 Run(entry.Index, timer.Command, request: null, timer);
                 break;
             case FailedEntry failed:
-                return LeaveOut(entry.Index, failed);
+                return LeaveOut(entry, failed);
             case SkipEntry decision:
                 OnDecision(decision);
+                break;
+            case CommandsLost loss:
+                OnLoss(loss);
                 break;
             case HandlerChange change:
                 return new Outcome<TAnswer>(null) { Refusal = Context.Events.Apply(change) };
@@ -237,13 +240,18 @@ public sealed class ReplicatedState<TAnswer>
     }
 
     /// <summary>Passes over a command that failed. Its session keeps the error, so that a retry gets it too instead of running.</summary>
-    private Outcome<TAnswer> LeaveOut(LogIndex index, FailedEntry failed)
+    private Outcome<TAnswer> LeaveOut(LogEntry entry, FailedEntry failed)
     {
-        _leftOut.Add(index);
-        if (failed.Original is FireTimer)
+        _leftOut.Add(entry.Index);
+        if (failed.Original is FireTimer && Context.DueTimer is { } timer)
         {
-            Context.Begin(Context.DueTimer);
-            Commit(index);
+            // Timers did not back off before leaders had marks, and a replay must fire them as they fired then.
+            Context.Timers.OnFired(timer, Context.Now, backsOff: _leader.LeaderMark != 0);
+        }
+
+        if (failed.IsPresumed && ((failed.Original as SessionCommand)?.Command ?? failed.Original) is Command presumed)
+        {
+            _presumed = new PresumedFailure(entry.Index, entry.Term, presumed).AddTo(_presumed);
         }
 
         if (failed.Original is not SessionCommand command)
@@ -278,6 +286,10 @@ public sealed class ReplicatedState<TAnswer>
 
         _lastDecided = LogIndex.Max(_lastDecided, decision.Skipped);
     }
+
+    private void OnLoss(CommandsLost loss) => _presumed = loss.IsAccepted
+        ? _presumed.RemoveAll(each => each.IsLost && loss.Covers(each.Index))
+        : _presumed.ConvertAll(each => loss.Covers(each.Index) ? each with { IsLost = true } : each);
 
     private object? Run(LogIndex index, Command command, object? request, ReplicatedTimer? timer = null)
     {

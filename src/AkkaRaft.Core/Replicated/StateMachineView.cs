@@ -30,18 +30,17 @@ internal sealed class StateMachineView(ServerState state, StateMachineProfile pr
     /// <summary>The first handler whose backlog has reached the limit, or null.</summary>
     public HandlerProgress? OverloadedHandler { get; private set; }
 
-    /// <summary>When this server last appended entries as a leader.</summary>
-    public TimeSpan LastBatchAt { get; private set; }
+    /// <summary>The last entry that this server has applied or left out, in this run or an earlier one.</summary>
+    public LogIndex EverApplied => LogIndex.Max(profile.Mark.Applied, state.Commits.LastApplied);
 
-    /// <summary>Whether a command has been applied, no entry says so yet, and the servers might otherwise leave it out.</summary>
-    public bool HasUnrecordedCommand => profile is { Code: not 0, FailsCommands: true }
-        && LogIndex.Min(Summary.LastCommand, state.Commits.LastApplied) > state.LeaderApplied;
+    /// <summary>The last entry that this server has left out, in this run or an earlier one.</summary>
+    public LogIndex LastLeftOut { get; private set; } = profile.Mark.LeftOut;
 
-    /// <summary>Adds what a leader records with a batch of new entries: its progress, and the time if an entry needs it.</summary>
-    public void Stamp(List<LogEntry> batch)
+    public bool IsOtherCode(long code) => code != profile.Code && code != 0 && state.Hooks.HoldsOtherCode;
+
+    /// <summary>Adds what a leader records with a batch of new entries: the last applied entry, and the time if it is needed.</summary>
+    public void Stamp(List<LogEntry> batch, LogIndex applied)
     {
-        LastBatchAt = state.Now;
-        var applied = state.Commits.LastApplied;
         if (profile.Code != 0 && applied > state.LeaderApplied)
         {
             batch[0] = batch[0] with { LeaderApplied = applied };
@@ -57,6 +56,7 @@ internal sealed class StateMachineView(ServerState state, StateMachineProfile pr
     {
         UpTo = applied.UpTo;
         Summary = applied.State;
+        LastLeftOut = LogIndex.Max(LastLeftOut, Summary.LastLeftOut);
         _clock.Observe(Summary.Now, state.Now);
         OverloadedHandler = Summary.Handlers.Count == 0
             ? null

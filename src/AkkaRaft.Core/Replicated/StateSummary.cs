@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using AkkaRaft.Core.Log;
 
 namespace AkkaRaft.Core.Replicated;
 
@@ -18,8 +19,14 @@ public sealed record StateSummary
     /// <summary>The index of the last <see cref="Log.CompareStates"/> entry since the state was restored, or 0.</summary>
     public LogIndex LastCompared { get; init; }
 
-    /// <summary>The first entry that was left out by a decision that comes after the last applied entry, or 0.</summary>
-    public LogIndex FirstLeftOut { get; init; }
+    /// <summary>The last entry that was left out, or 0.</summary>
+    public LogIndex LastLeftOut { get; init; }
+
+    /// <summary>The latest commands that were left out without the word of a former leader, oldest first.</summary>
+    public IReadOnlyList<PresumedFailure> Presumed { get; init; } = [];
+
+    /// <summary>Those of <see cref="Presumed"/> that this server has applied, and that are not marked as lost yet; or null.</summary>
+    public CommandsLost? UnrecordedLoss { get; init; }
 
     /// <summary>Whether the state machine has a deadline on its own clock (<see cref="Log.TimedPart.StateMachine"/>).</summary>
     public bool NeedsTime { get; init; }
@@ -47,4 +54,8 @@ public sealed record StateSummary
 
     /// <summary>The registered event handlers, sorted by name.</summary>
     public IReadOnlyList<HandlerProgress> Handlers { get; init; } = [];
+
+    internal bool IsLost(LogIndex index) => Presumed.Any(each => each.Index == index && each.IsLost);
+
+    internal bool IsNews(CommandsLost loss) => Presumed.Any(each => !each.IsLost && loss.Covers(each.Index));
 }

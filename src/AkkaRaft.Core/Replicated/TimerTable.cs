@@ -14,6 +14,9 @@ internal sealed class TimerTable
     private static readonly Comparer<ReplicatedTimer> ByDueTime = Comparer<ReplicatedTimer>.Create(
         (left, right) => left.Due == right.Due ? left.Number.CompareTo(right.Number) : left.Due.CompareTo(right.Due));
 
+    /// <summary>A timer that keeps failing then costs next to nothing, and still notices a fix soon.</summary>
+    private static readonly TimeSpan MaxBackoff = TimeSpan.FromMinutes(5);
+
     private readonly Dictionary<string, ReplicatedTimer> _byName = new(StringComparer.Ordinal);
     private readonly ImmutableSortedSet<ReplicatedTimer>.Builder _byDueTime;
     private long _lastNumber;
@@ -48,11 +51,12 @@ internal sealed class TimerTable
     /// <param name="now">The replicated time.</param>
     /// <param name="delay">The time until it is due.</param>
     /// <param name="period">The time between firings; zero for a single timer.</param>
-    public void Start(string name, Command command, DateTime now, TimeSpan delay, TimeSpan period)
+    /// <param name="backoff">See <see cref="ReplicatedTimer.Backoff"/>.</param>
+    public void Start(string name, Command command, DateTime now, TimeSpan delay, TimeSpan period, TimeSpan backoff = default)
     {
         Cancel(name);
         _lastNumber++;
-        var timer = new ReplicatedTimer(name, command, Add(now, delay), period, _lastNumber);
+        var timer = new ReplicatedTimer(name, command, Add(now, delay), period, _lastNumber) { Backoff = backoff };
         _byName.Add(name, timer);
         _byDueTime.Add(timer);
         Digest += timer.Hash;
@@ -76,12 +80,23 @@ internal sealed class TimerTable
         FirstDue(now) is null ? 0 : _byDueTime.TakeWhile(timer => timer.Due <= now).Take(limit).Count();
 
     /// <summary>Removes a timer that has fired, or starts its next period. Periods that were missed are not made up for.</summary>
-    public void OnFired(ReplicatedTimer timer, DateTime now)
+    /// <param name="timer">The timer.</param>
+    /// <param name="now">The replicated time.</param>
+    /// <param name="backsOff">Whether its command has failed. The timer then waits twice as long as the last time.</param>
+    public void OnFired(ReplicatedTimer timer, DateTime now, bool backsOff = false)
     {
         ArgumentNullException.ThrowIfNull(timer);
         if (timer.Period == TimeSpan.Zero)
         {
             Cancel(timer.Name);
+            return;
+        }
+
+        if (backsOff && timer.Period < MaxBackoff)
+        {
+            var lastDelay = Math.Max(timer.Period.Ticks, timer.Backoff.Ticks);
+            var backoff = TimeSpan.FromTicks(Math.Min(2 * lastDelay, MaxBackoff.Ticks));
+            Start(timer.Name, timer.Command, now, backoff, timer.Period, backoff);
             return;
         }
 
@@ -107,5 +122,8 @@ internal sealed class TimerTable
 [Experimental("RAFT100")]
 public sealed record ReplicatedTimer(string Name, Command Command, DateTime Due, TimeSpan Period, long Number)
 {
+    /// <summary>How long it waits instead of its period, because its command has failed; zero if the last one has not.</summary>
+    public TimeSpan Backoff { get; init; }
+
     internal ulong Hash => StableHash.Empty.Add(Name).Add(Command).Add(Due.Ticks).Add(Period.Ticks).Value;
 }

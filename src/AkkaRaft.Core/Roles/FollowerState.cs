@@ -148,9 +148,13 @@ internal sealed class FollowerState(
 
         AppendNewEntries(request.Entries);
         var lastCovered = request.PrevLogIndex + request.Entries.Count;
-        State.Commits.CommitTo(LogIndex.Min(request.LeaderCommit, lastCovered));
+        State.Commits.CommitTo(LogIndex.Min(CommitIn(request), lastCovered));
         Acknowledge(request, lastCovered);
     }
+
+    /// <summary>Other code may apply a command at which the leader throws, so it must wait for the leader's outcome.</summary>
+    private LogIndex CommitIn(AppendEntries request) =>
+        State.Machine.IsOtherCode(request.LeaderCode) ? LogIndex.Min(request.LeaderCommit, request.LeaderApplied) : request.LeaderCommit;
 
     private void OnInstallSnapshot(InstallSnapshot install)
     {
@@ -176,6 +180,7 @@ internal sealed class FollowerState(
         State.Term.Leader = leader;
         State.Term.LastLeaderContact = State.Now;
         State.Fitness.WasToldOfRemoval = false;
+        State.BlocksCandidate = false;
         _hasLetOthersCampaign = false;
         State.Timer.Reset();
         EndTransfer();
@@ -220,6 +225,7 @@ internal sealed class FollowerState(
             State.Id, request.From, State.CurrentTerm, request.HeartbeatSequence, true, match, LogIndex.Zero, LogIndex.Zero, Term.Zero)
         {
             Priority = State.Options.Priority,
+            Code = State.Machine.Profile.Code,
         };
         State.Post(reply, acknowledged: match);
     }

@@ -51,7 +51,12 @@ internal sealed class LeaderState : RoleState, IOwnEntries
 
     public override bool IsAsleep => _sleep.IsAsleep;
 
-    /// <summary>Whether this leader's removal is committed. It keeps leading until then (dissertation, section 4.2.2).</summary>
+    public bool IsTransferring => _transfers.Current is not null;
+
+    /// <summary>
+    /// Whether this leader's removal is committed. It keeps leading until then (dissertation, section 4.2.2). A learner that was elected
+    /// leaves in the same way, once it has committed its no-op.
+    /// </summary>
     public bool IsRemoved => _proposals.HasCommittedInItsTerm && !State.IsChangingMembers && !State.Configuration.IsVoter(State.Id);
 
     /// <summary>
@@ -60,12 +65,20 @@ internal sealed class LeaderState : RoleState, IOwnEntries
     /// </summary>
     public bool MustYieldToStall => State.Writes.HasStalled && !_transfers.AreAllFollowersWorse;
 
+    /// <summary>
+    /// Whether this leader is being removed, and a member with other code may follow it. That one could not ask it about a command that
+    /// throws. So it takes no further commands, and applies its log before it completes the removal.
+    /// </summary>
+    private bool IsLeavingToOtherCode =>
+        !State.Configuration.Voters.Contains(State.Id) && Followers.Peers.Any(peer => peer.Contact.HasOtherCode);
+
     /// <summary>Appends a no-op to learn which entries are committed (Raft paper, sections 5.4.2 and 8).</summary>
     public void Begin()
     {
         State.Timer.SetDeadline(State.Now + State.Options.ElectionTimeoutMax);
         State.Emit(new SetTimer(RaftTimer.Heartbeat, State.Options.HeartbeatInterval));
-        Append([new LogEntry(State.Log.LastIndex.Next, State.CurrentTerm, new NoOp { LeaderCode = State.Machine.Profile.Code })]);
+        var noOp = new NoOp { LeaderCode = State.Machine.Profile.Code, LeaderMark = State.Machine.Profile.Mark.Id };
+        Append([new LogEntry(State.Log.LastIndex.Next, State.CurrentTerm, noOp)]);
         AppendConfiguration(_membership.WithCurrentHistory(), null);
     }
 
@@ -107,7 +120,7 @@ internal sealed class LeaderState : RoleState, IOwnEntries
         }
 
         _sleep.RefreshContact();
-        var needsFollowers = input is Propose or TransferLeadership or ChangeMembers or EntryFailed
+        var needsFollowers = input is Propose or TransferLeadership or ChangeMembers or EntryFailed or Stopping
             or Read { Consistency: not (ReadConsistency.Local or ReadConsistency.AtIndex) }
             or MessageReceived { Message: ReadIndexRequest or AppendEntriesReply { Success: false } };
         if (needsFollowers)
@@ -119,11 +132,18 @@ internal sealed class LeaderState : RoleState, IOwnEntries
     /// <summary>Appends the entries that no client asks for. Call this after each input, so that none of them can be missed.</summary>
     public void AppendOwnEntries()
     {
-        _failedCommands.DecideIfAllowed();
+        _failedCommands.AppendDue();
+        _decisions.SkipIfCovered();
         if (_decisions.TakeAgreed() is { } agreed)
         {
             _sleep.Wake();
             OnPropose(new Propose(State.Now, [agreed]));
+        }
+
+        LeaveJointConsensusIfDue();
+        if (IsLeavingToOtherCode)
+        {
+            return;
         }
 
         _due.AppendDue();
@@ -149,6 +169,13 @@ internal sealed class LeaderState : RoleState, IOwnEntries
     {
         switch (input)
         {
+            case Propose propose when IsLeavingToOtherCode:
+                foreach (var proposal in propose.Proposals)
+                {
+                    State.Reject(proposal.Request, RejectionReason.LeaderNotReady);
+                }
+
+                break;
             case Propose propose:
                 OnPropose(propose);
                 break;
@@ -200,8 +227,11 @@ internal sealed class LeaderState : RoleState, IOwnEntries
             case Decide decide:
                 _decisions.OnRequest(decide);
                 break;
-            case CommandRetried retry:
-                _failedCommands.OnRetried(retry);
+            case Stopping:
+                _transfers.OnRequest(new TransferLeadership(State.Now, Request: null, Target: null, Forwarded: true));
+                break;
+            case Applied:
+                _replicator.OnApplied();
                 break;
             case EntryFailed:
                 // Let the followers try the entry at once, to learn whether they fail too.
@@ -271,6 +301,7 @@ internal sealed class LeaderState : RoleState, IOwnEntries
         if (reply.Success)
         {
             peer.Contact.Priority = reply.Priority;
+            peer.Contact.HasOtherCode = State.Machine.IsOtherCode(reply.Code);
             State.Require(reply.MatchIndex <= State.Log.LastIndex, $"{peer.Id} acknowledged entry {reply.MatchIndex}, beyond the log");
             var match = LogIndex.Min(reply.MatchIndex, State.Log.LastIndex);
             OnMatch(peer, reply.HeartbeatSequence, match);
@@ -339,7 +370,8 @@ internal sealed class LeaderState : RoleState, IOwnEntries
 
     private void Append(List<LogEntry> entries)
     {
-        State.Machine.Stamp(entries);
+        // If another member has applied the entry at which this one fails, the log must say so. That member may be removed.
+        State.Machine.Stamp(entries, applied: LogIndex.Max(State.Commits.LastApplied, State.Failures.KnownAsApplied));
         State.Append(entries);
         Followers.Update();
         _replicator.SendEntries();
@@ -383,7 +415,23 @@ internal sealed class LeaderState : RoleState, IOwnEntries
         {
             _replicator.DismissFormerMembers();
         }
-        else if (State.Configurations.LatestIndex <= State.Commits.CommitIndex)
+        else
+        {
+            LeaveJointConsensusIfDue();
+        }
+    }
+
+    private void LeaveJointConsensusIfDue()
+    {
+        var isDue = State.Configurations.Latest.IsJoint && State.Configurations.LatestIndex <= State.Commits.CommitIndex
+            && _proposals.HasCommittedInItsTerm;
+        if (!isDue)
+        {
+            return;
+        }
+
+        var mustApplyFirst = IsLeavingToOtherCode && State.Commits.LastApplied < State.Log.LastIndex && State.Fitness.IsFit;
+        if (!mustApplyFirst)
         {
             Append([_membership.EntryAfterJoint()]);
         }

@@ -27,9 +27,11 @@ internal abstract class RoleState(ServerState state, RaftServer server)
         {
             case MessageReceived { Message: PreVote request }:
                 AnswerPreVote(request);
+                NoteCandidate(request.LastLogIndex, request.LastLogTerm, request.ToIncarnation);
                 break;
             case MessageReceived { Message: RequestVote request }:
                 AnswerRequestVote(request);
+                NoteCandidate(request.LastLogIndex, request.LastLogTerm, request.ToIncarnation);
                 break;
             case TimerElapsed { Timer: RaftTimer.Election } when State.Now < State.Timer.Deadline:
                 State.Timer.SetDeadline(State.Timer.Deadline);
@@ -60,7 +62,7 @@ internal abstract class RoleState(ServerState state, RaftServer server)
             case MessageReceived { Message: TimeoutNow or ReadIndexRequest or ReadIndexReply }:
             case TimerElapsed { Timer: RaftTimer.Heartbeat or RaftTimer.CommitNotice }:
             case Persisted or PeerDisconnected or TransferLeadership or SnapshotUnreadable or SnapshotFailed:
-            case DiskSpaceChanged or DivergenceChanged or EntryFailed or CommandRetried or LinksChanged or LeaderGone or LeaderMissed:
+            case DiskSpaceChanged or DivergenceChanged or Applied or EntryFailed or Stopping or LinksChanged or LeaderGone or LeaderMissed:
                 // Ignore inputs that are meant for another role or come from a former member.
                 break;
             default:
@@ -137,6 +139,18 @@ internal abstract class RoleState(ServerState state, RaftServer server)
 
         // Post holds the reply until the term and vote are durable.
         State.Post(new RequestVoteReply(State.Id, request.From, State.CurrentTerm, granted));
+    }
+
+    /// <summary>
+    /// A candidate asks a learner only if its own log makes that learner a voter. If that log is older, the candidate may be unable to win
+    /// without the learner, and the other voters may be unable to win without the candidate. So the learner must campaign itself.
+    /// </summary>
+    private void NoteCandidate(LogIndex lastLogIndex, Term lastLogTerm, long incarnation)
+    {
+        if (!HasLiveLeader && State.MayVoteAs(incarnation) && !State.Rules.IsUpToDate(State.Log, lastLogIndex, lastLogTerm))
+        {
+            State.BlocksCandidate = true;
+        }
     }
 
     private void GrantVote(ServerId candidate)

@@ -1,4 +1,5 @@
 using Akka.Actor;
+using AkkaRaft.Dispatch;
 
 namespace AkkaRaft.KeyValue.Client;
 
@@ -32,9 +33,10 @@ internal sealed class KeySubscriptions
             }
         }
 
-        // Task.Run leaves the context of the calling actor, in which the tasks must not continue.
-        _ = Task.Run(() => SendEventsAsync(client, topic, fromRevision, end.Token));
-        _ = Task.Run(() => RemoveWhenStoppedAsync(topic, end.Token));
+        // This leaves the context of the calling actor, in which the tasks must not continue.
+        var system = client.RaftClient.System;
+        _ = system.RunAsync(() => SendEventsAsync(client, topic, fromRevision, end.Token));
+        _ = system.RunAsync(() => RemoveWhenStoppedAsync(topic, end.Token));
         return true;
     }
 

@@ -13,6 +13,9 @@ internal sealed partial class HoconShape
     private readonly IReadOnlyList<Match> _tokens;
     private int _at;
 
+    /// <summary>The key of the outermost list that is being read. Its elements have no keys of their own.</summary>
+    private string? _list;
+
     public HoconShape(string file, string text)
     {
         _file = file;
@@ -55,7 +58,7 @@ internal sealed partial class HoconShape
             }
 
             var key = (path.Length > 0 ? path + "." : "") + ReadKey();
-            Keys.Add(new PlacedPath(key, place));
+            Keys.Add(new PlacedPath(key, place, _file, start));
             Expect(Kind is "assign" or "{", $"'=' or '{{' after the key {key}");
             if (Kind is "assign")
             {
@@ -107,6 +110,8 @@ internal sealed partial class HoconShape
         }
         else if (opening is "[")
         {
+            var outerList = _list;
+            _list ??= key;
             _at++;
             for (SkipSeparators(); Kind is not ("]" or "end"); SkipSeparators())
             {
@@ -115,6 +120,7 @@ internal sealed partial class HoconShape
             }
 
             Expect(Kind is "]", $"']' for the list {key} opened at {place}");
+            _list = outerList;
             _at++;
         }
         else
@@ -130,9 +136,20 @@ internal sealed partial class HoconShape
         {
             if (_tokens[_at].Groups["path"] is { Success: true, Value: var path })
             {
-                Expect(path[0] != '?', $"optional substitutions are not supported (use --set {key}=VALUE), so ${{{path[1..]}}}");
-                Substitutions.Add(new PlacedPath(path, Here));
+                RefuseOptional(path, _list ?? key);
+                Substitutions.Add(new PlacedPath(path, Here, _file, _tokens[_at].Index));
             }
+        }
+    }
+
+    /// <summary>Akka's parser never reads the environment, and drops the keys that follow an unresolved optional substitution.</summary>
+    private void RefuseOptional(string path, string key)
+    {
+        if (path[0] == '?')
+        {
+            throw new NodeConfigurationException(
+                $"{Here}: ${{{path}}} is not supported, and environment variables are not read. Write the value here, or remove this"
+                + $" setting and pass --set {key}=VALUE");
         }
     }
 
@@ -185,8 +202,8 @@ internal sealed partial class HoconShape
     [GeneratedRegex("\"[^\"]*\"")]
     private static partial Regex Quoted();
 
-    /// <summary>A key or a substitution, with its file, line and column.</summary>
-    public sealed record PlacedPath(string Path, string Place);
+    /// <summary>A key or a substitution, with its place for error messages, its file, and its index in that file's text.</summary>
+    public sealed record PlacedPath(string Path, string Place, string File, int Index);
 
     /// <summary>An include statement: its characters in the text, its place for error messages, and the file that it names.</summary>
     public sealed record Include(Range Statement, string Place, string Name);

@@ -1,5 +1,6 @@
 using System.Text;
 using Akka.Configuration;
+using Akka.Configuration.Hocon;
 using AkkaRaft.Node.Errors;
 
 namespace AkkaRaft.Node.Configuration;
@@ -10,16 +11,17 @@ namespace AkkaRaft.Node.Configuration;
 /// </summary>
 internal sealed class NodeConfiguration
 {
-    private readonly Dictionary<string, string> _places = new(StringComparer.Ordinal);
+    private const string MembersKey = "akka-raft.members";
+
+    private readonly Dictionary<string, HoconShape.PlacedPath> _places = new(StringComparer.Ordinal);
     private readonly List<HoconShape.PlacedPath> _substitutions = [];
 
     /// <summary>The chain of files that are being included, to detect a cycle.</summary>
     private readonly List<string> _open = [];
-    private readonly string _file;
 
     private NodeConfiguration(string file, IEnumerable<string> overrides)
     {
-        _file = file;
+        Name = file;
         var text = new StringBuilder(TextOf(file, from: null));
         foreach (var setting in overrides)
         {
@@ -31,6 +33,9 @@ internal sealed class NodeConfiguration
 
     public static string ShippedFolder => Path.Combine(AppContext.BaseDirectory, "hocon");
 
+    /// <summary>The path of the file, as it was given.</summary>
+    public string Name { get; }
+
     public Config Config { get; }
 
     public static NodeConfiguration Load(string file, params IEnumerable<string> overrides) =>
@@ -40,7 +45,39 @@ internal sealed class NodeConfiguration
 
     /// <summary>Where a key, or its nearest enclosing object, was last set.</summary>
     public string PlaceOf(string key) =>
-        _places.GetValueOrDefault(key) ?? (key.Contains('.') ? PlaceOf(key[..key.LastIndexOf('.')]) : _file);
+        _places.GetValueOrDefault(key)?.Place ?? (key.Contains('.') ? PlaceOf(key[..key.LastIndexOf('.')]) : Name);
+
+    /// <summary>Adds to a refusal where its settings come from.</summary>
+    public NodeConfigurationException WithPlaces(RaftConfigurationException refusal)
+    {
+        string?[] sentences =
+        [
+            $"{PlaceOf(refusal.Key)}: {refusal.Message}",
+            refusal.OtherKey is { } other && _places.ContainsKey(other) ? $"{other} is set at {PlaceOf(other)}." : null,
+            refusal.Message.Contains(MembersKey, StringComparison.Ordinal) ? MergedMembers() : null,
+        ];
+        return new NodeConfigurationException(string.Join(' ', sentences.OfType<string>()), refusal);
+    }
+
+    /// <summary>
+    /// Says where each member is set, if that is in several files; otherwise null. HOCON merges objects, so a file with its own
+    /// <c>members { … }</c> keeps those of the file that it includes. A new cluster would wait for them.
+    /// </summary>
+    public string? MergedMembers()
+    {
+        if (Config.GetValue(MembersKey)?.Values.LastOrDefault() is not HoconObject members)
+        {
+            return null;
+        }
+
+        var files = members.Items.Keys.Where(id => _places.ContainsKey($"{MembersKey}.{id}"))
+            .GroupBy(id => _places[$"{MembersKey}.{id}"].File).ToList();
+        var origins = files.Select(ids => $"{string.Join(", ", ids)} from {PlaceOf($"{MembersKey}.{ids.First()}")}");
+        return files.Count < 2
+            ? null
+            : $"{MembersKey} is merged from several files: {string.Join("; ", origins)}. To replace the members of an included file,"
+                + " write a list: members = [{ id = ID, address = \"HOST:PORT\" }, ...].";
+    }
 
     /// <summary>Returns the path, or the bundled file of that name if the path does not exist.</summary>
     private static string OrShipped(string path, string name)
@@ -70,6 +107,8 @@ internal sealed class NodeConfiguration
         var copied = 0;
         foreach (var (statement, place, name) in shape.Includes)
         {
+            // An include overrides the keys before it, and the keys after it override the include.
+            Remember(shape.Keys.Where(key => key.Index >= copied && key.Index < statement.Start.Value));
             var included = Path.GetFullPath(Path.Combine(Path.GetDirectoryName(path) ?? "", name));
             var local = Path.IsPathRooted(path) ? included : Path.GetRelativePath(".", included);
             whole.Append(text, copied, statement.Start.Value - copied);
@@ -77,13 +116,18 @@ internal sealed class NodeConfiguration
             copied = statement.End.Value;
         }
 
-        foreach (var key in shape.Keys)
-        {
-            _places[key.Path] = key.Place;
-        }
-
+        Remember(shape.Keys.Where(key => key.Index >= copied));
         _substitutions.AddRange(shape.Substitutions);
         return whole.Append(text, copied, text.Length - copied).Append('\n').ToString();
+    }
+
+    private void Remember(IEnumerable<HoconShape.PlacedPath> keys)
+    {
+        foreach (var key in keys)
+        {
+            // Quotes do not make it another key, and errors name keys without them.
+            _places[key.Path.Replace("\"", "")] = key;
+        }
     }
 
     private Config Parse(string text)
@@ -97,7 +141,10 @@ internal sealed class NodeConfiguration
             // Akka's parser has no specific exception type and reports no line number.
             var unresolved = _substitutions.FirstOrDefault(
                 substitution => e.Message.EndsWith(": " + substitution.Path, StringComparison.Ordinal));
-            throw new NodeConfigurationException($"{unresolved?.Place ?? _file}: {e.Message.ReplaceLineEndings(" ")}", e);
+            var why = unresolved is { Path: var key }
+                ? $"${{{key}}} refers to a key that is not set. Environment variables are not read: set the key, or pass --set {key}=VALUE"
+                : e.Message.ReplaceLineEndings(" ");
+            throw new NodeConfigurationException($"{unresolved?.Place ?? Name}: {why}", e);
         }
     }
 

@@ -16,7 +16,7 @@ internal static class NodeJournal
 
     /// <exception cref="RaftConfigurationException">The database is neither SQLite nor PostgreSQL.</exception>
     /// <exception cref="ConfigurationException">A setting of the raft-log is invalid.</exception>
-    public static RaftJournal Of(Config config) => config.GetString(KeyOfPlugin(config), "") switch
+    public static RaftJournal Of(Config config) => (config.GetString(KeyOfPlugin(config)) ?? "") switch
     {
         LogPlugin => new FilesRaftJournal(new RaftLogFiles(RaftLogJournalSettings.Of(config.GetConfig(LogPlugin)).Directory)),
         SqlPlugin => InDatabase(config).Under(SqlPlugin),

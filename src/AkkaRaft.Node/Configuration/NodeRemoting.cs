@@ -1,5 +1,6 @@
 using Akka.Configuration;
 using AkkaRaft.Remote;
+using AkkaRaft.Settings;
 
 namespace AkkaRaft.Node.Configuration;
 
@@ -21,5 +22,29 @@ internal static class NodeRemoting
         // With TLS, or on other systems than Linux, there is no loop and the configuration comes back unchanged.
         var withLoop = file.WithEventLoop();
         return ReferenceEquals(withLoop, file) ? file : withLoop.WithFallback(StateMachineOnLoop);
+    }
+
+    /// <summary>Refuses the settings of Akka.Remote that work in a host, but not with this program's clients or its event loop.</summary>
+    public static void Check(Config config)
+    {
+        var reader = new SettingsReader(config);
+        const string orderKey = $"{AkkaChecks.Tcp}.byte-order";
+        reader.Require(
+            config.GetString(orderKey) is null or "little-endian", orderKey, "the commands of akkaraft speak only little-endian");
+
+        if (!NamesEventLoop($"{AkkaChecks.Tcp}.transport-class"))
+        {
+            return;
+        }
+
+        const string useKey = "akka.remote.use-dispatcher";
+        var typeKey = $"{config.GetString(useKey) ?? "akka.remote.default-remote-dispatcher"}.type";
+        reader.Require(
+            NamesEventLoop(typeKey),
+            config.HasPath(useKey) ? useKey : typeKey,
+            $"the event loop needs its own dispatcher. Remove this setting, or set akkaraft.{Key} = off");
+
+        bool NamesEventLoop(string key) =>
+            config.GetString(key)?.StartsWith($"{typeof(EventLoopRemoting).Namespace}.", StringComparison.Ordinal) == true;
     }
 }

@@ -31,20 +31,26 @@ internal sealed record NodeSettings(Config Config, RaftSettings Server, RaftJour
     {
         try
         {
+            AkkaChecks.CheckForms(file.Config);
             var config = NodeRemoting.AddTo(file.Config).WithKeyValue().WithFallback(RaftLogJournal.DefaultConfig);
             CheckOwnSections(config);
             RequireDataDirectory(config);
             var journal = NodeJournal.Of(config);
             config = journal.Settings.WithFallback(config).WithFallback(journal.Defaults);
+            AkkaChecks.Check(config);
+            NodeRemoting.Check(config);
             RequireStaticDiscovery(config);
             config = SystemConfig.WithFullAddresses(config, ContactPoint.SystemName);
             return new NodeSettings(config, RaftSettings.From(config), journal);
         }
-        catch (Exception failure) when (failure is ConfigurationException or RaftConfigurationException)
+        catch (RaftConfigurationException failure)
+        {
+            throw file.WithPlaces(failure);
+        }
+        catch (ConfigurationException failure)
         {
             // Akka's exception has no property for the key, but its message starts with it.
-            var key = (failure as RaftConfigurationException)?.Key ?? failure.Message.Split(' ')[0];
-            throw new NodeConfigurationException($"{file.PlaceOf(key)}: {failure.Message}", failure);
+            throw new NodeConfigurationException($"{file.PlaceOf(failure.Message.Split(' ')[0])}: {failure.Message}", failure);
         }
     }
 

@@ -86,6 +86,7 @@ internal static class StatusReport
             new("snapshot", Figure(status => status.SnapshotIndex.Value > 0 ? $"{status.SnapshotIndex}" : null)),
             new("free disk", Figure(status => status.IsDiskFull ? "[red]full[/]" : Gibibytes(status.FreeDiskBytes))),
             new("leader", Figure(status => Markup.Escape(status.Leader?.Value ?? "-"))),
+            new("build", Figure(status => Markup.Escape(status.Build))),
             new("pid", report => report.ProcessId?.ToString()),
             new("note", report => Markup.Escape(NotesOn(report, all))),
         ];
@@ -152,6 +153,7 @@ internal static class StatusReport
             freeDiskBytes = report.Status?.FreeDiskBytes,
             note = NotesOn(report, all) is { Length: > 0 } note ? note : null,
             problems = report.Status?.Problems.Select(problem => JsonNamingPolicy.SnakeCaseLower.ConvertName(problem.Kind.ToString())),
+            build = report.Status is { Build.Length: > 0 } running ? running.Build : null,
             rules = report.Status?.RulesVersion,
             latestRules = report.Status?.LatestRulesVersion,
             pendingTimers = report.Status?.PendingTimers,

@@ -27,11 +27,22 @@ internal static class NodeHost
 
     public static async Task<int> RunAsync(NodeConfiguration file, bool stopWithParent)
     {
-        var node = NodeSettings.Load(file);
         using var stop = new Interrupts();
         if (stopWithParent)
         {
             _ = StopAtEndOfInputAsync(stop);
+        }
+
+        await RunAsync(file, stop.Token);
+        return ExitCodes.Success;
+    }
+
+    public static async Task RunAsync(NodeConfiguration file, CancellationToken stop)
+    {
+        var node = NodeSettings.Load(file);
+        if (file.MergedMembers() is { } origins)
+        {
+            Console.WriteLine(origins);
         }
 
         using var identity = LoadIdentity(file, node.Config, node.Server);
@@ -42,15 +53,13 @@ internal static class NodeHost
         var repair = new ServerRepair(directory, node.Server, node.Repairs);
         try
         {
-            await OpenJournalAsync(node, repair, services, stop.Token);
-            await RunAsync(node, identity, directory, repair, services, stop.Token);
+            await OpenJournalAsync(node, repair, services, stop);
+            await RunAsync(file, node, identity, directory, repair, services, stop);
         }
-        catch (OperationCanceledException) when (stop.Token.IsCancellationRequested)
+        catch (OperationCanceledException) when (stop.IsCancellationRequested)
         {
             // The node was stopped before its server had started.
         }
-
-        return ExitCodes.Success;
     }
 
     /// <summary>Waits while the journal's database is down or locked.</summary>
@@ -77,7 +86,8 @@ internal static class NodeHost
     }
 
     private static async Task RunAsync(
-        NodeSettings node, TlsIdentity? identity, DataDirectory directory, DataRepair repair, NodeServices services, CancellationToken stop)
+        NodeConfiguration file, NodeSettings node, TlsIdentity? identity, DataDirectory directory, DataRepair repair, NodeServices services,
+        CancellationToken stop)
     {
         var (config, settings, _) = node;
 
@@ -85,7 +95,7 @@ internal static class NodeHost
         // BackgroundGcKeeper prevents those that this mode does not.
         GCSettings.LatencyMode = GCLatencyMode.SustainedLowLatency;
         await using var dashboard = await NodeObserver.ConnectAsync(config);
-        var system = CreateSystem(node, identity);
+        var system = CreateSystem(file, node, identity);
         await using var observer = dashboard is null ? null : await NodeObserver.StartAsync(dashboard, system, settings);
         var host = new SingleServerHost(RaftSettings.From(system.Settings.Config))
         {
@@ -93,7 +103,7 @@ internal static class NodeHost
             Hooks = observer?.Hooks ?? ServerHooks.None,
             Certificates = [.. CertificatesOf(EtcdSettings.In(config))],
         };
-        var raft = Raft.Start(system, () => new KeyValueStore(), host);
+        var raft = await StartServerAsync(file, system, host);
         services.Watch(raft);
         observer?.Watch();
         await using var stopping = stop.Register(() => StopInBackground(system, raft));
@@ -118,6 +128,19 @@ internal static class NodeHost
         }
 
         await system.WhenTerminated;
+    }
+
+    private static async Task<IActorRef> StartServerAsync(NodeConfiguration file, ActorSystem system, SingleServerHost host)
+    {
+        try
+        {
+            return Raft.Start(system, () => new KeyValueStore(), host);
+        }
+        catch (RaftConfigurationException refusal)
+        {
+            await system.Terminate();
+            throw file.WithPlaces(refusal);
+        }
     }
 
     /// <summary>Throws if the process must end. After other failures it keeps running, so that its status says what is wrong.</summary>
@@ -182,7 +205,7 @@ internal static class NodeHost
         }
     }
 
-    private static ActorSystem CreateSystem(NodeSettings node, TlsIdentity? identity)
+    private static ActorSystem CreateSystem(NodeConfiguration file, NodeSettings node, TlsIdentity? identity)
     {
         var config = node.Config;
         const string tcp = "akka.remote.dot-netty.tcp";
@@ -195,6 +218,12 @@ internal static class NodeHost
         catch (Exception cause) when (NodeException.CannotListen(cause, endpoint, keys) is { } error)
         {
             throw error;
+        }
+        catch (Exception cause)
+        {
+            // Only Akka has run so far, with the user's settings. This is a mistake in one that has no check of its own.
+            var why = cause.GetBaseException().Message;
+            throw new NodeConfigurationException($"{file.Name}: Akka cannot start with these settings: {why}", cause);
         }
     }
 

@@ -1,5 +1,7 @@
 using System.Text;
 using System.Text.Json;
+using AkkaRaft.Diagnostics;
+using AkkaRaft.Rules;
 using AkkaRaft.Wire.Json;
 
 namespace AkkaRaft.Sharding.Entities;
@@ -8,31 +10,22 @@ namespace AkkaRaft.Sharding.Entities;
 /// The entities of a group at one moment. The snapshot has a format number and a count, and then each entity's id, the length of its state,
 /// and that state as JSON. <see cref="BinaryWriter"/> writes these values.
 /// </summary>
-internal sealed class EntityCapture(KeyValuePair<string, object?>[] entities, Type stateType) : IStateCapture, IStateDigest
+internal sealed class EntityCapture(KeyValuePair<string, object?>[] entities, Type stateType) : IReadableCapture, IStateDigest
 {
     private const int Format = 1;
 
     /// <summary>A sum, because servers may hold their entities in different orders.</summary>
     public string Digest => DeepStack.Run(() => $"{entities.Aggregate(UInt128.Zero, (sum, entity) => sum + DigestOf(entity)):x32}");
 
-    public static Dictionary<string, object?> Read(Stream source, Type stateType) => DeepStack.Run(() =>
+    public static Dictionary<string, object?> Read(Stream source, Type stateType)
     {
-        using var reader = new BinaryReader(new BufferedStream(source), Encoding.UTF8, leaveOpen: true);
-        var format = reader.ReadInt32();
-        if (format != Format)
-        {
-            throw new InvalidDataException($"the entities are in format {format}, and this version of AkkaRaft reads format {Format}");
-        }
-
         Dictionary<string, object?> entities = [];
-        for (var left = reader.ReadInt32(); left > 0; left--)
-        {
-            var id = reader.ReadString();
-            entities.Add(id, JsonSerializer.Deserialize(reader.ReadBytes(reader.ReadInt32()), stateType, RaftJson.States));
-        }
-
+        ReadEach(source, stateType, entities.Add);
         return entities;
-    });
+    }
+
+    /// <summary>Holds only one entity in memory at a time.</summary>
+    public void ReadBack(Stream source) => ReadEach(source, stateType, (_, _) => { });
 
     public void WriteTo(Stream target) => DeepStack.Run(() =>
     {
@@ -50,6 +43,36 @@ internal sealed class EntityCapture(KeyValuePair<string, object?>[] entities, Ty
 
     /// <summary>Returns why a state would not come back from a snapshot as it is, or null.</summary>
     public string? FirstProblem() => DeepStack.Run(() => entities.Select(ProblemOf).FirstOrDefault(problem => problem is not null));
+
+    private static void ReadEach(Stream source, Type stateType, Action<string, object?> onEntity) => DeepStack.Run(() =>
+    {
+        using var reader = new BinaryReader(new BufferedStream(source), Encoding.UTF8, leaveOpen: true);
+        var format = reader.ReadInt32();
+        if (format != Format)
+        {
+            throw new InvalidDataException($"the entities are in format {format}, and this version of AkkaRaft reads format {Format}");
+        }
+
+        for (var left = reader.ReadInt32(); left > 0; left--)
+        {
+            var id = reader.ReadString();
+            var json = reader.ReadBytes(reader.ReadInt32());
+            onEntity(id, StateOf(id, json, stateType));
+        }
+    });
+
+    private static object? StateOf(string id, byte[] json, Type stateType)
+    {
+        try
+        {
+            return JsonSerializer.Deserialize(json, stateType, RaftJson.States);
+        }
+        catch (Exception cause) when (cause is not OutOfMemoryException)
+        {
+            // The user's constructors and converters can throw anything, and do not know the entity's id.
+            throw new InvalidDataException($"in the entity '{id}', {cause.GetType().Name}: {FailureText.MessageOf(cause)}", cause);
+        }
+    }
 
     private UInt128 DigestOf(KeyValuePair<string, object?> entity) =>
         ValueDigest.Combine(ValueDigest.Of(entity.Key), ValueDigest.Of(entity.Value, stateType));

@@ -8,10 +8,12 @@ namespace AkkaRaft.Sharding.Entities;
 /// <summary>The state machine of one group: a state for each entity, and one instance of the user's class for all of them.</summary>
 /// <param name="sample">An instance that all groups share, for what does not depend on a state.</param>
 /// <param name="create">Creates this group's instance. An unused group has none.</param>
-internal sealed class EntityGroup(IHasRules sample, Func<IHasRules> create)
+/// <param name="maxCopyBytes">See <see cref="RaftRegionOptions.MaxEntityCopyBytes"/>.</param>
+internal sealed class EntityGroup(IHasRules sample, Func<IHasRules> create, long maxCopyBytes)
     : ISnapshotStateMachine, IVersionedStateMachine, IHistoryStateMachine, IWithContext, ICheckedStateMachine, IStateMachineWrapper
 {
     private readonly EntityContext _context = new();
+    private readonly EntityCopies _copies = new(maxCopyBytes);
     private Dictionary<string, object?> _states = [];
     private RulesChain? _rules;
     private int _version = 1;
@@ -26,7 +28,10 @@ internal sealed class EntityGroup(IHasRules sample, Func<IHasRules> create)
 
     public long Code => CodeFingerprint.Of(sample.GetType());
 
-    public bool ApplyIsAtomic => !Rules.IsMutable;
+    /// <summary>False once a command has thrown and its entity could not be put back. A rebuild then replaces this instance.</summary>
+    public bool ApplyIsAtomic { get; private set; } = true;
+
+    public bool VerifiesSnapshots => ((ISnapshotStateMachine)sample).VerifiesSnapshots;
 
     public IStateMachineContext Context
     {
@@ -45,9 +50,22 @@ internal sealed class EntityGroup(IHasRules sample, Func<IHasRules> create)
     public object? Apply(LogIndex index, object command)
     {
         var (id, message) = (EntityMessage)command;
-        var (state, result) = Rules.Active.Apply(index, StateOf(id, isForQuery: false), message);
-        _states[id] = state;
-        return result;
+        var before = StateOf(id, isForQuery: false);
+
+        // A new entity is stored only after its first command has succeeded.
+        var needsUndo = Rules.IsMutable && _states.ContainsKey(id);
+        var copy = needsUndo ? _copies.TryCopy(id, before, Rules.StateType) : null;
+        try
+        {
+            var (state, result) = Rules.Active.Apply(index, before, message);
+            _states[id] = state;
+            return result;
+        }
+        catch (Exception) when (needsUndo)
+        {
+            ApplyIsAtomic &= TryPutBack(id, copy);
+            throw;
+        }
     }
 
     public object? Query(object query) => query is EntityMessage(var id, var message)
@@ -64,8 +82,13 @@ internal sealed class EntityGroup(IHasRules sample, Func<IHasRules> create)
 
     public void BeginHistory(LogIndex index, HistoryStart history) => ChangeAll(state => Rules.Active.BeginHistory(state, history));
 
-    public IStateCapture Capture() =>
-        new EntityCapture([.. _states.Select(entity => KeyValuePair.Create(entity.Key, Rules.Copy(entity.Value)))], Rules.StateType);
+    public IStateCapture Capture()
+    {
+        // A capture copies every entity anyway, so one more copy of the large ones at most doubles that cost.
+        _copies.ForgetSizes();
+        var entities = _states.Select(entity => KeyValuePair.Create(entity.Key, Rules.Copy(entity.Value)));
+        return new EntityCapture([.. entities], Rules.StateType);
+    }
 
     public void Restore(Stream source) => _states = EntityCapture.Read(source, Rules.StateType);
 
@@ -77,6 +100,25 @@ internal sealed class EntityGroup(IHasRules sample, Func<IHasRules> create)
         rules.UseContext(_context);
         rules.Use(_version);
         return rules;
+    }
+
+    private bool TryPutBack(string id, EntityCopy? copy)
+    {
+        if (copy is null)
+        {
+            return false;
+        }
+
+        try
+        {
+            _states[id] = copy.Read();
+            return true;
+        }
+        catch (Exception)
+        {
+            // The client must get the command's own exception. The next snapshot reports this one.
+            return false;
+        }
     }
 
     private object? StateOf(string id, bool isForQuery)

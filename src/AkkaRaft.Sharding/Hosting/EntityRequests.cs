@@ -1,42 +1,40 @@
 using System.Runtime.Serialization;
 using Akka.Cluster.Sharding;
 using AkkaRaft.Core;
+using AkkaRaft.Core.Log;
 using AkkaRaft.Messages;
+using AkkaRaft.Wire;
 
 namespace AkkaRaft.Sharding.Hosting;
 
 /// <summary>Turns the messages for a region's actor into calls, and their outcomes into the replies of <see cref="Raft"/>.</summary>
-internal sealed class EntityRequests(RaftRegion region, IMessageExtractor extractor, Type queryType)
+internal sealed class EntityRequests(RaftRegion region, IMessageExtractor extractor, Type queryType, PayloadCodec codec)
 {
     public static Raft.Rejected Reject(RejectionReason reason, string why) =>
         new(reason, $"The request was rejected: {why}", RequestFacts.None) { Detail = why };
 
-    /// <summary>Calls the extractor as a shard region does. That unwraps one <see cref="ShardingEnvelope"/> itself.</summary>
-    /// <exception cref="Exception">Whatever the extractor throws, or <see cref="ArgumentException"/> for an invalid id.</exception>
-    public EntityRequest Extract(object message)
+    /// <summary>Finds the entity of a message. A sender wraps it in a <see cref="Raft.Request"/> to give it a correlation id.</summary>
+    /// <exception cref="Exception">Whatever the extractor throws, or another exception for an invalid id or request.</exception>
+    public EntityRequest Extract(object message) => message switch
     {
-        var envelope = message as ShardingEnvelope;
-        var id = envelope is null ? extractor.EntityId(message) : envelope.EntityId;
-        if (string.IsNullOrEmpty(id))
-        {
-            throw new ArgumentException($"The extractor found no entity id in {message.GetType().Name}. Wrap it in a ShardingEnvelope.");
-        }
-
-        var group = region.GroupOf(id, message);
-        var content = extractor.EntityMessage(envelope?.Message ?? message)
-            ?? throw new ArgumentException($"The extractor found no content in {message.GetType().Name}.");
-        return new EntityRequest(group, new EntityMessage(id, content));
-    }
+        Raft.Propose propose => Route(propose.Command) with { IsQuery = false },
+        Raft.Query query => Route(query.Question) with { IsQuery = true, Consistency = query.Consistency },
+        AskMessage { Refusal: { } refusal } => throw new SerializationException(refusal.Detail),
+        AskMessage { Request: ProposeRequest { Entry: Command command } } => Extract(new Raft.Propose(Decode(command))),
+        AskMessage { Request: QueryRequest { Query: { } question } query } =>
+            Extract(new Raft.Query(Decode(question)) { Consistency = query.Consistency }),
+        Raft.Request or AskMessage => throw new ArgumentException("A region takes only commands and queries. Use RaftRegion.StatusAsync."),
+        _ => Route(message),
+    };
 
     public async Task<Raft.Reply> SendAsync(EntityRequest request)
     {
         try
         {
-            var isQuery = queryType != typeof(object) && queryType.IsInstanceOfType(request.Message.Message);
             var client = region.ClientOf(request.Group);
-            if (isQuery)
+            if (request.IsQuery)
             {
-                var (index, answer) = await client.ReadAsync<object?>(request.Message, Consistency.Linearizable).ConfigureAwait(false);
+                var (index, answer) = await client.ReadAsync<object?>(request.Message, request.Consistency).ConfigureAwait(false);
                 return new Raft.Answered(index, answer);
             }
 
@@ -48,6 +46,28 @@ internal sealed class EntityRequests(RaftRegion region, IMessageExtractor extrac
             return ReplyOf(failure);
         }
     }
+
+    /// <summary>Calls the extractor as a shard region does. That unwraps one <see cref="ShardingEnvelope"/> itself.</summary>
+    private EntityRequest Route(object message)
+    {
+        var envelope = message as ShardingEnvelope;
+        var id = envelope is null ? extractor.EntityId(message) : envelope.EntityId;
+        if (string.IsNullOrEmpty(id))
+        {
+            throw new ArgumentException($"The extractor found no entity id in {message.GetType().Name}. Wrap it in a ShardingEnvelope.");
+        }
+
+        var group = region.GroupOf(id, message);
+        var content = extractor.EntityMessage(envelope?.Message ?? message)
+            ?? throw new ArgumentException($"The extractor found no content in {message.GetType().Name}.");
+        var isQuery = queryType != typeof(object) && queryType.IsInstanceOfType(content);
+        return new EntityRequest(group, new EntityMessage(id, content), isQuery);
+    }
+
+    /// <summary>Only the entity's class could read a typed command, but the extractor must see the message first.</summary>
+    private object Decode(Command content) => content.SerializerId == PayloadCodec.TypedJsonId
+        ? throw new SerializationException($"'{content.Manifest}' came from another node. Wrap it in a ShardingEnvelope.")
+        : codec.Decode(content);
 
     private static Raft.Reply ReplyOf(Exception failure) => failure switch
     {
@@ -65,4 +85,9 @@ internal sealed class EntityRequests(RaftRegion region, IMessageExtractor extrac
     };
 }
 
-internal sealed record EntityRequest(int Group, EntityMessage Message);
+internal sealed record EntityRequest(int Group, EntityMessage Message, bool IsQuery)
+{
+    public Consistency Consistency { get; init; }
+
+    public long? CorrelationId { get; init; }
+}

@@ -112,11 +112,12 @@ internal sealed class HostedRegion(
             Codec = codec,
             CreateEntities = CreateEntities,
             RulesVersion = sample.LatestRulesVersion,
+            Build = CodeFingerprint.ToText(CodeFingerprint.Of(sample.GetType())),
             Journal = Akka.Persistence.Persistence.Instance.Apply(system).JournalFor(Config.SharedJournalId),
             PlacementJournalId = Config.PlacementJournalId,
         };
 
-        IStateMachine CreateEntities() => new EntityGroup(sample, () => CreateRules(services));
+        IStateMachine CreateEntities() => new EntityGroup(sample, () => CreateRules(services), options.MaxEntityCopyBytes);
     }
 
     private IHasRules CreateRules(IServiceProvider services) => stateMachine(services) as IHasRules
@@ -142,7 +143,8 @@ internal sealed class HostedRegion(
         var node = Running.Node;
 
         // A node that has failed is gone already.
-        await Task.WhenAny(node.Ask<Done>(request, timeout: null, over.Token), node.WatchAsync(over.Token)).ConfigureAwait(false);
+        var done = node.Ask<Done>(request, Timeout.InfiniteTimeSpan, over.Token);
+        await Task.WhenAny(done, node.WatchAsync(over.Token)).ConfigureAwait(false);
         if (over.IsCancellationRequested)
         {
             BoundedLog.For(Running.System).Warning(

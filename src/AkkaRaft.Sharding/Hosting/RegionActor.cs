@@ -37,7 +37,7 @@ internal sealed class RegionActor : ReceiveActor, IWithUnboundedStash
         TaskCompletionSource<IActorRef> started)
     {
         _region = region;
-        _requests = new EntityRequests(region, extractor, queryType);
+        _requests = new EntityRequests(region, extractor, queryType, setup.Codec);
         _maxPending = setup.ClientSettings.MaxPendingRequests;
         _node = Context.ActorOf(node, "node");
         started.SetResult(_node);
@@ -67,7 +67,9 @@ internal sealed class RegionActor : ReceiveActor, IWithUnboundedStash
 
         // Answering a reply would start an endless exchange.
         Receive<Raft.Reply>(Unhandled);
-        ReceiveAny(OnMessage);
+        Receive<Raft.Request>(request => OnMessage(request, request.ClusterId, request.CorrelationId));
+        Receive<AskMessage>(request => OnMessage(request, request.ClusterId, request.CorrelationId));
+        ReceiveAny(message => OnMessage(message, clusterId: "", correlationId: null));
     }
 
     private void ScheduleBackups(NodeSetup setup)
@@ -79,24 +81,30 @@ internal sealed class RegionActor : ReceiveActor, IWithUnboundedStash
         }
     }
 
-    private void OnMessage(object message)
+    private void OnMessage(object message, string clusterId, long? correlationId)
     {
+        if (clusterId.Length > 0 && clusterId != _region.Name)
+        {
+            Reject(RejectionReason.WrongCluster, $"the region is '{_region.Name}', but the request is for '{clusterId}'.", correlationId);
+            return;
+        }
+
         if (_pending >= _maxPending)
         {
             var why = $"{_pending} messages are pending. Reduce the load, or raise akka-raft.client.max-pending-requests.";
-            Reply(Sender, EntityRequests.Reject(RejectionReason.Overloaded, why));
+            Reject(RejectionReason.Overloaded, why, correlationId);
             return;
         }
 
         EntityRequest request;
         try
         {
-            request = _requests.Extract(message);
+            request = _requests.Extract(message) with { CorrelationId = correlationId };
         }
         catch (Exception cause)
         {
             // The extractor is the user's code. Its exception must fail only this request.
-            Reply(Sender, EntityRequests.Reject(RejectionReason.InvalidCommand, $"{cause.GetType().Name}: {cause.Message}"));
+            Reject(RejectionReason.InvalidCommand, $"{cause.GetType().Name}: {cause.Message}", correlationId);
             return;
         }
 
@@ -113,7 +121,12 @@ internal sealed class RegionActor : ReceiveActor, IWithUnboundedStash
     }
 
     private void Send(Lane lane, EntityRequest request) => _requests.SendAsync(request).PipeTo(
-        Self, success: reply => new RequestEnded(lane, reply), failure: cause => new RequestEnded(lane, new Status.Failure(cause)));
+        Self,
+        success: reply => new RequestEnded(lane, reply with { CorrelationId = request.CorrelationId }),
+        failure: cause => new RequestEnded(lane, new Status.Failure(cause)));
+
+    private void Reject(RejectionReason reason, string why, long? correlationId) =>
+        Reply(Sender, EntityRequests.Reject(reason, why) with { CorrelationId = correlationId });
 
     private void OnEnded(RequestEnded ended)
     {

@@ -32,7 +32,7 @@ internal sealed class RegionRepair(ActorSystem system, NodeSetup setup) : DataRe
         await WaitWhileAsync(() => ObstacleAsync(cancellation), cancellation).ConfigureAwait(false);
 
         // If only the placement is damaged, the journal has been read, and would keep its records in memory.
-        await setup.Journal.Ask<Done>(new CloseJournal(), timeout: null, cancellation).ConfigureAwait(false);
+        await setup.Journal.Ask<Done>(new CloseJournal(), Timeout.InfiniteTimeSpan, cancellation).ConfigureAwait(false);
     }
 
     protected override IEnumerable<string> OtherFiles() => [setup.GroupsDirectory, MapFormat.PathIn(setup.Directory)];

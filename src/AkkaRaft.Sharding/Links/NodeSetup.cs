@@ -30,6 +30,9 @@ internal sealed record NodeSetup
 
     public required int RulesVersion { get; init; }
 
+    /// <summary>See <see cref="RaftStatus.Build"/>.</summary>
+    public string Build { get; init; } = "";
+
     public required IActorRef Journal { get; init; }
 
     public required string PlacementJournalId { get; init; }

@@ -106,7 +106,7 @@ internal sealed class MapKeeper(IActorRef self, NodeSetup setup, PeerNodes peers
         }
 
         _isSaving = true;
-        Task.Run(() => MapFormat.Save(map, setup.Directory))
+        Task.Run(() => setup.Data.WhileLocked(() => MapFormat.Save(map, setup.Directory)))
             .PipeTo(self, success: () => new MapSaved(map, Failure: null), failure: cause => new MapSaved(map, cause));
     }
 }

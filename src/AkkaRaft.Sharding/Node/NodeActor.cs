@@ -18,6 +18,7 @@ using AkkaRaft.Sharding.Links;
 using AkkaRaft.Sharding.Placement;
 using AkkaRaft.Sharding.Replicas;
 using AkkaRaft.Sharding.Wire;
+using AkkaRaft.Storage;
 using AkkaRaft.Wire;
 using Proto = AkkaRaft.Sharding.Wire.Proto;
 
@@ -44,6 +45,7 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
     private readonly MapKeeper _maps;               // Saves the placement, and passes it on.
     private readonly PlacementLeader _planning;     // Changes the placement.
     private readonly NodeCondition _condition;      // Answers the health checks.
+    private readonly MarkFile _marks;               // Remembers how far each replica has applied.
     private readonly RegionMetrics _metrics;
 
     private readonly NodeSetup _setup;
@@ -67,7 +69,8 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
 
         var permits = new SnapshotPermits(setup.Options.MaxSnapshotTransfers, protocol.ElectionTimeoutMax);
         var series = new MetricSeries(setup.Name, setup.Self.Name);
-        var services = new NodeServices(setup, self, _outbox, permits, series, system.Scheduler, ClientOf);
+        _marks = new MarkFile(setup.Directory, MarkFile.CurrentBoot());
+        var services = new NodeServices(setup, self, _outbox, permits, series, system.Scheduler, _marks, ClientOf);
         _replicas = new ReplicaTable(Context, setup, _peers, services);
         _turns = new ElectionTurns(_peers.IsUp, protocol.ElectionTimeoutMin);
         _duties = new LeaderDuties(self, setup, _peers);
@@ -96,7 +99,7 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
         Receive<RetryCalls>(_ => OnRetry());
         Receive<StartReplicas>(_ => _replicas.StartSome());
         Receive<JournalChecked>(OnJournalChecked);
-        Receive<MeasureDisk>(_ => DiskMonitor.MeasureAsync(setup.Settings, setup.Data, _isDiskFull)?.PipeTo(self));
+        Receive<MeasureDisk>(_ => DiskMonitor.MeasureAsync(Context.System, setup.Settings, setup.Data, _isDiskFull)?.PipeTo(self));
         Receive<DiskMeasured>(OnDiskMeasured);
         Receive<MapSaved>(OnMapSaved);
         Receive<MapCommitted>(committed => _maps.Offer(committed.Map, isNews: true));
@@ -134,6 +137,7 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
         _calls.Close();
         _calls.MoveTo(_client.Add);
         _client.FailAll();
+        _marks.Dispose();
     }
 
     /// <summary>A replica's supervisor handles the failures of its server. Its own are bugs, which stop the region.</summary>
@@ -401,7 +405,7 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
         return new NodeView(_setup.Self, _maps.Current, WhyWaiting(), Report(), [.. requests]);
     }
 
-    private Proto.Report Report() => RegionSurvey.ReportOf(_replicas.All, _condition.JournalFailure);
+    private Proto.Report Report() => RegionSurvey.ReportOf(_replicas.All, _condition.JournalFailure, _setup.Build);
 
     private void OnHandOver()
     {

@@ -18,9 +18,9 @@ internal static class RegionSurvey
     /// <summary>A node that does not answer within this time is shown as unreachable.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
 
-    public static Proto.Report ReportOf(IEnumerable<Replica> replicas, string? journalFailure)
+    public static Proto.Report ReportOf(IEnumerable<Replica> replicas, string? journalFailure, string build)
     {
-        var report = new Proto.Report { JournalFailure = journalFailure ?? "" };
+        var report = new Proto.Report { JournalFailure = journalFailure ?? "", Build = build };
         var problems = 0;
         foreach (var replica in replicas)
         {
@@ -55,7 +55,10 @@ internal static class RegionSurvey
             .ToDictionary(answer => new NodeId(answer.From), answer => new NodeReport(answer.Report));
         reports[view.Self] = new NodeReport(view.Own);
         var nodes = map.Nodes.OrderBy(node => node.Id.Value)
-            .Select(node => new RegionNode($"{node.Id}", node.Address, node.State, reports.ContainsKey(node.Id)));
+            .Select(node => new RegionNode($"{node.Id}", node.Address, node.State, reports.ContainsKey(node.Id))
+            {
+                Build = reports.GetValueOrDefault(node.Id)?.Build ?? "",
+            });
         return new RegionStatus(name, $"{view.Self}", [.. nodes], [.. map.Numbers.Select(group => GroupOf(group, map[group], reports))])
         {
             History = map.History,
@@ -104,6 +107,8 @@ internal static class RegionSurvey
     {
         private readonly ILookup<int, Proto.ReplicaReport> _byGroup = report.Replicas.ToLookup(replica => replica.Group);
         private int _explained;
+
+        public string Build => report.Build;
 
         public Proto.ReplicaReport? Of(int group) => _byGroup[group].FirstOrDefault();
 

@@ -125,7 +125,7 @@ internal sealed class LeaderDuties(IActorRef self, NodeSetup setup, PeerNodes pe
 
             // The protocol knows which follower responds, and its order spreads the groups. It does not know who else is stopping.
             var isAnyFine = IsStopping && replica.Placement.All.All(other => other == replica.Id || Staying(other) is not null);
-            Ask(replica, new TransferRequest(isAnyFine ? null : successor.Name));
+            Ask(replica, new TransferRequest(isAnyFine ? null : successor.Name) { IsOptional = duty.IsPlaced && !IsStopping });
         }
     }
 

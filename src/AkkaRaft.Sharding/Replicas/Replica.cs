@@ -11,6 +11,7 @@ using AkkaRaft.Server.Peers;
 using AkkaRaft.Server.Protocol;
 using AkkaRaft.Sharding.Links;
 using AkkaRaft.Sharding.Placement;
+using AkkaRaft.Storage;
 
 namespace AkkaRaft.Sharding.Replicas;
 
@@ -59,6 +60,8 @@ internal sealed class Replica(int group, ReplicaId id, GroupPlacement placement,
 
     /// <summary>The replicas share one journal, so only their node can set it aside.</summary>
     public DataRepair? Repair => null;
+
+    public MarkSlot Mark { get; } = new(() => node.Marks, group - RegionGroup.Placement);
 
     /// <summary>A member's name says which node it is on.</summary>
     public Props? Finder => null;
@@ -136,6 +139,11 @@ internal sealed class Replica(int group, ReplicaId id, GroupPlacement placement,
 
     public void OnRefused(RaftStatus status) => _refusal = status;
 
+    public void OnStopped()
+    {
+        // The node closes the file of the marks, once for all its replicas.
+    }
+
     public bool TryDefer(ElectionTimeout timeout)
     {
         node.Actor.Tell(new TurnWanted(this, timeout), ActorRefs.NoSender);
@@ -148,7 +156,7 @@ internal sealed class Replica(int group, ReplicaId id, GroupPlacement placement,
 /// <summary>What the replicas of a node share. Any thread may use it.</summary>
 internal sealed record NodeServices(
     NodeSetup Setup, IActorRef Actor, Outbox Outbox, SnapshotPermits Snapshots, MetricSeries Metrics, ITimeProvider Clock,
-    Func<int, RaftClient> CreateClient)
+    MarkFile Marks, Func<int, RaftClient> CreateClient)
 {
     private volatile bool _isDiskFull;
 

@@ -194,8 +194,12 @@ internal sealed class ReplicaTable(IActorContext context, NodeSetup setup, PeerN
         {
             if (Directory.Exists(folder))
             {
-                Directory.Delete(folder, recursive: true);
+                setup.Data.WhileLocked(() => Directory.Delete(folder, recursive: true));
             }
+        }
+        catch (ObjectDisposedException)
+        {
+            // The node has stopped. Its next start deletes the folder.
         }
         catch (Exception cause) when (cause is IOException or UnauthorizedAccessException)
         {

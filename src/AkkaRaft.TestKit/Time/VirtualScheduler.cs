@@ -2,6 +2,7 @@ using Akka.Actor;
 using Akka.Configuration;
 using Akka.Dispatch;
 using Akka.Event;
+using AkkaRaft.Dispatch;
 
 namespace AkkaRaft.TestKit.Time;
 
@@ -9,7 +10,7 @@ namespace AkkaRaft.TestKit.Time;
 /// A scheduler that fires one event at a time, in order, as the test advances time. Akka's TestScheduler fires all events of a step at
 /// once, so timers a millisecond apart would race.
 /// </summary>
-public sealed class VirtualScheduler(Config config, ILoggingAdapter log) : SchedulerBase(config, log)
+public sealed class VirtualScheduler(Config config, ILoggingAdapter log) : SchedulerBase(config, log), ITaskRunner
 {
     private static readonly DateTimeOffset Origin = new(2000, 1, 1, 0, 0, 0, TimeSpan.Zero);
 
@@ -19,12 +20,23 @@ public sealed class VirtualScheduler(Config config, ILoggingAdapter log) : Sched
     private TimeSpan _elapsed;
     private TimeSpan _shift;
     private long _order;
+    private SpecTasks? _tasks;
 
     /// <inheritdoc />
     public override TimeSpan MonotonicClock => _lock.Run(() => _elapsed);
 
     /// <inheritdoc />
     public override TimeSpan HighResMonotonicClock => MonotonicClock;
+
+    TaskScheduler ITaskRunner.Tasks => _tasks ??= new SpecTasks(Thread);
+
+    bool ITaskRunner.IsAwaitedInRealTime => Thread.IsAwaitedInRealTime;
+
+    /// <summary>It is kept here, because the scheduler is the only part of a system that its dispatchers can reach.</summary>
+    internal SpecThread Thread { get; } = new();
+
+    /// <summary>Sees each message before it enters a mailbox. If it returns true, it has kept the message, to deliver it later.</summary>
+    internal Func<SeededDispatcher.Delivery, bool>? HoldsBack { get; set; }
 
     /// <inheritdoc />
     protected override DateTimeOffset TimeNow => _lock.Run(() => Origin + _elapsed + _shift);

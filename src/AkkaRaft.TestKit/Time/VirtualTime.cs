@@ -3,13 +3,14 @@ using Akka.TestKit;
 namespace AkkaRaft.TestKit.Time;
 
 /// <summary>Advances the clock while a test or probe waits. Fires one timer at a time, and lets all actors go idle in between.</summary>
-internal sealed class VirtualTime(VirtualScheduler scheduler, TestKitSettings settings, Func<Task> settle, Func<string> describe)
+internal sealed class VirtualTime(VirtualScheduler scheduler, TestKitSettings settings, Action settle, Func<string> describe)
 {
     /// <summary>How many of Akka's default timeouts may pass in real time while virtual time stands still.</summary>
     private const int TimeoutsUntilStuck = 10;
 
     private static readonly TimeSpan DefaultWait = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan DefaultInterval = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan RealPause = TimeSpan.FromMilliseconds(20);
 
     private TimeSpan? _deadline;
 
@@ -20,18 +21,43 @@ internal sealed class VirtualTime(VirtualScheduler scheduler, TestKitSettings se
 
     private TimeSpan RealTimeout => settings.SingleExpectDefault * settings.TestTimeFactor;
 
-    public static Task Run(Action action)
+    /// <summary>Runs an action at once, and returns its outcome as a task. So a spec that awaits it stays on its thread.</summary>
+    public static Task Run(Action action) => Run(() =>
     {
         action();
-        return Task.CompletedTask;
+        return true;
+    });
+
+    public static Task<T> Run<T>(Func<T> function)
+    {
+        try
+        {
+            return Task.FromResult(function());
+        }
+        catch (Exception failure)
+        {
+            return Task.FromException<T>(failure);
+        }
     }
 
-    public async Task<bool> Until(Func<bool> condition, TimeSpan limit, CancellationToken cancellation)
+    /// <summary>Runs a function on the actors' thread, while none of them runs.</summary>
+    public T BetweenMessages<T>(Func<T> function)
     {
-        // Leave the test's synchronization context: a synchronous wait blocks its thread, so resuming there could deadlock.
-        await Task.Run(settle, cancellation).ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+        SpecContext.Enter(scheduler.Thread);
+        return scheduler.Thread.Run(function);
+    }
+
+    public void BetweenMessages(Action action)
+    {
+        SpecContext.Enter(scheduler.Thread);
+        scheduler.Thread.Run(action);
+    }
+
+    public bool Until(Func<bool> condition, TimeSpan limit, CancellationToken cancellation) => BetweenMessages(() =>
+    {
+        settle();
         var until = Now + limit;
-        while (!condition())
+        while (!scheduler.Thread.RunSpecCode(condition))
         {
             cancellation.ThrowIfCancellationRequested();
             if (!scheduler.FireNext(until))
@@ -39,43 +65,33 @@ internal sealed class VirtualTime(VirtualScheduler scheduler, TestKitSettings se
                 return false;
             }
 
-            await settle().ConfigureAwait(false);
+            settle();
         }
 
         return true;
-    }
+    });
 
-    public async Task StandStill(TimeSpan time)
+    public void StandStill(TimeSpan time) => BetweenMessages(() =>
     {
-        await settle().ConfigureAwait(false);
+        settle();
         scheduler.MoveTo(Now + time);
-    }
+    });
 
-    public async Task Await(Func<bool> condition, string what, TimeSpan? limit)
-    {
-        var from = Now;
-        if (!await Until(condition, limit ?? Remaining ?? DefaultWait, CancellationToken.None).ConfigureAwait(false))
-        {
-            throw TimedOut(from, what);
-        }
-    }
+    public void Await(Func<bool> condition, string what, TimeSpan? limit) =>
+        Require(condition, what, limit ?? Remaining ?? DefaultWait, CancellationToken.None);
 
     /// <returns>The timeout to pass to Akka's <c>ExpectMsg</c>. It is always zero, because the message has already arrived.</returns>
-    public async Task<TimeSpan?> Arrival<T>(TestKitBase receiver, TimeSpan? timeout, string? hint, CancellationToken cancellation)
+    public TimeSpan? Arrival<T>(TestKitBase receiver, TimeSpan? timeout, string? hint, CancellationToken cancellation)
     {
-        var from = Now;
-        await Until(() => receiver.HasMessages, timeout ?? Remaining ?? settings.SingleExpectDefault, cancellation).ConfigureAwait(false);
-
-        // Virtual time does not wait for the test's own actors and tasks, so give them some real time too.
-        return SpinWait.SpinUntil(() => receiver.HasMessages, RealTimeout)
-            ? TimeSpan.Zero
-            : throw TimedOut(from, $"a message of type {typeof(T)} {hint}".TrimEnd());
+        var what = $"a message of type {typeof(T)} {hint}".TrimEnd();
+        Require(() => receiver.HasMessages, what, timeout ?? Remaining ?? settings.SingleExpectDefault, cancellation);
+        return TimeSpan.Zero;
     }
 
-    public async Task Silence(TestKitBase receiver, TimeSpan? duration, CancellationToken cancellation)
+    public void Silence(TestKitBase receiver, TimeSpan? duration, CancellationToken cancellation)
     {
         var limit = duration ?? Remaining ?? settings.ExpectNoMessageDefault;
-        if (await Until(() => receiver.HasMessages, limit, cancellation).ConfigureAwait(false))
+        if (Until(() => receiver.HasMessages, limit, cancellation))
         {
             throw Failure($"Expected no message for {limit}, but received {receiver.ReceiveOne(TimeSpan.Zero, cancellation)} at {Now}");
         }
@@ -108,28 +124,25 @@ internal sealed class VirtualTime(VirtualScheduler scheduler, TestKitSettings se
     }
 
     /// <summary>Retries an assertion until it passes. Stays in the test's context, to keep the test actor as the implicit sender.</summary>
-    public async Task Retry(Func<Task> assertion, TimeSpan? duration, TimeSpan? interval, bool blocks, CancellationToken cancellation)
+    public async Task Retry(Func<Task> assertion, TimeSpan? duration, TimeSpan? interval, CancellationToken cancellation)
     {
         var until = Now + (duration ?? Remaining ?? settings.SingleExpectDefault);
         var pause = interval > TimeSpan.Zero ? interval.Value : DefaultInterval;
-        for (var step = TimeSpan.Zero; ; step = Min(pause, until - Now))
+        var grace = RealTimeout;
+        for (var step = TimeSpan.Zero; ; step = Min(pause, until - Min(Now, until)))
         {
-            var advanced = Until(() => false, step, cancellation);
-            if (blocks)
-            {
-                advanced.Block();
-            }
-            else
-            {
-                await advanced;
-            }
-
+            Until(() => false, step, cancellation);
             var attempt = Attempt();
             await Watch(attempt, cancellation);
-            if (attempt is { Exception: null, IsCanceled: false } || Now >= until)
+            if (attempt is { Exception: null, IsCanceled: false } || grace <= TimeSpan.Zero)
             {
                 await attempt;
                 return;
+            }
+
+            if (Now >= until)
+            {
+                PauseForOtherThreads(ref grace, cancellation);
             }
         }
 
@@ -137,7 +150,32 @@ internal sealed class VirtualTime(VirtualScheduler scheduler, TestKitSettings se
         async Task Attempt() => await assertion();
     }
 
+    /// <summary>
+    /// Virtual time does not wait for the spec's own threads, and passes in moments. So a wait gives them some real time before it fails.
+    /// </summary>
+    private static void PauseForOtherThreads(ref TimeSpan grace, CancellationToken cancellation)
+    {
+        cancellation.WaitHandle.WaitOne(RealPause);
+        cancellation.ThrowIfCancellationRequested();
+        grace -= RealPause;
+    }
+
     private static TimeSpan Min(TimeSpan one, TimeSpan other) => one < other ? one : other;
+
+    private void Require(Func<bool> condition, string what, TimeSpan limit, CancellationToken cancellation)
+    {
+        var from = Now;
+        var grace = RealTimeout;
+        for (var step = limit; !Until(condition, step, cancellation); step = TimeSpan.Zero)
+        {
+            if (grace <= TimeSpan.Zero)
+            {
+                throw Failure($"Timed out waiting for {what} ({from} to {Now})");
+            }
+
+            PauseForOtherThreads(ref grace, cancellation);
+        }
+    }
 
     /// <summary>Waits for a block of test code. Throws instead of hanging if the block neither ends nor advances virtual time.</summary>
     private async Task Watch(Task block, CancellationToken cancellation)
@@ -153,8 +191,6 @@ internal sealed class VirtualTime(VirtualScheduler scheduler, TestKitSettings se
             }
         }
     }
-
-    private RaftTestException TimedOut(TimeSpan from, string what) => Failure($"Timed out waiting for {what} ({from} to {Now})");
 
     private RaftTestException Failure(string why) => new($"{why}.{Environment.NewLine}{describe()}");
 }

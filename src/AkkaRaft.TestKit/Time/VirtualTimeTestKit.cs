@@ -19,7 +19,8 @@ public abstract class VirtualTimeTestKit : TestKitBase, IDisposable
         : base(assertions, config, "test")
     {
         _assertions = assertions;
-        _time = new VirtualTime((VirtualScheduler)Sys.Scheduler, TestKitSettings, Settle, Describe);
+        _time = new VirtualTime(Scheduler, TestKitSettings, Settle, Describe);
+        SpecContext.Enter(Scheduler.Thread);
     }
 
     /// <summary>The virtual time that is left in the enclosing <c>Within</c>.</summary>
@@ -31,106 +32,116 @@ public abstract class VirtualTimeTestKit : TestKitBase, IDisposable
     /// <summary>The virtual time since the test began.</summary>
     protected TimeSpan Elapsed => _time.Now;
 
+    private protected VirtualScheduler Scheduler => (VirtualScheduler)Sys.Scheduler;
+
+    private protected VirtualTime Time => _time;
+
     /// <summary>Creates a probe that waits in virtual time.</summary>
-    public override VirtualTimeProbe CreateTestProbe(string? name = null) => new(Sys, _assertions, _time, name);
+    public override VirtualTimeProbe CreateTestProbe(string? name = null)
+    {
+        // Akka replaces the synchronization context for each probe.
+        var probe = new VirtualTimeProbe(Sys, _assertions, _time, name);
+        SpecContext.Enter(Scheduler.Thread);
+        return probe;
+    }
 
     /// <summary>Waits in virtual time for a message of the given type.</summary>
     public new T ExpectMsg<T>(TimeSpan? duration = null, string? hint = null, CancellationToken cancellationToken = default) =>
-        base.ExpectMsg<T>(_time.Arrival<T>(this, duration, hint, cancellationToken).Block(), hint, cancellationToken);
+        base.ExpectMsg<T>(_time.Arrival<T>(this, duration, hint, cancellationToken), hint, cancellationToken);
 
     /// <summary>Waits in virtual time for a message of the given type.</summary>
-    public new async ValueTask<T> ExpectMsgAsync<T>(
+    public new ValueTask<T> ExpectMsgAsync<T>(
         TimeSpan? duration = null, string? hint = null, CancellationToken cancellationToken = default) =>
-        base.ExpectMsg<T>(await _time.Arrival<T>(this, duration, hint, cancellationToken), hint, cancellationToken);
+        WhenAwaited.Run(() => ExpectMsg<T>(duration, hint, cancellationToken));
 
     /// <summary>Waits in virtual time for a message that equals the expected one.</summary>
     public new T ExpectMsg<T>(T message, TimeSpan? timeout = null, string? hint = null, CancellationToken cancellationToken = default) =>
-        base.ExpectMsg(message, _time.Arrival<T>(this, timeout, hint, cancellationToken).Block(), hint, cancellationToken);
+        base.ExpectMsg(message, _time.Arrival<T>(this, timeout, hint, cancellationToken), hint, cancellationToken);
 
     /// <summary>Waits in virtual time for a message that equals the expected one.</summary>
-    public new async ValueTask<T> ExpectMsgAsync<T>(
+    public new ValueTask<T> ExpectMsgAsync<T>(
         T message, TimeSpan? timeout = null, string? hint = null, CancellationToken cancellationToken = default) =>
-        base.ExpectMsg(message, await _time.Arrival<T>(this, timeout, hint, cancellationToken), hint, cancellationToken);
+        WhenAwaited.Run(() => ExpectMsg(message, timeout, hint, cancellationToken));
 
     /// <summary>Waits in virtual time for a message that satisfies a predicate.</summary>
     public new T ExpectMsg<T>(
         Predicate<T> isMessage, TimeSpan? timeout = null, string? hint = null, CancellationToken cancellationToken = default) =>
-        base.ExpectMsg(isMessage, _time.Arrival<T>(this, timeout, hint, cancellationToken).Block(), hint, cancellationToken);
+        base.ExpectMsg(isMessage, _time.Arrival<T>(this, timeout, hint, cancellationToken), hint, cancellationToken);
 
     /// <summary>Waits in virtual time for a message that satisfies a predicate.</summary>
-    public new async ValueTask<T> ExpectMsgAsync<T>(
+    public new ValueTask<T> ExpectMsgAsync<T>(
         Predicate<T> isMessage, TimeSpan? timeout = null, string? hint = null, CancellationToken cancellationToken = default) =>
-        base.ExpectMsg(isMessage, await _time.Arrival<T>(this, timeout, hint, cancellationToken), hint, cancellationToken);
+        WhenAwaited.Run(() => ExpectMsg(isMessage, timeout, hint, cancellationToken));
 
     /// <summary>Waits in virtual time for a message and checks it.</summary>
     public new T ExpectMsg<T>(
         Action<T> assert, TimeSpan? timeout = null, string? hint = null, CancellationToken cancellationToken = default) =>
-        base.ExpectMsg(assert, _time.Arrival<T>(this, timeout, hint, cancellationToken).Block(), hint, cancellationToken);
+        base.ExpectMsg(assert, _time.Arrival<T>(this, timeout, hint, cancellationToken), hint, cancellationToken);
 
     /// <summary>Waits in virtual time for a message and checks it.</summary>
-    public new async ValueTask<T> ExpectMsgAsync<T>(
+    public new ValueTask<T> ExpectMsgAsync<T>(
         Action<T> assert, TimeSpan? timeout = null, string? hint = null, CancellationToken cancellationToken = default) =>
-        base.ExpectMsg(assert, await _time.Arrival<T>(this, timeout, hint, cancellationToken), hint, cancellationToken);
+        WhenAwaited.Run(() => ExpectMsg(assert, timeout, hint, cancellationToken));
 
     /// <summary>Waits in virtual time for a message whose content and sender satisfy a predicate.</summary>
     public new T ExpectMsg<T>(
         Func<T, IActorRef, bool> isMessageAndSender, TimeSpan? timeout = null, string? hint = null,
         CancellationToken cancellationToken = default) =>
-        base.ExpectMsg(isMessageAndSender, _time.Arrival<T>(this, timeout, hint, cancellationToken).Block(), hint, cancellationToken);
+        base.ExpectMsg(isMessageAndSender, _time.Arrival<T>(this, timeout, hint, cancellationToken), hint, cancellationToken);
 
     /// <summary>Waits in virtual time for a message whose content and sender satisfy a predicate.</summary>
-    public new async ValueTask<T> ExpectMsgAsync<T>(
+    public new ValueTask<T> ExpectMsgAsync<T>(
         Func<T, IActorRef, bool> isMessageAndSender, TimeSpan? timeout = null, string? hint = null,
         CancellationToken cancellationToken = default) =>
-        base.ExpectMsg(isMessageAndSender, await _time.Arrival<T>(this, timeout, hint, cancellationToken), hint, cancellationToken);
+        WhenAwaited.Run(() => ExpectMsg(isMessageAndSender, timeout, hint, cancellationToken));
 
     /// <summary>Waits in virtual time for a message and checks it and its sender.</summary>
     public new T ExpectMsg<T>(
         Action<T, IActorRef> assertMessageAndSender, TimeSpan? timeout = null, string? hint = null,
         CancellationToken cancellationToken = default) =>
-        base.ExpectMsg(assertMessageAndSender, _time.Arrival<T>(this, timeout, hint, cancellationToken).Block(), hint, cancellationToken);
+        base.ExpectMsg(assertMessageAndSender, _time.Arrival<T>(this, timeout, hint, cancellationToken), hint, cancellationToken);
 
     /// <summary>Waits in virtual time for a message and checks it and its sender.</summary>
-    public new async ValueTask<T> ExpectMsgAsync<T>(
+    public new ValueTask<T> ExpectMsgAsync<T>(
         Action<T, IActorRef> assertMessageAndSender, TimeSpan? timeout = null, string? hint = null,
         CancellationToken cancellationToken = default) =>
-        base.ExpectMsg(assertMessageAndSender, await _time.Arrival<T>(this, timeout, hint, cancellationToken), hint, cancellationToken);
+        WhenAwaited.Run(() => ExpectMsg(assertMessageAndSender, timeout, hint, cancellationToken));
 
     /// <summary>Waits in virtual time for a message that equals the expected one, using the given comparer.</summary>
     public new T ExpectMsg<T>(
         T expected, Func<T, T, bool> comparer, TimeSpan? timeout = null, string? hint = null,
         CancellationToken cancellationToken = default) =>
-        base.ExpectMsg(expected, comparer, _time.Arrival<T>(this, timeout, hint, cancellationToken).Block(), hint, cancellationToken);
+        base.ExpectMsg(expected, comparer, _time.Arrival<T>(this, timeout, hint, cancellationToken), hint, cancellationToken);
 
     /// <summary>Waits in virtual time for a message that equals the expected one, using the given comparer.</summary>
-    public new async ValueTask<T> ExpectMsgAsync<T>(
+    public new ValueTask<T> ExpectMsgAsync<T>(
         T expected, Func<T, T, bool> comparer, TimeSpan? timeout = null, string? hint = null,
         CancellationToken cancellationToken = default) =>
-        base.ExpectMsg(expected, comparer, await _time.Arrival<T>(this, timeout, hint, cancellationToken), hint, cancellationToken);
+        WhenAwaited.Run(() => ExpectMsg(expected, comparer, timeout, hint, cancellationToken));
 
     /// <summary>Advances virtual time to the end of <c>Within</c> (or by the default timeout), and fails if a message arrives.</summary>
     public new void ExpectNoMsg(CancellationToken cancellationToken = default) =>
-        _time.Silence(this, null, cancellationToken).Block();
+        _time.Silence(this, null, cancellationToken);
 
     /// <summary>Advances virtual time to the end of <c>Within</c> (or by the default timeout), and fails if a message arrives.</summary>
     public new ValueTask ExpectNoMsgAsync(CancellationToken cancellationToken = default) =>
-        new(_time.Silence(this, null, cancellationToken));
+        WhenAwaited.Run(() => ExpectNoMsg(cancellationToken));
 
     /// <summary>Advances virtual time by a duration, and fails if a message arrives.</summary>
     public new void ExpectNoMsg(TimeSpan duration, CancellationToken cancellationToken = default) =>
-        _time.Silence(this, duration, cancellationToken).Block();
+        _time.Silence(this, duration, cancellationToken);
 
     /// <summary>Advances virtual time by a duration, and fails if a message arrives.</summary>
     public new ValueTask ExpectNoMsgAsync(TimeSpan duration, CancellationToken cancellationToken = default) =>
-        new(_time.Silence(this, duration, cancellationToken));
+        WhenAwaited.Run(() => ExpectNoMsg(duration, cancellationToken));
 
     /// <summary>Advances virtual time by the given number of milliseconds, and fails if a message arrives.</summary>
     public new void ExpectNoMsg(int milliseconds, CancellationToken cancellationToken = default) =>
-        _time.Silence(this, TimeSpan.FromMilliseconds(milliseconds), cancellationToken).Block();
+        _time.Silence(this, TimeSpan.FromMilliseconds(milliseconds), cancellationToken);
 
     /// <summary>Advances virtual time by the given number of milliseconds, and fails if a message arrives.</summary>
     public new ValueTask ExpectNoMsgAsync(int milliseconds, CancellationToken cancellationToken = default) =>
-        new(_time.Silence(this, TimeSpan.FromMilliseconds(milliseconds), cancellationToken));
+        WhenAwaited.Run(() => ExpectNoMsg(milliseconds, cancellationToken));
 
     /// <summary>Fails if a block takes too much virtual time. Timeouts inside the block default to the remaining time.</summary>
     public new void Within(TimeSpan max, Action action, TimeSpan? epsilonValue = null, CancellationToken cancellationToken = default) =>
@@ -177,7 +188,7 @@ public abstract class VirtualTimeTestKit : TestKitBase, IDisposable
     /// <summary>Advances virtual time until an assertion passes. It is tried every 100 ms by default.</summary>
     public new void AwaitAssert(
         Action assertion, TimeSpan? duration = null, TimeSpan? interval = null, CancellationToken cancellationToken = default) =>
-        _time.Retry(() => VirtualTime.Run(assertion), duration, interval, blocks: true, cancellationToken).Block();
+        _time.Retry(() => VirtualTime.Run(assertion), duration, interval, cancellationToken).Block();
 
     /// <summary>Advances virtual time until an assertion passes. It is tried every 100 ms by default.</summary>
     public new Task AwaitAssertAsync(
@@ -187,7 +198,7 @@ public abstract class VirtualTimeTestKit : TestKitBase, IDisposable
     /// <summary>Advances virtual time until an assertion passes. It is tried every 100 ms by default.</summary>
     public new Task AwaitAssertAsync(
         Func<Task> assertion, TimeSpan? duration = null, TimeSpan? interval = null, CancellationToken cancellationToken = default) =>
-        _time.Retry(assertion, duration, interval, blocks: false, cancellationToken);
+        _time.Retry(assertion, duration, interval, cancellationToken);
 
     /// <summary>Ends the test: runs <see cref="AfterAll"/>, and terminates the actor system.</summary>
     public void Dispose()
@@ -223,24 +234,26 @@ public abstract class VirtualTimeTestKit : TestKitBase, IDisposable
     /// <summary>Starts a logger actor, which receives the system's log from now on.</summary>
     protected void AddLogger(Props logger)
     {
-        var actor = ((ExtendedActorSystem)Sys).SystemActorOf(logger);
-        actor.Ask<LoggerInitialized>(new InitializeLogger(Sys.EventStream), TestServer.Patience).Block();
+        var actor = ((ExtendedActorSystem)Sys).SystemActorOf(logger.WithDispatcher(Sys.Settings.LoggersDispatcher));
+        actor.Ask<LoggerInitialized>(new InitializeLogger(Sys.EventStream), Scheduler.Thread.Patience).Block();
     }
 
     /// <summary>Advances virtual time.</summary>
-    protected Task Advance(TimeSpan time) => _time.Until(() => false, time, CancellationToken.None);
+    protected Task Advance(TimeSpan time) => VirtualTime.Run(() => _time.Until(() => false, time, CancellationToken.None));
 
     /// <summary>Advances virtual time without firing timers, as if the process were paused. Overdue timers fire in the next wait.</summary>
-    protected Task StandStill(TimeSpan time) => _time.StandStill(time);
+    protected Task StandStill(TimeSpan time) => VirtualTime.Run(() => _time.StandStill(time));
 
     /// <summary>Advances virtual time until a condition holds.</summary>
     /// <param name="condition">Checked whenever all actors are idle.</param>
     /// <param name="what">A description of the condition, used in the error message.</param>
     /// <param name="within">The timeout in virtual time. The default is the rest of the enclosing <c>Within</c>, or 30 seconds.</param>
     /// <exception cref="RaftTestException">Time ran out, or an invariant was violated.</exception>
-    protected Task Await(Func<bool> condition, string what, TimeSpan? within = null) => _time.Await(condition, what, within);
+    protected Task Await(Func<bool> condition, string what, TimeSpan? within = null) =>
+        VirtualTime.Run(() => _time.Await(condition, what, within));
 
-    private protected abstract Task Settle();
+    /// <summary>Runs the actors until they are idle. It is called on their thread.</summary>
+    private protected abstract void Settle();
 
     private protected abstract string Describe();
 }

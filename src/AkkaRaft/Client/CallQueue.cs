@@ -9,6 +9,9 @@ internal sealed class CallQueue : INoSerializationVerificationNeeded
     private readonly Channel<Call> _calls = Channel.CreateUnbounded<Call>();
     private bool _isAnnounced;
 
+    /// <summary>The last id that the actor used before it restarted. Answers to those calls still reach it, so no id may repeat.</summary>
+    public long LastId { get; set; }
+
     /// <summary>Queues a call and wakes the actor. Calls that arrive before the actor runs share one wake-up and one batch.</summary>
     public bool TryAdd(Call call, IActorRef actor)
     {

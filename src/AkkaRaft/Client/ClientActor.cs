@@ -1,6 +1,7 @@
 using Akka.Actor;
 using AkkaRaft.Core;
 using AkkaRaft.Core.Log;
+using AkkaRaft.Dispatch;
 using AkkaRaft.Messages;
 using AkkaRaft.Remoting;
 
@@ -31,7 +32,7 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
         _settings = settings;
         _arrivals = arrivals;
         _contacts = new Contacts(Context, contactPaths, nodes, settings, leader);
-        _calls = new PendingCalls(settings, _contacts, () => Now);
+        _calls = new PendingCalls(settings, _contacts, () => Now) { LastId = arrivals.LastId };
         Context.System.EventStream.Subscribe(Self, typeof(ConnectionEnded));
         Receive<CallQueue>(_ => OnCallsArrived());
         Receive<Answers>(OnAnswers);
@@ -70,6 +71,7 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
     protected override void PreRestart(Exception reason, object message)
     {
         FailAll();
+        _arrivals.LastId = _calls.LastId;
         Self.Tell(_arrivals);
     }
 
@@ -197,7 +199,10 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
             {
                 // Wake this actor only after the callers' continuations have run, so that their next calls share a batch. If the thread
                 // pool is blocked, OnCheckDeadlines sends those calls instead.
-                ThreadPool.UnsafeQueueUserWorkItem(self => self.Tell(_arrivals, ActorRefs.NoSender), Self, preferLocal: false);
+                var self = Self;
+                Task.Factory.StartNew(
+                    () => self.Tell(_arrivals, ActorRefs.NoSender),
+                    CancellationToken.None, TaskCreationOptions.PreferFairness, Context.System.Tasks());
             }
         }
         else

@@ -1,3 +1,4 @@
+using AkkaRaft.Dispatch;
 using AkkaRaft.Messages;
 
 namespace AkkaRaft.Client;

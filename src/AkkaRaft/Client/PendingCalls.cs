@@ -77,7 +77,7 @@ internal sealed class PendingCalls(RaftClientSettings settings, IServerView cont
     /// <summary>Records that a call is sent to a path, or to the leader if the path is null. Returns the request to send.</summary>
     public ClientRequest BeginAttempt(Call call, TimeSpan now, string? path)
     {
-        // Keep the id if a late answer to an earlier attempt can still complete the call. That of a former leader must not: see RetriedIn.
+        // Keep the id if a late answer to an earlier attempt can still complete the call. A former leader may be wrong by now.
         var keepsId = call.Id != 0 && (call.InSession is null ? call.Request is ServerRequest : call.Attempt.Term == contacts.Leader.Term);
         if (!keepsId)
         {

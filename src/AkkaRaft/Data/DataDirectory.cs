@@ -118,6 +118,15 @@ internal sealed class DataDirectory : IDisposable
     /// <exception cref="RaftJournalException">The file cannot be written.</exception>
     public void WriteIdentity() => Writing(Path, () => Owner.WriteIfMissing(Path));
 
+    /// <summary>Changes files from a background thread, which must not write after the directory has changed hands.</summary>
+    /// <exception cref="ObjectDisposedException">The directory is no longer locked.</exception>
+    public void WhileLocked(Action change)
+    {
+        using var scope = _gate.EnterScope();
+        ObjectDisposedException.ThrowIf(_isDisposed, this);
+        change();
+    }
+
     /// <summary>Tells the operator what happens, after the owner's name.</summary>
     public void Warn(string text) => _warn($"{(Owner.IsRegion ? Owner.Cluster : Owner.Server)}: {text}");
 

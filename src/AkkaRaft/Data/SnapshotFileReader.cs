@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using System.Runtime.Serialization;
 using System.Security.Cryptography;
+using AkkaRaft.Core.Log;
 using AkkaRaft.Core.Replicated;
 using AkkaRaft.Messages;
 using AkkaRaft.Storage;
@@ -62,7 +63,8 @@ internal sealed class SnapshotFileReader : ForwardStream
             StateMachineTime = header.HasStateMachineTime ? ProtoReader.Time(header.StateMachineTime) : null,
             LeftOut = header.LeftOut.Count == 0 ? [] : header.LeftOut.Select(ProtoReader.Index).ToArray(),
             LastDecided = header.HasLastDecided ? ProtoReader.Index(header.LastDecided) : null,
-            LeaderCode = ProtoReader.Number(header.LeaderCode),
+            Leader = new NoOp { LeaderCode = ProtoReader.Number(header.LeaderCode), LeaderMark = ProtoReader.Number(header.LeaderMark) },
+            Presumed = header.Presumed.Count == 0 ? [] : header.Presumed.Select(ProtoReader.Read).ToArray(),
             Context = context with { Now = ProtoReader.Utc(header.Now) },
         };
         _section = SnapshotBlock.Sessions;

@@ -33,7 +33,9 @@ internal sealed class SnapshotFileWriter(Stream file) : ForwardStream
             IsRestored = header.IsRestored,
             Now = header.Context.Now.Ticks,
             LeftOut = { header.LeftOut.Select(index => index.Value) },
-            LeaderCode = header.LeaderCode,
+            LeaderCode = header.Leader.LeaderCode,
+            LeaderMark = header.Leader.LeaderMark,
+            Presumed = { header.Presumed.Select(ProtoWriter.Write) },
         };
         if (header.LastDecided is { } decided)
         {

@@ -1,4 +1,5 @@
 using AkkaRaft.Core;
+using AkkaRaft.Core.Log;
 using AkkaRaft.Core.Membership;
 using AkkaRaft.Core.Replicated;
 
@@ -25,8 +26,10 @@ internal sealed record SnapshotHeader(
     /// <summary>The highest entry whose decision the snapshot includes. Null if it is unknown.</summary>
     public LogIndex? LastDecided { get; init; }
 
-    /// <summary>The fingerprint of the code of the leader of the last included term, or 0 if it is unknown.</summary>
-    public long LeaderCode { get; init; }
+    /// <summary>The no-op of the leader of the last included term.</summary>
+    public NoOp Leader { get; init; } = NoOp.Instance;
+
+    public IReadOnlyList<PresumedFailure> Presumed { get; init; } = [];
 
     /// <summary>The time, timers and events. All but the time follow the header in blocks of their own.</summary>
     public ContextCapture Context { get; init; } = ContextCapture.Empty;

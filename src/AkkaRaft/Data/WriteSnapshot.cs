@@ -1,7 +1,38 @@
 using AkkaRaft.Core.Replicated;
+using AkkaRaft.Diagnostics;
 using AkkaRaft.Messages;
+using AkkaRaft.Storage;
 
 namespace AkkaRaft.Data;
 
 /// <summary>Asks for a captured state to be written to a file. The receiver disposes of the capture.</summary>
-internal sealed record WriteSnapshot(SnapshotHeader Header, SessionsCapture<Answer> Sessions, IStateCapture Capture);
+internal sealed record WriteSnapshot(SnapshotHeader Header, SessionsCapture<Answer> Sessions, IStateCapture Capture)
+{
+    /// <summary>Reads the state as a restore would, and discards it. Null if the state machine does not verify its snapshots.</summary>
+    public Action<SnapshotFileReader>? ReadBack { get; init; }
+
+    /// <summary>Call this before the file is kept. Older snapshots and backups are deleted in its favor.</summary>
+    /// <exception cref="InvalidDataException">The user's code cannot read what it has written.</exception>
+    public void Verify(DurableFile file, StopSignal stopped)
+    {
+        if (ReadBack is null)
+        {
+            return;
+        }
+
+        using var written = file.OpenToRead();
+        using var stoppable = new StoppableStream(written, stopped);
+        try
+        {
+            ReadBack(new SnapshotFileReader(stoppable));
+        }
+        catch (Exception cause)
+        {
+            // The user's constructors, converters and Restore can throw anything.
+            throw new InvalidDataException(
+                $"the state at entry {Header.LastIncludedIndex} cannot be read back ({cause.GetType().Name}: {FailureText.Of(cause)})."
+                + " Deploy code that can read it, or change the state with a command",
+                cause);
+        }
+    }
+}

@@ -9,4 +9,6 @@ internal sealed record AskMessage(string ClusterId, ClientRequest Request, Reque
 {
     /// <summary>Tells the serializer of the result which type the caller expects; empty for most requests.</summary>
     public string ResultKind { get; init; } = "";
+
+    public long? CorrelationId { get; init; }
 }

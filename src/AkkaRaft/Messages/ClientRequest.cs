@@ -35,10 +35,7 @@ internal sealed record ProposeRequest(EntryPayload Entry) : ClientRequest
 {
     public string? TraceParent { get; init; }
 
-    /// <summary>
-    /// For a command that is sent again: the term of the leader that it is sent to; otherwise 0. The client no longer accepts an answer
-    /// from an earlier leader.
-    /// </summary>
+    /// <summary>For a command that is sent again: the term of the leader that it is sent to; otherwise 0.</summary>
     public Term RetriedIn { get; init; }
 
     /// <summary>Whether an event handler sends the command. Rejecting it because of that handler's backlog would block both.</summary>
@@ -55,7 +52,11 @@ internal sealed record ProposeRequest(EntryPayload Entry) : ClientRequest
 /// <summary>A read. If <c>Query</c> is null, the server waits for the consistency level and returns only its applied index.</summary>
 internal sealed record QueryRequest(Command? Query, Consistency Consistency = default) : ClientRequest;
 
-internal sealed record TransferRequest(ServerId? Target) : ClientRequest;
+internal sealed record TransferRequest(ServerId? Target) : ClientRequest
+{
+    /// <summary>See <see cref="Core.Engine.TransferLeadership.IsOptional"/>. Only the server's own host sets it.</summary>
+    public bool IsOptional { get; init; }
+}
 
 /// <summary>A membership change. <c>ProbeTime</c> limits how long the leader tries to reach a new member.</summary>
 internal sealed record ChangeMembersRequest(IReadOnlyList<MemberChange> Changes, TimeSpan ProbeTime = default) : ClientRequest;

@@ -17,6 +17,9 @@ internal abstract record PeerMessage(string ClusterId, RaftMessage Message) : IR
     /// <summary>True if the sender's recent requests to this receiver got no reply.</summary>
     public bool IsUnheard { get; init; }
 
+    /// <summary>The largest frame that the sender's node accepts, or 0 if it does not say.</summary>
+    public int FrameBytes { get; init; }
+
     public int Version { get; init; } = ProtocolVersion.Current;
 
     public string? TraceParent { get; init; }

@@ -21,11 +21,6 @@ internal sealed record ReadLogRequest(LogIndex From, LogIndex To) : ServerReques
 /// <summary>Requests a server's status. It changes nothing.</summary>
 internal sealed record GetStatus(bool WithDigest = false) : ServerRequest
 {
-    /// <summary>
-    /// For the TestKit: answer after the queued entries are applied, with a fresh digest. It is not serialized, so clients cannot set it.
-    /// </summary>
-    public bool AfterApplying { get; init; }
-
     /// <summary>Whether the sender has asked several times and received nothing.</summary>
     public bool IsUnheard { get; init; }
 }

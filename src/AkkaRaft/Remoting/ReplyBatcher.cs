@@ -7,10 +7,11 @@ using AkkaRaft.Settings;
 
 namespace AkkaRaft.Remoting;
 
-/// <summary>Sends each client its answers in as few messages as its frame size allows.</summary>
+/// <summary>Sends each client its answers in as few messages as its frame size allows. Nothing leaves before a flush.</summary>
 internal sealed class ReplyBatcher(RaftSettings settings, IActorRef sender)
 {
     private readonly Dictionary<IActorRef, Batch> _byClient = [];
+    private readonly List<KeyValuePair<IActorRef, Batch>> _full = [];
 
     public Term Term { get; set; }
 
@@ -33,7 +34,7 @@ internal sealed class ReplyBatcher(RaftSettings settings, IActorRef sender)
         _byClient.TryGetValue(request.Client, out var batch);
         if (batch is not null && batch.SizeBytes + answer.SizeBytes > Math.Min(maxBytes, settings.Protocol.MaxBatchBytes))
         {
-            Send(request.Client, batch);
+            _full.Add(KeyValuePair.Create(request.Client, batch));
             batch = null;
         }
 
@@ -45,11 +46,17 @@ internal sealed class ReplyBatcher(RaftSettings settings, IActorRef sender)
 
     public void Flush()
     {
+        foreach (var (client, batch) in _full)
+        {
+            Send(client, batch);
+        }
+
         foreach (var (client, batch) in _byClient)
         {
             Send(client, batch);
         }
 
+        _full.Clear();
         _byClient.Clear();
     }
 

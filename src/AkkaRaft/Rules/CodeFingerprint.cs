@@ -39,6 +39,9 @@ internal static class CodeFingerprint
         return (long)(BinaryPrimitives.ReadUInt64LittleEndian(hash) >> 2) | 1;
     }
 
+    /// <summary>The short form for a status.</summary>
+    public static string ToText(long fingerprint) => $"{(uint)fingerprint:x8}";
+
     /// <summary>A generic state machine from a library does not reference the assemblies of its type arguments.</summary>
     private static void AddType(Type type, SortedDictionary<string, Guid> modules)
     {

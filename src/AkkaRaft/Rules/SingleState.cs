@@ -27,8 +27,7 @@ internal sealed class SingleState(RulesChain rules)
         ? new Unchanging(copy, rules.StateType)
         : new Serialized(RulesChain.Write(_state, rules.StateType), rules.StateType);
 
-    public void Restore(Stream source) =>
-        _state = DeepStack.Run(() => JsonSerializer.Deserialize(source, rules.StateType, RaftJson.States));
+    public void Restore(Stream source) => _state = Read(source, rules.StateType);
 
     public Func<string?> BeginCheck()
     {
@@ -37,17 +36,23 @@ internal sealed class SingleState(RulesChain rules)
         return rules.BeginCheck(() => StateCheck.ProblemOf(state, type));
     }
 
-    private sealed class Unchanging(object? state, Type type) : IStateCapture, IStateDigest
+    private static object? Read(Stream source, Type type) => DeepStack.Run(() => JsonSerializer.Deserialize(source, type, RaftJson.States));
+
+    private sealed class Unchanging(object? state, Type type) : IReadableCapture, IStateDigest
     {
         public string Digest => $"{ValueDigest.Of(state, type):x32}";
 
         public void WriteTo(Stream target) => DeepStack.Run(() => JsonSerializer.Serialize(target, state, type, RaftJson.States));
+
+        public void ReadBack(Stream source) => Read(source, type);
     }
 
-    private sealed class Serialized(byte[] json, Type type) : IStateCapture, IStateDigest
+    private sealed class Serialized(byte[] json, Type type) : IReadableCapture, IStateDigest
     {
         public string Digest => $"{ValueDigest.Of(RulesChain.Read(json, type), type):x32}";
 
         public void WriteTo(Stream target) => target.Write(json);
+
+        public void ReadBack(Stream source) => Read(source, type);
     }
 }

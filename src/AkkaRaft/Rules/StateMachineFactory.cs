@@ -1,4 +1,5 @@
 using System.Runtime.Serialization;
+using AkkaRaft.Core;
 using AkkaRaft.Core.Log;
 using AkkaRaft.Messages;
 using AkkaRaft.Wire;
@@ -7,7 +8,7 @@ using AkkaRaft.Wire.Json;
 namespace AkkaRaft.Rules;
 
 /// <summary>Creates state machines and decodes their commands and queries. Thread-safe.</summary>
-internal sealed class StateMachineFactory
+internal sealed class StateMachineFactory : ISpareSource
 {
     private readonly Func<IStateMachine> _create;
     private readonly TypeSet _commands;
@@ -68,6 +69,9 @@ internal sealed class StateMachineFactory
     /// <summary>See <see cref="Storage.IHasStateFormat.StateFormat"/>. It is 0 for other state machines.</summary>
     public int StateFormat => Attached?.StateFormat ?? 0;
 
+    /// <summary>The last entry at which the process has run out of memory. It is here because this object outlasts a restart.</summary>
+    public LogIndex OutOfMemoryAt { get; set; }
+
     public MemberTokens MemberTokens { get; } = new();
 
     public IStateMachine Create()
@@ -75,6 +79,12 @@ internal sealed class StateMachineFactory
         var machine = Interlocked.Exchange(ref _first, null) ?? _create();
         _latest = machine;
         return machine;
+    }
+
+    public IStateMachine? CreateSpare()
+    {
+        var spare = _create();
+        return ReferenceEquals(spare, _latest) ? null : spare;
     }
 
     /// <summary>Whether a token may administer this server, or null if that is not known yet.</summary>

@@ -54,10 +54,11 @@ internal sealed class UserStateMachine : IStateMachineCode<Answer>
             StateMachineTime = capture.StateMachineTime,
             LeftOut = capture.LeftOut,
             LastDecided = capture.LastDecided,
-            LeaderCode = capture.LeaderCode,
+            Leader = capture.Leader,
+            Presumed = capture.Presumed,
             Context = capture.Context,
         };
-        return new WriteSnapshot(header, capture.Sessions, ((ISnapshotStateMachine)Machine).Capture());
+        return SnapshotReadBack.Capture((ISnapshotStateMachine)Machine, _stateMachines, header, capture.Sessions);
     }
 
     /// <summary>Switches to a restored instance, and returns the rest of its snapshot for the replicated state.</summary>
@@ -80,7 +81,8 @@ internal sealed class UserStateMachine : IStateMachineCode<Answer>
 
             // An older snapshot does not say which decisions it has seen, so any decision about one of its entries may be a repeat.
             LastDecided = header.LastDecided ?? header.LastIncludedIndex,
-            LeaderCode = header.LeaderCode,
+            Leader = header.Leader,
+            Presumed = header.Presumed,
             Context = header.Context,
         };
     }
@@ -120,8 +122,19 @@ internal sealed class UserStateMachine : IStateMachineCode<Answer>
 
     public EntryFailure Describe(LogEntry entry, object? command, Exception cause)
     {
+        // A restart frees memory, and is often enough. If it is not, the state machine halts, so that an operator can skip the entry.
+        if (OutOfMemory.IsCauseOf(cause) && _stateMachines.OutOfMemoryAt != entry.Index)
+        {
+            _stateMachines.OutOfMemoryAt = entry.Index;
+            throw new InsufficientMemoryException(
+                $"the process ran out of memory while applying entry {entry.Index}. It tries once more, and may need more memory", cause);
+        }
+
         var description = $"{cause.GetType().Name}: {FailureText.Of(cause)} (applying {TextFor(entry.Payload, command)})";
-        return new EntryFailure(entry.Index, ShortenedException.Of(cause), CommandFailedException.ErrorOf(cause), description);
+        return new EntryFailure(entry.Index, ShortenedException.Of(cause), CommandFailedException.ErrorOf(cause), description)
+        {
+            Kind = $"{cause.GetType()}",
+        };
     }
 
     private IStateMachine WithContext(IStateMachine machine)

@@ -46,9 +46,7 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
     private readonly IServerHost _host;
     private RaftRole _behavior = RaftRole.Follower;
     private bool _isFinishing;
-
-    /// <summary>The commit index when the server began to finish its work.</summary>
-    private LogIndex _lastToApply;
+    private bool _isReadyToStop;
 
     public RaftActor(
         RaftSettings settings, IServerHost host, StateMachineFactory stateMachines, LeadershipFeed leadership,
@@ -69,9 +67,12 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
             },
         };
         _protocolTimers = new ProtocolTimers(_server, _options);
-        _journal = new ServerJournal(settings, _server, stateMachines.StateFormat, host.Incarnation, host.Repair?.Data.Journal);
+        _journal = new ServerJournal(settings, _server, stateMachines.StateFormat, host.Repair?.Data.Journal)
+        {
+            Incarnation = host.Incarnation ?? host.Hooks.NewId(),
+        };
         _journal.OnRestarted(lastFailure);
-        _disk = new DiskMonitor(settings, host.Repair?.Data, _server);
+        _disk = new DiskMonitor(Context.System, settings, host.Repair?.Data, _server);
         _leadership = new LeadershipAnnouncer(_server, leadership);
 
         host.Attach(Self);
@@ -87,9 +88,10 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
         Context.Watch(machine);
         _stateMachine = new StateMachineDriver(machine, settings, _server, directory, stateMachines, _reports, _requests);
         _snapshots = new SnapshotCoordinator(Context, host, _server, _peers, machine);
-        _problems = new ProblemMonitor(host, _server, directory, _stateMachine, availability, Context.System.Scheduler);
+        _problems = new ProblemMonitor(host, _server, directory, _peers.FrameSizes, _stateMachine, availability, Context.System.Scheduler);
         _status = new StatusReporter(host, _server, _journal, _disk, _peers, _stateMachine, _snapshots, _problems, lastFailure?.Why);
         _logReader = new LogReader(settings, _server, stateMachines.Codec);
+        host.Hooks.Status?.Server = () => _server.IsOpen ? _status.Current() : null;
 
         var replay = new JournalReplay(settings, _journal, _server);
         _start = new ServerStart(
@@ -257,9 +259,6 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
             case PrepareToStop:
                 BeginStop();
                 break;
-            case TransferEnded:
-                FinishWrites();
-                break;
             case ReadCore request:
                 Sender.Tell(request.Read(_server.Protocol));
                 break;
@@ -387,7 +386,6 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
         Step(_stateMachine.AfterApplied());
         _leadership.AnnounceIfReady();
         SubmitGathered();
-        ReportIfFinished();
     }
 
     /// <summary>These messages include a tick each second, which is often enough for the log.</summary>
@@ -421,6 +419,7 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
             throw;
         }
 
+        _host.Hooks.OnStep?.Invoke(input, effects);
         _hostLink.ReportIfChanged();
         for (var i = 0; i < effects.Count; i++)
         {
@@ -432,6 +431,7 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
         _problems.UpdateAvailability();
         _stateMachine.EndRestIfNeeded();
         _status.PublishMetricsIfDue();
+        ContinueStop();
     }
 
     private void CarryOut(RaftEffect effect)
@@ -542,7 +542,6 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
             if (write.IsComplete)
             {
                 Step(new Persisted(_server.Now, persist.Sequence));
-                ReportIfFinished();
             }
         });
     }
@@ -558,7 +557,7 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
         PersistAsync(trimPoint, record =>
         {
             _journal.OnTrimPointWritten(LastSequenceNr, record);
-            ReportIfFinished();
+            ContinueStop();
         });
     }
 
@@ -643,71 +642,61 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
         SubmitBatch();
         _requests.Close();
         Step(new Stopping(_server.Now));
-        if (_server.Role != RaftRole.Leader)
-        {
-            FinishWrites();
-            return;
-        }
-
-        // The callback runs during a step. It only sends a message, so that the step's remaining writes are issued before FinishWrites.
-        var transfer = _requests.Pending.Add(new OwnRequest(_ => Self.Tell(new TransferEnded())));
-        Timers.StartSingleTimer(nameof(PrepareToStop), new TransferEnded(), 2 * _options.ElectionTimeoutMax);
-        Step(new TransferLeadership(_server.Now, transfer, Target: null, Forwarded: true));
     }
 
     /// <summary>Waits for pending writes before stopping. Stopping a persistent actor at once would discard its queued writes.</summary>
-    private void FinishWrites()
+    private void ContinueStop()
     {
-        _isFinishing = true;
-        _lastToApply = _server.CommitIndex;
-        Timers.StartSingleTimer(nameof(PrepareToStop), new WorkTakesTooLong(), _options.MaxWriteStall);
-        Become(Finishing);
-        ReportIfFinished();
+        var phase = _server.Protocol.StopPhase;
+        if (phase >= StopPhase.Finishing && !_isFinishing)
+        {
+            _isFinishing = true;
+            Become(Finishing);
+        }
+
+        var isOver = phase == StopPhase.TimedOut || (phase == StopPhase.Finished && _journal.PendingWrites == 0);
+        if (!isOver || _isReadyToStop)
+        {
+            return;
+        }
+
+        if (phase == StopPhase.TimedOut && _journal.PendingWrites > 0)
+        {
+            _server.Logger.StopsUnwritten(_server.CurrentTerm, _journal.PendingWrites, _options.MaxWriteStall);
+        }
+        else if (phase == StopPhase.TimedOut)
+        {
+            _server.Logger.StopsUnapplied(_server.CurrentTerm, _server.LastApplied.Next, _options.MaxWriteStall);
+        }
+
+        _isReadyToStop = true;
+        Context.Parent.Tell(new ReadyToStop());
     }
 
     /// <summary>Completes pending work before stopping. Write confirmations need no handler: Akka.Persistence processes them.</summary>
     private void Finishing()
     {
         Command<Applied>(OnApplied);
-
-        // The next leader may run other code. It can then leave out a command of this server's term only if this server vouches for it.
         Command<RaftInput>(OnStuck, input => input is EntryFailed or RebuildWanted);
-        Command<PeerMessage>(OnPeerMessage, _ => _server.Protocol.AwaitsDecision);
+        Command<PeerMessage>(OnPeerMessage);
         Command<ReportMessage>(OnMonitorMessage);
         Command<AlarmDue>(OnTimer);
-
         Command<GetStatus>(request => _status.OnGetStatus(request, Sender));
         Command<ServerRequest>(request => _status.Answer(request, Sender, "it is stopping"));
         Command<ClientMessage>(OnClientMessage);
-        Command<WorkTakesTooLong>(_ => StopUnfinished());
         CommandAny(_ => { });
-    }
-
-    private void ReportIfFinished()
-    {
-        if (_isFinishing && _journal.PendingWrites == 0 && _server.LastApplied >= _lastToApply)
-        {
-            Context.Parent.Tell(new ReadyToStop());
-        }
-    }
-
-    private void StopUnfinished()
-    {
-        if (_journal.PendingWrites > 0)
-        {
-            _server.Logger.StopsUnwritten(_server.CurrentTerm, _journal.PendingWrites, _options.MaxWriteStall);
-        }
-        else
-        {
-            _server.Logger.StopsUnapplied(_server.CurrentTerm, _server.LastApplied.Next, _options.MaxWriteStall);
-        }
-
-        Context.Parent.Tell(new ReadyToStop());
     }
 
     protected override void PostStop()
     {
+        // The state machine's actor has stopped by now, so its mark is final.
+        foreach (var report in _isFinishing ? _server.Protocol.LastReports(_host.Mark.Current) : [])
+        {
+            _reports.Send(report);
+        }
+
         _host.Attach(server: null);
+        _host.Hooks.Status?.Server = null;
         _protocolTimers.CancelAll();
         _leadership.End();
         _server.Diagnostics.Dispose();
@@ -746,10 +735,6 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
         _start.OnReplayFailed(reason);
         base.OnRecoveryFailure(reason, message);
     }
-
-    private sealed record TransferEnded;
-
-    private sealed record WorkTakesTooLong;
 }
 
 /// <summary>Tells the server to hand over its leadership, finish its writes, and then send <see cref="ReadyToStop"/>.</summary>

@@ -71,6 +71,7 @@ internal sealed class RaftSupervisor : UntypedActor, IWithTimers
         _asks = new PendingAsks(settings, stateMachines.Codec, Context, Timers);
         _bareMessages = new BareMessages(settings.ServerId, _logger);
         _down = StatusWhileDown(HostHealth.Starting);
+        host.Hooks.Status?.Supervisor = () => _down;
         if (settings.KeepBackgroundGcAlive)
         {
             BackgroundGcKeeper.Start();
@@ -124,11 +125,13 @@ internal sealed class RaftSupervisor : UntypedActor, IWithTimers
 
     protected override void PostStop()
     {
+        _host.Hooks.Status?.Supervisor = null;
         _repairing.Cancel();
         _repairing.Dispose();
         _leadership.EventHandlers = null;
         _leadership.End();
         _asks.End();
+        _host.OnStopped();
         base.PostStop();
     }
 
@@ -406,7 +409,8 @@ internal sealed class RaftSupervisor : UntypedActor, IWithTimers
         }
     }
 
-    private Task<DiskMeasured>? MeasureDiskAsync() => DiskMonitor.MeasureAsync(_settings, _host.Repair?.Data, wasFull: true);
+    private Task<DiskMeasured>? MeasureDiskAsync() =>
+        DiskMonitor.MeasureAsync(Context.System, _settings, _host.Repair?.Data, wasFull: true);
 
     // The transitions.
 

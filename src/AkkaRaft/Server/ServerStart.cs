@@ -6,6 +6,7 @@ using AkkaRaft.Core.Identity;
 using AkkaRaft.Core.Log;
 using AkkaRaft.Core.Membership;
 using AkkaRaft.Core.Messages;
+using AkkaRaft.Core.Replicated;
 using AkkaRaft.Data;
 using AkkaRaft.Diagnostics;
 using AkkaRaft.Messages;
@@ -232,6 +233,8 @@ internal sealed class ServerStart(
             server.Refuse(new RulesUnsupportedException(rules, stateMachines.LatestRulesVersion));
         }
 
+        var mark = host.Mark.Open(journal.Incarnation, settings.PersistenceId, host.Hooks.NewId);
+        stateMachine.Tell(new MarkOpened(mark));
         if (state.IsEmpty)
         {
             server.Logger.StartsWithoutData(state.CurrentTerm, settings.Join ? [] : settings.Members);
@@ -250,7 +253,7 @@ internal sealed class ServerStart(
         peers.StartCheck = new StartCheck(settings.ServerId, UnixMilliseconds(), onDisk, isNew);
         var founders = settings.Join ? [] : settings.Members.Select(member => member.Id);
         server.Open(new RaftServer(
-            settings.ServerId, founders, state, options, host.Hooks.Seed(), journal.Incarnation, NewHistory(), StateMachineProfile()));
+            settings.ServerId, founders, state, options, host.Hooks.Seed(), journal.Incarnation, NewHistory(), ProfileWith(mark)));
 
         // The protocol has the entries now. A second reference would keep them in memory after a trim.
         replay.State = new PersistentState();
@@ -259,9 +262,11 @@ internal sealed class ServerStart(
         return replay.HasOwner ? AskForPromises() : StartPhase.WritingOwner;
     }
 
-    private StateMachineProfile StateMachineProfile() => new()
+    private StateMachineProfile ProfileWith(AppliedMark mark) => new()
     {
         Code = stateMachines.Code,
+        Mark = mark,
+        ForgetsMark = host.Mark.IsVolatile,
         FailsCommands = settings.OnException == OnException.FailCommand,
         LatestRulesVersion = stateMachines.LatestRulesVersion,
         ActivatesRules = settings.ActivateRules,

@@ -13,6 +13,13 @@ internal static class PluginChecks
 
     private const string JournalKey = "akka-raft.journal-plugin-id";
     private const string AllowVolatile = "or set akka-raft.allow-volatile-journal = on in a test";
+    private const string FallbackSection = "akka.persistence.journal-plugin-fallback";
+    private static readonly string[] SqlCounts =
+        ["buffer-size", "batch-size", "replay-batch-size", "db-round-trip-max-batch-size", "parallelism"];
+
+    private static readonly string[] IsolationLevels =
+        ["unspecified", "read-uncommitted", "read-committed", "repeatable-read", "serializable"];
+
     private static readonly string[] SqliteSources = ["Data Source", "DataSource", "Filename", "FullUri"];
 
     /// <summary>Maps a linq2db provider prefix to the driver packages that support it. Each name is also an assembly name.</summary>
@@ -42,6 +49,7 @@ internal static class PluginChecks
             throw new RaftConfigurationException(JournalKey, $"'{plugin}'", "the configuration has no such section");
         }
 
+        CheckCommonKeys(reader, plugin);
         var className = Text("class").Split(',')[0].Trim();
         const string addDefaults = "Add its package's default configuration as a fallback";
         reader.Require(className.Length > 0, $"{plugin}.class", $"it must name the journal's class. {addDefaults}");
@@ -63,11 +71,12 @@ internal static class PluginChecks
         if (reader.Config.GetBoolean($"{plugin}.{FixedTablesKey}"))
         {
             CheckTables(reader, plugin);
+            CheckTuning(reader, plugin);
         }
 
         CheckSegmentSize(reader.Config, $"{plugin}.segment-size", settings);
         var modeKey = $"{plugin}.replay-filter.mode";
-        var mode = reader.Text(reader.Config.HasPath(modeKey) ? modeKey : "akka.persistence.journal-plugin-fallback.replay-filter.mode");
+        var mode = reader.Text(reader.Config.HasPath(modeKey) ? modeKey : $"{FallbackSection}.replay-filter.mode");
         if (mode != "fail")
         {
             throw new RaftConfigurationException(
@@ -97,6 +106,37 @@ internal static class PluginChecks
         return (reader, plugin.Length > 0 ? plugin : "akka.persistence.journal.inmem");
     }
 
+    /// <summary>Checks the keys that every journal has. A bad value would fail the journal's actor, and each start of the server.</summary>
+    private static void CheckCommonKeys(SettingsReader reader, string plugin)
+    {
+        var defaults = Akka.Persistence.Persistence.DefaultConfig();
+        ValueForms.Check(reader.Config, plugin, defaults.GetValue(FallbackSection));
+        var withDispatchers = new SettingsReader(reader.Config.WithFallback(ConfigurationFactory.Default()));
+        AkkaChecks.RequireDispatcher(withDispatchers, KeyOf("plugin-dispatcher"));
+        RequireTimeout(KeyOf("recovery-event-timeout"));
+        RequireTimeout(KeyOf("circuit-breaker.call-timeout"));
+
+        string KeyOf(string name) => reader.Config.HasPath($"{plugin}.{name}") ? $"{plugin}.{name}" : $"{FallbackSection}.{name}";
+
+        void RequireTimeout(string key) => reader.Time(key, maxDays: 365);
+    }
+
+    /// <summary>Checks the settings of Akka.Persistence.Sql that a user may change.</summary>
+    private static void CheckTuning(SettingsReader reader, string plugin)
+    {
+        foreach (var key in Given(SqlCounts))
+        {
+            reader.Number(key);
+        }
+
+        foreach (var key in Given("read-isolation-level", "write-isolation-level"))
+        {
+            reader.Require(IsolationLevels.Contains(reader.Text(key)), key, $"one of {string.Join(", ", IsolationLevels)} is expected");
+        }
+
+        IEnumerable<string> Given(params string[] names) => names.Select(name => $"{plugin}.{name}").Where(reader.Config.HasPath);
+    }
+
     /// <summary>With other values, the plugin would miss the tables or the connections that were prepared for it.</summary>
     private static void CheckTables(SettingsReader reader, string plugin)
     {
@@ -108,6 +148,17 @@ internal static class PluginChecks
         Require("tag-write-mode", "TagTable");
         Require("default.journal.use-writer-uuid-column", "on", "true", "yes");
         Require("delete-compatibility-mode", "off", "false", "no");
+        RequireColumns("default.journal.columns");
+        RequireColumns("default.tag.columns");
+
+        // With one exception, the plugin names each column after its key.
+        void RequireColumns(string section)
+        {
+            foreach (var column in reader.Config.GetValue($"{plugin}.{section}")?.GetObject()?.Items.Keys.ToList() ?? [])
+            {
+                Require($"{section}.{column}", column == "tag-value" ? "tag" : column.Replace('-', '_'));
+            }
+        }
 
         void Require(string key, params string[] allowed) => reader.Require(
             allowed.Contains(reader.Config.GetString($"{plugin}.{key}") ?? ""),

@@ -20,6 +20,9 @@ internal static class SettingsChecks
     private const string HostKey = "akka.remote.dot-netty.tcp.hostname";
     private const string PublicHostKey = "akka.remote.dot-netty.tcp.public-hostname";
     private const string TlsKey = "akka.remote.dot-netty.tcp.enable-ssl";
+    private const string UntrustedKey = "akka.remote.untrusted-mode";
+    private const string TrustedKey = "akka.remote.trusted-selection-paths";
+    private const string ExecutorKey = "akka.actor.default-dispatcher.executor";
     private const string ProviderKey = "akka.actor.provider";
     private const string RolesKey = "akka.cluster.roles";
     private const string MembersKey = "akka-raft.members";
@@ -73,6 +76,8 @@ internal static class SettingsChecks
             $"it must be at least twice akka-raft.heartbeat-interval, which is {SettingsReader.ToText(protocol.HeartbeatInterval)}");
         PluginChecks.CheckJournal(reader.Config, settings);
         CheckNetwork(reader, settings);
+        CheckTiming(reader, protocol);
+        AkkaChecks.RefuseSerializedMessages(reader.Config);
     }
 
     /// <summary>Code can change the settings after they were checked. A server must still recognize these names in its journal.</summary>
@@ -206,10 +211,42 @@ internal static class SettingsChecks
 
         var isRemote = settings.Members.Any(each => (each.Id != settings.ServerId || settings.Join) && AddressOf(each).Host is not null);
         reader.Require(!isRemote || HasRemoting(reader), ProviderKey, "it must be 'remote' to reach members at other addresses");
-        if (AddressOf(settings.Members.First(member => member.Id == settings.ServerId)).Host is { } host)
+        var self = settings.Members.First(member => member.Id == settings.ServerId);
+        if (AddressOf(self).Host is { } host)
         {
             CheckHosts(reader, settings.ServerId, host);
+            CheckReachable(reader, self);
         }
+    }
+
+    private static void CheckReachable(SettingsReader reader, RaftMember self)
+    {
+        var path = ActorPath.Parse(self.ServerPath).ToStringWithoutAddress();
+        var isTrusted = !reader.Config.GetBoolean(UntrustedKey) || ListAt(reader, TrustedKey).Contains(path);
+        reader.Require(
+            isTrusted,
+            TrustedKey,
+            $"{UntrustedKey} is on. Add \"{path}\" for the other servers, and \"{path[..path.LastIndexOf('/')]}\" for clients");
+    }
+
+    private static IList<string> ListAt(SettingsReader reader, string key) =>
+        reader.Config.HasPath(key) ? reader.Config.GetStringList(key) : [];
+
+    /// <summary>Refuses the settings of Akka that would delay a server's heartbeats.</summary>
+    private static void CheckTiming(SettingsReader reader, RaftOptions protocol)
+    {
+        var tick = reader.Config.GetTimeSpan(AkkaChecks.TickKey, AkkaChecks.ShortestTick);
+        var isFine = tick <= AkkaChecks.ShortestTick || 2 * tick <= protocol.ElectionTimeoutMin || !AkkaChecks.HasTicks(reader.Config);
+        reader.Require(
+            isFine,
+            AkkaChecks.TickKey,
+            "heartbeats wait for the next tick, so it must be at most half of akka-raft.election-timeout-min, which is "
+            + SettingsReader.ToText(protocol.ElectionTimeoutMin));
+
+        reader.Require(
+            reader.Config.GetString(ExecutorKey) != "channel-executor",
+            ExecutorKey,
+            "that executor runs actors on the thread of the sender, which may be the server's. Use default-executor or fork-join-executor");
     }
 
     private static void CheckHosts(SettingsReader reader, ServerId self, string? publicHost)

@@ -43,6 +43,13 @@ internal sealed class DurableFile : ForwardStream
     /// <summary>Returns the file's SHA-256 and resets the hash. Call it only once, after the last write.</summary>
     public string Checksum() => Convert.ToHexStringLower(_hash.GetHashAndReset());
 
+    /// <summary>Opens what has been written so far. Close the stream before <c>Keep</c>.</summary>
+    public FileStream OpenToRead()
+    {
+        _file.Flush();
+        return new FileStream(_temporaryPath, FileMode.Open, FileAccess.Read, FileShare.ReadWrite);
+    }
+
     public void Keep(string path)
     {
         CrashPoint.Reached(CrashPoint.AfterSnapshotWrite);

@@ -17,7 +17,7 @@ internal sealed class AskCodec(PayloadCodec payloads, int maxCommandBytes, int m
     {
         if (request is Raft.Status status)
         {
-            return new AskMessage(request.ClusterId, new GetStatus(status.WithDigest), null);
+            return new AskMessage(request.ClusterId, new GetStatus(status.WithDigest), null) { CorrelationId = request.CorrelationId };
         }
 
         try
@@ -99,7 +99,10 @@ internal sealed class AskCodec(PayloadCodec payloads, int maxCommandBytes, int m
         ClientRequest request = asked is Raft.Query query
             ? new QueryRequest(command, query.Consistency)
             : new ProposeRequest(command ?? (EntryPayload)NoOp.Instance);
-        return new AskMessage(asked.ClusterId, request with { MaxAnswerBytes = maxAnswerBytes }, refusal);
+        return new AskMessage(asked.ClusterId, request with { MaxAnswerBytes = maxAnswerBytes }, refusal)
+        {
+            CorrelationId = asked.CorrelationId,
+        };
     }
 
     private Rejection? WhyTooLarge(Command? command) => command?.Data.Length > maxCommandBytes

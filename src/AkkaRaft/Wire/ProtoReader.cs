@@ -20,18 +20,26 @@ internal static partial class ProtoReader
     /// <summary>The largest number accepted in a message. It is low enough that adding two such numbers cannot overflow.</summary>
     public const long MaxNumber = long.MaxValue / 2;
 
+    private const string CorrelationId = nameof(Raft.Reply.CorrelationId);
+
     public static partial StatusAnswer Read(Proto.StatusAnswer answer);
     public static partial RaftStatus Read(Proto.Status status);
     public static partial StateMachineList Read(Proto.StateMachineList list);
     public static partial BackupTaken Read(Proto.BackupTaken taken);
     public static partial BackupPart Read(Proto.BackupPart part);
+
+    [MapProperty(CorrelationId, CorrelationId, Use = nameof(AnyNumber))]
     public static partial AskMessage Read(Proto.AskMessage message);
 
     [MapperIgnoreTarget(nameof(Raft.Rejected.Cause))]
+    [MapProperty(CorrelationId, CorrelationId, Use = nameof(AnyNumber))]
     public static partial Raft.Rejected ReadRejected(Proto.AskFailed reply);
+
+    [MapProperty(CorrelationId, CorrelationId, Use = nameof(AnyNumber))]
     public static partial Raft.Indeterminate ReadIndeterminate(Proto.AskFailed reply);
 
     [MapperIgnoreTarget(nameof(Raft.QueryFailed.Cause))]
+    [MapProperty(CorrelationId, CorrelationId, Use = nameof(AnyNumber))]
     public static partial Raft.QueryFailed Read(Proto.QueryFailed reply);
     public static partial JournalOwner Read(Proto.JournalOwner owner);
     public static partial Bootstrapped Read(Proto.Bootstrapped record);
@@ -40,6 +48,10 @@ internal static partial class ProtoReader
     public static long Number(long value) => value is >= 0 and <= MaxNumber
         ? value
         : throw new SerializationException($"A message has the number {value}, which is outside the range 0 to {MaxNumber}.");
+
+    /// <summary>For a number that only its sender interprets, so that no range applies.</summary>
+    [UserMapping(Default = false)]
+    public static long? AnyNumber(long? value) => value;
 
     public static ServerId Server(string name) => new(name);
     public static Term Term(long value) => new(Number(value));
@@ -68,6 +80,8 @@ internal static partial class ProtoReader
         };
     }
 
+    public static Raft.StatusReply ReadStatusReply(Proto.Status status) => new(Read(status)) { CorrelationId = status.CorrelationId };
+
     public static Answers Read(Proto.Answers answers) =>
         new(Server(answers.Server), Term(answers.Term), [.. answers.Items.Select(Read)], answers.ClusterId, Number(answers.History));
 
@@ -80,7 +94,9 @@ internal static partial class ProtoReader
         new(Number(stored.Position), Index(stored.Index), Utc(stored.Time), Number(stored.History), Read(Present(stored.Payload)));
 
     public static ReplicatedTimer Read(Proto.SnapshotTimer timer, long number) =>
-        new(timer.Name, Read(Present(timer.Command)), Utc(timer.Due), Period(timer.Period), number);
+        new(timer.Name, Read(Present(timer.Command)), Utc(timer.Due), Period(timer.Period), number) { Backoff = Time(timer.Backoff) };
+
+    public static partial PresumedFailure Read(Proto.PresumedFailure failure);
 
     public static ClusterConfiguration Read(Proto.Configuration members) => new(
         members.Voters.Select(Server), members.OutgoingVoters.Select(Server), members.Learners.Select(Server),
@@ -128,6 +144,7 @@ internal static partial class ProtoReader
             Start = Number(received.Start),
             History = Number(received.History),
             IsUnheard = received.IsUnheard,
+            FrameBytes = received.FrameBytes,
             Version = received.Version,
             TraceParent = ReadTrace(received.TraceParent),
         };
@@ -178,6 +195,7 @@ internal static partial class ProtoReader
     private static partial JoinReply Read(Proto.JoinReply message, ServerId from, ServerId to, Term term);
     private static partial StartAcknowledged Read(Proto.StartAcknowledged message, ServerId from, ServerId to, Term term, Promise promised);
     private static partial StateReport Read(Proto.StateReport report, ServerId from, ServerId to);
+    private static partial CommandsLost Read(Proto.CommandsLost lost);
     private static partial StateDigest Read(Proto.StateDigest digest);
     private static partial FailureAnswer Read(Proto.FailureAnswer answer, long id);
     private static partial Rejection ReadRejection(Proto.Failure failure);
@@ -213,7 +231,7 @@ internal static partial class ProtoReader
     {
         { SessionCommand: { } command } => Read(command),
         { Command: { } command } => Read(command),
-        { HasNoOp: true } => new NoOp { LeaderCode = Number(entry.LeaderCode) },
+        { HasNoOp: true } => new NoOp { LeaderCode = Number(entry.LeaderCode), LeaderMark = Number(entry.LeaderMark) },
         { Configuration: { } configuration } => new ConfigurationChange(Read(configuration)),
         { OpenSession: { } open } => new OpenSession(Time(open.Timeout), open.Id == 0 ? null : Session(open.Id)),
         { HasCloseSession: true } => new CloseSession(Session(entry.CloseSession)),
@@ -222,9 +240,10 @@ internal static partial class ProtoReader
         { HasFireTimer: true } => FireTimer.Instance,
         { HandlerChange: { } change } when Enum.IsDefined((HandlerAction)change.Action) =>
             new HandlerChange(change.Handler, (HandlerAction)change.Action, Number(change.Position)),
-        { FailCommand: { } failed } => new SkipEntry(Index(failed.Index)) { Error = failed.Error },
+        { FailCommand: { } failed } => new SkipEntry(Index(failed.Index)) { Error = failed.Error, IsPresumed = failed.IsPresumed },
+        { CommandsLost: { } lost } => Read(lost),
         { HasCompareStates: true } => CompareStates.Instance,
-        { HasSkipEntry: true } => new SkipEntry(Index(entry.SkipEntry)),
+        { HasSkipEntry: true } => new SkipEntry(Index(entry.SkipEntry)) { Covers = entry.HasSkipCovers ? entry.SkipCovers : null },
         { HasActivateRules: true } => new ActivateRules((int)Number(entry.ActivateRules)),
         _ => throw Unknown("An entry"),
     };

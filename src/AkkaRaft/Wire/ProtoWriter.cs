@@ -18,6 +18,8 @@ internal static partial class ProtoWriter
     public static partial Proto.ClientMessage Write(ClientMessage message);
     public static partial Proto.Answers Write(Answers answers);
     public static partial Proto.StatusAnswer Write(StatusAnswer answer);
+
+    [MapperIgnoreTarget(nameof(Proto.Status.CorrelationId))]
     public static partial Proto.Status Write(RaftStatus status);
     public static partial Proto.StateMachineList Write(StateMachineList list);
     public static partial Proto.ReadEvents Write(ReadEvents query);
@@ -41,6 +43,20 @@ internal static partial class ProtoWriter
     public static Proto.StateReport Write(ReportMessage message) =>
         Write(message.Report, message.Route, message.Digests, message.Token);
 
+    public static Proto.Status Write(Raft.StatusReply reply)
+    {
+        var status = Write(reply.Status);
+        status.CorrelationId = reply.CorrelationId;
+        return status;
+    }
+
+    public static Proto.Answer Write(Answer answer, long? correlationId)
+    {
+        var written = Write(answer);
+        written.CorrelationId = correlationId;
+        return written;
+    }
+
     public static Proto.EventPage Write(EventPage page) =>
         new() { Events = { page.Events.Select(Write) }, Oldest = page.Oldest, Last = page.Last };
 
@@ -53,8 +69,16 @@ internal static partial class ProtoWriter
         Payload = ContentOf(stored.Payload),
     };
 
-    public static Proto.SnapshotTimer Write(ReplicatedTimer timer) =>
-        new() { Name = timer.Name, Command = ContentOf(timer.Command), Due = timer.Due.Ticks, Period = timer.Period.Ticks };
+    public static Proto.SnapshotTimer Write(ReplicatedTimer timer) => new()
+    {
+        Name = timer.Name,
+        Command = ContentOf(timer.Command),
+        Due = timer.Due.Ticks,
+        Period = timer.Period.Ticks,
+        Backoff = timer.Backoff.Ticks,
+    };
+
+    public static partial Proto.PresumedFailure Write(PresumedFailure failure);
 
     public static Proto.TermAndVote Write(TermAndVote record, uint format)
     {
@@ -97,6 +121,7 @@ internal static partial class ProtoWriter
         result.Start = sent.Start;
         result.Version = sent.Version;
         result.IsUnheard = sent.IsUnheard;
+        result.FrameBytes = sent.FrameBytes;
         result.TraceParent = sent.TraceParent ?? "";
         return result;
     }
@@ -159,6 +184,7 @@ internal static partial class ProtoWriter
     private static partial Proto.GetStatus ContentOf(GetStatus request);
     private static partial Proto.NoResult ContentOf(NoResultAnswer answer);
     private static partial Proto.FailureAnswer ContentOf(FailureAnswer answer);
+    private static partial Proto.CommandsLost ContentOf(CommandsLost lost);
     private static partial Proto.AddMember ContentOf(AddMember change);
 
     private static Proto.Entry Write(LogEntry entry)
@@ -174,7 +200,7 @@ internal static partial class ProtoWriter
     {
         SessionCommand command => new() { SessionCommand = ContentOf(command) },
         Command command => new() { Command = ContentOf(command) },
-        NoOp noOp => new() { NoOp = true, LeaderCode = noOp.LeaderCode },
+        NoOp noOp => new() { NoOp = true, LeaderCode = noOp.LeaderCode, LeaderMark = noOp.LeaderMark },
         ConfigurationChange change => new() { Configuration = Write(change.Configuration) },
         OpenSession open => new() { OpenSession = new() { Timeout = open.Timeout.Ticks, Id = open.Id?.Value ?? 0 } },
         CloseSession close => new() { CloseSession = close.SessionId.Value },
@@ -182,8 +208,11 @@ internal static partial class ProtoWriter
         FireTimer => new() { FireTimer = true },
         HandlerChange(var name, var action, var position) =>
             new() { HandlerChange = new() { Handler = name, Action = (int)action, Position = position } },
-        SkipEntry { Error: { } error } skip => new() { FailCommand = new() { Index = skip.Skipped.Value, Error = error } },
+        SkipEntry { Error: { } error } skip =>
+            new() { FailCommand = new() { Index = skip.Skipped.Value, Error = error, IsPresumed = skip.IsPresumed } },
+        CommandsLost lost => new() { CommandsLost = ContentOf(lost) },
         CompareStates => new() { CompareStates = true },
+        SkipEntry { Covers: { } kind } skip => new() { SkipEntry = skip.Skipped.Value, SkipCovers = kind },
         SkipEntry skip => new() { SkipEntry = skip.Skipped.Value },
         ActivateRules activate => new() { ActivateRules = activate.Version },
         _ => throw NoSchema(payload),

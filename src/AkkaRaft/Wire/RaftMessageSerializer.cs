@@ -39,8 +39,7 @@ public sealed class RaftMessageSerializer : SerializerWithStringManifest
         Plain<DropBackup, Proto.BackupQuery>("bd", drop => new() { Token = drop.Token }, drop => new DropBackup(drop.Token)),
         Plain<ReadBackup, Proto.BackupQuery>("br", ProtoWriter.Write, read =>
             new ReadBackup(read.Token, ProtoReader.Number(read.Offset), (int)ProtoReader.Number(read.Length))),
-        Plain<Raft.StatusReply, Proto.Status>(
-            "us", reply => ProtoWriter.Write(reply.Status), read => new Raft.StatusReply(ProtoReader.Read(read))),
+        Plain<Raft.StatusReply, Proto.Status>("us", ProtoWriter.Write, ProtoReader.ReadStatusReply),
         Stored<EntriesAppended, Proto.EntriesAppended>(EntriesManifest, ProtoWriter.Write, ProtoReader.Read, record => record.Format),
         Stored<TermAndVote, Proto.TermAndVote>("jt", ProtoWriter.Write, ProtoReader.Read, record => record.Format),
         Stored<Bootstrapped, Proto.Bootstrapped>("jb", ProtoWriter.Write, ProtoReader.Read, record => record.Format),
@@ -55,6 +54,9 @@ public sealed class RaftMessageSerializer : SerializerWithStringManifest
     public RaftMessageSerializer(ExtendedActorSystem system)
         : base(system)
     {
+        // Every system that can read our replies passes here first, however it was configured.
+        AskPaths.MakeUnique(system);
+
         Format[] formats =
         [
             .. InternalFormats,
@@ -110,8 +112,11 @@ public sealed class RaftMessageSerializer : SerializerWithStringManifest
         where TProto : IMessage, new() =>
         new(manifest, typeof(T), message => write((T)message).ToByteArray(), bytes => read(Parse<TProto>(bytes)));
 
-    private Format Result<T>(string manifest, Func<T, Answer> write, bool isQuery) => Plain<T, Proto.Answer>(
-        manifest, reply => ProtoWriter.Write(write(reply)), answer => Asks.ReplyOf(ProtoReader.Read(answer), isQuery, RequestFacts.None));
+    private Format Result<T>(string manifest, Func<T, Answer> write, bool isQuery)
+        where T : Raft.Reply => Plain<T, Proto.Answer>(
+            manifest,
+            reply => ProtoWriter.Write(write(reply), reply.CorrelationId),
+            answer => Asks.ReplyOf(ProtoReader.Read(answer), isQuery, RequestFacts.None) with { CorrelationId = answer.CorrelationId });
 
     private static Format Stored<T, TProto>(
         string manifest, Func<T, uint, TProto> write, Func<TProto, object> read, Func<TProto, uint> format)

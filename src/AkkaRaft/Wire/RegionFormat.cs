@@ -37,7 +37,8 @@ internal static class RegionFormat
     /// <exception cref="ArgumentException">A position is outside its list.</exception>
     public static RegionAnswer Read(Proto.RegionAnswer read)
     {
-        var nodes = read.Nodes.Select(node => new RegionNode(node.Id, node.Address, (RegionNodeState)node.State, node.IsReachable));
+        var nodes = read.Nodes.Select(
+            node => new RegionNode(node.Id, node.Address, (RegionNodeState)node.State, node.IsReachable) { Build = node.Build });
         var groups = read.Groups.Select((group, position) => Read(group, position + RegionGroup.Placement, read));
         var status = new RegionStatus(read.Name, read.Node, [.. nodes], [.. groups])
         {
@@ -48,7 +49,7 @@ internal static class RegionFormat
     }
 
     private static Proto.RegionNode Write(RegionNode node) =>
-        new() { Id = node.Id, Address = node.Address, State = (int)node.State, IsReachable = node.IsReachable };
+        new() { Id = node.Id, Address = node.Address, State = (int)node.State, IsReachable = node.IsReachable, Build = node.Build };
 
     private static Proto.RegionGroup Write(RegionGroup group, List<string> nodes, List<string> problems)
     {

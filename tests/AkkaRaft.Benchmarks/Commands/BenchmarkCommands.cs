@@ -31,6 +31,7 @@ internal static class BenchmarkCommands
             WatchesCommand.Create(),
             TypedCommand.Create(),
             EffectsCommand.Create(),
+            TestKitCommand.Create(),
             MicroCommand.Create(),
             LoadCommand.Create(),
             HostCommand.Create(),

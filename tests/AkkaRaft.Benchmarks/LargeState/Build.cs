@@ -9,6 +9,7 @@ internal sealed class Build(string label, string source, string output)
 {
     private const string HostProject = "tests/AkkaRaft.Benchmarks.TypedHost";
     private const string BareProject = "tests/AkkaRaft.Benchmarks.BareHost";
+    private const string SpecProject = "tests/AkkaRaft.Benchmarks.Spec";
 
     public string Label => label;
 
@@ -29,9 +30,12 @@ internal sealed class Build(string label, string source, string output)
     public string PrecompiledBareHost => field ??= Publish(
         BareProject, "bare-precompiled", "AkkaRaft.Benchmarks.BareHost", "-p:PublishReadyToRun=true", "--use-current-runtime");
 
+    /// <summary>A spec that measures the TestKit.</summary>
+    public string Spec => field ??= Publish(SpecProject, "spec", "AkkaRaft.Benchmarks.Spec");
+
     public static Build OfCheckout(string folder) => new("this", Repository.Root, Path.Combine(folder, "this"));
 
-    /// <summary>Unpacks a commit of this repository, and adds the host, which older commits lack.</summary>
+    /// <summary>Unpacks a commit of this repository, and adds the host and the spec, which older commits lack.</summary>
     public static Build OfCommit(string commit, string folder)
     {
         var output = Directory.CreateDirectory(Path.Combine(folder, commit)).FullName;
@@ -44,10 +48,13 @@ internal sealed class Build(string label, string source, string output)
             File.Delete(archive);
         }
 
-        var host = Directory.CreateDirectory(Path.Combine(source, HostProject));
-        foreach (var file in Directory.GetFiles(Path.Combine(Repository.Root, HostProject)))
+        foreach (var project in new[] { HostProject, SpecProject })
         {
-            File.Copy(file, Path.Combine(host.FullName, Path.GetFileName(file)), overwrite: true);
+            var copy = Directory.CreateDirectory(Path.Combine(source, project));
+            foreach (var file in Directory.GetFiles(Path.Combine(Repository.Root, project)))
+            {
+                File.Copy(file, Path.Combine(copy.FullName, Path.GetFileName(file)), overwrite: true);
+            }
         }
 
         return new Build(commit, source, output);

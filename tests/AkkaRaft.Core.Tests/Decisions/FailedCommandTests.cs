@@ -1,5 +1,6 @@
 using AkkaRaft.Core.Engine;
 using AkkaRaft.Core.Log;
+using AkkaRaft.Core.Membership;
 using AkkaRaft.Core.Messages;
 using AkkaRaft.Core.Tests.Harness;
 using static AkkaRaft.Core.Tests.Harness.Story;
@@ -7,95 +8,159 @@ using static AkkaRaft.Core.Tests.Harness.Story;
 namespace AkkaRaft.Core.Tests.Decisions;
 
 /// <summary>
-/// The agreement about a command that throws. Entry 2 is the command, from term 1. Entry 3 begins term 2, and s1 leads term 3 from entry 4.
+/// The agreement about a command that throws. Entry 2 is the command, from s2 in term 1. Entry 3 begins the term 2 of s3, and
+/// s1 leads term 3 from entry 4.
 /// </summary>
 public class FailedCommandTests
 {
     private const long Ours = 7;
     private const long Other = 8;
 
-    private static readonly StateMachineProfile Profile = new() { Code = Ours, FailsCommands = true };
+    private static readonly StateMachineProfile Profile = new() { Code = Ours, FailsCommands = true, Mark = new(MarkOf(S1), I(0), I(0)) };
     private static readonly SessionCommand Bad = new(new SessionId(5), Sequence: 1, Acknowledged: 0, Put("bad"));
     private static readonly SkipEntry Decision = new(I(2)) { Error = "it threw" };
 
-    [Fact]
-    public void A_majority_with_the_code_of_all_leaders_since_the_entry_leaves_it_out_even_after_restarts()
+    [Theory]
+    [InlineData(Ours)]
+    [InlineData(Other)]
+    [InlineData(0)]
+    public void It_is_left_out_once_each_leader_since_the_entry_has_said_that_it_has_not_applied_it(long formerCode)
     {
-        var scene = FailedLeader();
+        var scene = FailedLeader(formerCode, formerCode);
 
         Assert.Empty(Decisions(Report(scene, S4, Ours)));
         Assert.Empty(Decisions(Report(scene, S2, Ours)));
         Assert.Equal([Decision], Decisions(Report(scene, S3, Ours)));
     }
 
-    [Theory]
-    [InlineData(Other, Ours)]
-    [InlineData(Ours, Other)]
-    [InlineData(0, Ours)]
-    [InlineData(Ours, 0)]
-    public void A_leader_with_other_or_unknown_code_may_have_answered_so_the_state_machine_halts(long first, long second)
+    [Fact]
+    public void Members_with_other_code_need_not_try_the_entry()
     {
-        var scene = FailedLeader(first, second);
+        var scene = FailedLeader();
+        Send(scene, Held(S2));
 
-        Assert.Empty(Decisions([.. Report(scene, S2, Ours), .. Report(scene, S3, Ours), .. Wait(scene, seconds: 4)]));
+        Assert.Equal([Decision], Decisions(Send(scene, Held(S3))));
+    }
 
-        Assert.True(scene.Server.Halt!.MayHaveSucceeded);
+    [Theory]
+    [InlineData(1, 0, 0)]
+    [InlineData(3, 2, 0)]
+    [InlineData(3, 0, 99)]
+    public void A_former_leader_proves_nothing_while_it_may_still_answer_or_after_it_has_forgotten(long term, long answersUpTo, long mark)
+    {
+        var scene = FailedLeader(first: Other);
+        Report(scene, S3, Ours);
+
+        var report = Held(S2) with { Term = T(term), AnswersUpTo = I(answersUpTo), MarkId = MarkOf(S2) + mark };
+
+        Assert.Empty(Decisions([.. Send(scene, report), .. Wait(scene, seconds: 10)]));
     }
 
     [Fact]
-    public void A_member_with_the_former_code_vouches_for_it_even_after_the_halt()
+    public void A_failure_from_before_a_term_says_nothing_about_the_leader_of_that_term()
     {
-        var scene = FailedLeader(first: Other);
+        var scene = FailedLeader(second: Other);
         Report(scene, S2, Ours);
-        Wait(scene, seconds: 4);
 
-        Assert.Equal([Decision], Decisions([.. Report(scene, S3, Other), .. Wait(scene, seconds: 1)]));
-    }
-
-    [Fact]
-    public void An_entry_that_a_leader_has_recorded_as_applied_is_never_left_out()
-    {
-        var scene = FailedLeader(leaderApplied: 2);
-        scene.Step(new CommandRetried(scene.Now, Bad.SessionId, Bad.Sequence, T(3)));
-
-        Assert.Empty(Decisions([.. Report(scene, S2, Ours, isFirst: true), .. Report(scene, S3, Ours, isFirst: true)]));
+        Assert.Empty(Decisions([.. Send(scene, Failed(S3, Ours) with { Term = T(1) }), .. Wait(scene, seconds: 10)]));
     }
 
     [Theory]
-    [InlineData(3, true, true)]
-    [InlineData(2, true, false)]
-    [InlineData(3, false, false)]
-    public void A_retry_in_this_term_replaces_the_former_code_unless_a_majority_may_have_applied_it(long term, bool isFirst, bool isLeftOut)
+    [InlineData(Other)]
+    [InlineData(0)]
+    public void A_silent_leader_with_other_or_unknown_code_halts_the_state_machine_until_it_reports(long code)
     {
-        var scene = FailedLeader(first: Other);
-        Report(scene, S2, Ours, isFirst);
-        Report(scene, S3, Ours, isFirst);
+        var scene = FailedLeader(first: code);
 
-        var effects = scene.Step(new CommandRetried(scene.Now, Bad.SessionId, Bad.Sequence, T(term)));
+        Assert.Empty(Decisions([.. Report(scene, S3, Ours), .. Wait(scene, seconds: 11, silent: S2)]));
+        Assert.Equal(HaltReason.LeaderUnheard, scene.Server.Halt!.Reason);
+
+        Assert.Equal([Decision], Decisions(Report(scene, S2, Ours)));
+    }
+
+    [Fact]
+    public void The_code_of_a_silent_leader_speaks_for_it()
+    {
+        var scene = FailedLeader();
+
+        Assert.Empty(Decisions(Report(scene, S3, Ours)));
+        Assert.Equal([Decision with { IsPresumed = true }], Decisions(Wait(scene, seconds: 1, silent: S2)));
+    }
+
+    [Theory]
+    [InlineData(false, true)]
+    [InlineData(true, false)]
+    public void A_server_without_a_place_for_its_mark_presumes_nothing_about_entries_from_before_its_start(bool forgets, bool isLeftOut)
+    {
+        var profile = Profile with { ForgetsMark = forgets };
+        var scene = new Scene(Disk(Members(3), term: 2, log: [1, 1]), Settings with { PreVote = false }, stateMachine: profile);
+        Elect(scene, last: 3);
+        scene.Step(new Applied(scene.Now, I(1)));
+        scene.Step(new EntryFailed(scene.Now, Failure(2) with { IsOfCommand = true, Leader = new NoOp { LeaderCode = Ours } }));
+
+        List<RaftEffect> effects = [.. Report(scene, S2, Ours), .. Report(scene, S3, Ours), .. Wait(scene, seconds: 11, last: 3)];
 
         Assert.Equal(isLeftOut, Decisions(effects).Any());
+        Assert.Equal(isLeftOut ? null : HaltReason.LeaderUnheard, scene.Server.Halt?.Reason);
     }
 
     [Fact]
-    public void A_timer_needs_no_retry()
+    public void Nothing_is_presumed_while_a_member_answers_heartbeats_and_has_not_reported()
     {
-        var scene = FailedLeader(first: Other, command: FireTimer.Instance);
-        Report(scene, S2, Ours, isFirst: true);
+        var scene = FailedLeader();
 
-        Assert.Equal([Decision], Decisions(Report(scene, S3, Ours, isFirst: true)));
+        Assert.Empty(Decisions([.. Report(scene, S3, Ours), .. Wait(scene, seconds: 20)]));
+    }
+
+    [Theory]
+    [InlineData(2, 0)]
+    [InlineData(0, 2)]
+    public void An_entry_that_the_log_or_a_mark_shows_as_applied_is_never_left_out(long inLog, long inMark)
+    {
+        var scene = FailedLeader(leaderApplied: inLog);
+        Report(scene, S2, Ours);
+
+        Assert.Empty(Decisions([.. Send(scene, Failed(S3, Ours) with { EverApplied = I(inMark) }), .. Wait(scene, seconds: 4)]));
+        Assert.Equal(HaltReason.WasApplied, scene.Server.Halt!.Reason);
+    }
+
+    [Fact]
+    public void The_entry_that_removes_a_member_records_what_only_that_member_has_applied()
+    {
+        var scene = FailedLeader();
+        Send(scene, Failed(S2, Ours) with { EverApplied = I(2) });
+
+        var entries = scene.Change(1, new RemoveMember(S2)).Written<EntriesAppended>().SelectMany(written => written.Entries);
+
+        Assert.Equal(I(2), Assert.Single(entries).LeaderApplied);
+    }
+
+    [Fact]
+    public void A_report_from_before_a_new_history_no_longer_counts()
+    {
+        var scene = new Scene(new PersistentState(), Settings, stateMachine: Profile);
+        scene.Step(new Bootstrap(scene.Now, Members(3)));
+        Send(scene, PastTheEntry(S2));
+        Assert.NotNull(scene.Server.ReportOf(S2));
+
+        scene.Receive(scene.Append(S3, 0, 0, []) with { Term = T(1) }, incarnation: 0, history: 9);
+
+        Assert.Equal(9, scene.Server.History);
+        Assert.Null(scene.Server.ReportOf(S2));
     }
 
     [Fact]
     public void The_leader_waits_only_briefly_for_a_member_that_has_the_entry_but_has_not_failed()
     {
         var scene = FailedLeader();
+        Send(scene, Held(S3) with { Code = Ours, CommitIndex = I(4) });
 
         Assert.Empty(Decisions(Report(scene, S2, Ours)));
         Assert.Equal([Decision], Decisions(Wait(scene, seconds: 0.3)));
     }
 
     [Fact]
-    public void Retries_and_reports_during_a_transfer_cause_only_one_decision()
+    public void Reports_during_a_transfer_cause_only_one_decision()
     {
         var scene = FailedLeader();
         scene.Transfer(1, S2);
@@ -104,10 +169,57 @@ public class FailedCommandTests
         for (var i = 0; i < 3; i++)
         {
             effects.AddRange([.. Report(scene, S2, Ours), .. Report(scene, S3, Ours)]);
-            effects.AddRange(scene.Step(new CommandRetried(scene.Now, Bad.SessionId, Bad.Sequence + i, T(3))));
         }
 
         Assert.Equal([Decision], Decisions([.. effects, .. Wait(scene, seconds: 1), .. Report(scene, S2, Ours)]));
+    }
+
+    [Theory]
+    [InlineData(Ours, 2)]
+    [InlineData(0, 2)]
+    [InlineData(Other, 1)]
+    public void A_follower_with_other_code_commits_only_what_its_leader_has_applied(long leaderCode, long commit)
+    {
+        var scene = new Scene(Disk(Members(3), term: 1), Settings, stateMachine: Profile);
+        LogEntry[] log = [new(I(1), T(1), NoOp.Instance), new(I(2), T(1), Bad)];
+
+        scene.Receive(scene.Append(S2, 0, 0, log) with { LeaderCommit = I(2), LeaderApplied = I(1), LeaderCode = leaderCode });
+
+        Assert.Equal(I(commit), scene.Server.CommitIndex);
+    }
+
+    [Fact]
+    public void A_follower_with_other_code_gets_one_notice_of_a_commit_like_any_other_but_later()
+    {
+        var scene = LeaderOfMixedBuilds();
+        scene.Propose(1);
+        scene.DiskCatchesUp();
+
+        List<RaftEffect> atCommit = [.. Accept(scene, S2, Other), .. Accept(scene, S3, Ours), .. scene.CommitNoticeTimeout()];
+        List<RaftEffect> atApply = [.. scene.Apply(), .. scene.CommitNoticeTimeout()];
+
+        Assert.Equal([(S3, I(5))], Notices(atCommit));
+        Assert.Equal([(S2, I(5))], Notices(atApply));
+
+        static IEnumerable<(ServerId, LogIndex)> Notices(List<RaftEffect> effects) =>
+            effects.OfType<Send>().Select(send => send.Message).OfType<AppendEntries>().Select(append => (append.To, append.LeaderCommit));
+    }
+
+    [Fact]
+    public void Leadership_stays_with_the_code_of_the_leader_unless_an_operator_moves_it()
+    {
+        var scene = LeaderOfMixedBuilds(priorityOfOther: 5);
+        List<RaftEffect> effects = [];
+        for (var end = scene.Now + TimeSpan.FromSeconds(10); scene.Now < end;)
+        {
+            effects.AddRange([.. scene.HeartbeatTimeout(), .. Accept(scene, S2, Other, priority: 5), .. Accept(scene, S3, Ours)]);
+        }
+
+        effects.AddRange(scene.Step(new TransferLeadership(scene.Now, R(1), S2, Forwarded: false) { IsOptional = true }));
+        effects.AddRange(scene.Step(new Stopping(scene.Now)));
+
+        Assert.Equal([S3], effects.OfType<Send>().Select(send => send.Message).OfType<TimeoutNow>().Select(message => message.To));
+        Assert.Contains(LeaderOfMixedBuilds().Transfer(1, S2), effect => effect is Send { Message: TimeoutNow });
     }
 
     [Fact]
@@ -137,12 +249,41 @@ public class FailedCommandTests
     public void The_fault_is_local_if_a_majority_has_applied_the_entry_and_cannot_have_left_it_out(long leftOut, long commit, bool isLocal)
     {
         var scene = FailedLeader();
-        var report = new StateReport(S2, S1, 0, I(4), I(0), 1, WantsReply: false) { FirstLeftOut = I(leftOut), CommitIndex = I(commit) };
-        scene.Step(new ReportReceived(scene.Now, report));
+        scene.Receive(new AppendEntries(S2, S1, T(4), I(4), T(3), [], I(4), HeartbeatSequence: 1));
+        var report = PastTheEntry(S2) with { LastLeftOut = I(leftOut), CommitIndex = I(commit) };
+        Send(scene, report);
 
-        var effects = scene.Step(new ReportReceived(scene.Now, report with { From = S3 }));
+        var effects = Send(scene, report with { From = S3 });
 
         Assert.Equal(isLocal, effects.OfType<FaultIsLocal>().Any());
+    }
+
+    [Fact]
+    public void The_last_server_with_an_old_build_gets_time_to_stop_in_order_before_it_blames_itself()
+    {
+        var scene = FailedLeader();
+        scene.Receive(new AppendEntries(S2, S1, T(4), I(4), T(3), [], I(4), HeartbeatSequence: 1));
+        scene.DiskCatchesUp();
+        Send(scene, PastTheEntry(S2) with { Code = Other });
+
+        Assert.Empty(Send(scene, PastTheEntry(S3) with { Code = Other }).OfType<FaultIsLocal>());
+        scene.Step(new Stopping(scene.Now));
+        Assert.Equal(StopPhase.Finished, scene.Server.StopPhase);
+
+        scene.Pass(Settings.MaxApplyDelay.TotalMilliseconds);
+        Assert.NotEmpty(Send(scene, PastTheEntry(S3) with { Code = Other }).OfType<FaultIsLocal>());
+    }
+
+    [Fact]
+    public void The_fault_is_not_local_during_a_change_of_members_unless_the_old_voters_agree_too()
+    {
+        var scene = FailedLeader();
+        var joint = new ClusterConfiguration([S2, S3, S4], [S1, S2, S5], [], []);
+        scene.Receive(new AppendEntries(S2, S1, T(4), I(4), T(3), [new(I(5), T(4), new ConfigurationChange(joint))], I(4), 1));
+        var report = PastTheEntry(S3);
+
+        Assert.Empty(new[] { S2, S3, S4 }.SelectMany(member => Send(scene, report with { From = member })).OfType<FaultIsLocal>());
+        Assert.Single(Send(scene, report with { From = S5 }).OfType<FaultIsLocal>());
     }
 
     [Fact]
@@ -162,46 +303,82 @@ public class FailedCommandTests
 
         var entries = scene.Propose(1, 2).Concat(scene.Propose(3)).Written<EntriesAppended>().SelectMany(written => written.Entries);
 
-        Assert.Equal(new NoOp { LeaderCode = Ours }, scene.Server.EntryAt(I(4))!.Payload);
+        Assert.Equal(new NoOp { LeaderCode = Ours, LeaderMark = MarkOf(S1) }, scene.Server.EntryAt(I(4))!.Payload);
         Assert.Equal([I(4), I(0), I(0)], entries.Select(entry => entry.LeaderApplied));
     }
 
     /// <summary>The server has received the log since it started, and both followers have all of it.</summary>
-    private static Scene FailedLeader(
-        long first = Ours, long second = Ours, long leaderApplied = 0, EntryPayload? command = null, RaftOptions? options = null)
+    private static Scene FailedLeader(long first = Ours, long second = Ours, long leaderApplied = 0, RaftOptions? options = null)
+    {
+        var scene = Leader(first, second, leaderApplied, options);
+        scene.Step(new Applied(scene.Now, I(1)));
+        scene.Step(new EntryFailed(scene.Now, Failure(2) with { IsOfCommand = true, Leader = (NoOp)scene.Server.EntryAt(I(1))!.Payload }));
+        return scene;
+    }
+
+    /// <summary>Here s2 has other code, and all entries are applied.</summary>
+    private static Scene LeaderOfMixedBuilds(int priorityOfOther = 0)
+    {
+        var scene = Leader(Ours, Ours, leaderApplied: 0, Settings with { CommitNoticeDelay = TimeSpan.FromMilliseconds(10) });
+        Accept(scene, S2, Other, priorityOfOther);
+        scene.Apply();
+        scene.CommitNoticeTimeout();
+        return scene;
+    }
+
+    private static Scene Leader(long first, long second, long leaderApplied, RaftOptions? options)
     {
         var scene = new Scene(Disk(Members(3), term: 2), (options ?? Settings) with { PreVote = false }, stateMachine: Profile);
         LogEntry[] log =
         [
-            new(I(1), T(1), new NoOp { LeaderCode = first }),
-            new(I(2), T(1), command ?? Bad),
-            new(I(3), T(2), new NoOp { LeaderCode = second }) { LeaderApplied = I(leaderApplied) },
+            new(I(1), T(1), new NoOp { LeaderCode = first, LeaderMark = MarkOf(S2) }),
+            new(I(2), T(1), Bad),
+            new(I(3), T(2), new NoOp { LeaderCode = second, LeaderMark = MarkOf(S3) }) { LeaderApplied = I(leaderApplied) },
         ];
         scene.Receive(scene.Append(S2, 0, 0, log));
+        Elect(scene, last: 4);
+        return scene;
+    }
+
+    private static void Elect(Scene scene, long last)
+    {
         scene.ElectionTimeout();
         scene.DiskCatchesUp();
         scene.Receive(new RequestVoteReply(S2, S1, T(3), Granted: true));
         scene.DiskCatchesUp();
-        scene.Accept(S2, 4);
-        scene.Accept(S3, 4);
-        scene.Step(new Applied(scene.Now, I(1)));
-        scene.Step(new EntryFailed(scene.Now, Failure(2) with { IsOfCommand = true, LeaderCode = first }));
-        return scene;
+        scene.Accept(S2, last);
+        scene.Accept(S3, last);
     }
 
-    private static IReadOnlyList<RaftEffect> Report(Scene scene, ServerId member, long code, bool isFirst = false)
-    {
-        var report = new StateReport(member, S1, 0, I(1), I(2), 1, WantsReply: false) { Witness = new(member, isFirst, code) };
-        return scene.Step(new ReportReceived(scene.Now, report));
-    }
+    private static long MarkOf(ServerId server) => server.Value[^1];
+
+    private static StateReport Held(ServerId member) =>
+        new(member, S1, 0, I(1), I(0), 1, WantsReply: false) { Term = T(3), Code = Other, MarkId = MarkOf(member), CommitIndex = I(1) };
+
+    private static StateReport PastTheEntry(ServerId member) => Held(member) with { Code = Ours, LastApplied = I(4), EverApplied = I(4) };
+
+    private static StateReport Failed(ServerId member, long code) =>
+        Held(member) with { FailedAt = I(2), MayLeaveOut = true, Code = code, CommitIndex = I(4) };
+
+    private static IReadOnlyList<RaftEffect> Send(Scene scene, StateReport report) => scene.Step(new ReportReceived(scene.Now, report));
+
+    private static IReadOnlyList<RaftEffect> Report(Scene scene, ServerId member, long code) => Send(scene, Failed(member, code));
+
+    private static IReadOnlyList<RaftEffect> Accept(Scene scene, ServerId follower, long code, int priority = 0) => scene.Receive(
+        new AppendEntriesReply(follower, S1, T(3), 1, Success: true, scene.Server.LastLogIndex, I(0), I(0), T(0))
+        {
+            Code = code,
+            Priority = priority,
+        });
 
     /// <summary>The followers answer each heartbeat, and the alarm rings at least as often as it is set.</summary>
-    private static List<RaftEffect> Wait(Scene scene, double seconds)
+    private static List<RaftEffect> Wait(Scene scene, double seconds, ServerId? silent = null, long last = 4)
     {
         List<RaftEffect> effects = [];
         for (var end = scene.Now + TimeSpan.FromSeconds(seconds); scene.Now < end;)
         {
-            effects.AddRange([.. scene.HeartbeatTimeout(), .. scene.Accept(S2, 4), .. scene.Accept(S3, 4)]);
+            effects.AddRange(scene.HeartbeatTimeout());
+            effects.AddRange(new[] { S2, S3 }.Where(member => member != silent).SelectMany(member => scene.Accept(member, last)));
             effects.AddRange(scene.Step(new TimerElapsed(scene.Now, RaftTimer.Alarm)));
         }
 

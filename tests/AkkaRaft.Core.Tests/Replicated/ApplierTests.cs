@@ -16,13 +16,14 @@ public sealed class ApplierTests : IStateMachineCode<string>, IApplierShell<stri
     private readonly List<RaftInput> _reports = [];
     private readonly List<LogEntry> _log = [];
     private readonly ReplicatedState<string> _state;
-    private readonly Applier<string> _applier;
     private readonly ReplicatedCapture<string> _initial;
+    private Applier<string> _applier;
+    private AppliedMark _stored;
 
     public ApplierTests()
     {
         _state = new ReplicatedState<string>(this, eventRetentionBytes: 0);
-        _applier = new Applier<string>(_state, this);
+        _applier = new Applier<string>(_state, this, mark: default);
         _initial = _state.Capture();
     }
 
@@ -120,7 +121,7 @@ public sealed class ApplierTests : IStateMachineCode<string>, IApplierShell<stri
 
         Commit(Put("bad"));
 
-        Assert.Equal(7, _reports.OfType<EntryFailed>().Single().Failure.LeaderCode);
+        Assert.Equal(7, _reports.OfType<EntryFailed>().Single().Failure.Leader.LeaderCode);
     }
 
     [Fact]
@@ -128,11 +129,11 @@ public sealed class ApplierTests : IStateMachineCode<string>, IApplierShell<stri
     {
         _state.Configuration = Members(3) with { History = 1 };
         Commit(Put("a"), new FailedEntry(Put("bad"), "it threw"));
-        Assert.Equal(I(2), _state.Summary.FirstLeftOut);
+        Assert.Equal([I(2)], _state.Capture().LeftOut);
 
         Commit(new ConfigurationChange(Members(3) with { History = 2 }));
 
-        Assert.Equal(I(0), _state.Summary.FirstLeftOut);
+        Assert.Empty(_state.Capture().LeftOut);
         Commit(Decision);
         Assert.Equal(I(4), _state.LastApplied);
     }
@@ -150,6 +151,46 @@ public sealed class ApplierTests : IStateMachineCode<string>, IApplierShell<stri
 
         Assert.Equal(["timer", "fired", "rules 2", "history 2"], _list);
         Assert.Equal((1, 1), (_state.Summary.Handlers[0].Position, _state.Summary.Handlers[0].Backlog));
+    }
+
+    [Theory]
+    [InlineData(2, 0, 2)]
+    [InlineData(1, 0, 0)]
+    [InlineData(2, 2, 0)]
+    public void A_presumed_failure_is_a_loss_if_an_earlier_run_has_applied_it(long applied, long leftOut, long loss)
+    {
+        _stored = new AppliedMark(5, I(applied), I(leftOut));
+        _applier = new Applier<string>(_state, this, _stored);
+
+        Commit(Put("a"), new FailedEntry(Put("bad"), "it threw") { IsPresumed = true }, Decision);
+
+        Assert.Equal(I(loss), _reports.OfType<Applied>().Last().State.UnrecordedLoss?.Last ?? I(0));
+    }
+
+    [Fact]
+    public void The_stored_mark_keeps_the_evidence_of_a_loss_until_the_log_has_it()
+    {
+        _applier = new Applier<string>(_state, this, new AppliedMark(5, I(2), I(0)));
+
+        Commit(Put("a"), new FailedEntry(Put("bad"), "it threw") { IsPresumed = true }, Decision);
+        Assert.Equal(new AppliedMark(5, I(3), I(1)), _stored);
+
+        Commit(new CommandsLost(I(2), I(2)));
+        Assert.Equal(new AppliedMark(5, I(4), I(2)), _stored);
+        Assert.True(_state.Summary.Presumed.Single().IsLost);
+    }
+
+    [Fact]
+    public void The_state_keeps_only_the_latest_presumed_failures_and_all_that_are_lost()
+    {
+        var presumed = new FailedEntry(Put("bad"), "it threw") { IsPresumed = true };
+        Commit(presumed, new CommandsLost(I(1), I(1)));
+
+        Commit([.. Enumerable.Repeat(presumed, 300)]);
+        Assert.Equal(301, _state.Summary.Presumed.Count);
+
+        Commit([.. Enumerable.Repeat(presumed with { Original = Put(new string('x', 1 << 20)) }, 5)]);
+        Assert.Equal([I(1), I(305), I(306), I(307)], _state.Summary.Presumed.Select(each => each.Index));
     }
 
     object IStateMachineCode<string>.Decode(Command command, object? request) => Encoding.UTF8.GetString(command.Data.Span);
@@ -193,9 +234,10 @@ public sealed class ApplierTests : IStateMachineCode<string>, IApplierShell<stri
         }
     }
 
-    void IApplierShell<string>.AfterBatch(EntryBatch batch)
-    {
-    }
+    void IApplierShell<string>.Store(AppliedMark mark) => _stored = mark;
+
+    /// <summary>Answers leave here.</summary>
+    void IApplierShell<string>.AfterBatch(EntryBatch batch) => Assert.True(_stored.Applied >= _state.LastApplied);
 
     void IApplierShell<string>.Compare(LogIndex index) => _told.Add($"digest at {index}");
 

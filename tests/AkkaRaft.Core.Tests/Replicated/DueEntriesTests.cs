@@ -61,42 +61,6 @@ public class DueEntriesTests
         Assert.Empty(scene.Step(new Applied(scene.Now, I(1)) { State = new StateSummary { FirstDue = default(DateTime) } }));
     }
 
-    [Fact]
-    public void An_idle_leader_records_once_that_it_has_applied_its_last_command()
-    {
-        var scene = LeaderWithAppliedCommand();
-        List<RaftEffect> effects = [];
-
-        for (var end = scene.Now + TimeSpan.FromSeconds(5); scene.Now < end;)
-        {
-            var last = scene.Server.LastLogIndex.Value;
-            effects.AddRange([.. scene.HeartbeatTimeout(), .. scene.DiskCatchesUp(), .. scene.Accept(S2, last), .. scene.Accept(S3, last)]);
-            effects.AddRange(scene.Step(new Applied(scene.Now, I(last)) { State = new StateSummary { LastCommand = I(2) } }));
-        }
-
-        Assert.Equal([new LogEntry(I(3), T(2), NoOp.Instance) { LeaderApplied = I(2) }], Entries(effects));
-    }
-
-    [Fact]
-    public void A_leader_that_is_stopping_records_its_last_command_at_once()
-    {
-        var scene = LeaderWithAppliedCommand();
-
-        var entries = Entries(scene.Step(new Stopping(scene.Now)));
-
-        Assert.Equal([new LogEntry(I(3), T(2), NoOp.Instance) { LeaderApplied = I(2) }], entries);
-    }
-
-    private static Scene LeaderWithAppliedCommand()
-    {
-        var scene = Leader(new StateMachineProfile { Code = 7, FailsCommands = true });
-        scene.Propose(1);
-        scene.DiskCatchesUp();
-        scene.Accept(S2, 2);
-        Assert.Empty(Entries(scene.Step(new Applied(scene.Now, I(2)) { State = new StateSummary { LastCommand = I(2) } })));
-        return scene;
-    }
-
     private static Scene Leader(StateMachineProfile profile)
     {
         var scene = new Scene(Disk(Members(3), term: 1), Settings with { PreVote = false }, stateMachine: profile);

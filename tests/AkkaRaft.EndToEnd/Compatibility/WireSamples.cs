@@ -62,6 +62,26 @@ public sealed class WireSamples : IDisposable
     private static readonly LogEntry[] LeaderEntries = [new(new LogIndex(8), Term, new NoOp { LeaderCode = 21 }) { LeaderApplied = Index }];
     private static readonly StateReport Report = new(A, B, 13, Index, new LogIndex(8), 2, WantsReply: false);
 
+    private static readonly StateReport FailureReport = Report with
+    {
+        CommitIndex = new LogIndex(9),
+        Term = Term,
+        Code = 21,
+        MarkId = 22,
+        EverApplied = Index,
+        LastLeftOut = new LogIndex(3),
+        AnswersUpTo = new LogIndex(4),
+        MayLeaveOut = true,
+    };
+
+    private static readonly LogEntry[] Decisions =
+    [
+        new(new LogIndex(8), Term, new NoOp { LeaderCode = 21, LeaderMark = 22 }),
+        new(new LogIndex(9), Term, new SkipEntry(Index) { Error = "System.Exception: no", IsPresumed = true }),
+        new(new LogIndex(10), Term, new SkipEntry(Index) { Covers = "System.Exception" }),
+        new(new LogIndex(11), Term, new CommandsLost(new LogIndex(3), Index) { IsAccepted = true }),
+    ];
+
     private readonly ActorSystem _system =
         ActorSystem.Create("wire", ConfigurationFactory.ParseString("akka { loglevel = OFF, stdout-loglevel = OFF }").WithKeyValue());
 
@@ -74,6 +94,7 @@ public sealed class WireSamples : IDisposable
         ["request-vote"] = Peer(new RequestVote(A, B, Term, Index, Earlier, LeadershipTransfer: true)),
         ["request-vote-reply"] = Peer(new RequestVoteReply(A, B, Term, Granted: true)),
         ["timeout-now"] = Peer(new TimeoutNow(A, B, Term)),
+        ["frame-size"] = Peer(new TimeoutNow(A, B, Term)) with { FrameBytes = 128_000 },
         ["append-entries"] = Peer(new AppendEntries(A, B, Term, Index, Earlier, Entries, new LogIndex(6), 99)),
         ["append-entries-reply"] =
             Peer(new AppendEntriesReply(A, B, Term, 99, false, new LogIndex(1), Index, new LogIndex(5), Earlier) { Priority = 4 }),
@@ -136,10 +157,10 @@ public sealed class WireSamples : IDisposable
         ["backup-taken"] = new BackupTaken(Index, Term, 70_000, new string('a', 64)),
         ["backup-part"] = new BackupPart("part"u8.ToArray()),
         ["timed-entries"] = Peer(new AppendEntries(A, B, Term, Index, Earlier, TimedEntries, new LogIndex(6), 99)),
-        ["failure-report"] = new ReportMessage(
-            "app", Report with { CommitIndex = new LogIndex(9), Witness = new FailureWitness(A, IsFirstAttempt: true, Code: 0) }, []),
-        ["halt-report"] = new ReportMessage(
-            "app", Report with { FirstLeftOut = Index, HasHalted = true, Witness = new FailureWitness(A, IsFirstAttempt: false, 21) }, []),
+        ["failure-report"] = new ReportMessage("app", FailureReport, []),
+        ["halt-report"] = new ReportMessage("app", Report with { HasHalted = true, UnrecordedLoss = new(new LogIndex(3), Index) }, []),
+        ["decisions"] = Peer(
+            new AppendEntries(A, B, Term, Index, Earlier, Decisions, new LogIndex(6), 99) { LeaderCode = 21, LeaderApplied = new(5) }),
         ["leader-entries"] = Peer(new AppendEntries(A, B, Term, Index, Earlier, LeaderEntries, new LogIndex(6), 99)),
         ["read-events"] = new ReadEvents(After: -1, MaxBytes: 1000) { Handler = "mail" },
         ["event-page"] = new EventPage([new StoredEvent(5, Index, Time, 13, Command)], Oldest: 2, Last: 6),
@@ -150,6 +171,10 @@ public sealed class WireSamples : IDisposable
         ["rejected"] = new Raft.Rejected(RejectionReason.NotLeader, "no", Facts),
         ["indeterminate"] = new Raft.Indeterminate(IndeterminateReason.LeadershipLost, "perhaps", Facts),
         ["query-failed"] = new Raft.QueryFailed(RejectionReason.NotCaughtUp, "later", Facts),
+        ["propose-correlated"] = new Raft.Propose("text") { CorrelationId = -2 },
+        ["committed-correlated"] = new Raft.Committed(Index, "done") { CorrelationId = 3 },
+        ["rejected-correlated"] = new Raft.Rejected(RejectionReason.Overloaded, "no", Facts) { CorrelationId = 0 },
+        ["query-failed-correlated"] = new Raft.QueryFailed(null, "later", Facts) { CorrelationId = 4 },
         ["store-request"] = new StoreRequest(new PutRequest { Key = ByteString.CopyFromUtf8("key"), Lease = 5 }, "token"),
         ["store-response"] = new StoreResponse(new Ok(), 6, TokenIsOld: true),
     };

@@ -1,6 +1,7 @@
 using System.Threading.Channels;
 using Akka.Actor;
 using Akka.Configuration;
+using AkkaRaft.Core;
 using AkkaRaft.EndToEnd.Harness;
 using AkkaRaft.KeyValue;
 using AkkaRaft.Testing;
@@ -61,6 +62,39 @@ public sealed class ActorSelectionTests
         {
             Assert.Equal(expected, await keys.Reader.ReadAsync(deadline.Token));
         }
+    }
+
+    [Theory]
+    [InlineData("")]
+    [InlineData("akkaraft.event-loop = off")]
+    [Trait("Lane", "nightly-commands")]
+    public async Task A_flood_gets_one_reply_for_each_proposal_and_causes_no_election(string transport)
+    {
+        const int proposals = 200_000;
+        await using var cluster = TestCluster.Start(overrides: transport);
+        var leader = cluster.Contacts[await ClusterChecks.LeaderAsync(cluster)];
+        var config = ConfigurationFactory.ParseString("akka.loglevel = OFF").WithFallback(KeyValueConfiguration.ClientConfig);
+        using var system = ActorSystem.Create("client", config);
+        var server = system.ActorSelection(new RaftMember(default, leader).ContactPath);
+        var replies = Channel.CreateUnbounded<Raft.Reply>();
+        var sender = system.ActorOf(Props.Create(() => new ReplyRecorder(replies.Writer)));
+        var term = (await cluster.Client.StatusAsync(leader)).Term;
+
+        for (var id = 0; id < proposals; id++)
+        {
+            server.Tell(new Raft.Propose(new SetKey($"key{id}", "value")) { CorrelationId = id }, sender);
+        }
+
+        using var deadline = new CancellationTokenSource(TimeSpan.FromMinutes(3));
+        var all = await replies.Reader.ReadAllAsync(deadline.Token).Take(proposals).ToListAsync();
+        Assert.Equal(Enumerable.Range(0, proposals), all.Select(reply => (int)reply.CorrelationId!).Order());
+        Assert.DoesNotContain(all, reply => reply is not (Raft.Committed or Raft.Rejected { Reason: RejectionReason.Overloaded }));
+        Assert.Equal(term, (await cluster.Client.StatusAsync(leader)).Term);
+    }
+
+    private sealed class ReplyRecorder : ReceiveActor
+    {
+        public ReplyRecorder(ChannelWriter<Raft.Reply> replies) => Receive<Raft.Reply>(reply => replies.TryWrite(reply));
     }
 
     private sealed class Subscriber : ReceiveActor

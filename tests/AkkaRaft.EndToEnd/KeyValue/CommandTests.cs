@@ -72,9 +72,8 @@ public sealed class CommandTests
         await RunAsync(cluster, 0, "cas", "a", "3", "--if-value", "2");
         await RunAsync(cluster, 0, "delete", "a");
 
-        // If a second passes between two commands, the leader records its progress with a no-op.
         var last = (await cluster.Client.StatusAsync(cluster.Contacts[0])).LastLogIndex;
-        Assert.Equal(3, await cluster.Client.ReadLogAsync(cluster.Contacts[0], before.Next, last).CountAsync(each => each.Kind != "no-op"));
+        Assert.Equal(3, last - before);
     }
 
     [Theory]

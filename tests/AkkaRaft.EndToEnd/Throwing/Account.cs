@@ -7,9 +7,10 @@ namespace AkkaRaft.EndToEnd.Throwing;
 /// <param name="Gaps">The lower numbers that are not booked.</param>
 /// <param name="Repeats">How often a number was booked again.</param>
 /// <param name="Traces">How many changes and timers of failing commands took effect.</param>
-internal sealed record Account(int Next, ImmutableSortedSet<int> Gaps, int Repeats, int Traces)
+/// <param name="LastTick">When the periodic timer last succeeded, if it belongs to this account.</param>
+internal sealed record Account(int Next, ImmutableSortedSet<int> Gaps, int Repeats, int Traces, DateTimeOffset LastTick)
 {
-    public static Account Empty { get; } = new(0, [], 0, 0);
+    public static Account Empty { get; } = new(0, [], 0, 0, DateTimeOffset.UnixEpoch);
 
     public bool Has(int number) => number < Next && !Gaps.Contains(number);
 
@@ -31,5 +32,6 @@ internal sealed record Account(int Next, ImmutableSortedSet<int> Gaps, int Repea
         return this with { Next = number + 1, Gaps = Gaps.Union(Enumerable.Range(Next, number - Next)) };
     }
 
+    /// <summary>Leaves out the timer, which goes on while the run compares the accounts of the hosts.</summary>
     public override string ToString() => $"below {Next} without [{string.Join(", ", Gaps)}], {Repeats} repeats, {Traces} traces";
 }

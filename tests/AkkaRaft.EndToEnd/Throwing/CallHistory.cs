@@ -20,9 +20,12 @@ internal sealed class CallHistory(string folder)
     {
         for (var caller = 0; caller < Variant.Callers; caller++)
         {
-            if (Array.IndexOf(_bookings[caller], CallOutcome.Failed) is var failed and >= 0)
+            foreach (var (number, outcome) in _bookings[caller].Index())
             {
-                yield return $"{new Book(caller, failed)} failed, but it does not throw";
+                if (outcome == CallOutcome.Failed && !Book.MayNeedFixes(number))
+                {
+                    yield return $"{Booking(caller, number)} failed, but it does not throw";
+                }
             }
 
             if (Array.IndexOf(_failures[caller], CallOutcome.Acknowledged) is var acknowledged and >= 0)
@@ -36,6 +39,34 @@ internal sealed class CallHistory(string folder)
     public IEnumerable<string> Contradictions(HostReport report) =>
         report.Accounts.SelectMany((account, caller) => Contradictions(caller, account))
             .Concat(report.Groups.SelectMany(group => Contradictions(group, report.Accounts)));
+
+    /// <summary>Compares what a host's subscriber has got from a group with the answers, and with the accounts on that host.</summary>
+    public IEnumerable<string> WrongEvents(int node, GroupReport group, IReadOnlyList<Account> accounts)
+    {
+        var events = EventRecord.Read(folder, node, group.Number);
+        HashSet<Booked> seen = [];
+        foreach (var booked in events)
+        {
+            var (caller, number) = booked;
+            if (!accounts[caller].Has(number))
+            {
+                var outcome = _bookings[caller][number];
+                yield return $"the subscriber got the event of {Booking(caller, number)}, which is not applied; its outcome is {outcome}";
+            }
+
+            if (!seen.Add(booked))
+            {
+                yield return $"the subscriber got the event of {Booking(caller, number)} twice";
+            }
+        }
+
+        if (events.Count != group.Events)
+        {
+            yield return $"the subscriber got {events.Count} of the {group.Events} events of group {group.Number}";
+        }
+    }
+
+    private static string Booking(int caller, int number) => $"booking {number} of caller {caller}";
 
     private static CallOutcome[][] ReadAll<TCommand>(string folder) =>
         [.. Enumerable.Range(0, Variant.Callers).Select(caller => CallRecord.Read<TCommand>(folder, caller))];
@@ -60,19 +91,24 @@ internal sealed class CallHistory(string folder)
         var outcomes = _bookings[caller];
         if (account.Next > outcomes.Length)
         {
-            yield return $"{new Book(caller, account.Next - 1)} is applied, but was never sent";
+            yield return $"{Booking(caller, account.Next - 1)} is applied, but was never sent";
         }
 
         foreach (var (number, outcome) in outcomes.Index())
         {
             if (outcome == CallOutcome.Acknowledged && !account.Has(number))
             {
-                yield return $"{new Book(caller, number)} was acknowledged, but is not applied";
+                yield return $"{Booking(caller, number)} was acknowledged, but is not applied";
             }
 
             if (outcome == CallOutcome.Rejected && account.Has(number))
             {
-                yield return $"{new Book(caller, number)} was rejected, but is applied";
+                yield return $"{Booking(caller, number)} was rejected, but is applied";
+            }
+
+            if (outcome == CallOutcome.Failed && account.Has(number))
+            {
+                yield return $"{Booking(caller, number)} failed, but is applied";
             }
         }
     }

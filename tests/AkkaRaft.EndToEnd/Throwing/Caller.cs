@@ -1,9 +1,9 @@
 namespace AkkaRaft.EndToEnd.Throwing;
 
-/// <summary>Sends one command after the other from inside a host, and records the outcomes. One command in ten throws.</summary>
-internal sealed class Caller(int id, ILedgerClient ledger)
+/// <summary>Sends one command after the other from inside a host, and records the outcomes. About one command in ten throws.</summary>
+internal sealed class Caller(int id, Build build, ILedgerClient ledger)
 {
-    private const int CommandsPerFailure = 10;
+    private const int CommandsPerSpoil = 20;
 
     /// <summary>A rejection can come at once. Without a pause, it would fill the account with gaps.</summary>
     private static readonly TimeSpan Backoff = TimeSpan.FromMilliseconds(200);
@@ -14,7 +14,7 @@ internal sealed class Caller(int id, ILedgerClient ledger)
         using var failures = new CallRecord(CallRecord.NameOf<Spoil>(id));
         while (!rest.IsCancellationRequested)
         {
-            if (Random.Shared.Next(CommandsPerFailure) == 0)
+            if (Random.Shared.Next(CommandsPerSpoil) == 0)
             {
                 var number = failures.Begin();
                 failures.Note(number, await SendAsync(new Spoil(id, number)));
@@ -22,10 +22,13 @@ internal sealed class Caller(int id, ILedgerClient ledger)
             else
             {
                 var number = bookings.Begin();
-                bookings.Note(number, await SendAsync(new Book(id, number)));
+                bookings.Note(number, await SendAsync(new Book(id, number, FixesFor(number))));
             }
         }
     }
+
+    /// <summary>This build's last fix, or the next one. So both old and new hosts send the command that a deployment fixes.</summary>
+    private int FixesFor(int number) => Book.MayNeedFixes(number) ? build.Fixes + Random.Shared.Next(2) : 0;
 
     private async Task<CallOutcome> SendAsync(LedgerCommand command)
     {

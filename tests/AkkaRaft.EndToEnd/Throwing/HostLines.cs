@@ -15,6 +15,12 @@ internal static class HostLines
     /// <summary>A <see cref="HostReport"/> follows as JSON.</summary>
     public const string Report = "REPORT ";
 
+    /// <summary>A <see cref="Leadership"/> follows as JSON.</summary>
+    public const string Leads = "LEADS ";
+
+    /// <summary>A <see cref="Wait"/> follows as JSON.</summary>
+    public const string Waits = "WAITS ";
+
     public const string Transferred = "TRANSFERRED ";
     public const string Violation = "VIOLATION ";
 }

@@ -5,8 +5,8 @@ using Microsoft.Extensions.Hosting;
 
 namespace AkkaRaft.EndToEnd.Throwing;
 
-/// <summary>The application inside a host. It runs the host's callers, follows the orders of the run, and reports to it.</summary>
-internal sealed class HostWork(int node, ILedgerClient ledger, FiredTimers fired, IHostApplicationLifetime lifetime) : IDisposable
+/// <summary>The application inside a host. It runs the callers and subscribers, follows the orders of the run, and reports to it.</summary>
+internal sealed class HostWork(int node, Build build, ILedgerClient ledger, IHostApplicationLifetime lifetime) : IDisposable
 {
     private static readonly TimeSpan ReportInterval = TimeSpan.FromMilliseconds(250);
 
@@ -93,7 +93,13 @@ internal sealed class HostWork(int node, ILedgerClient ledger, FiredTimers fired
     private async Task CallAndReportAsync()
     {
         var self = await ledger.ConnectAsync();
-        var callers = AllCallers.Where(id => id % Variant.Hosts == node).Select(id => new Caller(id, ledger));
+        foreach (var group in CallersByGroup.Select(group => group.Key))
+        {
+            _ = GuardAsync(new StatusWatcher(group, ledger.ClientOf(group), self).RunAsync);
+            _ = GuardAsync(new Subscriber(node, group, ledger.ClientOf(group), self).RunAsync);
+        }
+
+        var callers = AllCallers.Where(id => id % Variant.Hosts == node).Select(id => new Caller(id, build, ledger));
         var calling = Task.WhenAll(callers.Select(caller => GuardAsync(() => caller.RunAsync(_rest.Token))));
         while (true)
         {
@@ -122,16 +128,8 @@ internal sealed class HostWork(int node, ILedgerClient ledger, FiredTimers fired
     private async Task<GroupReport> InspectAsync(string self, int group, int[] callers)
     {
         var status = await ledger.ClientOf(group).StatusAsync(self);
-        var problem = status.Problems.FirstOrDefault(problem =>
-            problem.Kind is ProblemKind.Halted or ProblemKind.StatesDisagree or ProblemKind.StateNotRestorable);
-        if ((status.StateMachineFailure?.ToString() ?? status.Divergence?.ToString() ?? problem?.Description) is { } halt)
-        {
-            Console.WriteLine($"{HostLines.Violation}the status of group {group} says: {halt}");
-        }
-
         var leads = status.Role == RaftRole.Leader;
-        var lastTick = fired.LastOf(callers[0]);
-        return new GroupReport(group, callers, status.Server.Value, leads, status.LastEventPosition, status.PendingTimers, lastTick);
+        return new GroupReport(group, callers, status.Server.Value, leads, status.LastEventPosition, status.PendingTimers);
     }
 
     /// <summary>Checks each account that it reads, because the next restart could erase a trace before the run ends.</summary>

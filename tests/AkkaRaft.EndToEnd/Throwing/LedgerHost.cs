@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Text.Json;
 using AkkaRaft.EndToEnd.Harness;
 
@@ -6,9 +7,12 @@ namespace AkkaRaft.EndToEnd.Throwing;
 /// <summary>One host, as the run sees it through its restarts. It keeps the host's log in a file, and watches it for halts.</summary>
 internal sealed class LedgerHost(int node, int firstPort, Variant variant, string folder, Action<string> onViolation) : IDisposable
 {
+    /// <summary>What a server logs when it begins to wait at an entry.</summary>
+    private const string StateMachineFailed = "the state machine failed";
+
     private static readonly string[] Alarms =
     [
-        HostLines.Violation, "the state machine failed", "fault is local", ": stops: ", "restarting from its journal",
+        HostLines.Violation, "fault is local", ": stops: ", "restarting from its journal",
         "will not be restarted", "the region has stopped", "states diverged", "Unhandled exception",
     ];
 
@@ -25,9 +29,28 @@ internal sealed class LedgerHost(int node, int firstPort, Variant variant, strin
 
     private RunningProgram? _program;
     private volatile HostReport? _report;
+    private volatile bool _mayWait;
     private int _transfers;
 
+    public int Node => node;
+
     public string Name => $"node{node}";
+
+    /// <summary>The build that the next process runs.</summary>
+    public Build Build { get; set; } = Build.First;
+
+    /// <summary>Whether the state machine may wait at an entry, because the host lacks a fix that is being deployed.</summary>
+    public bool MayWait
+    {
+        get => _mayWait;
+        set => _mayWait = value;
+    }
+
+    /// <summary>The waits that have begun while <see cref="MayWait"/> was set. Any other is a violation.</summary>
+    public ConcurrentQueue<Wait> Waits { get; } = new();
+
+    /// <summary>The terms that the running process has led.</summary>
+    public ConcurrentQueue<Leadership> Leaderships { get; } = new();
 
     /// <summary>The last report of the running process, or null.</summary>
     public HostReport? Report => _report;
@@ -41,8 +64,12 @@ internal sealed class LedgerHost(int node, int firstPort, Variant variant, strin
 
     public void Start()
     {
-        string[] arguments = [LedgerHostCommand.Name, $"{node}", $"{firstPort}", $"{variant.Subject}", $"{variant.State}"];
-        Log("Starting a new process.");
+        string[] arguments =
+        [
+            LedgerHostCommand.Name, $"{node}", $"{firstPort}", $"{variant.Subject}", $"{variant.State}",
+            $"{Build.Number}", $"{Build.Fixes}",
+        ];
+        Log($"Starting a new process with {Build}.");
         _program = new RunningProgram(folder, ["dotnet", typeof(LedgerHost).Assembly.Location, .. arguments], Variables, OnLine);
     }
 
@@ -52,6 +79,7 @@ internal sealed class LedgerHost(int node, int firstPort, Variant variant, strin
         _program?.Dispose();
         _program = null;
         _report = null;
+        Leaderships.Clear();
     }
 
     public async Task StopAsync()
@@ -79,7 +107,7 @@ internal sealed class LedgerHost(int node, int firstPort, Variant variant, strin
 
         if (line.StartsWith(HostLines.Report, StringComparison.Ordinal))
         {
-            _report = TryRead(line[HostLines.Report.Length..]) ?? _report;
+            _report = TryRead<HostReport>(line, HostLines.Report) ?? _report;
             return;
         }
 
@@ -89,17 +117,33 @@ internal sealed class LedgerHost(int node, int firstPort, Variant variant, strin
             Interlocked.Increment(ref _transfers);
         }
 
-        if (Array.Exists(Alarms, line.Contains))
+        if (TryRead<Leadership>(line, HostLines.Leads) is { } leadership)
+        {
+            Leaderships.Enqueue(leadership);
+        }
+
+        if (MayWait && TryRead<Wait>(line, HostLines.Waits) is { } wait)
+        {
+            Waits.Enqueue(wait);
+        }
+
+        var waits = line.StartsWith(HostLines.Waits, StringComparison.Ordinal) || line.Contains(StateMachineFailed);
+        if (Array.Exists(Alarms, line.Contains) || (waits && !MayWait))
         {
             onViolation($"{Name} logged: {line}");
         }
     }
 
-    private static HostReport? TryRead(string json)
+    private static T? TryRead<T>(string line, string prefix) where T : class
     {
+        if (!line.StartsWith(prefix, StringComparison.Ordinal))
+        {
+            return null;
+        }
+
         try
         {
-            return JsonSerializer.Deserialize<HostReport>(json);
+            return JsonSerializer.Deserialize<T>(line[prefix.Length..]);
         }
         catch (JsonException)
         {

@@ -37,18 +37,23 @@ internal static class LedgerHostCommand
         var port = new Argument<int>("PORT") { Description = "The first of the three ports." };
         var subject = new Argument<Subject>("SUBJECT");
         var state = new Argument<StateKind>("STATE");
-        var command = new Command(Name) { node, port, subject, state };
+        var build = new Argument<int>("BUILD") { Description = "The number of the build." };
+        var fixes = new Argument<int>("FIXES") { Description = "How many bugs the build has fixed." };
+        var command = new Command(Name) { node, port, subject, state, build, fixes };
         command.Hidden = true;
-        command.SetAction(parsed =>
-            RunAsync(parsed.GetValue(node), parsed.GetValue(port), new Variant(parsed.GetValue(subject), parsed.GetValue(state))));
+        command.SetAction(parsed => RunAsync(
+            parsed.GetValue(node),
+            parsed.GetValue(port),
+            new Variant(parsed.GetValue(subject), parsed.GetValue(state)),
+            new Build(parsed.GetValue(build), parsed.GetValue(fixes))));
         return command;
     }
 
-    private static async Task RunAsync(int node, int firstPort, Variant variant)
+    private static async Task RunAsync(int node, int firstPort, Variant variant, Build build)
     {
         var builder = Host.CreateEmptyApplicationBuilder(null);
         builder.Logging.AddSimpleConsole(console => console.SingleLine = true);
-        builder.Services.AddSingleton<FiredTimers>();
+        builder.Services.AddSingleton(build);
         if (variant.Subject == Subject.Group)
         {
             AddGroup(builder.Services, node, firstPort, variant.State);
@@ -101,11 +106,8 @@ internal static class LedgerHostCommand
         .ConfigureLoggers(loggers => loggers.ClearLoggers())
         .WithRaftLogging();
 
-    private static IStateMachine CreateLedger(IServiceProvider provider, StateKind state)
-    {
-        var fired = provider.GetRequiredService<FiredTimers>();
-        return state == StateKind.Mutable ? new MutableLedger(fired) : new ImmutableLedger(fired);
-    }
+    private static IStateMachine CreateLedger(IServiceProvider provider, StateKind state) =>
+        provider.GetRequiredService<Build>().CreateLedger(state);
 
     private static string AddressOf(int port) => $"akka.tcp://{SystemName}@127.0.0.1:{port}";
 }

@@ -11,7 +11,7 @@ internal static class ThrowingCommand
         var seed = new Option<int>("--seed") { Description = "The source of the faults.", DefaultValueFactory = _ => 1 };
         var subject = new Option<Subject>("--subject") { Description = "A single group, which is the default, or a region." };
         var state = new Option<StateKind>("--state") { Description = "An immutable state, which is the default, or a mutable one." };
-        var command = new Command("throwing", "Kills, pauses and restarts three hosts while their commands and timers throw.")
+        var command = new Command("throwing", "Kills, pauses, restarts and upgrades three hosts while their commands and timers throw.")
         {
             minutes, seed, subject, state,
         };

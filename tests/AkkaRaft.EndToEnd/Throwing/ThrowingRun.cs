@@ -16,6 +16,7 @@ internal sealed class ThrowingRun : IDisposable
     private readonly Action<string> _print;
     private readonly LedgerHosts _hosts;
     private readonly FaultLog _log;
+    private readonly Deployments _deployments;
     private readonly HostFaults _faults;
 
     /// <param name="variant">What the hosts run.</param>
@@ -28,12 +29,17 @@ internal sealed class ThrowingRun : IDisposable
         _print = print;
         _hosts = new LedgerHosts(variant, folder);
         _log = new FaultLog(() => _clock.Elapsed);
-        _faults = new HostFaults(_hosts, seed, _log, PrintWithTime);
+        var random = new Random(seed);
+        _deployments = new Deployments(_hosts, random, PrintWithTime);
+        _faults = new HostFaults(_hosts, _deployments, random, _log, PrintWithTime);
     }
 
     /// <summary>Inflicts each kind of fault once, and then more until the time is up. Returns what went wrong, or null.</summary>
-    public async Task<string?> RunAsync(TimeSpan time)
+    /// <param name="time">For how long there are faults, at least.</param>
+    /// <param name="waived">The kinds that need not occur.</param>
+    public async Task<string?> RunAsync(TimeSpan time, params HostFault[] waived)
     {
+        _faults.Waive(waived);
         string? violation = null;
         try
         {
@@ -82,14 +88,12 @@ internal sealed class ThrowingRun : IDisposable
         await _hosts.UntilAsync("each caller to succeed again", () => new CallHistory(_folder).HasProgressedSince(earlier));
     }
 
-    /// <summary>One host is enough for each group: a server that lags can learn of a failure without running the command.</summary>
     private Task AwaitTicksAsync()
     {
         var now = DateTimeOffset.UtcNow;
-        return _hosts.UntilAsync("the failing timer of each group to fire", () => _hosts.All
-            .SelectMany(host => host.Report!.Groups)
-            .GroupBy(group => group.Number)
-            .All(replicas => replicas.Any(replica => replica.LastTick > now)));
+        return _hosts.UntilAsync("the timer of each group to succeed", () => _hosts.All.TrueForAll(host => HasTicked(host.Report!)));
+
+        bool HasTicked(HostReport report) => report.Groups.All(group => report.Accounts[group.Callers[0]].LastTick > now);
     }
 
     private async Task JudgeAsync()
@@ -119,12 +123,18 @@ internal sealed class ThrowingRun : IDisposable
             from host in _hosts.All
             from contradiction in history.Contradictions(host.Report!)
             select $"on {host.Name}, {contradiction}";
+        var wrongEvents =
+            from host in _hosts.All
+            let report = host.Report!
+            from replica in report.Groups
+            from wrong in history.WrongEvents(host.Node, replica, report.Accounts)
+            select $"on {host.Name}, {wrong}";
         var disagreements =
             from caller in Enumerable.Range(0, Variant.Callers)
             let accounts = _hosts.All.ConvertAll(host => $"{host.Report!.Accounts[caller]}")
             where accounts.Distinct().Count() > 1
             select $"the hosts disagree on the account of caller {caller}: {string.Join("; ", accounts)}";
-        return history.WrongAnswers().Concat(contradictions).Concat(disagreements);
+        return history.WrongAnswers().Concat(contradictions).Concat(wrongEvents).Concat(disagreements);
     }
 
     private void PrintSummary(string? violation)
@@ -134,6 +144,7 @@ internal sealed class ThrowingRun : IDisposable
         var commands = Enum.GetValues<CallOutcome>().Select(outcome => $"{outcome} {history.Count(outcome)}");
         _print($"Faults: {_log.Total} in {_clock.Elapsed.TotalSeconds:0} s ({string.Join(", ", faults)})");
         _print($"Completed transfers: {_hosts.All.Sum(host => host.Transfers)}");
+        _print($"Waits for a fix: {_deployments.Waits}");
         _print($"Commands: {string.Join(", ", commands)}");
         _print(violation is null ? "Verdict: passed" : $"Verdict: FAILED: {violation}");
     }

@@ -56,6 +56,9 @@ internal sealed class Act
     /// <summary>The first build without the bug.</summary>
     public long FixedInBuild { get; set; } = long.MaxValue;
 
+    /// <summary>A server on which it succeeds whatever its build, as if that had another setting.</summary>
+    public SimulatedServer? SucceedsOn { get; set; }
+
     public TimeSpan Period => Timer == TimerUse.Periodic ? Delay : TimeSpan.Zero;
 
     /// <summary>A timer carries the number of the attempt that started it.</summary>
@@ -65,7 +68,7 @@ internal sealed class Act
 
     public static bool IsOfTimer(Command command) => command.SerializerId == TimerSerializer;
 
-    public bool ThrowsOn(SimulatedServer server) => server.Build.Number < FixedInBuild && Bug switch
+    public bool ThrowsOn(SimulatedServer server) => server != SucceedsOn && server.Build.Number < FixedInBuild && Bug switch
     {
         Bug.Everywhere => true,
         Bug.InSomeBuilds => new SimulationRandom(Salt + (ulong)server.Build.Number).Chance(0.6),

@@ -10,10 +10,13 @@ internal enum CodeChanges
     /// <summary>All servers run one deterministic build. Its bugs stay, and no operator helps.</summary>
     Never,
 
+    /// <summary>New builds fix bugs, and are deployed with orderly stops. There are no other faults, and no operator helps.</summary>
+    InOrder,
+
     /// <summary>Servers get new builds when they start. Each build is deterministic.</summary>
     WithBuilds,
 
-    /// <summary>In addition, some commands are not deterministic.</summary>
+    /// <summary>Some commands are not deterministic. New builds come only from an operator who fixes one.</summary>
     AtRandom,
 }
 
@@ -40,8 +43,11 @@ internal sealed class ActingWorkload(World world, SimulationRandom random, CodeC
     private readonly long _operatorDelay = random.Pick([300, 2000]) * Duration.Millisecond;
     private readonly Dictionary<SimulatedServer, SimulatedHandler> _handlers = [];
     private readonly List<Act> _buggy = [];
-    private readonly HashSet<(LogIndex Index, Term Term)> _shown = [];
-    private readonly HashSet<(LogIndex Index, Term Term)> _leftOut = [];
+    private readonly HashSet<LogEntry> _shown = [];
+    private readonly Rollout _rollout = new(world, random);
+
+    /// <summary>The entries that were left out, and the term of each decision. Another history may reuse an index and a term.</summary>
+    private readonly Dictionary<LogEntry, Term> _leftOut = [];
 
     public CodeChanges Code => code;
 
@@ -55,9 +61,9 @@ internal sealed class ActingWorkload(World world, SimulationRandom random, CodeC
 
     private Bug[] Kinds => code switch
     {
-        CodeChanges.Never => [Bug.Everywhere],
+        CodeChanges.Never or CodeChanges.InOrder => [Bug.Everywhere],
         CodeChanges.WithBuilds => [Bug.Everywhere, Bug.InSomeBuilds, Bug.InLaterBuilds],
-        _ => [Bug.Everywhere, Bug.InSomeBuilds, Bug.InLaterBuilds, Bug.InSomeRuns, Bug.InSomeRuns],
+        _ => [Bug.Everywhere, Bug.InSomeRuns],
     };
 
     public void Begin()
@@ -70,12 +76,20 @@ internal sealed class ActingWorkload(World world, SimulationRandom random, CodeC
         TakeTurn();
     }
 
-    /// <summary>Where code changes, all servers now get a build without bugs.</summary>
+    /// <summary>An orderly deployment runs to its end. Where an operator helps, all servers now get a build without bugs.</summary>
     public void End()
     {
         IsOver = true;
         if (code == CodeChanges.Never)
         {
+            return;
+        }
+
+        if (code == CodeChanges.InOrder)
+        {
+            Await(() => _rollout.IsDone, "the deployment has not ended");
+            var committed = world.Ledger.LastIndex;
+            Await(() => world.Servers.All(server => server.StateMachine.LastIndex >= committed), $"entry {committed} is not applied");
             return;
         }
 
@@ -104,6 +118,7 @@ internal sealed class ActingWorkload(World world, SimulationRandom random, CodeC
             RunHandlers();
         }
 
+        _rollout.Continue();
         if (!IsOver)
         {
             Disturb(random.Pick(world.Servers));
@@ -115,10 +130,25 @@ internal sealed class ActingWorkload(World world, SimulationRandom random, CodeC
     /// <summary>Releases a build that can apply an entry at which a server has failed.</summary>
     public void Fix(LogEntry entry, SimulatedServer server)
     {
+        if (code == CodeChanges.InOrder)
+        {
+            return;
+        }
+
         world.Statistics.Deployments++;
         var act = world.AttemptOf(entry.Payload)?.Act;
         var timers = server.StateMachine.State.Context.Timers.Capture();
         Release(act is not null ? [act] : timers.Select(timer => world.AttemptOf(timer.Command)!.Act!.Then!));
+    }
+
+    /// <summary>The worst moment for a leader to die is when only it knows of a success at which others may throw.</summary>
+    public void OnSucceeded(SimulatedServer server, Act act)
+    {
+        if (code > CodeChanges.InOrder && act.Bug != Bug.None && !IsOver && random.Chance(act.Bug == Bug.InSomeRuns ? 0.8 : 0.2))
+        {
+            server.EffectsUntilCrash = 0;
+            server.DownTimeAfterCrash = random.Pick([1, 300, 1500, 3000]) * Duration.Millisecond;
+        }
     }
 
     public bool HandlerFails(SimulationRandom source) => !IsOver && source.Chance(_handlerFailures);
@@ -139,30 +169,33 @@ internal sealed class ActingWorkload(World world, SimulationRandom random, CodeC
         foreach (var index in unshown.Where(index => index <= upTo))
         {
             var entry = server.History.Ledger.EntryAt(index.Value);
-            _shown.Add((entry.Index, entry.Term));
-            if (_leftOut.Contains((entry.Index, entry.Term)))
+            _shown.Add(entry);
+            if (_leftOut.TryGetValue(entry, out var decidedIn))
             {
-                throw new KnownLimitException($"{server.Id} shows entry {entry.Index} in {where}, although it is left out");
+                throw ShownAndLeftOut(entry, decidedIn, $"{server.Id} shows entry {entry.Index} in {where}, although it is left out");
             }
         }
 
         unshown.RemoveAll(index => index <= upTo);
     }
 
-    public void NoteLeftOut(LogEntry entry)
+    public void NoteLeftOut(LogEntry entry, LogEntry decision)
     {
-        _leftOut.Add((entry.Index, entry.Term));
-        if (_shown.Contains((entry.Index, entry.Term)))
+        _leftOut.TryAdd(entry, decision.Term);
+        if (_shown.Contains(entry))
         {
-            throw new KnownLimitException($"entry {entry.Index} is left out, although an event or a snapshot has shown it");
+            throw ShownAndLeftOut(entry, decision.Term, $"entry {entry.Index} is left out, although an event or a snapshot has shown it");
         }
     }
 
-    /// <summary>After healing, each pending timer fires, and the handler and a subscriber get each event.</summary>
+    /// <summary>After healing, each timer fires unless it backs off for long, and the handler and a subscriber get each event.</summary>
     public void RequireProgress()
     {
         var state = world.Leader!.StateMachine.State.Context;
-        var timers = state.Timers.Capture().Select(timer => (timer.Name, timer.Due)).ToHashSet();
+        var timers = state.Timers.Capture()
+            .Where(timer => timer.Backoff.Ticks < Bound / 2)
+            .Select(timer => (timer.Name, timer.Due))
+            .ToHashSet();
         var last = state.Events.Last;
         Await(() => !Leading().Timers.Capture().Any(timer => timers.Contains((timer.Name, timer.Due))), "a timer has not fired");
         Await(() => Leading().Events.PositionOf(SimulatedHandler.Name) >= last, $"the handler has not reached event {last}");
@@ -170,6 +203,12 @@ internal sealed class ActingWorkload(World world, SimulationRandom random, CodeC
 
         CommandContext Leading() => world.Leader is { IsReadable: true } leader ? leader.StateMachine.State.Context : state;
     }
+
+    /// <summary>The limit takes a command that is not deterministic, or a new leader with other code.</summary>
+    private Exception ShownAndLeftOut(LogEntry entry, Term decidedIn, string facts) =>
+        code == CodeChanges.AtRandom || (code == CodeChanges.WithBuilds && decidedIn != entry.Term)
+            ? new KnownLimitException(facts)
+            : new InvariantBrokenException("FailureIsNotShown", facts);
 
     private void Await(Func<bool> condition, string otherwise)
     {
@@ -199,9 +238,15 @@ internal sealed class ActingWorkload(World world, SimulationRandom random, CodeC
             SetClock(server);
         }
 
-        if (code != CodeChanges.Never && random.Chance(0.005))
+        if (code == CodeChanges.WithBuilds && random.Chance(0.005))
         {
             Release([]);
+        }
+
+        if (code == CodeChanges.InOrder && _rollout.IsDone && random.Chance(0.03))
+        {
+            Release(_buggy.Where(_ => random.Chance(0.3)));
+            _rollout.Begin();
         }
 
         if (server is { IsLeader: true, Process: ProcessState.Running } && random.Chance(0.03))
@@ -209,7 +254,7 @@ internal sealed class ActingWorkload(World world, SimulationRandom random, CodeC
             RepeatLastDecision(server);
         }
 
-        if (server.Core is { Halt: { } halt } && world.Now - server.HaltedAt > _operatorDelay)
+        if (code != CodeChanges.InOrder && server.Core is { Halt: { } halt } && world.Now - server.HaltedAt > _operatorDelay)
         {
             Fix(server.History.Ledger.EntryAt(halt.Failure.Index.Value), server);
             server.Stop("it gets fixed code", restartAfter: Duration.Millisecond);
@@ -263,6 +308,9 @@ internal sealed class ActingWorkload(World world, SimulationRandom random, CodeC
             Bug = bug,
             Salt = random.NextULong(),
             SentInBuild = world.LatestBuild.Number,
+
+            // Such a command throws only on the servers that do not have the latest build yet.
+            FixedInBuild = code != CodeChanges.Never && random.Chance(0.3) ? world.LatestBuild.Number : long.MaxValue,
         };
         if (bug != Bug.None)
         {

@@ -97,11 +97,17 @@ internal sealed class ExpectedActs
 
         var act = first.StartedBy.Act!;
         _timers.Remove(first);
-        if (act.Timer == TimerUse.Periodic)
+        if (act.Timer == TimerUse.Periodic && isLeftOut)
+        {
+            var failures = first.Failures + 1;
+            var ticks = Math.Min(act.Period.Ticks * Math.Pow(2, failures), 5 * TimeSpan.TicksPerMinute);
+            _timers.Add(first with { Due = _now.AddTicks((long)ticks), Failures = failures });
+        }
+        else if (act.Timer == TimerUse.Periodic)
         {
             var onTime = first.Due + act.Period;
             _world.Statistics.PeriodsMissed += onTime > _now ? 0 : 1;
-            _timers.Add(first with { Due = onTime > _now ? onTime : _now + act.Period });
+            _timers.Add(first with { Due = onTime > _now ? onTime : _now + act.Period, Failures = 0 });
         }
 
         _world.Statistics.TimersFired++;
@@ -131,5 +137,5 @@ internal sealed class ExpectedActs
         }
     }
 
-    private sealed record PendingTimer(Attempt StartedBy, DateTime Due);
+    private sealed record PendingTimer(Attempt StartedBy, DateTime Due, int Failures = 0);
 }

@@ -14,6 +14,13 @@ internal sealed partial class SimulatedServer : IApplierShell<StoredAnswer>
     private readonly Queue<RaftEffect> _forStateMachine = new();
     private readonly Queue<RaftInput> _fromStateMachine = new();
     private Applier<StoredAnswer> _applier = null!;
+    private AppliedMark _mark;
+
+    /// <summary>What a loss of power leaves of the mark, at least.</summary>
+    private AppliedMark _syncedMark;
+
+    /// <summary>It changes whenever the server may have forgotten what it has applied.</summary>
+    public long MarkId => _mark.Id;
 
     /// <summary>How long the state machine usually takes to get to what is handed to it.</summary>
     public long MeanApplyTime { get; set; } = 300 * Duration.Microsecond;
@@ -35,6 +42,7 @@ internal sealed partial class SimulatedServer : IApplierShell<StoredAnswer>
     private StateMachineProfile Profile => new()
     {
         Code = Build.Number,
+        Mark = _mark,
         LatestRulesVersion = Build.LatestRules,
         ActivatesRules = Index % 4 != 3,
         FailsCommands = _world.Acting is not null,
@@ -56,6 +64,8 @@ internal sealed partial class SimulatedServer : IApplierShell<StoredAnswer>
             _world.Network.Answer(Index, attempt, AnswerTo(attempt, entry, outcome));
         }
     }
+
+    void IApplierShell<StoredAnswer>.Store(AppliedMark mark) => _mark = mark;
 
     void IApplierShell<StoredAnswer>.AfterBatch(EntryBatch batch)
     {
@@ -84,7 +94,8 @@ internal sealed partial class SimulatedServer : IApplierShell<StoredAnswer>
     private void NewStateMachine()
     {
         StateMachine = new StateMachine(_world, this, eventRetentionBytes: _world.Acting is null ? 0 : _random.Pick([0, 1500, 4000]));
-        _applier = new Applier<StoredAnswer>(StateMachine.State, this);
+        _mark = _mark.Id == 0 ? _mark with { Id = ((long)Life << 8) + Index + 1 } : _mark;
+        _applier = new Applier<StoredAnswer>(StateMachine.State, this, _mark);
     }
 
     private void HandToStateMachine(RaftEffect effect)
@@ -185,6 +196,12 @@ internal sealed partial class SimulatedServer : IApplierShell<StoredAnswer>
 
     private void AnswerRead(Serve serve, Attempt attempt)
     {
+        if (attempt.History != History)
+        {
+            // This server had no data, and has founded a cluster while the read waited. Its client ignores that history.
+            return;
+        }
+
         History.Invariants.Reads.OnServe(this, attempt, serve);
         var answer = new Answer(StateMachine.Read(attempt.Input!.Key), null, StateMachine.LastIndex) { Page = PageFor(attempt) };
         _world.Network.Answer(Index, attempt, answer);
@@ -239,7 +256,8 @@ internal sealed partial class SimulatedServer : IApplierShell<StoredAnswer>
 
         if (attempt.First.Act is not null)
         {
-            History.Invariants.Successes.OnAnswered(this, attempt.First, entry);
+            History.Invariants.Successes.OnAnswered(this, attempt.First);
+            _world.Acting!.OnSucceeded(this, attempt.First.Act);
             return new Answer(default, null, entry.Index.Value);
         }
 

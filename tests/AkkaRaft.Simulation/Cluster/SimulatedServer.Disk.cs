@@ -49,6 +49,8 @@ internal sealed partial class SimulatedServer
         (DurableTerm, DurableVote, _historyOnDisk) = (Term.Zero, null, 0);
         (IsOlder, KnowsThatItIsOlder, StopsBeforeItVotes) = (false, false, false);
         Absent = [];
+        _mark = default;
+        _syncedMark = default;
         disk.Recover(out var records);
         Recover(records);
         Process = ProcessState.Stopped;

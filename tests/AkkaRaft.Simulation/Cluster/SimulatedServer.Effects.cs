@@ -47,7 +47,7 @@ internal sealed partial class SimulatedServer
 
     private void OnRequest(Attempt attempt, bool isForwarded)
     {
-        if (attempt.History != History || _isStopping)
+        if (attempt.History != History || _downTimeAfterStop is not null)
         {
             // A client accepts no answer from another history than its own, and a stopping server takes no requests.
             return;
@@ -81,19 +81,10 @@ internal sealed partial class SimulatedServer
             return;
         }
 
-        if (attempt.RetriedIn != Term.Zero && attempt.Payload is SessionCommand retry)
-        {
-            Step(new CommandRetried(LocalTime, retry.SessionId, retry.Sequence, attempt.RetriedIn));
-        }
-        else if (attempt.Act is not null && IsLeader && Core!.OverloadedHandler is not null)
+        if (attempt is { Act: not null, RetriedIn.Value: 0 } && IsLeader && Core!.OverloadedHandler is not null)
         {
             _world.Statistics.BacklogRejections++;
             OnReply(new Reply(new RequestId(request), new Rejection(Core.CurrentTerm, Id, RejectionReason.EventBacklog)));
-            return;
-        }
-
-        if (!IsUp)
-        {
             return;
         }
 

@@ -35,7 +35,8 @@ internal sealed partial class SimulatedServer
     /// <summary>Numbers the fsyncs: one that is to be done at another time than it was first said is another.</summary>
     private long _sync;
 
-    private bool _isStopping;
+    /// <summary>How long it will be down after the orderly stop that is under way; null if there is none.</summary>
+    private long? _downTimeAfterStop;
 
     /// <param name="world">Where it is.</param>
     /// <param name="index">Its number, from 0.</param>
@@ -190,6 +191,7 @@ internal sealed partial class SimulatedServer
         if (powerLost)
         {
             Disk.PowerLost();
+            _mark = _syncedMark with { Id = 0 };
         }
         else
         {
@@ -203,7 +205,7 @@ internal sealed partial class SimulatedServer
         EffectsUntilCrash = -1;
         _backlog.Clear();
         _requests.Clear();
-        _isStopping = false;
+        _downTimeAfterStop = null;
         _batch.Clear();
         _forStateMachine.Clear();
         EntriesWaitSince = null;
@@ -213,31 +215,46 @@ internal sealed partial class SimulatedServer
         RestartAfter(restartAfter);
     }
 
-    /// <summary>Begins an orderly stop. The process ends after a time, whether or not it has finished its work.</summary>
-    public void BeginStop(long endsAfter, long restartAfter)
+    /// <summary>Begins an orderly stop. The process ends when the protocol says so.</summary>
+    /// <param name="restartAfter">How long it is down then.</param>
+    /// <param name="killedAfter">When an impatient supervisor kills it, or null.</param>
+    public void BeginStop(long restartAfter, long? killedAfter = null)
     {
-        if (Process != ProcessState.Running || IsAsking || _isStopping)
+        if (Process != ProcessState.Running || IsAsking || _downTimeAfterStop is not null)
         {
             return;
         }
 
         _world.Statistics.OrderlyStops++;
-        _isStopping = true;
-        _world.Schedule(_world.Now + endsAfter, new SimulatedEvent(EventKind.StopEnds, Index, Life, null, restartAfter));
-        Step(new Stopping(LocalTime));
-        if (IsLeader)
+        _downTimeAfterStop = restartAfter;
+        if (killedAfter is { } patience)
         {
-            Step(new TransferLeadership(LocalTime, Request: null, Target: null, Forwarded: true));
+            _world.Schedule(_world.Now + patience, new SimulatedEvent(EventKind.StopEnds, Index, Life, null, restartAfter));
+        }
+
+        Step(new Stopping(LocalTime));
+        EndStopIfFinished();
+    }
+
+    /// <summary>Kills the process if it is stopping.</summary>
+    public void EndStop(long restartAfter)
+    {
+        if (_downTimeAfterStop is not null)
+        {
+            Stop("it is killed while it stops", restartAfter);
         }
     }
 
-    /// <summary>Ends the process if it is stopping.</summary>
-    public void EndStop(long restartAfter)
+    private void EndStopIfFinished()
     {
-        if (_isStopping)
+        if (Core is not { StopPhase: StopPhase.Finished or StopPhase.TimedOut } core)
         {
-            Stop("it has stopped on purpose", restartAfter);
+            return;
         }
+
+        Interpret([.. core.LastReports(_mark).Select(report => new SendReport(report))]);
+        _syncedMark = _mark;
+        Stop("it has stopped on purpose", _downTimeAfterStop ?? 0);
     }
 
     /// <summary>A stopped process is not started when it was to be, but after another time; not at all if that is negative.</summary>
@@ -328,6 +345,7 @@ internal sealed partial class SimulatedServer
                 else if (Process == ProcessState.Running)
                 {
                     Handle(simulatedEvent);
+                    EndStopIfFinished();
                 }
 
                 break;

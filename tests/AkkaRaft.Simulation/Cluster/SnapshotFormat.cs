@@ -17,7 +17,13 @@ internal static class SnapshotFormat
         writer.Write7BitEncodedInt64(capture.StateMachineTime.Ticks);
         WriteAll(writer, capture.LeftOut, index => writer.Write(index.Value));
         writer.Write7BitEncodedInt64(capture.LastDecided.Value);
-        writer.Write7BitEncodedInt64(capture.LeaderCode);
+        writer.Write7BitEncodedInt64(capture.Leader.LeaderCode);
+        writer.Write7BitEncodedInt64(capture.Leader.LeaderMark);
+        WriteAll(writer, capture.Presumed, presumed =>
+        {
+            writer.Write(presumed.Index.Value);
+            writer.Write(presumed.IsLost);
+        });
         WriteContext(writer, capture.Context);
     }
 
@@ -30,9 +36,14 @@ internal static class SnapshotFormat
             StateMachineTime = new TimeSpan(reader.Read7BitEncodedInt64()),
             LeftOut = ReadAll(reader, () => new LogIndex(reader.ReadInt64())),
             LastDecided = new LogIndex(reader.Read7BitEncodedInt64()),
-            LeaderCode = reader.Read7BitEncodedInt64(),
+            Leader = new NoOp { LeaderCode = reader.Read7BitEncodedInt64(), LeaderMark = reader.Read7BitEncodedInt64() },
+            Presumed = ReadAll(reader, ReadPresumed),
             Context = ReadContext(reader),
         };
+
+        // Nobody reads the command here.
+        PresumedFailure ReadPresumed() =>
+            new(new LogIndex(reader.ReadInt64()), Term.Zero, new Command(0, "", default)) { IsLost = reader.ReadBoolean() };
     }
 
     public static void WriteText(BinaryWriter writer, string? text)
@@ -85,6 +96,7 @@ internal static class SnapshotFormat
             writer.Write(timer.Due.Ticks);
             writer.Write(timer.Period.Ticks);
             writer.Write(timer.Number);
+            writer.Write7BitEncodedInt64(timer.Backoff.Ticks);
         });
         var events = context.Events;
         writer.Write7BitEncodedInt64(events.Next);
@@ -113,7 +125,10 @@ internal static class SnapshotFormat
         DateTime ReadTime() => new(reader.ReadInt64(), DateTimeKind.Utc);
 
         ReplicatedTimer ReadTimer() =>
-            new(reader.ReadString(), Act.TimerOf(reader.ReadInt64()), ReadTime(), new TimeSpan(reader.ReadInt64()), reader.ReadInt64());
+            new(reader.ReadString(), Act.TimerOf(reader.ReadInt64()), ReadTime(), new TimeSpan(reader.ReadInt64()), reader.ReadInt64())
+            {
+                Backoff = new TimeSpan(reader.Read7BitEncodedInt64()),
+            };
 
         StoredEvent ReadEvent() => new(
             reader.ReadInt64(), new LogIndex(reader.ReadInt64()), ReadTime(), reader.Read7BitEncodedInt64(),

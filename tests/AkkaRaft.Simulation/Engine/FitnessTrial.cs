@@ -12,13 +12,17 @@ internal sealed class FitnessTrial(World world, IReadOnlyList<SimulatedServer> h
     public void Run()
     {
         var leader = world.Leader!;
-        var hasSuccessor = healed.Any(server => server != leader && server.CanJoin && leader.Log.Configuration.IsVoter(server.Id));
-        if (!hasSuccessor || !random.Chance(0.5))
+        var successors = healed.Where(server => server != leader && server.CanJoin && leader.Log.Configuration.IsVoter(server.Id)).ToList();
+        if (successors.Count == 0 || !random.Chance(0.5))
         {
             return;
         }
 
-        RequireStableLeader(leader);
+        // Followers with other builds wait for the leader. Without one of its own build, it cannot know that they are slow too.
+        if (successors.Exists(server => server.Build == leader.Build))
+        {
+            RequireStableLeader(leader);
+        }
 
         // A command that throws is left out only once a majority has failed at it, and a state machine that hangs does not count.
         var working = healed.Where(server => server != leader && server.CanJoin).Select(server => server.Id).ToList();

@@ -130,8 +130,12 @@ internal sealed class Healing(World world, FaultInjector faults, SimulationRando
         return _healed.TrueForAll(server => !configuration.IsMember(server.Id) || server.History.IsSecond
             || (server.Core is { } core && core.LastApplied.Value >= commitBefore && core.Leader == leader.Id
                 && !configuration.Promotable.Contains(server.Id) && core.FailedAt == LogIndex.Zero
-                && (!configuration.IsVoter(server.Id) || server.Options.Priority <= leader.Options.Priority)));
+                && (!configuration.IsVoter(server.Id) || !IsPreferred(server, leader))));
     }
+
+    /// <summary>Leadership stays with the leader's build, whatever the priorities say.</summary>
+    private static bool IsPreferred(SimulatedServer server, SimulatedServer leader) =>
+        server.Options.Priority > leader.Options.Priority && server.Build == leader.Build;
 
     private bool HaveServedAll() => world.Clients.All(HasBeenServed);
 
@@ -150,8 +154,7 @@ internal sealed class Healing(World world, FaultInjector faults, SimulationRando
         for (var tries = random.Below(healed.Count + 1); tries > 0; tries--)
         {
             var without = random.Pick(healed);
-            var leavesLearnerAhead = world.Prospects.IsLearnerAhead(healed.Where(server => server != without));
-            if (!mayChange && !leavesLearnerAhead && configurations.TrueForAll(configuration => Prospects.IsEnough(
+            if (!mayChange && configurations.TrueForAll(configuration => Prospects.IsEnough(
                 configuration, id => id != without.Id && IsHealed(id) && world.Prospects.HasData(id, configuration))))
             {
                 healed.Remove(without);

@@ -38,6 +38,9 @@ internal sealed class Ledger
     /// <summary>For each skipped entry, the first decision to skip it.</summary>
     public Dictionary<long, LogIndex> Skips { get; } = [];
 
+    /// <summary>The term in which the last entry was committed.</summary>
+    public Term LastCommittedIn => _committedIn[^1];
+
     public int RulesAfter(long index) => _rules[(int)index];
 
     public LogEntry EntryAt(long index) => _entries[(int)index - 1];

@@ -30,7 +30,7 @@ internal sealed class Prospects(World world)
         var configurations = ConfigurationsInForce();
         if (configurations.TrueForAll(configuration => IsEnough(configuration, id => IsThere(id) && HasData(id, configuration))))
         {
-            return IsLearnerAhead(servers) ? Prospect.Open : Prospect.Serves;
+            return Prospect.Serves;
         }
 
         // A damaged disk does no harm before the next start, and an older one may be taken for the present one.
@@ -55,19 +55,6 @@ internal sealed class Prospects(World world)
         return mayBeStopped ? Prospect.Open : Prospect.Forms;
 
         bool IsThere(ServerId id) => servers.Any(server => server.Id == id);
-    }
-
-    /// <summary>
-    /// Whether the newest log is on a server that is a learner by that log, but whose uncommitted promotion is in another. It neither
-    /// campaigns nor votes for the others. A server that needs its vote must then wait for a voter with the newest log.
-    /// </summary>
-    public bool IsLearnerAhead(IEnumerable<SimulatedServer> servers)
-    {
-        var newest = servers.Where(server => server.CanJoin)
-            .GroupBy(server => (server.Log.TermAt(server.Log.LastIndex), server.Log.LastIndex))
-            .MaxBy(group => group.Key);
-        return newest is not null && newest.All(server => !server.Log.Configuration.IsVoter(server.Id))
-            && newest.Any(server => ConfigurationsInForce().Exists(configuration => configuration.IsVoter(server.Id)));
     }
 
     /// <summary>

@@ -30,7 +30,9 @@ internal sealed class Run
         _random = new SimulationRandom(settings.Seed);
         var planned = FaultPlan.Draw(_random.Fork(), settings.SafetyTime);
         var drawnServers = _random.Pick([3, 3, 3, 3, 3, 4, 4, 5, 5, 5, 7]);
-        var grows = IsOfGrowth(settings.CoreFaults) || (settings is { Servers: null, CoreFaults: RaftFault.None } && _random.Chance(0.25));
+        var acts = ActsOf(settings);
+        var mayGrow = settings is { Servers: null, CoreFaults: RaftFault.None } && acts != CodeChanges.InOrder;
+        var grows = IsOfGrowth(settings.CoreFaults) || (mayGrow && _random.Chance(0.25));
         var servers = settings.Servers ?? (grows ? _random.Pick([1, 1, 2, 3]) : drawnServers);
         if (grows)
         {
@@ -38,7 +40,6 @@ internal sealed class Run
         }
 
         var options = DrawOptions(_random.Fork(), settings.CoreFaults);
-        var acts = ActsOf(settings);
         if (acts is not null)
         {
             planned = FaultPlan.WithRestarts(planned, _random.Fork(), settings.SafetyTime);
@@ -49,7 +50,7 @@ internal sealed class Run
             planned = FaultPlan.WithTransfers(planned, _random.Fork(), settings.SafetyTime);
         }
 
-        _plan = [.. planned.Where(fault => settings.OnlyFaults?.Contains(fault.Number) != false)];
+        _plan = acts == CodeChanges.InOrder ? [] : [.. planned.Where(fault => settings.OnlyFaults?.Contains(fault.Number) != false)];
         var spares = _plan.Any(fault => fault.Kind is FaultKind.ChangeMembers or FaultKind.Grow) ? 1 + _random.Below(2) : 0;
         _world = new World(new WorldSettings
         {
@@ -171,11 +172,12 @@ internal sealed class Run
     private static bool IsOfDecisions(RaftFault coreFaults) =>
         coreFaults is RaftFault.ApplyBeforeSkip or RaftFault.SnapshotWithoutRules or RaftFault.ActivateWithoutAll;
 
-    /// <summary>A third of the seeds have acts, and half of those never change their code.</summary>
+    /// <summary>A third of the seeds have acts, and each kind of change of code has a quarter of those.</summary>
     private static CodeChanges? ActsOf(RunSettings settings) => settings.CoreFaults switch
     {
-        RaftFault.LeaveOutOnMajority => CodeChanges.WithBuilds,
-        RaftFault.IgnoreLeadersProgress => CodeChanges.AtRandom,
+        RaftFault.LeaveOutOnMajority or RaftFault.IgnoreFormerLeaders or RaftFault.ForgetMarkAtRestart => CodeChanges.WithBuilds,
+        RaftFault.ApplyBeforeTheLeader => CodeChanges.InOrder,
+        RaftFault.ForgetPresumedFailures => CodeChanges.AtRandom,
         >= RaftFault.TimeGoesBack => CodeChanges.Never,
         RaftFault.None when settings.Seed % 3 == 1 => CodeOf(settings.Seed),
         _ => settings.Acts ? CodeOf(settings.Seed) : null,
@@ -183,6 +185,7 @@ internal sealed class Run
 
     private static CodeChanges CodeOf(ulong seed) => (seed % 4) switch
     {
+        1 => CodeChanges.InOrder,
         2 => CodeChanges.WithBuilds,
         3 => CodeChanges.AtRandom,
         _ => CodeChanges.Never,

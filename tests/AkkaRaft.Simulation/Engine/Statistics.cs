@@ -46,6 +46,10 @@ internal sealed class Statistics
     public long FailuresSeen;
     public long Undone;
     public long Deployments;
+    public long Rollouts;
+    public long Presumed;
+    public long Lost;
+    public long LossesRecorded;
     public long EndedAtKnownLimit;
 
     /// <summary>What healed servers could do, by <see cref="Prospect"/>.</summary>
@@ -97,6 +101,10 @@ internal sealed class Statistics
         FailuresSeen += other.FailuresSeen;
         Undone += other.Undone;
         Deployments += other.Deployments;
+        Rollouts += other.Rollouts;
+        Presumed += other.Presumed;
+        Lost += other.Lost;
+        LossesRecorded += other.LossesRecorded;
         EndedAtKnownLimit += other.EndedAtKnownLimit;
         for (var i = 0; i < Prospects.Length; i++)
         {
@@ -116,6 +124,7 @@ internal sealed class Statistics
         + $"{BacklogRejections} commands rejected for the backlog; {LeftOut} entries left out, {RepeatedDecisions} decisions repeated, "
         + $"{BatchesRetried} batches retried, {OrderlyStops} orderly stops, {Rebuilds} rebuilds, {LocalFaults} local faults, "
         + $"{FailuresSeen} failures reported, {MayHaveSucceeded} kept as they may have succeeded, {Undone} undone, "
+        + $"{Presumed} presumed to fail, {Lost} of them lost, {LossesRecorded} losses recorded, {Rollouts} orderly deployments, "
         + $"{Deployments} deployments of fixed code, {EndedAtKnownLimit} runs ended at the known limit; "
         + $"at the end {string.Join(", ", Prospects.Select((count, prospect) => $"{count} {(Prospect)prospect}"))}";
 }

@@ -102,7 +102,7 @@ internal static class TraceText
 
     private static string Of(StateReport report) =>
         $"applied {report.LastApplied} commit {report.CommitIndex} rules {report.LatestRulesVersion} failed {report.FailedAt}"
-        + (report.Witness is { } witness ? $" with build {witness.Code}" : "");
+        + $" build {report.Code} term {report.Term} ever {report.EverApplied} answers {report.AnswersUpTo}";
 
     private static string Of(MemberChange change) => change switch
     {

@@ -45,6 +45,9 @@ internal sealed class FaultInjector
         }
     }
 
+    /// <summary>Some orderly stops are cut short.</summary>
+    private static long? DrawKill(SimulationRandom random) => random.Chance(0.3) ? random.Exponential(30 * Duration.Millisecond) : null;
+
     private void OnEvent(SimulatedEvent simulatedEvent)
     {
         var fault = _faults[(int)simulatedEvent.Number];
@@ -105,12 +108,12 @@ internal sealed class FaultInjector
 
                 return null;
             case FaultKind.OrderlyStop:
-                target.BeginStop(endsAfter: random.Exponential(30 * Duration.Millisecond), downTime);
+                target.BeginStop(downTime, DrawKill(random));
                 return null;
             case FaultKind.OrderlyStopEverywhere:
                 foreach (var server in _world.Running)
                 {
-                    server.BeginStop(endsAfter: random.Exponential(30 * Duration.Millisecond), fault.Length);
+                    server.BeginStop(fault.Length, DrawKill(random));
                 }
 
                 return null;

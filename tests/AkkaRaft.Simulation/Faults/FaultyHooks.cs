@@ -51,7 +51,13 @@ internal sealed class FaultyHooks(RaftFault faults) : FaultHooks
 
     public override bool ProtectsSuccesses => !Has(RaftFault.LeaveOutOnMajority);
 
-    public override bool HeedsLeadersProgress => !Has(RaftFault.IgnoreLeadersProgress);
+    public override bool AsksFormerLeaders => !Has(RaftFault.IgnoreFormerLeaders);
+
+    public override bool StoresMark => !Has(RaftFault.ForgetMarkAtRestart);
+
+    public override bool HoldsOtherCode => !Has(RaftFault.ApplyBeforeTheLeader);
+
+    public override bool KeepsPresumed => !Has(RaftFault.ForgetPresumedFailures);
 
     public override bool AsksAllForRules => !Has(RaftFault.ActivateWithoutAll);
 

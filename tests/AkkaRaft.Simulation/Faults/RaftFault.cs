@@ -134,12 +134,21 @@ internal enum RaftFault : long
     /// <summary>A leader leaves out each command at which a majority has failed.</summary>
     LeaveOutOnMajority = 1L << 43,
 
-    /// <summary>A leader leaves out a command that an earlier leader has recorded as applied.</summary>
-    IgnoreLeadersProgress = 1L << 44,
+    /// <summary>A leader leaves out a command without the word of the former leaders.</summary>
+    IgnoreFormerLeaders = 1L << 44,
 
     /// <summary>A snapshot leaves out the code of the leader, so that nobody can vouch for the rest of its term.</summary>
     SnapshotWithoutLeaderCode = 1L << 45,
 
     /// <summary>A server takes a second decision about an entry as proof that it has not left the entry out.</summary>
     StopAtRepeatedDecision = 1L << 46,
+
+    /// <summary>A server does not store how far it has applied, and denies its successes after a restart.</summary>
+    ForgetMarkAtRestart = 1L << 47,
+
+    /// <summary>A follower with other code applies an entry before its leader has.</summary>
+    ApplyBeforeTheLeader = 1L << 48,
+
+    /// <summary>The state does not keep a command that was presumed to fail, so its loss goes unnoticed.</summary>
+    ForgetPresumedFailures = 1L << 49,
 }

@@ -28,6 +28,12 @@ internal sealed class LeaderHearsQuorum : Invariant
             return;
         }
 
+        if (core.StopPhase >= StopPhase.Finishing)
+        {
+            // It no longer takes requests, and its process is about to end.
+            return;
+        }
+
         var heard = _heard[server.Index];
         var configuration = server.Log.Configuration;
         if (!ReferenceEquals(configuration, server.Change.Configuration))

@@ -6,11 +6,13 @@ namespace AkkaRaft.Simulation;
 
 /// <summary>
 /// Who is no voter in its own log does not campaign, unless it does not know its removal to be committed (dissertation, section
-/// 4.2.2). A server without data, or in whose place another data directory was admitted, grants no vote.
+/// 4.2.2), or is a learner that a candidate with an older log has asked for its vote since it last had a leader. A server without data,
+/// or in whose place another data directory was admitted, grants no vote.
 /// </summary>
 internal sealed class OnlyVotersCampaign : Invariant
 {
     private readonly HashSet<Vote> _rightfulVotes = [];
+    private readonly HashSet<ServerId> _askedByOlderLog = [];
 
     public override void AfterStep(SimulatedServer server, RaftInput input)
     {
@@ -18,12 +20,23 @@ internal sealed class OnlyVotersCampaign : Invariant
         {
             _rightfulVotes.Add(new Vote(server.Disk.Incarnation, server.Core.CurrentTerm, request.From));
         }
+
+        if (input is Started || server.IsLeader || IsFromItsLeader(server, input))
+        {
+            _askedByOlderLog.Remove(server.Id);
+        }
+        else if (IsFromOlderLog(server, input))
+        {
+            _askedByOlderLog.Add(server.Id);
+        }
     }
 
     public override void OnSend(SimulatedServer server, RaftMessage message)
     {
         switch (message)
         {
+            case PreVote or RequestVote when IsNeededLearner(server):
+                break;
             case PreVote or RequestVote:
                 var known = Math.Max(server.Core!.CommitIndex.Value, server.Log.LastIncludedIndex);
                 Require(
@@ -40,6 +53,26 @@ internal sealed class OnlyVotersCampaign : Invariant
                 break;
         }
     }
+
+    private static bool IsFromItsLeader(SimulatedServer server, RaftInput input) =>
+        input is MessageReceived { Message: AppendEntries append } received
+        && received.History == server.Core!.History && append.Term == server.Core.CurrentTerm;
+
+    private static bool IsFromOlderLog(SimulatedServer server, RaftInput input)
+    {
+        return input switch
+        {
+            MessageReceived { Message: PreVote request } => IsOlder(request.LastLogTerm, request.LastLogIndex),
+            MessageReceived { Message: RequestVote request } => IsOlder(request.LastLogTerm, request.LastLogIndex),
+            _ => false,
+        };
+
+        bool IsOlder(Term term, LogIndex index) =>
+            term < server.Log.LastTerm || (term == server.Log.LastTerm && index.Value < server.Log.LastIndex);
+    }
+
+    private bool IsNeededLearner(SimulatedServer server) =>
+        _askedByOlderLog.Contains(server.Id) && server.Log.Configuration.Learners.Contains(server.Id) && MayVote(server);
 
     private static bool MayVote(SimulatedServer server)
     {

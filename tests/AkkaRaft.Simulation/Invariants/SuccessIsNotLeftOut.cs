@@ -5,27 +5,26 @@ using AkkaRaft.Core.Log;
 namespace AkkaRaft.Simulation;
 
 /// <summary>
-/// The servers never leave out a command whose client has seen it succeed, whichever of the two happens first. For a command that is not
-/// deterministic, this holds once its leader has committed an entry that it appended after the success.
+/// The servers never leave out a command whose client has seen it succeed, whichever of the two happens first. The guide names one limit:
+/// the command is not deterministic, and the server that answered is away, is stuck or has forgotten. If that server still knows, it must
+/// report the loss.
 /// </summary>
 internal sealed class SuccessIsNotLeftOut : Invariant
 {
     private readonly HashSet<Attempt> _seen = [];
+    private readonly Dictionary<Attempt, Success> _answered = [];
 
-    /// <summary>The index of each command's first decision.</summary>
-    private readonly Dictionary<Attempt, LogIndex> _leftOut = [];
+    /// <summary>The first decision about each command.</summary>
+    private readonly Dictionary<Attempt, LogEntry> _leftOut = [];
 
-    /// <summary>Successes of commands that are not deterministic, until their leaders append another entry.</summary>
-    private readonly List<Success> _latest = [];
-    private readonly Dictionary<Attempt, LogEntry> _nextEntries = [];
+    /// <summary>The decisions that a leader has appended although the server that had answered was there.</summary>
+    private readonly HashSet<LogEntry> _careless = [];
+    private readonly List<Loss> _losses = [];
+    private readonly List<CommandsLost> _recorded = [];
+    private readonly HashSet<LogIndex> _applied = [];
 
-    public void OnAnswered(SimulatedServer server, Attempt attempt, LogEntry entry)
-    {
-        if (attempt.Act!.Bug == Bug.InSomeRuns)
-        {
-            _latest.Add(new Success(server.Core!, attempt, entry.Index));
-        }
-    }
+    public void OnAnswered(SimulatedServer server, Attempt attempt) =>
+        _answered.TryAdd(attempt, new Success(server, server.MarkId, Ledger.LastCommittedIn));
 
     public void OnSeen(Attempt attempt)
     {
@@ -33,22 +32,40 @@ internal sealed class SuccessIsNotLeftOut : Invariant
         Check(attempt);
     }
 
+    public override void AfterApply(SimulatedServer server, LogEntry entry)
+    {
+        if (World.Acting is not null && entry.Payload is not FailedEntry)
+        {
+            _applied.Add(entry.Index);
+        }
+    }
+
     public override void AfterStep(SimulatedServer server, RaftInput input)
     {
-        if (_latest.Count == 0 || !server.IsLeader || server.Change.FirstWritten == long.MaxValue)
+        for (var index = server.Change.FirstWritten; server.IsLeader && index <= server.Log.LastIndex; index++)
         {
-            return;
+            if (server.Log[index].Payload is SkipEntry { Error: not null } decision && IsAnswererThere(server, decision))
+            {
+                _careless.Add(server.Log[index]);
+            }
         }
 
-        foreach (var success in _latest.FindAll(each => each.Leader == server.Core && each.Index <= each.Leader.LastApplied))
+        if (input is Applied applied && _losses.Count > 0)
         {
-            _nextEntries.TryAdd(success.Attempt, server.Log[server.Change.FirstWritten]);
-            _latest.Remove(success);
+            RequireReports(server, applied);
         }
     }
 
     public override void OnFirstCommitted(SimulatedServer server, LogEntry entry)
     {
+        if (entry.Payload is CommandsLost lost)
+        {
+            World.Statistics.LossesRecorded++;
+            _recorded.Add(lost);
+            var isTrue = _leftOut.Values.Select(each => ((SkipEntry)each.Payload).Skipped).Where(lost.Covers).Any(_applied.Contains);
+            Require(isTrue, server, $"it commits {lost}, but no server has applied one of those commands");
+        }
+
         if (entry.Payload is not SkipEntry { Error: not null } decision)
         {
             return;
@@ -61,14 +78,29 @@ internal sealed class SuccessIsNotLeftOut : Invariant
         }
 
         World.Statistics.LeftOut++;
+        World.Statistics.Presumed += decision.IsPresumed ? 1 : 0;
         var failed = Ledger.EntryAt(decision.Skipped.Value);
         if (World.AttemptOf(failed.Payload) is { } attempt)
         {
-            _leftOut.TryAdd(attempt, entry.Index);
+            _leftOut.TryAdd(attempt, entry);
             Check(attempt);
         }
 
-        World.Acting!.NoteLeftOut(failed);
+        World.Acting!.NoteLeftOut(failed, entry);
+    }
+
+    /// <summary>Whether the answer came before this leader's term, from a server that remembers it and answers heartbeats.</summary>
+    private bool IsAnswererThere(SimulatedServer leader, SkipEntry decision)
+    {
+        var attempt = decision.Skipped.Value <= Ledger.LastIndex ? World.AttemptOf(Ledger.EntryAt(decision.Skipped.Value).Payload) : null;
+        if (attempt is null || !_answered.TryGetValue(attempt, out var success) || !success.IsRemembered)
+        {
+            return false;
+        }
+
+        var follower = leader.Core!.Progress.FirstOrDefault(member => member.Id == success.Server.Id);
+        var responds = follower is { MatchIndex.Value: > 0 } && follower.SinceContact < leader.Options.ElectionTimeoutMin;
+        return success.Server == leader || (responds && success.LatestTerm < leader.Core.CurrentTerm);
     }
 
     private void Check(Attempt attempt)
@@ -78,15 +110,29 @@ internal sealed class SuccessIsNotLeftOut : Invariant
             return;
         }
 
-        var isRecorded = _nextEntries.TryGetValue(attempt, out var next)
-            && next.Index < decision && Ledger.EntryAt(next.Index.Value) == next;
-        if (attempt.Act!.Bug == Bug.InSomeRuns && !isRecorded)
+        if (attempt.Act!.Bug != Bug.InSomeRuns || _careless.Contains(decision))
         {
-            throw new KnownLimitException($"{attempt} is not deterministic, and is left out before the log has recorded its success");
+            throw new InvariantBrokenException(nameof(SuccessIsNotLeftOut), $"{attempt} has succeeded, and is left out");
         }
 
-        throw new InvariantBrokenException(nameof(SuccessIsNotLeftOut), $"{attempt} has succeeded, and is left out");
+        World.Statistics.Lost++;
+        _losses.Add(new Loss(_answered[attempt], ((SkipEntry)decision.Payload).Skipped, decision.Index));
     }
 
-    private sealed record Success(RaftServer Leader, Attempt Attempt, LogIndex Index);
+    private void RequireReports(SimulatedServer server, Applied applied)
+    {
+        foreach (var loss in _losses.Where(each => each.Success.Server == server && each.Success.IsRemembered))
+        {
+            var isKnown = applied.State.UnrecordedLoss?.Covers(loss.Index) == true || _recorded.Exists(each => each.Covers(loss.Index));
+            Require(isKnown || applied.UpTo < loss.Decision, server, $"it has answered entry {loss.Index}, and does not report its loss");
+        }
+    }
+
+    /// <summary><c>LatestTerm</c> is the last term that had committed an entry at the time of the answer.</summary>
+    private sealed record Success(SimulatedServer Server, long MarkId, Term LatestTerm)
+    {
+        public bool IsRemembered => Server.MarkId == MarkId;
+    }
+
+    private sealed record Loss(Success Success, LogIndex Index, LogIndex Decision);
 }

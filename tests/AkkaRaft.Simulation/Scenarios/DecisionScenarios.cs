@@ -24,8 +24,10 @@ internal static class DecisionScenarios
 
         // An unfit follower declines a transfer, so only an election can move the leadership now.
         first.Stop("it is restarted", restartAfter: 2 * Duration.Second);
+
+        // Its new build tries the entry only once the halted leader has handed over to it.
+        stage.Await(() => HasFailed(first), 5 * Duration.Second, "it fails again");
         var next = stage.AwaitLeader();
-        stage.Await(() => HasFailed(first) && first.Core?.Leader == next.Id, 5 * Duration.Second, "it fails again");
         world.Developer.Propose(next, new SkipEntry(next.Core!.FailedAt));
         stage.Await(() => !world.Running.Any(HasFailed), Duration.Second, "all state machines continue");
         stage.Write(next, "x", "2");

@@ -12,10 +12,11 @@ internal static class FailedCommandScenarios
     [
         new("command-fails-with-a-minority-down", FailsWithMinorityDown),
         new("command-fails-after-its-leader-and-client-die", FailsAfterItsLeaderAndClientDie),
-        new("command-fails-after-an-upgrade-once-its-client-retries", FailsAfterUpgradeOnceItsClientRetries),
+        new("command-fails-after-an-upgrade-once-its-leader-is-back", FailsAfterUpgradeOnceItsLeaderIsBack),
         new("command-fails-during-a-transfer", FailsDuringTransfer),
         new("command-fails-while-its-leader-hangs", FailsWhileItsLeaderHangs),
         new("minority-undoes-a-failed-command", MinorityUndoesFailedCommand),
+        new("follower-with-the-fix-waits-for-its-leader", FollowerWithTheFixWaitsForItsLeader),
         new("success-survives-a-bad-deployment", SuccessSurvivesBadDeployment),
     ];
 
@@ -43,12 +44,12 @@ internal static class FailedCommandScenarios
             server.Stop("it dies", restartAfter: server.IsLeader ? -1 : Duration.Millisecond);
         }
 
-        stage.Await(() => stage.World.Ledger.Skips.Count == 1, Bound, "the next leader leaves the command out");
+        stage.Await(() => stage.World.Ledger.Skips.Count == 1, 2 * Bound, "the next leader leaves the command out");
         RequireNoTrace(stage);
         stage.End();
     }
 
-    private static void FailsAfterUpgradeOnceItsClientRetries(Script script)
+    private static void FailsAfterUpgradeOnceItsLeaderIsBack(Script script)
     {
         var stage = script.Stage(3, acts: CodeChanges.WithBuilds);
         var leader = stage.StartWithLeader();
@@ -57,11 +58,15 @@ internal static class FailedCommandScenarios
             Upgrade(stage, follower);
         }
 
-        var client = FailOnFollowers(stage, leader);
+        var client = Send(stage, Bug.Everywhere);
+        leader.HangStateMachine();
+        stage.Await(() => leader.EntriesWaitSince is not null, Bound, "the command is committed");
         leader.Stop("it dies", restartAfter: -1);
-        stage.RunFor(Duration.Second);
+        leader.ReleaseStateMachine();
+        stage.RunFor(3 * Bound);
 
         stage.Check(stage.World.Ledger.Skips.Count == 0, "the new leader cannot know what the old build told the client");
+        leader.RestartAfter(0);
         RequireFailure(stage, client);
         stage.End();
     }
@@ -97,11 +102,10 @@ internal static class FailedCommandScenarios
 
     private static void MinorityUndoesFailedCommand(Script script)
     {
-        var stage = script.Stage(3, acts: CodeChanges.WithBuilds);
+        var stage = script.Stage(3, acts: CodeChanges.AtRandom);
         var lucky = stage.Others(stage.StartWithLeader()).First();
-        Upgrade(stage, lucky);
         var client = Send(stage, Bug.Everywhere);
-        stage.World.Attempts[^1].Act!.FixedInBuild = lucky.Build.Number;
+        stage.World.Attempts[^1].Act!.SucceedsOn = lucky;
         lucky.HangStateMachine();
         stage.Await(() => lucky.EntriesWaitSince is not null, Bound, "a follower learns that the command is committed");
         stage.CutOff(lucky);
@@ -113,6 +117,24 @@ internal static class FailedCommandScenarios
 
         stage.Await(() => lucky.StateMachine.Read("x").Value == "1", Bound, "it catches up");
         stage.Check(lucky.StateMachine.Facts is { Tally: 0, Timers: 0, LastEvent: 0 }, "it has undone the command");
+        stage.End();
+    }
+
+    private static void FollowerWithTheFixWaitsForItsLeader(Script script)
+    {
+        var stage = script.Stage(3, acts: CodeChanges.InOrder);
+        var leader = stage.StartWithLeader();
+        var first = stage.Others(leader).First();
+        Upgrade(stage, first);
+        var client = Send(stage, Bug.Everywhere);
+        stage.World.Attempts[^1].Act!.FixedInBuild = first.Build.Number;
+        leader.HangStateMachine();
+        stage.RunFor(Duration.Second);
+
+        stage.Check(first.StateMachine.Facts.LastEvent == 0, "the follower has not applied the command");
+        leader.ReleaseStateMachine();
+        RequireFailure(stage, client);
+        stage.Check(stage.World.Statistics.Undone == 0, "nothing has to be undone");
         stage.End();
     }
 
@@ -129,7 +151,7 @@ internal static class FailedCommandScenarios
         }
 
         stage.RunFor(Bound);
-        stage.Check(stage.Servers.All(server => server.Core!.Halt is { MayHaveSucceeded: true }), "all servers halt at the command");
+        stage.Check(stage.Servers.All(server => server.Core!.Halt is { Reason: HaltReason.WasApplied }), "all servers halt at the command");
         stage.End();
     }
 

@@ -14,6 +14,7 @@ internal static class MembershipScenarios
         new("joint-consensus-holds", JointConsensusHolds),
         new("old-answers-after-re-adding-are-refused", OldAnswersAfterReAddingAreRefused),
         new("promoted-learner-that-has-not-heard-votes", PromotedLearnerThatHasNotHeardVotes),
+        new("learner-with-the-newest-log-ends-a-deadlock", LearnerWithTheNewestLogEndsADeadlock),
         new("removed-servers-disturb-nobody", RemovedServersDisturbNobody),
         new("careless-change-is-refused", CarelessChangeIsRefused),
         new("wiped-server-has-no-vote", WipedServerHasNoVote),
@@ -124,6 +125,39 @@ internal static class MembershipScenarios
         stage.Await(() => stage.World.Leader is { } other && other != leader, 5 * Duration.Second, "the two others elect a leader");
         stage.World.Network.Drops = null;
         stage.Write(stage.AwaitLeader(), "x", "1");
+        stage.End();
+    }
+
+    private static void LearnerWithTheNewestLogEndsADeadlock(Script script)
+    {
+        var stage = script.Stage(5, spares: 1);
+        var network = stage.World.Network;
+        stage.StartWithLeader();
+        var learner = stage.Servers[5];
+        stage.ChangeAtLast(stage.Add(5, asLearner: true));
+        var first = stage.AwaitCommonLeader();
+
+        // The promotion reaches only one follower.
+        var witness = stage.Others(first).First();
+        network.Drops = message => message is AppendEntries append && append.To != witness.Id
+            && append.Entries.Any(entry => entry.Payload is ConfigurationChange { Configuration.IsJoint: true });
+        stage.ChangeAtLast(new PromoteMember(learner.Id));
+        stage.Await(() => witness.Log.Configuration.IsJoint, 2 * Duration.Second, "one follower has the promotion");
+        first.Stop("it is killed", restartAfter: -1);
+        stage.CutOff(witness);
+
+        // The next leader does not have the promotion, and its no-op reaches only the learner.
+        network.Drops = message => message is AppendEntries && message.To != learner.Id;
+        var second = stage.AwaitLeader();
+        stage.Await(() => learner.Core!.LastLogIndex == second.Core!.LastLogIndex, Duration.Second, "the learner has the no-op");
+        second.Stop("it is killed", restartAfter: -1);
+        network.Drops = null;
+        stage.Rejoin(witness);
+
+        // The witness needs the learner's vote, and the other two voters need that of the witness. Their logs are too old for that.
+        stage.Check(stage.AwaitLeader(10 * Duration.Second) == learner, "only the learner can win");
+        stage.Await(() => stage.World.Leader is { } next && next != learner, 2 * stage.ElectionTimeout, "it hands over to a voter");
+        stage.Write(stage.AwaitCommonLeader(), "x", "1");
         stage.End();
     }
 

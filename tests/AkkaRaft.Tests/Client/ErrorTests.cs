@@ -93,7 +93,7 @@ public sealed class ErrorTests() : RaftTestKit(servers: 1)
     [Fact]
     public async Task A_client_that_is_full_says_so()
     {
-        WaitFor(Sys.ActorOf(ScriptedServer.PropsOf(Network, (_, _) => null), ScriptedServer.Id.Value));
+        Sys.ActorOf(ScriptedServer.PropsOf((_, _) => null), ScriptedServer.Id.Value);
         using var client = CreateClient(settings => settings with { MaxPendingRequests = 1 }, ScriptedServer.Address);
         var first = client.QueryAsync<string?>("x");
 
@@ -184,7 +184,7 @@ public sealed class ErrorTests() : RaftTestKit(servers: 1)
 
     private RaftClient ClientOf(Func<object, int, Answer?> answer, bool session = true)
     {
-        WaitFor(Sys.ActorOf(ScriptedServer.PropsOf(Network, answer), ScriptedServer.Id.Value));
+        Sys.ActorOf(ScriptedServer.PropsOf(answer), ScriptedServer.Id.Value);
         return CreateClient(settings => settings with { Session = session }, ScriptedServer.Address);
     }
 

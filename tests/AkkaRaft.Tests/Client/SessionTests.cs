@@ -9,8 +9,6 @@ using AkkaRaft.TestKit;
 namespace AkkaRaft.Tests.Client;
 
 /// <summary>Exactly once (dissertation, section 6.3), by the client that users have and by its messages.</summary>
-[Collection(nameof(LongSpecs))]
-[Trait("Lane", "ci")]
 public sealed class SessionTests() : RaftTestKit(stateMachine: () => new Counter())
 {
     [Fact]

@@ -1,9 +1,11 @@
+using System.Threading.Channels;
 using Akka.Actor;
 using Akka.Configuration;
 using AkkaRaft.Core;
 using AkkaRaft.KeyValue;
 using AkkaRaft.KeyValue.Store;
 using AkkaRaft.Messages;
+using AkkaRaft.Wire;
 
 namespace AkkaRaft.Tests.Client;
 
@@ -98,9 +100,41 @@ public sealed class StoppedClientTests : IAsyncLifetime
         await Assert.ThrowsAsync<QueryFailedException>(() => client.QueryAsync<string>(AnyRequest).WaitAsync(Deadline));
     }
 
+    [Fact]
+    public async Task A_restarted_actor_does_not_take_the_answer_to_a_call_from_before_the_restart()
+    {
+        var requests = Channel.CreateUnbounded<ClientRequest>();
+        var server = _system.ActorOf(Props.Create(() => new Recorder(requests.Writer)), "silent");
+        var settings = RaftClientSettings.From(_system.Settings.Config) with { Timeout = Deadline, QueryResendAfter = Deadline };
+        var contact = server.Path.ToString();
+        using var client = RaftClient.Create(_system, settings, [contact]);
+        var earlier = client.QueryAsync<long>("earlier", Consistency.Local, contact);
+        var earlierRequest = await requests.Reader.ReadAsync().AsTask().WaitAsync(Deadline);
+        client.Actor.Tell(new Answers(default, Term.Zero, null!), ActorRefs.NoSender);
+        await Assert.ThrowsAsync<QueryFailedException>(() => earlier.WaitAsync(Deadline));
+
+        var later = client.QueryAsync<long>("later", Consistency.Local, contact);
+        var laterRequest = await requests.Reader.ReadAsync().AsTask().WaitAsync(Deadline);
+        client.Actor.Tell(AnswerTo(earlierRequest, 1), server);
+        client.Actor.Tell(AnswerTo(laterRequest, 2), server);
+
+        Assert.Equal(2, await later.WaitAsync(Deadline));
+    }
+
     /// <inheritdoc />
     public Task InitializeAsync() => Task.CompletedTask;
 
     /// <inheritdoc />
     public Task DisposeAsync() => _system.Terminate();
+
+    private Answers AnswerTo(ClientRequest request, long result)
+    {
+        var payload = new PayloadCodec(_system, allowJson: false).EncodeResult(result, request: null);
+        return new Answers(new ServerId("silent"), new Term(1), [new ResultAnswer(request.Id, new LogIndex(1), payload)]);
+    }
+
+    private sealed class Recorder : ReceiveActor
+    {
+        public Recorder(ChannelWriter<ClientRequest> requests) => Receive<ClientMessage>(message => requests.TryWrite(message.Requests[0]));
+    }
 }

@@ -3,8 +3,6 @@ using AkkaRaft.KeyValue;
 namespace AkkaRaft.Tests.Coordination;
 
 /// <summary>Leases and locks of the key-value store, and their <see cref="KeyValueLease.Lost"/>.</summary>
-[Collection(nameof(LongSpecs))]
-[Trait("Lane", "ci")]
 public sealed class KeyValueLeaseTests : LeaseTestKit
 {
     [Fact]

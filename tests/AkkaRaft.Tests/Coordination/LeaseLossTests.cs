@@ -3,8 +3,6 @@ using Akka.Coordination;
 namespace AkkaRaft.Tests.Coordination;
 
 /// <summary>Leases that cannot be renewed.</summary>
-[Collection(nameof(LongSpecs))]
-[Trait("Lane", "ci")]
 public sealed class LeaseLossTests : LeaseTestKit
 {
     [Fact]

@@ -39,7 +39,6 @@ public abstract class LeaseTestKit() : RaftTestKit(stateMachine: () => new KeyVa
         var times = settings.TimeoutSettings.withOperationTimeout(TimeSpan.FromMilliseconds(5_000 + (2 * _clocks.Count)));
         var clock = new VirtualClock(Sys.Scheduler);
         var lease = new RaftLease(settings.WithTimeoutSettings(times), (ExtendedActorSystem)Sys, clock);
-        WaitFor(lease.Client.RaftClient.Actor);
         _clocks.Add(lease, clock);
         return lease;
     }

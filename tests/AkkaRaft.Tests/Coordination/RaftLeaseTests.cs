@@ -3,8 +3,6 @@ using AkkaRaft.KeyValue;
 namespace AkkaRaft.Tests.Coordination;
 
 /// <summary>The operations of a lease on a cluster that is well.</summary>
-[Collection(nameof(LongSpecs))]
-[Trait("Lane", "ci")]
 public sealed class RaftLeaseTests : LeaseTestKit
 {
     [Fact]

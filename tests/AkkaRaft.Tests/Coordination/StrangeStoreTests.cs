@@ -18,7 +18,6 @@ public sealed class StrangeStoreTests() : RaftTestKit(config: """
     {
         var section = RaftLeaseConfiguration.DefaultConfig.GetConfig(RaftLease.ConfigPath);
         var lease = new RaftLease(LeaseSettings.Create(section, "job", "a"), (ExtendedActorSystem)Sys, new VirtualClock(Sys.Scheduler));
-        WaitFor(lease.Client.RaftClient.Actor);
 
         var acquire = lease.Acquire();
         await Await(() => acquire.IsCompleted, "the refusal");

@@ -55,11 +55,11 @@ public sealed class BlockedDispatcherTests
         using var client = cluster.Client(0, cluster.Address(0), cluster.Address(1), cluster.Address(2));
         var first = await client.ProposeAsync<long>(1L);
 
-        // A no-op follows the command. If the block began after only a follower had written it, the leader would rightly hand over.
-        await Eventually.IsTrueAsync("all servers to write the leader's no-op", async () =>
+        // If the block began after only a follower had written the command, the leader would rightly hand over.
+        await Eventually.IsTrueAsync("all servers to write the command", async () =>
         {
             var statuses = await cluster.StatusesAsync(client);
-            return statuses.All(status => status.LastLogIndex > first.Index && status.PendingWrites == 0);
+            return statuses.All(status => status.LastLogIndex >= first.Index && status.PendingWrites == 0);
         });
         var before = (await cluster.StatusesAsync(client)).Max(status => status.Term);
 

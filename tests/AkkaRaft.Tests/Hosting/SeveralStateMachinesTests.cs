@@ -84,7 +84,9 @@ public sealed class SeveralStateMachinesTests : IDisposable
 
             // No state machine is the default, so a request to its path is told where to go.
             var system = node.Services.GetRequiredService<ActorSystem>();
-            var reply = await system.ActorSelection("/user/raft").Ask<Raft.Rejected>(new Raft.Status(), TimeSpan.FromMinutes(1));
+            var status = new Raft.Status { CorrelationId = 7 };
+            var reply = await system.ActorSelection("/user/raft").Ask<Raft.Rejected>(status, TimeSpan.FromMinutes(1));
+            Assert.Equal(7, reply.CorrelationId);
             Assert.Contains("/user/raft-slow, /user/raft-quick", reply.Message);
             Assert.Contains("'slow', 'quick'", Assert.Throws<InvalidOperationException>(() => node.Client).Message);
             Assert.Contains("'slow', 'quick'", Assert.Throws<InvalidOperationException>(() => ClientOf(node, "qiuck")).Message);

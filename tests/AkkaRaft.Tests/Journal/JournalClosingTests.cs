@@ -33,6 +33,24 @@ public sealed class JournalClosingTests : IDisposable
     }
 
     [Fact]
+    public void A_change_from_the_background_ends_before_the_directory_is_unlocked_or_does_not_begin()
+    {
+        var journal = new CheckedJournal();
+        var directory = Lock(journal);
+        var stop = new Thread(directory.Dispose);
+
+        directory.WhileLocked(() =>
+        {
+            stop.Start();
+            Assert.True(SpinWait.SpinUntil(() => !stop.IsAlive || IsWaiting(stop), Eventually.Patience));
+            Assert.Contains("is in use", Assert.Throws<RaftJournalException>(() => Lock(journal)).Message);
+        });
+        stop.Join();
+
+        Assert.Throws<ObjectDisposedException>(() => directory.WhileLocked(() => Assert.Fail("The change has begun.")));
+    }
+
+    [Fact]
     public void A_former_owner_neither_opens_nor_renames_the_journal()
     {
         var directory = Lock(SqliteRaftJournal.In(_folder.Path));

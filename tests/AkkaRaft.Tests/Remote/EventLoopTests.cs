@@ -83,6 +83,45 @@ public sealed class EventLoopTests : IDisposable
     }
 
     [Fact]
+    public async Task A_flood_waits_in_the_socket_until_the_loop_has_worked_off_the_last_read()
+    {
+        const int frames = 50_000;
+        const int frameBytes = 128;
+        var (near, far) = await PairAsync();
+        var busy = new BusyListener(_loop, frames);
+        Connected(near, busy);
+        var flood = new byte[frames * frameBytes];
+        for (var start = 0; start < flood.Length; start += frameBytes)
+        {
+            flood[start] = frameBytes - sizeof(int);
+        }
+
+        await using var stream = new NetworkStream(far, ownsSocket: true);
+        await stream.WriteAsync(flood).AsTask().WaitAsync(Patience);
+
+        // A read may also complete the frame that the previous one has begun.
+        Assert.InRange(await busy.LongestBacklog.WaitAsync(Patience), 1, (_loop.ReadBuffer.Length / frameBytes) + 1);
+    }
+
+    [Fact]
+    public async Task A_connection_is_read_although_the_loop_never_runs_out_of_work()
+    {
+        var (near, far) = await PairAsync();
+        var received = new Received();
+        Connected(near, received);
+        KeepBusy();
+
+        await using var stream = new NetworkStream(far, ownsSocket: true);
+        for (var round = 1; round <= 3; round++)
+        {
+            await stream.WriteAsync(new byte[100 * sizeof(int)]);
+            await received.FramesAsync(100);
+        }
+
+        void KeepBusy() => _loop.TryExecute(new ActionRunnable(KeepBusy));
+    }
+
+    [Fact]
     public async Task A_full_connection_reports_it_and_resumes_when_the_peer_reads()
     {
         var (near, far) = await PairAsync();
@@ -214,6 +253,44 @@ public sealed class EventLoopTests : IDisposable
             }
 
             return frames;
+        }
+    }
+
+    /// <summary>Handles each frame in several work items, like the chain of actors that a request passes.</summary>
+    private sealed class BusyListener(EventLoop loop, int frames) : IHandleEventListener
+    {
+        private const int Steps = 8;
+
+        private readonly TaskCompletionSource<int> _done = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        private int _arrived;
+        private int _handled;
+        private int _longestBacklog;
+
+        public Task<int> LongestBacklog => _done.Task;
+
+        public void Notify(IHandleEvent ev)
+        {
+            if (ev is InboundPayload)
+            {
+                _arrived++;
+                _longestBacklog = Math.Max(_longestBacklog, _arrived - _handled);
+                Work(Steps);
+            }
+        }
+
+        private void Work(int left)
+        {
+            if (left > 0)
+            {
+                loop.TryExecute(new ActionRunnable(() => Work(left - 1)));
+                return;
+            }
+
+            _handled++;
+            if (_handled == frames)
+            {
+                _done.SetResult(_longestBacklog);
+            }
         }
     }
 }

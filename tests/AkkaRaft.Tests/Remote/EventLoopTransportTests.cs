@@ -57,6 +57,19 @@ public sealed class EventLoopTransportTests : IAsyncLifetime
     }
 
     [Fact]
+    public void Buffer_sizes_of_0_keep_the_defaults_of_the_platform()
+    {
+        const string sizes = "akka.remote.dot-netty.tcp { send-buffer-size = 0b, receive-buffer-size = 0b }";
+        var system = Started("one", onEventLoop: true, more: sizes);
+        using var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
+        var defaults = (socket.SendBufferSize, socket.ReceiveBufferSize);
+
+        new EventLoopTransport(system, system.Settings.Config.GetConfig("akka.remote.dot-netty.tcp")).Configure(socket);
+
+        Assert.Equal(defaults, (socket.SendBufferSize, socket.ReceiveBufferSize));
+    }
+
+    [Fact]
     public async Task The_end_of_a_system_is_noticed_and_its_successor_is_reached()
     {
         var one = Started("one", true);

@@ -2,7 +2,6 @@ using Akka.Actor;
 using AkkaRaft.Core;
 using AkkaRaft.Core.Log;
 using AkkaRaft.Messages;
-using AkkaRaft.TestKit;
 
 namespace AkkaRaft.Tests.Server;
 
@@ -15,15 +14,12 @@ internal sealed class ScriptedServer : ReceiveActor
 
     public static readonly Term SomeTerm = new(7);
 
-    private readonly TestNetwork _network;
     private readonly ScriptedCluster _cluster;
 
-    /// <param name="network">Counts its messages among those that a spec waits for.</param>
     /// <param name="answer">Answers a request of which it is told the number of the try, or says nothing.</param>
     /// <param name="cluster">Whose server it says it is, and of which history; read again for each message.</param>
-    public ScriptedServer(TestNetwork network, Func<object, int, Answer?> answer, ScriptedCluster cluster)
+    public ScriptedServer(Func<object, int, Answer?> answer, ScriptedCluster cluster)
     {
-        _network = network;
         _cluster = cluster;
         var tries = 0;
         Receive<GetStatus>(status => Sender.Tell(new StatusAnswer(status.Id, Status)));
@@ -60,8 +56,8 @@ internal sealed class ScriptedServer : ReceiveActor
         DroppedMessages = 0,
     };
 
-    public static Props PropsOf(TestNetwork network, Func<object, int, Answer?> answer, ScriptedCluster? cluster = null) =>
-        Props.Create(() => new ScriptedServer(network, answer, cluster ?? new ScriptedCluster()));
+    public static Props PropsOf(Func<object, int, Answer?> answer, ScriptedCluster? cluster = null) =>
+        Props.Create(() => new ScriptedServer(answer, cluster ?? new ScriptedCluster()));
 
     public static Answer Refuse(RejectionReason reason, string? detail = null) =>
         new FailureAnswer(0, new Rejection(SomeTerm, Id, reason) { Detail = detail }, Address, [new ServerId("silent")]);
@@ -73,7 +69,6 @@ internal sealed class ScriptedServer : ReceiveActor
 
     private void Say(Answer? answer, long id)
     {
-        _network.CountMessage();
         if (answer is not null)
         {
             Sender.Tell(new Answers(Id, _cluster.Term, [answer with { Id = id }]) { ClusterId = _cluster.Id, History = _cluster.History });

@@ -59,6 +59,7 @@ public sealed class SettingsTableTests
         new("max-command-size", "1KiB", "123904B", [.. Sizes, "123905B"]),
         new("max-pending-reads", "1", "2147483647", Numbers),
         new("max-waiting-queries", "1", "2147483647", Numbers),
+        new("max-active-requests", "1", "2147483647", Numbers),
         new("max-backups", "1", "2147483647", Numbers),
         new("backup-directory", "\"\"", "\"some/folder\"", []),
         new("backup-interval", "1ms", "365d", ["0ms", "366d", "soon"]),

@@ -43,6 +43,17 @@ public sealed class InvariantsTests : IDisposable
     }
 
     [Fact]
+    public void A_committed_entry_that_its_server_overwrites_after_a_check_is_found()
+    {
+        var journal = Journal(1, 1);
+        Check(Status(Node1, RaftRole.Follower, term: 2, commit: 2), journal);
+
+        journal.Prepare([new EntriesAppended([Entry(2, 2)])]);
+
+        AssertBroken("leader completeness", () => Check(Status(Node1, RaftRole.Follower, term: 2, commit: 2), journal));
+    }
+
+    [Fact]
     public void Different_commands_at_one_index_are_found()
     {
         Check(Status(Node1, RaftRole.Follower, term: 2, commit: 1), applied: new AppliedCommand(new LogIndex(1), "a"));

@@ -4,7 +4,7 @@ using AkkaRaft.TestKit;
 namespace AkkaRaft.Tests.TestKit;
 
 /// <summary>The network in a spec's hand does what it is told, to the messages it is told of.</summary>
-public sealed class NetworkTests : RaftTestKit
+public sealed class NetworkTests() : RaftTestKit(config: "akka.test.single-expect-default = 100ms")
 {
     [Fact]
     public async Task Only_the_first_messages_are_dropped_and_the_rule_says_how_many_it_met()
@@ -102,43 +102,5 @@ public sealed class NetworkTests : RaftTestKit
 
         Assert.Contains("pigs to fly", failure.Message);
         Assert.Contains($"{leader}: Leader in term", failure.Message);
-    }
-}
-
-/// <summary>Two runs of one spec with one seed are the same run; another seed gives another.</summary>
-public sealed class DeterminismTests
-{
-    [Fact]
-    public async Task The_same_spec_runs_the_same_way_each_time()
-    {
-        var traces = new List<string>();
-        foreach (var seed in new[] { 7, 7, 8 })
-        {
-            using var run = new Run(seed);
-            traces.Add(await run.Trace());
-        }
-
-        Assert.Equal(traces[0], traces[1]);
-        Assert.NotEqual(traces[0], traces[2]);
-    }
-
-    private sealed class Run(int seed) : RaftTestKit(servers: 5, seed: seed)
-    {
-        public async Task<string> Trace()
-        {
-            var trace = new List<string>();
-            for (var round = 0; round < 5; round++)
-            {
-                var leader = await AwaitLeader();
-                await AwaitAnswer(Propose(leader, $"round {round}"));
-                trace.Add($"{Elapsed}: {leader} in term {Status(leader).Term}");
-                await Crash(leader);
-                await AwaitLeader();
-                await Restart(leader);
-                await AwaitConvergence();
-            }
-
-            return string.Join(Environment.NewLine, trace);
-        }
     }
 }

@@ -75,6 +75,32 @@ public sealed class PublicSchemaTests : IDisposable
         }
     }
 
+    [Theory]
+    [InlineData(null)]
+    [InlineData(0L)]
+    [InlineData(long.MinValue)]
+    [InlineData(long.MaxValue)]
+    public void Each_request_and_reply_keeps_any_correlation_id(long? id)
+    {
+        Raft.Request[] requests = [new Raft.Propose("x"), new Raft.Propose(new object()), new Raft.Query("x"), new Raft.Status()];
+        Raft.Reply[] replies =
+        [
+            new Raft.Committed(new LogIndex(4), 5L),
+            new Raft.Committed(new LogIndex(4), null) { NoResult = "why" },
+            new Raft.Rejected(RejectionReason.NotLeader, "words", RequestFacts.None),
+            new Raft.Indeterminate(IndeterminateReason.TimedOut, "words", RequestFacts.None),
+            new Raft.Answered(new LogIndex(4), "x"),
+
+            // This one arrives as a QueryFailed, because its result has no serializer.
+            new Raft.Answered(new LogIndex(4), new object()),
+            new Raft.QueryFailed(null, "words", RequestFacts.None),
+            new Raft.StatusReply(new RaftStatus { ClusterId = "kv", Server = new ServerId("node1") }),
+        ];
+
+        Assert.All(requests, request => Assert.Equal(id, ((AskMessage)RoundTrip(request with { CorrelationId = id })).CorrelationId));
+        Assert.All(replies, reply => Assert.Equal(id, ((Raft.Reply)RoundTrip(reply with { CorrelationId = id })).CorrelationId));
+    }
+
     /// <summary>Records compare lists by identity, so the lists are spelt out.</summary>
     private static string Words(object reply) => reply switch
     {

@@ -41,6 +41,7 @@ public sealed class SerializerTests : IDisposable
     {
         { "p", Peer(new PreVote(Node1, Node2, new Term(3), new LogIndex(7), new Term(2))) },
         { "p", Peer(new RequestVote(Node1, Node2, new Term(3), new LogIndex(7), new Term(2), false)) with { IsUnheard = true } },
+        { "p", Peer(new TimeoutNow(Node1, Node2, new Term(3))) with { FrameBytes = 128_000 } },
         { "p", Peer(new PreVoteReply(Node1, Node2, new Term(3), new Term(2), true)) },
         { "p", Peer(new RequestVote(Node1, Node2, new Term(3), new LogIndex(7), new Term(2), true)) },
         { "p", Peer(new RequestVoteReply(Node1, Node2, new Term(3), true)) },

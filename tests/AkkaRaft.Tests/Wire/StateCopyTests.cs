@@ -53,6 +53,24 @@ public sealed class StateCopyTests
     }
 
     [Fact]
+    public void A_part_that_only_looks_immutable_is_never_shared_with_the_copy()
+    {
+        Assert.False(StateCopy.TryCopy(new Tally([1]), out _));
+        Assert.False(StateCopy.TryCopy(new List<Tally> { new([1]) }, out _));
+        Assert.False(StateCopy.TryCopy(new Dictionary<int, Memory<byte>> { [1] = new byte[1] }, out _));
+        Assert.False(StateCopy.TryCopy(Tuple.Create(new Memory<int>([1])), out _));
+    }
+
+    [Fact]
+    public void A_check_finds_an_object_with_a_private_list_in_two_places()
+    {
+        var tally = new Tally([1]);
+        var state = ImmutableList.Create(tally, tally);
+
+        Assert.Contains("are the same Tally", StateCheck.ProblemOf(state, state.GetType()));
+    }
+
+    [Fact]
     public void A_check_still_visits_immutable_items_that_can_have_a_problem()
     {
         var bookings = ImmutableList.Create(new Booking(new Seat("ann"), new DateTime(2026, 1, 1, 0, 0, 0, DateTimeKind.Local)));
@@ -77,6 +95,13 @@ public sealed class StateCopyTests
     private readonly record struct Line(List<int> Numbers);
 
     private sealed record Tree(List<Tree> Children);
+
+    private sealed class Tally(ImmutableArray<long> amounts)
+    {
+        private readonly List<long> _amounts = [.. amounts];
+
+        public ImmutableArray<long> Amounts => [.. _amounts];
+    }
 
     private class Row
     {

@@ -93,14 +93,19 @@ internal static class StoredValues
     public static Gen<EntryPayload> Payloads { get; } = Gen.OneOf(
         Requested.Where(entry => RequestRanges.WhyNotStorable(new ProposeRequest(entry)) is null),
         Gen.Elements<EntryPayload>(NoOp.Instance, FireTimer.Instance, CompareStates.Instance),
-        Counts.Select(EntryPayload (code) => new NoOp { LeaderCode = code }),
+        Counts.Select(EntryPayload (code) => new NoOp { LeaderCode = code, LeaderMark = code / 2 }),
         Configurations.Select(EntryPayload (members) => new ConfigurationChange(members)),
         from times in Times.ArrayOf(2)
         from part in Gen.Elements(TimedPart.Sessions, TimedPart.StateMachine)
         select (EntryPayload)new TimeEntry(part, times.Max()) { Idle = times.Min() },
         from index in Indexes
         from error in Errors
-        select (EntryPayload)new SkipEntry(index) { Error = error });
+        from flag in Flag
+        from payload in Gen.Elements<EntryPayload>(
+            new SkipEntry(index) { Error = error, IsPresumed = flag },
+            new SkipEntry(index) { Covers = error },
+            new CommandsLost(LogIndex.Zero, index) { IsAccepted = flag })
+        select payload);
 
     public static Gen<EntriesAppended> Appends { get; } =
         from count in Gen.Choose(1, 5)
@@ -138,7 +143,8 @@ internal static class StoredValues
         from command in Commands
         from due in Utc
         from period in Between(0, long.MaxValue)
-        select new ReplicatedTimer(name, command, due, TimeSpan.FromTicks(period), Number: 0);
+        from backoff in Times
+        select new ReplicatedTimer(name, command, due, TimeSpan.FromTicks(period), Number: 0) { Backoff = backoff };
 
     /// <summary>A position counts from 1, or continues after a restore.</summary>
     private static Gen<long> Positions => Gen.OneOf(Positive, Histories.Select(id => new HistoryStart(id).ContinueAfter(last: 0) + 1));
@@ -178,6 +184,7 @@ internal static class StoredValues
         from code in Counts
         from leftOut in Gen.Frequency((20, Indexes.UpTo(3)), (1, Indexes.Select(one => Enumerable.Repeat(one, 20_000).ToArray())))
         from context in Contexts
+        from presumed in Commands.UpTo(2)
         select new SnapshotHeader(cluster, index, term, members)
         {
             RulesVersion = (int)rules,
@@ -186,7 +193,8 @@ internal static class StoredValues
             StateMachineTime = flags[1] ? time : null,
             LeftOut = leftOut,
             LastDecided = flags[2] ? decided : null,
-            LeaderCode = code,
+            Leader = new NoOp { LeaderCode = code, LeaderMark = code / 2 },
+            Presumed = [.. presumed.Select(command => new PresumedFailure(decided, term, command) { IsLost = flags[0] })],
             Context = context,
         };
 

@@ -26,10 +26,21 @@ internal static class AdministrationCommands
     public static Command CreateSkip()
     {
         var entry = Parameters.PositiveNumber<long>("ENTRY", "The entry's index, from akkaraft status.");
-        return ClientCall.Define("skip", "Permanently skips an entry that the state machine cannot apply.", [entry], async call =>
+        var all = Parameters.Flag("--all", "Also skip each later entry that is in the log now and fails with the same type of exception.");
+        return ClientCall.Define("skip", "Permanently skips an entry that the state machine cannot apply.", [entry, all], async call =>
         {
-            await call.Store.SkipEntryAsync(new LogIndex(call.Get(entry)));
-            call.Print($"Entry {call.Get(entry)} is skipped.", new { skipped = call.Get(entry) });
+            var index = new LogIndex(call.Get(entry));
+            var result = new { skipped = index.Value };
+            if (call.Get(all))
+            {
+                await call.Store.SkipEntriesAsync(index);
+                call.Print($"Entry {index} is skipped. The servers will also skip waiting entries that fail in the same way.", result);
+            }
+            else
+            {
+                await call.Store.SkipEntryAsync(index);
+                call.Print($"Entry {index} is skipped.", result);
+            }
         });
     }
 

@@ -129,10 +129,18 @@ internal sealed class ClientCall(ParseResult parsed)
         throw new NodeException(mismatch, ExitCodes.WrongUse);
     }
 
-    /// <summary>Guesses why a node is silent. Akka.Remote does not tell the sender about a wrong system name or a TLS mismatch.</summary>
-    public string LikelyCauses(string contact)
+    /// <summary>Explains why a node is silent. Akka.Remote does not tell the sender about a wrong address or a TLS mismatch.</summary>
+    public async Task<string> LikelyCausesAsync(string contact)
     {
         var node = ContactPoint.ShortName(contact);
+        var asked = ActorPath.Parse(contact).Address;
+        if (!UsesTls && await AdvertisedAddress.WhyUnreachableAsync(asked, StatusReport.Patience) is { } why)
+        {
+            return why;
+        }
+
+        // The handshake cannot be read through TLS, so this cause is only a guess there.
+        var forwarded = UsesTls ? " A node also answers only at the host and port that it advertises, not through a forwarded port." : "";
         var tls = _identity switch
         {
             null => $"it may require TLS (pass {TlsCa}, {TlsCertificate} and {TlsKey})",
@@ -142,7 +150,8 @@ internal sealed class ClientCall(ParseResult parsed)
                 + $" or not use TLS (leave out {TlsCa}, {TlsCertificate} and {TlsKey})",
         };
         return _identity?.LastRefusal
-            ?? $"If {node} is running, its actor system may not be named '{SystemName}' (use {ContactOption} NAME@{node}), or {tls}.";
+            ?? $"If {node} is running, its actor system may not be named '{SystemName}' (use {ContactOption} NAME@{node}), or {tls}."
+                + forwarded;
     }
 
     private static Option[] SharedOptions() =>
@@ -192,7 +201,7 @@ internal sealed class ClientCall(ParseResult parsed)
         }
         catch (NodeException failure) when (failure.Unresponsive.Count > 0)
         {
-            throw Explain(failure, failure.ExitCode, failure.Unresponsive);
+            throw await ExplainAsync(failure, failure.ExitCode, failure.Unresponsive);
         }
         catch (AdministrationRejectedException failure)
             when (failure is { Reason: RejectionReason.InvalidChange or RejectionReason.MemberUnresponsive, Detail.Length: > 0 })
@@ -207,7 +216,8 @@ internal sealed class ClientCall(ParseResult parsed)
         catch (Exception failure) when (failure is RaftRequestException or KeyValueException)
         {
             var inDoubt = failure is ProposalIndeterminateException or AdministrationIndeterminateException;
-            throw Explain(failure, inDoubt ? ExitCodes.InDoubt : ExitCodes.Failure, (failure as RaftRequestException)?.Facts.NoAnswerFrom);
+            var exitCode = inDoubt ? ExitCodes.InDoubt : ExitCodes.Failure;
+            throw await ExplainAsync(failure, exitCode, (failure as RaftRequestException)?.Facts.NoAnswerFrom);
         }
         finally
         {
@@ -244,10 +254,10 @@ internal sealed class ClientCall(ParseResult parsed)
         await connection.DisposeAsync();
     }
 
-    private NodeException Explain(Exception failure, int exitCode, IReadOnlyList<string>? unresponsive)
+    private async Task<NodeException> ExplainAsync(Exception failure, int exitCode, IReadOnlyList<string>? unresponsive)
     {
         var noneAnswered = Contacts.All(contact => unresponsive?.Any(name => name.Contains(ContactPoint.ShortName(contact))) == true);
-        var message = noneAnswered ? $"{failure.Message} {LikelyCauses(Contacts[0])}" : failure.Message;
+        var message = noneAnswered ? $"{failure.Message} {await LikelyCausesAsync(Contacts[0])}" : failure.Message;
         return new NodeException(message, exitCode, failure);
     }
 

@@ -27,7 +27,9 @@ internal static class EndpointCommand
 
             // The status request also opens the connection. Leave that out of the time of a node that answers.
             var start = status is null ? asked : Stopwatch.GetTimestamp();
-            var why = status is null ? $"It does not answer. {call.LikelyCauses(path)}" : await WhyUnhealthyAsync(call, path, status);
+            var why = status is null
+                ? $"It does not answer. {await call.LikelyCausesAsync(path)}"
+                : await WhyUnhealthyAsync(call, path, status);
             var tookMilliseconds = Math.Round(Stopwatch.GetElapsedTime(start).TotalMilliseconds, 1);
             var contact = ContactPoint.ShortName(path);
             return new { contact, node = status?.Server.Value, healthy = why is null, tookMilliseconds, why };

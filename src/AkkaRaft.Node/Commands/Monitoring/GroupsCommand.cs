@@ -73,10 +73,11 @@ internal static class GroupsCommand
         var troubled = status.Groups.Count(group => group.Problem is not null);
         yield return $"{status.Name}: {status.EntityGroups.Count()} groups, {moving} moving, {troubled} with a problem";
         yield return "";
-        yield return "NODE      STATE                  REPLICAS  LEADERS  ADDRESS";
+        yield return "NODE      STATE                  REPLICAS  LEADERS  BUILD     ADDRESS";
         foreach (var node in status.Nodes)
         {
-            yield return $"{node.Id}  {StateOf(node),-21}  {status.ReplicasOn(node.Id),8}  {status.LeadersOn(node.Id),7}  {node.Address}";
+            var load = $"{status.ReplicasOn(node.Id),8}  {status.LeadersOn(node.Id),7}";
+            yield return $"{node.Id}  {StateOf(node),-21}  {load}  {node.Build,-8}  {node.Address}";
         }
 
         var listed = status.Groups.Where(group => all || group.IsMoving || group.Problem is not null).ToList();
@@ -111,6 +112,7 @@ internal static class GroupsCommand
             address = node.Address,
             state = $"{node.State}".ToLowerInvariant(),
             reachable = node.IsReachable,
+            build = node.Build,
             replicas = status.ReplicasOn(node.Id),
             leaders = status.LeadersOn(node.Id),
         }),

@@ -14,7 +14,9 @@ using AkkaRaft.Rules;
 using AkkaRaft.Server.Backups;
 using AkkaRaft.Server.Events;
 using AkkaRaft.Server.Host;
+using AkkaRaft.Server.Requests;
 using AkkaRaft.Server.Snapshots;
+using AkkaRaft.Storage;
 
 namespace AkkaRaft.Server.Applying;
 
@@ -30,13 +32,20 @@ internal sealed class StateMachineActor : ReceiveActor, IWithTimers, IWithUnboun
     private readonly StateDigests _digests;
     private readonly StateChecks _checks;
     private readonly UserStateMachine _user;
-    private readonly Applier<Answer> _applier;
+    private readonly MarkSlot _mark;
     private readonly ReplyBatcher _replies;
     private readonly QueryRunner _queries;
     private readonly List<WaitingQuery> _dueQueries = [];
     private readonly SnapshotRestorer _restorer;
     private readonly EventFeed _events;
+    private Applier<Answer> _applier;
     private bool _isRerunQueued;
+
+    /// <summary>The request of the entry that is being applied, or that has failed.</summary>
+    private object? _request;
+
+    /// <summary>The command that has made a rebuild necessary, if its client waits here, and when it threw.</summary>
+    private (ProposeRequest Request, TimeSpan Since)? _rebuildFor;
     private Activity? _span;
 
     public StateMachineActor(
@@ -49,9 +58,10 @@ internal sealed class StateMachineActor : ReceiveActor, IWithTimers, IWithUnboun
         _digests = new StateDigests(Context.Parent, host.Background);
         _checks = new StateChecks(Context.Parent, host.Background);
         _user = new UserStateMachine(settings, stateMachines, host.Hooks.OnPublished);
-        _applier = new Applier<Answer>(_user.State, this);
+        _mark = host.Mark;
+        _applier = new Applier<Answer>(_user.State, this, mark: default);
         _replies = new ReplyBatcher(settings, Context.Parent);
-        var backups = new BackupService(settings, _user, () => self.Tell(new RunDueQueries(), self));
+        var backups = new BackupService(settings, _user, Context.System.Tasks(), () => self.Tell(new RunDueQueries(), self));
         _events = new EventFeed(settings, _user);
         _queries = new QueryRunner(
             settings, stateMachines, _user, backups, _events, _replies, _dueQueries, Context.System.Scheduler, Timers);
@@ -62,17 +72,18 @@ internal sealed class StateMachineActor : ReceiveActor, IWithTimers, IWithUnboun
             MemberTokens = stateMachines.MemberTokens,
         };
         _user.Attach(_server);
+        host.Hooks.Status?.StateMachine = WithDigest;
+        Receive<MarkOpened>(opened => _applier = new Applier<Answer>(_user.State, this, opened.Mark));
         Receive<EntryBatch>(OnApply);
         Receive<ServeQueries>(serve => _applier.Read(new StateReader(() => Serve(serve), why => Refuse(serve, why))));
         Receive<CaptureState>(OnCapture);
-        Receive<FailEntry>(_applier.LeaveOut);
+        Receive<FailEntry>(OnDecision);
         Receive<StateMachineFailure>(OnHalted);
         Receive<RestoreSnapshot>(OnRestore);
         Receive<RebuildState>(OnRebuild);
         Receive<WaitIsOver>(_ => OnWaitOver());
         Receive<RunDueQueries>(_ => OnRunDueQueries());
         Receive<EndWaitingQueries>(OnEndWaitingQueries);
-        Receive<AddDigest>(OnAddDigest);
         Receive<StateBegins>(OnBegins);
     }
 
@@ -110,8 +121,15 @@ internal sealed class StateMachineActor : ReceiveActor, IWithTimers, IWithUnboun
         _replies.Flush();
     }
 
+    private void OnDecision(FailEntry decision)
+    {
+        _applier.LeaveOut(decision);
+        _replies.Flush();
+    }
+
     void IApplierShell<Answer>.BeforeEntry(EntryBatch batch, LogEntry entry, object? request)
     {
+        _request = request;
         if (request is not null)
         {
             _replies.Term = batch.Term;
@@ -131,7 +149,15 @@ internal sealed class StateMachineActor : ReceiveActor, IWithTimers, IWithUnboun
         {
             _replies.Add(proposal, AnswerOf(entry, outcome));
         }
+
+        if (_rebuildFor is var (failed, since) && ReferenceEquals(request, failed))
+        {
+            Context.Parent.Tell(new CommandCausedRebuild(failed, _clock.HighResMonotonicClock - since));
+            _rebuildFor = null;
+        }
     }
+
+    void IApplierShell<Answer>.Store(AppliedMark mark) => _mark.Store(mark);
 
     void IApplierShell<Answer>.AfterBatch(EntryBatch batch)
     {
@@ -153,15 +179,23 @@ internal sealed class StateMachineActor : ReceiveActor, IWithTimers, IWithUnboun
     /// <summary>A command's outcome is unknown: it may yet be applied or skipped. Membership changes need no state machine.</summary>
     void IApplierShell<Answer>.Abandon(LogEntry entry, object request, string? haltedBecause)
     {
-        // Only a former leader gets a snapshot. Its client can ask the new one for the result.
+        // Without a halt, this happens only to a former leader. Its client can ask the new one for the result.
         var reason = haltedBecause is null ? IndeterminateReason.LeadershipLost : IndeterminateReason.StateMachineFailed;
-        Answer answer = entry.Payload is ConfigurationChange or SkipEntry
+        Answer answer = entry.Payload is ConfigurationChange or SkipEntry or CommandsLost
             ? new ResultAnswer(0, entry.Index, null)
             : new FailureAnswer(0, new UnknownOutcome(_replies.Term, null, reason) { Detail = haltedBecause }, null, []);
         _replies.Add((ClientRequest)request, answer);
     }
 
-    void IApplierShell<Answer>.Report(RaftInput input) => Context.Parent.Tell(input);
+    void IApplierShell<Answer>.Report(RaftInput input)
+    {
+        if (input is EntryFailed { Failure.NeedsRebuild: true } && _request is ProposeRequest request)
+        {
+            _rebuildFor = (request, _clock.HighResMonotonicClock);
+        }
+
+        Context.Parent.Tell(input);
+    }
 
     private Answer AnswerOf(LogEntry entry, Outcome<Answer> outcome) => outcome switch
     {
@@ -250,12 +284,11 @@ internal sealed class StateMachineActor : ReceiveActor, IWithTimers, IWithUnboun
         _replies.Flush();
     }
 
-    private void OnAddDigest(AddDigest request)
+    private RaftStatus WithDigest(RaftStatus status)
     {
         var applied = _user.LastApplied;
         var digest = _applier.IsWaiting ? null : _digests.ForStatus(_user.Machine, _user.ContextDigest);
-        var status = request.Answer.Status with { Digest = digest, DigestIndex = applied, LastApplied = applied };
-        request.Client.Tell(request.Answer with { Status = status }, Context.Parent);
+        return status with { Digest = digest, DigestIndex = applied, LastApplied = applied };
     }
 
     // Snapshots.
@@ -318,7 +351,7 @@ internal sealed class StateMachineActor : ReceiveActor, IWithTimers, IWithUnboun
     private void PauseToRestore(SnapshotMetadata snapshot, Action<ReplicatedCapture<Answer>> then)
     {
         var self = Self;
-        _restorer.RestoreAsync(snapshot).ContinueWith(done => self.Tell(done, ActorRefs.NoSender), TaskScheduler.Default);
+        _restorer.RestoreAsync(snapshot).ContinueWith(done => self.Tell(done, ActorRefs.NoSender), Context.System.Tasks());
         BecomeStacked(() =>
         {
             Receive<Task<StateRestored>>(done =>
@@ -350,8 +383,8 @@ internal sealed class StateMachineActor : ReceiveActor, IWithTimers, IWithUnboun
 
 internal sealed record ServeQueries(Term Term, LogIndex ReadIndex, IReadOnlyList<QueryRequest> Queries);
 
-/// <summary>Only the TestKit causes this message: see <see cref="GetStatus.AfterApplying"/>.</summary>
-internal sealed record AddDigest(IActorRef Client, StatusAnswer Answer);
+/// <summary>The first message. The mark belongs to the server's data, so it is known only once the journal has been read.</summary>
+internal sealed record MarkOpened(AppliedMark Mark);
 
 internal sealed record StateBegins(ClusterConfiguration Configuration);
 

@@ -32,6 +32,7 @@ internal sealed class StateMachineDriver
     private readonly StateComparison _comparison;
     private readonly HangDetector _hangs;
     private readonly AccessControl _access;
+    private readonly FailingCallers _failingCallers;
     private LogIndex _applied;
     private bool _isResting;
     private string? _stateProblem;
@@ -47,6 +48,7 @@ internal sealed class StateMachineDriver
         EventHandlers = requests.EventHandlers;
         _comparison = new StateComparison(server, stateMachines, reports, requests, directory);
         _access = requests.Access;
+        _failingCallers = requests.FailingCallers;
         _hangs = new HangDetector(settings, server, reports, Queue);
     }
 
@@ -90,6 +92,7 @@ internal sealed class StateMachineDriver
     {
         StateMachineFailure = _server.Failure,
         Divergence = _comparison.Divergence,
+        Build = CodeFingerprint.ToText(_stateMachines.Code),
         RulesVersion = _server.State.RulesVersion,
         LatestRulesVersion = _stateMachines.LatestRulesVersion,
         PendingTimers = _server.State.Timers,
@@ -157,6 +160,9 @@ internal sealed class StateMachineDriver
         {
             case HandlerFailed failed:
                 EventHandlers.OnFailed(failed);
+                break;
+            case CommandCausedRebuild rebuild:
+                _failingCallers.OnRebuilt(rebuild);
                 break;
             case StateReplaced:
                 Queue.OnReplaced();

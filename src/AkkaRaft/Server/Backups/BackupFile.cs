@@ -12,10 +12,10 @@ internal sealed class BackupFile : IDisposable
     private readonly StopSignal _stopped = new();
     private FileStream? _file;
 
-    public BackupFile(string path, WriteSnapshot content)
+    public BackupFile(string path, WriteSnapshot content, TaskScheduler tasks)
     {
         _path = path;
-        Taken = Task.Factory.StartNew(() => Write(content), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+        Taken = Task.Factory.StartNew(() => Write(content), CancellationToken.None, TaskCreationOptions.LongRunning, tasks);
     }
 
     public Task<BackupTaken> Taken { get; }
@@ -34,7 +34,9 @@ internal sealed class BackupFile : IDisposable
     public void Dispose()
     {
         _stopped.Stop();
-        ((IAsyncResult)Taken).AsyncWaitHandle.WaitOne();
+
+        // This also runs a write that has not begun, which a spec's only thread would otherwise wait for forever. Nobody needs its outcome.
+        ((Task)Taken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing).GetAwaiter().GetResult();
         _file?.Dispose();
         File.Delete(_path);
     }
@@ -45,6 +47,7 @@ internal sealed class BackupFile : IDisposable
         using var file = new DurableFile(Path.ChangeExtension(_path, ".unfinished"));
         using var stoppable = new StoppableStream(file, _stopped);
         SnapshotFileWriter.Write(stoppable, content.Header, content.Sessions, capture.WriteTo);
+        content.Verify(file, _stopped);
         var taken = new BackupTaken(content.Header.LastIncludedIndex, content.Header.LastIncludedTerm, file.SizeBytes, file.Checksum());
         file.Keep(_path);
         return taken;

@@ -4,7 +4,7 @@ using AkkaRaft.Rules;
 namespace AkkaRaft.Server.Backups;
 
 /// <summary>Serves backups. Backup requests are sent as queries, so a backup is as consistent as any other read.</summary>
-internal sealed class BackupService(RaftSettings settings, UserStateMachine user, Action written)
+internal sealed class BackupService(RaftSettings settings, UserStateMachine user, TaskScheduler tasks, Action written)
 {
     /// <summary>Room for the answer's envelope around a part.</summary>
     private const int PartOverheadBytes = 128;
@@ -57,8 +57,8 @@ internal sealed class BackupService(RaftSettings settings, UserStateMachine user
         }
 
         var path = Path.Combine(Path.GetFullPath(settings.SnapshotDirectory), $"backup-{token:x16}.part");
-        var backup = new BackupFile(path, user.Capture());
-        backup.Taken.ContinueWith(_ => written(), TaskScheduler.Default);
+        var backup = new BackupFile(path, user.Capture(), tasks);
+        backup.Taken.ContinueWith(_ => written(), tasks);
         _backups[token] = backup;
         return backup;
     }

@@ -76,7 +76,7 @@ internal sealed class EventHandlerHost : ReceiveActor
         foreach (var (name, handle) in _handlers)
         {
             var runner = new EventHandlerRunner(name, handle, _client, _contact, Context.Parent);
-            _ = Task.Run(() => RunAsync(runner, name, log, stop));
+            _ = Context.System.RunAsync(() => RunAsync(runner, name, log, stop));
         }
     }
 
@@ -94,10 +94,13 @@ internal sealed class EventHandlerHost : ReceiveActor
         }
     }
 
-    /// <summary>Cancels on the thread pool, because the user's code may have registered callbacks.</summary>
+    /// <summary>The user's code may have registered callbacks, which must not block this actor.</summary>
     private void Stop()
     {
-        _ = _term?.CancelAsync();
-        _term = null;
+        if (_term is not null)
+        {
+            Context.System.Cancel(_term);
+            _term = null;
+        }
     }
 }

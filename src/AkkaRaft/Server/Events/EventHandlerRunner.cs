@@ -3,6 +3,7 @@ using Akka.Actor;
 using AkkaRaft.Client;
 using AkkaRaft.Core.Log;
 using AkkaRaft.Core.Replicated;
+using AkkaRaft.Dispatch;
 using AkkaRaft.Messages;
 
 namespace AkkaRaft.Server.Events;
@@ -20,9 +21,9 @@ internal sealed class EventHandlerRunner(
     private static readonly TimeSpan ShortestBackoff = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan LongestBackoff = TimeSpan.FromSeconds(10);
 
-    /// <summary>Holds the latest position that is not committed yet.</summary>
-    private readonly Channel<long> _progress =
-        Channel.CreateBounded<long>(new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropOldest });
+    /// <summary>Holds the latest position that is not committed yet. Its reader only queues a call, so it may continue at once.</summary>
+    private readonly Channel<long> _progress = Channel.CreateBounded<long>(
+        new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropOldest, AllowSynchronousContinuations = true });
 
     private long _position;
 

@@ -1,6 +1,7 @@
 using System.Text;
 using AkkaRaft.Core;
 using AkkaRaft.Core.Engine;
+using AkkaRaft.Core.Log;
 using AkkaRaft.Messages;
 using AkkaRaft.Server.Protocol;
 using AkkaRaft.Wire;
@@ -28,8 +29,7 @@ internal sealed class LogReader(RaftSettings settings, ServerContext server, Pay
         var maxBytes = Math.Min(frame / 2, MaxPageBytes);
         var usedBytes = 0L;
         List<RaftLogEntry> page = [];
-        var index = LogIndex.Max(request.From, server.Protocol.LastIncludedIndex.Next);
-        while (index <= request.To && page.Count < MaxEntries && server.Protocol.EntryAt(index) is { } entry)
+        foreach (var entry in EntriesFrom(request.From).TakeWhile(entry => entry.Index <= request.To).Take(MaxEntries))
         {
             var printed = _printer.Describe(entry);
             var sizeBytes = EntryOverheadBytes + Encoding.UTF8.GetByteCount(printed.Name) + Encoding.UTF8.GetByteCount(printed.Json);
@@ -42,10 +42,24 @@ internal sealed class LogReader(RaftSettings settings, ServerContext server, Pay
             }
 
             page.Add(sizeBytes <= maxBytes ? printed : Truncate(printed, maxBytes));
-            index = index.Next;
         }
 
         return new LogPage(page);
+    }
+
+    /// <summary>The state keeps lost commands, so they can be read even after the log has been trimmed.</summary>
+    private IEnumerable<LogEntry> EntriesFrom(LogIndex first)
+    {
+        var trimmed = server.Protocol.LastIncludedIndex;
+        foreach (var lost in server.State.Presumed.Where(each => each.IsLost && each.Index >= first && each.Index <= trimmed))
+        {
+            yield return new LogEntry(lost.Index, lost.Term, lost.Command);
+        }
+
+        for (var index = LogIndex.Max(first, trimmed.Next); server.Protocol.EntryAt(index) is { } entry; index = index.Next)
+        {
+            yield return entry;
+        }
     }
 
     private static RaftLogEntry Truncate(RaftLogEntry entry, int maxBytes)

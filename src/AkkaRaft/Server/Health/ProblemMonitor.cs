@@ -14,16 +14,18 @@ namespace AkkaRaft.Server.Health;
 /// Lists the server's lasting problems, logs when each begins and ends, and sends clients away while the server is unfit.
 /// </summary>
 internal sealed class ProblemMonitor(
-    IServerHost host, ServerContext server, IPeerDirectory directory, StateMachineDriver stateMachine,
+    IServerHost host, ServerContext server, IPeerDirectory directory, FrameSizes frameSizes, StateMachineDriver stateMachine,
     ServerAvailability availability, ITimeProvider clock)
 {
+    private const int MaxLossesListed = 20;
+
     /// <summary>The kinds that are logged here. The code that detects any other kind logs it, with the exception or the evidence.</summary>
     private static readonly ProblemKind[] LoggedHere =
     [
         ProblemKind.JournalStalled, ProblemKind.ApplyLagging, ProblemKind.StateMachineHangs, ProblemKind.Removed, ProblemKind.SecondCluster,
         ProblemKind.CertificateExpires, ProblemKind.StaleMemberList, ProblemKind.AddressChanged, ProblemKind.BackupsFail,
         ProblemKind.EventHandlerFails, ProblemKind.EventBacklogFull, ProblemKind.ClockBehind, ProblemKind.HistoryTooShort,
-        ProblemKind.JournalNotTrimmed, ProblemKind.JournalHoldsSpace,
+        ProblemKind.JournalNotTrimmed, ProblemKind.JournalHoldsSpace, ProblemKind.FrameSizesDiffer, ProblemKind.CommandLost,
     ];
 
     private static readonly TimeSpan MaxClockLag = TimeSpan.FromMinutes(1);
@@ -139,8 +141,8 @@ internal sealed class ProblemMonitor(
         {
             return new(
                 ProblemKind.ApplyLagging,
-                $"the command at entry {next} has thrown on {Id}, and later ones wait until it is left out. That needs a leader and a"
-                + " majority that have reached the entry. A mutable state must also be rebuilt");
+                $"the command at entry {next} has thrown on {Id}, and later ones wait until it is left out. That needs a leader, a"
+                + " majority that has reached the entry, and the word of its former leaders. A mutable state must also be rebuilt");
         }
 
         var limit = SettingsReader.ToText(host.Settings.Protocol.MaxApplyDelay);
@@ -154,6 +156,16 @@ internal sealed class ProblemMonitor(
         if (stateMachine.Divergence is { } divergence && !server.Protocol.Unfitness.HasFlag(Unfitness.Diverged))
         {
             yield return new(ProblemKind.StatesDisagree, divergence.ToString());
+        }
+
+        if (server.State.Presumed.Where(each => each.IsLost).Select(each => each.Index).ToList() is [var first, ..] losses)
+        {
+            var more = losses.Count > MaxLossesListed ? " and later" : "";
+            yield return new(
+                ProblemKind.CommandLost,
+                $"commands that clients may have seen succeed were left out while the server that had applied them was away ({losses.Count}"
+                + $" in all, at {string.Join(", ", losses.Take(MaxLossesListed))}{more}). Read them with: akkaraft log --from {first} --to"
+                + $" {losses[^1]}. Send them again if you need them, and then end this report with: akkaraft skip {losses[^1]}");
         }
 
         if (stateMachine.ProblemOfState is { } problem)
@@ -188,6 +200,11 @@ internal sealed class ProblemMonitor(
                 ProblemKind.AddressChanged,
                 $"the log has the address {logged} for {Id}, which now listens at {actual}. Run: akkaraft member move {Id} {actual}. If"
                 + " a majority has moved, first restart all members with akka-raft.use-configured-addresses = on");
+        }
+
+        if (frameSizes.Problem() is { } frames)
+        {
+            yield return frames;
         }
 
         if (server.Protocol.OtherHistories is { Count: > 0 } others)

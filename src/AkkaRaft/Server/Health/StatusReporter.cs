@@ -25,15 +25,11 @@ internal sealed class StatusReporter(
 {
     private readonly TimeSpan _startedAt = server.Now;
 
+    public RaftStatus Current() => stateMachine.AddTo(Collect());
+
     public void OnGetStatus(GetStatus request, IActorRef client)
     {
-        var status = stateMachine.AddTo(Collect());
-        if (request.AfterApplying)
-        {
-            stateMachine.Queue.Tell(new AddDigest(client, new StatusAnswer(request.Id, status)));
-            return;
-        }
-
+        var status = Current();
         if (request.WithDigest)
         {
             status = stateMachine.AddDigestTo(status);
@@ -44,14 +40,14 @@ internal sealed class StatusReporter(
 
     /// <summary>Answers a request that asked the server to do something. <c>refusal</c> is null if it was accepted.</summary>
     public void Answer(ServerRequest request, IActorRef client, string? refusal, LogPage? log = null) =>
-        client.Tell(new StatusAnswer(request.Id, stateMachine.AddTo(Collect()), refusal) { Log = log });
+        client.Tell(new StatusAnswer(request.Id, Current(), refusal) { Log = log });
 
     public void PublishMetricsIfDue()
     {
         // Checking for a listener first saves reading the clock in every step.
         if (RaftMetrics.Term.Enabled && host.HasGaugesPerServer && server.Diagnostics.MustPublish(server.Now))
         {
-            server.Diagnostics.Publish(server.Now, stateMachine.AddTo(Collect()), journal.PendingWrites, journal.Waited);
+            server.Diagnostics.Publish(server.Now, Current(), journal.PendingWrites, journal.Waited);
         }
     }
 

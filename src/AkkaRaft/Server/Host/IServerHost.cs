@@ -8,6 +8,7 @@ using AkkaRaft.Diagnostics;
 using AkkaRaft.Messages;
 using AkkaRaft.Server.Peers;
 using AkkaRaft.Server.Protocol;
+using AkkaRaft.Storage;
 
 namespace AkkaRaft.Server.Host;
 
@@ -34,6 +35,9 @@ internal interface IServerHost
 
     /// <summary>Null if a server with damaged data stays down.</summary>
     DataRepair? Repair { get; }
+
+    /// <summary>Where the server remembers how far it has applied.</summary>
+    MarkSlot Mark { get; }
 
     // Peers and clients.
 
@@ -88,6 +92,9 @@ internal interface IServerHost
 
     /// <summary>The server has stopped, and will not be restarted. Its status says why.</summary>
     void OnRefused(RaftStatus status);
+
+    /// <summary>The server's supervisor and all its children have stopped.</summary>
+    void OnStopped();
 }
 
 /// <summary>What a server tells its host whenever any of it changes.</summary>

@@ -1,4 +1,5 @@
 using Akka.Actor;
+using AkkaRaft.Core.Engine;
 using AkkaRaft.Core.Replicated;
 using AkkaRaft.Remoting;
 
@@ -19,6 +20,11 @@ internal sealed record ServerHooks
 
     /// <summary>Sees each event as it is published, on the state machine's thread.</summary>
     public Action<StoredEvent>? OnPublished { get; init; }
+
+    /// <summary>Sees each step of the protocol, before its effects are carried out.</summary>
+    public Action<RaftInput, IReadOnlyList<RaftEffect>>? OnStep { get; init; }
+
+    public StatusSources? Status { get; init; }
 
     public IScheduler SchedulerOf(ActorSystem system) => Interceptor?.Scheduler ?? system.Scheduler;
 }

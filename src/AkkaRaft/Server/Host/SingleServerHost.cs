@@ -7,6 +7,7 @@ using AkkaRaft.Diagnostics;
 using AkkaRaft.Messages;
 using AkkaRaft.Server.Peers;
 using AkkaRaft.Server.Protocol;
+using AkkaRaft.Storage;
 
 namespace AkkaRaft.Server.Host;
 
@@ -16,6 +17,8 @@ namespace AkkaRaft.Server.Host;
 /// </summary>
 internal sealed record SingleServerHost(RaftSettings Settings) : IServerHost
 {
+    private MarkFile? _marks;
+
     public ServerHooks Hooks { get; init; } = ServerHooks.None;
 
     /// <summary>Null if the settings list the members' addresses.</summary>
@@ -29,8 +32,15 @@ internal sealed record SingleServerHost(RaftSettings Settings) : IServerHost
 
     public Action? WhenRefused { get; init; }
 
-    /// <summary>Each piece of work gets a thread of its own.</summary>
-    public TaskScheduler Background => TaskScheduler.Default;
+    /// <summary>By default, each piece of work gets a thread of its own.</summary>
+    public TaskScheduler Background { get; init; } = TaskScheduler.Default;
+
+    /// <summary>A server without any directory forgets its mark with the process.</summary>
+    public MarkSlot Mark
+    {
+        get => field ??= MarkDirectory.Length == 0 ? new MarkSlot { IsVolatile = true } : new MarkSlot(OpenMarks);
+        init;
+    }
 
     public long? Incarnation => null;
 
@@ -47,6 +57,8 @@ internal sealed record SingleServerHost(RaftSettings Settings) : IServerHost
     public bool HasGaugesPerServer => true;
 
     public bool GathersProposals => false;
+
+    private string MarkDirectory => Repair?.Data.Path ?? Settings.SnapshotDirectory;
 
     public IPeerDirectory CreateDirectory(IActorContext context, ServerContext server) =>
         new PeerDirectory(context, Settings, server, Discovery, Hooks.Interceptor);
@@ -75,4 +87,8 @@ internal sealed record SingleServerHost(RaftSettings Settings) : IServerHost
     }
 
     public void OnRefused(RaftStatus status) => WhenRefused?.Invoke();
+
+    public void OnStopped() => _marks?.Dispose();
+
+    private MarkFile OpenMarks() => _marks ??= new MarkFile(MarkDirectory, MarkFile.CurrentBoot());
 }

@@ -22,6 +22,8 @@ internal sealed class PeerTransport(RaftSettings settings, ServerContext server,
 
     public MessageFilter Filter { get; } = new(settings, server, directory);
 
+    public FrameSizes FrameSizes { get; } = new(settings, server);
+
     /// <summary>The longest gap between the leader's messages, which shows how close a follower came to an election.</summary>
     public TimeSpan LongestContactGap { get; private set; }
 
@@ -39,6 +41,7 @@ internal sealed class PeerTransport(RaftSettings settings, ServerContext server,
             Start = StartCheck.Start,
             History = server.History,
             IsUnheard = directory.IsUnheard(message.To),
+            FrameBytes = FrameSizes.Own,
             TraceParent = server.Diagnostics.Traces.TraceParentOf(message),
         };
         server.Diagnostics.Sent(message);
@@ -100,6 +103,7 @@ internal sealed class PeerTransport(RaftSettings settings, ServerContext server,
         }
 
         directory.RecordContact(message.From, sender, peerMessage.IsUnheard);
+        FrameSizes.Record(peerMessage);
         return PassesStartCheck(peerMessage, sender);
     }
 

@@ -1,12 +1,13 @@
 using Akka.Actor;
 using AkkaRaft.Core.Engine;
 using AkkaRaft.Data;
+using AkkaRaft.Dispatch;
 using AkkaRaft.Server.Protocol;
 
 namespace AkkaRaft.Server.Persistence;
 
 /// <summary>Detects a full disk before the journal does. The server then refuses new entries but keeps running.</summary>
-internal sealed class DiskMonitor(RaftSettings settings, DataDirectory? data, ServerContext server)
+internal sealed class DiskMonitor(ActorSystem system, RaftSettings settings, DataDirectory? data, ServerContext server)
 {
     public static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
 
@@ -15,21 +16,23 @@ internal sealed class DiskMonitor(RaftSettings settings, DataDirectory? data, Se
     public long? FreeBytes { get; private set; }
 
     /// <summary>Measures free space in the background, since a stalled disk would block. Returns null if monitoring is off.</summary>
-    public static Task<DiskMeasured>? MeasureAsync(RaftSettings settings, DataDirectory? data, bool wasFull)
+    public static Task<DiskMeasured>? MeasureAsync(ActorSystem system, RaftSettings settings, DataDirectory? data, bool wasFull)
     {
         if (settings is not { MinFreeDiskBytes: > 0, DiskDirectory.Length: > 0 })
         {
             return null;
         }
 
-        return Task.Run(() =>
+        return Task.Factory.StartNew(MaintainAndMeasure, CancellationToken.None, TaskCreationOptions.HideScheduler, system.Tasks());
+
+        DiskMeasured MaintainAndMeasure()
         {
             var held = data?.Journal.Files?.Maintain();
             return Measure(Path.GetFullPath(settings.DiskDirectory), settings.MinFreeDiskBytes, wasFull) with { WhySpaceIsHeld = held };
-        });
+        }
     }
 
-    public void Measure() => MeasureAsync(settings, data, IsFull)?.PipeTo(server.Self);
+    public void Measure() => MeasureAsync(system, settings, data, IsFull)?.PipeTo(server.Self);
 
     public IReadOnlyList<RaftInput> OnMeasured(DiskMeasured disk)
     {

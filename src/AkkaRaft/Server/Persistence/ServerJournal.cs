@@ -12,15 +12,14 @@ namespace AkkaRaft.Server.Persistence;
 /// The books of the server's journal: which writes are pending, and which records a snapshot has made needless. The actor does the writing
 /// and deleting itself, through Akka.Persistence.
 /// </summary>
-internal sealed class ServerJournal(
-    RaftSettings settings, ServerContext server, int stateFormat, long? sharedIncarnation, RaftJournal? storage)
+internal sealed class ServerJournal(RaftSettings settings, ServerContext server, int stateFormat, RaftJournal? storage)
 {
     /// <summary>When the wait for the next write confirmation began. Null if metrics are off.</summary>
     private TimeSpan? _progressAt;
     private int _pendingTrims;
 
     /// <summary>The data directory's random id. It must be durable before the server sends it to any peer.</summary>
-    public long Incarnation { get; set; } = sharedIncarnation ?? Random.Shared.NextInt64(1, ProtoReader.MaxNumber);
+    public required long Incarnation { get; set; }
 
     /// <inheritdoc cref="JournalOwner.StateFormat" />
     public int StateFormat => stateFormat;

@@ -41,6 +41,8 @@ internal sealed class ClientRequestHandler(
 
     public EventHandlerTable EventHandlers { get; } = new(host.Settings, server);
 
+    public FailingCallers FailingCallers { get; } = new(server);
+
     public bool IsClosed { get; private set; }
 
     /// <summary>Whether to submit the batch now, because it is full or no further request is waiting.</summary>
@@ -89,7 +91,8 @@ internal sealed class ClientRequestHandler(
         List<Proposal> proposals = new(_proposals.Count);
         foreach (var request in _proposals)
         {
-            if (isLeader && WhyRejected(request) is { } denial)
+            var index = server.LastLogIndex + (proposals.Count + 1);
+            if (isLeader && (WhyRejected(request) ?? FailingCallers.WhyHeldBack(request, index)) is { } denial)
             {
                 Pending.Refuse(request, denial.Reason, denial.Detail);
                 continue;
@@ -179,7 +182,7 @@ internal sealed class ClientRequestHandler(
         {
             case ProposeRequest { Entry: SessionCommand or Command or CloseSession or HandlerChange } proposal:
                 _proposals.Add(proposal);
-                return NoteRetry(proposal);
+                return [];
             case ProposeRequest { Entry: OpenSession open } proposal:
                 _proposals.Add(proposal with { Entry = open with { Id = new SessionId(host.Hooks.NewId()) } });
                 return [];
@@ -192,7 +195,8 @@ internal sealed class ClientRequestHandler(
             case ProposeRequest { Entry: SkipEntry { Error: null } or ActivateRules or CompareStates } decision:
                 return Decide(decision);
             case TransferRequest transfer:
-                return [new TransferLeadership(server.Now, Pending.Add(transfer), transfer.Target, transfer.IsForwarded)];
+                var id = Pending.Add(transfer);
+                return [new TransferLeadership(server.Now, id, transfer.Target, transfer.IsForwarded) { IsOptional = transfer.IsOptional }];
             case ChangeMembersRequest change:
                 return Members.Submit(change);
             default:
@@ -200,12 +204,6 @@ internal sealed class ClientRequestHandler(
                 return [];
         }
     }
-
-    /// <summary>This does not wait for the batch, which a halted state machine would reject. The retry may be what ends the halt.</summary>
-    private IReadOnlyList<RaftInput> NoteRetry(ProposeRequest request) =>
-        request is { Entry: SessionCommand command } && request.RetriedIn != Term.Zero
-            ? [new CommandRetried(server.Now, command.SessionId, command.Sequence, request.RetriedIn)]
-            : [];
 
     /// <summary>Returns why this server handles none of a message's requests, or null.</summary>
     private Denial? WhyNotHere(ClientMessage message)

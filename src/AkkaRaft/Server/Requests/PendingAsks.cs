@@ -17,6 +17,9 @@ internal sealed class PendingAsks(RaftSettings settings, PayloadCodec payloads, 
     private readonly AskCodec _codec = new(payloads, settings.Protocol.MaxCommandBytes, settings.MaxAnswerBytes);
     private readonly Dictionary<long, PendingAsk> _pending = [];
 
+    /// <summary>The pending queries that wait for a change of the state. They cause no work until then.</summary>
+    private readonly HashSet<long> _blocked = [];
+
     // Any sender could forge an answer, so ids start at a random number that cannot be guessed.
     private long _lastId = BitConverter.ToInt64(RandomNumberGenerator.GetBytes(8)) >>> 3;
 
@@ -34,11 +37,11 @@ internal sealed class PendingAsks(RaftSettings settings, PayloadCodec payloads, 
             Deadline = Now + settings.RequestTimeout,
             Failure = message.Refusal ?? _codec.WhyRefused(message, settings.ClusterId),
             ResultKind = message.ResultKind,
+            CorrelationId = message.CorrelationId,
         };
-        if (_pending.Count >= settings.MaxPendingRequests)
+        if (WhyOverloaded() is { } why)
         {
-            Fail(ask, AskCodec.Refuse(
-                RejectionReason.Overloaded, $"akka-raft.client.max-pending-requests is {settings.MaxPendingRequests}"));
+            Fail(ask, AskCodec.Refuse(RejectionReason.Overloaded, why));
             return;
         }
 
@@ -108,6 +111,20 @@ internal sealed class PendingAsks(RaftSettings settings, PayloadCodec payloads, 
         }
     }
 
+    private string? WhyOverloaded()
+    {
+        // Each active request is a message in the server's mailbox, which also holds its timers. Each reply then passes through the one
+        // actor of Akka.Remote that routes all outgoing messages. Heartbeats wait in both queues, so both must stay short.
+        if (_pending.Count - _blocked.Count >= settings.MaxActiveRequests)
+        {
+            return $"akka-raft.max-active-requests is {settings.MaxActiveRequests}";
+        }
+
+        return _pending.Count >= settings.MaxPendingRequests
+            ? $"akka-raft.client.max-pending-requests is {settings.MaxPendingRequests}"
+            : null;
+    }
+
     /// <summary>Sends the request. If it has already failed, fetches the server's status instead, for the error message.</summary>
     private void Send(PendingAsk ask)
     {
@@ -133,6 +150,7 @@ internal sealed class PendingAsks(RaftSettings settings, PayloadCodec payloads, 
             case WaitingAnswer waiting:
                 ask.Deadline = Now + waiting.AtMost + settings.RequestTimeout;
                 ask.ResendAt = null;
+                _blocked.Add(answer.Id);
                 break;
             case FailureAnswer { Failure: Rejection { Reason: RejectionReason.NoLeaderKnown } } when ask.WasResent:
                 // The unresponsive leader is gone. A new one may be elected before the deadline.
@@ -177,7 +195,8 @@ internal sealed class PendingAsks(RaftSettings settings, PayloadCodec payloads, 
     private void Reply(PendingAsk ask, Raft.Reply reply)
     {
         _pending.Remove(ask.Request.Id);
-        ask.Asker.Tell(reply, context.Self);
+        _blocked.Remove(ask.Request.Id);
+        ask.Asker.Tell(reply with { CorrelationId = ask.CorrelationId }, context.Self);
     }
 
     private static RequestFailure Unanswered(PendingAsk ask, string why) => ask.Request is ServerRequest
@@ -187,6 +206,8 @@ internal sealed class PendingAsks(RaftSettings settings, PayloadCodec payloads, 
     private sealed record PendingAsk(ClientRequest Request, IActorRef Asker, TimeSpan AskedAt)
     {
         public required string ResultKind { get; init; }
+
+        public required long? CorrelationId { get; init; }
 
         public TimeSpan Deadline { get; set; }
 

@@ -126,6 +126,7 @@ internal sealed class SnapshotStoreActor : ReceiveActor
             using var stoppable = new StoppableStream(file, _stopped);
             _onWriting(file);
             SnapshotFileWriter.Write(stoppable, request.Header, request.Sessions, capture.WriteTo);
+            request.Verify(file, _stopped);
             var (_, index, term, configuration) = request.Header;
             var snapshot = new SnapshotMetadata(index, term, configuration, file.SizeBytes, file.Checksum());
             file.Keep(Folder.PathOf(snapshot));

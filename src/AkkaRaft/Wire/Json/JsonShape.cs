@@ -15,6 +15,7 @@ internal sealed class JsonShape
     private static readonly ConcurrentDictionary<Type, JsonShape> Checked = new();
 
     private readonly HashSet<Type> _visited = [];
+    private readonly HashSet<Type> _objects = [];
 
     /// <summary>Whether a value, or anything in it, can be changed in place.</summary>
     public bool IsMutable { get; private set; }
@@ -24,6 +25,10 @@ internal sealed class JsonShape
     {
         var shape = new JsonShape();
         shape.Visit(root, NameOf(root));
+
+        // No field has the type of a subclass that [JsonDerivedType] lists, so the root alone is not enough.
+        var fields = new FieldShape(shape._objects);
+        shape.IsMutable = shape._objects.Prepend(root).Any(fields.IsMutable);
         return shape;
     });
 
@@ -46,7 +51,11 @@ internal sealed class JsonShape
                 throw new NotSupportedException(why);
             }
 
-            IsMutable |= CanChange(info);
+            if (info.Kind == JsonTypeInfoKind.Object)
+            {
+                _objects.Add(type);
+            }
+
             if ((OrdinalOrderConverter.Handles(type) ? type.GenericTypeArguments[^1] : info.ElementType) is { } element)
             {
                 // Throws for collections that can be serialized but not deserialized, such as FrozenSet.
@@ -60,9 +69,6 @@ internal sealed class JsonShape
                 Visit(property.PropertyType, $"{path}.{property.Name}");
             }
 
-            // What a converter reads is unknown, so assume that it can change.
-            IsMutable |= info.Properties.Any(property => property.CustomConverter is not null && HasReferences(property.PropertyType));
-            IsMutable |= IsUsers(info.Converter) && HasReferences(type);
             foreach (var derived in info.PolymorphismOptions?.DerivedTypes ?? [])
             {
                 Visit(derived.DerivedType, NameOf(derived.DerivedType));
@@ -103,30 +109,16 @@ internal sealed class JsonShape
         };
     }
 
-    /// <summary>Whether a value itself can be changed in place, whatever its members are.</summary>
-    public static bool CanChange(JsonTypeInfo info) => info.Kind == JsonTypeInfoKind.Object
-        ? !info.Type.IsValueType && FieldsOf(info.Type).Any(field => !field.IsInitOnly)
-        : !info.Type.IsValueType && info.Type != typeof(string) && info.Type.Namespace != "System.Collections.Immutable";
-
-    private static bool IsUsers(JsonConverter converter) =>
-        converter.GetType().Assembly != typeof(JsonConverter).Assembly && converter.GetType().Assembly != typeof(JsonShape).Assembly;
-
-    /// <summary>Whether a value is or contains an object other than a string.</summary>
-    private static bool HasReferences(Type type) => type.IsValueType
-        ? !type.IsPrimitive && FieldsOf(type).Any(field => HasReferences(field.FieldType))
-        : type != typeof(string);
-
     public static IEnumerable<FieldInfo> FieldsOf(Type? type) =>
         type is null ? [] : [.. type.GetFields(Declared), .. FieldsOf(type.BaseType)];
 
-    private static bool IsRestored(FieldInfo field, JsonTypeInfo info)
-    {
-        var name = MemberOf(field);
-        var members = field.DeclaringType!.GetMember(name, Declared | BindingFlags.IgnoreCase).Append(field);
-        return members.Any(member => member.GetCustomAttribute<JsonIgnoreAttribute>()?.Condition == JsonIgnoreCondition.Always)
-            || info.Properties.Any(property => property.AttributeProvider is MemberInfo member
-                && MemberOf(member).Equals(name, StringComparison.OrdinalIgnoreCase));
-    }
+    /// <summary>Whether a field, or the property that it backs, has <c>[JsonIgnore]</c>.</summary>
+    public static bool IsIgnored(FieldInfo field) => field.DeclaringType!.GetMember(MemberOf(field), Declared | BindingFlags.IgnoreCase)
+        .Append(field)
+        .Any(member => member.GetCustomAttribute<JsonIgnoreAttribute>()?.Condition == JsonIgnoreCondition.Always);
+
+    private static bool IsRestored(FieldInfo field, JsonTypeInfo info) => IsIgnored(field) || info.Properties.Any(property =>
+        property.AttributeProvider is MemberInfo member && MemberOf(member).Equals(MemberOf(field), StringComparison.OrdinalIgnoreCase));
 
     /// <summary>Returns the member that a field backs, such as Total for <c>&lt;Total&gt;k__BackingField</c> or <c>m_Total</c>.</summary>
     private static string MemberOf(MemberInfo field) => field.Name switch

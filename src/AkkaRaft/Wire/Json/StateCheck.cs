@@ -211,7 +211,7 @@ internal sealed class StateCheck
         }
 
         var info = RaftJson.Commands.GetTypeInfo(type);
-        return info.Kind == JsonTypeInfoKind.Object && !JsonShape.CanChange(info) && info.Properties.All(property =>
+        return info.Kind == JsonTypeInfoKind.Object && !CanChange(info) && info.Properties.All(property =>
             property.Get is null || (property.CustomConverter is null && IsAlwaysPlain(property.PropertyType, above.Add(type))));
     }
 
@@ -227,8 +227,15 @@ internal sealed class StateCheck
         }
 
         var info = RaftJson.Commands.GetTypeInfo(actual);
-        return new Kind(info) { IsMutable = info.Kind == JsonTypeInfoKind.Object && JsonShape.CanChange(info) };
+        return new Kind(info) { IsMutable = info.Kind == JsonTypeInfoKind.Object && CanChange(info) };
     }
+
+    /// <summary>Whether an object can be changed in place other than through its stored members, which get their own visit.</summary>
+    private static bool CanChange(JsonTypeInfo info) =>
+        !info.Type.IsValueType && JsonShape.FieldsOf(info.Type).Any(field => !field.IsInitOnly || IsHiddenCollection(field, info));
+
+    private static bool IsHiddenCollection(FieldInfo field, JsonTypeInfo info) => IsMutableCollection(field.FieldType)
+        && !JsonShape.IsIgnored(field) && info.Properties.All(property => property.PropertyType != field.FieldType);
 
     /// <summary>Behind an interface, a collection comes back as a plain list, set or dictionary.</summary>
     private static bool ComesBackAsAnother(JsonTypeInfo declared, Type actual, bool isSorted)

@@ -23,15 +23,26 @@ internal static class StateCopy
 
     public static bool TryCopy<T>(T state, [MaybeNullWhen(false)] out T copy)
     {
-        copy = default;
-        if (Copiers.GetOrAdd(typeof(T), static type => CopierOf(type, above: [])) is not { } copier)
+        var isCopied = TryCopy(state, typeof(T), out var untyped, out _);
+        copy = isCopied ? (T)untyped! : default;
+        return isCopied;
+    }
+
+    /// <summary><c>sizeBytes</c> is the memory that the copy takes, without the parts that it shares.</summary>
+    public static bool TryCopy(object? state, Type type, out object? copy, out long sizeBytes)
+    {
+        copy = null;
+        sizeBytes = 0;
+        if (Copiers.GetOrAdd(type, static root => CopierOf(root, above: [])) is not { } copier)
         {
             return false;
         }
 
         try
         {
-            copy = (T)copier(state)!;
+            var allocatedBefore = GC.GetAllocatedBytesForCurrentThread();
+            copy = copier(state);
+            sizeBytes = GC.GetAllocatedBytesForCurrentThread() - allocatedBefore;
             return true;
         }
         catch (UnexpectedTypeException)

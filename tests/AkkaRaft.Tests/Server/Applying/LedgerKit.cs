@@ -27,7 +27,7 @@ public abstract class LedgerKit(string config = "", int latestRules = 1)
         {
             await Await(Client.ProposeAsync(new Divide("a", 1)));
             await Advance(TimeSpan.FromMilliseconds(200));
-            await Task.WhenAll(Members.Select(server => Client.TakeSnapshotAsync(AddressOf(server))));
+            await Await(Task.WhenAll(Members.Select(server => Client.TakeSnapshotAsync(AddressOf(server)))));
         }
     }
 

@@ -20,6 +20,20 @@ public sealed class PatientCounter : IStateMachine
 public sealed class WaitingQueryTests() : RaftTestKit(stateMachine: () => new PatientCounter())
 {
     [Fact]
+    public async Task A_query_of_the_kit_is_not_answered_while_it_waits()
+    {
+        var leader = await AwaitLeader();
+        var query = Query(leader, 1L);
+        await Advance(TimeSpan.FromSeconds(1));
+        Assert.False(query.IsAnswered);
+
+        Propose(leader, 1L);
+
+        await AwaitAnswer(query);
+        Assert.True(query.Succeeded);
+    }
+
+    [Fact]
     public async Task A_query_is_answered_when_its_state_comes_long_after_the_usual_timeout()
     {
         using var client = CreateClient();

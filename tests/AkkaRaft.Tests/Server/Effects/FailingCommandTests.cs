@@ -4,8 +4,6 @@ using AkkaRaft.Core.Messages;
 
 namespace AkkaRaft.Tests.Server.Effects;
 
-[Collection(nameof(LongSpecs))]
-[Trait("Lane", "ci")]
 public sealed class FailingCommandTests : AgendaKit
 {
     [Fact]
@@ -129,8 +127,7 @@ public sealed class FailingCommandTests : AgendaKit
         await Assert.ThrowsAsync<AdministrationRejectedException>(() => Await(transfer));
         await Restart(absent);
         await AssertLeftOut(events: 1, Members);
-        var log = Client.ReadLogAsync(AddressOf(leader), new LogIndex(1), Status(leader).CommitIndex);
-        Assert.Single(await Await(ToListAsync(log)), entry => entry.Kind == "fail");
+        Assert.Single(await ReadLog(leader, new LogIndex(1), Status(leader).CommitIndex), entry => entry.Kind == "fail");
     }
 
     [Fact]
@@ -160,20 +157,7 @@ public sealed class FailingCommandTests : AgendaKit
     }
 
     [Fact]
-    public async Task It_halts_if_all_servers_are_upgraded_before_they_have_agreed()
-    {
-        await Announce("before");
-        await StoreEverywhere(new Stumble());
-
-        await Deploy(isFixed: false);
-        await Await(() => Members.All(server => Status(server).StateMachineFailure is not null), "the halt");
-
-        await Await(Client.SkipEntryAsync(Status(Members[0]).StateMachineFailure!.Index));
-        await AssertLeftOut(events: 1, Members);
-    }
-
-    [Fact]
-    public async Task A_new_leader_decides_when_the_client_asks_again()
+    public async Task A_new_leader_decides_while_the_former_one_is_down()
     {
         await Announce("before");
         var leader = await AwaitLeader();
@@ -198,7 +182,7 @@ public sealed class FailingCommandTests : AgendaKit
 
         Assert.True(await Await(Client.ProposeAsync(new Stumble())));
         await Crash(first);
-        await Advance(TimeSpan.FromSeconds(8));
+        await Advance(TimeSpan.FromSeconds(12));
 
         var failures = Members.Skip(1).Select(server => Status(server).StateMachineFailure).ToList();
         Assert.All(failures, Assert.NotNull);
@@ -218,40 +202,6 @@ public sealed class FailingCommandTests : AgendaKit
 
         await Deploy(isFixed: true);
         Assert.True(await Await(Client.ProposeAsync(new Forget("stumble"))));
-    }
-
-    [Fact]
-    public async Task A_setting_that_makes_the_last_command_throw_halts_instead_of_losing_it()
-    {
-        var setting = true;
-        await Deploy(() => new Agenda(isFixed: setting));
-        Assert.True(await Await(Client.ProposeAsync(new Stumble())));
-        await Advance(TimeSpan.FromSeconds(1.5));
-
-        setting = false;
-        await RestartAll();
-        await Advance(TimeSpan.FromSeconds(8));
-        Assert.All(Members, server => Assert.NotNull(Status(server).StateMachineFailure));
-
-        setting = true;
-        await RestartAll();
-        Assert.True(await Await(Client.ProposeAsync(new Forget("stumble"))));
-    }
-
-    [Fact]
-    public async Task A_failure_on_one_server_is_that_servers_fault()
-    {
-        await Deploy(isFixed: true);
-        var faulty = Members[0];
-        await Upgrade(faulty, () => new Agenda());
-        await Announce("before");
-        await Lead(faulty);
-
-        var proposal = Client.ProposeAsync(new Stumble());
-        await Await(() => Status(faulty).Down is not null, "the server to stop");
-
-        Assert.EndsWith("so the fault is local to this server", Status(faulty).Down);
-        Assert.True(await Await(proposal));
     }
 
     [Fact]
@@ -285,64 +235,5 @@ public sealed class FailingCommandTests : AgendaKit
 
         Network.Heal(rule);
         return (leader, proposal);
-    }
-
-    /// <summary>A command that nobody sends again is in all logs, but is not committed.</summary>
-    private async Task StoreEverywhere(object command)
-    {
-        await AwaitMembers();
-        var leader = await AwaitLeader();
-        var before = Status(leader).LastLogIndex;
-        var rule = Network.Drop<AppendEntriesReply>(to: leader);
-        Propose(leader, command);
-        await Await(() => Members.All(server => Status(server).LastLogIndex > before), "the entry on all servers");
-        Network.Heal(rule);
-    }
-
-    private static async Task<List<RaftLogEntry>> ToListAsync(IAsyncEnumerable<RaftLogEntry> log)
-    {
-        List<RaftLogEntry> entries = [];
-        await foreach (var entry in log)
-        {
-            entries.Add(entry);
-        }
-
-        return entries;
-    }
-
-    private Task AwaitMembers() => Advance(TimeSpan.FromSeconds(1));
-
-    private async Task Lead(ServerId server)
-    {
-        await AwaitMembers();
-        if (await AwaitLeader() != server)
-        {
-            await Await(Client.TransferLeadershipAsync(server));
-        }
-    }
-
-    private Task Deploy(bool isFixed) => Deploy(() => new Agenda(isFixed));
-
-    /// <summary>All servers stop first, so that no two versions run together.</summary>
-    private async Task Deploy(Func<IStateMachine> code)
-    {
-        await AwaitLeader();
-        foreach (var server in Members)
-        {
-            await Crash(server);
-        }
-
-        foreach (var server in Members)
-        {
-            await Upgrade(server, code);
-        }
-    }
-
-    private async Task AssertLeftOut(long events, IReadOnlyList<ServerId> servers)
-    {
-        Assert.False(await Await(Client.ProposeAsync(new Forget("stumble"))));
-        await AwaitMembers();
-        Assert.All(servers.Select(Status), status => Assert.Equal(
-            (0, events, null, null), (status.PendingTimers, status.LastEventPosition, status.StateMachineFailure, status.LastFailure)));
     }
 }

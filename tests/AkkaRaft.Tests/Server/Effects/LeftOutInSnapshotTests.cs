@@ -3,7 +3,7 @@ using AkkaRaft.Core.Messages;
 
 namespace AkkaRaft.Tests.Server.Effects;
 
-/// <summary>A follower with other code applies a command that the cluster then leaves out.</summary>
+/// <summary>A follower with the same build but another setting applies a command that the cluster then leaves out.</summary>
 public sealed class LeftOutInSnapshotTests : AgendaKit
 {
     /// <summary>The states differ on purpose.</summary>
@@ -14,10 +14,14 @@ public sealed class LeftOutInSnapshotTests : AgendaKit
     [InlineData(true)]
     public async Task It_undoes_the_command_or_stops_if_its_snapshot_has_it(bool takesSnapshot)
     {
+        var isFixed = false;
+        await Deploy(() => new Agenda(isFixed));
         await Announce("before");
         var leader = await AwaitLeader();
         var other = Members.First(server => server != leader);
-        await Upgrade(other, () => new Agenda(isFixed: true));
+        await Stop(other);
+        isFixed = true;
+        await Restart(other);
         await Advance(TimeSpan.FromSeconds(1));
         Network.Cut(from: other, to: leader);
         Network.Drop<AppendEntries>(to: other, when: append => append.Entries.Any(entry => entry.Payload is SkipEntry));
@@ -25,7 +29,7 @@ public sealed class LeftOutInSnapshotTests : AgendaKit
         Assert.Equal(1, Status(other).PendingTimers);
         if (takesSnapshot)
         {
-            await Client.TakeSnapshotAsync(AddressOf(other));
+            await Await(Client.TakeSnapshotAsync(AddressOf(other)));
             await Crash(other);
             await Restart(other);
         }

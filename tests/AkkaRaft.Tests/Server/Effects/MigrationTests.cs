@@ -50,7 +50,7 @@ public sealed class MigrationTests() : RaftTestKit(stateMachine: () => new Whole
     private async Task SnapshotAll()
     {
         await AwaitConvergence();
-        await Task.WhenAll(Servers.Select(server => Client.TakeSnapshotAsync(AddressOf(server))));
+        await Await(Task.WhenAll(Servers.Select(server => Client.TakeSnapshotAsync(AddressOf(server)))));
     }
 
     private async Task RestartAll()

@@ -1,6 +1,8 @@
 using System.Text.Json.Serialization;
 using AkkaRaft.Core;
 using AkkaRaft.Core.Engine;
+using AkkaRaft.Core.Log;
+using AkkaRaft.Core.Messages;
 using AkkaRaft.TestKit;
 
 namespace AkkaRaft.Tests.Server.Effects;
@@ -17,7 +19,7 @@ public sealed class MutableStateTests() : RaftTestKit(stateMachine: () => new Sh
     {
         await Await(Client.ProposeAsync(new Shelve("first")));
         await AwaitConvergence();
-        await Task.WhenAll(Servers.Where(_ => hasSnapshot).Select(server => Client.TakeSnapshotAsync(AddressOf(server))));
+        await Await(Task.WhenAll(Servers.Where(_ => hasSnapshot).Select(server => Client.TakeSnapshotAsync(AddressOf(server)))));
 
         var calls = Enumerable.Range(0, 9).Select(i => Client.ProposeAsync(new Shelve($"{i}", Throws: i % 3 == 0))).ToList();
         var query = Client.QueryAsync(new Books(AtLeast: 0));
@@ -55,6 +57,47 @@ public sealed class MutableStateTests() : RaftTestKit(stateMachine: () => new Sh
         Assert.Equal(RejectionReason.CommandFailed, (await ExpectMsgAsync<Raft.Rejected>()).Reason);
         await ExpectMsgAsync<Raft.Committed>();
         await AssertAllHave("good");
+    }
+
+    [Fact]
+    public async Task A_caller_that_keeps_causing_long_rebuilds_is_held_back_for_a_while_and_others_are_not()
+    {
+        await Await(Client.ProposeAsync(new Shelve("first")));
+        var leader = await AwaitLeader();
+        for (var failures = 0; failures < 10; failures++)
+        {
+            Assert.Equal(RejectionReason.CommandFailed, (await Throw()).Reason);
+        }
+
+        // Rebuilds take no virtual time, so a slow decision stands in for them.
+        var slow = Network.Delay<AppendEntries>(
+            TimeSpan.FromMilliseconds(100), when: append => append.Entries.Any(entry => entry.Payload is SkipEntry));
+        var rejected = await Throw();
+        for (var failures = 1; rejected.Reason == RejectionReason.CommandFailed; failures++)
+        {
+            Assert.InRange(failures, 1, 20);
+            rejected = await Throw();
+        }
+
+        Assert.Equal(RejectionReason.Overloaded, rejected.Reason);
+        Assert.StartsWith("this client's Shelve commands keep throwing", rejected.Detail);
+        Assert.Equal(2, await Await(Client.ProposeAsync(new Shelve("second"))));
+        Network.Heal(slow);
+        await Advance(TimeSpan.FromSeconds(1));
+        HoldStateMachine(leader);
+        RaftOf(leader).Tell(new Raft.Propose(new Shelve("third")), TestActor);
+        await Advance(TimeSpan.Zero);
+        RaftOf(leader).Tell(new Raft.Propose(new Shelve("burst")), TestActor);
+        Assert.Equal(RejectionReason.Overloaded, (await ExpectMsgAsync<Raft.Rejected>()).Reason);
+        ReleaseStateMachine(leader);
+        await ExpectMsgAsync<Raft.Committed>();
+        await AssertAllHave("first", "second", "third");
+
+        async Task<Raft.Rejected> Throw()
+        {
+            RaftOf(leader).Tell(new Raft.Propose(new Shelve("bad", Throws: true)), TestActor);
+            return await ExpectMsgAsync<Raft.Rejected>();
+        }
     }
 
     private async Task AssertAllHave(params string[] books)

@@ -7,8 +7,6 @@ using AkkaRaft.Tests.Server.Applying;
 namespace AkkaRaft.Tests.Server.Health;
 
 /// <summary>Servers whose state machine hangs, whose disk is frozen, or that were removed.</summary>
-[Collection(nameof(LongSpecs))]
-[Trait("Lane", "ci")]
 public sealed class FitnessTests : LedgerKit
 {
     [Fact]

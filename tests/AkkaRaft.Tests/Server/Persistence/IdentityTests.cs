@@ -129,8 +129,7 @@ public sealed class IdentityTests() : RaftTestKit(servers: 1)
 
     private string Start(string name, ScriptedCluster cluster)
     {
-        var server = Sys.ActorOf(ScriptedServer.PropsOf(Network, Accepts, cluster), name);
-        WaitFor(server);
+        var server = Sys.ActorOf(ScriptedServer.PropsOf(Accepts, cluster), name);
         return $"akka://test{server.Path.ToStringWithoutAddress()}";
     }
 

@@ -196,6 +196,27 @@ public sealed class RequestTests() : RaftTestKit(stateMachine: () => new TypeTel
     }
 
     [Fact]
+    public async Task Each_kind_of_reply_repeats_the_correlation_id_of_its_request()
+    {
+        var leader = await AwaitLeader();
+        var follower = Servers.First(server => server != leader);
+
+        List<Raft.Reply> replies =
+        [
+            await Reply<Raft.Committed>(follower, new Raft.Propose("x") { CorrelationId = 0 }),
+            await Reply<Raft.Answered>(follower, new Raft.Query("x") { CorrelationId = 1 }),
+            await Reply<Raft.QueryFailed>(leader, new Raft.Query("throw") { CorrelationId = 2 }),
+            await Reply<Raft.StatusReply>(leader, new Raft.Status { CorrelationId = 3 }),
+            await Reply<Raft.Rejected>(leader, new Raft.Propose(new Bare("x")) { CorrelationId = 4 }),
+            await Reply<Raft.Committed>(leader, new Raft.Propose("x")),
+        ];
+        Network.CutOff(leader);
+        replies.Add(await Reply<Raft.Indeterminate>(leader, new Raft.Propose("x") { CorrelationId = -1 }));
+
+        Assert.Equal([0, 1, 2, 3, 4, null, -1], replies.Select(reply => reply.CorrelationId));
+    }
+
+    [Fact]
     public async Task A_query_that_waits_is_answered_when_the_state_has_come()
     {
         var leader = await AwaitLeader();

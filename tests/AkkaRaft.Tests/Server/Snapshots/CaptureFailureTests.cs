@@ -46,7 +46,7 @@ public sealed class CaptureFailureTests() : RaftTestKit(
         await Advance(TimeSpan.FromMilliseconds(50));
         Assert.Equal((2, 0), (Status(server).SnapshotFailures, Status(server).Problems.Count));
 
-        Task TakeSnapshotAsync() => client.TakeSnapshotAsync(AddressOf(server)).WaitAsync(TimeSpan.FromSeconds(30));
+        Task TakeSnapshotAsync() => Await(client.TakeSnapshotAsync(AddressOf(server)));
     }
 
     private sealed class Sum : ISnapshotStateMachine

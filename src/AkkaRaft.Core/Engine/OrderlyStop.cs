@@ -1,0 +1,73 @@
+using System.Diagnostics.CodeAnalysis;
+
+namespace AkkaRaft.Core.Engine;
+
+/// <summary>How far a server has come since it got <see cref="Stopping"/>.</summary>
+[Experimental("RAFT100")]
+public enum StopPhase
+{
+    /// <summary>It has not been told to stop.</summary>
+    None,
+
+    /// <summary>It is transferring its leadership.</summary>
+    HandingOver,
+
+    /// <summary>It no longer takes part in the protocol, and only completes its writes and applies what was committed.</summary>
+    Finishing,
+
+    /// <summary>It has finished, and may end.</summary>
+    Finished,
+
+    /// <summary>Its work has taken longer than <see cref="RaftOptions.MaxWriteStall"/>. It should end anyway.</summary>
+    TimedOut,
+}
+
+/// <summary>Takes a server through the phases of an orderly stop.</summary>
+internal sealed class OrderlyStop(ServerState state)
+{
+    private TimeSpan _deadline;
+    private LogIndex _lastToApply;
+
+    public StopPhase Phase { get; private set; }
+
+    private bool IsDone => state.Writes.AreAllDurable && (HasAppliedAll || IsStuck);
+
+    private bool IsStuck => state.Failures.Halt is not null || state.Failures.IsAppliedElsewhere;
+
+    /// <summary>A leader may commit more as its last writes complete.</summary>
+    private bool HasAppliedAll => state.Commits.LastApplied >= LogIndex.Max(_lastToApply, state.Commits.AnswersUpTo);
+
+    public void Begin()
+    {
+        Phase = StopPhase.HandingOver;
+        _deadline = state.Now + (2 * state.Options.ElectionTimeoutMax);
+    }
+
+    /// <summary>A server that is finishing still takes decisions, because the clients of failed commands wait for them.</summary>
+    public bool Ignores(RaftInput input) => Phase >= StopPhase.Finishing && input switch
+    {
+        Persisted or Applied or EntryFailed or RebuildWanted or ReportReceived or TimerElapsed { Timer: RaftTimer.Alarm } => false,
+        MessageReceived => !state.Failures.AwaitsDecision,
+        _ => true,
+    };
+
+    /// <summary>Call this after each input.</summary>
+    public void Continue(bool isTransferring)
+    {
+        if (Phase == StopPhase.HandingOver && (!isTransferring || state.Alarm.HasReached(_deadline)))
+        {
+            Phase = StopPhase.Finishing;
+            _lastToApply = state.Commits.CommitIndex;
+            _deadline = state.Now + state.Options.MaxWriteStall;
+        }
+
+        if (Phase == StopPhase.Finishing && IsDone)
+        {
+            Phase = StopPhase.Finished;
+        }
+        else if (Phase == StopPhase.Finishing && state.Alarm.HasReached(_deadline))
+        {
+            Phase = StopPhase.TimedOut;
+        }
+    }
+}

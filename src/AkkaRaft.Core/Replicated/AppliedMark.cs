@@ -1,0 +1,16 @@
+using System.Diagnostics.CodeAnalysis;
+
+namespace AkkaRaft.Core.Replicated;
+
+/// <summary>
+/// How far a server has ever applied the log. It stores this before any answer or event leaves, so that it still knows after a restart
+/// which commands may have been seen to succeed.
+/// </summary>
+/// <param name="Id">
+/// A random number, or 0 for none. It changes whenever the stored mark may have missed something, as after a loss of power. The indexes
+/// are then only lower bounds for the time before.
+/// </param>
+/// <param name="Applied">The last entry that it has applied or left out.</param>
+/// <param name="LeftOut">The last entry that it has left out. It has applied all entries after this one, up to the other index.</param>
+[Experimental("RAFT100")]
+public readonly record struct AppliedMark(long Id, LogIndex Applied, LogIndex LeftOut);

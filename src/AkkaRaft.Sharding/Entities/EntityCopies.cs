@@ -1,0 +1,59 @@
+using System.Text.Json;
+using AkkaRaft.Rules;
+using AkkaRaft.Wire.Json;
+
+namespace AkkaRaft.Sharding.Entities;
+
+/// <summary>
+/// Copies a mutable entity before a command, so that an exception needs no rebuild of its group. Servers need not agree on which entities
+/// they copy, because a rebuild leads to the same state.
+/// </summary>
+/// <param name="maxBytes">An entity whose copy takes more is not copied again, so that a command's cost has a limit.</param>
+internal sealed class EntityCopies(long maxBytes)
+{
+    /// <summary>The entities that are too large, or cannot be copied at all.</summary>
+    private readonly HashSet<string> _uncopied = [];
+
+    /// <summary>Returns null if there is no copy.</summary>
+    public EntityCopy? TryCopy(string id, object? state, Type type)
+    {
+        if (_uncopied.Contains(id))
+        {
+            return null;
+        }
+
+        var copy = CopyOf(state, type);
+        if (copy is null || copy.SizeBytes > maxBytes)
+        {
+            _uncopied.Add(id);
+        }
+
+        return copy;
+    }
+
+    /// <summary>Gives all entities another try, because they may have shrunk.</summary>
+    public void ForgetSizes() => _uncopied.Clear();
+
+    private static EntityCopy? CopyOf(object? state, Type type)
+    {
+        try
+        {
+            if (StateCopy.TryCopy(state, type, out var copy, out var sizeBytes))
+            {
+                return new EntityCopy(sizeBytes, () => copy);
+            }
+
+            // These options refuse deep nesting, so this thread's stack is enough. A DeepStack would cost more than most commands.
+            var json = JsonSerializer.SerializeToUtf8Bytes(state, type, RaftJson.Results);
+            return new EntityCopy(json.Length, () => RulesChain.Read(json, type));
+        }
+        catch (Exception)
+        {
+            // The user's getters and converters can throw anything. That must not fail the command.
+            return null;
+        }
+    }
+}
+
+/// <summary>An entity as it was before a command. <c>Read</c> returns that state, or throws if the user's code cannot read it.</summary>
+internal sealed record EntityCopy(long SizeBytes, Func<object?> Read);

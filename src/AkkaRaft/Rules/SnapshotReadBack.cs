@@ -1,0 +1,45 @@
+using AkkaRaft.Core.Replicated;
+using AkkaRaft.Data;
+using AkkaRaft.Messages;
+
+namespace AkkaRaft.Rules;
+
+/// <summary>Chooses how a captured state is read back once it is written, without touching the instance that holds the state.</summary>
+internal static class SnapshotReadBack
+{
+    public static WriteSnapshot Capture(
+        ISnapshotStateMachine machine, ISpareSource factory, SnapshotHeader header, SessionsCapture<Answer> sessions)
+    {
+        var isVerified = machine.VerifiesSnapshots;
+        var capture = machine.Capture();
+        var spares = machine as ISpareSource ?? factory;
+        return new WriteSnapshot(header, sessions, capture) { ReadBack = isVerified ? ReaderOf(capture, spares) : null };
+    }
+
+    private static Action<SnapshotFileReader> ReaderOf(IStateCapture capture, ISpareSource spares) => capture is IReadableCapture readable
+        ? file => file.ReadState(readable.ReadBack)
+        : file => RestoreSpare(file, spares);
+
+    private static void RestoreSpare(SnapshotFileReader file, ISpareSource spares)
+    {
+        if (spares.CreateSpare() is ISnapshotStateMachine spare)
+        {
+            using var disposable = spare as IDisposable;
+            file.Restore(spare);
+        }
+    }
+}
+
+/// <summary>A capture that can read what it has written without another instance of the state machine.</summary>
+internal interface IReadableCapture : IStateCapture
+{
+    /// <summary>Throws if a restore would throw. It keeps nothing.</summary>
+    void ReadBack(Stream source);
+}
+
+/// <summary>Creates instances of the user's state machine that never become a server's state.</summary>
+internal interface ISpareSource
+{
+    /// <summary>Returns null if the user's factory returns the instance that is in use. A restore would set that one back.</summary>
+    IStateMachine? CreateSpare();
+}

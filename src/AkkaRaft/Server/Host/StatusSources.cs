@@ -1,0 +1,17 @@
+namespace AkkaRaft.Server.Host;
+
+/// <summary>
+/// Lets the TestKit read a server's status without a message. Each actor leaves a function here while it lives. These functions read the
+/// actors' fields, so they may be called only while no actor runs.
+/// </summary>
+internal sealed class StatusSources
+{
+    /// <summary>The status of a server that is down.</summary>
+    public Func<RaftStatus>? Supervisor { get; set; }
+
+    /// <summary>Returns null during the replay.</summary>
+    public Func<RaftStatus?>? Server { get; set; }
+
+    /// <summary>Adds a fresh digest of the state.</summary>
+    public Func<RaftStatus, RaftStatus>? StateMachine { get; set; }
+}

@@ -1,0 +1,45 @@
+using AkkaRaft.Core;
+using AkkaRaft.Messages;
+using AkkaRaft.Server.Protocol;
+using AkkaRaft.Settings;
+
+namespace AkkaRaft.Server.Peers;
+
+/// <summary>
+/// Compares the members' frame sizes. A node closes the connection at a frame above its own limit, so a follower with a smaller limit than
+/// its leader's never gets past the first large entry. It still answers heartbeats, and nothing else would show why it is behind.
+/// </summary>
+internal sealed class FrameSizes(RaftSettings settings, ServerContext server)
+{
+    private readonly Dictionary<ServerId, int> _ofMembers = [];
+
+    public int Own { get; } = settings.MaxAnswerBytes + SettingsChecks.EnvelopeBytes;
+
+    public void Record(PeerMessage received)
+    {
+        // Any sender can claim any name, so only members are recorded.
+        var from = received.Message.From;
+        if (_ofMembers.GetValueOrDefault(from) != received.FrameBytes && server.Configuration.IsMember(from))
+        {
+            _ofMembers[from] = received.FrameBytes;
+        }
+    }
+
+    /// <summary>A follower compares itself only with its leader. What it has heard from other members may be outdated.</summary>
+    public ServerProblem? Problem()
+    {
+        var sizes = _ofMembers
+            .Where(peer => peer.Value > 0 && server.Configuration.IsMember(peer.Key))
+            .Where(peer => server.Leader == server.Id || server.Leader == peer.Key)
+            .Append(KeyValuePair.Create(server.Id, Own))
+            .ToList();
+
+        // Prefer the leader among equals, so that it and the follower report the same text.
+        var (small, smallBytes) = sizes.MinBy(size => (size.Value, size.Key != server.Leader));
+        var (large, largeBytes) = sizes.MaxBy(size => (size.Value, size.Key == server.Leader));
+        return smallBytes == largeBytes ? null : new ServerProblem(
+            ProblemKind.FrameSizesDiffer,
+            $"{SettingsChecks.FrameKey} is {smallBytes} bytes on {small}, but {largeBytes} bytes on {large}. {small} falls behind at the"
+            + $" first entry that does not fit. Set it to {largeBytes}b on {small}, and restart that server");
+    }
+}

@@ -1,0 +1,116 @@
+using System.Buffers.Binary;
+using System.Security.Cryptography;
+using System.Text;
+using Microsoft.Win32.SafeHandles;
+
+namespace AkkaRaft.Storage;
+
+/// <summary>
+/// The file <c>applied</c>, with a slot for the <see cref="MarkSlot"/> of each server that uses the directory. It is synced only when it
+/// is opened and closed. In between it survives the end of the process, but not a loss of power. Thread-safe.
+/// </summary>
+/// <remarks>
+/// Each record is a row of 64-bit numbers and their CRC-32C. The first has the epoch, and the boot of the machine during which the file is
+/// open, or 0. If the file was left open in another boot, it may have lost writes, and gets a new epoch.
+/// </remarks>
+internal sealed class MarkFile : IDisposable
+{
+    public const string Name = "applied";
+
+    /// <summary>A record never spans two sectors.</summary>
+    private const int RecordBytes = 64;
+    private const int Header = -1;
+    private const long Closed = 0;
+    private const string LinuxBootId = "/proc/sys/kernel/random/boot_id";
+
+    private readonly FileStream _file;
+
+    /// <summary>Kept because each use of <see cref="FileStream.SafeFileHandle"/> costs a system call.</summary>
+    private readonly SafeFileHandle _handle;
+    private volatile bool _isAbandoned;
+
+    /// <param name="directory">A directory that this process has locked.</param>
+    /// <param name="boot">See <see cref="CurrentBoot"/>.</param>
+    public MarkFile(string directory, long boot)
+    {
+        _file = PrivateFiles.Open(Path.Combine(directory, Name), FileMode.OpenOrCreate, FileShare.ReadWrite | FileShare.Delete);
+        _handle = _file.SafeFileHandle;
+        var header = Read(Header, count: 2);
+        var wasClosed = header is [_, Closed];
+        Epoch = wasClosed || header?[1] == boot ? header![0] : Random.Shared.NextInt64();
+        Write(Header, [Epoch, boot]);
+        if (wasClosed && !_isAbandoned)
+        {
+            // Otherwise a loss of power could bring back the closed file, and its old marks would count as complete.
+            _file.Flush(flushToDisk: true);
+        }
+    }
+
+    /// <summary>A random number that stays the same for as long as no write can have been lost.</summary>
+    public long Epoch { get; }
+
+    /// <summary>Identifies this run of the operating system. It may change without a boot, which is safe.</summary>
+    public static long CurrentBoot()
+    {
+        var bootedAt = DateTime.UtcNow - TimeSpan.FromMilliseconds(Environment.TickCount64);
+        var name = File.Exists(LinuxBootId)
+            ? File.ReadAllText(LinuxBootId)
+            : $"{Environment.MachineName} {bootedAt.Ticks / (10 * TimeSpan.TicksPerSecond)}";
+        return NumberOf(name);
+    }
+
+    /// <summary>Returns a hash that is never 0.</summary>
+    public static long NumberOf(string name) => BinaryPrimitives.ReadInt64LittleEndian(SHA256.HashData(Encoding.UTF8.GetBytes(name))) | 1;
+
+    /// <summary>Returns the numbers in a slot, or null if it is empty or damaged.</summary>
+    public long[]? Read(int slot, int count)
+    {
+        var length = count * sizeof(long);
+        var bytes = new byte[length + sizeof(uint)];
+        var isValid = RandomAccess.Read(_handle, bytes, OffsetOf(slot)) == bytes.Length
+            && BinaryPrimitives.ReadUInt32LittleEndian(bytes.AsSpan(length)) == Crc32C.Of(bytes.AsSpan(0, length));
+        return isValid ? [.. bytes[..length].Chunk(sizeof(long)).Select(number => BinaryPrimitives.ReadInt64LittleEndian(number))] : null;
+    }
+
+    public void Write(int slot, ReadOnlySpan<long> numbers)
+    {
+        if (_isAbandoned)
+        {
+            return;
+        }
+
+        var length = numbers.Length * sizeof(long);
+        Span<byte> bytes = stackalloc byte[length + sizeof(uint)];
+        for (var i = 0; i < numbers.Length; i++)
+        {
+            BinaryPrimitives.WriteInt64LittleEndian(bytes[(i * sizeof(long))..], numbers[i]);
+        }
+
+        BinaryPrimitives.WriteUInt32LittleEndian(bytes[length..], Crc32C.Of(bytes[..length]));
+        try
+        {
+            RandomAccess.Write(_handle, bytes, OffsetOf(slot));
+        }
+        catch (IOException)
+        {
+            // A server with a full disk must keep running, and reports that problem elsewhere. A file that has missed a write would deny
+            // a success at the next start. A missing file only means that the server does not know, so delete it durably.
+            File.Delete(_file.Name);
+            DirectorySync.Flush(Path.GetDirectoryName(_file.Name)!);
+            _isAbandoned = true;
+        }
+    }
+
+    /// <summary>Call this once all state machines have ended.</summary>
+    /// <exception cref="IOException">The file cannot be synced. It then stays valid until the next boot.</exception>
+    public void Dispose()
+    {
+        using (_file)
+        {
+            _file.Flush(flushToDisk: !_isAbandoned);
+            Write(Header, [Epoch, Closed]);
+        }
+    }
+
+    private static long OffsetOf(int slot) => (long)(slot - Header) * RecordBytes;
+}

@@ -1,0 +1,70 @@
+using System.Diagnostics;
+using System.Reflection;
+using System.Text.RegularExpressions;
+using AkkaRaft.Testing;
+
+namespace AkkaRaft.EndToEnd;
+
+/// <summary>Lets a spec with <c>[Seeds]</c> fail in each version of xunit, and runs the command that it prints.</summary>
+[Trait("Lane", "ci")]
+public sealed partial class FailingSeedTests
+{
+    [Fact]
+    public async Task Exploring_finds_the_double_command_of_the_sample_and_the_guide_shows_its_diagram()
+    {
+        var sample = new Project("samples/MessageDrops", "CLIENT", "naive");
+
+        var explored = await sample.TestAsync("--filter RetrySpec");
+        var replayed = await sample.TestAsync(Replay().Match(explored).Groups["arguments"].Value);
+
+        Assert.Contains("The collection contained 2 items", explored);
+        Assert.Matches(@"Failed: +1, Passed: +[1-9]", explored);
+        Assert.Matches(@"Failed: +1, Passed: +0,", replayed);
+        var diagram = Diagram().Match(explored).Value;
+        Assert.Contains("propose add {\"amount\":1}", diagram, StringComparison.OrdinalIgnoreCase);
+        Assert.Equal(diagram, Diagram().Match(replayed).Value);
+
+        var guide = await File.ReadAllTextAsync(Path.Combine(Checkout.Root, "docs/guide/testing.md"));
+        Assert.Equal(diagram, Diagram().Match(guide.ReplaceLineEndings("\n")).Value);
+        Assert.Contains(Replay().Match(explored).Value, guide);
+    }
+
+    [Fact]
+    public async Task Xunit_v3_stops_at_the_first_failure_and_says_how_to_repeat_it()
+    {
+        var project = new Project("tests/AkkaRaft.TestKit.Xunit.Tests", "AKKARAFT_TEST_FAILING_SEED", "3");
+
+        var explored = await project.TestAsync("--filter SeedsTests");
+        var replayed = await project.TestAsync(Replay().Match(explored).Groups["arguments"].Value);
+
+        Assert.Matches(@"Failed: +1, Passed: +2, Skipped: +2,", explored);
+        Assert.Contains("The seed is 3.", explored);
+        Assert.Contains("sequenceDiagram", explored);
+        Assert.Matches(@"Failed: +1, Passed: +0, Skipped: +0,", replayed);
+    }
+
+    [GeneratedRegex("The seed is .* dotnet test (?<arguments>.+)")]
+    private static partial Regex Replay();
+
+    [GeneratedRegex("sequenceDiagram\n(    .+\n)+")]
+    private static partial Regex Diagram();
+
+    /// <summary>A test project, and the environment variable that makes it fail.</summary>
+    private sealed class Project(string folder, string variable, string value)
+    {
+        public async Task<string> TestAsync(string arguments)
+        {
+            var configuration = GetType().Assembly.GetCustomAttribute<AssemblyConfigurationAttribute>()!.Configuration;
+            var start = new ProcessStartInfo("dotnet", $"test {arguments} --no-build -c {configuration} --disable-build-servers")
+            {
+                WorkingDirectory = Path.Combine(Checkout.Root, folder),
+                RedirectStandardOutput = true,
+                RedirectStandardError = true,
+                Environment = { [variable] = value },
+            };
+            using var process = Launcher.Start(start);
+            var outputs = await Task.WhenAll(process.StandardOutput.ReadToEndAsync(), process.StandardError.ReadToEndAsync());
+            return string.Concat(outputs).ReplaceLineEndings("\n");
+        }
+    }
+}

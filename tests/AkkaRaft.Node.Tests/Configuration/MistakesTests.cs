@@ -1,0 +1,142 @@
+using Akka.Configuration.Hocon;
+using AkkaRaft.Node.Commands;
+using AkkaRaft.Node.Configuration;
+using AkkaRaft.Node.Errors;
+using AkkaRaft.Testing;
+
+namespace AkkaRaft.Node.Tests.Configuration;
+
+/// <summary>A mistake in a node's files is the user's to correct, so the error says where it is.</summary>
+public sealed class MistakesTests : IDisposable
+{
+    private const string OwnMembers = """
+        include "node1.conf"
+        akka-raft.members {
+          a = "127.0.0.1:5001"
+          "b.example" = "127.0.0.1:5002"
+        }
+        """;
+
+    private readonly TemporaryFolder _folder = new();
+
+    public void Dispose() => _folder.Dispose();
+
+    [Theory]
+    [InlineData("akka.loglevel = WARN", "akka.loglevel is 'WARN', but DEBUG, INFO, WARNING, ERROR or OFF is expected")]
+    [InlineData("akka.loggers = [\"My.Logger, My\"]", "akka.loggers is [\"My.Logger, My\"], but this program has no class 'My.Logger, My'")]
+    [InlineData("akka.persistence.journal.sql.default.journal.table-name = events", "journal.table-name is 'events', but AkkaRaft sets up")]
+    public async Task A_wrong_setting_of_Akka_in_an_included_file_exits_with_2_and_names_that_file_and_line(string setting, string expected)
+    {
+        var included = _folder.File("included.conf", $"# A comment.\n{setting}");
+        var node = _folder.File("node.conf", "include \"node1.conf\"\ninclude \"included.conf\"");
+        var errors = new StringWriter();
+
+        var exitCode = await CommandLine.RunAsync(["node", "--config", node], errors);
+
+        Assert.Equal(2, exitCode);
+        Assert.StartsWith($"akkaraft: {included}, line 2, column 1: ", errors.ToString());
+        Assert.Contains(expected, errors.ToString());
+    }
+
+    [Fact]
+    public void A_key_that_a_later_include_overrides_is_found_in_that_include()
+    {
+        var included = _folder.File("included.conf", "a = 2\nb = 2");
+        var node = _folder.File("node.conf", "a = 1\ninclude \"included.conf\"\nb = 3");
+
+        var file = NodeConfiguration.Load(node);
+
+        Assert.Equal($"{included}, line 1, column 1", file.PlaceOf("a"));
+        Assert.Equal($"{node}, line 3, column 1", file.PlaceOf("b"));
+    }
+
+    [Fact]
+    public void The_advice_for_an_optional_substitution_works_as_printed()
+    {
+        var node = _folder.File("node.conf", "a.folder = data\na.folder = ${?HOME}");
+
+        var refusal = Assert.Throws<NodeConfigurationException>(() => NodeConfiguration.Load(node)).Message;
+
+        Assert.EndsWith("remove this setting and pass --set a.folder=VALUE", refusal);
+        Assert.DoesNotContain("${HOME}", refusal);
+        var corrected = NodeConfiguration.Load(_folder.File("node.conf", "a.folder = data"), "a.folder=VALUE");
+        Assert.Equal("VALUE", corrected.Config.GetString("a.folder"));
+    }
+
+    [Fact]
+    public void The_advice_for_an_optional_substitution_in_a_list_names_the_list()
+    {
+        var node = _folder.File("node.conf", "members = [{ id = ${?ID} }]");
+
+        Assert.EndsWith("--set members=VALUE", Assert.Throws<NodeConfigurationException>(() => NodeConfiguration.Load(node)).Message);
+    }
+
+    [Fact]
+    public void The_advice_for_an_environment_variable_works_as_printed()
+    {
+        var node = _folder.File("node.conf", "folder = ${HOME}\"/data\"");
+
+        var refusal = Assert.Throws<NodeConfigurationException>(() => NodeConfiguration.Load(node)).Message;
+
+        Assert.EndsWith("pass --set HOME=VALUE", refusal);
+        Assert.Equal("VALUE/data", NodeConfiguration.Load(node, "HOME=VALUE").Config.GetString("folder"));
+    }
+
+    [Fact]
+    public void Members_that_are_merged_with_those_of_an_include_say_where_each_comes_from()
+    {
+        var node = _folder.File("node.conf", OwnMembers);
+
+        var origins = NodeConfiguration.Load(node).MergedMembers();
+
+        Assert.Matches(@"node1, node2, node3 from \S*cluster\.conf, line \d+", origins);
+        Assert.Contains($"a, b.example from {node}, line 3", origins);
+    }
+
+    [Fact]
+    public void An_error_in_merged_members_says_where_each_comes_from()
+    {
+        var file = NodeConfiguration.Load(_folder.File("node.conf", OwnMembers.Replace("5001", "4051")));
+
+        var refusal = Assert.Throws<NodeConfigurationException>(() => NodeSettings.Load(file)).Message;
+
+        Assert.Contains("node1 and a have the same address", refusal);
+        Assert.Matches(@"node1, node2, node3 from \S*cluster\.conf", refusal);
+    }
+
+    [Fact]
+    public void A_list_replaces_the_members_of_an_include_as_the_advice_says()
+    {
+        var list = "akka-raft.members = [{ id = node1, address = \"127.0.0.1:4051\" }]";
+        var file = NodeConfiguration.Load(_folder.File("node.conf", $"include \"node1.conf\"\n{list}"));
+
+        Assert.Null(file.MergedMembers());
+        Assert.Equal("node1", Assert.Single(NodeSettings.Load(file).Server.Members).Id.Value);
+    }
+
+    [Theory]
+    [InlineData("hocon/node1.conf")]
+    [InlineData("hocon/tls.conf")]
+    public void Members_that_one_file_sets_or_overrides_entirely_are_not_called_merged(string file) =>
+        Assert.Null(NodeConfiguration.Load(file, "akka-raft.server-id=node1").MergedMembers());
+
+    [Theory, Trait("Lane", "ci")]
+    [InlineData("nonsense")]
+    [InlineData("[nonsense]")]
+    [InlineData("{ nonsense = 1 }")]
+    [InlineData("null")]
+    public void Any_key_of_the_shipped_files_with_a_value_of_another_form_is_read_or_refused(string value)
+    {
+        var keys = KeysIn(NodeConfiguration.Load("hocon/node1.conf").Config.Root, "");
+
+        Assert.All(keys, key =>
+        {
+            var node = _folder.File("node.conf", $"include \"node1.conf\"\n{key} = {value}");
+            var failure = Record.Exception(() => NodeSettings.Load(NodeConfiguration.Load(node)));
+            Assert.True(failure is null or NodeConfigurationException, $"{failure}");
+        });
+    }
+
+    private static IEnumerable<string> KeysIn(HoconValue value, string prefix) =>
+        value.GetObject()?.Items.SelectMany(item => KeysIn(item.Value, $"{prefix}{item.Key}.").Prepend(prefix + item.Key)) ?? [];
+}

@@ -1,0 +1,97 @@
+using System.Net;
+using System.Net.Sockets;
+using AkkaRaft.Node.Commands;
+using AkkaRaft.Node.Connection;
+using AkkaRaft.Node.Errors;
+using AkkaRaft.Testing;
+
+namespace AkkaRaft.Node.Tests.Hosting;
+
+/// <summary>Settings that are valid on their own, but do not fit those of another node or of a client.</summary>
+[Trait("Lane", "ci")]
+public sealed class MismatchedNodesTests
+{
+    private const string FrameKey = "akka.remote.dot-netty.tcp.maximum-frame-size";
+
+    [Fact]
+    public async Task The_status_names_the_node_with_a_smaller_frame_until_it_is_restarted_as_advised()
+    {
+        const string warning = $"Warning: {FrameKey} is 128000 bytes on node3, but 2097152 bytes on node1. node3 falls behind at the"
+            + " first entry that does not fit. Set it to 2097152b on node3, and restart that server";
+        await using var nodes = new LocalNodes(3);
+        _ = nodes.Run(0, "akka-raft.priority = 1");
+        _ = nodes.Run(1);
+        _ = nodes.Run(2, $"{FrameKey} = 128000b");
+        await using var client = nodes.Connect();
+        await Eventually.IsTrueAsync("node1 to lead", async () => (await ReportsAsync()).LatestLeader()?.Status!.Server.Value == "node1");
+        await client.KeyValue.SetAsync("large", new string('x', 500_000));
+        await Eventually.IsTrueAsync("the warning", async () => StatusReport.ToJson(await ReportsAsync()).Contains(warning));
+
+        await nodes.StopAsync(2);
+        _ = nodes.Run(2, $"{FrameKey} = 2097152b");
+
+        await Eventually.IsTrueAsync("node3 to catch up, and the warning to end", async () =>
+        {
+            var servers = (await ReportsAsync()).RunningServers();
+            return servers.Count(status => status.Problems.Count == 0 && status.LastApplied >= client.KeyValue.LastWriteIndex) == 3;
+        });
+
+        Task<NodeReport[]> ReportsAsync() => StatusReport.AskAllAsync(client.Client, nodes.Contacts, CancellationToken.None);
+    }
+
+    [Fact]
+    public async Task A_client_at_a_forwarded_port_is_told_the_address_that_the_node_advertises()
+    {
+        await using var nodes = new LocalNodes(1);
+        _ = nodes.Run(0);
+        using var forwarder = new TcpListener(IPAddress.Loopback, Ports.Free(1)[0]);
+        forwarder.Start();
+        _ = ForwardAsync(forwarder, nodes.Ports[0]);
+        var advertised = $"127.0.0.1:{nodes.Ports[0]}";
+        var errors = new StringWriter();
+        Assert.Equal(0, await CommandLine.RunAsync(["set", "a", "b", "--timeout", "90", "--contact", advertised], errors));
+
+        // The command gives up after its timeout, also on the question why. On a busy machine, it takes another try.
+        await Eventually.IsTrueAsync(() => $"the explanation, instead of: {errors}", async () =>
+        {
+            errors = new StringWriter();
+            Assert.Equal(1, await CommandLine.RunAsync(["get", "a", "--timeout", "1", "--contact", $"{forwarder.LocalEndpoint}"], errors));
+            return errors.ToString().Contains($"{forwarder.LocalEndpoint} leads to a node that advertises {advertised}");
+        });
+
+        Assert.Contains($"Use --contact {advertised},", errors.ToString());
+        Assert.DoesNotContain("TLS", errors.ToString());
+        Assert.Equal(0, await CommandLine.RunAsync(["get", "a", "--timeout", "90", "--contact", advertised], errors));
+    }
+
+    [Fact]
+    public async Task A_mistake_that_only_Akka_finds_is_not_an_internal_error()
+    {
+        await using var nodes = new LocalNodes(1);
+
+        var running = nodes.Run(0, "akka.actor.deployment.\"/workers\".router = round-robbin");
+
+        var refusal = await Assert.ThrowsAsync<NodeConfigurationException>(() => running.WaitAsync(Eventually.Patience));
+        Assert.Contains("node1.conf: Akka cannot start with these settings", refusal.Message);
+        Assert.Contains("round-robbin", refusal.Message);
+    }
+
+    /// <summary>Ends when the listener is closed. Each connection ends with either of its sides.</summary>
+    private static async Task ForwardAsync(TcpListener listener, int port)
+    {
+        while (true)
+        {
+            _ = RelayAsync(await listener.AcceptTcpClientAsync(), port);
+        }
+    }
+
+    private static async Task RelayAsync(TcpClient client, int port)
+    {
+        using var node = new TcpClient();
+        using (client)
+        {
+            await node.ConnectAsync(IPAddress.Loopback, port);
+            await Task.WhenAny(client.GetStream().CopyToAsync(node.GetStream()), node.GetStream().CopyToAsync(client.GetStream()));
+        }
+    }
+}

@@ -1,0 +1,43 @@
+namespace AkkaRaft.Simulation;
+
+/// <summary>Deploys builds with orderly stops: to all servers at once, or to one at a time in any order.</summary>
+internal sealed class Rollout(World world, SimulationRandom random)
+{
+    private readonly List<SimulatedServer> _waiting = [];
+
+    public bool IsDone => _waiting.Count == 0 && world.Servers.All(IsReady);
+
+    public void Begin()
+    {
+        world.Statistics.Rollouts++;
+        if (random.Chance(0.7))
+        {
+            _waiting.AddRange(world.Servers);
+            return;
+        }
+
+        foreach (var server in world.Servers)
+        {
+            Restart(server);
+        }
+    }
+
+    /// <summary>Like a readiness check, it looks only at the servers that have the new build.</summary>
+    public void Continue()
+    {
+        if (_waiting.Count > 0 && world.Servers.Except(_waiting).All(IsReady) && random.Chance(0.2))
+        {
+            var next = random.Pick(_waiting);
+            if (next is { Process: ProcessState.Running, IsAsking: false })
+            {
+                _waiting.Remove(next);
+                Restart(next);
+            }
+        }
+    }
+
+    private void Restart(SimulatedServer server) => server.BeginStop(restartAfter: random.Between(1, 300) * Duration.Millisecond);
+
+    private bool IsReady(SimulatedServer server) =>
+        server.Build == world.LatestBuild && server.Core is { Leader: not null, IsStateCurrent: true, Halt: null };
+}

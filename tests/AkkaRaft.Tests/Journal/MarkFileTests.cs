@@ -1,0 +1,137 @@
+using AkkaRaft.Core;
+using AkkaRaft.Core.Replicated;
+using AkkaRaft.Storage;
+using AkkaRaft.Testing;
+
+namespace AkkaRaft.Tests.Journal;
+
+/// <summary>A mark keeps its id for as long as no write to it can have been lost.</summary>
+public sealed class MarkFileTests : IDisposable
+{
+    private const long Boot = 1;
+    private const long NextBoot = 3;
+
+    private readonly TemporaryFolder _folder = new();
+    private long _ids;
+
+    private string FilePath => Path.Combine(_folder.Path, MarkFile.Name);
+
+    [Theory]
+    [InlineData(true, Boot, true)]
+    [InlineData(true, NextBoot, true)]
+    [InlineData(false, Boot, true)]
+    [InlineData(false, NextBoot, false)]
+    public void Only_a_boot_without_an_orderly_stop_gives_the_mark_a_new_id(bool isOrderly, long boot, bool keepsId)
+    {
+        var stored = Run(Boot, isOrderly, applied: 7);
+
+        var found = Run(boot, isOrderly: true);
+
+        Assert.Equal((new LogIndex(7), new LogIndex(2)), (found.Applied, found.LeftOut));
+        Assert.Equal(keepsId, found.Id == stored.Id);
+    }
+
+    [Fact]
+    public void An_orderly_stop_does_not_vouch_for_the_run_after_it()
+    {
+        var first = Run(Boot, isOrderly: true, applied: 7);
+        Run(Boot, isOrderly: false, applied: 9);
+
+        Assert.NotEqual(first.Id, Run(NextBoot, isOrderly: true).Id);
+    }
+
+    [Fact]
+    public void The_mark_of_other_data_is_not_taken_over()
+    {
+        var stored = Run(Boot, isOrderly: true, applied: 7);
+
+        var found = Run(Boot, isOrderly: true, incarnation: 6);
+
+        Assert.Equal(LogIndex.Zero, found.Applied);
+        Assert.NotEqual(stored.Id, found.Id);
+    }
+
+    [Fact]
+    public void Any_damage_leaves_the_mark_as_it_was_or_gives_it_a_new_id()
+    {
+        var stored = Run(Boot, isOrderly: false, applied: 7);
+        var healthy = File.ReadAllBytes(FilePath);
+        for (var position = 0; position < healthy.Length; position++)
+        {
+            var damaged = healthy.ToArray();
+            damaged[position] ^= 0x10;
+            File.WriteAllBytes(FilePath, damaged);
+
+            var found = Run(Boot, isOrderly: false);
+
+            Assert.True(found == stored || (found.Id != stored.Id && found.Applied.Value is 0 or 7), $"byte {position}: {found}");
+        }
+    }
+
+    [Fact]
+    public void A_file_that_cannot_be_written_is_deleted_and_the_server_goes_on_without_it()
+    {
+        if (!OperatingSystem.IsLinux())
+        {
+            return;
+        }
+
+        File.CreateSymbolicLink(FilePath, "/dev/full");
+        using var file = new MarkFile(_folder.Path, Boot);
+        var slot = new MarkSlot(() => file);
+
+        slot.Store(slot.Open(incarnation: 5, "stream", NewId) with { Applied = new LogIndex(7) });
+
+        Assert.Equal(new LogIndex(7), slot.Current.Applied);
+        Assert.Empty(Directory.GetFileSystemEntries(_folder.Path));
+    }
+
+    [Fact]
+    public void Each_server_has_its_own_slot()
+    {
+        using var file = new MarkFile(_folder.Path, MarkFile.CurrentBoot());
+        int[] used = [0, 1, 1000];
+        foreach (var slot in used)
+        {
+            var mark = new MarkSlot(() => file, slot);
+            mark.Store(mark.Open(incarnation: 5, "stream", NewId) with { Applied = new LogIndex(slot + 1) });
+        }
+
+        Assert.Equal([1, 2, 1001, 0], used.Append(2).Select(AppliedIn));
+
+        long AppliedIn(int slot) => new MarkSlot(() => file, slot).Open(incarnation: 5, "stream", NewId).Applied.Value;
+    }
+
+    public void Dispose() => _folder.Dispose();
+
+    private long NewId() => _ids += 256;
+
+    /// <summary>Returns the mark at the end of one run of a server.</summary>
+    private AppliedMark Run(long boot, bool isOrderly, long? applied = null, long incarnation = 5)
+    {
+        var file = new MarkFile(_folder.Path, boot);
+        var slot = new MarkSlot(() => file);
+        var mark = slot.Open(incarnation, "stream", NewId);
+        if (applied is { } index)
+        {
+            slot.Store(mark with { Applied = new LogIndex(index), LeftOut = new LogIndex(2) });
+        }
+
+        var whileRunning = ReadShared();
+        file.Dispose();
+        if (!isOrderly)
+        {
+            File.WriteAllBytes(FilePath, whileRunning);
+        }
+
+        return slot.Current;
+    }
+
+    private byte[] ReadShared()
+    {
+        using var file = new FileStream(FilePath, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete);
+        var bytes = new byte[file.Length];
+        file.ReadExactly(bytes);
+        return bytes;
+    }
+}

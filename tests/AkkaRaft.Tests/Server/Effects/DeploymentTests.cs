@@ -1,0 +1,394 @@
+using AkkaRaft.Core;
+using AkkaRaft.Core.Messages;
+
+namespace AkkaRaft.Tests.Server.Effects;
+
+/// <summary>Builds and settings change while commands throw.</summary>
+public sealed class DeploymentTests : AgendaKit
+{
+    /// <summary>A setting that <c>Apply</c> reads, although it must not. The build stays the same.</summary>
+    private bool _mayStumble = true;
+
+    /// <summary>That check would take the setting for what it is: an <c>Apply</c> that is not deterministic.</summary>
+    protected override bool ComparesStates => false;
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_changed_setting_halts_at_the_last_acknowledged_command_instead_of_losing_it(bool isKilled)
+    {
+        var leader = await SucceedOnTheLeaderAlone();
+        foreach (var server in Members.OrderBy(server => server != leader))
+        {
+            await (isKilled ? Crash(server) : Stop(server));
+        }
+
+        _mayStumble = false;
+        await StartOneByOne(last: leader);
+        await AwaitHalt(Members);
+        Assert.Contains("a client may have seen it succeed", Status(leader).StateMachineFailure!.Error);
+
+        _mayStumble = true;
+        await RestartAll();
+        Assert.True(await Await(Client.ProposeAsync(new Forget("stumble"))));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_leader_that_comes_back_too_late_makes_every_status_report_the_loss(bool isLogTrimmed)
+    {
+        var leader = await SucceedOnTheLeaderAlone();
+        var index = Status(leader).LastApplied;
+        var others = await LeaveOutWithout(leader);
+        await (isLogTrimmed ? CompactLogs(others) : Task.CompletedTask);
+
+        await Restart(leader);
+        await Await(() => Members.All(server => LossOn(server) is not null), "the report of the loss");
+        await CompactLogs();
+        await RestartAll();
+        await Await(() => Members.All(server => LossOn(server) is not null), "the report after a restart");
+
+        Assert.Contains($"akkaraft log --from {index} --to {index}.", LossOn(leader)!.Description);
+        Assert.EndsWith($"akkaraft skip {index}", LossOn(leader)!.Description);
+        Assert.Equal("stumble", Assert.Single(await ReadLog(others[0], index, index)).Name);
+        await Await(Client.SkipEntryAsync(index));
+        await Await(() => Members.All(server => LossOn(server) is null), "the end of the report");
+    }
+
+    [Fact]
+    public async Task All_lost_commands_of_a_burst_are_reported_at_once()
+    {
+        var leader = await SucceedOnTheLeaderAlone(commands: 300);
+        await LeaveOutWithout(leader);
+
+        await Restart(leader);
+        await Await(() => Members.All(server => LossOn(server) is not null), "the report of the loss");
+
+        Assert.Contains("(300 in all, at ", LossOn(leader)!.Description);
+    }
+
+    [Fact]
+    public async Task A_leader_whose_snapshot_has_the_lost_command_reports_it_before_it_stops()
+    {
+        var leader = await SucceedOnTheLeaderAlone();
+        await Await(Client.TakeSnapshotAsync(AddressOf(leader)));
+        var others = await LeaveOutWithout(leader);
+
+        await Restart(leader);
+
+        await Await(() => others.All(server => LossOn(server) is not null) && Status(leader).Down is not null, "the report and the stop");
+    }
+
+    [Fact]
+    public async Task A_leader_that_comes_back_and_has_not_applied_the_command_reports_nothing()
+    {
+        await Announce("before");
+        await StoreEverywhere(new Stumble());
+        var leader = await AwaitLeader();
+        await Crash(leader);
+        await Advance(TimeSpan.FromSeconds(8));
+        await AssertLeftOut(events: 1, [.. Members.Except([leader])]);
+
+        await Restart(leader);
+
+        await AssertLeftOut(events: 1, Members);
+        Assert.All(Members, server => Assert.Null(LossOn(server)));
+    }
+
+    [Fact]
+    public async Task A_failure_on_one_server_is_that_servers_fault()
+    {
+        var isFixed = true;
+        await Deploy(() => new Agenda(isFixed));
+        var faulty = Members[0];
+        await Stop(faulty);
+        isFixed = false;
+        await Restart(faulty);
+        await Announce("before");
+        await Lead(faulty);
+
+        var proposal = Client.ProposeAsync(new Stumble());
+        await Await(() => Status(faulty).Down is not null, "the server to stop");
+
+        Assert.EndsWith("so the fault is local to this server", Status(faulty).Down);
+        Assert.True(await Await(proposal));
+    }
+
+    [Theory]
+    [InlineData(0, true)]
+    [InlineData(1, true)]
+    [InlineData(2, true)]
+    [InlineData(0, false)]
+    [InlineData(2, false)]
+    public async Task A_rolling_deployment_halts_nothing_and_shows_no_event_of_a_failed_command(int turnOfLeader, bool fixes)
+    {
+        var leader = await AwaitLeader();
+        var order = Members.Except([leader]).ToList();
+        order.Insert(turnOfLeader, leader);
+        Func<IStateMachine> next = () => new Agenda(fixes);
+        foreach (var server in order[..^1])
+        {
+            await Upgrade(server, next);
+            await AwaitMembers();
+            var position = Status(server).LastEventPosition;
+            await using var events = Client.SubscribeAsync<Announced>(position, AddressOf(server)).GetAsyncEnumerator();
+            var first = events.MoveNextAsync().AsTask();
+
+            await Assert.ThrowsAsync<CommandFailedException>(() => Await(Client.ProposeAsync(new Stumble())));
+            await Announce("after");
+
+            await Await(first);
+            Assert.Equal("after", events.Current.Event.Text);
+        }
+
+        await Advance(TimeSpan.FromSeconds(4));
+        await AssertLeftOut(events: 2, Members);
+        Assert.Equal(2, Members.Select(server => Status(server).Build).Distinct().Count());
+        await Upgrade(order[^1], next);
+        await AssertLeftOut(events: 2, Members);
+        var last = Client.ProposeAsync(new Stumble());
+        await Await(() => last.IsCompleted, "the answer");
+        Assert.Equal(fixes, last.Exception is null);
+    }
+
+    [Fact]
+    public async Task A_stopping_leader_prefers_a_strained_follower_with_its_build_to_a_fit_one_with_another()
+    {
+        var leader = await AwaitLeader();
+        var others = Members.Except([leader]).ToList();
+        await Upgrade(others[0], () => new Agenda(isFixed: true));
+        await AwaitMembers();
+        HoldStateMachine(others[1]);
+        await Announce("slow");
+        await Advance(TimeSpan.FromSeconds(1.8));
+        ReleaseStateMachine(others[1]);
+        await Advance(TimeSpan.FromSeconds(0.5));
+
+        await Stop(leader);
+
+        Assert.Equal(others[1], await AwaitLeader());
+    }
+
+    [Fact]
+    public async Task A_slow_leader_does_not_take_a_follower_that_waits_for_it_for_a_fast_one_unless_it_hangs_for_long()
+    {
+        var leader = await AwaitLeader();
+        var others = Members.Except([leader]).ToList();
+        await Upgrade(others[0], () => new Agenda());
+        await AwaitMembers();
+        HoldStateMachine(leader);
+        HoldStateMachine(others[1]);
+        Propose(leader, new Announce("slow"));
+
+        await Advance(TimeSpan.FromSeconds(10));
+        Assert.Equal(leader, await AwaitLeader());
+
+        await Advance(TimeSpan.FromSeconds(21));
+        Assert.Equal(others[0], await AwaitLeader());
+    }
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(3)]
+    public async Task The_last_leader_with_the_old_build_can_be_removed_while_commands_throw(int millisecondsBetween)
+    {
+        await Announce("before");
+        var leader = await AwaitLeader();
+        var others = Members.Except([leader]).ToList();
+        Func<IStateMachine> next = () => new Agenda();
+        await Upgrade(others[0], next);
+        await Upgrade(others[1], next);
+        await AwaitMembers();
+        List<Task> calls = [Client.ProposeAsync(new Stumble())];
+
+        var removal = Client.RemoveMemberAsync(leader);
+        for (var i = 0; i < 20; i++)
+        {
+            calls.Add(Client.ProposeAsync(new Stumble()));
+            await Advance(TimeSpan.FromMilliseconds(millisecondsBetween));
+        }
+
+        await Await(removal);
+        await Await(() => calls.TrueForAll(call => call.IsCompleted), "all answers");
+        Assert.All(calls, call => Assert.IsType<CommandFailedException>(call.Exception?.InnerException));
+        await AssertLeftOut(events: 1, others);
+    }
+
+    [Fact]
+    public async Task Under_a_leader_with_the_fix_the_others_wait_for_it_and_are_not_told_to_skip()
+    {
+        Func<IStateMachine> next = () => new Agenda(isFixed: true);
+        await Upgrade(Members[0], next);
+        await Lead(Members[0]);
+
+        Assert.True(await Await(Client.ProposeAsync(new Stumble())));
+        await AwaitHalt([Members[1], Members[2]]);
+
+        Assert.EndsWith(
+            $"{Members[0]} applied it, so it cannot be skipped. Run the same build and settings on this server",
+            $"{Status(Members[1]).StateMachineFailure}");
+        await Upgrade(Members[1], next);
+        await Upgrade(Members[2], next);
+        await AwaitMembers();
+        Assert.All(Members, server => Assert.Equal((1, null), (Status(server).PendingTimers, Status(server).StateMachineFailure)));
+    }
+
+    [Fact]
+    public async Task A_new_build_on_all_servers_at_once_leaves_out_the_commands_that_were_under_way()
+    {
+        await Announce("before");
+        var leader = await AwaitLeader();
+        await StoreEverywhere(new Stumble());
+        foreach (var server in Members)
+        {
+            await Crash(server);
+        }
+
+        Func<IStateMachine> next = () => new Agenda();
+        foreach (var server in Members.OrderBy(server => server == leader))
+        {
+            await Upgrade(server, next);
+            await Advance(TimeSpan.FromSeconds(2));
+            Assert.Null(Status(server).StateMachineFailure);
+        }
+
+        await AssertLeftOut(events: 1, Members);
+    }
+
+    [Fact]
+    public async Task The_halt_for_a_former_leader_with_another_build_ends_with_a_skip_if_that_server_is_gone()
+    {
+        await Announce("before");
+        var leader = await AwaitLeader();
+        var others = Members.Except([leader]).ToList();
+        Func<IStateMachine> next = () => new Agenda();
+        await Upgrade(others[0], next);
+        await Upgrade(others[1], next);
+        await StoreEverywhere(new Stumble());
+        await Crash(leader);
+        await AwaitHalt(others);
+        var failure = Status(others[0]).StateMachineFailure!;
+
+        Assert.Contains("on a former leader that is down or has forgotten it", $"{failure}");
+        Assert.Contains("start or remove those that are down", $"{failure}");
+        var admin = CreateClient([.. others.Select(AddressOf)]);
+        await Await(admin.RemoveMemberAsync(leader));
+        await Await(admin.SkipEntryAsync(failure.Index));
+        await AssertLeftOut(events: 1, others);
+    }
+
+    [Fact]
+    public async Task One_skip_covers_all_entries_that_wait_for_the_same_reason_and_no_later_ones()
+    {
+        await Deploy(isFixed: true);
+        for (var i = 0; i < 5; i++)
+        {
+            await Await(Client.ProposeAsync(new Stumble()));
+            await Announce("between");
+        }
+
+        await Deploy(isFixed: false);
+        await AwaitHalt(Members);
+
+        await Await(Client.SkipEntriesAsync(Status(Members[0]).StateMachineFailure!.Index));
+        await AssertLeftOut(events: 5, Members);
+        await Deploy(isFixed: true);
+        Assert.True(await Await(Client.ProposeAsync(new Stumble())));
+        await Deploy(isFixed: false);
+        await AwaitHalt(Members);
+    }
+
+    [Fact]
+    public async Task An_allocation_that_fails_on_all_servers_halts_them_after_one_restart_and_can_be_skipped()
+    {
+        await Announce("before");
+        Propose(await AwaitLeader(), new Allocate(int.MaxValue));
+
+        await AwaitHalt(Members);
+
+        var failure = Status(Members[0]).StateMachineFailure!;
+        Assert.Contains("OutOfMemoryException", failure.Error);
+        await Await(Client.SkipEntryAsync(failure.Index));
+        await Announce("after");
+        await RestartAll();
+        await Advance(TimeSpan.FromSeconds(1));
+        await AssertLeftOut(events: 2, Members);
+    }
+
+    [Fact]
+    public async Task A_timer_that_keeps_failing_backs_off_across_snapshots_until_it_succeeds()
+    {
+        var leader = await AwaitLeader();
+        await Remind("bad", TimeSpan.FromSeconds(1), repeats: true);
+
+        // It fires after 1, 3, 7, 15 and 31 seconds.
+        await Advance(TimeSpan.FromSeconds(8));
+        var log = await ReadLog(leader, new LogIndex(1), Status(leader).CommitIndex);
+        Assert.Equal(3, log.Count(entry => entry.Kind == "fail"));
+        await CompactLogs();
+        await RestartAll();
+        await Advance(TimeSpan.FromSeconds(7));
+        await Deploy(isFixed: true);
+        await Advance(TimeSpan.FromSeconds(12));
+        Assert.Empty(await Rings());
+
+        await Advance(TimeSpan.FromSeconds(6));
+        var rings = await Rings();
+        Assert.Equal(1, Math.Round((rings[1].At - rings[0].At).TotalSeconds));
+    }
+
+    [Fact]
+    public async Task A_command_that_succeeds_is_the_last_entry_of_a_quiet_leader()
+    {
+        var leader = await AwaitLeader();
+        await Announce("only");
+        var last = Status(leader).LastLogIndex;
+
+        await Advance(TimeSpan.FromSeconds(5));
+
+        Assert.Equal(last, Status(leader).LastLogIndex);
+    }
+
+    /// <summary>The followers have the entry, but do not learn that it is committed.</summary>
+    private async Task<ServerId> SucceedOnTheLeaderAlone(int commands = 1)
+    {
+        await Deploy(() => new Agenda { MayStumble = () => _mayStumble });
+        await Await(Client.ProposeAsync(new Forget("nothing")));
+        await AwaitMembers();
+        var leader = await AwaitLeader();
+        var (before, term) = (Status(leader).LastLogIndex, Status(leader).Term);
+        Network.Drop<AppendEntries>(when: append => append.LeaderCommit > before && append.Term == term);
+
+        // All entries must leave before the first one is committed.
+        Network.Delay<AppendEntriesReply>(TimeSpan.FromMilliseconds(20), to: leader, when: reply => reply.Term == term);
+        await Await(Task.WhenAll(Enumerable.Range(0, commands).Select(_ => Client.ProposeAsync(new Stumble()))));
+        return leader;
+    }
+
+    /// <summary>Returns the other members.</summary>
+    private async Task<List<ServerId>> LeaveOutWithout(ServerId leader)
+    {
+        var others = Members.Except([leader]).ToList();
+        _mayStumble = false;
+        await Crash(leader);
+        Network.Heal();
+        await Advance(TimeSpan.FromSeconds(2));
+        await AssertLeftOut(events: 0, others);
+        return others;
+    }
+
+    private async Task StartOneByOne(ServerId last)
+    {
+        foreach (var server in Members.OrderBy(server => server == last))
+        {
+            await Restart(server);
+            await Advance(TimeSpan.FromSeconds(2));
+        }
+    }
+
+    private ServerProblem? LossOn(ServerId server) => Status(server).Problems.FirstOrDefault(each => each.Kind == ProblemKind.CommandLost);
+
+    private Task AwaitHalt(IReadOnlyList<ServerId> servers) =>
+        Await(() => servers.All(server => Status(server).StateMachineFailure is not null), "the halt");
+}
