@@ -331,8 +331,16 @@ public sealed class RaftClient : IDisposable
 
     private async Task<CallResult> WaitOrCancelAsync(Call call, CancellationToken cancellationToken)
     {
-        using var registration = cancellationToken.Register(() => Actor.Tell(new CancelCall(call), ActorRefs.NoSender));
-        return await System.Resumed(call.Task).WaitAsync(cancellationToken).ConfigureAwait(false);
+        try
+        {
+            return await System.Resumed(call.Task).WaitAsync(cancellationToken).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException)
+        {
+            // A callback on the token would not do: this method can end within Cancel, and remove that callback before it has run.
+            Actor.Tell(new CancelCall(call), ActorRefs.NoSender);
+            throw;
+        }
     }
 
     private async Task<RaftStatus> StatusAsync(ServerRequest request, string contactPoint, CancellationToken cancellationToken)
