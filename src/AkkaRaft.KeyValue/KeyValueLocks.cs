@@ -72,7 +72,13 @@ public static class KeyValueLocks
     /// <summary>The lock's keys in creation order. Ignores other keys with the same prefix, such as those of nested locks.</summary>
     private static async Task<LockQueue> QueueAsync(KeyValueClient client, string name, CancellationToken cancellationToken)
     {
-        var pages = await client.PagesAsync($"{name}/", cancellationToken).ToListAsync(cancellationToken).ConfigureAwait(false);
+        // ToListAsync would continue in the caller's synchronization context, whose thread may be waiting for this method.
+        List<KeysListed> pages = [];
+        await foreach (var page in client.PagesAsync($"{name}/", cancellationToken).ConfigureAwait(false))
+        {
+            pages.Add(page);
+        }
+
         var contenders = pages.SelectMany(page => page.Items)
             .Where(entry => entry.Lease != 0 && entry.Key == KeyOf(name, entry.Lease))
             .OrderBy(entry => entry.CreateRevision);
@@ -84,8 +90,13 @@ public static class KeyValueLocks
     {
         try
         {
-            await client.WatchAsync(key, fromRevision, cancellationToken)
-                .AnyAsync(change => change.Key == key && change.Kind != KeyEventKind.Set, cancellationToken).ConfigureAwait(false);
+            await foreach (var change in client.WatchAsync(key, fromRevision, cancellationToken).ConfigureAwait(false))
+            {
+                if (change.Key == key && change.Kind != KeyEventKind.Set)
+                {
+                    return;
+                }
+            }
         }
         catch (WatchCompactedException)
         {
