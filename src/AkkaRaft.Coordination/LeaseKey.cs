@@ -3,6 +3,7 @@ using System.Runtime.CompilerServices;
 using System.Text;
 using Akka.Actor;
 using Akka.Event;
+using AkkaRaft.Dispatch;
 using AkkaRaft.KeyValue;
 using AkkaRaft.Settings;
 
@@ -79,7 +80,7 @@ internal sealed class LeaseKey(RaftLeaseSettings settings, ActorSystem system, T
                 catch (RaftRequestException failure) when (failure is not QueryFailedException { IsFinal: true })
                 {
                     LastFailure = failure;
-                    await Task.Delay(RetryAfter, clock, deadline).ConfigureAwait(false);
+                    await system.DelayAsync(RetryAfter, deadline).ConfigureAwait(false);
                 }
             }
         }
@@ -121,7 +122,7 @@ internal sealed class LeaseKey(RaftLeaseSettings settings, ActorSystem system, T
             catch (RaftRequestException failure)
             {
                 LastFailure = failure;
-                await Task.Delay(RetryAfter, clock, deadline.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                await system.DelayAsync(RetryAfter, deadline.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
             catch (KeyValueRefusedException refused)
             {

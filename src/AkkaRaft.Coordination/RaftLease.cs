@@ -3,6 +3,7 @@ using Akka.Actor;
 using Akka.Coordination;
 using Akka.Event;
 using AkkaRaft.Diagnostics;
+using AkkaRaft.Dispatch;
 using AkkaRaft.KeyValue;
 using AkkaRaft.KeyValue.Client;
 using AkkaRaft.Settings;
@@ -28,6 +29,7 @@ public sealed class RaftLease : Lease
     public const string ConfigPath = "akka.coordination.lease.raft";
 
     private readonly RaftLeaseSettings _settings;
+    private readonly ActorSystem _system;
     private readonly TimeProvider _clock;
     private readonly BoundedLog _logger;
     private readonly LeaseKey _key;
@@ -44,7 +46,7 @@ public sealed class RaftLease : Lease
     /// <summary>Creates the lease without contacting the cluster. Akka.NET calls this constructor.</summary>
     /// <exception cref="RaftConfigurationException">A setting is invalid.</exception>
     public RaftLease(LeaseSettings settings, ExtendedActorSystem system)
-        : this(settings, system, LeaseClock.Instance)
+        : this(settings, system, LeaseClock.Of(system))
     {
     }
 
@@ -54,6 +56,7 @@ public sealed class RaftLease : Lease
         var store = RaftLeaseSettings.StoreNameOf(settings, system.Settings.Config);
         _settings = new RaftLeaseSettings(settings, SystemConfig.Of(system, store), store);
         _outages = StoreOutageLog.Of(system);
+        _system = system;
         _clock = clock;
         _logger = BoundedLog.For(system, typeof(RaftLease));
         _key = new LeaseKey(_settings, system, clock, _logger);
@@ -84,7 +87,7 @@ public sealed class RaftLease : Lease
     {
         var answer = new TaskCompletionSource<bool>(TaskCreationOptions.RunContinuationsAsynchronously);
         _ = AcquireAsync(leaseLostCallback ?? (_ => { }), answer);
-        return answer.Task;
+        return _system.Resumed(answer.Task);
     }
 
     /// <summary>Releases the lease if it is held. <see cref="CheckLease"/> returns false as soon as this is called.</summary>
@@ -99,7 +102,7 @@ public sealed class RaftLease : Lease
         EndHeld();
         try
         {
-            await _turn.WaitAsync(deadline.Token).ConfigureAwait(false);
+            await AwaitTurnAsync(deadline.Token).ConfigureAwait(false);
             try
             {
                 // An Acquire that had the turn may have succeeded meanwhile.
@@ -132,7 +135,7 @@ public sealed class RaftLease : Lease
         if (_held?.Renewal is { IsHeld: false, HasEnded: false } overdue)
         {
             // The timer is late because the process was paused or the machine suspended.
-            ThreadPool.QueueUserWorkItem(renewal => renewal.LoseIfOverdue(), overdue, preferLocal: false);
+            _ = _system.RunAsync(() => overdue.LoseIfOverdue());
         }
 
         return FencingToken is not null;
@@ -146,7 +149,7 @@ public sealed class RaftLease : Lease
         using var deadline = new CancellationTokenSource(_settings.OperationTimeout, _clock);
         try
         {
-            await _turn.WaitAsync(deadline.Token).ConfigureAwait(false);
+            await AwaitTurnAsync(deadline.Token).ConfigureAwait(false);
             try
             {
                 await TakeAsync(lost, answer, deadline.Token).ConfigureAwait(false);
@@ -166,6 +169,22 @@ public sealed class RaftLease : Lease
         {
             var hint = failure is QueryFailedException ? "the servers have no key-value store. " : "";
             answer.SetException(new LeaseException($"{this} cannot be acquired: {hint}{failure.Message}", failure));
+        }
+    }
+
+    private async Task AwaitTurnAsync(CancellationToken deadline)
+    {
+        // Given the token, the semaphore would end the wait on the thread pool, which races with a spec's virtual time.
+        var turn = _system.Resumed(_turn.WaitAsync(Timeout.Infinite, CancellationToken.None));
+        try
+        {
+            await turn.WaitAsync(deadline).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException)
+        {
+            // The turn still comes, so pass it on.
+            _ = turn.ContinueWith(_ => _turn.Release(), _system.Tasks());
+            throw;
         }
     }
 

@@ -31,6 +31,7 @@ public sealed class KeyValueClient : IDisposable
         ArgumentNullException.ThrowIfNull(raftClient);
         RaftClient = raftClient;
         Connection = new StoreConnection(raftClient);
+        Clock = LeaseClock.Of(raftClient.System);
     }
 
     /// <summary>The underlying Raft client.</summary>
@@ -39,7 +40,7 @@ public sealed class KeyValueClient : IDisposable
     /// <summary>Pass this to <see cref="Consistency.AtIndex"/> to read this client's writes. A revision is not a log index.</summary>
     public LogIndex LastWriteIndex => Connection.LastWriteIndex;
 
-    internal TimeProvider Clock { get; init; } = LeaseClock.Instance;
+    internal TimeProvider Clock { get; init; }
 
     internal int SubscriptionCount => _subscriptions.Count;
 
@@ -291,7 +292,7 @@ public sealed class KeyValueClient : IDisposable
         // The client draws the id, and draws again if it is taken.
         while (true)
         {
-            var id = Random.Shared.NextInt64(1, long.MaxValue);
+            var id = RaftClient.System.NewId();
             var grant = new GrantLease { Id = id, TimeToLive = Math.Min(timeToLive.Ticks, MaxLeaseTicks) };
             var response = await Connection.ProposeAsync(grant, cancellationToken).ConfigureAwait(false);
             if (!response.Is(StoreErrors.LeaseExists))

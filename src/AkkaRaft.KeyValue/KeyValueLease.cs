@@ -51,7 +51,7 @@ public sealed class KeyValueLease : IAsyncDisposable
         {
             if (wasHeld)
             {
-                using var timeout = new CancellationTokenSource(TimeToLive.ForTimer());
+                using var timeout = new CancellationTokenSource(TimeToLive.ForTimer(), _client.Clock);
                 await _client.RevokeLeaseAsync(Id, timeout.Token).ConfigureAwait(false);
             }
         }

@@ -65,6 +65,7 @@ public abstract class RaftTestKitBase : VirtualTimeTestKit
         Raft.Prepare(Sys);
         _stateMachine = stateMachine ?? (() => new EchoStateMachine());
         CurrentSeed = seed;
+        Scheduler.SeedIds(seed);
         _client = new SpecClient(Sys, Scheduler.Thread);
         var codec = new PayloadCodec(Sys, Sys.Settings.Config.GetBoolean("akka-raft.allow-json-payloads"));
         _events = new EventTap(codec);

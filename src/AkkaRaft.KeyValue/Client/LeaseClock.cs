@@ -1,4 +1,6 @@
 using System.Runtime.InteropServices;
+using Akka.Actor;
+using AkkaRaft.Dispatch;
 
 namespace AkkaRaft.KeyValue.Client;
 
@@ -10,10 +12,12 @@ internal sealed class LeaseClock : TimeProvider
 
     private const long NanosecondsPerSecond = 1_000_000_000;
     private static readonly bool HasBootTime = OperatingSystem.IsLinux() && GetTime(BootTime, out _) == 0;
-
-    public static readonly LeaseClock Instance = new();
+    private static readonly LeaseClock Instance = new();
 
     public override long TimestampFrequency => HasBootTime ? NanosecondsPerSecond : base.TimestampFrequency;
+
+    /// <summary>In a spec, the cluster expires leases in virtual time, so their holders must renew them in that time too.</summary>
+    public static TimeProvider Of(ActorSystem system) => (system.Scheduler as ITaskRunner)?.Clock ?? Instance;
 
     public override long GetTimestamp() =>
         HasBootTime && GetTime(BootTime, out var time) == 0

@@ -21,6 +21,7 @@ public sealed class VirtualScheduler(Config config, ILoggingAdapter log) : Sched
     private TimeSpan _shift;
     private long _order;
     private SpecTasks? _tasks;
+    private Random _ids = new(0);
 
     /// <inheritdoc />
     public override TimeSpan MonotonicClock => _lock.Run(() => _elapsed);
@@ -29,6 +30,8 @@ public sealed class VirtualScheduler(Config config, ILoggingAdapter log) : Sched
     public override TimeSpan HighResMonotonicClock => MonotonicClock;
 
     TaskScheduler ITaskRunner.Tasks => _tasks ??= new SpecTasks(Thread);
+
+    TimeProvider ITaskRunner.Clock => new SchedulerClock(this);
 
     bool ITaskRunner.IsAwaitedInRealTime => Thread.IsAwaitedInRealTime;
 
@@ -40,6 +43,10 @@ public sealed class VirtualScheduler(Config config, ILoggingAdapter log) : Sched
 
     /// <inheritdoc />
     protected override DateTimeOffset TimeNow => _lock.Run(() => Origin + _elapsed + _shift);
+
+    long ITaskRunner.NewId() => _lock.Run(() => _ids.NextInt64(1, long.MaxValue));
+
+    internal void SeedIds(int seed) => _lock.Run(() => _ids = SeededQueue.RandomOf(seed, "ids"));
 
     /// <summary>Sets the UTC clock forward or back. Scheduled events follow the monotonic clock, which stays as it is.</summary>
     internal void Shift(TimeSpan by) => _lock.Run(() => _shift += by);

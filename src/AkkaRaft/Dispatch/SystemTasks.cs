@@ -10,6 +10,14 @@ internal static class SystemTasks
 {
     public static TaskScheduler Tasks(this ActorSystem system) => (system.Scheduler as ITaskRunner)?.Tasks ?? TaskScheduler.Default;
 
+    /// <summary>Draws a positive random number. In a spec, it follows from the seed.</summary>
+    public static long NewId(this ActorSystem system) =>
+        (system.Scheduler as ITaskRunner)?.NewId() ?? Random.Shared.NextInt64(1, long.MaxValue);
+
+    /// <summary>Like <see cref="Task.Run(Action)"/>.</summary>
+    public static Task RunAsync(this ActorSystem system, Action work) =>
+        Task.Factory.StartNew(work, CancellationToken.None, TaskCreationOptions.HideScheduler, system.Tasks());
+
     /// <summary>Like <see cref="Task.Run(Func{Task})"/>.</summary>
     public static Task RunAsync(this ActorSystem system, Func<Task> work) =>
         Task.Factory.StartNew(work, CancellationToken.None, TaskCreationOptions.HideScheduler, system.Tasks()).Unwrap();
@@ -17,7 +25,7 @@ internal static class SystemTasks
     /// <summary>Takes a task that resumes its awaiters on the thread pool, and returns one that resumes them where tasks run.</summary>
     public static Task<T> Resumed<T>(this ActorSystem system, Task<T> task)
     {
-        if (system.Scheduler is not ITaskRunner runner)
+        if (system.Scheduler is not ITaskRunner runner || task.IsCompleted)
         {
             return task;
         }

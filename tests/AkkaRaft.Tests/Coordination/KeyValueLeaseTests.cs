@@ -23,7 +23,7 @@ public sealed class KeyValueLeaseTests : LeaseTestKit
     [Fact]
     public async Task Without_a_quorum_a_lease_is_lost_a_tenth_of_its_time_early()
     {
-        var store = new KeyValueClient(CreateClient()) { Clock = new VirtualClock(Sys.Scheduler) };
+        var store = new KeyValueClient(CreateClient());
         var lease = await Finish(store.LeaseAsync(TimeToLive));
         await Advance(TimeToLive);
         var from = Elapsed;
@@ -38,7 +38,7 @@ public sealed class KeyValueLeaseTests : LeaseTestKit
     [Fact]
     public async Task A_lease_of_a_year_is_held_until_it_is_released()
     {
-        var store = new KeyValueClient(CreateClient()) { Clock = new VirtualClock(Sys.Scheduler) };
+        var store = new KeyValueClient(CreateClient());
 
         var lease = await Finish(store.LeaseAsync(TimeSpan.FromDays(365)));
         await Advance(TimeSpan.FromSeconds(10));

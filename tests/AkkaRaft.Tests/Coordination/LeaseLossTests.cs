@@ -19,7 +19,6 @@ public sealed class LeaseLossTests : LeaseTestKit
 
         // The last renewal that succeeded was sent an interval before the crash at the earliest.
         Assert.InRange(Elapsed - from, LocalTimeToLive - Interval - TimeSpan.FromSeconds(1), LocalTimeToLive);
-        await AwaitCallback();
         Assert.Equal(["a lost"], Happened.All);
     }
 
@@ -69,7 +68,7 @@ public sealed class LeaseLossTests : LeaseTestKit
         // Its timers have not fired yet.
         Assert.False(a.CheckLease());
         Assert.Null(a.FencingToken);
-        await Await(() => Happened.All.Count == 2, "the callback");
+        Assert.Equal(["b acquired", "a lost"], Happened.All);
         Resume(a);
         Assert.Equal(["b acquired", "a lost"], Happened.All);
         Assert.Equal(commands, Applied(await AwaitLeader()).Count);
@@ -144,6 +143,27 @@ public sealed class LeaseLossTests : LeaseTestKit
         Assert.True(await Finish(a.Release()));
         Assert.True(await Acquire(b));
         Assert.Empty(Happened.All);
+    }
+
+    [Fact]
+    public async Task An_operation_that_times_out_before_its_turn_does_not_block_later_ones()
+    {
+        var a = LeaseOf("a");
+        await Crash(Servers[0]);
+        await Crash(Servers[1]);
+        Pause(a);
+        var first = a.Acquire();
+        var second = a.Acquire();
+        await Advance(TimeToLive);
+
+        // Both deadlines pass within one step, so the second operation cannot get its turn in between.
+        Sys.Scheduler.Advanced.ScheduleOnce(TimeSpan.Zero, () => Resume(a));
+        await Assert.ThrowsAsync<LeaseTimeoutException>(() => Finish(first));
+        await Assert.ThrowsAsync<LeaseTimeoutException>(() => Finish(second));
+
+        await Restart(Servers[0]);
+        await Restart(Servers[1]);
+        Assert.True(await Acquire(a));
     }
 
     [Fact]

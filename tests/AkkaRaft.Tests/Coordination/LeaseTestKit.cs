@@ -2,7 +2,6 @@ using Akka.Actor;
 using Akka.Coordination;
 using AkkaRaft.Coordination;
 using AkkaRaft.KeyValue;
-using AkkaRaft.Testing;
 using AkkaRaft.TestKit;
 
 namespace AkkaRaft.Tests.Coordination;
@@ -61,9 +60,6 @@ public abstract class LeaseTestKit() : RaftTestKit(stateMachine: () => new KeyVa
 
         Happened.Add($"{lease.Settings.OwnerName} acquired");
     }
-
-    /// <summary>A lease counts as lost just before another thread runs its callback. No virtual time passes in this wait.</summary>
-    private protected Task AwaitCallback() => Eventually.IsTrueAsync("the callback", () => Happened.All.Count > 0);
 
     private protected async Task<T> Finish<T>(Task<T> task)
     {

@@ -72,7 +72,6 @@ public sealed class RaftLeaseTests : LeaseTestKit
         Assert.Equal((commands, token), (Applied(leader).Count, lease.FencingToken));
         await DeleteKey("akka-lease/job");
         await Await(() => !lease.CheckLease(), "the lease to be lost", Interval * 2);
-        await AwaitCallback();
         Assert.Equal(["second"], Happened.All);
     }
 

@@ -17,7 +17,7 @@ public sealed class StrangeStoreTests() : RaftTestKit(config: """
     public async Task An_acquire_at_servers_without_a_key_value_store_is_refused_and_they_get_no_command()
     {
         var section = RaftLeaseConfiguration.DefaultConfig.GetConfig(RaftLease.ConfigPath);
-        var lease = new RaftLease(LeaseSettings.Create(section, "job", "a"), (ExtendedActorSystem)Sys, new VirtualClock(Sys.Scheduler));
+        var lease = new RaftLease(LeaseSettings.Create(section, "job", "a"), (ExtendedActorSystem)Sys);
 
         var acquire = lease.Acquire();
         await Await(() => acquire.IsCompleted, "the refusal");

@@ -14,12 +14,12 @@ public sealed class ReadinessTests() : LedgerKit("akka.loglevel = INFO, akka-raf
         Sys.EventStream.Subscribe(TestActor, typeof(Info));
 
         var ready = Client.WhenReadyAsync();
+        await Advance(TimeSpan.FromSeconds(1));
         await FishForMessageAsync<Info>(
             line => line.LogClass == typeof(RaftClient) && $"{line.Message}".Contains("DivideByZeroException"), TimeSpan.FromMinutes(1));
         Assert.False(ready.IsCompleted);
 
         await Await(Client.SkipEntryAsync(Status(Members[0]).StateMachineFailure!.Index));
-        await Advance(TimeSpan.FromSeconds(1));
-        await ready.WaitAsync(TimeSpan.FromMinutes(1));
+        await Await(ready);
     }
 }
