@@ -321,26 +321,13 @@ public sealed class RaftClient : IDisposable
 
     internal Task<CallResult> CallAsync(Call call, CancellationToken cancellationToken)
     {
+        call.Cancellation = cancellationToken;
         if (!_route.TryAdd(call))
         {
             return Task.FromException<CallResult>(new ObjectDisposedException(typeof(RaftClient).FullName));
         }
 
-        return cancellationToken.CanBeCanceled ? WaitOrCancelAsync(call, cancellationToken) : System.Resumed(call.Task);
-    }
-
-    private async Task<CallResult> WaitOrCancelAsync(Call call, CancellationToken cancellationToken)
-    {
-        try
-        {
-            return await System.Resumed(call.Task).WaitAsync(cancellationToken).ConfigureAwait(false);
-        }
-        catch (OperationCanceledException)
-        {
-            // A callback on the token would not do: this method can end within Cancel, and remove that callback before it has run.
-            Actor.Tell(new CancelCall(call), ActorRefs.NoSender);
-            throw;
-        }
+        return System.Resumed(call.Task).WaitAsync(cancellationToken);
     }
 
     private async Task<RaftStatus> StatusAsync(ServerRequest request, string contactPoint, CancellationToken cancellationToken)

@@ -30,6 +30,17 @@ public sealed class EntityTests(EntityTests.Shared shared) : IClassFixture<Entit
         Assert.Equal(0m, await Cluster[3].QueryAsync(bob, new Balance()));
     }
 
+    [Fact]
+    public async Task A_command_that_is_canceled_before_it_leaves_is_never_sent()
+    {
+        var canceled = new CancellationToken(canceled: true);
+        await Cluster[1].ProposeAsync("canceled", new Deposit(1m));
+
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => Cluster[1].ProposeAsync("canceled", new Deposit(10m), canceled));
+
+        Assert.Equal(2m, await Cluster[1].ProposeAsync("canceled", new Deposit(1m)));
+    }
+
     [Theory]
     [InlineData("..")]
     [InlineData("user/42 $ü")]

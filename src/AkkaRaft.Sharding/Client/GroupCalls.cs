@@ -105,8 +105,15 @@ internal sealed class GroupCalls : IServerView
     public RequestFacts Facts(TimeSpan askedAt, TimeSpan now) => new(
         Leader.LastAnswer, Leader.Term, Leader.Id, [.. Nodes.Where(node => !Peers.IsUp(node)).Select(node => $"{node}")], now - askedAt);
 
+    /// <summary>Returns false if the call must keep waiting.</summary>
     private bool TrySend(Call call, NodeId? target, TimeSpan now, List<ClientRequest> forLeader)
     {
+        if (call.IsCanceled)
+        {
+            call.Fail(cause: null);
+            return true;
+        }
+
         var node = call.NeedsLeader ? target : NodeToRead(call, target);
         if (node is null || call.Backoff.Until > now || !Calls.TryJoinSession(call))
         {

@@ -54,12 +54,6 @@ internal sealed class RegionClient(NodeSetup setup, PeerNodes peers, Outbox outb
         _due.Add(group);
     }
 
-    public void Cancel(Call call)
-    {
-        call.Fail(cause: null);
-        _groups.GetValueOrDefault(call.Group)?.Calls.Sent.Remove(call.Id);
-    }
-
     public void OnAnswer(int number, object message)
     {
         if (!_groups.TryGetValue(number, out var group))

@@ -85,7 +85,6 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
         Receive<LinkMessage>(message => OnEnvelope(message.Envelope));
         Receive<Outbox>(_ => _outbox.Flush(_peers, (group, message) => Deliver(setup.Self, group, message)));
         Receive<CallQueue>(_ => _calls.MoveTo(_client.Add));
-        Receive<CancelCall>(cancel => _client.Cancel(cancel.Call));
         Receive<ConnectionEnded>(OnConnectionEnded);
 
         // From the replicas. LeaderDuties needs no answers.

@@ -18,6 +18,9 @@ internal sealed class Call(ClientRequest request, string? contactPath = null)
     /// <summary>The group that the call is for, if one actor sends the calls of many.</summary>
     public int Group { get; set; }
 
+    /// <summary>The caller's token. It is set before the actor gets the call.</summary>
+    public CancellationToken Cancellation { get; set; }
+
     public long Id { get; set; }
 
     public TimeSpan AskedAt { get; set; }
@@ -40,6 +43,12 @@ internal sealed class Call(ClientRequest request, string? contactPath = null)
 
     public bool IsDone => Task.IsCompleted;
 
+    /// <summary>
+    /// A canceled call is not sent again. An attempt that is under way stays pending, because a client notices a dead server only by its
+    /// unanswered calls.
+    /// </summary>
+    public bool IsCanceled => Cancellation.IsCancellationRequested;
+
     public bool IsCommand => request is ProposeRequest { Entry: Command };
 
     public bool IsOpening => request is ProposeRequest { Entry: OpenSession };
@@ -61,12 +70,12 @@ internal sealed class Call(ClientRequest request, string? contactPath = null)
         LeaveSession();
     }
 
-    /// <summary>Fails the call, or cancels it if the cause is null.</summary>
+    /// <summary>Fails the call, or cancels it if the cause is null or its caller no longer waits.</summary>
     public void Fail(Exception? cause)
     {
-        if (cause is null)
+        if (cause is null || IsCanceled)
         {
-            _completion.TrySetCanceled();
+            _completion.TrySetCanceled(Cancellation);
         }
         else
         {

@@ -37,7 +37,6 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
         Receive<CallQueue>(_ => OnCallsArrived());
         Receive<Answers>(OnAnswers);
         Receive<StatusAnswer>(OnStatus);
-        Receive<CancelCall>(OnCancel);
         Receive<BackoffEnded>(_ => SendWaiting());
         Receive<CheckDeadlines>(_ => OnCheckDeadlines());
         Receive<ConnectionEnded>(OnConnectionEnded);
@@ -136,8 +135,15 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
         }
     }
 
+    /// <summary>Returns false if the call must keep waiting.</summary>
     private bool TrySend(Call call, bool mayAskLeader, TimeSpan now, Dictionary<ICanTell, List<ClientRequest>> batches)
     {
+        if (call.IsCanceled)
+        {
+            EndCanceled(call);
+            return true;
+        }
+
         var hasRecipient = (mayAskLeader || !call.NeedsLeader) && (call.ContactPath is not null || _contacts.WhyNobody is null);
         if (!hasRecipient || call.Backoff.Until > now || !_calls.TryJoinSession(call))
         {
@@ -247,10 +253,15 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
         }
     }
 
-    private void OnCancel(CancelCall cancel)
+    private void EndCanceled(Call call)
     {
-        cancel.Call.Fail(cause: null);
-        _calls.Sent.Remove(cancel.Call.Id);
+        call.Fail(cause: null);
+
+        // Only a retry moves reads to the next server. Callers that always cancel before it would stay with a dead one.
+        if (call is { ContactPath: null, Attempt.SentTo: { } path })
+        {
+            _contacts.StopReadingFrom(path);
+        }
     }
 
     private void OnCheckDeadlines()
@@ -332,5 +343,3 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
 
     private sealed record BackoffEnded;
 }
-
-internal sealed record CancelCall(Call Call);

@@ -160,6 +160,15 @@ internal sealed class Contacts : IServerView
         return paths[_nextToRead % paths.Count];
     }
 
+    /// <summary>Moves local reads to the next server, unless they have already left this one.</summary>
+    public void StopReadingFrom(string path)
+    {
+        if (_byPath.ContainsKey(path) && PathToRead(tries: 0) == path)
+        {
+            _nextToRead++;
+        }
+    }
+
     public void OnStatus(RaftStatus status, TimeSpan now)
     {
         Leader.Observe(status, now);

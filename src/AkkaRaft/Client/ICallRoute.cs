@@ -8,7 +8,7 @@ internal interface ICallRoute : IDisposable
     /// <inheritdoc cref="RaftClient.History" />
     long History { get; }
 
-    /// <summary>The actor that sends the calls. It also takes <see cref="CancelCall"/>.</summary>
+    /// <summary>The actor that sends the calls.</summary>
     IActorRef Actor { get; }
 
     /// <summary>Turns a user's contact point into <see cref="Call.ContactPath"/>.</summary>

@@ -176,7 +176,8 @@ internal sealed class PendingCalls(RaftClientSettings settings, IServerView cont
 
     public void Expire(TimeSpan now)
     {
-        foreach (var call in Sent.Values.Where(call => call.Deadline <= now))
+        // A canceled query that waits at a server could keep its place for minutes.
+        foreach (var call in Sent.Values.Where(call => call.Deadline <= now || call is { WaitsAtServer: true, IsCanceled: true }))
         {
             Sent.Remove(call.Id);
             var asked = call.Attempt.SentTo ?? contacts.Leader.Id?.Value ?? "the leader";

@@ -1,6 +1,5 @@
 using AkkaRaft.Core;
 using AkkaRaft.Core.Engine;
-using AkkaRaft.Core.Messages;
 using AkkaRaft.TestKit;
 
 namespace AkkaRaft.Tests.Client;
@@ -163,22 +162,6 @@ public sealed class ClientTests() : RaftTestKit(stateMachine: () => new Counter(
             var status = await Await(client.StatusAsync(contact, withDigest: true));
             Assert.Equal(("42", compared), (status.Digest, status.DigestIndex));
         }
-    }
-
-    /// <summary>A timer has no synchronization context, so the caller's wait ends within <c>Cancel</c>, before older callbacks.</summary>
-    [Fact]
-    public async Task A_command_that_a_timer_cancels_while_there_is_no_leader_is_never_sent()
-    {
-        var silence = Network.Drop<RaftMessage>();
-        using var cancellation = new CancellationTokenSource();
-        Sys.Scheduler.Advanced.ScheduleOnce(TimeSpan.FromMilliseconds(500), cancellation.Cancel);
-        var request = CreateClient().ProposeAsync<long>(1L, cancellation.Token);
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => Await(request));
-
-        Network.Heal(silence);
-        await Advance(TimeSpan.FromSeconds(3));
-
-        Assert.Empty(Applied(await AwaitLeader()));
     }
 
     [Fact]

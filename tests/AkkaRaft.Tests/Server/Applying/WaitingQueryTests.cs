@@ -78,6 +78,20 @@ public sealed class WaitingQueryTests() : RaftTestKit(stateMachine: () => new Pa
     }
 
     [Fact]
+    public async Task A_canceled_query_frees_its_place_in_the_client()
+    {
+        using var client = CreateClient(settings => settings with { MaxPendingRequests = 1 });
+        using var cancellation = new CancellationTokenSource();
+        _ = client.QueryAsync<long>(1L, cancellation.Token);
+        await Advance(TimeSpan.FromSeconds(3));
+
+        await cancellation.CancelAsync();
+        await Advance(TimeSpan.FromSeconds(1));
+
+        Assert.Equal(0, await Await(client.QueryAsync<long>(0L)));
+    }
+
+    [Fact]
     public async Task A_query_keeps_waiting_at_the_next_leader()
     {
         using var client = CreateClient();
