@@ -42,6 +42,9 @@ public sealed class KeyValueLease : IAsyncDisposable
     /// </summary>
     public CancellationToken Lost => _lost.Token;
 
+    /// <summary>Like <see cref="Lost"/>, but its callbacks run at once. So they do not race with a spec's virtual time.</summary>
+    internal CancellationToken Ended => _renewal.Ended;
+
     /// <summary>Ends the lease and removes its keys. If the cluster cannot be reached, the lease expires instead.</summary>
     public async ValueTask DisposeAsync()
     {
@@ -51,7 +54,8 @@ public sealed class KeyValueLease : IAsyncDisposable
         {
             if (wasHeld)
             {
-                using var timeout = new CancellationTokenSource(TimeToLive.ForTimer(), _client.Clock);
+                // This is real time even in a spec, because no virtual time passes at the end of an "await using".
+                using var timeout = new CancellationTokenSource(TimeToLive.ForTimer());
                 await _client.RevokeLeaseAsync(Id, timeout.Token).ConfigureAwait(false);
             }
         }

@@ -21,7 +21,7 @@ public static class KeyValueLocks
         this KeyValueClient client, string name, TimeSpan timeToLive, string holder = "", CancellationToken cancellationToken = default)
     {
         var lease = await client.LeaseAsync(timeToLive, cancellationToken).ConfigureAwait(false);
-        using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, lease.Lost);
+        using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, lease.Ended);
         try
         {
             var key = KeyOf(name, lease.Id);

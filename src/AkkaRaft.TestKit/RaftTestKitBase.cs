@@ -179,7 +179,7 @@ public abstract class RaftTestKitBase : VirtualTimeTestKit
 
     /// <summary>
     /// Lets minutes or days pass for the state machine. Each timer fires on time, as with <c>Advance</c>, but the servers' clock jumps over
-    /// the quiet time between timers. So heartbeats, Akka's timers and client sessions see only a few seconds of it.
+    /// the quiet time between timers. So heartbeats, Akka's timers, leases and client sessions see only a few seconds of it.
     /// </summary>
     protected async Task FastForward(TimeSpan time)
     {

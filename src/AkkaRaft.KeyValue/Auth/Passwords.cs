@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using System.Text;
+using AkkaRaft.Dispatch;
 using AkkaRaft.KeyValue.Proto;
 using AkkaRaft.KeyValue.Store;
 using Google.Protobuf;
@@ -68,22 +69,29 @@ internal static class Passwords
     {
         var stored = await client.QueryAsync<StoreResponse>(new StoreRequest(new GetSalt { Name = user }), cancellationToken)
             .ConfigureAwait(false);
-        var key = await KeyOfAsync(password, stored.As<PasswordHash>().Salt, cancellationToken).ConfigureAwait(false);
+        var salt = stored.As<PasswordHash>().Salt;
+
+        // A spec's virtual time would not wait for another thread, and the caller's deadline would pass meanwhile.
+        var key = client.System.Scheduler is ITaskRunner
+            ? KeyOf(password, salt)
+            : await KeyOfAsync(password, salt, cancellationToken).ConfigureAwait(false);
         var token = NewToken();
         var login = new StoreRequest(new Login { Name = user, Token = token, Key = key });
         var committed = await client.ProposeAsync<StoreResponse>(login, cancellationToken).ConfigureAwait(false);
         return new IssuedToken(token, committed.Result.OrThrow().Revision);
     }
 
+    private static ByteString KeyOf(string password, ByteString salt) =>
+        ByteString.CopyFrom(Rfc2898DeriveBytes.Pbkdf2(password, salt.Span, Iterations, HashAlgorithmName.SHA512, HashBytes));
+
     private static async Task<ByteString> KeyOfAsync(string password, ByteString salt, CancellationToken cancellationToken)
     {
         await Cores.WaitAsync(cancellationToken).ConfigureAwait(false);
         try
         {
-            var hash = await Task.Factory.StartNew(
-                () => Rfc2898DeriveBytes.Pbkdf2(password, salt.Span, Iterations, HashAlgorithmName.SHA512, HashBytes),
-                cancellationToken, TaskCreationOptions.LongRunning, TaskScheduler.Default).ConfigureAwait(false);
-            return ByteString.CopyFrom(hash);
+            return await Task.Factory
+                .StartNew(() => KeyOf(password, salt), cancellationToken, TaskCreationOptions.LongRunning, TaskScheduler.Default)
+                .ConfigureAwait(false);
         }
         finally
         {

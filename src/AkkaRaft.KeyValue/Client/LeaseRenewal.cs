@@ -41,6 +41,8 @@ internal sealed class LeaseRenewal(
 
     public bool HasEnded => _ended;
 
+    public CancellationToken Ended => _stop.Token;
+
     public bool IsHeld => !_ended && Left > TimeSpan.Zero;
 
     private TimeSpan Left => timeToLive - clock.GetElapsedTime(Interlocked.Read(ref _renewedAt));

@@ -1,7 +1,10 @@
 using Akka.Actor;
 using Akka.Coordination;
 using AkkaRaft.Coordination;
+using AkkaRaft.Core.Messages;
 using AkkaRaft.KeyValue;
+using AkkaRaft.KeyValue.Auth;
+using AkkaRaft.KeyValue.Proto;
 
 namespace AkkaRaft.Tests.Coordination;
 
@@ -31,6 +34,47 @@ public sealed class LeaseInSpecTests : LeaseTestKit
 
         Assert.False(await Acquire(LeaseOf("b")));
         Assert.True(lease.CheckLease());
+    }
+
+    [Fact]
+    public async Task A_waiter_learns_of_its_lost_lease_at_the_deadline()
+    {
+        var store = new KeyValueClient(CreateClient());
+        await Await(store.LockAsync("job", TimeToLive));
+        var from = Elapsed;
+        var waiter = store.LockAsync("job", TimeToLive);
+        await Advance(TimeSpan.FromSeconds(1));
+
+        Network.Drop<RaftMessage>();
+
+        await Assert.ThrowsAsync<LeaseLostException>(() => Await(waiter));
+        Assert.Equal(LocalTimeToLive, Elapsed - from);
+    }
+
+    [Fact]
+    public async Task Disposing_of_a_lock_ends_without_a_leader_and_without_virtual_time()
+    {
+        var held = await Await(new KeyValueClient(CreateClient()).LockAsync("job", TimeSpan.FromSeconds(1)));
+        await Crash(await AwaitLeader());
+
+        await held.DisposeAsync().AsTask().WaitAsync(TimeSpan.FromMinutes(1));
+
+        Assert.True(held.Lost.IsCancellationRequested);
+    }
+
+    [Fact]
+    public async Task A_login_takes_no_virtual_time()
+    {
+        var password = await Passwords.HashAsync("secret", default);
+        var store = new KeyValueClient(CreateClient());
+        await Await(store.ProposeAsync(new AddUser { Name = "root", Password = password }, default));
+        await Await(store.ProposeAsync(new AuthUserGrantRoleRequest { User = "root", Role = "root" }, default));
+        await Await(store.ProposeAsync(new EnableAuth { Secret = Passwords.NewToken() }, default));
+        var from = Elapsed;
+
+        await Await(store.WithUser("root", "secret").SetAsync("key", "value"));
+
+        Assert.Equal(from, Elapsed);
     }
 
     /// <summary>On .NET 10, <c>ToListAsync</c> continues in its caller's context. A caller that blocks would wait forever.</summary>
