@@ -60,7 +60,7 @@ public sealed class RaftLease : Lease
         _clock = clock;
         _logger = BoundedLog.For(system, typeof(RaftLease));
         _key = new LeaseKey(_settings, system, clock, _logger);
-        system.RegisterOnTermination(() => _held?.Renewal.Lose("the owner's actor system has terminated"));
+        system.OnTermination(() => _held?.Renewal.Lose("the owner's actor system has terminated"));
     }
 
     /// <summary>

@@ -2,6 +2,7 @@ using Akka.Actor;
 using Akka.Event;
 using AkkaRaft.Data;
 using AkkaRaft.Diagnostics;
+using AkkaRaft.Dispatch;
 using AkkaRaft.Storage;
 
 namespace AkkaRaft.Hosting;
@@ -41,13 +42,13 @@ internal sealed class HostedData
         journal.CheckSetup(system);
         var directory = DataDirectory.Lock(path, journal, owner, WarningsOf(system));
         var closed = new TaskCompletionSource<Akka.Done>(TaskCreationOptions.RunContinuationsAsynchronously);
-        system.RegisterOnTermination(() =>
+        system.OnTermination(() =>
         {
             directory.Dispose();
             closed.SetResult(Akka.Done.Instance);
         });
 
-        // Akka waits only for the callback that was registered last. A stopped host must have closed its journal too.
+        // Akka waits only for the last callback, which may be the application's. A stopped host must have closed its journal too.
         if (system.Settings.CoordinatedShutdownTerminateActorSystem)
         {
             CoordinatedShutdown.Get(system).AddTask(CoordinatedShutdown.PhaseActorSystemTerminate, "akka-raft-data", () => closed.Task);

@@ -1,4 +1,5 @@
 using AkkaRaft.Hosting;
+using AkkaRaft.Storage;
 using AkkaRaft.Testing;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 
@@ -130,6 +131,20 @@ public sealed class SafeguardTests
 
         await cluster.AwaitHealthAsync(2, HealthStatus.Healthy);
         Assert.Single(cluster.Log, line => line.Contains(nameof(ProblemKind.CertificateExpires)));
+    }
+
+    [Fact]
+    public async Task A_node_with_TLS_has_unlocked_its_directory_when_its_system_has_terminated()
+    {
+        using var authority = new TestAuthority("authority");
+        using var tls = new TestTls(authority);
+        await using var cluster = new RegionCluster();
+        cluster.ConfigureAkka = akka => akka.WithRaftTls(tls.FileOf("ca.pem"), tls.FileOf("node1.pem"), tls.FileOf("node1.key"));
+        await cluster.LaunchAsync(1);
+
+        await cluster.SystemOf(1).Terminate();
+
+        Assert.Null(Record.Exception(() => DirectoryLock.Take(cluster.DirectoryOf(1)).Dispose()));
     }
 
     private static string Schedule(string folder) =>

@@ -1,6 +1,7 @@
 using Akka.Actor;
 using Akka.Hosting;
 using Akka.Remote.Transport.DotNetty;
+using AkkaRaft.Dispatch;
 using AkkaRaft.Settings;
 
 namespace AkkaRaft.Hosting.Tls;
@@ -18,7 +19,7 @@ internal static class HostedTls
         var setup = new TlsTransportSetup(Load(files), mutual: true);
         return akka.AddDefaults(TlsTransport.Settings).AddSetup(setup).AddSetup(setup.Certificates).WithActors((system, _) =>
         {
-            system.RegisterOnTermination(setup.Identity.Dispose);
+            system.OnTermination(setup.Identity.Dispose);
             Check(system, isServer: false);
         });
     }

@@ -1,0 +1,29 @@
+using System.Collections.Concurrent;
+using System.Runtime.CompilerServices;
+using Akka.Actor;
+
+namespace AkkaRaft.Dispatch;
+
+/// <summary>Runs AkkaRaft's cleanup when an actor system ends.</summary>
+internal static class Termination
+{
+    private static readonly ConditionalWeakTable<ActorSystem, ConcurrentStack<Action>> Pending = [];
+
+    /// <summary>
+    /// Use this instead of <see cref="ActorSystem.RegisterOnTermination"/>. Akka waits only for the callback that was registered last, so
+    /// each of ours runs all that are left. Otherwise TLS or a lease would let <c>Terminate</c> return before the journals are closed.
+    /// </summary>
+    public static void OnTermination(this ActorSystem system, Action cleanup)
+    {
+        var pending = Pending.GetOrCreateValue(system);
+        pending.Push(cleanup);
+        system.RegisterOnTermination(() =>
+        {
+            // If one throws, Akka goes on to our next callback, which runs the rest.
+            while (pending.TryPop(out var next))
+            {
+                next();
+            }
+        });
+    }
+}
