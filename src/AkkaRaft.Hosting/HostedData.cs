@@ -15,9 +15,6 @@ internal sealed class HostedData
     private readonly RaftSettings _settings;
     private readonly BoundedLog _log;
 
-    /// <summary>Null if HOCON selects the journal.</summary>
-    private readonly DataDirectory? _directory;
-
     /// <summary>Locks the directory until the actor system ends.</summary>
     public HostedData(RaftServerOptions options, ActorSystem system, RaftSettings settings, int stateFormat)
     {
@@ -27,14 +24,17 @@ internal sealed class HostedData
         _log = BoundedLog.For(system, typeof(HostedServer));
         if (options is { Journal: { } journal, DataDirectory: { } path })
         {
-            _directory = Lock(system, path, journal, DirectoryIdentity.Of(settings, stateFormat));
-            Repair = new ServerRepair(_directory, settings, options.Repair);
+            Directory = Lock(system, path, journal, DirectoryIdentity.Of(settings, stateFormat));
+            Repair = new ServerRepair(Directory, settings, options.Repair);
         }
     }
 
+    /// <summary>Null if HOCON selects the journal.</summary>
+    public DataDirectory? Directory { get; }
+
     public DataRepair? Repair { get; }
 
-    private bool IsUsed => Repair?.KnownDamage is not null || _directory is { IsUsed: true };
+    private bool IsUsed => Repair?.KnownDamage is not null || Directory is { IsUsed: true };
 
     /// <summary>Locks the directory of a server or a region until the actor system ends.</summary>
     public static DataDirectory Lock(ActorSystem system, string path, RaftJournal journal, DirectoryIdentity owner)
@@ -57,19 +57,9 @@ internal sealed class HostedData
         return directory;
     }
 
-    /// <summary>Checks the journal. Returns the failure if the database is only down for now, or null.</summary>
-    public async Task<RaftJournalException?> PrepareAsync()
-    {
-        try
-        {
-            await (Repair?.OpenJournalAsync(_system.Settings.Config) ?? Task.CompletedTask).ConfigureAwait(false);
-            return null;
-        }
-        catch (RaftJournalException outage) when (outage.IsTransient)
-        {
-            return outage;
-        }
-    }
+    /// <inheritdoc cref="DataRepair.OpenJournalAsync" />
+    public Task OpenJournalAsync(Action<string> onWaiting, CancellationToken cancellation) =>
+        Repair?.OpenJournalAsync(_system.Settings.Config, onWaiting, cancellation) ?? Task.CompletedTask;
 
     /// <summary>Acts on <c>RestoreFrom</c> or <c>RecoverFrom</c>, if one is set.</summary>
     public Task FillIfAskedAsync(Func<IStateMachine> stateMachine) => _options switch
@@ -80,26 +70,6 @@ internal sealed class HostedData
         { RecoverFrom: { Length: > 0 } survivor } => RecoverAsync(stateMachine, Path.GetFullPath(survivor)),
         _ => Task.CompletedTask,
     };
-
-    public void WriteIdentity() => _directory?.WriteIdentity();
-
-    /// <summary>Does the same for a server that starts after its host.</summary>
-    public async Task WriteIdentityLaterAsync(Task started)
-    {
-        // The server reports a failed start itself.
-        await started.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        try
-        {
-            if (started.IsCompletedSuccessfully)
-            {
-                WriteIdentity();
-            }
-        }
-        catch (RaftJournalException cause)
-        {
-            _log.Warning("{Why} The next start tries again to write {File}.", cause.Message, DirectoryIdentity.FileName);
-        }
-    }
 
     private static RaftConfigurationException WrongSurvivor(string survivor, string why) =>
         new($"{nameof(RaftServerOptions)}.{nameof(RaftServerOptions.RecoverFrom)}", $"'{survivor}'", why);
@@ -134,7 +104,7 @@ internal sealed class HostedData
         // The survivor's files are read from a copy, so the plugin's settings are not used.
         var oldJournal = new RaftJournal(journal.Plugin, journal.Settings, journal.Defaults) { Files = files.In(path) };
         var survivor = new RaftServerOptions().UseJournal(oldJournal, path);
-        var isOver = IsUsed && !Directory.Exists(path);
+        var isOver = IsUsed && !System.IO.Directory.Exists(path);
         if (!isOver && await Raft.RecoverAsync(_system, stateMachine, _settings, survivor).ConfigureAwait(false))
         {
             _log.Warning(

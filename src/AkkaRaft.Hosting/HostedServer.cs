@@ -19,8 +19,6 @@ internal sealed class HostedServer(RaftServerOptions options, Type type, Func<IS
 {
     private const string StopPhase = CoordinatedShutdown.PhaseBeforeActorSystemTerminate;
 
-    private static readonly TimeSpan OutageInterval = TimeSpan.FromSeconds(1);
-
     private volatile IActorRef? _raft;
 
     public RaftServerOptions Options => options;
@@ -63,21 +61,22 @@ internal sealed class HostedServer(RaftServerOptions options, Type type, Func<IS
                 "A host can run only one key-value store, because its leases and its etcd API have no name."));
         }
 
+        var outage = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         HostedData data;
         try
         {
             RequireSnapshots(settings, first);
             StopWithSystem(system, settings);
             data = new HostedData(options, system, settings, StateFormats.Of(first));
-            if (await PrepareAsync(data).ConfigureAwait(false) is { } outage)
+            var starting = StartServerAsync();
+            if (await Task.WhenAny(starting, outage.Task).ConfigureAwait(false) != starting)
             {
                 // Let the host start meanwhile, so that its health checks are served.
-                LogOf(system).Warning("The Raft server is waiting for its database. {Why}", outage.Message);
-                _ = StartAfterOutageAsync(system, data, host, StartServerAsync);
+                _ = WatchLateStartAsync(system, host, starting);
                 return;
             }
 
-            await StartServerAsync().ConfigureAwait(false);
+            await starting.ConfigureAwait(false);
         }
         catch (Exception cause) when (IsRefusal(cause))
         {
@@ -87,11 +86,26 @@ internal sealed class HostedServer(RaftServerOptions options, Type type, Func<IS
         // The instance that was created for the checks serves the first start. Each restart gets a new one.
         IStateMachine NextStateMachine() => Interlocked.Exchange<IStateMachine?>(ref first, null) ?? stateMachine(services);
 
+        void OnOutage(string why)
+        {
+            Health.Wait(why);
+            outage.TrySetResult();
+        }
+
         async Task StartServerAsync()
         {
+            await data.OpenJournalAsync(OnOutage, host.Stopping).ConfigureAwait(false);
+            if (outage.Task.IsCompleted)
+            {
+                // The host has been running during the wait. If it has begun to stop, nothing would stop the server in order.
+                host.Stopping.ThrowIfCancellationRequested();
+                Health.Wait(HostHealth.Starting);
+            }
+
             await data.FillIfAskedAsync(() => stateMachine(services)).ConfigureAwait(false);
             var serverHost = new SingleServerHost(settings)
             {
+                Data = data.Directory,
                 Repair = data.Repair,
                 StateMachines = servers.Listed,
                 WhenRefused = () => failure.TrySetResult(),
@@ -106,15 +120,6 @@ internal sealed class HostedServer(RaftServerOptions options, Type type, Func<IS
             catch (Exception late) when (late is TimeoutException or OperationCanceledException)
             {
                 LogOf(system).Warning("The Raft server is still reading its journal, or repairing it. The host continues without it.");
-            }
-
-            if (started.IsCompletedSuccessfully)
-            {
-                data.WriteIdentity();
-            }
-            else
-            {
-                _ = data.WriteIdentityLaterAsync(started);
             }
 
             _ = FailHostAsync(host, started, failure.Task);
@@ -144,26 +149,11 @@ internal sealed class HostedServer(RaftServerOptions options, Type type, Func<IS
         is RaftConfigurationException or RaftJournalException or DataDamagedException or RulesUnsupportedException
         or SerializationException or IOException or UnauthorizedAccessException;
 
-    /// <summary>Checks the journal. Returns an outage of its database, which the health checks then show too.</summary>
-    private async Task<RaftJournalException?> PrepareAsync(HostedData data)
-    {
-        var outage = await data.PrepareAsync().ConfigureAwait(false);
-        Health.Wait(outage is null ? HostHealth.Starting : $"it is waiting. {outage.Message}");
-        return outage;
-    }
-
-    private async Task StartAfterOutageAsync(ActorSystem system, HostedData data, HostFailures host, Func<Task> startServer)
+    private async Task WatchLateStartAsync(ActorSystem system, HostFailures host, Task starting)
     {
         try
         {
-            do
-            {
-                await Task.Delay(OutageInterval, host.Stopping).ConfigureAwait(false);
-            }
-            while (await PrepareAsync(data).ConfigureAwait(false) is not null && !system.WhenTerminated.IsCompleted);
-
-            host.Stopping.ThrowIfCancellationRequested();
-            await startServer().ConfigureAwait(false);
+            await starting.ConfigureAwait(false);
         }
         catch (Exception end) when (host.Stopping.IsCancellationRequested && end is OperationCanceledException or ObjectDisposedException)
         {

@@ -5,7 +5,7 @@ namespace AkkaRaft;
 /// <summary>Selects AkkaRaft's own log as a server's journal.</summary>
 public static class RaftLogExtensions
 {
-    /// <summary>Keeps the journal in <c>log</c> and the snapshots in <c>snapshots</c>, both in one directory.</summary>
+    /// <summary>Keeps the journal in <c>raft-log</c> and the snapshots in <c>snapshots</c>, both in one directory.</summary>
     /// <param name="options">The server's options.</param>
     /// <param name="directory">The server's own directory. It is created if it does not exist.</param>
     public static TOptions UseRaftLog<TOptions>(this TOptions options, string directory)

@@ -9,11 +9,14 @@ internal sealed class RaftLogFiles(string directory) : IJournalFiles
 {
     public string Location => directory;
 
-    /// <summary>A host names the folder <c>log</c>, and <c>akkaraft</c> names it <c>raft-log</c>. Hosts and tools accept both.</summary>
+    /// <summary>The folder is <c>raft-log</c>. Hosts once named it <c>log</c>, which may also be a folder of the user's.</summary>
     public static RaftLogFiles Of(string dataDirectory)
     {
-        var ofNode = Path.Combine(dataDirectory, "raft-log");
-        return new RaftLogFiles(Directory.Exists(ofNode) ? ofNode : Path.Combine(dataDirectory, "log"));
+        var usual = Path.Combine(dataDirectory, "raft-log");
+        var former = Path.Combine(dataDirectory, "log");
+        var inServersFolders = new EnumerationOptions { RecurseSubdirectories = true, MaxRecursionDepth = 1 };
+        var hasFormer = Directory.Exists(former) && Directory.EnumerateFiles(former, "*.segment", inServersFolders).Any();
+        return new RaftLogFiles(hasFormer && !Directory.Exists(usual) ? former : usual);
     }
 
     public IJournalFiles In(string dataDirectory) => Of(dataDirectory);

@@ -40,7 +40,7 @@ public class RaftJournal(string plugin, Config settings, Config defaults)
 
     /// <summary>
     /// The sequence number of the last record that the plugin has confirmed to the running server, or 0. Storage that ends earlier has lost
-    /// records. It is always 0 in a region.
+    /// records.
     /// </summary>
     protected internal long LastConfirmed { get; internal set; }
 

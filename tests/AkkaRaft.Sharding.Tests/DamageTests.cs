@@ -35,34 +35,11 @@ public sealed class DamageTests
         Assert.Single(Directory.GetFiles(cluster.DirectoryOf(3), "placement.damaged-*"));
     }
 
-    [Fact]
-    [Trait("Lane", "nightly-regions")]
-    public async Task A_damaged_node_keeps_its_files_until_each_group_has_a_leader_without_it()
-    {
-        await using var cluster = new RegionCluster(groups: 2);
-        await cluster.StartAsync(1, 2, 3);
-        await cluster.DepositEverywhereAsync(3);
-        await cluster.KillAsync(2);
-        await cluster.StopAsync(3);
-        await cluster.AwaitAsync(1, "no leaders", status => status.Groups.All(group => group.Leader is null));
-        Damage(cluster.DirectoryOf(3), "raft.db");
-
-        // The host's start does not end before the repair.
-        var starting = Task.Run(() => cluster.LaunchAsync(3));
-        await AwaitLogAsync(cluster, "the repair is still waiting, because there is no leader in 3 of 3 groups");
-        Assert.Empty(Directory.GetFiles(cluster.DirectoryOf(3), "*.damaged-*"));
-
-        await cluster.LaunchAsync(2);
-        await starting.WaitAsync(Eventually.Patience);
-        Assert.All(await cluster.BalancesAsync(3), balance => Assert.Equal(1m, balance));
-    }
-
     [Theory]
     [Trait("Lane", "ci")]
-    [InlineData("the other nodes have formed or restored another region", "raft.db")]
-    [InlineData("the other nodes have formed or restored another region", "placement")]
-    [InlineData("neither the journal nor the placement says", "raft.db", "placement")]
-    public async Task The_last_copy_is_not_set_aside_for_a_region_that_began_again(string why, params string[] damaged)
+    [InlineData("placement")]
+    [InlineData("raft.db", "placement")]
+    public async Task The_last_copy_is_not_set_aside_for_a_region_that_began_again(params string[] damaged)
     {
         await using var cluster = new RegionCluster(groups: 1);
         await cluster.StartAsync(1, 2, 3);
@@ -77,10 +54,29 @@ public sealed class DamageTests
 
         var starting = Task.Run(() => cluster.LaunchAsync(3));
 
-        await AwaitLogAsync(cluster, why);
+        await AwaitLogAsync(cluster, "the other nodes have formed or restored another region");
         Assert.Empty(Directory.GetFiles(cluster.DirectoryOf(3), "*.damaged-*"));
         await cluster.LastStarted.Terminate();
         await Assert.ThrowsAsync<RaftStartException>(() => starting);
+    }
+
+    [Fact]
+    [Trait("Lane", "nightly-regions")]
+    public async Task A_damaged_node_that_cannot_name_its_region_waits_for_the_operator()
+    {
+        await using var cluster = new RegionCluster(groups: 1);
+        await cluster.StartAsync(1, 2, 3);
+        await cluster.KillAsync(3);
+        Damage(cluster.DirectoryOf(3), "placement");
+        File.Delete(Path.Combine(cluster.DirectoryOf(3), "identity.json"));
+        cluster.Hocon = $"""akka.cluster.seed-nodes = ["akka.tcp://app@127.0.0.1:{cluster.Hosts.PortOf(1)}"]""";
+
+        var starting = Task.Run(() => cluster.LaunchAsync(3));
+
+        await AwaitLogAsync(cluster, "neither identity.json nor the placement says");
+        await cluster.LastStarted.Terminate();
+        Assert.Contains("placement is damaged", (await Assert.ThrowsAsync<RaftStartException>(() => starting)).Message);
+        Assert.Empty(Directory.GetFiles(cluster.DirectoryOf(3), "*.damaged-*"));
     }
 
     [Fact]

@@ -96,20 +96,6 @@ public sealed class StartTests
     }
 
     [Fact]
-    public async Task Another_journal_is_refused_by_its_name_and_not_as_damage()
-    {
-        await using var cluster = new RegionCluster(groups: 1);
-        await cluster.StartAsync(1, 2, 3);
-        await cluster.KillAsync(3);
-        cluster.Configure = (region, node) => region.UseRaftLog(cluster.DirectoryOf(node));
-
-        var failure = await Assert.ThrowsAsync<RaftStartException>(() => cluster.LaunchAsync(3));
-
-        Assert.IsType<RaftConfigurationException>(failure.InnerException);
-        Assert.Contains("Call UseSqlite", failure.Message);
-    }
-
-    [Fact]
     public async Task A_directory_names_its_region_and_is_private_as_that_of_a_single_server()
     {
         await using var cluster = new RegionCluster(groups: 1);

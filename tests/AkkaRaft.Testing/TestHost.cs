@@ -45,11 +45,21 @@ public sealed class TestHost : IAsyncDisposable
 
     public Task<int> ExitCode => _exitCode.Task.WaitAsync(Eventually.Patience);
 
+    /// <summary>The outcome of <see cref="Launch"/>.</summary>
+    public Task Started { get; private set; } = Task.CompletedTask;
+
     public bool IsStopping => Services.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping.IsCancellationRequested;
 
     public Task PrintsAsync(string text) => Eventually.IsTrueAsync(text, () => Printed.Any(line => line.Contains(text)));
 
     public Task StartAsync() => _host.StartAsync();
+
+    /// <summary>Creates the actor system, and starts the host in the background. A start can wait for a repair or for a database.</summary>
+    public void Launch()
+    {
+        ActorSystemStart.SystemOf(Services);
+        Started = Task.Run(StartAsync);
+    }
 
     public Task StopAsync() => _host.StopAsync();
 
@@ -71,6 +81,9 @@ public sealed class TestHost : IAsyncDisposable
     public async Task KillAsync()
     {
         await System.Terminate();
+
+        // A start that was still under way fails because of the kill.
+        await Started.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await ((IAsyncDisposable)_host).DisposeAsync();
     }
 

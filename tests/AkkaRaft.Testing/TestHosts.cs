@@ -30,6 +30,8 @@ public sealed class TestHosts : IAsyncDisposable
     /// <summary>Gives a node another port for its next start.</summary>
     public void Move(int node) => _ports.TryRemove(node, out _);
 
+    public void Move(int node, int port) => _ports[node] = port;
+
     public string PathOf(string name) => Path.Combine(_folder.Path, name);
 
     /// <summary>Starts a node's host. If that fails, the host is ended before the exception is passed on.</summary>
@@ -48,6 +50,13 @@ public sealed class TestHosts : IAsyncDisposable
 
         _hosts[node] = host;
         return host;
+    }
+
+    /// <inheritdoc cref="TestHost.Launch" />
+    public void Launch(int node, Action<AkkaConfigurationBuilder> akka, Action<IServiceCollection> services)
+    {
+        _hosts[node] = new TestHost(akka, services);
+        _hosts[node].Launch();
     }
 
     /// <summary>Starts a plain actor system named <c>app</c>, as a user without Akka.Hosting would.</summary>

@@ -82,7 +82,8 @@ public sealed partial class LaneTests
     [GeneratedRegex(@"^([a-z-]+) +\|", RegexOptions.Multiline)]
     private static partial Regex PartPattern();
 
-    [GeneratedRegex("^(TestHosts?|AkkaClusterSystems|(Test|Tls|Remote|Discovery|Region|Host|Sharded)Cluster|Launcher|SystemPackage)$")]
+    [GeneratedRegex("^(TestHosts?|AkkaClusterSystems|(Test|Tls|Remote|Discovery|Region|Host|Sharded)Cluster|(Three|Region)Nodes"
+        + "|Launcher|SystemPackage)$")]
     private static partial Regex HarnessPattern();
 
     private sealed record Test(string Path, string Name, string[] Lanes, bool UsesHarness);

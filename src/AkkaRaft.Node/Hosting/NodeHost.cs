@@ -20,11 +20,6 @@ internal static class NodeHost
     /// <summary>The option that makes a node stop when <c>akkaraft cluster</c> exits or is killed.</summary>
     public const string StopWithParent = "--stop-with-parent";
 
-    /// <summary>A node retries its database each second, but prints the failure only once a minute.</summary>
-    private const int AttemptsPerMessage = 60;
-
-    private static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(1);
-
     public static async Task<int> RunAsync(NodeConfiguration file, bool stopWithParent)
     {
         using var stop = new Interrupts();
@@ -53,35 +48,12 @@ internal static class NodeHost
         var repair = new ServerRepair(directory, node.Server, node.Repairs);
         try
         {
-            await OpenJournalAsync(node, repair, services, stop);
+            await repair.OpenJournalAsync(node.Config, services.Wait, stop);
             await RunAsync(file, node, identity, directory, repair, services, stop);
         }
         catch (OperationCanceledException) when (stop.IsCancellationRequested)
         {
             // The node was stopped before its server had started.
-        }
-    }
-
-    /// <summary>Waits while the journal's database is down or locked.</summary>
-    private static async Task OpenJournalAsync(NodeSettings node, DataRepair repair, NodeServices services, CancellationToken stop)
-    {
-        for (var attempt = 0; ; attempt++)
-        {
-            try
-            {
-                await repair.OpenJournalAsync(node.Config);
-                return;
-            }
-            catch (RaftJournalException outage) when (outage.IsTransient)
-            {
-                services.Wait($"{node.Server.ServerId} is waiting. {outage.Message}");
-                if (attempt % AttemptsPerMessage == 0)
-                {
-                    Console.WriteLine($"{node.Server.ServerId} is waiting. {outage.Message}");
-                }
-
-                await Task.Delay(RetryInterval, stop);
-            }
         }
     }
 
@@ -99,6 +71,7 @@ internal static class NodeHost
         await using var observer = dashboard is null ? null : await NodeObserver.StartAsync(dashboard, system, settings);
         var host = new SingleServerHost(RaftSettings.From(system.Settings.Config))
         {
+            Data = directory,
             Repair = repair,
             Hooks = observer?.Hooks ?? ServerHooks.None,
             Certificates = [.. CertificatesOf(EtcdSettings.In(config))],
@@ -111,14 +84,12 @@ internal static class NodeHost
         Console.WriteLine(
             $"{settings.ServerId} of cluster '{settings.ClusterId}' listens on {AddressOf(system)}, data in {directory.Path}.");
         await Task.WhenAny(started, system.WhenTerminated);
-        try
-        {
-            OnStartEnded(started, directory);
-        }
-        catch
+
+        // After other failures the process keeps running, so that its status says what is wrong.
+        if (started.Exception?.InnerException is (RaftConfigurationException or RaftJournalException) and var refusal)
         {
             await system.Terminate();
-            throw;
+            throw refusal;
         }
 
         // Stop the etcd API before the Raft server. In-flight calls still need the server, for example to remove a waiter from a lock.
@@ -140,19 +111,6 @@ internal static class NodeHost
         {
             await system.Terminate();
             throw file.WithPlaces(refusal);
-        }
-    }
-
-    /// <summary>Throws if the process must end. After other failures it keeps running, so that its status says what is wrong.</summary>
-    private static void OnStartEnded(Task started, DataDirectory directory)
-    {
-        if (started.IsCompletedSuccessfully)
-        {
-            directory.WriteIdentity();
-        }
-        else if (started.Exception?.InnerException is (RaftConfigurationException or RaftJournalException) and var refusal)
-        {
-            throw refusal;
         }
     }
 

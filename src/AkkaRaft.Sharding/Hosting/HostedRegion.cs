@@ -54,7 +54,7 @@ internal sealed class HostedRegion(
         NodeSetup setup;
         try
         {
-            setup = await RegionData.OpenAsync(system, Prepare(system, resolver.GetService<IServiceProvider>())).ConfigureAwait(false);
+            setup = await OpenAsync(system, Prepare(system, resolver.GetService<IServiceProvider>())).ConfigureAwait(false);
         }
         catch (Exception cause) when (HostedServer.IsRefusal(cause))
         {
@@ -78,6 +78,28 @@ internal sealed class HostedRegion(
         var shutdown = CoordinatedShutdown.Get(system);
         shutdown.AddTask(CoordinatedShutdown.PhaseClusterShardingShutdownRegion, actor.Path.Name, () => AskAsync(new HandOver()));
         shutdown.AddTask(CoordinatedShutdown.PhaseBeforeActorSystemTerminate, actor.Path.Name, () => AskAsync(new StopReplicas()));
+    }
+
+    /// <summary>The host's start waits for the journal or for a repair, until the host or its actor system stops.</summary>
+    private async Task<NodeSetup> OpenAsync(ActorSystem system, NodeSetup setup)
+    {
+        using var over = CancellationTokenSource.CreateLinkedTokenSource(new HostFailures(system).Stopping);
+        var opening = RegionData.OpenAsync(system, setup, Health, over.Token);
+        try
+        {
+            if (await Task.WhenAny(opening, system.WhenTerminated).ConfigureAwait(false) != opening)
+            {
+                // Do not wait for the opening: a journal that has stopped with its system never answers.
+                await over.CancelAsync().ConfigureAwait(false);
+                over.Token.ThrowIfCancellationRequested();
+            }
+
+            return await opening.ConfigureAwait(false);
+        }
+        catch (Exception end) when (end is OperationCanceledException or ObjectDisposedException)
+        {
+            throw new RaftJournalException($"The host has stopped before the node could start. Its last status: {Health.WhyAbsent}", end);
+        }
     }
 
     private NodeSetup Prepare(ActorSystem system, IServiceProvider services)

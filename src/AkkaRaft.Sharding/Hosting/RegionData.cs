@@ -1,4 +1,3 @@
-using System.Runtime.ExceptionServices;
 using System.Runtime.Serialization;
 using Akka.Actor;
 using Akka.Event;
@@ -6,6 +5,7 @@ using AkkaRaft.Data;
 using AkkaRaft.Diagnostics;
 using AkkaRaft.Hosting;
 using AkkaRaft.Messages;
+using AkkaRaft.Server.Health;
 using AkkaRaft.Sharding.Journal;
 using AkkaRaft.Sharding.Links;
 using AkkaRaft.Sharding.Node;
@@ -28,20 +28,19 @@ internal static class RegionData
     }
 
     /// <summary>Completes the setup with the node's id and with what it has stored. Damage is repaired first, if that is possible.</summary>
-    public static async Task<NodeSetup> OpenAsync(ActorSystem system, NodeSetup setup)
+    public static async Task<NodeSetup> OpenAsync(ActorSystem system, NodeSetup setup, HostHealth health, CancellationToken cancellation)
     {
+        setup.Journal.Tell(new UseDirectory(setup.Data));
         try
         {
-            setup.Data.OpenJournal();
-
-            // If the placement turns out to be damaged, only this id tells the repair which region has the node's data.
-            await StreamsOfAsync(setup.Journal).ConfigureAwait(false);
-            setup = setup with { Self = await ReadIdAsync(system, setup.Settings.JournalPluginId).ConfigureAwait(false) };
+            await setup.Data.OpenJournalAsync(health.Wait, cancellation).ConfigureAwait(false);
+            health.Wait(HostHealth.Starting);
             return await ReadAsync(system, setup).ConfigureAwait(false);
         }
         catch (DataDamagedException damage)
         {
-            await RepairAsync(system, setup, damage).ConfigureAwait(false);
+            health.Wait(DataRepair.WhyWaiting(damage));
+            await new RegionRepair(system, setup).RunAsync(system, damage, cancellation).ConfigureAwait(false);
             return await ReadAsync(system, setup).ConfigureAwait(false);
         }
     }
@@ -90,26 +89,6 @@ internal static class RegionData
         return await OwnerInAsync(journal).ConfigureAwait(false) is { } owner ? NodeId.In(owner.ServerId.Value) : default;
     }
 
-    private static async Task RepairAsync(ActorSystem system, NodeSetup setup, DataDamagedException damage)
-    {
-        using var over = CancellationTokenSource.CreateLinkedTokenSource(new HostFailures(system).Stopping);
-        var repair = new RegionRepair(system, setup).RunAsync(system, damage, over.Token);
-        if (await Task.WhenAny(repair, system.WhenTerminated).ConfigureAwait(false) != repair)
-        {
-            await over.CancelAsync().ConfigureAwait(false);
-        }
-
-        try
-        {
-            await repair.ConfigureAwait(false);
-        }
-        catch (OperationCanceledException)
-        {
-            // The host has stopped while it waited. The damage is still the reason why it did not start.
-            ExceptionDispatchInfo.Throw(damage);
-        }
-    }
-
     private static async Task<NodeSetup> ReadAsync(ActorSystem system, NodeSetup setup)
     {
         var wasRepaired = setup.Data.WasRepaired;
@@ -123,6 +102,7 @@ internal static class RegionData
         if (map is not null)
         {
             MapKeeper.RequireGroups(map, setup);
+            setup.Data.WriteHistory(map.History);
         }
 
         if (restores)

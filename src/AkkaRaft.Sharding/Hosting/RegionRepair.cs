@@ -8,6 +8,7 @@ using AkkaRaft.Settings;
 using AkkaRaft.Sharding.Journal;
 using AkkaRaft.Sharding.Links;
 using AkkaRaft.Sharding.Placement;
+using AkkaRaft.Storage;
 
 namespace AkkaRaft.Sharding.Hosting;
 
@@ -59,9 +60,10 @@ internal sealed class RegionRepair(ActorSystem system, NodeSetup setup) : DataRe
 
     private async Task<string?> ObstacleAsync(CancellationToken cancellation)
     {
-        if (_map is null && setup.Self == default)
+        var history = _map?.History ?? Data.History;
+        if (history == 0)
         {
-            return "neither the journal nor the placement says which region this node belongs to."
+            return $"neither {DirectoryIdentity.FileName} nor the placement says which region this node belongs to."
                 + " If the other nodes have your data, move this directory aside, and start the node again";
         }
 
@@ -73,7 +75,7 @@ internal sealed class RegionRepair(ActorSystem system, NodeSetup setup) : DataRe
         }
 
         // Nodes that lost their disks may have begun again, empty.
-        var ofHistory = formed.Where(IsOwnRegion).ToList();
+        var ofHistory = formed.Where(status => status.History == history).ToList();
         if (ofHistory.Count == 0)
         {
             return "the other nodes have formed or restored another region, which does not have this node's data";
@@ -82,9 +84,6 @@ internal sealed class RegionRepair(ActorSystem system, NodeSetup setup) : DataRe
         var leaderless = ofHistory.Min(status => status.Groups.Count(group => group.Leader is null));
         return leaderless == 0 ? null : $"there is no leader in {leaderless} of {ofHistory[0].Groups.Count} groups";
     }
-
-    private bool IsOwnRegion(RegionStatus status) =>
-        _map is null ? status.Nodes.Any(node => node.Id == $"{setup.Self}") : status.History == _map.History;
 
     private async Task<RegionStatus?> StatusOfAsync(Address node, CancellationToken cancellation)
     {

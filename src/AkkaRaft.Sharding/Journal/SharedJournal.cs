@@ -2,6 +2,7 @@ using Akka.Actor;
 using Akka.Configuration;
 using Akka.Event;
 using Akka.Persistence;
+using AkkaRaft.Data;
 using AkkaRaft.Diagnostics;
 using AkkaRaft.Server.Persistence;
 using AkkaRaft.Sharding.Wire;
@@ -38,6 +39,9 @@ internal sealed class SharedJournal : UntypedActor, IWithTimers, IWithUnboundedS
     /// <summary>Replays that wait for a write of the stream's former actor.</summary>
     private readonly List<ReplayMessages> _deferred = [];
     private GroupStreams _streams = new();
+
+    /// <summary>Null in an inspection, which reads a copy.</summary>
+    private DataDirectory? _directory;
     private Exception? _loadFailure;
     private string? _failure;
     private string? _trimFailure;
@@ -63,6 +67,9 @@ internal sealed class SharedJournal : UntypedActor, IWithTimers, IWithUnboundedS
     {
         switch (message)
         {
+            case UseDirectory use:
+                _directory = use.Directory;
+                break;
             case WriteMessages or ReplayMessages or DeleteMessagesTo or ListStreams or RemoveStream:
                 Stash.Stash();
                 _storage.Tell(new ReplayMessages(1, long.MaxValue, long.MaxValue, PersistenceId, Self));
@@ -187,6 +194,7 @@ internal sealed class SharedJournal : UntypedActor, IWithTimers, IWithUnboundedS
         try
         {
             _streams = GroupStreams.Load(_loaded, highest);
+            _directory?.OnReplayed(highest);
         }
         catch (Exception cause) when (cause is DataDamagedException or System.Runtime.Serialization.SerializationException)
         {
@@ -268,6 +276,7 @@ internal sealed class SharedJournal : UntypedActor, IWithTimers, IWithUnboundedS
     private void OnWritten()
     {
         _failure = null;
+        _directory?.OnWritten(_streams.LastPosition);
         Reply(_writing, failure: null);
         _writing.Clear();
         _writingSince = null;
@@ -359,6 +368,9 @@ internal sealed class SharedJournal : UntypedActor, IWithTimers, IWithUnboundedS
 
     private sealed record DeleteAgain(long UpTo);
 }
+
+/// <summary>The first message. Akka creates the plugin from HOCON, so its constructor cannot take the directory.</summary>
+internal sealed record UseDirectory(DataDirectory Directory) : INoSerializationVerificationNeeded;
 
 internal sealed record ListStreams;
 

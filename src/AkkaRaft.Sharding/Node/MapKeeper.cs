@@ -106,8 +106,13 @@ internal sealed class MapKeeper(IActorRef self, NodeSetup setup, PeerNodes peers
         }
 
         _isSaving = true;
-        Task.Run(() => setup.Data.WhileLocked(() => MapFormat.Save(map, setup.Directory)))
-            .PipeTo(self, success: () => new MapSaved(map, Failure: null), failure: cause => new MapSaved(map, cause));
+        Task.Run(() => Save(map)).PipeTo(self, success: () => new MapSaved(map, Failure: null), failure: cause => new MapSaved(map, cause));
+    }
+
+    private void Save(PlacementMap map)
+    {
+        setup.Data.WhileLocked(() => MapFormat.Save(map, setup.Directory));
+        setup.Data.WriteHistory(map.History);
     }
 }
 

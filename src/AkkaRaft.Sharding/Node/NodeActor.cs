@@ -108,7 +108,7 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
         Receive<GetNodeView>(_ => Sender.Tell(View()));
         Receive<IsReady>(_ => Sender.Tell(_maps.Current is { } map && _condition.IsReady(map)));
         Receive<GetCondition>(_ => Sender.Tell(_maps.Current is { } map ? _condition.Describe(map) : HostCondition.Waiting(WhyWaiting()!)));
-        Receive<BackupEnded>(ended => _condition.Update(ProblemKind.BackupsFail, ended.Failure));
+        Receive<BackupEnded>(ended => _condition.Problems.Update(ProblemKind.BackupsFail, ended.Failure));
         Receive<HandOver>(_ => OnHandOver());
         Receive<StopReplicas>(_ => OnStopReplicas());
 
@@ -339,14 +339,15 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
         }
 
         _peers.IsSilent = isStalled;
-        _condition.Update(ProblemKind.JournalFails, journal.Failure ?? (isStalled ? "the journal of this node has stalled" : null));
-        _condition.Update(ProblemKind.JournalNotTrimmed, journal.TrimFailure);
+        var stall = isStalled ? "the journal of this node has stalled" : null;
+        _condition.Problems.Update(ProblemKind.JournalFails, journal.Failure ?? stall);
+        _condition.Problems.Update(ProblemKind.JournalNotTrimmed, journal.TrimFailure);
     }
 
     private void OnDiskMeasured(DiskMeasured disk)
     {
         Timers.StartSingleTimer(nameof(MeasureDisk), new MeasureDisk(), DiskMonitor.Interval);
-        _condition.Update(ProblemKind.JournalHoldsSpace, disk.WhySpaceIsHeld);
+        _condition.Problems.OfDisk = disk.Problems;
         if (disk.IsFull != _isDiskFull)
         {
             _isDiskFull = disk.IsFull;

@@ -11,18 +11,22 @@ namespace AkkaRaft.Sharding.Node;
 internal sealed class NodeCondition(
     NodeSetup setup, ReplicaTable replicas, PeerNodes peers, IReadOnlyList<CertificateInUse> certificates, ILoggingAdapter log)
 {
-    private readonly Dictionary<ProblemKind, ServerProblem> _problems = [];
+    private readonly ProblemLog _log = new(
+        began: problem => log.Warning("{Region}: {Kind}: {Problem}", setup.Name, problem.Kind, problem.Description),
+        ended: kind => log.Info("{Region}: the problem {Kind} has ended", setup.Name, kind));
 
     /// <summary>Whether the node has no data of its own yet. It may then be any silent node, with an empty disk and a new address.</summary>
     private bool _isNew = setup.Map is not { } map || map.Groups.All(group => group.On(setup.Self) is null);
 
-    public string? JournalFailure => _problems.GetValueOrDefault(ProblemKind.JournalFails)?.Description;
+    public ReportedProblems Problems { get; } = new();
+
+    public string? JournalFailure => Problems.All.FirstOrDefault(problem => problem.Kind == ProblemKind.JournalFails)?.Description;
 
     /// <summary>Whether the node holds its share of the placement, and all its replicas have a leader.</summary>
     public bool IsReady(PlacementMap map) => WhyWaiting(map) is null && replicas.All.All(replica => replica.State?.Leader is not null);
 
     public HostCondition Describe(PlacementMap map) =>
-        new([.. replicas.All.Select(Describe)]) { WhyWaiting = WhyWaiting(map), Warnings = [.. _problems.Values] };
+        new([.. replicas.All.Select(Describe)]) { WhyWaiting = WhyWaiting(map), Warnings = [.. Problems.All] };
 
     public void OnTick(DateTimeOffset now, PlacementMap? map)
     {
@@ -31,28 +35,8 @@ internal sealed class NodeCondition(
             _isNew = false;
         }
 
-        Update(ProblemKind.CertificateExpires, CertificateInUse.ProblemOf(certificates, setup.Self.Name, now)?.Description);
-    }
-
-    /// <summary>Notes a problem, or its end if there is no description. The log gets one line for each.</summary>
-    public void Update(ProblemKind kind, string? description)
-    {
-        if (description is null)
-        {
-            if (_problems.Remove(kind))
-            {
-                log.Info("{Region}: the problem {Kind} has ended", setup.Name, kind);
-            }
-
-            return;
-        }
-
-        if (!_problems.ContainsKey(kind))
-        {
-            log.Warning("{Region}: {Kind}: {Problem}", setup.Name, kind, description);
-        }
-
-        _problems[kind] = new ServerProblem(kind, description);
+        Problems.Update(ProblemKind.CertificateExpires, CertificateInUse.ProblemOf(certificates, setup.Self.Name, now)?.Description);
+        _log.Update([.. Problems.All]);
     }
 
     private ServerCondition Describe(Replica replica)

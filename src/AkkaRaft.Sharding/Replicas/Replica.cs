@@ -58,6 +58,8 @@ internal sealed class Replica(int group, ReplicaId id, GroupPlacement placement,
 
     public IReadOnlySet<ServerId> Linked => _linked;
 
+    public DataDirectory? Data => null;
+
     /// <summary>The replicas share one journal, so only their node can set it aside.</summary>
     public DataRepair? Repair => null;
 

@@ -1,4 +1,5 @@
 using AkkaRaft.Core;
+using AkkaRaft.Diagnostics;
 using AkkaRaft.Storage;
 using static System.IO.Path;
 
@@ -11,6 +12,11 @@ namespace AkkaRaft.Data;
 internal sealed class DataDirectory : IDisposable
 {
     private const string SetAsideMark = ".damaged-";
+
+    /// <summary>A journal that is down is tried each second, but the log gets its failure only about once a minute.</summary>
+    private const int AttemptsPerWarning = 60;
+
+    private static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(1);
 
     private readonly FileStream _lock;
     private readonly Action<string> _warn;
@@ -48,6 +54,9 @@ internal sealed class DataDirectory : IDisposable
 
     /// <summary>Whether the journal has had a record since the last repair.</summary>
     public bool HasIdentity => DirectoryIdentity.ExistsIn(Path);
+
+    /// <inheritdoc cref="DirectoryIdentity.History" />
+    public long History => IdentityIn(Path)?.History ?? 0;
 
     /// <summary>Creates the directory if necessary, locks it, and checks whose it is.</summary>
     /// <param name="path">The directory.</param>
@@ -111,12 +120,86 @@ internal sealed class DataDirectory : IDisposable
         }
     }
 
+    /// <summary>Calls <see cref="OpenJournal"/> until the journal's database is neither down nor locked.</summary>
+    /// <param name="onWaiting">Receives the reason after each failed attempt, for the health checks.</param>
+    /// <param name="cancellation">Ends the wait.</param>
+    public async Task OpenJournalAsync(Action<string> onWaiting, CancellationToken cancellation)
+    {
+        for (var attempt = 0L; ; attempt++)
+        {
+            try
+            {
+                OpenJournal();
+                return;
+            }
+            catch (RaftJournalException outage) when (outage.IsTransient)
+            {
+                onWaiting($"it is waiting for its journal. {outage.Message}");
+                if (attempt % AttemptsPerWarning == 0)
+                {
+                    Warn($"waiting for the journal. {outage.Message}");
+                }
+            }
+
+            await Task.Delay(RetryInterval, cancellation).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>Checks the end of each replay. With a shorter journal, the owner would forget its votes and entries.</summary>
+    /// <exception cref="DataDamagedException">The journal has lost records.</exception>
+    public void OnReplayed(long lastRecord)
+    {
+        if (lastRecord == 0 && HasIdentity)
+        {
+            throw new DataDamagedException(
+                $"The journal has no records of '{Owner.Server}', but the data directory {Path} is not new."
+                + " Check that the settings still select the same database.");
+        }
+
+        if (lastRecord < Journal.LastConfirmed)
+        {
+            throw new DataDamagedException(
+                $"The journal ends at record {lastRecord}, but records up to {Journal.LastConfirmed} were written.");
+        }
+
+        OnWritten(lastRecord);
+    }
+
+    public void OnWritten(long record) => Journal.LastConfirmed = record;
+
     /// <summary>
     /// Names the owner. Call it once the journal has its first record: from then on, a missing journal is damage. Until then, the operator
     /// can still correct a name, or ask for a restore.
     /// </summary>
     /// <exception cref="RaftJournalException">The file cannot be written.</exception>
-    public void WriteIdentity() => Writing(Path, () => Owner.WriteIfMissing(Path));
+    public void WriteIdentity()
+    {
+        if (!HasIdentity)
+        {
+            Writing(Path, () => Owner.Write(Path));
+        }
+    }
+
+    /// <summary>Adds the history to the identity. A failure is only logged, because a node with a full disk must still start.</summary>
+    public void WriteHistory(long history)
+    {
+        using var scope = _gate.EnterScope();
+        try
+        {
+            if (!_isDisposed && IdentityIn(Path) is { } stored && stored.History != history)
+            {
+                Writing(Path, () => (stored with { History = history }).Write(Path));
+            }
+        }
+        catch (RaftJournalException failure)
+        {
+            Warn($"{DirectoryIdentity.FileName} cannot be updated. The next start tries again. {failure.Message}");
+        }
+    }
+
+    /// <summary>Runs each second in the background, before the free space is measured. Returns the current problems.</summary>
+    public IReadOnlyList<ServerProblem> Maintain() =>
+        Journal.Files?.Maintain() is { } why ? [new ServerProblem(ProblemKind.JournalHoldsSpace, FailureText.Shortened(why))] : [];
 
     /// <summary>Changes files from a background thread, which must not write after the directory has changed hands.</summary>
     /// <exception cref="ObjectDisposedException">The directory is no longer locked.</exception>

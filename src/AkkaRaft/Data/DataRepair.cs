@@ -21,17 +21,20 @@ internal abstract class DataRepair(DataDirectory directory, bool isEnabled)
     /// <summary>Damage that was found before the server was created. The server must not open that journal.</summary>
     public DataDamagedException? KnownDamage { get; private set; }
 
-    public DataDirectory Data => directory;
+    protected DataDirectory Data => directory;
 
     /// <summary>What the repair waits for, in words that follow "once".</summary>
     protected abstract string Condition { get; }
 
-    /// <summary>Calls <see cref="DataDirectory.OpenJournal"/>. Damage that can be repaired is kept for <see cref="RunAsync"/>.</summary>
-    public async Task OpenJournalAsync(Config config)
+    /// <summary>What the status and the health checks say until the repair has ended.</summary>
+    public static string WhyWaiting(DataDamagedException damage) => $"it is waiting to repair itself: {damage.Message}";
+
+    /// <summary>Calls <see cref="DataDirectory.OpenJournalAsync"/>, and keeps repairable damage for <see cref="RunAsync"/>.</summary>
+    public async Task OpenJournalAsync(Config config, Action<string> onWaiting, CancellationToken cancellation)
     {
         try
         {
-            directory.OpenJournal();
+            await directory.OpenJournalAsync(onWaiting, cancellation).ConfigureAwait(false);
         }
         catch (DataDamagedException damage)
         {

@@ -15,8 +15,8 @@ internal sealed class ServerRepair(DataDirectory directory, RaftSettings setting
     /// <summary>The other members. The settings may be outdated, so this also holds those that the log and the others name.</summary>
     private readonly HashSet<RaftMember> _others = [.. settings.Members.Where(member => member.Id != settings.ServerId)];
 
-    /// <summary>The history according to the readable part of the journal, or 0.</summary>
-    private long _history;
+    /// <summary>The history according to the readable part of the journal, or else to the identity; 0 if neither has it.</summary>
+    private long _history = directory.History;
 
     protected override string Condition => "a majority of members is running with intact data";
 

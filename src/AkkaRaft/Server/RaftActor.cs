@@ -49,9 +49,10 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
     private bool _isReadyToStop;
 
     public RaftActor(
-        RaftSettings settings, IServerHost host, StateMachineFactory stateMachines, LeadershipFeed leadership,
-        ServerAvailability availability, ServerFailed? lastFailure)
+        IServerHost host, StateMachineFactory stateMachines, LeadershipFeed leadership, ServerAvailability availability,
+        ServerFailed? lastFailure)
     {
+        var settings = host.Settings;
         PersistenceId = settings.PersistenceId;
         JournalPluginId = settings.JournalPluginId;
         SnapshotPluginId = settings.SnapshotPluginId;
@@ -67,12 +68,12 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
             },
         };
         _protocolTimers = new ProtocolTimers(_server, _options);
-        _journal = new ServerJournal(settings, _server, stateMachines.StateFormat, host.Repair?.Data.Journal)
+        _journal = new ServerJournal(settings, _server, stateMachines.StateFormat, host.Data)
         {
             Incarnation = host.Incarnation ?? host.Hooks.NewId(),
         };
         _journal.OnRestarted(lastFailure);
-        _disk = new DiskMonitor(Context.System, settings, host.Repair?.Data, _server);
+        _disk = new DiskMonitor(Context.System, settings, host.Data, _server);
         _leadership = new LeadershipAnnouncer(_server, leadership);
 
         host.Attach(Self);

@@ -43,7 +43,7 @@ internal sealed class RaftSupervisor : UntypedActor, IWithTimers
     private readonly ServerAvailability _availability = new();
     private readonly List<IActorRef> _awaitingStart = [];
     private readonly CancellationTokenSource _repairing = new();
-    private RaftSettings _settings;
+    private readonly RaftSettings _settings;
 
     /// <summary>Null once the repair has begun, or the server has run. So a failing disk cannot cause a loop of repairs.</summary>
     private DataRepair? _repair;
@@ -149,7 +149,7 @@ internal sealed class RaftSupervisor : UntypedActor, IWithTimers
                 break;
             case ServerRefused { Cause: DataDamagedException damage } when _repair is not null:
                 Context.Stop(server);
-                SetDown($"it is waiting to repair itself: {damage.Message}");
+                SetDown(DataRepair.WhyWaiting(damage));
                 Become(next => Closing(damage, next));
                 break;
             case StopGracefully:
@@ -250,8 +250,6 @@ internal sealed class RaftSupervisor : UntypedActor, IWithTimers
         switch (message)
         {
             case Repaired:
-                // A repaired server knows that its cluster exists, whatever its member list says.
-                _settings = _settings with { Join = true };
                 _down = StatusWhileDown(HostHealth.Starting);
                 BecomeStarting();
                 break;
@@ -409,14 +407,13 @@ internal sealed class RaftSupervisor : UntypedActor, IWithTimers
         }
     }
 
-    private Task<DiskMeasured>? MeasureDiskAsync() =>
-        DiskMonitor.MeasureAsync(Context.System, _settings, _host.Repair?.Data, wasFull: true);
+    private Task<DiskMeasured>? MeasureDiskAsync() => DiskMonitor.MeasureAsync(Context.System, _settings, _host.Data, wasFull: true);
 
     // The transitions.
 
     private void BecomeStarting()
     {
-        var props = Props.Create(() => new RaftActor(_settings, _host, _stateMachines, _leadership, _availability, _failure));
+        var props = Props.Create(() => new RaftActor(_host, _stateMachines, _leadership, _availability, _failure));
         var server = Context.ActorOf(props.WithDispatcher(_settings.Dispatcher).WithMailbox(GuardedMailbox.Id), "server");
         Context.Watch(server);
         _startedAt = Now;
@@ -448,8 +445,8 @@ internal sealed class RaftSupervisor : UntypedActor, IWithTimers
 
     private void BecomeWaitingForDisk(DiskMeasured full)
     {
-        var held = full.WhySpaceIsHeld is { } why ? $"; {why}" : "";
-        SetDown($"its disk is full; it will restart when space is available: {_failure?.Why}; {full.Details}{held}");
+        var details = string.Join("; ", full.Problems.Select(problem => problem.Description).Prepend(full.Details));
+        SetDown($"its disk is full; it will restart when space is available: {_failure?.Why}; {details}");
         Timers.StartSingleTimer(nameof(MeasureDisk), new MeasureDisk(), DiskMonitor.Interval);
         Become(WaitingForDisk);
     }
@@ -460,7 +457,7 @@ internal sealed class RaftSupervisor : UntypedActor, IWithTimers
         var system = Context.System;
         var cancellation = _repairing.Token;
         _repair = null;
-        SetDown($"it is waiting to repair itself: {damage.Message}");
+        SetDown(DataRepair.WhyWaiting(damage));
         Task.Run(() => repair.RunAsync(system, damage, cancellation))
             .PipeTo(Self, success: () => new Repaired(), failure: cause => new RepairFailed(cause));
         Become(Repairing);

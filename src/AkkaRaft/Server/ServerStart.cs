@@ -9,6 +9,7 @@ using AkkaRaft.Core.Messages;
 using AkkaRaft.Core.Replicated;
 using AkkaRaft.Data;
 using AkkaRaft.Diagnostics;
+using AkkaRaft.Dispatch;
 using AkkaRaft.Messages;
 using AkkaRaft.Rules;
 using AkkaRaft.Server.Applying;
@@ -39,17 +40,16 @@ internal sealed class ServerStart(
     /// <summary>Whether the last run stopped between recording a trim and deleting the records.</summary>
     public bool HasUnfinishedTrim => replay.HasUnfinishedTrim;
 
+    /// <summary>A repaired server knows that its cluster exists, whatever its member list says.</summary>
+    private bool Joins => settings.Join || host.Data is { WasRepaired: true };
+
     private IEnumerable<ServerId> OtherVoters =>
         server.Configuration.Voters.Union(server.Configuration.OutgoingVoters).Where(voter => voter != settings.ServerId);
 
     public StartPhase OnReplayed(long lastSequenceNr)
     {
         replay.Complete(lastSequenceNr);
-        if (host.Repair?.Data is { } directory)
-        {
-            RefuseShortened(directory);
-        }
-
+        RefuseIfFails(() => host.Data?.OnReplayed(replay.LastRecord));
         if (snapshots is not null)
         {
             snapshots.Tell(new OpenSnapshots([.. replay.State.Snapshots], JournalIsEmpty: replay.LastRecord == 0));
@@ -94,6 +94,9 @@ internal sealed class ServerStart(
 
     public StartPhase AskForPromises()
     {
+        // The journal has its first record now, and no peer has heard of this server yet.
+        RefuseIfFails(() => host.Data?.WriteIdentity());
+        WriteHistory(server.History);
         context.Parent.Tell(new ServerStarted());
         if (peers.StartCheck.IsAnsweredBy(OtherVoters))
         {
@@ -156,7 +159,7 @@ internal sealed class ServerStart(
             Announce(OtherVoters);
         }
 
-        if (settings.Join && !server.Configuration.Members.Any())
+        if (Joins && !server.Configuration.Members.Any())
         {
             server.Logger.WaitsToBeAdded(server.CurrentTerm);
         }
@@ -177,6 +180,7 @@ internal sealed class ServerStart(
     {
         server.Logger.Joined(server.CurrentTerm, joined.Configuration, joined.History);
         stateMachine.Tell(new StateBegins(joined.Configuration));
+        WriteHistory(joined.History);
     }
 
     public void OnReplayFailed(Exception cause)
@@ -190,23 +194,26 @@ internal sealed class ServerStart(
         });
     }
 
-    /// <summary>The server would forget its votes and entries. With an empty journal, a single one would begin a new cluster.</summary>
-    private void RefuseShortened(DataDirectory directory)
+    /// <summary>Runs a step of the data directory. A restart of the server would only meet the same failure.</summary>
+    private void RefuseIfFails(Action step)
     {
-        if (replay.LastRecord == 0 && directory.HasIdentity)
+        try
         {
-            server.RefuseDamaged(
-                $"The journal has no records of '{settings.ServerId}', but the data directory {directory.Path} is not new."
-                + " Check that the settings still select the same database.");
+            step();
         }
-
-        var confirmed = directory.Journal.LastConfirmed;
-        if (replay.LastRecord < confirmed)
+        catch (Exception cause) when (cause is DataDamagedException or RaftJournalException)
         {
-            server.RefuseDamaged($"The journal ends at record {replay.LastRecord}, but records up to {confirmed} were written.");
+            server.Refuse(cause);
         }
+    }
 
-        directory.Journal.LastConfirmed = replay.LastRecord;
+    /// <summary>Writes in the background, because a slow disk must not delay votes.</summary>
+    private void WriteHistory(long history)
+    {
+        if (host.Data is { } directory && history != 0)
+        {
+            _ = context.System.RunAsync(() => directory.WriteHistory(history));
+        }
     }
 
     private StartPhase Begin(int snapshotRules)
@@ -237,7 +244,7 @@ internal sealed class ServerStart(
         stateMachine.Tell(new MarkOpened(mark));
         if (state.IsEmpty)
         {
-            server.Logger.StartsWithoutData(state.CurrentTerm, settings.Join ? [] : settings.Members);
+            server.Logger.StartsWithoutData(state.CurrentTerm, Joins ? [] : settings.Members);
         }
         else
         {
@@ -251,7 +258,7 @@ internal sealed class ServerStart(
         // A replica has the incarnation of its node. So an empty journal does not make it a newcomer: the node may be an old copy.
         var isNew = state.IsEmpty && host.Incarnation is null;
         peers.StartCheck = new StartCheck(settings.ServerId, UnixMilliseconds(), onDisk, isNew);
-        var founders = settings.Join ? [] : settings.Members.Select(member => member.Id);
+        var founders = Joins ? [] : settings.Members.Select(member => member.Id);
         server.Open(new RaftServer(
             settings.ServerId, founders, state, options, host.Hooks.Seed(), journal.Incarnation, NewHistory(), ProfileWith(mark)));
 

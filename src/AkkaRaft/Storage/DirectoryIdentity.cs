@@ -17,6 +17,10 @@ internal sealed record DirectoryIdentity(int Format, string Cluster, string Serv
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsRegion { get; init; }
 
+    /// <summary>The history that the data belongs to, or 0 if unknown. A repair needs it when the journal is unreadable.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public long History { get; init; }
+
     [JsonIgnore]
     public string Name => IsRegion ? $"the region '{Cluster}'" : $"the server '{Server}' of the cluster '{Cluster}'";
 
@@ -61,13 +65,9 @@ internal sealed record DirectoryIdentity(int Format, string Cluster, string Serv
 
     public bool IsSameOwner(DirectoryIdentity other) => Cluster == other.Cluster && Server == other.Server && IsRegion == other.IsRegion;
 
-    public void WriteIfMissing(string directory)
+    public void Write(string directory)
     {
         var file = Path.Combine(directory, FileName);
-        if (File.Exists(file))
-        {
-            return;
-        }
 
         // Readers of the identity file assume that a journal exists, so make the journal's directory entry durable first.
         DirectorySync.FlushWithParent(directory);

@@ -79,7 +79,7 @@ public sealed class HostRepairTests
         await cluster.StartAllAsync(Discover);
         await cluster.AddAsync(0, "ann");
         await cluster.StopAsync(2);
-        Directory.Delete(Path.Combine(cluster.DirectoryOf(2), "log"), recursive: true);
+        Directory.Delete(Path.Combine(cluster.DirectoryOf(2), "raft-log"), recursive: true);
 
         await cluster.StartAsync(2, Discover);
 
@@ -105,24 +105,6 @@ public sealed class HostRepairTests
 
         Assert.Contains("damaged", await cluster.RefusalAsync(0, raft => raft.Repair = repair));
         Assert.Empty(Directory.GetFileSystemEntries(cluster.DirectoryOf(0), SetAside));
-    }
-
-    [Fact]
-    public async Task Another_kind_of_journal_is_refused_instead_of_repaired()
-    {
-        await using var cluster = await StoppedClusterAsync(Typed, Sqlite, size: 3);
-
-        Assert.Contains("Call UseSqlite", await cluster.RefusalAsync(0, raft => raft.UseRaftLog(cluster.DirectoryOf(0))));
-    }
-
-    [Fact]
-    public async Task A_second_host_on_the_same_directory_is_refused()
-    {
-        await using var first = new HostCluster(Typed, Sqlite, size: 1);
-        await using var second = new HostCluster(Typed, Sqlite, size: 1);
-        await first.StartAllAsync();
-
-        Assert.Contains("is in use", await second.RefusalAsync(0, raft => raft.UseSqlite(first.DirectoryOf(0))));
     }
 
     private static Task<RaftStatus> SecondStatusAsync(HostCluster cluster) => cluster.SecondOf(0).StatusAsync(cluster.ContactOf(0));

@@ -18,7 +18,7 @@ public sealed class ClusterFilesTests
         var data = Path.Combine(folder.Path, "node1");
         ClusterFiles.For(3, 5101, folder.Path, JournalKind.RaftLog);
         var owner = new DirectoryIdentity(DirectoryIdentity.LatestFormat, "local-5101", "node1");
-        owner.WriteIfMissing(Directory.CreateDirectory(data).FullName);
+        owner.Write(Directory.CreateDirectory(data).FullName);
 
         ClusterFiles.For(3, 5101, folder.Path, JournalKind.RaftLog);
         var ofCluster = Assert.Throws<NodeException>(() => ClusterFiles.For(3, ClusterFiles.FirstPort, folder.Path, JournalKind.RaftLog));

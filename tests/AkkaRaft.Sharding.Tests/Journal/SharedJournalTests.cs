@@ -3,9 +3,12 @@ using Akka.Configuration;
 using Akka.Persistence;
 using AkkaRaft.Core;
 using AkkaRaft.Core.Log;
+using AkkaRaft.Data;
 using AkkaRaft.Messages;
 using AkkaRaft.Sharding.Journal;
 using AkkaRaft.Sharding.Wire;
+using AkkaRaft.Storage;
+using AkkaRaft.Testing;
 using AkkaRaft.Wire;
 using Proto = AkkaRaft.Sharding.Wire.Proto;
 
@@ -63,6 +66,27 @@ public sealed class SharedJournalTests() : Akka.TestKit.Xunit2.TestKit(Settings)
         groups.ExpectMsg<ReplayedMessage>();
         Assert.Equal(1, groups.ExpectMsg<RecoverySuccess>().HighestSequenceNr);
         Assert.Equal(0, groups.ExpectMsg<RecoverySuccess>().HighestSequenceNr);
+    }
+
+    [Fact]
+    public void A_storage_that_has_lost_a_confirmed_record_fails_the_next_replay()
+    {
+        using var folder = new TemporaryFolder();
+        var owner = new DirectoryIdentity(DirectoryIdentity.LatestFormat, "wallets", SharedJournal.PersistenceId);
+        using var directory = DataDirectory.Lock(folder.Path, new RaftJournal("storage", Config.Empty, Config.Empty), owner, Assert.Fail);
+        var (journal, groups) = (Open(directory), CreateTestProbe());
+        journal.Tell(WriteOf("0", 1, groups));
+        Confirm(ExpectMsg<WriteMessages>());
+
+        // The database fails over to a copy that lacks the record.
+        journal.Tell(WriteOf("0", 2, groups));
+        journal.Tell(new WriteMessageFailure(RecordOf(ExpectMsg<WriteMessages>()), new IOException("connection lost"), 1));
+        groups.ReceiveN(4);
+        journal.Tell(new ReplayMessages(1, long.MaxValue, long.MaxValue, "0", groups));
+        Replay();
+
+        var damage = Assert.IsType<DataDamagedException>(groups.ExpectMsg<ReplayMessagesFailure>().Cause);
+        Assert.Equal("The journal ends at record 0, but records up to 1 were written.", damage.Message);
     }
 
     [Fact]
@@ -145,10 +169,15 @@ public sealed class SharedJournalTests() : Akka.TestKit.Xunit2.TestKit(Settings)
 
     private static void Confirm(WriteMessages write) => write.PersistentActor.Tell(new WriteMessageSuccess(RecordOf(write), 1));
 
-    private IActorRef Open()
+    private IActorRef Open(DataDirectory? directory = null)
     {
         Sys.EventStream.Subscribe(TestActor, typeof(IJournalRequest));
         var journal = Sys.ActorOf(Props.Create(() => new SharedJournal(ConfigurationFactory.ParseString("storage = storage"))));
+        if (directory is not null)
+        {
+            journal.Tell(new UseDirectory(directory));
+        }
+
         journal.Tell(new ListStreams());
         Replay();
         ExpectMsg<StreamList>();

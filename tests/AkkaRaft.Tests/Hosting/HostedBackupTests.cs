@@ -123,20 +123,6 @@ public sealed class HostedBackupTests : IDisposable
         Assert.Equal("blue", (await again.GetAsync("colour"))?.Value.ToString());
     }
 
-    [Fact]
-    public async Task A_backup_that_fails_is_a_problem_until_one_succeeds()
-    {
-        await File.WriteAllTextAsync(Backups, "a file where the folder should be");
-        await using var node = await StartAsync("old", () => new Ledger(), Schedule);
-        async Task<bool> FailsAsync() => (await node.StatusAsync()).Problems.Any(problem => problem.Kind == ProblemKind.BackupsFail);
-
-        await Eventually.IsTrueAsync("the problem", FailsAsync);
-        await node.PrintsAsync(nameof(ProblemKind.BackupsFail));
-
-        File.Delete(Backups);
-        await Eventually.IsTrueAsync("the end of the problem", async () => !await FailsAsync());
-    }
-
     private void Schedule(RaftServerOptions raft)
     {
         raft.BackupDirectory = Backups;

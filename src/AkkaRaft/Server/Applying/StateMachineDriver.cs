@@ -173,11 +173,8 @@ internal sealed class StateMachineDriver
             case StateChecked check:
                 OnStateChecked(check.Problem);
                 break;
-            case BackupEnded { Failure: { } why }:
-                _server.Problems.Report(ProblemKind.BackupsFail, why);
-                break;
-            case BackupEnded:
-                _server.Problems.Clear(ProblemKind.BackupsFail);
+            case BackupEnded ended:
+                _server.Problems.Update(ProblemKind.BackupsFail, ended.Failure);
                 break;
             case ComparisonFailed failed:
                 _comparison.OnFailed(failed);

@@ -25,6 +25,17 @@ internal abstract class HostHealth
 
     private static readonly string NoAnswer = $"it has not answered within {Patience.TotalSeconds:0} s";
 
+    private volatile IActorRef? _actor;
+    private volatile string _whyAbsent = Starting;
+
+    public string WhyAbsent => _whyAbsent;
+
+    /// <summary>Says why the host has no server yet, for example because it is waiting for its database.</summary>
+    public void Wait(string why) => _whyAbsent = why;
+
+    /// <summary>Names the actor that answers for the servers from now on.</summary>
+    public void Watch(IActorRef actor) => _actor = actor;
+
     public async Task<IReadOnlyList<HealthCheck>> LiveAsync()
     {
         if (await TryAskAsync().ConfigureAwait(false) is not { } host)
@@ -59,7 +70,7 @@ internal abstract class HostHealth
     }
 
     /// <exception cref="AskTimeoutException">There was no answer within <see cref="Patience"/>.</exception>
-    protected abstract Task<HostCondition> AskAsync();
+    protected abstract Task<HostCondition> AskAsync(IActorRef actor);
 
     /// <summary>A rolling restart must not stop the next node while any server here is still starting.</summary>
     private static string? WhyWaiting(HostCondition host) =>
@@ -102,7 +113,7 @@ internal abstract class HostHealth
     {
         try
         {
-            return await AskAsync().ConfigureAwait(false);
+            return _actor is { } actor ? await AskAsync(actor).ConfigureAwait(false) : HostCondition.Waiting(_whyAbsent);
         }
         catch (AskTimeoutException)
         {

@@ -19,18 +19,20 @@ internal sealed class ProblemMonitor(
 {
     private const int MaxLossesListed = 20;
 
-    /// <summary>The kinds that are logged here. The code that detects any other kind logs it, with the exception or the evidence.</summary>
-    private static readonly ProblemKind[] LoggedHere =
+    /// <summary>The code that detects one of these logs it, with the exception or the evidence. All others are logged here.</summary>
+    private static readonly ProblemKind[] LoggedElsewhere =
     [
-        ProblemKind.JournalStalled, ProblemKind.ApplyLagging, ProblemKind.StateMachineHangs, ProblemKind.Removed, ProblemKind.SecondCluster,
-        ProblemKind.CertificateExpires, ProblemKind.StaleMemberList, ProblemKind.AddressChanged, ProblemKind.BackupsFail,
-        ProblemKind.EventHandlerFails, ProblemKind.EventBacklogFull, ProblemKind.ClockBehind, ProblemKind.HistoryTooShort,
-        ProblemKind.JournalNotTrimmed, ProblemKind.JournalHoldsSpace, ProblemKind.FrameSizesDiffer, ProblemKind.CommandLost,
+        ProblemKind.DiskFull, ProblemKind.StateMachineFailed, ProblemKind.Diverged, ProblemKind.StatesDisagree, ProblemKind.ComparisonFails,
+        ProblemKind.StateNotRestorable, ProblemKind.SnapshotsFail, ProblemKind.SnapshotsNotDeleted, ProblemKind.OtherHistory,
+        ProblemKind.MemberLost, ProblemKind.JournalFails,
     ];
 
     private static readonly TimeSpan MaxClockLag = TimeSpan.FromMinutes(1);
 
-    private HashSet<ProblemKind> _logged = [];
+    private readonly ProblemLog _log = new(
+        began: problem => server.Logger.ProblemBegan(server.CurrentTerm, problem),
+        ended: kind => server.Logger.ProblemEnded(server.CurrentTerm, kind));
+
     private bool? _serves;
 
     private ServerId Id => host.Settings.ServerId;
@@ -63,19 +65,7 @@ internal sealed class ProblemMonitor(
     public IReadOnlyList<ServerProblem> LogChanges()
     {
         var all = Current();
-        var current = all.Where(problem => LoggedHere.Contains(problem.Kind)).ToList();
-        foreach (var problem in current.Where(problem => !_logged.Contains(problem.Kind)))
-        {
-            server.Logger.ProblemBegan(server.CurrentTerm, problem);
-        }
-
-        var kinds = current.Select(problem => problem.Kind).ToHashSet();
-        foreach (var kind in _logged.Except(kinds))
-        {
-            server.Logger.ProblemEnded(server.CurrentTerm, kind);
-        }
-
-        _logged = kinds;
+        _log.Update([.. all.Where(problem => !LoggedElsewhere.Contains(problem.Kind))]);
         return all;
     }
 

@@ -9,25 +9,8 @@ namespace AkkaRaft.Server.Health;
 /// <summary>The health of a host with a single server. To be ready, that server must also serve a linearizable read.</summary>
 internal sealed class ServerHealth : HostHealth
 {
-    private volatile IActorRef? _raft;
-    private volatile string _whyAbsent = Starting;
-
-    public void Watch(IActorRef raft) => _raft = raft;
-
-    /// <summary>Reports that the process has no server at the moment, for example because it is waiting for its database.</summary>
-    public void Wait(string why)
+    protected override async Task<HostCondition> AskAsync(IActorRef raft)
     {
-        _whyAbsent = why;
-        _raft = null;
-    }
-
-    protected override async Task<HostCondition> AskAsync()
-    {
-        if (_raft is not { } raft)
-        {
-            return HostCondition.Waiting(_whyAbsent);
-        }
-
         var status = (await raft.Ask<StatusAnswer>(new GetHealth(), Patience).ConfigureAwait(false)).Status;
         var server = new ServerCondition(status.Problems)
         {

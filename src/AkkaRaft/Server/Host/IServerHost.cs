@@ -33,6 +33,9 @@ internal interface IServerHost
     /// <summary>The first configuration of a group that the host has founded; null if the server forms or joins one itself.</summary>
     ClusterConfiguration? Initial { get; }
 
+    /// <summary>The directory that the server has to itself; null if it has none, or shares that of a region's node.</summary>
+    DataDirectory? Data { get; }
+
     /// <summary>Null if a server with damaged data stays down.</summary>
     DataRepair? Repair { get; }
 

@@ -24,6 +24,8 @@ internal sealed record SingleServerHost(RaftSettings Settings) : IServerHost
     /// <summary>Null if the settings list the members' addresses.</summary>
     public ClusterDiscovery? Discovery { get; init; }
 
+    public DataDirectory? Data { get; init; }
+
     public DataRepair? Repair { get; init; }
 
     public StateMachineList StateMachines { get; init; } = new([]);
@@ -58,7 +60,7 @@ internal sealed record SingleServerHost(RaftSettings Settings) : IServerHost
 
     public bool GathersProposals => false;
 
-    private string MarkDirectory => Repair?.Data.Path ?? Settings.SnapshotDirectory;
+    private string MarkDirectory => Data?.Path ?? Settings.SnapshotDirectory;
 
     public IPeerDirectory CreateDirectory(IActorContext context, ServerContext server) =>
         new PeerDirectory(context, Settings, server, Discovery, Hooks.Interceptor);

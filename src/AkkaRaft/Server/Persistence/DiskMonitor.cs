@@ -27,8 +27,8 @@ internal sealed class DiskMonitor(ActorSystem system, RaftSettings settings, Dat
 
         DiskMeasured MaintainAndMeasure()
         {
-            var held = data?.Journal.Files?.Maintain();
-            return Measure(Path.GetFullPath(settings.DiskDirectory), settings.MinFreeDiskBytes, wasFull) with { WhySpaceIsHeld = held };
+            var problems = data?.Maintain() ?? [];
+            return Measure(Path.GetFullPath(settings.DiskDirectory), settings.MinFreeDiskBytes, wasFull) with { Problems = problems };
         }
     }
 
@@ -38,12 +38,7 @@ internal sealed class DiskMonitor(ActorSystem system, RaftSettings settings, Dat
     {
         FreeBytes = disk.FreeBytes;
         server.StartTimer(nameof(MeasureDisk), new MeasureDisk(), Interval);
-        server.Problems.Clear(ProblemKind.JournalHoldsSpace);
-        if (disk.WhySpaceIsHeld is { } why)
-        {
-            server.Problems.Report(ProblemKind.JournalHoldsSpace, $"on {server.Id}, {why}");
-        }
-
+        server.Problems.OfDisk = [.. disk.Problems.Select(each => each with { Description = $"on {server.Id}, {each.Description}" })];
         if (disk.IsFull == IsFull)
         {
             return [];
@@ -77,6 +72,6 @@ internal sealed record MeasureDisk;
 /// <summary><c>FreeBytes</c> is null if the measurement failed.</summary>
 internal sealed record DiskMeasured(long? FreeBytes, bool IsFull, string Details)
 {
-    /// <summary>Why the journal cannot free space that it no longer needs, or null.</summary>
-    public string? WhySpaceIsHeld { get; init; }
+    /// <summary>What <see cref="DataDirectory.Maintain"/> has found.</summary>
+    public IReadOnlyList<ServerProblem> Problems { get; init; } = [];
 }

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using Akka.Persistence;
 using AkkaRaft.Core.Engine;
+using AkkaRaft.Data;
 using AkkaRaft.Diagnostics;
 using AkkaRaft.Messages;
 using AkkaRaft.Server.Protocol;
@@ -12,7 +13,7 @@ namespace AkkaRaft.Server.Persistence;
 /// The books of the server's journal: which writes are pending, and which records a snapshot has made needless. The actor does the writing
 /// and deleting itself, through Akka.Persistence.
 /// </summary>
-internal sealed class ServerJournal(RaftSettings settings, ServerContext server, int stateFormat, RaftJournal? storage)
+internal sealed class ServerJournal(RaftSettings settings, ServerContext server, int stateFormat, DataDirectory? data)
 {
     /// <summary>When the wait for the next write confirmation began. Null if metrics are off.</summary>
     private TimeSpan? _progressAt;
@@ -138,7 +139,7 @@ internal sealed class ServerJournal(RaftSettings settings, ServerContext server,
     private void OnConfirmed(long sequenceNr, object record)
     {
         Extent.Note(sequenceNr, record);
-        storage?.LastConfirmed = sequenceNr;
+        data?.OnWritten(sequenceNr);
         server.Problems.Clear(ProblemKind.JournalFails);
     }
 

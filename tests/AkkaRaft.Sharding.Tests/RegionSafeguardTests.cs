@@ -5,9 +5,9 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace AkkaRaft.Sharding.Tests;
 
-/// <summary>A region's node has the safeguards of a single server: health checks, scheduled backups and warnings.</summary>
+/// <summary>What is special about a region's safeguards. AkkaRaft.EndToEnd has the list that holds for all kinds of nodes.</summary>
 [Trait("Lane", "ci")]
-public sealed class SafeguardTests
+public sealed class RegionSafeguardTests
 {
     [Fact]
     public async Task A_node_is_ready_only_while_its_groups_have_leaders()
@@ -94,21 +94,6 @@ public sealed class SafeguardTests
         Assert.All(await cluster.BalancesAsync(5), balance => Assert.Equal(5m, balance));
 
         string[] Backups() => Directory.Exists(folder) ? Directory.GetFiles(folder, "*.backup") : [];
-    }
-
-    [Fact]
-    public async Task A_backup_that_fails_is_a_warning_until_one_succeeds()
-    {
-        await using var cluster = new RegionCluster(groups: 1);
-        var folder = cluster.PathOf("backups");
-        await File.WriteAllTextAsync(folder, "a file in the folder's place");
-        cluster.Hocon = Schedule(folder);
-        await cluster.StartAsync(1, 2, 3);
-
-        await cluster.AwaitHealthAsync(1, HealthStatus.Degraded, "cannot take its scheduled backup");
-        File.Delete(folder);
-
-        await cluster.AwaitHealthAsync(1, HealthStatus.Healthy);
     }
 
     [Fact]

@@ -1,0 +1,312 @@
+using System.Text.Json.Nodes;
+using AkkaRaft.EndToEnd.Hosts;
+using AkkaRaft.Journal.Sqlite;
+using AkkaRaft.Node.Configuration;
+using AkkaRaft.Storage;
+using AkkaRaft.Testing;
+using Microsoft.Data.Sqlite;
+using static AkkaRaft.EndToEnd.Safeguards.ThreeNodes;
+
+namespace AkkaRaft.EndToEnd.Safeguards;
+
+/// <summary>The safeguards and operations that the program, a host and a region all have. Each test runs against all three.</summary>
+public sealed class SafeguardTests
+{
+    public static TheoryData<NodeKind> Kinds => [.. Enum.GetValues<NodeKind>()];
+
+    // The data directory.
+
+    [Theory]
+    [Trait("Lane", "ci")]
+    [MemberData(nameof(Kinds))]
+    public async Task A_directory_that_is_in_use_is_refused(NodeKind kind)
+    {
+        await using var nodes = Of(kind);
+        using var held = DirectoryLock.Take(nodes.DirectoryOf(0));
+
+        Assert.Contains($"{nodes.DirectoryOf(0)} is in use", await nodes.RefusalAsync(0));
+    }
+
+    [Theory]
+    [Trait("Lane", "nightly-safeguards")]
+    [MemberData(nameof(Kinds))]
+    public async Task A_directory_of_another_owner_is_refused(NodeKind kind)
+    {
+        await using var nodes = Of(kind);
+        await CreateDirectoryAsync(nodes);
+
+        nodes.Name = "other";
+
+        Assert.Matches("it belongs to .*'guests', not to .*'other'", await nodes.RefusalAsync(0));
+    }
+
+    [Theory]
+    [Trait("Lane", "nightly-safeguards")]
+    [MemberData(nameof(Kinds))]
+    public async Task A_directory_of_a_newer_version_is_refused(NodeKind kind)
+    {
+        await using var nodes = Of(kind);
+        await CreateDirectoryAsync(nodes);
+
+        var identity = JsonNode.Parse(File.ReadAllText(IdentityOf(nodes)))!;
+        identity["Format"] = DirectoryIdentity.LatestFormat + 1;
+        File.WriteAllText(IdentityOf(nodes), identity.ToJsonString());
+
+        Assert.Contains("Use a newer version", await nodes.RefusalAsync(0));
+    }
+
+    [Theory]
+    [Trait("Lane", "ci")]
+    [MemberData(nameof(Kinds))]
+    public async Task Another_kind_of_journal_is_refused_by_its_name_and_not_as_damage(NodeKind kind)
+    {
+        await using var nodes = Of(kind);
+        await CreateDirectoryAsync(nodes);
+
+        nodes.Journal = HostCluster.RaftLog;
+
+        var refusal = await nodes.RefusalAsync(0);
+        Assert.Contains($"its journal is {JournalOf(nodes)}, and the settings select another one", refusal);
+        Assert.Contains(kind == NodeKind.Program ? $"to {NodeJournal.SqlPlugin}" : "Call UseSqlite", refusal);
+    }
+
+    [Theory]
+    [Trait("Lane", "nightly-safeguards")]
+    [MemberData(nameof(Kinds))]
+    public async Task The_file_journal_is_in_the_folder_raft_log_and_all_files_are_private(NodeKind kind)
+    {
+        await using var nodes = Of(kind);
+        nodes.Journal = HostCluster.RaftLog;
+        var directory = Directory.CreateDirectory(nodes.DirectoryOf(0)).FullName;
+
+        await CreateDirectoryAsync(nodes);
+
+        Assert.NotEmpty(Directory.GetFiles(Path.Combine(directory, "raft-log"), "*.segment", SearchOption.AllDirectories));
+        Assert.DoesNotContain(Directory.GetFileSystemEntries(directory, "*", SearchOption.AllDirectories).Append(directory), OthersCanRead);
+    }
+
+    [Theory]
+    [Trait("Lane", "nightly-safeguards")]
+    [MemberData(nameof(Kinds))]
+    public async Task A_node_waits_for_a_journal_that_a_tool_has_locked_and_says_so(NodeKind kind)
+    {
+        await using var nodes = Of(kind);
+        await FillAsync(nodes);
+        await nodes.KillAsync(0);
+
+        using (Execute(nodes, "PRAGMA locking_mode=EXCLUSIVE; BEGIN EXCLUSIVE"))
+        {
+            nodes.Launch(0);
+            await nodes.AwaitNotReadyAsync(0, "database is locked");
+            await nodes.AwaitLogAsync("database is locked");
+            await nodes.AwaitLiveAsync(0);
+        }
+
+        await nodes.AwaitReadyAsync(0);
+        Assert.Equal(["ann"], await nodes.ReadAsync(0));
+    }
+
+    // Damage.
+
+    [Theory]
+    [Trait("Lane", "nightly-safeguards")]
+    [MemberData(nameof(Kinds))]
+    public async Task Without_repair_a_lost_journal_stops_the_node(NodeKind kind)
+    {
+        await using var nodes = Of(kind);
+        await CreateDirectoryAsync(nodes);
+        nodes.Repairs = false;
+
+        DeleteJournal(nodes);
+
+        Assert.Contains("raft.db is missing or empty", await nodes.RefusalAsync(0));
+        Assert.Empty(SetAsideIn(nodes));
+    }
+
+    [Theory]
+    [Trait("Lane", "nightly-safeguards")]
+    [MemberData(nameof(Kinds))]
+    public async Task A_node_keeps_its_files_locked_and_repairs_them_once_the_others_have_the_data(NodeKind kind)
+    {
+        await using var nodes = Of(kind);
+        await FillAsync(nodes);
+        await nodes.KillAsync(0, 2);
+        await nodes.AwaitNotReadyAsync(1, "has no leader");
+        DeleteJournal(nodes);
+
+        nodes.Launch(0);
+        await nodes.AwaitLogAsync("the repair is still waiting");
+        await nodes.AwaitNotReadyAsync(0, "waiting to repair itself");
+        Assert.Empty(SetAsideIn(nodes));
+        Assert.ThrowsAny<IOException>(() => DirectoryLock.Take(nodes.DirectoryOf(0)));
+
+        await nodes.StartAsync(2);
+        await nodes.AwaitReadyAsync(0);
+        Assert.NotEmpty(SetAsideIn(nodes));
+        Assert.Equal(["ann"], await nodes.ReadAsync(0));
+    }
+
+    [Theory]
+    [Trait("Lane", "nightly-safeguards")]
+    [MemberData(nameof(Kinds))]
+    public async Task A_journal_that_cannot_be_opened_is_not_set_aside_for_nodes_that_began_again(NodeKind kind)
+    {
+        await using var nodes = Of(kind);
+        await FillAsync(nodes);
+        await nodes.KillAsync(All);
+        Array.ForEach(All, node => Directory.Move(nodes.DirectoryOf(node), nodes.PathOf($"old{node}")));
+        await nodes.StartAsync(All);
+        await nodes.KillAsync(0);
+        Directory.Delete(nodes.DirectoryOf(0), recursive: true);
+        Directory.Move(nodes.PathOf("old0"), nodes.DirectoryOf(0));
+        DeleteJournal(nodes);
+        File.WriteAllText(JournalOf(nodes), "not a database");
+
+        nodes.Launch(0);
+
+        await nodes.AwaitLogAsync("which does not have this");
+        Assert.Empty(SetAsideIn(nodes));
+    }
+
+    [Theory]
+    [Trait("Lane", "ci")]
+    [MemberData(nameof(Kinds))]
+    public async Task A_node_that_restarts_after_its_repair_begins_no_new_history(NodeKind kind)
+    {
+        await using var nodes = Of(kind);
+        Directory.CreateDirectory(nodes.DirectoryOf(0));
+        File.WriteAllText($"{IdentityOf(nodes)}.damaged-20260101-000000", "");
+
+        nodes.Launch(0);
+
+        await nodes.AwaitNotReadyAsync(0, kind == NodeKind.Region ? "waits for the placement from another node" : "waiting to be added");
+    }
+
+    [Theory]
+    [Trait("Lane", "nightly-safeguards")]
+    [MemberData(nameof(Kinds))]
+    public async Task A_journal_that_loses_records_while_in_use_takes_its_node_out(NodeKind kind)
+    {
+        await using var nodes = Of(kind);
+        await FillAsync(nodes);
+
+        // The failed write makes the node read its journal again.
+        const string refuseWrites = "CREATE TRIGGER refuse BEFORE INSERT ON journal BEGIN SELECT RAISE(ABORT, 'refused'); END";
+        Execute(nodes, $"BEGIN IMMEDIATE; DELETE FROM journal WHERE sequence_number > 2; {refuseWrites}; COMMIT").Dispose();
+        await nodes.AddAsync(1, "bob");
+
+        await nodes.AwaitNotReadyAsync(0, "were written");
+        Assert.Equal(["ann", "bob"], await nodes.ReadAsync(1));
+    }
+
+    // Health and backups.
+
+    [Theory]
+    [Trait("Lane", "nightly-safeguards")]
+    [MemberData(nameof(Kinds))]
+    public async Task A_node_without_a_majority_is_live_but_not_ready(NodeKind kind)
+    {
+        await using var nodes = Of(kind);
+        await nodes.StartAsync(All);
+
+        await nodes.KillAsync(1, 2);
+
+        await nodes.AwaitNotReadyAsync(0, "has no leader");
+        await nodes.AwaitLiveAsync(0);
+    }
+
+    [Theory]
+    [Trait("Lane", "nightly-safeguards")]
+    [MemberData(nameof(Kinds))]
+    public async Task A_node_with_a_full_disk_is_not_ready_and_the_others_go_on(NodeKind kind)
+    {
+        await using var nodes = Of(kind);
+        await FillAsync(nodes);
+        await nodes.KillAsync(0);
+        nodes.Hocon = "akka-raft.min-free-disk = 1000000GiB";
+
+        nodes.Launch(0);
+
+        await nodes.AwaitNotReadyAsync(0, "is full");
+        await nodes.AddAsync(1, "bob");
+        Assert.Equal(["ann", "bob"], await nodes.ReadAsync(1));
+    }
+
+    [Theory]
+    [Trait("Lane", "ci")]
+    [MemberData(nameof(Kinds))]
+    public async Task A_scheduled_backup_that_fails_is_a_warning_until_one_succeeds(NodeKind kind)
+    {
+        const string warning = "cannot take its scheduled backup";
+        await using var nodes = Of(kind);
+        var folder = nodes.PathOf("backups");
+        File.WriteAllText(folder, "a file in the folder's place");
+        nodes.Hocon = $"akka-raft {{ backup-directory = {NodeConfiguration.Quote(folder)}, backup-interval = 1s }}";
+        await nodes.StartAsync(All);
+        await nodes.AwaitReadyAsync(0, warning);
+        await nodes.AwaitLogAsync(nameof(ProblemKind.BackupsFail));
+
+        File.Delete(folder);
+
+        await Eventually.IsTrueAsync(
+            "the warning to end", async () => await nodes.ProbeAsync(0, "ready") is (true, var words) && !words.Contains(warning));
+        Assert.NotEmpty(Directory.GetFiles(folder, "*.backup"));
+    }
+
+    // The command line.
+
+    [Theory]
+    [Trait("Lane", "nightly-safeguards")]
+    [MemberData(nameof(Kinds))]
+    public async Task The_commands_of_akkaraft_reach_the_servers(NodeKind kind)
+    {
+        await using var nodes = Of(kind);
+        await FillAsync(nodes);
+
+        Assert.Contains("leader", await OutputAsync("status"), StringComparison.OrdinalIgnoreCase);
+        Assert.Contains("\"ann\"", await OutputAsync("log", "--from", "1"));
+        Assert.Equal(3, (await OutputAsync("endpoint", "health")).AsSpan().Count("is healthy"));
+        Assert.Equal(3, (await OutputAsync("member", "list")).AsSpan().Count("127.0.0.1"));
+        Assert.Equal(3, (await OutputAsync("snapshot", "take")).AsSpan().Count("has a snapshot"));
+        Assert.Contains("no event handlers", await OutputAsync("handler", "list"));
+        Assert.Contains("is active", await OutputAsync("activate", "1"));
+        Assert.Contains("leads.", await OutputAsync("transfer"));
+
+        async Task<string> OutputAsync(params string[] command) => (await nodes.RunAsync(command)).AssertSucceeded();
+    }
+
+    /// <summary>Runs node 0 until its directory has a journal and an owner.</summary>
+    private static async Task CreateDirectoryAsync(ThreeNodes nodes)
+    {
+        nodes.Launch(0);
+        await Eventually.IsTrueAsync("the identity", () => File.Exists(IdentityOf(nodes)));
+        await nodes.KillAsync(0);
+    }
+
+    private static async Task FillAsync(ThreeNodes nodes)
+    {
+        await nodes.StartAsync(All);
+        await nodes.AddAsync(0, "ann");
+    }
+
+    private static string IdentityOf(ThreeNodes nodes) => Path.Combine(nodes.DirectoryOf(0), DirectoryIdentity.FileName);
+
+    private static string JournalOf(ThreeNodes nodes) => SqliteFile.PathIn(nodes.DirectoryOf(0));
+
+    private static string[] SetAsideIn(ThreeNodes nodes) => Directory.GetFiles(nodes.DirectoryOf(0), "*.damaged-*");
+
+    private static void DeleteJournal(ThreeNodes nodes) =>
+        Array.ForEach(Directory.GetFiles(nodes.DirectoryOf(0), "raft.db*"), File.Delete);
+
+    private static bool OthersCanRead(string path) =>
+        !OperatingSystem.IsWindows() && (File.GetUnixFileMode(path) & (UnixFileMode.GroupRead | UnixFileMode.OtherRead)) != 0;
+
+    /// <summary>Runs statements in the journal of node 0, and keeps their locks until the connection is disposed.</summary>
+    private static SqliteConnection Execute(ThreeNodes nodes, string statements)
+    {
+        var connection = new SqliteConnection($"Data Source={JournalOf(nodes)};Pooling=False");
+        connection.Open();
+        SqliteFile.Scalar(connection, statements);
+        return connection;
+    }
+}
