@@ -10,7 +10,10 @@ namespace AkkaRaft;
 /// <c>open-session</c>.
 /// </param>
 /// <param name="Name">A command's name, such as its <c>[JsonDerivedType]</c> discriminator; empty for other kinds.</param>
-/// <param name="Json">The content as one line of JSON. Passwords and tokens of the key-value store are left out.</param>
+/// <param name="Json">
+/// The content as one line of JSON. Passwords and tokens of the key-value store are left out. In a region, a command's content has the
+/// properties <c>entity</c> and <c>command</c>.
+/// </param>
 public sealed record RaftLogEntry(LogIndex Index, Term Term, string Kind, string Name, string Json)
 {
     /// <summary>Whether <see cref="Json"/> was cut off to fit into a message. It is then not valid JSON.</summary>

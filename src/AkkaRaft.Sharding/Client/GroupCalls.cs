@@ -100,7 +100,7 @@ internal sealed class GroupCalls : IServerView
     }
 
     public void OnFailure(Answers answers, FailureAnswer answer) =>
-        Leader.Learn(answers.Server, answer.Failure.Term, answer.Failure.Leader, answer.LeaderAddress, answer.UnresponsiveMembers);
+        Leader.Learn(answers.Server, answer.Failure.Term, answer.Failure.Leader, answer.Failure.Leader?.Value, answer.UnresponsiveMembers);
 
     public RequestFacts Facts(TimeSpan askedAt, TimeSpan now) => new(
         Leader.LastAnswer, Leader.Term, Leader.Id, [.. Nodes.Where(node => !Peers.IsUp(node)).Select(node => $"{node}")], now - askedAt);

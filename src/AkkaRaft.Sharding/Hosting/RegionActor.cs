@@ -8,6 +8,9 @@ using AkkaRaft.Hosting;
 using AkkaRaft.Messages;
 using AkkaRaft.Server.Backups;
 using AkkaRaft.Sharding.Links;
+using AkkaRaft.Sharding.Node;
+using AkkaRaft.Sharding.Placement;
+using AkkaRaft.Sharding.Replicas;
 
 namespace AkkaRaft.Sharding.Hosting;
 
@@ -178,8 +181,14 @@ internal sealed class RegionActor : ReceiveActor, IWithUnboundedStash
             refusal = cause.Message;
         }
 
-        return new RegionAnswer(await _region.StatusAsync().ConfigureAwait(false), refusal);
+        var view = await _region.ViewAsync(CancellationToken.None).ConfigureAwait(false);
+        var status = await RegionSurvey.RunAsync(_region.Name, view, CancellationToken.None).ConfigureAwait(false);
+        return new RegionAnswer(status, refusal) { Replicas = request.Group is { } group ? PathsOf(group, view.Map) : [] };
     }
+
+    private string[] PathsOf(int group, PlacementMap? map) => map is not null && map.Numbers.Contains(group)
+        ? [.. map[group].All.Select(replica => Replica.PathOf(group, replica, map, _node)).OfType<string>()]
+        : [];
 
     private readonly record struct Lane(IActorRef Sender, string Entity);
 

@@ -6,7 +6,7 @@ using AkkaRaft.Server.Protocol;
 namespace AkkaRaft.Sharding.Replicas;
 
 /// <summary>
-/// The peers of a replica. A member's name says which node it is on, so it serves as the address. The node checks the
+/// The peers of a replica. A member's name says which node it is on, so only clients need its address. The node checks the
 /// senders, renews the connections and reports lost nodes, once for all its groups.
 /// </summary>
 internal sealed class GroupDirectory(Replica replica, ServerContext server) : IPeerDirectory
@@ -18,7 +18,7 @@ internal sealed class GroupDirectory(Replica replica, ServerContext server) : IP
     {
     }
 
-    public string AddressOf(ServerId id) => id.Value;
+    public string? AddressOf(ServerId id) => replica.PathOf(id);
 
     public (string Logged, string Actual)? OutdatedOwnAddress() => null;
 
@@ -43,5 +43,5 @@ internal sealed class GroupDirectory(Replica replica, ServerContext server) : IP
 
     public IReadOnlyList<ServerId> Lost() => [];
 
-    public IReadOnlyList<RaftMember> Members() => [.. server.Configuration.Members.Select(id => new RaftMember(id, AddressOf(id)))];
+    public IReadOnlyList<RaftMember> Members() => [.. server.Configuration.Members.Select(id => new RaftMember(id, AddressOf(id) ?? ""))];
 }

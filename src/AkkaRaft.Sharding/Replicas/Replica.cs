@@ -71,7 +71,7 @@ internal sealed class Replica(int group, ReplicaId id, GroupPlacement placement,
     public StateMachineList StateMachines => new([]);
 
     /// <summary>The placement adds members only on nodes that are up.</summary>
-    public bool ChecksNewMembers => true;
+    public IActorRef? MemberManager => node.Actor;
 
     /// <summary>The ordinary events of a thousand groups would bury everything else.</summary>
     public LogLevel RoutineLogLevel => LogLevel.DebugLevel;
@@ -100,6 +100,14 @@ internal sealed class Replica(int group, ReplicaId id, GroupPlacement placement,
         bool IsLinked(ReplicaId other) =>
             other != id && isUp(other.Node) && (!isStarting(other.Node) || other.Node == heard || _linked.Contains(other.Name));
     }
+
+    /// <summary>The path at which an ordinary client reaches a replica; null if the placement no longer has its node.</summary>
+    public static string? PathOf(int group, ReplicaId replica, PlacementMap? map, IActorRef nodeActor) =>
+        map?.Find(replica.Node) is { } placed
+            ? $"{placed.Address}{nodeActor.Path.ToStringWithoutAddress()}/{NodeSetup.StreamOf(group, replica)}"
+            : null;
+
+    public string? PathOf(ServerId member) => PathOf(group, ReplicaId.Of(member), node.Map, node.Actor);
 
     public ClientRef ClientOn(NodeId client)
     {
@@ -161,6 +169,13 @@ internal sealed record NodeServices(
     MarkFile Marks, Func<int, RaftClient> CreateClient)
 {
     private volatile bool _isDiskFull;
+    private volatile PlacementMap? _map;
+
+    public PlacementMap? Map
+    {
+        get => _map;
+        set => _map = value;
+    }
 
     public bool IsDiskFull
     {

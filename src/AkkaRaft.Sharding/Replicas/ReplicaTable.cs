@@ -23,7 +23,6 @@ internal sealed class ReplicaTable(IActorContext context, NodeSetup setup, PeerN
     private readonly Queue<Replica> _unstarted = new();
     private readonly Dictionary<IActorRef, Replica> _dropped = [];
     private readonly BoundedLog _log = BoundedLog.For(context);
-    private bool _hasMap;
 
     /// <summary>Other threads may read this for the metrics. They then see each replica either before or after a change.</summary>
     public IEnumerable<Replica> All => _replicas.OfType<Replica>();
@@ -35,12 +34,12 @@ internal sealed class ReplicaTable(IActorContext context, NodeSetup setup, PeerN
     /// <summary>Returns the replicas whose placement has changed, including the dropped ones.</summary>
     public IReadOnlyList<Replica> Adopt(PlacementMap map)
     {
-        if (!_hasMap)
+        if (services.Map is null)
         {
-            _hasMap = true;
             DeleteLeftovers(map);
         }
 
+        services.Map = map;
         List<Replica> changed = [];
         foreach (var group in map.Numbers)
         {

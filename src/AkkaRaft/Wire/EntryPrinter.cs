@@ -43,6 +43,13 @@ internal sealed class EntryPrinter(PayloadCodec codec)
     {
         try
         {
+            if (command.SerializerId == EntityPayload.SerializerId)
+            {
+                var (id, payload) = EntityPayload.Unwrap(command);
+                var inner = Describe(entry, payload);
+                return inner with { Json = $$"""{"entity":{{JsonSerializer.Serialize(id, OneLine)}},"command":{{inner.Json}}}""" };
+            }
+
             if (command.SerializerId == PayloadCodec.TypedJsonId)
             {
                 return Named(command.Manifest, JsonNode.Parse(command.Data.Span));

@@ -25,8 +25,7 @@ public sealed class RaftMessageSerializer : SerializerWithStringManifest
         Plain<ReportMessage, Proto.StateReport>("r", ProtoWriter.Write, ProtoReader.Read),
         Plain<ListStateMachines, Proto.ListStateMachines>("l", _ => new(), _ => new ListStateMachines()),
         Plain<StateMachineList, Proto.StateMachineList>("la", ProtoWriter.Write, ProtoReader.Read),
-        Plain<RegionRequest, Proto.RegionRequest>(
-            "g", request => new() { NodeToRemove = request.NodeToRemove }, read => new RegionRequest(read.NodeToRemove)),
+        Plain<RegionRequest, Proto.RegionRequest>("g", RegionFormat.Write, RegionFormat.Read),
         Plain<RegionAnswer, Proto.RegionAnswer>("ga", RegionFormat.Write, RegionFormat.Read),
         Plain<Raft.Rejected, Proto.AskFailed>("ur", ProtoWriter.Write, ProtoReader.ReadRejected),
         Plain<Raft.Indeterminate, Proto.AskFailed>("ui", ProtoWriter.Write, ProtoReader.ReadIndeterminate),

@@ -4,9 +4,22 @@ using AkkaRaft.Messages;
 
 namespace AkkaRaft.Wire;
 
-/// <summary>Converts the status of a region to and from its message.</summary>
+/// <summary>Converts the requests for a region and its answers to and from their messages.</summary>
 internal static class RegionFormat
 {
+    public static Proto.RegionRequest Write(RegionRequest request)
+    {
+        var written = new Proto.RegionRequest { NodeToRemove = request.NodeToRemove };
+        if (request.Group is { } group)
+        {
+            written.Group = group;
+        }
+
+        return written;
+    }
+
+    public static RegionRequest Read(Proto.RegionRequest read) => new(read.NodeToRemove) { Group = read.HasGroup ? read.Group : null };
+
     public static Proto.RegionAnswer Write(RegionAnswer answer)
     {
         var status = answer.Status;
@@ -20,6 +33,7 @@ internal static class RegionFormat
             Groups = { status.Groups.Select(group => Write(group, nodes, problems)) },
             Problems = { problems },
             History = status.History,
+            Replicas = { answer.Replicas },
         };
         if (status.WhyWaiting is { } why)
         {
@@ -45,7 +59,7 @@ internal static class RegionFormat
             WhyWaiting = read.HasWhyWaiting ? read.WhyWaiting : null,
             History = read.History,
         };
-        return new RegionAnswer(status, read.HasRefusal ? read.Refusal : null);
+        return new RegionAnswer(status, read.HasRefusal ? read.Refusal : null) { Replicas = [.. read.Replicas] };
     }
 
     private static Proto.RegionNode Write(RegionNode node) =>

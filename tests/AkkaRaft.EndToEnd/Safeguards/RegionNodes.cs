@@ -25,6 +25,8 @@ internal sealed class RegionNodes : HostNodes
     /// <summary>The backup that node 0 restores.</summary>
     public string? RestoreFrom { get; init; }
 
+    public Func<IStateMachine> Rules { get; init; } = () => new GuestList();
+
     protected override string[] Target => ["--region", Name, "--group", Extractor.ShardId(Entity), .. base.Target];
 
     public RaftRegion this[int node] => RaftRegion.Get(Hosts[node].System);
@@ -44,7 +46,7 @@ internal sealed class RegionNodes : HostNodes
         .WithRemoting("127.0.0.1", Hosts.PortOf(node))
         .WithClustering(new ClusterOptions { SeedNodes = [.. All.Select(seed => $"akka.tcp://app@{AddressOf(seed)}")] })
         .AddHocon(QuickCluster, HoconAddMode.Prepend)
-        .WithRaftRegion<GuestList>(Name, Extractor, region =>
+        .WithRaftRegion(Name, _ => Rules(), Extractor, region =>
         {
             region.Repair = Repairs;
             region.RestoreFrom = node == 0 ? RestoreFrom : null;

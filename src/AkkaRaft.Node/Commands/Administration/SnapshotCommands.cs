@@ -22,6 +22,13 @@ internal static class SnapshotCommands
         var file = Parameters.Text("FILE", "The file to create; it must not exist.");
         return ClientCall.Define("backup", "Writes a consistent backup of a running cluster and verifies it.", [file], async call =>
         {
+            if (call.IsForRegion)
+            {
+                throw new NodeException(
+                    "A region cannot be restored from one group. Use RaftRegion.BackupAsync, or set akka-raft.backup-directory.",
+                    ExitCodes.WrongUse);
+            }
+
             var path = Path.GetFullPath(call.Get(file));
             if (Path.Exists(path))
             {

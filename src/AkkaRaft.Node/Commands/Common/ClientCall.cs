@@ -32,7 +32,12 @@ internal sealed class ClientCall(ParseResult parsed)
     /// <summary>The path of the chosen state machine, for addresses that have none.</summary>
     private string _serverPath = NamedSettings.PathOf(null);
 
-    public IReadOnlyList<string> Contacts => [.. Given.Select(PathOf).Distinct()];
+    /// <summary>The replicas of the chosen group of a region. They take the place of the given contacts.</summary>
+    private IReadOnlyList<string>? _replicas;
+
+    public bool IsForRegion => _replicas is not null;
+
+    public IReadOnlyList<string> Contacts => _replicas ?? [.. Given.Select(PathOf).Distinct()];
 
     public TimeSpan Timeout => TimeoutOr(seconds: 10);
 
@@ -67,7 +72,7 @@ internal sealed class ClientCall(ParseResult parsed)
             command.Arguments.Add(argument);
         }
 
-        foreach (var option in parameters.OfType<Option>().Concat(SharedOptions()))
+        foreach (var option in parameters.OfType<Option>().Concat(needsStateMachine ? TargetOptions() : []).Concat(SharedOptions()))
         {
             command.Options.Add(option);
         }
@@ -154,6 +159,13 @@ internal sealed class ClientCall(ParseResult parsed)
                 + forwarded;
     }
 
+    private static Option[] TargetOptions() =>
+    [
+        Parameters.TextOption(StateMachineChoice.Option, "The state machine, if the application's hosts run several."),
+        Parameters.TextOption(RegionChoice.RegionOption, $"The application's region. Requires {RegionChoice.GroupOption}."),
+        Parameters.TextOption(RegionChoice.GroupOption, "The group of that region: its number, or placement."),
+    ];
+
     private static Option[] SharedOptions() =>
     [
         new Option<string[]>(ContactOption)
@@ -163,7 +175,6 @@ internal sealed class ClientCall(ParseResult parsed)
             HelpName = "NODE ...",
             AllowMultipleArgumentsPerToken = true,
         }.NotEmpty(),
-        Parameters.TextOption(StateMachineChoice.Option, "The state machine, if the application's hosts run several."),
         new Option<string?>(ClusterOption) { Description = "Use only nodes of this cluster (default: the first cluster to respond)." },
         Parameters.TextOption(UserOption, $"Log in as NAME[:PASSWORD] (default: ${UserVariable}). Prompts if the password is missing."),
         Parameters.Flag(JsonOption, "Print one JSON object instead of text."),
@@ -193,7 +204,7 @@ internal sealed class ClientCall(ParseResult parsed)
         {
             if (needsStateMachine)
             {
-                await ChooseStateMachineAsync();
+                await ChooseServersAsync();
             }
 
             await run(this);
@@ -221,19 +232,48 @@ internal sealed class ClientCall(ParseResult parsed)
         }
         finally
         {
-            if (_connection is not null)
-            {
-                await _connection.DisposeAsync();
-            }
+            await DisconnectAsync();
+        }
+    }
+
+    private async Task ChooseServersAsync()
+    {
+        var name = parsed.GetValue<string?>(StateMachineChoice.Option);
+        var region = parsed.GetValue<string?>(RegionChoice.RegionOption);
+        var group = parsed.GetValue<string?>(RegionChoice.GroupOption);
+        if (region is null && group is null)
+        {
+            await ChooseStateMachineAsync(name);
+        }
+        else if (region is not null && group is not null && name is null)
+        {
+            _replicas = await RegionChoice.ReplicasAsync(this, region, group);
+        }
+        else
+        {
+            throw new NodeException(
+                $"Pass {RegionChoice.RegionOption} and {RegionChoice.GroupOption} together, and without {StateMachineChoice.Option}.",
+                ExitCodes.WrongUse);
+        }
+
+        // The command connects again, to the chosen servers and with the settings that it needs.
+        await DisconnectAsync();
+    }
+
+    private async Task DisconnectAsync()
+    {
+        if (_connection is { } connection)
+        {
+            _connection = null;
+            await connection.DisposeAsync();
         }
     }
 
     /// <summary>
     /// The program's own nodes run only the store, and a path already selects a state machine. Both save this round trip.
     /// </summary>
-    private async Task ChooseStateMachineAsync()
+    private async Task ChooseStateMachineAsync(string? name)
     {
-        var name = parsed.GetValue<string?>(StateMachineChoice.Option);
         var hasPaths = Given.Any(contact => contact.Contains("/user/", StringComparison.Ordinal));
         if (name is not null && hasPaths)
         {
@@ -246,12 +286,7 @@ internal sealed class ClientCall(ParseResult parsed)
             return;
         }
 
-        var connection = Connect();
-        _serverPath = await StateMachineChoice.PathAsync(connection.Client.System, Contacts, name, Timeout);
-
-        // The command connects again, with the chosen path and with the settings that it needs.
-        _connection = null;
-        await connection.DisposeAsync();
+        _serverPath = await StateMachineChoice.PathAsync(Client.System, Contacts, name, Timeout);
     }
 
     private async Task<NodeException> ExplainAsync(Exception failure, int exitCode, IReadOnlyList<string>? unresponsive)

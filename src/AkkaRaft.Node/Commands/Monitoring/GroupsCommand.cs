@@ -1,10 +1,6 @@
 using System.CommandLine;
-using System.Diagnostics;
-using Akka.Actor;
 using AkkaRaft.Messages;
 using AkkaRaft.Node.Commands.Common;
-using AkkaRaft.Node.Errors;
-using AkkaRaft.Settings;
 
 namespace AkkaRaft.Node.Commands.Monitoring;
 
@@ -13,8 +9,6 @@ internal static class GroupsCommand
 {
     /// <summary>An outage gives hundreds of groups the same problem.</summary>
     private const int MaxListed = 20;
-
-    private static readonly TimeSpan AskAgainAfter = TimeSpan.FromSeconds(1);
 
     public static Command Create()
     {
@@ -29,42 +23,9 @@ internal static class GroupsCommand
 
     private static async Task RunAsync(ClientCall call, string region, bool all, string? remove)
     {
-        if (NamedSettings.WhyInvalid(region) is not null)
-        {
-            throw new NodeException($"'{region}' cannot name a region. Use lower-case letters, digits and '-'.", ExitCodes.WrongUse);
-        }
-
-        var (status, refusal) = await AskAsync(call, region, new RegionRequest(remove ?? ""));
-        if ((refusal ?? status.WhyWaiting) is { } why)
-        {
-            throw new NodeException($"{char.ToUpperInvariant(why[0])}{why[1..].TrimEnd('.')}.", ExitCodes.Failure);
-        }
-
+        var status = (await RegionChoice.AskAsync(call, region, new RegionRequest(remove ?? ""))).Status;
         call.Print(string.Join(Environment.NewLine, LinesOf(status, all)), JsonOf(status));
         call.Failed = remove is null && status.Groups.Any(group => group.Problem is not null);
-    }
-
-    /// <summary>Asks one contact after the other, and takes the first answer. The request is safe to repeat.</summary>
-    private static async Task<RegionAnswer> AskAsync(ClientCall call, string region, RegionRequest request)
-    {
-        var system = call.Client.System;
-        var contacts = call.Contacts;
-        using var over = new CancellationTokenSource();
-        List<Task<RegionAnswer>> asked = [];
-        for (var waited = Stopwatch.StartNew(); waited.Elapsed < call.Timeout;)
-        {
-            var address = ActorPath.Parse(contacts[asked.Count % contacts.Count]).Address;
-            var target = system.ActorSelection($"{address}/user/{RegionRequest.ActorNameOf(region)}");
-            asked.Add(target.Ask<RegionAnswer>(request, call.Timeout, over.Token));
-            await Task.WhenAny([.. asked.Where(answer => !answer.IsFaulted), Task.Delay(AskAgainAfter)]);
-            if (asked.Find(answer => answer.IsCompletedSuccessfully) is { } answered)
-            {
-                await over.CancelAsync();
-                return await answered;
-            }
-        }
-
-        throw new NodeException($"No region named '{region}' answers. Check that name.", ExitCodes.Failure) { Unresponsive = contacts };
     }
 
     private static IEnumerable<string> LinesOf(RegionStatus status, bool all)

@@ -50,8 +50,8 @@ internal interface IServerHost
     /// <summary>All state machines of the host, for clients that ask. It may be empty.</summary>
     StateMachineList StateMachines { get; }
 
-    /// <summary>Whether the host has already checked the members that it asks to add.</summary>
-    bool ChecksNewMembers { get; }
+    /// <summary>The only actor that may change the members, which it checks itself. Null if any client may.</summary>
+    IActorRef? MemberManager { get; }
 
     /// <summary>Called by each new server actor.</summary>
     IPeerDirectory CreateDirectory(IActorContext context, ServerContext server);

@@ -50,7 +50,7 @@ internal sealed record SingleServerHost(RaftSettings Settings) : IServerHost
 
     public Props? Finder => Discovery?.Finder;
 
-    public bool ChecksNewMembers => false;
+    public IActorRef? MemberManager => null;
 
     public LogLevel RoutineLogLevel => LogLevel.InfoLevel;
 

@@ -23,8 +23,15 @@ internal sealed class MemberChanges(
 
     public IReadOnlyList<RaftInput> Submit(ChangeMembersRequest request)
     {
+        if (host.MemberManager is { } manager && !manager.Equals(request.Client))
+        {
+            const string advice = "To move all replicas off a node, use akkaraft groups with --remove-node, or RaftRegion.RemoveNodeAsync";
+            Refuse(request, RejectionReason.InvalidChange, $"a region chooses the members of its groups itself. {advice}");
+            return [];
+        }
+
         RaftMember[] candidates = [.. request.Changes.Select(MemberChecks.Candidate).OfType<RaftMember>()];
-        if (candidates.Length == 0 || server.Role != RaftRole.Leader || host.ChecksNewMembers)
+        if (candidates.Length == 0 || server.Role != RaftRole.Leader || host.MemberManager is not null)
         {
             return [new ChangeMembers(server.Now, pending.Add(request), request.Changes, request.IsForwarded)];
         }
