@@ -1,12 +1,20 @@
 using System.CommandLine;
 using System.IO.Compression;
 using AkkaRaft.EndToEnd.Hosts;
+using AkkaRaft.EndToEnd.Safeguards;
 
 namespace AkkaRaft.EndToEnd.Compatibility;
 
 /// <summary>The command <c>record</c>, which writes the files of a new <see cref="Release"/>.</summary>
 internal static class RecordCommand
 {
+    /// <summary>Segments are allocated in full, so small ones keep the files small.</summary>
+    private const string SmallSegments =
+        "akka.persistence.journal { raft-log.segment-size = 64KiB, raft-log-region-guests.segment-size = 64KiB }";
+
+    /// <summary>Nodes that open the recording first look for each other at its addresses, so no test may use these ports.</summary>
+    private const int FirstRegionPort = 14_991;
+
     public static Command Create()
     {
         var version = new Argument<string>("VERSION") { Description = "The release, such as 0.2.0." };
@@ -35,16 +43,34 @@ internal static class RecordCommand
             await RecordDataAsync(release, machine, HostCluster.RaftLog);
         }
 
+        await RecordRegionAsync(release, HostCluster.Sqlite);
+        await RecordRegionAsync(release, HostCluster.RaftLog);
         Console.WriteLine($"Recorded {release.Folder}.");
+    }
+
+    private static async Task RecordRegionAsync(Release release, string journal)
+    {
+        await using var nodes = new RegionNodes { Journal = journal, Hocon = SmallSegments };
+        Array.ForEach(ThreeNodes.All, node => nodes.Hosts.Move(node, FirstRegionPort + node));
+        await nodes.StartAsync(ThreeNodes.All);
+        await nodes.AddAsync(0, "ann");
+        (await nodes.RunAsync("snapshot", "take")).AssertSucceeded();
+        await nodes.AddAsync(0, "bob");
+        await using (var backup = File.Create(release.RegionBackup))
+        {
+            await nodes[0].BackupAsync(backup);
+        }
+
+        await nodes.KillAsync(ThreeNodes.All);
+        foreach (var node in ThreeNodes.All)
+        {
+            await ZipFile.CreateFromDirectoryAsync(nodes.DirectoryOf(node), release.RegionData(journal, node));
+        }
     }
 
     private static async Task RecordDataAsync(Release release, string machine, string journal)
     {
-        await using var cluster = new HostCluster(machine, journal, size: 1)
-        {
-            // Segments are allocated in full, so small ones keep the files small.
-            Hocon = _ => "akka.persistence.journal.raft-log.segment-size = 64KiB",
-        };
+        await using var cluster = new HostCluster(machine, journal, size: 1) { Hocon = _ => SmallSegments };
         await HostRecoveryTests.FillAsync(cluster);
         await cluster.BackUpAsync(0, release.Backup(machine));
         await cluster.StopAllAsync();

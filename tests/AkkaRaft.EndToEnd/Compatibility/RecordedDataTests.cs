@@ -1,5 +1,7 @@
 using System.IO.Compression;
 using AkkaRaft.EndToEnd.Hosts;
+using AkkaRaft.EndToEnd.Safeguards;
+using AkkaRaft.Sharding;
 
 namespace AkkaRaft.EndToEnd.Compatibility;
 
@@ -11,6 +13,13 @@ public sealed class RecordedDataTests
         from version in Release.Versions
         from kind in (IEnumerable<object[]>)HostCluster.Kinds
         select (object[])[version, .. kind];
+
+    public static TheoryData<string> Versions => [.. Release.Versions];
+
+    public static IEnumerable<object[]> Journals =>
+        from version in Release.Versions
+        from journal in new[] { HostCluster.Sqlite, HostCluster.RaftLog }
+        select (object[])[version, journal];
 
     [Theory]
     [MemberData(nameof(Cases))]
@@ -37,5 +46,36 @@ public sealed class RecordedDataTests
         await cluster.StartAllAsync(raft => raft.RestoreFrom = new Release(version).Backup(machine));
 
         Assert.Equal(["ann", "bob"], await cluster.ReadAsync(0));
+    }
+
+    [Theory]
+    [MemberData(nameof(Journals))]
+    public async Task A_region_opens_the_data_directories_of_a_release_and_keeps_writing(string version, string journal)
+    {
+        await using var nodes = new RegionNodes { Journal = journal, Repairs = false };
+        foreach (var node in ThreeNodes.All)
+        {
+            await ZipFile.ExtractToDirectoryAsync(new Release(version).RegionData(journal, node), nodes.DirectoryOf(node));
+        }
+
+        var report = await RaftRegionData.InspectAsync(nodes.WithJournal(new RaftRegionOptions(), 0));
+        Assert.Empty(report.Faults);
+        Assert.Contains(report.Replicas.Values, replica => replica.Snapshots is [var only] && only.Index < replica.LastLogIndex);
+
+        await nodes.StartAsync(ThreeNodes.All);
+        await nodes.AddAsync(0, "cy");
+
+        Assert.Equal(["ann", "bob", "cy"], await nodes.ReadAsync(0));
+    }
+
+    [Theory]
+    [MemberData(nameof(Versions))]
+    public async Task A_region_restores_the_backup_of_a_release(string version)
+    {
+        await using var nodes = new RegionNodes { RestoreFrom = new Release(version).RegionBackup };
+
+        await nodes.StartAsync(ThreeNodes.All);
+
+        Assert.Equal(["ann", "bob"], await nodes.ReadAsync(0));
     }
 }

@@ -17,6 +17,10 @@ internal sealed class Release(string version)
     /// <summary>The lines of <see cref="WireSchema"/>.</summary>
     public string Schema => Path.Combine(Folder, "schema.txt");
 
+    public string RegionBackup => Backup("region");
+
+    public string RegionData(string journal, int node) => Data($"region-node{node + 1}", journal);
+
     public string Data(string machine, string journal) => Path.Combine(Folder, $"{machine}-{journal}.zip");
 
     public string Backup(string machine) => Path.Combine(Folder, $"{machine}.backup");
