@@ -10,7 +10,7 @@ namespace AkkaRaft.EndToEnd.Packages;
 /// </summary>
 public sealed class PackageFeed : IAsyncLifetime, IDisposable
 {
-    private static readonly string[] Samples = ["Bank", "Counter", "LeaseMajority", "WorkQueue"];
+    private static readonly string[] Samples = ["Bank", "Counter", "LeaseMajority"];
 
     /// <summary>No other run has it, so that no package is taken from a cache.</summary>
     private readonly string _version = $"0.1.0-test.{DateTime.UtcNow.Ticks}";

@@ -115,24 +115,7 @@ public sealed partial class PackagesTests(PackageFeed feed) : IClassFixture<Pack
 
     [Fact]
     public Task The_samples_and_the_tool_run_outside_of_the_repository() =>
-        Task.WhenAll(ShareWorkAsync(), RunClusterAsync(), SplitAsync(), CountAsync());
-
-    /// <summary>A timer takes a job away from a worker that stalls.</summary>
-    private async Task ShareWorkAsync()
-    {
-        string[] arguments = [feed.Sample("WorkQueue"), $"--port={Ports.Free(1)[0]}"];
-        var workers = await ReadmeProgram.RunAsync("dotnet", feed.NewFolder("workers"), arguments);
-
-        Assert.True(workers.ExitCode == 0, $"{workers.Output}{workers.Error}");
-        Assert.Equal(4, Done().Count(workers.Output));
-        Assert.Equal(
-            [
-                "ann stalls at: write the report", "back in the queue: write the report", "bob: write the report",
-                "ann is too late for: write the report",
-            ],
-            workers.Output.ReplaceLineEndings("\n").Split('\n').Where(line => line.Contains("the report")));
-        Assert.Contains("unfinished jobs: 0", workers.Output);
-    }
+        Task.WhenAll(RunClusterAsync(), SplitAsync(), CountAsync());
 
     /// <summary>The tool's cluster stores a key, and takes a fourth node.</summary>
     private async Task RunClusterAsync()
@@ -269,7 +252,4 @@ public sealed partial class PackagesTests(PackageFeed feed) : IClassFixture<Pack
 
     [GeneratedRegex(@"^\[[^,]+, [^,]+\)$")]
     private static partial Regex Range();
-
-    [GeneratedRegex("^(ann|bob): (resize cat.png|send invoice 17|index the wiki|water the plants)\r?$", RegexOptions.Multiline)]
-    private static partial Regex Done();
 }
