@@ -12,17 +12,8 @@ internal sealed class RaftLogger : LoggerFactoryLogger
 {
     public const string Category = "AkkaRaft";
 
-    private const int MaxRecentLines = 1000;
-
-    /// <summary>Messages to throttle. Akka.Remote logs them on every attempt to reach a node that is down, twice a second.</summary>
-    private static readonly string[] Repeated = ["AssociationError", "Tried to associate with unreachable", "Removing receive buffers"];
-
-    private static readonly TimeSpan RepeatInterval = TimeSpan.FromMinutes(1);
-
-    private readonly HashSet<string> _recent = [];
     private readonly RepeatedEntries _repeats = new();
     private readonly ILogger _raft = Context.System.Settings.Setup.Get<LoggerFactorySetup>().Value.LoggerFactory.CreateLogger(Category);
-    private DateTime _recentSince;
 
     protected override void Log(LogEvent log, ActorPath path)
     {
@@ -34,7 +25,7 @@ internal sealed class RaftLogger : LoggerFactoryLogger
         {
             _raft.LogDebug(log.Cause, "{Remoting}", log.Message);
         }
-        else if (!IsRepetition(log) && !_repeats.IsRepeatedBadInput(log))
+        else if (!_repeats.IsRepeatedReconnect(log) && !_repeats.IsRepeatedBadInput(log))
         {
             base.Log(log, path);
         }
@@ -62,23 +53,6 @@ internal sealed class RaftLogger : LoggerFactoryLogger
 
     /// <summary>Whether the message says all that an operator needs, so that a stack trace would only bury it.</summary>
     private static bool IsRefusal(Exception? cause) => cause is DataDamagedException or RulesUnsupportedException;
-
-    private bool IsRepetition(LogEvent log)
-    {
-        var text = log.Message?.ToString() ?? "";
-        if (!Array.Exists(Repeated, start => text.StartsWith(start, StringComparison.Ordinal)))
-        {
-            return false;
-        }
-
-        if (log.Timestamp - _recentSince > RepeatInterval || _recent.Count >= MaxRecentLines)
-        {
-            _recent.Clear();
-            _recentSince = log.Timestamp;
-        }
-
-        return !_recent.Add(text);
-    }
 
     private static LogLevel LevelOf(LogEvent log) => log.LogLevel() switch
     {

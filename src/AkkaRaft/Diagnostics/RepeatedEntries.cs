@@ -19,10 +19,13 @@ internal sealed class RepeatedEntries
 
     private static readonly TimeSpan Window = TimeSpan.FromMinutes(5);
     private static readonly string[] BadInput = ["Error while decoding incoming", "Deserialization failed", "Error caught channel"];
+    private static readonly string[] Reconnects = ["AssociationError", "Tried to associate with unreachable", "Removing receive buffers"];
     private static readonly ConditionalWeakTable<ActorSystem, RepeatedEntries> BySystem = [];
 
     private readonly Dictionary<Fingerprint, Occurrences> _seen = [];
     private readonly Lock _gate = new();
+
+    private static TimeSpan Uptime => TimeSpan.FromMilliseconds(Environment.TickCount64);
 
     /// <summary>The counts belong to the system, so that they outlast an actor that fails and starts again.</summary>
     public static RepeatedEntries Of(ActorSystem system) => BySystem.GetOrCreateValue(system);
@@ -34,7 +37,15 @@ internal sealed class RepeatedEntries
     {
         var template = log.Message is LogMessage structured ? structured.Format : log.Message as string ?? "";
         var kind = Array.Find(BadInput, start => template.StartsWith(start, StringComparison.Ordinal));
-        return kind is not null && !Admits(LogLevel.WarningLevel, kind, null, TimeSpan.FromMilliseconds(Environment.TickCount64), out _);
+        return kind is not null && !Admits(LogLevel.WarningLevel, kind, null, Uptime, out _);
+    }
+
+    /// <summary>Whether Akka.Remote has already logged this about a node that is down. It would do so twice a second.</summary>
+    public bool IsRepeatedReconnect(LogEvent log)
+    {
+        var text = $"{log.Message}";
+        var isReconnect = Array.Exists(Reconnects, start => text.StartsWith(start, StringComparison.Ordinal));
+        return isReconnect && !Admits(LogLevel.ErrorLevel, text, null, Uptime, out _);
     }
 
     /// <summary>Whether to log an entry now. If so, append <c>note</c>, which tells the reader about the ones that are left out.</summary>

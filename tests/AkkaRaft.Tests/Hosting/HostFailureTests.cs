@@ -2,6 +2,7 @@ using Akka.Actor;
 using Akka.Event;
 using Akka.Hosting;
 using AkkaRaft.Core;
+using AkkaRaft.Diagnostics;
 using AkkaRaft.Hosting;
 using AkkaRaft.Server.Protocol;
 using AkkaRaft.Testing;
@@ -75,13 +76,13 @@ public sealed class HostFailureTests : IDisposable
     }
 
     [Fact]
-    public async Task A_repeated_line_of_remoting_is_logged_once_until_a_thousand_others_have_come()
+    public async Task A_repeated_line_of_remoting_is_logged_once_until_the_table_is_full()
     {
         await using var node = new TestHost(_ => { });
         await node.StartAsync();
         var log = node.Services.GetRequiredService<ActorSystem>().Log;
 
-        foreach (var peer in (int[])[0, 0, 0, .. Enumerable.Range(1, 1000), 0])
+        foreach (var peer in (int[])[0, 0, 0, .. Enumerable.Range(1, RepeatedEntries.MaxEntries), 0])
         {
             log.Warning("AssociationError [{0}]", peer);
         }
