@@ -14,9 +14,9 @@ internal sealed class ClusterReader(ActorSystem system)
 
     private readonly Lock _gate = new();
     private readonly List<Source> _sources = [.. HostedServers.Of(system).All.Select(server => SourceOf(system, server))];
-    private Task<ClusterView[]>? _round;
+    private Task<ClusterOverview[]>? _round;
 
-    public Task<ClusterView[]> ReadAsync()
+    public Task<ClusterOverview[]> ReadAsync()
     {
         using var scope = _gate.EnterScope();
         if (_round is not { IsCompleted: false })
@@ -33,22 +33,22 @@ internal sealed class ClusterReader(ActorSystem system)
         return new Source(server.Name, client, ((ExtendedActorSystem)system).Provider.DefaultAddress + server.ActorPath);
     }
 
-    private static async Task<ClusterView> ReadAsync(Source source)
+    private static async Task<ClusterOverview> ReadAsync(Source source)
     {
         if (await StatusAsync(source.Client, source.Address).ConfigureAwait(false) is not { } own)
         {
-            return new ClusterView(source.Name, Own: null, Members: []);
+            return new ClusterOverview(source.Name, Own: null, Members: []);
         }
 
         var asked = Task.WhenAll(own.Members.Select(member => AskAsync(source.Client, member, own)));
-        var view = await WithEntriesAsync(source, new ClusterView(source.Name, own, Members: [])).ConfigureAwait(false);
+        var view = await WithEntriesAsync(source, new ClusterOverview(source.Name, own, Members: [])).ConfigureAwait(false);
         return view with { Members = await asked.ConfigureAwait(false) };
     }
 
     private static async Task<MemberView> AskAsync(RaftClient client, RaftMember member, RaftStatus own) =>
         new(member, member.Id == own.Server ? own : await StatusAsync(client, member.Address).ConfigureAwait(false));
 
-    private static async Task<ClusterView> WithEntriesAsync(Source source, ClusterView view)
+    private static async Task<ClusterOverview> WithEntriesAsync(Source source, ClusterOverview view)
     {
         var last = view.Own!.LastLogIndex;
         var first = new LogIndex(Math.Max(1, last.Value - ShownEntries + 1));
@@ -81,7 +81,7 @@ internal sealed class ClusterReader(ActorSystem system)
 }
 
 /// <summary>One state machine. <c>Own</c> is the status of this host's server; null if it does not answer.</summary>
-internal sealed record ClusterView(string Name, RaftStatus? Own, IReadOnlyList<MemberView> Members)
+internal sealed record ClusterOverview(string Name, RaftStatus? Own, IReadOnlyList<MemberView> Members)
 {
     public IReadOnlyList<RaftLogEntry> Entries { get; init; } = [];
 

@@ -10,7 +10,7 @@ internal static class DashboardPage
     private const int MaxContentLength = 200;
     private const int MaxGroups = 20;
 
-    public static string Render(IReadOnlyList<ClusterView> clusters, IReadOnlyList<RegionStatus> regions, string path)
+    public static string Render(IReadOnlyList<ClusterOverview> clusters, IReadOnlyList<RegionStatus> regions, string path)
     {
         var sections = string.Concat(
             clusters.Select(Section).Concat(regions.Select(Section)).DefaultIfEmpty("<p>This host runs no state machine.</p>"));
@@ -32,7 +32,7 @@ internal static class DashboardPage
             """;
     }
 
-    private static string Section(ClusterView cluster)
+    private static string Section(ClusterOverview cluster)
     {
         var name = Text(cluster.Name);
         var content = cluster.Own is { } own
@@ -68,7 +68,7 @@ internal static class DashboardPage
         return rows.Count == 0 ? "" : Table("Groups with a problem or a move", ["Group", "Term", "Leader", "Nodes", "Note"], rows);
     }
 
-    private static string Summary(ClusterView cluster, RaftStatus own)
+    private static string Summary(ClusterOverview cluster, RaftStatus own)
     {
         var leader = LeaderOf(cluster);
         var leadership = leader is null
@@ -77,11 +77,11 @@ internal static class DashboardPage
         return $"<p>{leadership} This host is {Text(own.Server)} of the cluster {Text(own.ClusterId)}.</p>";
     }
 
-    private static RaftStatus? LeaderOf(ClusterView cluster) => cluster.Members.Select(member => member.Status)
+    private static RaftStatus? LeaderOf(ClusterOverview cluster) => cluster.Members.Select(member => member.Status)
         .Where(status => status is { Down: null, Role: RaftRole.Leader })
         .MaxBy(status => status!.Term);
 
-    private static string Problems(ClusterView cluster)
+    private static string Problems(ClusterOverview cluster)
     {
         var items = string.Concat(cluster.Members.SelectMany(ProblemsOf).Distinct().Select(problem => $"<li>{Text(problem)}</li>"));
         return items.Length == 0 ? "" : $"""<ul class="problems" aria-label="Problems">{items}</ul>""";
@@ -94,7 +94,7 @@ internal static class DashboardPage
         var status => status.Problems.Select(problem => problem.Description),
     };
 
-    private static string Members(ClusterView cluster, RaftStatus own)
+    private static string Members(ClusterOverview cluster, RaftStatus own)
     {
         var committed = cluster.Members.Select(member => member.Status?.CommitIndex ?? LogIndex.Zero).DefaultIfEmpty().Max();
         var rows = cluster.Members.Select(member => member.Status is { Down: null } status
@@ -108,7 +108,7 @@ internal static class DashboardPage
     private static string RoleOf(RaftStatus status, RaftStatus own) =>
         own.Learners.Contains(status.Server) ? "Learner" : status.Role.ToString();
 
-    private static string Events(ClusterView cluster, RaftStatus own)
+    private static string Events(ClusterOverview cluster, RaftStatus own)
     {
         // Only the leader knows whether a handler fails.
         var status = LeaderOf(cluster) ?? own;
@@ -121,7 +121,7 @@ internal static class DashboardPage
         return status.EventHandlers.Count == 0 ? counts : counts + Table("Event handlers", ["Name", "Position", "Backlog", "Fails"], rows);
     }
 
-    private static string Entries(ClusterView cluster, RaftStatus own)
+    private static string Entries(ClusterOverview cluster, RaftStatus own)
     {
         if (cluster.WhyNoEntries is { } why)
         {

@@ -1,4 +1,4 @@
 namespace AkkaRaft.Journal.Files;
 
 /// <summary>A log cannot be used because durable records were lost: a file is missing or corrupt.</summary>
-public sealed class JournalDamagedException(string message) : DataDamagedException(message);
+internal sealed class JournalDamagedException(string message) : DataDamagedException(message);

@@ -116,7 +116,7 @@ public class FitnessTests
 
         scene.Receive(scene.Append(S2, 4, 1, LogFrom(5, 1), commit: 4)).ShouldBe();
 
-        scene.Step(new EntryFailed(scene.Now, Failure(1)));
+        scene.Step(new ApplyThrew(scene.Now, Failure(1)));
         Assert.Single(scene.Receive(scene.Append(S2, 4, 1, LogFrom(5, 1), commit: 4)).Written<EntriesAppended>());
     }
 

@@ -18,7 +18,7 @@ public class SkipTests
         var scene = FailedFollower(Snapshots);
         scene.Step(new SnapshotTaken(scene.Now, Snapshot(1, 1, Members(3))));
         Append(scene, commit: 3, new ActivateRules(2));
-        Assert.Contains(new FailEntry(I(2), Error: null), Append(scene, commit: 4, Skip));
+        Assert.Contains(new LeaveOutEntry(I(2), Error: null), Append(scene, commit: 4, Skip));
 
         var rebuild = Assert.Single(Undo(scene, upTo: 3).OfType<RebuildState>());
 
@@ -62,7 +62,7 @@ public class SkipTests
 
         var effects = scene.Accept(S2, 4);
 
-        Assert.Contains(new FailEntry(I(2), Error: null), effects);
+        Assert.Contains(new LeaveOutEntry(I(2), Error: null), effects);
         Assert.Equal([Skip, NoOp.Instance], Payloads(effects));
     }
 
@@ -104,7 +104,7 @@ public class SkipTests
 
         var effects = Append(scene, commit: 7, Skip);
 
-        Assert.Empty(effects.OfType<FailEntry>());
+        Assert.Empty(effects.OfType<LeaveOutEntry>());
         Assert.Equal([I(7)], effects.Applied());
     }
 

@@ -62,7 +62,7 @@ public sealed class StoredFormatTests
             List<(long, Wire.Proto.Batch)> stored = [];
             foreach (var write in writes)
             {
-                List<StoredRecord> records = [];
+                List<GroupRecord> records = [];
                 foreach (var (stream, data) in write)
                 {
                     records.Add(streams.Append(stream, Math.Max(first, streams.HighestOf(stream) + 1), "je", data));

@@ -8,6 +8,11 @@ namespace AkkaRaft.Tidy;
 /// <summary>Rules for one C# file. Each returns its violations, with their lines.</summary>
 internal static partial class SourceRules
 {
+    public static IEnumerable<string> TopLevelTypes(string text) =>
+        from type in CSharpSyntaxTree.ParseText(text).GetRoot().DescendantNodes().OfType<BaseTypeDeclarationSyntax>()
+        where type.Parent is BaseNamespaceDeclarationSyntax
+        select type.Identifier.Text;
+
     /// <summary>Classes that are spread over files. A generated part does not count.</summary>
     public static IEnumerable<string> Partial(string path, string text) =>
         from type in Members<TypeDeclarationSyntax>(text)

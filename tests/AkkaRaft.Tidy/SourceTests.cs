@@ -11,6 +11,16 @@ public class SourceTests
     public void A_class_has_its_own_file_and_a_summary() =>
         Findings.AssertNone(Repository.Sources("src").SelectMany(path => SourceRules.HardToFind(path, Repository.Read(path))));
 
+    /// <summary>The adapters for the two versions of xunit have the same names on purpose.</summary>
+    [Fact]
+    public void No_two_files_declare_a_type_of_the_same_name() => Findings.AssertNone(
+        from path in Repository.Sources("src")
+        where !path.StartsWith("src/AkkaRaft.TestKit.Xunit2/")
+        from name in SourceRules.TopLevelTypes(Repository.Read(path)).Distinct()
+        group path by name into files
+        where files.Count() > 1
+        select $"{files.Key}: {string.Join(", ", files)}");
+
     [Fact]
     public void No_statement_assigns_a_tuple_to_a_tuple() =>
         Findings.AssertNone(Repository.Sources("src").SelectMany(path => SourceRules.TupleAssignments(path, Repository.Read(path))));

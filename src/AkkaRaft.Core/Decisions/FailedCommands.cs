@@ -60,7 +60,7 @@ internal sealed class FailedCommands(ServerState state, ProgressTracker follower
             .Select(peer => peer.Id)
             .Where(member => !Agrees(member) && !_slow.Contains(member))
             .ToList();
-        if (undecided.Count > 0 && !state.Alarm.HasReached(state.Failures.Since + Patience))
+        if (undecided.Count > 0 && !state.Alarm.IsDueElseSet(state.Failures.Since + Patience))
         {
             return true;
         }

@@ -103,7 +103,7 @@ internal sealed class PoisonedEntry(ServerState state)
     public void AskIfDue()
     {
         var hasNews = Current is not null || state.Machine.Summary.UnrecordedLoss is not null;
-        if (!hasNews || !state.Alarm.HasReached(_nextExchange))
+        if (!hasNews || !state.Alarm.IsDueElseSet(_nextExchange))
         {
             return;
         }

@@ -52,7 +52,7 @@ internal sealed class StateMachineDecisions(ServerState state, IOwnEntries log)
         }
 
         var silent = state.OtherMembers.Where(member => Reports.Of(member, round) is null).ToList();
-        if (silent.Count > 0 && !state.Alarm.HasReached(askedAt + StateReports.Interval))
+        if (silent.Count > 0 && !state.Alarm.IsDueElseSet(askedAt + StateReports.Interval))
         {
             return null;
         }
@@ -97,7 +97,7 @@ internal sealed class StateMachineDecisions(ServerState state, IOwnEntries log)
             return;
         }
 
-        if (_rulesRound is null || state.Alarm.HasReached(_nextRulesRound))
+        if (_rulesRound is null || state.Alarm.IsDueElseSet(_nextRulesRound))
         {
             Reports.Exchange();
             _rulesRound = Reports.Round;

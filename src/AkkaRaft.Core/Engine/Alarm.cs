@@ -17,10 +17,10 @@ internal sealed class Alarm(ServerState state)
     private TimeSpan LongestDelay => TimeSpan.FromSeconds(state.Options.Sleeps ? 30 : 1);
 
     /// <summary>Returns whether a time has come. If not, makes sure that the server gets an input by then.</summary>
-    public bool HasReached(TimeSpan deadline) => HasElapsed(deadline - state.Now);
+    public bool IsDueElseSet(TimeSpan deadline) => HasElapsedElseSet(deadline - state.Now);
 
     /// <summary>The same for the time that is left.</summary>
-    public bool HasElapsed(TimeSpan delay)
+    public bool HasElapsedElseSet(TimeSpan delay)
     {
         if (delay <= TimeSpan.Zero)
         {

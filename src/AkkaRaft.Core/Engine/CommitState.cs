@@ -199,10 +199,10 @@ internal sealed class CommitState(ServerState state, LogIndex commitIndex)
     }
 
     private LogEntry ToApply(LogEntry entry) => state.Skips.About(entry.Index) is { } decision && decision.At <= CommitIndex
-        ? entry with { Payload = FailedEntry.InPlaceOf(entry.Payload, EffectOf(decision)) }
+        ? entry with { Payload = LeftOutPayload.InPlaceOf(entry.Payload, EffectOf(decision)) }
         : entry;
 
-    private static FailEntry EffectOf(SkipDecision decision) =>
+    private static LeaveOutEntry EffectOf(SkipDecision decision) =>
         new(decision.Skipped, decision.Entry.Error) { IsPresumed = decision.Entry.IsPresumed };
 
     private readonly record struct ReadAtIndex(LogIndex Index, WaitingRead Read);

@@ -46,7 +46,7 @@ internal sealed class OrderlyStop(ServerState state)
     /// <summary>A server that is finishing still takes decisions, because the clients of failed commands wait for them.</summary>
     public bool Ignores(RaftInput input) => Phase >= StopPhase.Finishing && input switch
     {
-        Persisted or Applied or EntryFailed or RebuildWanted or ReportReceived or TimerElapsed { Timer: RaftTimer.Alarm } => false,
+        Persisted or Applied or ApplyThrew or RebuildWanted or ReportReceived or TimerElapsed { Timer: RaftTimer.Alarm } => false,
         MessageReceived => !state.Failures.AwaitsDecision,
         _ => true,
     };
@@ -54,7 +54,7 @@ internal sealed class OrderlyStop(ServerState state)
     /// <summary>Call this after each input.</summary>
     public void Continue(bool isTransferring)
     {
-        if (Phase == StopPhase.HandingOver && (!isTransferring || state.Alarm.HasReached(_deadline)))
+        if (Phase == StopPhase.HandingOver && (!isTransferring || state.Alarm.IsDueElseSet(_deadline)))
         {
             Phase = StopPhase.Finishing;
             _lastToApply = state.Commits.CommitIndex;
@@ -65,7 +65,7 @@ internal sealed class OrderlyStop(ServerState state)
         {
             Phase = StopPhase.Finished;
         }
-        else if (Phase == StopPhase.Finishing && state.Alarm.HasReached(_deadline))
+        else if (Phase == StopPhase.Finishing && state.Alarm.IsDueElseSet(_deadline))
         {
             Phase = StopPhase.TimedOut;
         }

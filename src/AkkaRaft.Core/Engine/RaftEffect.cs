@@ -26,7 +26,7 @@ public sealed record Send(RaftMessage Message) : RaftEffect;
 
 /// <summary>Apply the next committed entries to the state machine in order, then report <see cref="Applied"/>.</summary>
 /// <param name="Entries">
-/// One or more entries. A skipped entry (<see cref="SkipEntry"/>) is replaced by a no-op or a <see cref="FailedEntry"/>.
+/// One or more entries. A skipped entry (<see cref="SkipEntry"/>) is replaced by a no-op or a <see cref="LeftOutPayload"/>.
 /// </param>
 /// <param name="Requests">For each entry, the request that waits for its result on this server, or null.</param>
 [Experimental("RAFT100")]
@@ -36,7 +36,7 @@ public sealed record Apply(IReadOnlyList<LogEntry> Entries, IReadOnlyList<Reques
 /// <param name="Index">The entry.</param>
 /// <param name="Error">The error for its client, or null if an operator has skipped it.</param>
 [Experimental("RAFT100")]
-public sealed record FailEntry(LogIndex Index, string? Error) : RaftEffect
+public sealed record LeaveOutEntry(LogIndex Index, string? Error) : RaftEffect
 {
     /// <summary>See <see cref="SkipEntry.IsPresumed"/>.</summary>
     public bool IsPresumed { get; init; }

@@ -57,9 +57,9 @@ public readonly record struct Proposal(RequestId Request, EntryPayload Payload, 
 [Experimental("RAFT100")]
 public sealed record Decide(TimeSpan Now, RequestId Request, EntryPayload Decision) : RaftInput(Now);
 
-/// <summary>The state machine has thrown at the entry after the last applied one, and waits for a <see cref="FailEntry"/>.</summary>
+/// <summary>The state machine has thrown at the entry after the last applied one, and waits for a <see cref="LeaveOutEntry"/>.</summary>
 [Experimental("RAFT100")]
-public sealed record EntryFailed(TimeSpan Now, EntryFailure Failure) : RaftInput(Now);
+public sealed record ApplyThrew(TimeSpan Now, EntryFailure Failure) : RaftInput(Now);
 
 /// <summary>The state can no longer be trusted, and the state machine waits for a <see cref="RebuildState"/>.</summary>
 /// <param name="Now">Monotonic time.</param>

@@ -389,7 +389,7 @@ public sealed class RaftServer
                 _state.Fitness.HasDiverged = changed.HasDiverged;
                 _role.Handle(input);
                 break;
-            case EntryFailed failed:
+            case ApplyThrew failed:
                 _state.Failures.OnFailed(failed.Failure);
                 _role.Handle(input);
                 break;

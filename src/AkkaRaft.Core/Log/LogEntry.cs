@@ -196,7 +196,7 @@ public enum HandlerAction
 /// <param name="Original">The entry's own payload.</param>
 /// <param name="Error">The type and message of the exception.</param>
 [Experimental("RAFT100")]
-public sealed record FailedEntry(EntryPayload Original, string Error) : EntryPayload
+public sealed record LeftOutPayload(EntryPayload Original, string Error) : EntryPayload
 {
     private const string ByOperator = "an operator skipped the entry";
 
@@ -207,9 +207,9 @@ public sealed record FailedEntry(EntryPayload Original, string Error) : EntryPay
     public override int SizeBytes => Original.SizeBytes;
 
     /// <summary>Returns what the state machine receives for an entry that is left out.</summary>
-    internal static EntryPayload InPlaceOf(EntryPayload original, FailEntry decision) => decision.Error is null && original is not FireTimer
+    internal static EntryPayload InPlaceOf(EntryPayload original, LeaveOutEntry decision) => decision.Error is null && original is not FireTimer
         ? NoOp.Instance
-        : new FailedEntry(original, decision.Error ?? ByOperator) { IsPresumed = decision.IsPresumed };
+        : new LeftOutPayload(original, decision.Error ?? ByOperator) { IsPresumed = decision.IsPresumed };
 }
 
 /// <summary>

@@ -23,13 +23,13 @@ public sealed class Applier<TAnswer>(ReplicatedState<TAnswer> state, IApplierShe
     private readonly MarkKeeper _mark = new(mark);
 
     /// <summary>Batches and readers. The server limits its unapplied entries, and rejects reads once the wait has become long.</summary>
-    private readonly LinkedList<object> _work = [];
+    private readonly LinkedList<IApplierWork> _work = [];
 
     /// <summary>The decisions about entries in <see cref="_work"/>.</summary>
-    private readonly Dictionary<LogIndex, FailEntry> _decisions = [];
+    private readonly Dictionary<LogIndex, LeaveOutEntry> _decisions = [];
 
-    private LogIndex? _failedAt;
-    private string? _haltedBecause;
+    /// <summary>Null while entries are applied. A rebuild can be under way in either case.</summary>
+    private Blocked? _blocked;
 
     /// <summary>The latest request for a rebuild, until it is answered.</summary>
     private RebuildWanted? _rebuild;
@@ -45,19 +45,19 @@ public sealed class Applier<TAnswer>(ReplicatedState<TAnswer> state, IApplierShe
     public bool IsReadable => _readableFrom is null;
 
     /// <summary>Whether it waits for a decision or a rebuild.</summary>
-    public bool IsWaiting => _rebuild is not null || (_failedAt is { } index && !_decisions.ContainsKey(index));
+    public bool IsWaiting => _rebuild is not null || (_blocked?.At is { } index && !_decisions.ContainsKey(index));
 
     /// <summary>Carries out an <see cref="Core.Engine.Apply"/> effect.</summary>
     public void Apply(EntryBatch batch)
     {
-        _work.AddLast(_haltedBecause is { } why ? WithoutRequests(batch, why) : batch);
+        _work.AddLast(_blocked?.HaltedBecause is { } why ? WithoutRequests(batch, why) : batch);
         Continue();
     }
 
     /// <summary>Runs a reader after the entries that came before it.</summary>
     public void Read(StateReader reader)
     {
-        if (_haltedBecause is { } why)
+        if (_blocked?.HaltedBecause is { } why)
         {
             reader.Refuse(why);
             return;
@@ -67,8 +67,8 @@ public sealed class Applier<TAnswer>(ReplicatedState<TAnswer> state, IApplierShe
         Continue();
     }
 
-    /// <summary>Carries out a <see cref="FailEntry"/> effect.</summary>
-    public void LeaveOut(FailEntry decision)
+    /// <summary>Carries out a <see cref="LeaveOutEntry"/> effect.</summary>
+    public void LeaveOut(LeaveOutEntry decision)
     {
         if (decision.Index <= state.RestoredAt)
         {
@@ -80,9 +80,9 @@ public sealed class Applier<TAnswer>(ReplicatedState<TAnswer> state, IApplierShe
             _decisions[decision.Index] = decision;
         }
 
-        if (decision.Index == _failedAt)
+        if (decision.Index == _blocked?.At)
         {
-            _haltedBecause = null;
+            _blocked = new Blocked(decision.Index, HaltedBecause: null);
         }
 
         if (decision.Index <= state.LastApplied)
@@ -92,11 +92,10 @@ public sealed class Applier<TAnswer>(ReplicatedState<TAnswer> state, IApplierShe
         }
 
         // An entry that an operator skips must leave no trace at all, but the attempt has already used its session.
-        if (decision.Index <= state.LastApplied || (decision.Index == _failedAt && decision.Error is null))
+        if (decision.Index <= state.LastApplied || (decision.Index == _blocked?.At && decision.Error is null))
         {
             // A later entry may have failed only because of this one.
-            _failedAt = null;
-            _haltedBecause = null;
+            _blocked = null;
             _repeatsUpTo = LogIndex.Min(_repeatsUpTo, decision.Index.Previous);
             AskForRebuild(undone: decision.Index);
         }
@@ -110,12 +109,12 @@ public sealed class Applier<TAnswer>(ReplicatedState<TAnswer> state, IApplierShe
     /// <returns>False if the applier is no longer waiting at that entry.</returns>
     public bool Halt(LogIndex index, string why)
     {
-        if (index != _failedAt || _decisions.ContainsKey(index))
+        if (index != _blocked?.At || _decisions.ContainsKey(index))
         {
             return false;
         }
 
-        _haltedBecause = why;
+        _blocked = new Blocked(index, why);
         AbandonAll(why);
         return true;
     }
@@ -141,10 +140,9 @@ public sealed class Applier<TAnswer>(ReplicatedState<TAnswer> state, IApplierShe
 
     private void DropWorkUpTo(LogIndex restored)
     {
-        if (_failedAt <= restored)
+        if (_blocked?.At <= restored)
         {
-            _failedAt = null;
-            _haltedBecause = null;
+            _blocked = null;
         }
 
         foreach (var index in _decisions.Keys.Where(index => index <= restored).ToList())
@@ -204,7 +202,7 @@ public sealed class Applier<TAnswer>(ReplicatedState<TAnswer> state, IApplierShe
         shell.Report(new Applied(default, state.LastApplied) { State = summary });
         if (failure is not null)
         {
-            shell.Report(new EntryFailed(default, failure));
+            shell.Report(new ApplyThrew(default, failure));
         }
 
         if (needsRebuild)
@@ -234,7 +232,7 @@ public sealed class Applier<TAnswer>(ReplicatedState<TAnswer> state, IApplierShe
             shell.BeforeEntry(batch, entry, request);
             if (state.TryApply(entry, request, out var outcome) is { } failure)
             {
-                _failedAt = entry.Index;
+                _blocked = new Blocked(entry.Index, _blocked?.HaltedBecause);
                 _work.AddFirst(Rest(batch, i));
                 return failure;
             }
@@ -257,12 +255,12 @@ public sealed class Applier<TAnswer>(ReplicatedState<TAnswer> state, IApplierShe
             return entry;
         }
 
-        if (entry.Index == _failedAt)
+        if (entry.Index == _blocked?.At)
         {
-            _failedAt = null;
+            _blocked = null;
         }
 
-        return entry with { Payload = FailedEntry.InPlaceOf(entry.Payload, decision) };
+        return entry with { Payload = LeftOutPayload.InPlaceOf(entry.Payload, decision) };
     }
 
     /// <summary>A replayed batch can hold many of these entries, and only the last one matters.</summary>
@@ -315,13 +313,16 @@ public sealed class Applier<TAnswer>(ReplicatedState<TAnswer> state, IApplierShe
         }
     }
 
-    private object[] TakeWork()
+    private IApplierWork[] TakeWork()
     {
-        object[] work = [.. _work];
+        IApplierWork[] work = [.. _work];
         _work.Clear();
         return work;
     }
 
     private static EntryBatch Rest(EntryBatch batch, int first) =>
         batch with { Entries = [.. batch.Entries.Skip(first)], Requests = [.. batch.Requests.Skip(first)] };
+
+    /// <summary>An entry has thrown. Requests wait for the decision about it, or fail at once if there is a reason for a halt.</summary>
+    private sealed record Blocked(LogIndex At, string? HaltedBecause);
 }

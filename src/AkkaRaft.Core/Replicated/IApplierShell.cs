@@ -38,11 +38,14 @@ public interface IApplierShell<TAnswer>
     void Report(RaftInput input);
 }
 
+/// <summary>What an applier does in order: an <see cref="EntryBatch"/> or a <see cref="StateReader"/>.</summary>
+internal interface IApplierWork;
+
 /// <summary>Work that reads the state between two entries, such as a query or a snapshot.</summary>
 /// <param name="Read">Reads the state. All entries that were passed to the applier before this work are applied.</param>
 /// <param name="Refuse">Called instead if the state machine has halted, with the reason.</param>
 [Experimental("RAFT100")]
-public sealed record StateReader(Action Read, Action<string> Refuse);
+public sealed record StateReader(Action Read, Action<string> Refuse) : IApplierWork;
 
 /// <summary>The entries of an <see cref="Apply"/> effect.</summary>
 /// <param name="Entries">Consecutive entries.</param>
@@ -50,4 +53,5 @@ public sealed record StateReader(Action Read, Action<string> Refuse);
 /// <param name="Term">The server's term when it committed the entries.</param>
 /// <param name="CommittedAt">When it committed them, in monotonic time. Null for entries that are applied again in a rebuild.</param>
 [Experimental("RAFT100")]
-public sealed record EntryBatch(IReadOnlyList<LogEntry> Entries, IReadOnlyList<object?> Requests, Term Term, TimeSpan? CommittedAt);
+public sealed record EntryBatch(IReadOnlyList<LogEntry> Entries, IReadOnlyList<object?> Requests, Term Term, TimeSpan? CommittedAt)
+    : IApplierWork;

@@ -193,7 +193,7 @@ public sealed class ReplicatedState<TAnswer>
             case FireTimer when Context.DueTimer is { } timer:
                 Run(entry.Index, timer.Command, request: null, timer);
                 break;
-            case FailedEntry failed:
+            case LeftOutPayload failed:
                 return LeaveOut(entry, failed);
             case SkipEntry decision:
                 OnDecision(decision);
@@ -240,7 +240,7 @@ public sealed class ReplicatedState<TAnswer>
     }
 
     /// <summary>Passes over a command that failed. Its session keeps the error, so that a retry gets it too instead of running.</summary>
-    private Outcome<TAnswer> LeaveOut(LogEntry entry, FailedEntry failed)
+    private Outcome<TAnswer> LeaveOut(LogEntry entry, LeftOutPayload failed)
     {
         _leftOut.Add(entry.Index);
         if (failed.Original is FireTimer && Context.DueTimer is { } timer)

@@ -59,3 +59,15 @@ public sealed record StateSummary
 
     internal bool IsNews(CommandsLost loss) => Presumed.Any(each => !each.IsLost && loss.Covers(each.Index));
 }
+
+/// <summary>When sessions can expire. Both values are null if there are none.</summary>
+/// <param name="IdleExpiresIn">The replicated time that is left to the first idle session.</param>
+/// <param name="ShortestActiveTimeout">The shortest timeout of the sessions that were used since time last advanced.</param>
+[Experimental("RAFT100")]
+public readonly record struct SessionDeadlines(TimeSpan? IdleExpiresIn, TimeSpan? ShortestActiveTimeout)
+{
+    internal SessionDeadlines WithIdle(TimeSpan left) => IdleExpiresIn < left ? this : this with { IdleExpiresIn = left };
+
+    internal SessionDeadlines WithActive(TimeSpan timeout) =>
+        ShortestActiveTimeout < timeout ? this : this with { ShortestActiveTimeout = timeout };
+}

@@ -120,7 +120,7 @@ internal sealed class LeaderState : RoleState, IOwnEntries
         }
 
         _sleep.RefreshContact();
-        var needsFollowers = input is Propose or TransferLeadership or ChangeMembers or EntryFailed or Stopping
+        var needsFollowers = input is Propose or TransferLeadership or ChangeMembers or ApplyThrew or Stopping
             or Read { Consistency: not (ReadConsistency.Local or ReadConsistency.AtIndex) }
             or MessageReceived { Message: ReadIndexRequest or AppendEntriesReply { Success: false } };
         if (needsFollowers)
@@ -233,7 +233,7 @@ internal sealed class LeaderState : RoleState, IOwnEntries
             case Applied:
                 _replicator.OnApplied();
                 break;
-            case EntryFailed:
+            case ApplyThrew:
                 // Let the followers try the entry at once, to learn whether they fail too.
                 _replicator.SendHeartbeats();
                 break;

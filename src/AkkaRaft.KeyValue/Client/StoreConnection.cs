@@ -8,8 +8,11 @@ using Google.Protobuf;
 
 namespace AkkaRaft.KeyValue.Client;
 
-/// <summary>A user's name and password.</summary>
-internal sealed record Credentials(string Name, string Password);
+/// <summary>A user of the store. The text form leaves out the password.</summary>
+internal sealed record Credentials(string Name, string Password)
+{
+    public override string ToString() => Name;
+}
 
 /// <summary>Sends requests as one user. It logs in when the store first requires a token, and again when the token has expired.</summary>
 internal sealed class StoreConnection(RaftClient client, Credentials? user = null)

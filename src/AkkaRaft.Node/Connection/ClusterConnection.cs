@@ -2,6 +2,7 @@ using Akka.Actor;
 using Akka.Configuration;
 using AkkaRaft.Hosting.Tls;
 using AkkaRaft.KeyValue;
+using AkkaRaft.KeyValue.Client;
 using AkkaRaft.Remote;
 
 namespace AkkaRaft.Node.Connection;
@@ -70,10 +71,4 @@ internal sealed class ClusterConnection(ActorSystem system, TlsIdentity? identit
         await system.Terminate();
         identity?.Dispose();
     }
-}
-
-/// <summary>A user of the store. The text form leaves out the password.</summary>
-internal sealed record Credentials(string Name, string Password)
-{
-    public override string ToString() => Name;
 }

@@ -17,7 +17,7 @@ internal sealed class ClusterControls : IAsyncDisposable
     private readonly Lock _lock = new();
     private readonly Dictionary<Channel<string>, RootUser?> _pages = [];
     private readonly NodeChannel[] _channels;
-    private readonly SortedDictionary<int, NodeView> _views = [];
+    private readonly SortedDictionary<int, ObservedNode> _views = [];
     private readonly HashSet<Link> _cut = [];
     private double _speed = 1;
     private string _publishedCluster = "";
@@ -32,7 +32,7 @@ internal sealed class ClusterControls : IAsyncDisposable
 
     public LocalCluster? Cluster { get; set; }
 
-    public DashboardAccess Access { get; } = new();
+    public DashboardLogins Access { get; } = new();
 
     public Channel<string> Open(RootUser? user)
     {
@@ -229,13 +229,13 @@ internal sealed class ClusterControls : IAsyncDisposable
         }
     }
 
-    private void OnView(int node, NodeView view)
+    private void OnView(int node, ObservedNode view)
     {
         lock (_lock)
         {
             Access.Learn(view.Access);
             var known = _views.GetValueOrDefault(node);
-            _views[node] = new NodeView(view.Server ?? known?.Server, view.Log ?? known?.Log, [], []);
+            _views[node] = new ObservedNode(view.Server ?? known?.Server, view.Log ?? known?.Log, [], []);
             Publish(NodeEvent(node, view with { Access = null }));
         }
     }
@@ -261,7 +261,7 @@ internal sealed class ClusterControls : IAsyncDisposable
     private static string EventOf(string name, object data) =>
         $"event: {name}\ndata: {JsonSerializer.Serialize(data, JsonSerializerOptions.Web)}\n\n";
 
-    private string NodeEvent(int node, NodeView view) => EventOf("node", new { name = Nodes[node].Name, view });
+    private string NodeEvent(int node, ObservedNode view) => EventOf("node", new { name = Nodes[node].Name, view });
 
     private string ClusterEvent() => EventOf("cluster", new
     {

@@ -18,7 +18,7 @@ internal sealed class NodeChannel : IAsyncDisposable
     private readonly CancellationTokenSource _stop = new();
     private readonly Task _running;
 
-    public NodeChannel(Action<NodeView> received)
+    public NodeChannel(Action<ObservedNode> received)
     {
         _pipe = new NamedPipeServerStream(
             _name, PipeDirection.InOut, 1, PipeTransmissionMode.Byte, PipeOptions.Asynchronous | PipeOptions.CurrentUserOnly);
@@ -77,7 +77,7 @@ internal sealed class NodeChannel : IAsyncDisposable
         }
     }
 
-    private async Task RunAsync(Action<NodeView> received)
+    private async Task RunAsync(Action<ObservedNode> received)
     {
         while (!_stop.IsCancellationRequested)
         {
@@ -90,7 +90,7 @@ internal sealed class NodeChannel : IAsyncDisposable
                 }
 
                 Send(State);
-                await ExchangeAsync<NodeView, NodeOrder>(_pipe, received, _orders.Reader.ReadAsync, _stop.Token);
+                await ExchangeAsync<ObservedNode, NodeOrder>(_pipe, received, _orders.Reader.ReadAsync, _stop.Token);
                 _pipe.Disconnect();
             }
             catch (Exception end) when (end is OperationCanceledException or IOException or UnauthorizedAccessException)

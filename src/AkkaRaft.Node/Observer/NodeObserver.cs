@@ -82,7 +82,7 @@ internal sealed class NodeObserver(ActorSystem system, RaftSettings settings) : 
     private async Task RunAsync(Stream pipe)
     {
         var caughtUp = CatchUpAsync();
-        await NodeChannel.ExchangeAsync<NodeOrder, NodeView>(pipe, Obey, closed => NextViewAsync(caughtUp, closed), _stop.Token);
+        await NodeChannel.ExchangeAsync<NodeOrder, ObservedNode>(pipe, Obey, closed => NextViewAsync(caughtUp, closed), _stop.Token);
         _network.Obey(NodeOrder.Normal);
     }
 
@@ -127,7 +127,7 @@ internal sealed class NodeObserver(ActorSystem system, RaftSettings settings) : 
         _wake.Release();
     }
 
-    private async ValueTask<NodeView> NextViewAsync(Task caughtUp, CancellationToken cancellation)
+    private async ValueTask<ObservedNode> NextViewAsync(Task caughtUp, CancellationToken cancellation)
     {
         await Task.WhenAll(_started.Task, _store.WhenAttached).WaitAsync(cancellation);
         while (true)
@@ -140,12 +140,12 @@ internal sealed class NodeObserver(ActorSystem system, RaftSettings settings) : 
             _reportedAccess = access ?? _reportedAccess;
             if (view is not null || access is not null)
             {
-                return (view ?? new NodeView(null, null, [], [])) with { Access = access };
+                return (view ?? new ObservedNode(null, null, [], [])) with { Access = access };
             }
         }
     }
 
-    private async Task<NodeView> ViewAsync(CancellationToken cancellation)
+    private async Task<ObservedNode> ViewAsync(CancellationToken cancellation)
     {
         var order = _network.Order;
         var (server, log) = await _viewer.ViewAsync(_network, cancellation);
@@ -156,11 +156,11 @@ internal sealed class NodeObserver(ActorSystem system, RaftSettings settings) : 
         _reportedOrder = order;
         _reportedLog = log;
         var outcomes = Interlocked.Exchange(ref _outcomes, []);
-        return new NodeView(server, sendsLog ? log : null, _network.DrainSent(), outcomes);
+        return new ObservedNode(server, sendsLog ? log : null, _network.DrainSent(), outcomes);
     }
 }
 
 /// <summary>A report to the dashboard. <c>Server</c> is null if the server did not respond; <c>Log</c> is null if unchanged.</summary>
-internal sealed record NodeView(
+internal sealed record ObservedNode(
     ServerView? Server, IReadOnlyList<EntryView>? Log, IReadOnlyCollection<SentView> Sent, IReadOnlyList<string> Outcomes,
     AccessView? Access = null);

@@ -41,7 +41,7 @@ internal sealed class GroupStreams
     {
         var trimmedUpTo = batches is [.., var (_, last)] ? last.TrimmedUpTo : 0;
         var streams = new GroupStreams { LastPosition = trimmedUpTo, TrimmedUpTo = trimmedUpTo };
-        List<StoredRecord> all = [];
+        List<GroupRecord> all = [];
         foreach (var (position, batch) in batches.Where(each => each.Position > trimmedUpTo))
         {
             RegionSerializer.RequireFormat(batch.Format, "The journal");
@@ -50,7 +50,7 @@ internal sealed class GroupStreams
                 throw new DataDamagedException($"Record {streams.LastPosition + 1} of the journal is missing.");
             }
 
-            StoredRecord[] records = [.. batch.Records.Select(record => new StoredRecord(record))];
+            GroupRecord[] records = [.. batch.Records.Select(record => new GroupRecord(record))];
             streams.AddBatch(records);
             all.AddRange(records);
         }
@@ -76,10 +76,10 @@ internal sealed class GroupStreams
         _streams.GetValueOrDefault(stream)?.Records.Select(record => record.Content!) ?? [];
 
     /// <summary>Accepts the next record of a stream. Pass the result to <see cref="NextBatch"/>.</summary>
-    public StoredRecord Append(string stream, long number, string manifest, byte[] data)
+    public GroupRecord Append(string stream, long number, string manifest, byte[] data)
     {
         var bytes = UnsafeByteOperations.UnsafeWrap(data);
-        var record = new StoredRecord(new Proto.Record { Stream = stream, Number = number, Manifest = manifest, Data = bytes });
+        var record = new GroupRecord(new Proto.Record { Stream = stream, Number = number, Manifest = manifest, Data = bytes });
         Keep(record);
         return record;
     }
@@ -87,10 +87,10 @@ internal sealed class GroupStreams
     /// <summary>Returns the batch for the position after <see cref="LastPosition"/>, and counts it as written.</summary>
     /// <param name="fresh">The new records.</param>
     /// <param name="trimBytes">How much of the journal's oldest part to give up, if it needs trimming.</param>
-    public Proto.Batch NextBatch(IEnumerable<StoredRecord> fresh, long trimBytes)
+    public Proto.Batch NextBatch(IEnumerable<GroupRecord> fresh, long trimBytes)
     {
         var copies = NeedsTrimming ? TakeOldest(trimBytes) : [];
-        StoredRecord[] records = [.. copies.Concat(fresh).Where(record => record.Content is not null)];
+        GroupRecord[] records = [.. copies.Concat(fresh).Where(record => record.Content is not null)];
         AddBatch(records);
         return new Proto.Batch
         {
@@ -118,12 +118,12 @@ internal sealed class GroupStreams
         _streams.Remove(stream);
     }
 
-    private static long TrimPointOf(StoredRecord record) => record.Content is { Manifest: OwnerManifest } owner
+    private static long TrimPointOf(GroupRecord record) => record.Content is { Manifest: OwnerManifest } owner
         ? ((JournalOwner)RaftMessageSerializer.Read(owner.Data.ToByteArray(), OwnerManifest)).TrimmedUpTo
         : 0;
 
     /// <summary>Sorts a stream, because copies come after newer records. The group's replay checks it for gaps.</summary>
-    private void Restore(IEnumerable<StoredRecord> stream)
+    private void Restore(IEnumerable<GroupRecord> stream)
     {
         var deletedUpTo = stream.Max(TrimPointOf);
         foreach (var record in stream.OrderBy(record => record.Content!.Number))
@@ -139,7 +139,7 @@ internal sealed class GroupStreams
         }
     }
 
-    private void Keep(StoredRecord record)
+    private void Keep(GroupRecord record)
     {
         var content = record.Content!;
         if (!_streams.TryGetValue(content.Stream, out var stream))
@@ -153,7 +153,7 @@ internal sealed class GroupStreams
         LiveBytes += record.SizeBytes;
     }
 
-    private void AddBatch(StoredRecord[] records)
+    private void AddBatch(GroupRecord[] records)
     {
         var batch = new StoredBatch(records, records.Sum(record => (long)record.SizeBytes));
         LastPosition++;
@@ -161,9 +161,9 @@ internal sealed class GroupStreams
         _batches.Enqueue(batch);
     }
 
-    private List<StoredRecord> TakeOldest(long bytes)
+    private List<GroupRecord> TakeOldest(long bytes)
     {
-        List<StoredRecord> records = [];
+        List<GroupRecord> records = [];
         var rest = StoredBytes - bytes;
         while (StoredBytes > rest && _batches.TryDequeue(out var oldest))
         {
@@ -175,11 +175,11 @@ internal sealed class GroupStreams
         return records;
     }
 
-    private readonly record struct StoredBatch(StoredRecord[] Records, long SizeBytes);
+    private readonly record struct StoredBatch(GroupRecord[] Records, long SizeBytes);
 
     private sealed class RecordStream
     {
-        public Queue<StoredRecord> Records { get; } = new();
+        public Queue<GroupRecord> Records { get; } = new();
 
         public long Highest { get; set; }
     }

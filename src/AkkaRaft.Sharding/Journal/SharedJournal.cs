@@ -231,7 +231,7 @@ internal sealed class SharedJournal : UntypedActor, IWithTimers, IWithUnboundedS
             return;
         }
 
-        List<StoredRecord> records = [];
+        List<GroupRecord> records = [];
         foreach (var record in batch.SelectMany(atomic => (IEnumerable<IPersistentRepresentation>)atomic.Payload))
         {
             var manifest = _serializer.Manifest(record.Payload);
@@ -357,7 +357,7 @@ internal sealed class SharedJournal : UntypedActor, IWithTimers, IWithUnboundedS
         }
     }
 
-    private sealed record GroupWrite(WriteMessages Request, List<AtomicWrite> Batch, List<StoredRecord> Records);
+    private sealed record GroupWrite(WriteMessages Request, List<AtomicWrite> Batch, List<GroupRecord> Records);
 
     private sealed record Flush
     {

@@ -70,7 +70,7 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
         var permits = new SnapshotPermits(setup.Options.MaxSnapshotTransfers, protocol.ElectionTimeoutMax);
         var series = new MetricSeries(setup.Name, setup.Self.Name);
         _marks = new MarkFile(setup.Directory, MarkFile.CurrentBoot());
-        var services = new NodeServices(setup, self, _outbox, permits, series, system.Scheduler, _marks, ClientOf);
+        var services = new ReplicaServices(setup, self, _outbox, permits, series, system.Scheduler, _marks, ClientOf);
         _replicas = new ReplicaTable(Context, setup, _peers, services);
         _turns = new ElectionTurns(_peers.IsUp, protocol.ElectionTimeoutMin);
         _duties = new LeaderDuties(self, setup, _peers);

@@ -16,7 +16,7 @@ using AkkaRaft.Storage;
 namespace AkkaRaft.Sharding.Replicas;
 
 /// <summary>A group's member on this node. Its server uses <see cref="IServerHost"/>, and the node's actor all other members.</summary>
-internal sealed class Replica(int group, ReplicaId id, GroupPlacement placement, long history, NodeServices node) : IServerHost
+internal sealed class Replica(int group, ReplicaId id, GroupPlacement placement, long history, ReplicaServices node) : IServerHost
 {
     private readonly Dictionary<NodeId, ClientRef> _clients = [];
     private volatile IReadOnlySet<ServerId> _linked = new HashSet<ServerId>();
@@ -164,7 +164,7 @@ internal sealed class Replica(int group, ReplicaId id, GroupPlacement placement,
 }
 
 /// <summary>What the replicas of a node share. Any thread may use it.</summary>
-internal sealed record NodeServices(
+internal sealed record ReplicaServices(
     NodeSetup Setup, IActorRef Actor, Outbox Outbox, SnapshotPermits Snapshots, MetricSeries Metrics, ITimeProvider Clock,
     MarkFile Marks, Func<int, RaftClient> CreateClient)
 {

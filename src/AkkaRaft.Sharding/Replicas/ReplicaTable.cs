@@ -14,7 +14,7 @@ namespace AkkaRaft.Sharding.Replicas;
 /// Starts the replicas that the placement puts on this node, and deletes those that it has dropped. Nothing else ever creates or deletes
 /// one. The placement is on disk first, so a crash at any point cannot bring a deleted replica back.
 /// </summary>
-internal sealed class ReplicaTable(IActorContext context, NodeSetup setup, PeerNodes peers, NodeServices services)
+internal sealed class ReplicaTable(IActorContext context, NodeSetup setup, PeerNodes peers, ReplicaServices services)
 {
     /// <summary>With more, a started replica would answer so late that its leader repeats its heartbeats.</summary>
     private const int StartsAtOnce = 16;

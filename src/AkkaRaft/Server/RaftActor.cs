@@ -193,7 +193,7 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
             case Applied applied:
                 OnApplied(applied);
                 break;
-            case EntryFailed or RebuildWanted:
+            case ApplyThrew or RebuildWanted:
                 OnStuck((RaftInput)message);
                 break;
             case IMonitorMessage monitored:
@@ -448,7 +448,7 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
             case Apply apply:
                 _stateMachine.Apply(apply.Entries, _requests.Pending.Commit(apply));
                 break;
-            case FailEntry or RestoreSnapshot or RebuildState:
+            case LeaveOutEntry or RestoreSnapshot or RebuildState:
                 _stateMachine.Queue.Tell(effect);
                 break;
             case SendReport send:
@@ -678,7 +678,7 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
     private void Finishing()
     {
         Command<Applied>(OnApplied);
-        Command<RaftInput>(OnStuck, input => input is EntryFailed or RebuildWanted);
+        Command<RaftInput>(OnStuck, input => input is ApplyThrew or RebuildWanted);
         Command<PeerMessage>(OnPeerMessage);
         Command<ReportMessage>(OnMonitorMessage);
         Command<AlarmDue>(OnTimer);

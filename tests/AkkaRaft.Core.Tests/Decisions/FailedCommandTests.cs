@@ -96,7 +96,7 @@ public class FailedCommandTests
         var scene = new Scene(Disk(Members(3), term: 2, log: [1, 1]), Settings with { PreVote = false }, stateMachine: profile);
         Elect(scene, last: 3);
         scene.Step(new Applied(scene.Now, I(1)));
-        scene.Step(new EntryFailed(scene.Now, Failure(2) with { IsOfCommand = true, Leader = new NoOp { LeaderCode = Ours } }));
+        scene.Step(new ApplyThrew(scene.Now, Failure(2) with { IsOfCommand = true, Leader = new NoOp { LeaderCode = Ours } }));
 
         List<RaftEffect> effects = [.. Report(scene, S2, Ours), .. Report(scene, S3, Ours), .. Wait(scene, seconds: 11, last: 3)];
 
@@ -312,7 +312,7 @@ public class FailedCommandTests
     {
         var scene = Leader(first, second, leaderApplied, options);
         scene.Step(new Applied(scene.Now, I(1)));
-        scene.Step(new EntryFailed(scene.Now, Failure(2) with { IsOfCommand = true, Leader = (NoOp)scene.Server.EntryAt(I(1))!.Payload }));
+        scene.Step(new ApplyThrew(scene.Now, Failure(2) with { IsOfCommand = true, Leader = (NoOp)scene.Server.EntryAt(I(1))!.Payload }));
         return scene;
     }
 

@@ -38,7 +38,7 @@ public sealed class ApplierTests : IStateMachineCode<string>, IApplierShell<stri
     {
         Commit(Put("a"), Put("bad"), Put("b"));
         Read();
-        Action[] steps = [() => _applier.LeaveOut(new FailEntry(I(2), "it threw")), () => Rebuild(_log[0])];
+        Action[] steps = [() => _applier.LeaveOut(new LeaveOutEntry(I(2), "it threw")), () => Rebuild(_log[0])];
 
         steps[decisionComesFirst ? 0 : 1]();
         Assert.Equal(["1: a"], _told);
@@ -53,9 +53,9 @@ public sealed class ApplierTests : IStateMachineCode<string>, IApplierShell<stri
     {
         Commit(Put("a"), Put("b"), Put("c"));
 
-        _applier.LeaveOut(new FailEntry(I(2), "it threw"));
+        _applier.LeaveOut(new LeaveOutEntry(I(2), "it threw"));
         Read();
-        Rebuild(_log[0], _log[1] with { Payload = new FailedEntry(Put("b"), "it threw") }, _log[2]);
+        Rebuild(_log[0], _log[1] with { Payload = new LeftOutPayload(Put("b"), "it threw") }, _log[2]);
 
         Assert.Equal(new RebuildWanted(default, 1, UpTo: I(3), Undone: I(2)), _reports.OfType<RebuildWanted>().Single());
         Assert.Equal("read a c", _told[^1]);
@@ -70,7 +70,7 @@ public sealed class ApplierTests : IStateMachineCode<string>, IApplierShell<stri
 
         _applier.Halt(I(2), "halted");
         Commit(Put("b"));
-        _applier.LeaveOut(new FailEntry(I(2), Error: null));
+        _applier.LeaveOut(new LeaveOutEntry(I(2), Error: null));
         Rebuild(_log[0]);
         Read();
 
@@ -94,7 +94,7 @@ public sealed class ApplierTests : IStateMachineCode<string>, IApplierShell<stri
     [Fact]
     public void A_repeated_decision_changes_nothing_even_after_a_snapshot()
     {
-        Commit(Put("a"), new FailedEntry(Put("bad"), "it threw"), Decision, Decision);
+        Commit(Put("a"), new LeftOutPayload(Put("bad"), "it threw"), Decision, Decision);
         _applier.Restore(_state.Capture());
 
         Commit(Decision, Put("b"));
@@ -121,14 +121,14 @@ public sealed class ApplierTests : IStateMachineCode<string>, IApplierShell<stri
 
         Commit(Put("bad"));
 
-        Assert.Equal(7, _reports.OfType<EntryFailed>().Single().Failure.Leader.LeaderCode);
+        Assert.Equal(7, _reports.OfType<ApplyThrew>().Single().Failure.Leader.LeaderCode);
     }
 
     [Fact]
     public void A_new_history_neither_waits_for_a_decision_that_its_backup_may_lack_nor_refuses_it()
     {
         _state.Configuration = Members(3) with { History = 1 };
-        Commit(Put("a"), new FailedEntry(Put("bad"), "it threw"));
+        Commit(Put("a"), new LeftOutPayload(Put("bad"), "it threw"));
         Assert.Equal([I(2)], _state.Capture().LeftOut);
 
         Commit(new ConfigurationChange(Members(3) with { History = 2 }));
@@ -162,7 +162,7 @@ public sealed class ApplierTests : IStateMachineCode<string>, IApplierShell<stri
         _stored = new AppliedMark(5, I(applied), I(leftOut));
         _applier = new Applier<string>(_state, this, _stored);
 
-        Commit(Put("a"), new FailedEntry(Put("bad"), "it threw") { IsPresumed = true }, Decision);
+        Commit(Put("a"), new LeftOutPayload(Put("bad"), "it threw") { IsPresumed = true }, Decision);
 
         Assert.Equal(I(loss), _reports.OfType<Applied>().Last().State.UnrecordedLoss?.Last ?? I(0));
     }
@@ -172,7 +172,7 @@ public sealed class ApplierTests : IStateMachineCode<string>, IApplierShell<stri
     {
         _applier = new Applier<string>(_state, this, new AppliedMark(5, I(2), I(0)));
 
-        Commit(Put("a"), new FailedEntry(Put("bad"), "it threw") { IsPresumed = true }, Decision);
+        Commit(Put("a"), new LeftOutPayload(Put("bad"), "it threw") { IsPresumed = true }, Decision);
         Assert.Equal(new AppliedMark(5, I(3), I(1)), _stored);
 
         Commit(new CommandsLost(I(2), I(2)));
@@ -183,7 +183,7 @@ public sealed class ApplierTests : IStateMachineCode<string>, IApplierShell<stri
     [Fact]
     public void The_state_keeps_only_the_latest_presumed_failures_and_all_that_are_lost()
     {
-        var presumed = new FailedEntry(Put("bad"), "it threw") { IsPresumed = true };
+        var presumed = new LeftOutPayload(Put("bad"), "it threw") { IsPresumed = true };
         Commit(presumed, new CommandsLost(I(1), I(1)));
 
         Commit([.. Enumerable.Repeat(presumed, 300)]);

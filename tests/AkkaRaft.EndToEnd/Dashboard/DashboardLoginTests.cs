@@ -77,7 +77,7 @@ public sealed class DashboardLoginTests
     [Fact]
     public void The_state_of_a_lagging_node_does_not_open_the_dashboard()
     {
-        var access = new DashboardAccess();
+        var access = new DashboardLogins();
         var off = new AccessView(History: 7, Revision: 1, HasCaughtUp: false, IsEnabled: false, Roots: []);
 
         access.Learn(off);

@@ -171,7 +171,7 @@ internal sealed partial class SimulatedServer : IApplierShell<StoredAnswer>
             case Apply apply:
                 _applier.Apply(new EntryBatch(apply.Entries, [.. apply.Requests.Select(TakeRequest)], Term.Zero, LocalTime));
                 break;
-            case FailEntry decision:
+            case LeaveOutEntry decision:
                 _applier.LeaveOut(decision);
                 break;
             case StateMachineHalted halt:
@@ -223,7 +223,7 @@ internal sealed partial class SimulatedServer : IApplierShell<StoredAnswer>
 
     private void NoteSession(LogEntry entry, Outcome<StoredAnswer> outcome)
     {
-        if (((entry.Payload as FailedEntry)?.Original ?? entry.Payload) is not SessionCommand command)
+        if (((entry.Payload as LeftOutPayload)?.Original ?? entry.Payload) is not SessionCommand command)
         {
             return;
         }

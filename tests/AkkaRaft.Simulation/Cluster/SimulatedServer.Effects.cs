@@ -201,7 +201,7 @@ internal sealed partial class SimulatedServer
             case Send send:
                 Send(send.Message);
                 break;
-            case Apply or FailEntry or Serve or TakeSnapshot or RestoreSnapshot or RebuildState:
+            case Apply or LeaveOutEntry or Serve or TakeSnapshot or RestoreSnapshot or RebuildState:
                 HandToStateMachine(effect);
                 break;
             case StateMachineHalted halt:

@@ -131,7 +131,7 @@ internal sealed class StateMachine : IStateMachineCode<StoredAnswer>
         var succeeded = outcome is { Verdict: not null, Answer.Output.Succeeded: true } ? 1UL : 0UL;
         var told = succeeded + (2UL * (ulong)(outcome.Verdict is { } verdict ? (int)verdict + 1 : 0));
         Hash = Mix(Mix(Mix(Mix(Hash, (ulong)entry.Index.Value), (ulong)entry.Term.Value), told), (ulong)State.SessionCount);
-        if (entry.Payload is FailedEntry)
+        if (entry.Payload is LeftOutPayload)
         {
             Lineage = ExpectedActs.LineageWithout(Lineage, entry.Index.Value);
         }

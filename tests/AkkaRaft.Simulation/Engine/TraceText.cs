@@ -32,7 +32,7 @@ internal static class TraceText
         ChangeMembers change =>
             $"change {string.Join(", ", change.Changes.Select(Of))} {change.Request}{(change.Forwarded ? " forwarded" : "")}",
         DiskSpaceChanged space => space.IsFull ? "disk full" : "disk has space",
-        EntryFailed failed => $"has failed at {failed.Failure.Index}",
+        ApplyThrew failed => $"has failed at {failed.Failure.Index}",
         RebuildWanted wanted => $"wants rebuild {wanted.Number} up to {wanted.UpTo}, undoing {wanted.Undone?.ToString() ?? "nothing"}",
         ReportReceived received => $"{received.Report.From} reports {Of(received.Report)}",
         SnapshotWanted => "is asked for a snapshot",

@@ -13,7 +13,7 @@ internal sealed class StateMachineSafety : Invariant
     public override void BeforeApply(SimulatedServer server, LogEntry entry)
     {
         var index = entry.Index.Value;
-        var isLeftOut = entry.Payload is NoOp or FailedEntry && Ledger.Skips.ContainsKey(index);
+        var isLeftOut = entry.Payload is NoOp or LeftOutPayload && Ledger.Skips.ContainsKey(index);
         RequireSame(server, isLeftOut ? entry with { Payload = Ledger.EntryAt(index).Payload } : entry, "applies");
     }
 

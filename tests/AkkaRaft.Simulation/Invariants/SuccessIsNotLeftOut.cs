@@ -34,7 +34,7 @@ internal sealed class SuccessIsNotLeftOut : Invariant
 
     public override void AfterApply(SimulatedServer server, LogEntry entry)
     {
-        if (World.Acting is not null && entry.Payload is not FailedEntry)
+        if (World.Acting is not null && entry.Payload is not LeftOutPayload)
         {
             _applied.Add(entry.Index);
         }

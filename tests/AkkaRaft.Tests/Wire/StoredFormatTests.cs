@@ -29,9 +29,9 @@ public sealed class StoredFormatTests : IDisposable
     [Fact]
     public void Each_kind_of_entry_comes_back_from_a_journal_record()
     {
-        // A FailedEntry is never in a log. A new kind of entry fails this test until it has a generator.
+        // A LeftOutPayload is never in a log. A new kind of entry fails this test until it has a generator.
         var untried = typeof(EntryPayload).Assembly.GetTypes().Where(type => type.BaseType == typeof(EntryPayload)).ToHashSet();
-        untried.Remove(typeof(FailedEntry));
+        untried.Remove(typeof(LeftOutPayload));
 
         ForAll(StoredValues.Appends, count: 400, assert: record =>
         {

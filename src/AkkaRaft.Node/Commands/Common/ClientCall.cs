@@ -4,6 +4,7 @@ using Akka.Actor;
 using AkkaRaft.Core;
 using AkkaRaft.Hosting.Tls;
 using AkkaRaft.KeyValue;
+using AkkaRaft.KeyValue.Client;
 using AkkaRaft.Node.Connection;
 using AkkaRaft.Node.Errors;
 using AkkaRaft.Settings;

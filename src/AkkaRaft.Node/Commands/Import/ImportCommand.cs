@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Net.Security;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using AkkaRaft.KeyValue.Client;
 using AkkaRaft.Node.Commands.Common;
 using AkkaRaft.Node.Connection;
 using AkkaRaft.Node.Errors;

@@ -77,7 +77,7 @@ internal sealed class StateMachineActor : ReceiveActor, IWithTimers, IWithUnboun
         Receive<EntryBatch>(OnApply);
         Receive<ServeQueries>(serve => _applier.Read(new StateReader(() => Serve(serve), why => Refuse(serve, why))));
         Receive<CaptureState>(OnCapture);
-        Receive<FailEntry>(OnDecision);
+        Receive<LeaveOutEntry>(OnDecision);
         Receive<StateMachineFailure>(OnHalted);
         Receive<RestoreSnapshot>(OnRestore);
         Receive<RebuildState>(OnRebuild);
@@ -121,7 +121,7 @@ internal sealed class StateMachineActor : ReceiveActor, IWithTimers, IWithUnboun
         _replies.Flush();
     }
 
-    private void OnDecision(FailEntry decision)
+    private void OnDecision(LeaveOutEntry decision)
     {
         _applier.LeaveOut(decision);
         _replies.Flush();
@@ -189,7 +189,7 @@ internal sealed class StateMachineActor : ReceiveActor, IWithTimers, IWithUnboun
 
     void IApplierShell<Answer>.Report(RaftInput input)
     {
-        if (input is EntryFailed { Failure.NeedsRebuild: true } && _request is ProposeRequest request)
+        if (input is ApplyThrew { Failure.NeedsRebuild: true } && _request is ProposeRequest request)
         {
             _rebuildFor = (request, _clock.HighResMonotonicClock);
         }

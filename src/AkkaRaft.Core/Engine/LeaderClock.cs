@@ -1,6 +1,8 @@
+using AkkaRaft.Core.Replicated;
+
 using AkkaRaft.Core.Engine;
 
-namespace AkkaRaft.Core.Replicated;
+namespace AkkaRaft.Core.Engine;
 
 /// <summary>
 /// The time that a leader puts into its entries. This is its own clock, unless the log already has a later time. The time then continues

@@ -1,7 +1,8 @@
 using AkkaRaft.Core.Engine;
 using AkkaRaft.Core.Log;
+using AkkaRaft.Core.Replicated;
 
-namespace AkkaRaft.Core.Replicated;
+namespace AkkaRaft.Core.Decisions;
 
 /// <summary>
 /// The entries that a leader appends for the replicated state: it registers its event handlers, fires timers, expires sessions and advances
@@ -74,7 +75,7 @@ internal sealed class DueEntries(ServerState state, IOwnEntries log)
 
         // The state counts only the timers that were due at its own time. These entries bring that time up to date for the next round.
         var count = Math.Max(1, Machine.Summary.DueTimers);
-        if (state.Alarm.HasElapsed(due - Machine.EntryTime) && log.TryAppend(FireTimer.Instance, count))
+        if (state.Alarm.HasElapsedElseSet(due - Machine.EntryTime) && log.TryAppend(FireTimer.Instance, count))
         {
             _lastTimerEntry = state.Log.LastIndex;
         }
@@ -87,7 +88,7 @@ internal sealed class DueEntries(ServerState state, IOwnEntries log)
             return;
         }
 
-        if (state.Alarm.HasReached(due) && log.TryAppend(_sessions.EntryAt(state.Now)))
+        if (state.Alarm.IsDueElseSet(due) && log.TryAppend(_sessions.EntryAt(state.Now)))
         {
             _sessions.CountUpTo(state.Now);
             _lastSessionEntry = state.Log.LastIndex;
@@ -106,7 +107,7 @@ internal sealed class DueEntries(ServerState state, IOwnEntries log)
         }
 
         var from = _clockCountedUpTo ??= state.Now;
-        if (state.Commits.CommitIndex < _lastClockEntry || !state.Alarm.HasReached(from + Machine.Profile.TimeEntryInterval))
+        if (state.Commits.CommitIndex < _lastClockEntry || !state.Alarm.IsDueElseSet(from + Machine.Profile.TimeEntryInterval))
         {
             return;
         }

@@ -1,7 +1,7 @@
-using System.Diagnostics.CodeAnalysis;
 using AkkaRaft.Core.Log;
+using AkkaRaft.Core.Replicated;
 
-namespace AkkaRaft.Core.Replicated;
+namespace AkkaRaft.Core.Decisions;
 
 /// <summary>
 /// Tells a leader when sessions need a <see cref="TimeEntry"/>. An idle cluster needs one only when a session expires. A busy one needs ten
@@ -44,16 +44,4 @@ internal sealed class SessionClock(TimeSpan electedAt)
 
     /// <summary>Call this once that entry is in the log. If it is never committed, its time is lost, and sessions live longer.</summary>
     public void CountUpTo(TimeSpan now) => _countedUpTo = now;
-}
-
-/// <summary>When sessions can expire. Both values are null if there are none.</summary>
-/// <param name="IdleExpiresIn">The replicated time that is left to the first idle session.</param>
-/// <param name="ShortestActiveTimeout">The shortest timeout of the sessions that were used since time last advanced.</param>
-[Experimental("RAFT100")]
-public readonly record struct SessionDeadlines(TimeSpan? IdleExpiresIn, TimeSpan? ShortestActiveTimeout)
-{
-    internal SessionDeadlines WithIdle(TimeSpan left) => IdleExpiresIn < left ? this : this with { IdleExpiresIn = left };
-
-    internal SessionDeadlines WithActive(TimeSpan timeout) =>
-        ShortestActiveTimeout < timeout ? this : this with { ShortestActiveTimeout = timeout };
 }

@@ -1,7 +1,7 @@
-using AkkaRaft.Core.Engine;
 using AkkaRaft.Core.Log;
+using AkkaRaft.Core.Replicated;
 
-namespace AkkaRaft.Core.Replicated;
+namespace AkkaRaft.Core.Engine;
 
 /// <summary>What the protocol knows about its state machine, which runs on another thread and reports with <see cref="Applied"/>.</summary>
 internal sealed class StateMachineView(ServerState state, StateMachineProfile profile)

@@ -1,6 +1,6 @@
 using AkkaRaft.Core.Log;
 
-namespace AkkaRaft.Core.Replicated;
+namespace AkkaRaft.Core.Decisions;
 
 /// <summary>Appends entries that no client has asked for.</summary>
 internal interface IOwnEntries

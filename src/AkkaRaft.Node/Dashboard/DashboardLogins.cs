@@ -9,7 +9,7 @@ using Google.Protobuf;
 namespace AkkaRaft.Node.Dashboard;
 
 /// <summary>Checks logins against the newest authentication state that any node has reported, so it needs no quorum.</summary>
-internal sealed class DashboardAccess
+internal sealed class DashboardLogins
 {
     /// <summary>Valid credentials, by their hash. A browser sends them with each request, and checking a password is slow.</summary>
     private readonly ConcurrentDictionary<string, RootUser> _verified = new();

@@ -1,7 +1,6 @@
 using AkkaRaft.Core.Engine;
-using AkkaRaft.Core.Replicated;
 
-namespace AkkaRaft.Core.Tests.Replicated;
+namespace AkkaRaft.Core.Tests;
 
 /// <summary>The time in a leader's entries. The log's time is 100 s when the monotonic clock shows 0.</summary>
 public class LeaderClockTests

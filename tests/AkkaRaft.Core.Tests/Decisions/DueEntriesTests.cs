@@ -5,7 +5,7 @@ using AkkaRaft.Core.Replicated;
 using AkkaRaft.Core.Tests.Harness;
 using static AkkaRaft.Core.Tests.Harness.Story;
 
-namespace AkkaRaft.Core.Tests.Replicated;
+namespace AkkaRaft.Core.Tests.Decisions;
 
 /// <summary>The entries that a leader appends by itself.</summary>
 public class DueEntriesTests

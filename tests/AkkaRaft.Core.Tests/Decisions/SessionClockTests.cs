@@ -1,8 +1,9 @@
+using AkkaRaft.Core.Decisions;
 using AkkaRaft.Core.Log;
 using AkkaRaft.Core.Replicated;
 using static AkkaRaft.Core.Tests.Harness.Story;
 
-namespace AkkaRaft.Core.Tests.Replicated;
+namespace AkkaRaft.Core.Tests.Decisions;
 
 /// <summary>When a leader writes time entries for sessions. It is elected at 1000 s, and sessions time out after 100 s.</summary>
 public class SessionClockTests
