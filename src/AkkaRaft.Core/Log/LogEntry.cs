@@ -207,9 +207,10 @@ public sealed record LeftOutPayload(EntryPayload Original, string Error) : Entry
     public override int SizeBytes => Original.SizeBytes;
 
     /// <summary>Returns what the state machine receives for an entry that is left out.</summary>
-    internal static EntryPayload InPlaceOf(EntryPayload original, LeaveOutEntry decision) => decision.Error is null && original is not FireTimer
-        ? NoOp.Instance
-        : new LeftOutPayload(original, decision.Error ?? ByOperator) { IsPresumed = decision.IsPresumed };
+    internal static EntryPayload InPlaceOf(EntryPayload original, LeaveOutEntry decision) =>
+        decision.Error is null && original is not FireTimer
+            ? NoOp.Instance
+            : new LeftOutPayload(original, decision.Error ?? ByOperator) { IsPresumed = decision.IsPresumed };
 }
 
 /// <summary>

@@ -1,6 +1,6 @@
 using Akka.Actor;
 using AkkaRaft.Client;
-using AkkaRaft.Sharding.Placement;
+using AkkaRaft.Sharding.Replicas;
 
 namespace AkkaRaft.Sharding.Client;
 
@@ -12,8 +12,8 @@ internal sealed class GroupRoute(IActorRef node, CallQueue calls, int group) : I
 
     public IActorRef Actor => node;
 
-    public string PathOf(string contactPoint) => NodeId.In(contactPoint) != default
-        ? contactPoint
+    public string PathOf(string contactPoint) => ReplicaPaths.NodeIn(contactPoint) is { Value: not 0 } id
+        ? $"{id}"
         : throw new ArgumentException($"'{contactPoint}' is not the id of a node. The region's status lists them.", nameof(contactPoint));
 
     public bool TryAdd(Call call)

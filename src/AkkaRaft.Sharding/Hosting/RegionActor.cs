@@ -9,8 +9,6 @@ using AkkaRaft.Messages;
 using AkkaRaft.Server.Backups;
 using AkkaRaft.Sharding.Links;
 using AkkaRaft.Sharding.Node;
-using AkkaRaft.Sharding.Placement;
-using AkkaRaft.Sharding.Replicas;
 
 namespace AkkaRaft.Sharding.Hosting;
 
@@ -183,11 +181,11 @@ internal sealed class RegionActor : ReceiveActor, IWithUnboundedStash
 
         var view = await _region.ViewAsync(CancellationToken.None).ConfigureAwait(false);
         var status = await RegionSurvey.RunAsync(_region.Name, view, CancellationToken.None).ConfigureAwait(false);
-        return new RegionAnswer(status, refusal) { Replicas = request.Group is { } group ? PathsOf(group, view.Map) : [] };
+        return new RegionAnswer(status, refusal) { Replicas = request.Group is { } group ? PathsOf(group, view) : [] };
     }
 
-    private string[] PathsOf(int group, PlacementMap? map) => map is not null && map.Numbers.Contains(group)
-        ? [.. map[group].All.Select(replica => Replica.PathOf(group, replica, map, _node)).OfType<string>()]
+    private static string[] PathsOf(int group, NodeView view) => view.Map is { } map && map.Numbers.Contains(group)
+        ? [.. map[group].All.Select(replica => view.Paths.Of(group, replica)).OfType<string>()]
         : [];
 
     private readonly record struct Lane(IActorRef Sender, string Entity);

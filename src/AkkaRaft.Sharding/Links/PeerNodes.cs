@@ -28,6 +28,7 @@ internal sealed class PeerNodes(IActorContext context, NodeSetup setup, Action<P
     private readonly Associations _associations = Associations.Of(context.System, setup.Settings.LiftQuarantine);
     private readonly BoundedLog _log = BoundedLog.For(context);
     private readonly string _path = context.Self.Path.ToStringWithoutAddress();
+    private volatile Dictionary<NodeId, Address> _addresses = [];
     private PlacementMap? _map;
     private TimeSpan _nextComplaint;
     private long _sent;
@@ -52,6 +53,9 @@ internal sealed class PeerNodes(IActorContext context, NodeSetup setup, Action<P
 
     public Peer? Find(NodeId node) => _peers.GetValueOrDefault(node);
 
+    /// <summary>Where a node was last seen. Without a majority, the placement cannot follow a move. Any thread may call this.</summary>
+    public Address? AddressOf(NodeId node) => _addresses.GetValueOrDefault(node);
+
     public bool IsUp(NodeId node) => node == setup.Self || Find(node) is { IsUp: true };
 
     /// <summary>Whether another node has replicas that it has not started yet.</summary>
@@ -67,6 +71,7 @@ internal sealed class PeerNodes(IActorContext context, NodeSetup setup, Action<P
         }
 
         _map = map;
+        PublishAddresses();
     }
 
     /// <summary>Whether an envelope comes from a node of this region, or from one that has none yet.</summary>
@@ -173,6 +178,7 @@ internal sealed class PeerNodes(IActorContext context, NodeSetup setup, Action<P
             peer.IsUp = !peer.IsUp;
             peer.Since = Now;
             LogLink(peer);
+            PublishAddresses();
 
             // The other end must count the link as up before the groups' messages arrive, or it would drop its replies.
             SendBeat(peer);
@@ -215,6 +221,13 @@ internal sealed class PeerNodes(IActorContext context, NodeSetup setup, Action<P
             _nextComplaint = Now + ComplaintInterval;
             _log.Error("{Region}: ignoring a message from {Sender}, because {Why}", setup.Name, sender.Path.Address, why);
         }
+    }
+
+    private void PublishAddresses()
+    {
+        var addresses = All.ToDictionary(peer => peer.Id, peer => peer.Address);
+        addresses[setup.Self] = Cluster.Self;
+        _addresses = addresses;
     }
 
     private void LogLink(Peer peer)

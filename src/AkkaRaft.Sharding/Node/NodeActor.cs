@@ -46,6 +46,7 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
     private readonly PlacementLeader _planning;     // Changes the placement.
     private readonly NodeCondition _condition;      // Answers the health checks.
     private readonly MarkFile _marks;               // Remembers how far each replica has applied.
+    private readonly ReplicaPaths _paths;           // Names the replicas for clients outside the region.
     private readonly RegionMetrics _metrics;
 
     private readonly NodeSetup _setup;
@@ -70,7 +71,8 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
         var permits = new SnapshotPermits(setup.Options.MaxSnapshotTransfers, protocol.ElectionTimeoutMax);
         var series = new MetricSeries(setup.Name, setup.Self.Name);
         _marks = new MarkFile(setup.Directory, MarkFile.CurrentBoot());
-        var services = new ReplicaServices(setup, self, _outbox, permits, series, system.Scheduler, _marks, ClientOf);
+        _paths = new ReplicaPaths(self, _peers);
+        var services = new ReplicaServices(setup, self, _outbox, permits, series, system.Scheduler, _marks, _paths, ClientOf);
         _replicas = new ReplicaTable(Context, setup, _peers, services);
         _turns = new ElectionTurns(_peers.IsUp, protocol.ElectionTimeoutMin);
         _duties = new LeaderDuties(self, setup, _peers);
@@ -402,7 +404,7 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
     {
         var requests = _peers.All.Where(peer => peer.IsUp).Select(
             peer => new PeerRequest(peer.Speaker, _peers.Stamp(new Proto.Envelope { ReportRequest = new() }, peer.Id)));
-        return new NodeView(_setup.Self, _maps.Current, WhyWaiting(), Report(), [.. requests]);
+        return new NodeView(_setup.Self, _maps.Current, WhyWaiting(), Report(), [.. requests], _paths);
     }
 
     private Proto.Report Report() => RegionSurvey.ReportOf(_replicas.All, _condition.JournalFailure, _setup.Build);

@@ -124,6 +124,7 @@ internal static class RegionSurvey
 internal sealed record GetNodeView;
 
 /// <summary>What a node knows without asking the others, and how to ask them.</summary>
-internal sealed record NodeView(NodeId Self, PlacementMap? Map, string? WhyWaiting, Proto.Report Own, IReadOnlyList<PeerRequest> Peers);
+internal sealed record NodeView(
+    NodeId Self, PlacementMap? Map, string? WhyWaiting, Proto.Report Own, IReadOnlyList<PeerRequest> Peers, ReplicaPaths Paths);
 
 internal sealed record PeerRequest(IActorRef Target, LinkMessage Request);

@@ -101,13 +101,7 @@ internal sealed class Replica(int group, ReplicaId id, GroupPlacement placement,
             other != id && isUp(other.Node) && (!isStarting(other.Node) || other.Node == heard || _linked.Contains(other.Name));
     }
 
-    /// <summary>The path at which an ordinary client reaches a replica; null if the placement no longer has its node.</summary>
-    public static string? PathOf(int group, ReplicaId replica, PlacementMap? map, IActorRef nodeActor) =>
-        map?.Find(replica.Node) is { } placed
-            ? $"{placed.Address}{nodeActor.Path.ToStringWithoutAddress()}/{NodeSetup.StreamOf(group, replica)}"
-            : null;
-
-    public string? PathOf(ServerId member) => PathOf(group, ReplicaId.Of(member), node.Map, node.Actor);
+    public string? PathOf(ServerId member) => node.Paths.Of(group, ReplicaId.Of(member));
 
     public ClientRef ClientOn(NodeId client)
     {
@@ -166,16 +160,9 @@ internal sealed class Replica(int group, ReplicaId id, GroupPlacement placement,
 /// <summary>What the replicas of a node share. Any thread may use it.</summary>
 internal sealed record ReplicaServices(
     NodeSetup Setup, IActorRef Actor, Outbox Outbox, SnapshotPermits Snapshots, MetricSeries Metrics, ITimeProvider Clock,
-    MarkFile Marks, Func<int, RaftClient> CreateClient)
+    MarkFile Marks, ReplicaPaths Paths, Func<int, RaftClient> CreateClient)
 {
     private volatile bool _isDiskFull;
-    private volatile PlacementMap? _map;
-
-    public PlacementMap? Map
-    {
-        get => _map;
-        set => _map = value;
-    }
 
     public bool IsDiskFull
     {

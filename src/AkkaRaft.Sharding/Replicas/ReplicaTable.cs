@@ -23,6 +23,7 @@ internal sealed class ReplicaTable(IActorContext context, NodeSetup setup, PeerN
     private readonly Queue<Replica> _unstarted = new();
     private readonly Dictionary<IActorRef, Replica> _dropped = [];
     private readonly BoundedLog _log = BoundedLog.For(context);
+    private bool _hasMap;
 
     /// <summary>Other threads may read this for the metrics. They then see each replica either before or after a change.</summary>
     public IEnumerable<Replica> All => _replicas.OfType<Replica>();
@@ -34,12 +35,12 @@ internal sealed class ReplicaTable(IActorContext context, NodeSetup setup, PeerN
     /// <summary>Returns the replicas whose placement has changed, including the dropped ones.</summary>
     public IReadOnlyList<Replica> Adopt(PlacementMap map)
     {
-        if (services.Map is null)
+        if (!_hasMap)
         {
+            _hasMap = true;
             DeleteLeftovers(map);
         }
 
-        services.Map = map;
         List<Replica> changed = [];
         foreach (var group in map.Numbers)
         {
@@ -140,7 +141,8 @@ internal sealed class ReplicaTable(IActorContext context, NodeSetup setup, PeerN
         var stateMachines = replica.Group == RegionGroup.Placement
             ? new StateMachineFactory(() => new PlacementRegister(), setup.Codec)
             : new StateMachineFactory(setup.CreateEntities, setup.Codec, hasEntities: true);
-        replica.Supervisor = context.ActorOf(RaftSupervisor.PropsOf(replica, stateMachines), replica.Settings.PersistenceId);
+        var name = ReplicaPaths.ActorNameOf(replica.Group, replica.Id);
+        replica.Supervisor = context.ActorOf(RaftSupervisor.PropsOf(replica, stateMachines), name);
     }
 
     private void UpdateLinks(Replica replica, NodeId? heard = null)

@@ -319,10 +319,13 @@ internal sealed class DataDirectory : IDisposable
         var own = OwnJournal().Select(WithoutLinks).ToList();
         if (OtherJournals.FirstOrDefault(other => other.HasData && !own.Contains(WithoutLinks(other.Path))) is { } found)
         {
+            var advice = Journal.Files is { } files && files.Exists(Owner.Server)
+                ? $"{files.Location} has data too. Select the one that was written last, and move the other away"
+                : found.HowToSelect;
             throw Refusal(
                 Path,
                 $"its journal is {found.Path}, and the settings select another one. The server would forget its votes and entries."
-                + $" {found.HowToSelect}. To switch journals, give one node at a time an empty data directory, while a majority of the"
+                + $" {advice}. To switch journals, give one node at a time an empty data directory, while a majority of the"
                 + " others runs. If the other members have the same error, keep the files of all of them");
         }
     }

@@ -422,6 +422,7 @@ internal sealed class RaftActor : ReceivePersistentActor, IWithTimers
 
         _host.Hooks.OnStep?.Invoke(input, effects);
         _hostLink.ReportIfChanged();
+        _start.WriteHistoryOnce();
         for (var i = 0; i < effects.Count; i++)
         {
             CarryOut(effects[i]);

@@ -37,11 +37,10 @@ internal sealed class ServerStart(
     IActorRef stateMachine,
     IActorRef? snapshots)
 {
+    private bool _hasWrittenHistory;
+
     /// <summary>Whether the last run stopped between recording a trim and deleting the records.</summary>
     public bool HasUnfinishedTrim => replay.HasUnfinishedTrim;
-
-    /// <summary>A repaired server knows that its cluster exists, whatever its member list says.</summary>
-    private bool Joins => settings.Join || host.Data is { WasRepaired: true };
 
     private IEnumerable<ServerId> OtherVoters =>
         server.Configuration.Voters.Union(server.Configuration.OutgoingVoters).Where(voter => voter != settings.ServerId);
@@ -96,7 +95,6 @@ internal sealed class ServerStart(
     {
         // The journal has its first record now, and no peer has heard of this server yet.
         RefuseIfFails(() => host.Data?.WriteIdentity());
-        WriteHistory(server.History);
         context.Parent.Tell(new ServerStarted());
         if (peers.StartCheck.IsAnsweredBy(OtherVoters))
         {
@@ -159,7 +157,7 @@ internal sealed class ServerStart(
             Announce(OtherVoters);
         }
 
-        if (Joins && !server.Configuration.Members.Any())
+        if (settings.Join && !server.Configuration.Members.Any())
         {
             server.Logger.WaitsToBeAdded(server.CurrentTerm);
         }
@@ -180,7 +178,16 @@ internal sealed class ServerStart(
     {
         server.Logger.Joined(server.CurrentTerm, joined.Configuration, joined.History);
         stateMachine.Tell(new StateBegins(joined.Configuration));
-        WriteHistory(joined.History);
+    }
+
+    /// <summary>Call this after each step. A server gets its history from its journal, a formation, a leader or a restore.</summary>
+    public void WriteHistoryOnce()
+    {
+        if (!_hasWrittenHistory && host.Data is { } directory && server.History != 0 && server.Configuration.Members.Any())
+        {
+            _hasWrittenHistory = true;
+            WriteInBackground(directory, server.History);
+        }
     }
 
     public void OnReplayFailed(Exception cause)
@@ -193,6 +200,10 @@ internal sealed class ServerStart(
             _ => cause,
         });
     }
+
+    /// <summary>A slow disk must not delay votes. The directory logs a failure itself.</summary>
+    private void WriteInBackground(DataDirectory directory, long history) =>
+        _ = context.System.RunAsync(() => directory.WriteHistory(history));
 
     /// <summary>Runs a step of the data directory. A restart of the server would only meet the same failure.</summary>
     private void RefuseIfFails(Action step)
@@ -207,13 +218,24 @@ internal sealed class ServerStart(
         }
     }
 
-    /// <summary>Writes in the background, because a slow disk must not delay votes.</summary>
-    private void WriteHistory(long history)
+    /// <summary>The members with which this server begins a history, unless it has one. Without any, it waits for a leader.</summary>
+    private IReadOnlyList<RaftMember> FoundersFor(PersistentState state)
     {
-        if (host.Data is { } directory && history != 0)
+        // Restored data makes this server the only voter. It would lead without a history, and so overwrite the logs of the old members.
+        if (settings.Join && state is { IsEmpty: false, History: 0 })
         {
-            _ = context.System.RunAsync(() => directory.WriteHistory(history));
+            server.Refuse("akka-raft.join", "on", "this server has restored data and must begin a cluster. Turn that off for this start");
         }
+
+        if (state.IsEmpty && host.Data is { WasRepaired: true } directory)
+        {
+            directory.Warn(
+                "waiting for the leader of its cluster after a repair. If you are restoring that cluster or forming a new one, move the"
+                + $" files *.damaged-* out of {directory.Path}, and start this node again.");
+            return [];
+        }
+
+        return settings.Join ? [] : settings.Members;
     }
 
     private StartPhase Begin(int snapshotRules)
@@ -240,11 +262,12 @@ internal sealed class ServerStart(
             server.Refuse(new RulesUnsupportedException(rules, stateMachines.LatestRulesVersion));
         }
 
+        var founders = FoundersFor(state);
         var mark = host.Mark.Open(journal.Incarnation, settings.PersistenceId, host.Hooks.NewId);
         stateMachine.Tell(new MarkOpened(mark));
         if (state.IsEmpty)
         {
-            server.Logger.StartsWithoutData(state.CurrentTerm, Joins ? [] : settings.Members);
+            server.Logger.StartsWithoutData(state.CurrentTerm, founders);
         }
         else
         {
@@ -258,9 +281,9 @@ internal sealed class ServerStart(
         // A replica has the incarnation of its node. So an empty journal does not make it a newcomer: the node may be an old copy.
         var isNew = state.IsEmpty && host.Incarnation is null;
         peers.StartCheck = new StartCheck(settings.ServerId, UnixMilliseconds(), onDisk, isNew);
-        var founders = Joins ? [] : settings.Members.Select(member => member.Id);
+        var founderIds = founders.Select(member => member.Id);
         server.Open(new RaftServer(
-            settings.ServerId, founders, state, options, host.Hooks.Seed(), journal.Incarnation, NewHistory(), ProfileWith(mark)));
+            settings.ServerId, founderIds, state, options, host.Hooks.Seed(), journal.Incarnation, NewHistory(), ProfileWith(mark)));
 
         // The protocol has the entries now. A second reference would keep them in memory after a trim.
         replay.State = new PersistentState();

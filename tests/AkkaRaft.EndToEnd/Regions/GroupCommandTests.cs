@@ -53,9 +53,36 @@ public sealed class GroupCommandTests
         (await HealthAsync("--region", "guests", "--group", "2")).AssertRefused(ExitCodes.WrongUse, "Use 0 to 1, or placement");
         (await HealthAsync("--region", "guests")).AssertRefused(ExitCodes.WrongUse, "--region and --group together");
         (await HealthAsync("--region", "gusts", "--group", "0")).AssertRefused(ExitCodes.Failure, "No region named 'gusts'");
+        (await HealthAsync("--region", "guests", "--group", "0", "--cluster-id", "x")).AssertRefused(ExitCodes.WrongUse, "--cluster-id");
+        (await HealthAsync("--timeout", "1")).AssertRefused(ExitCodes.Failure, "For a region, pass --region and --group");
 
         Task<CommandLineRun> HealthAsync(params string[] choice) =>
             CommandLineRun.RunAsync(["endpoint", "health", .. choice, "--contact", $"app@127.0.0.1:{nodes.Hosts.PortOf(1)}"]);
+    }
+
+    [Fact]
+    [Trait("Lane", "nightly-regions")]
+    public async Task A_replica_is_found_at_a_new_address_that_no_majority_has_recorded()
+    {
+        await using var nodes = new RegionNodes();
+        await nodes.StartAsync(ThreeNodes.All);
+        await nodes.KillAsync(ThreeNodes.All);
+        nodes.Hosts.Move(0);
+        nodes.Launch(0);
+        await nodes.AwaitNotReadyAsync(0, "has no leader");
+
+        Assert.Contains($"127.0.0.1:{nodes.Hosts.PortOf(0)}", (await nodes.RunAsync("status")).AssertSucceeded());
+    }
+
+    [Fact]
+    [Trait("Lane", "nightly-regions")]
+    public async Task The_address_of_a_member_is_a_contact_point_of_its_groups_client()
+    {
+        await using var nodes = new RegionNodes();
+        await nodes.StartAsync(ThreeNodes.All);
+        var member = (await StatusAsync(nodes)).Members[2];
+
+        Assert.Equal(member.Id, (await ClientOf(nodes).StatusAsync(member.Address)).Server);
     }
 
     private static RaftClient ClientOf(RegionNodes nodes) => nodes[0].ClientOf(nodes[0].GroupOf(RegionNodes.Entity));

@@ -27,6 +27,8 @@ internal sealed class ProgramNodes : ThreeNodes
 
     public override string PathOf(string name) => Path.Combine(_cluster.Folder, name);
 
+    public string FileOf(int node) => _cluster.Nodes[node].ConfigFile;
+
     public override void Launch(int node)
     {
         WriteFile(node);
@@ -36,7 +38,7 @@ internal sealed class ProgramNodes : ThreeNodes
     public override async Task<string> RefusalAsync(int node)
     {
         WriteFile(node);
-        var run = await CommandLineRun.RunAsync("node", "--config", _cluster.Nodes[node].ConfigFile);
+        var run = await CommandLineRun.RunAsync("node", "--config", FileOf(node));
         Assert.NotEqual(ExitCodes.Success, run.ExitCode);
         return run.Error;
     }
@@ -58,7 +60,7 @@ internal sealed class ProgramNodes : ThreeNodes
     public override ValueTask DisposeAsync() => _cluster.DisposeAsync();
 
     private void WriteFile(int node) => File.WriteAllLines(
-        _cluster.Nodes[node].ConfigFile,
+        FileOf(node),
         [
             _originalFiles[node].Replace(JournalKind.Sqlite.ConfigFile(), JournalKinds.Parse(Journal).ConfigFile()),
             $"akka-raft.cluster-id = {Name}",

@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using AkkaRaft.EndToEnd.Disks;
 using AkkaRaft.EndToEnd.Hosts;
 using AkkaRaft.Journal.Sqlite;
 using AkkaRaft.Node.Configuration;
@@ -73,6 +74,20 @@ public sealed class SafeguardTests
     [Theory]
     [Trait("Lane", "nightly-safeguards")]
     [MemberData(nameof(Kinds))]
+    public async Task A_directory_with_two_journals_is_refused_with_both_names(NodeKind kind)
+    {
+        await using var nodes = Of(kind);
+        nodes.Journal = HostCluster.RaftLog;
+        await CreateDirectoryAsync(nodes);
+
+        NodeData.Copy(Path.Combine(nodes.DirectoryOf(0), "raft-log"), Path.Combine(nodes.DirectoryOf(0), "log"));
+
+        Assert.Matches(@"its journal is \S+[/\\]log\b.*raft-log has data too", await nodes.RefusalAsync(0));
+    }
+
+    [Theory]
+    [Trait("Lane", "nightly-safeguards")]
+    [MemberData(nameof(Kinds))]
     public async Task The_file_journal_is_in_the_folder_raft_log_and_all_files_are_private(NodeKind kind)
     {
         await using var nodes = Of(kind);
@@ -99,6 +114,8 @@ public sealed class SafeguardTests
             nodes.Launch(0);
             await nodes.AwaitNotReadyAsync(0, "database is locked");
             await nodes.AwaitLogAsync("database is locked");
+
+            // A region holds back its host's start meanwhile, so only a web server that has started earlier can serve these checks.
             await nodes.AwaitLiveAsync(0);
         }
 
@@ -153,6 +170,7 @@ public sealed class SafeguardTests
     {
         await using var nodes = Of(kind);
         await FillAsync(nodes);
+        await nodes.AwaitHistoryAsync(0);
         await nodes.KillAsync(All);
         Array.ForEach(All, node => Directory.Move(nodes.DirectoryOf(node), nodes.PathOf($"old{node}")));
         await nodes.StartAsync(All);

@@ -1,5 +1,6 @@
 using AkkaRaft.EndToEnd.Harness;
 using AkkaRaft.EndToEnd.Hosts;
+using AkkaRaft.Storage;
 using AkkaRaft.Testing;
 
 namespace AkkaRaft.EndToEnd.Safeguards;
@@ -72,6 +73,9 @@ internal abstract class ThreeNodes : IAsyncDisposable
     public Task AwaitNotReadyAsync(int node, string why) => AwaitProbeAsync(node, "ready", passes: false, why);
 
     public Task AwaitLiveAsync(int node) => AwaitProbeAsync(node, "live", passes: true, words: "");
+
+    public Task AwaitHistoryAsync(int node) =>
+        Eventually.IsTrueAsync($"the stored history of {IdOf(node)}", () => DirectoryIdentity.Read(DirectoryOf(node)).History != 0);
 
     public Task AwaitLogAsync(string words) => Eventually.IsTrueAsync(
         () => $"the log to say '{words}'. {LastLines()}", () => Task.FromResult(Log.Any(line => line.Contains(words))));

@@ -150,7 +150,7 @@ public sealed class NodeLimitTests() : Akka.TestKit.Xunit2.TestKit(
     {
         var placement = new GroupPlacement([.. Enumerable.Range(1, 3).Select(node => new ReplicaId(new NodeId((uint)node), node))], []);
         var series = new MetricSeries("c", new ServerId("s"));
-        var node = new ReplicaServices(null!, ActorRefs.Nobody, null!, null!, series, Sys.Scheduler, null!, null!);
+        var node = new ReplicaServices(null!, ActorRefs.Nobody, null!, null!, series, Sys.Scheduler, null!, null!, null!);
         var replica = new Replica(group, placement.Replicas[0], placement, history: 1, node);
         replica.Attach(TestActor);
         replica.State = new GroupReport(RaftRole.Follower, Term.Zero, Leader: null, replica.Initial!, IsSettled: true, Problems: []);

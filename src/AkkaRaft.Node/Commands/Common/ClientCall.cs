@@ -246,14 +246,15 @@ internal sealed class ClientCall(ParseResult parsed)
         {
             await ChooseStateMachineAsync(name);
         }
-        else if (region is not null && group is not null && name is null)
+        else if (region is not null && group is not null && name is null && parsed.GetValue<string?>(ClusterOption) is null)
         {
             _replicas = await RegionChoice.ReplicasAsync(this, region, group);
         }
         else
         {
             throw new NodeException(
-                $"Pass {RegionChoice.RegionOption} and {RegionChoice.GroupOption} together, and without {StateMachineChoice.Option}.",
+                $"Pass {RegionChoice.RegionOption} and {RegionChoice.GroupOption} together,"
+                + $" and without {StateMachineChoice.Option} or {ClusterOption}.",
                 ExitCodes.WrongUse);
         }
 

@@ -52,7 +52,8 @@ internal static class StateMachineChoice
             asked.RemoveAll(answer => answer.IsCompleted);
         }
 
-        throw new NodeException($"No node is reachable; tried {string.Join(", ", contacts)}.", ExitCodes.Failure)
+        const string forRegion = $"For a region, pass {RegionChoice.RegionOption} and {RegionChoice.GroupOption}.";
+        throw new NodeException($"No node is reachable; tried {string.Join(", ", contacts)}. {forRegion}", ExitCodes.Failure)
         {
             Unresponsive = contacts,
         };
