@@ -25,7 +25,7 @@ public sealed class PostgresTests
             Overrides = server.Overrides,
             Output = (node, line) => lines.Enqueue($"{node}: {line}"),
         });
-        await LineAsync(lines, "all nodes to wait for PostgreSQL", count: 3, "is waiting", "refused");
+        await LineAsync(lines, "all nodes to wait for PostgreSQL", count: 3, "waiting for the journal", "refused");
         await server.StartAsync();
         await cluster.SetAsync("colour", "blue");
         foreach (var node in cluster.Nodes)

@@ -71,7 +71,7 @@ public sealed class UnfitNodeTests
         var port = cluster.ServeHttp()[0];
         cluster.StartNode(0);
 
-        await HealthChecks.AwaitAsync(port, "/readyz", HttpStatusCode.ServiceUnavailable, "node1 is waiting");
+        await HealthChecks.AwaitAsync(port, "/readyz", HttpStatusCode.ServiceUnavailable, "waiting for its journal");
 
         Assert.Equal(HttpStatusCode.OK, (await HealthChecks.GetAsync(port, "/livez"))?.Status);
     }
