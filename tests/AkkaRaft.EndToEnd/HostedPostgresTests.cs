@@ -5,7 +5,6 @@ using AkkaRaft.EndToEnd.Harness;
 using AkkaRaft.Hosting;
 using AkkaRaft.Testing;
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Hosting;
 
 namespace AkkaRaft.EndToEnd;
 
@@ -19,17 +18,15 @@ public sealed class HostedPostgresTests
         await using var database = await PostgresServer.StartNewAsync();
         await database.ExecuteAsync("CREATE DATABASE akkaraft_only");
         using var folder = new TemporaryFolder();
-        using (var first = HostOf(database, folder))
+        await using (var first = HostOf(database, folder))
         {
             await first.StartAsync();
-            Assert.Equal(5, (await first.Services.GetRequiredService<RaftClient>().ProposeAsync<long>(5L)).Result);
-            await first.StopAsync();
+            Assert.Equal(5, (await first.Client.ProposeAsync<long>(5L)).Result);
         }
 
-        using var second = HostOf(database, folder);
+        await using var second = HostOf(database, folder);
         await second.StartAsync();
-        Assert.Equal(5, await second.Services.GetRequiredService<RaftClient>().QueryAsync<long>("sum"));
-        await second.StopAsync();
+        Assert.Equal(5, await second.Client.QueryAsync<long>("sum"));
     }
 
     [FactWith(SystemPackage.PostgreSql)]
@@ -46,23 +43,20 @@ public sealed class HostedPostgresTests
             await AssertSynchronousAsync(database, "akkaraft_node1", () => cluster.SetAsync("colour", "blue"));
         }
 
-        using (var first = HostOf(database, folder))
+        await using (var first = HostOf(database, folder))
         {
             await first.StartAsync();
-            var client = first.Services.GetRequiredService<RaftClient>();
-            await AssertSynchronousAsync(database, "akkaraft_only", () => client.ProposeAsync<long>(5L));
-            await first.StopAsync();
+            await AssertSynchronousAsync(database, "akkaraft_only", () => first.Client.ProposeAsync<long>(5L));
         }
 
         await database.KillAsync();
         Npgsql.NpgsqlConnection.ClearAllPools();
-        using var second = HostOf(database, folder);
+        await using var second = HostOf(database, folder);
         await second.StartAsync();
         await database.StartAsync();
 
         await second.Services.GetRequiredService<IRequiredActor<Raft>>().GetAsync().WaitAsync(TimeSpan.FromMinutes(1));
-        Assert.Equal(10, await second.Services.GetRequiredService<RaftClient>().QueryAsync<long>("sum"));
-        await second.StopAsync();
+        Assert.Equal(10, await second.Client.QueryAsync<long>("sum"));
     }
 
     [FactWith(SystemPackage.PostgreSql)]
@@ -88,7 +82,7 @@ public sealed class HostedPostgresTests
 
         async Task AssertRefusedAsync(string why)
         {
-            using var host = HostOf(database, folder);
+            await using var host = HostOf(database, folder);
             Assert.Contains(why, (await Assert.ThrowsAsync<RaftStartException>(() => host.StartAsync())).Message);
         }
     }
@@ -105,19 +99,14 @@ public sealed class HostedPostgresTests
             "DO $$ BEGIN ASSERT (SELECT bool_and(mode = 'on') FROM journal), 'asynchronous commit'; END $$", database);
     }
 
-    private IHost HostOf(PostgresServer database, TemporaryFolder folder)
+    private static TestHost HostOf(PostgresServer database, TemporaryFolder folder) => new(akka => akka.WithRaft<Sum>(raft =>
     {
-        var builder = Host.CreateEmptyApplicationBuilder(null);
-        builder.Services.AddAkka("app", akka => akka.WithRaftLogging().WithRaft<Sum>(raft =>
-        {
-            (raft.ClusterId, raft.ServerId) = ("hosted", "only");
-            raft.Members["only"] = "akka://app";
-            raft.UsePostgreSql(database.JournalOf("only"), folder.Path);
-            raft.KeepWholeLog = true;
-        }));
-        builder.Services.AddRaftClient();
-        return builder.Build();
-    }
+        raft.ClusterId = "hosted";
+        raft.ServerId = "only";
+        raft.Members["only"] = "akka://app";
+        raft.UsePostgreSql(database.JournalOf("only"), folder.Path);
+        raft.KeepWholeLog = true;
+    }));
 
     private sealed class Sum : IStateMachine
     {

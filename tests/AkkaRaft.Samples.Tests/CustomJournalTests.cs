@@ -5,8 +5,6 @@ using AkkaRaft.Core;
 using AkkaRaft.Core.Engine;
 using AkkaRaft.Hosting;
 using AkkaRaft.Testing;
-using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Hosting;
 
 namespace AkkaRaft.Samples.Tests;
 
@@ -43,8 +41,7 @@ public sealed class CustomJournalTests : IDisposable
 
     private async Task<long> StartAndAddAsync(RaftJournal journal, long amount)
     {
-        var builder = Host.CreateEmptyApplicationBuilder(null);
-        builder.Services.AddRaftClient().AddAkka("app", akka => akka
+        await using var host = new TestHost(akka => akka
             .AddHocon("akka.loglevel = OFF, akka-raft.min-free-disk = 0", HoconAddMode.Prepend)
             .WithRaft<Sum>(raft =>
             {
@@ -53,18 +50,9 @@ public sealed class CustomJournalTests : IDisposable
                 raft.KeepWholeLog = true;
                 raft.AddMembers($"a=127.0.0.1:{_port}").UseJournal(journal, _folder.Path);
             }));
-        using var host = builder.Build();
-        try
-        {
-            await host.StartAsync();
-            var client = host.Services.GetRequiredService<RaftClient>();
-            await client.WhenReadyAsync().WaitAsync(TimeSpan.FromMinutes(1));
-            return (await client.ProposeAsync<long>(amount)).Result;
-        }
-        finally
-        {
-            await host.StopAsync();
-        }
+        await host.StartAsync();
+        await host.Client.WhenReadyAsync().WaitAsync(TimeSpan.FromMinutes(1));
+        return (await host.Client.ProposeAsync<long>(amount)).Result;
     }
 
     private sealed class CustomJournal(string file) : RaftJournal(

@@ -17,14 +17,17 @@ public sealed class TestHost : IAsyncDisposable
     private readonly TaskCompletionSource<int> _exitCode = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly IHost _host;
 
-    /// <param name="akka">Configures the actor system <c>app</c>.</param>
+    /// <param name="akka">Configures the actor system.</param>
     /// <param name="services">Adds services, after those of Akka.NET.</param>
     /// <param name="usesRaftLogging">Whether Akka logs through the host, so that <see cref="Printed"/> has its lines.</param>
-    public TestHost(Action<AkkaConfigurationBuilder> akka, Action<IServiceCollection>? services = null, bool usesRaftLogging = true)
+    /// <param name="name">The name of the actor system.</param>
+    public TestHost(
+        Action<AkkaConfigurationBuilder> akka, Action<IServiceCollection>? services = null, bool usesRaftLogging = true,
+        string name = "app")
     {
         var builder = Host.CreateEmptyApplicationBuilder(null);
         builder.Logging.AddProvider(_log);
-        builder.Services.AddAkka("app", configured => akka(usesRaftLogging ? configured.WithRaftLogging() : configured));
+        builder.Services.AddAkka(name, configured => akka(usesRaftLogging ? configured.WithRaftLogging() : configured));
         builder.Services.AddRaftClient();
         builder.Services.AddSingleton<SetExitCode>(code => _exitCode.TrySetResult(code));
         services?.Invoke(builder.Services);

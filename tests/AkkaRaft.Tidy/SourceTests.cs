@@ -1,3 +1,5 @@
+using System.Text.RegularExpressions;
+
 namespace AkkaRaft.Tidy;
 
 /// <summary>Finds unused, unfinished and scattered code.</summary>
@@ -37,6 +39,14 @@ public class SourceTests
         Repository.Sources("tests")
             .Where(path => path is not ("tests/AkkaRaft.Testing/Launcher.cs" or "tests/AkkaRaft.Testing/Reaper.cs"))
             .SelectMany(path => SourceRules.Matching(path, Repository.Read(path), @"\bProcess\.Start\(|new Process ?[({]")));
+
+    /// <summary>The exceptions run in a process of their own, where a host must set the real exit code.</summary>
+    [Fact]
+    public void Only_TestHost_builds_a_host_in_a_test() => Findings.AssertNone(
+        Repository.Sources("tests")
+            .Where(path => !Regex.IsMatch(path, @"^tests/(AkkaRaft\.Benchmarks|AkkaRaft\.RegionHost/|UserHost/)|HostCommand\.cs$"))
+            .Where(path => path != "tests/AkkaRaft.Testing/TestHost.cs")
+            .SelectMany(path => SourceRules.Matching(path, Repository.Read(path), @"\bHost\.Create\w+Builder\(")));
 
     [Fact]
     public void A_class_that_is_hard_to_find_is_found()

@@ -3,7 +3,6 @@ using AkkaRaft.Hosting;
 using AkkaRaft.Node.Configuration;
 using AkkaRaft.Node.Data;
 using AkkaRaft.Testing;
-using Microsoft.Extensions.DependencyInjection;
 using Xunit.Abstractions;
 
 namespace AkkaRaft.EndToEnd.Disks;
@@ -87,10 +86,10 @@ public sealed class DamageSweepTests(ITestOutputHelper output)
     {
         using var live = new TemporaryFolder();
         using var copy = new TemporaryFolder();
-        using (var first = SqliteHost.In(live.Path))
+        await using (var first = SqliteHost.In(live.Path))
         {
             await first.StartAsync();
-            var client = first.Services.GetRequiredService<RaftClient>();
+            var client = first.Client;
             await client.ActivateRulesAsync(1);
             var earlier = await File.ReadAllBytesAsync(Path.Combine(live.Path, "raft.db-wal"));
             await client.ActivateRulesAsync(1);
@@ -98,10 +97,9 @@ public sealed class DamageSweepTests(ITestOutputHelper output)
             var files = Directory.GetFiles(live.Path).Where(file => Path.GetFileName(file) != "lock").ToList();
             files.ForEach(file => File.Copy(file, Path.Combine(copy.Path, Path.GetFileName(file))));
             await File.WriteAllBytesAsync(Path.Combine(copy.Path, "raft.db-wal"), earlier);
-            await first.StopAsync();
         }
 
-        using var second = SqliteHost.In(copy.Path);
+        await using var second = SqliteHost.In(copy.Path);
         var refusal = await Assert.ThrowsAsync<RaftStartException>(() => second.StartAsync());
 
         Assert.Contains("raft.db-wal is damaged or missing", refusal.Message);

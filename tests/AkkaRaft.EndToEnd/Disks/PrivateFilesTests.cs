@@ -2,7 +2,6 @@ using System.Runtime.Versioning;
 using AkkaRaft.EndToEnd.Harness;
 using AkkaRaft.Node.Configuration;
 using AkkaRaft.Testing;
-using Microsoft.Extensions.DependencyInjection;
 
 namespace AkkaRaft.EndToEnd.Disks;
 
@@ -42,9 +41,9 @@ public sealed class PrivateFilesTests
         var data = Directory.CreateDirectory(Path.Combine(folder.Path, "data")).FullName;
         var other = folder.File("data/notes.txt", "not a file of the server");
         File.SetUnixFileMode(other, OwnerFile | UnixFileMode.OtherRead);
-        using var host = SqliteHost.In(data);
+        await using var host = SqliteHost.In(data);
         await host.StartAsync();
-        await host.Services.GetRequiredService<RaftClient>().ActivateRulesAsync(1);
+        await host.Client.ActivateRulesAsync(1);
         await host.StopAsync();
 
         Assert.Equal(OwnerFile | UnixFileMode.OtherRead, File.GetUnixFileMode(other));

@@ -4,8 +4,6 @@ using AkkaRaft.EndToEnd.Harness;
 using AkkaRaft.Hosting;
 using AkkaRaft.Node.Connection;
 using AkkaRaft.Testing;
-using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Hosting;
 using Xunit.Abstractions;
 
 namespace AkkaRaft.EndToEnd.Effects;
@@ -27,32 +25,29 @@ public sealed class KilledLeadersTests : IAsyncLifetime, IDisposable
     private readonly ITestOutputHelper _output;
     private readonly RunningProgram[] _hosts;
     private readonly string[] _contacts;
-    private readonly IHost _clientHost;
+    private readonly TestHost _clientHost;
     private int _failedCommands;
 
     public KilledLeadersTests(ITestOutputHelper output)
     {
         _output = output;
         _contacts = [.. Enumerable.Range(_firstPort, 3).Select(port => $"akka.tcp://{AlarmHostCommand.SystemName}@127.0.0.1:{port}")];
-        var builder = Host.CreateEmptyApplicationBuilder(null);
-        builder.Services.AddRaftClient().AddAkka("client", akka => akka
+        _clientHost = new TestHost(akka => akka
             .AddHocon("akka.loglevel = off, akka-raft.client.timeout = 90s", HoconAddMode.Prepend)
             .WithRemoting("127.0.0.1", 0)
             .WithRaftClient(client => Array.ForEach(_contacts, client.ContactPoints.Add)));
-        _clientHost = builder.Build();
         _hosts = [.. Enumerable.Range(0, 3).Select(Start)];
     }
 
-    private RaftClient Client => _clientHost.Services.GetRequiredService<RaftClient>();
+    private RaftClient Client => _clientHost.Client;
 
     public Task InitializeAsync() => _clientHost.StartAsync();
 
-    public Task DisposeAsync() => _clientHost.StopAsync();
+    public Task DisposeAsync() => _clientHost.DisposeAsync().AsTask();
 
     public void Dispose()
     {
         Array.ForEach(_hosts, Kill);
-        _clientHost.Dispose();
         _folder.Dispose();
     }
 

@@ -3,7 +3,6 @@ using Akka.Remote.Hosting;
 using AkkaRaft.Hosting;
 using AkkaRaft.Testing;
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Hosting;
 
 namespace AkkaRaft.EndToEnd.Harness;
 
@@ -15,23 +14,21 @@ internal sealed class BankHosts : IDisposable
     private readonly Dictionary<int, RunningProgram> _running = [];
     private readonly int _firstPort = Ports.Row(5);
     private readonly TestTls _tls;
-    private readonly IHost _client;
+    private readonly TestHost _client;
 
     public BankHosts()
     {
         _tls = new TestTls(_authority);
         _authority.Issue(_tls.Folder, "node4");
-        var builder = Host.CreateEmptyApplicationBuilder(null);
-        builder.Services.AddRaftClient().AddAkka("client", akka => akka
+        _client = new TestHost(akka => akka
             .AddHocon("akka.loglevel = off, akka-raft.client.timeout = 90s", HoconAddMode.Prepend)
             .WithRemoting("127.0.0.1", 0)
             .WithRaftTls(_tls.FileOf("ca.pem"), _tls.FileOf("client.pem"), _tls.FileOf("client.key"))
             .WithRaftClient(client => Array.ForEach([1, 2, 3], node => client.ContactPoints.Add(ContactOf(node))))
             .WithRaftClient("savings", _ => { }));
-        _client = builder.Build();
     }
 
-    public RaftClient Bank => _client.Services.GetRequiredService<RaftClient>();
+    public RaftClient Bank => _client.Client;
 
     public RaftClient Savings => _client.Services.GetRequiredKeyedService<RaftClient>("savings");
 
@@ -41,7 +38,7 @@ internal sealed class BankHosts : IDisposable
 
     public Task StartClientAsync() => _client.StartAsync();
 
-    public Task StopClientAsync() => _client.StopAsync();
+    public Task StopClientAsync() => _client.DisposeAsync().AsTask();
 
     public string AddressOf(int node) => $"127.0.0.1:{_firstPort + node - 1}";
 
@@ -99,7 +96,6 @@ internal sealed class BankHosts : IDisposable
     public void Dispose()
     {
         _running.Keys.ToList().ForEach(Kill);
-        _client.Dispose();
         _tls.Dispose();
         _authority.Dispose();
         _folder.Dispose();

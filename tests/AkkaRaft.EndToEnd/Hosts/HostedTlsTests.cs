@@ -6,8 +6,6 @@ using Akka.Remote.Hosting;
 using AkkaRaft.EndToEnd.Harness;
 using AkkaRaft.Hosting;
 using AkkaRaft.Testing;
-using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Hosting;
 
 namespace AkkaRaft.EndToEnd.Hosts;
 
@@ -52,7 +50,7 @@ public sealed class HostedTlsTests : IDisposable
 
         string[] health = ["endpoint", "health", .. status[1..], "--timeout", "60", "--tls-validate-host-name"];
         (await CommandLineRun.RunAsync([.. health, .. _tls.Options()])).AssertSucceeded();
-        using var client = HostWith(akka => akka.WithRemoting("127.0.0.1", 0)
+        await using var client = HostWith(akka => akka.WithRemoting("127.0.0.1", 0)
             .WithRaftTls(_tls.FileOf("ca.pem"), WritePfx("client", "secret"), password: "secret", validateHostName: true)
             .WithRaftClient(options => options.ContactPoints.Add($"akka.ssl.tcp://bank@127.0.0.1:{_port}")));
         Assert.Equal(7, await DepositAsync(client, 7));
@@ -76,13 +74,13 @@ public sealed class HostedTlsTests : IDisposable
         key.ImportFromPem(await File.ReadAllTextAsync(_tls.FileOf("node1.key")));
         var encryption = new PbeParameters(PbeEncryptionAlgorithm.Aes256Cbc, HashAlgorithmName.SHA256, iterationCount: 10);
         var locked = _folder.File("locked.key", key.ExportEncryptedPkcs8PrivateKeyPem("secret", encryption));
-        using var host = HostWith(akka => WithBank(akka, "bank.example.com")
+        await using var host = HostWith(akka => WithBank(akka, "bank.example.com")
             .WithRemoting(hostname: "127.0.0.1", publicHostname: "bank.example.com")
             .WithRaftTls(_tls.FileOf("ca.pem"), _tls.FileOf("node1.pem"), locked, "secret", validateHostName: true));
 
         Assert.Equal(3, await DepositAsync(host, 3));
 
-        var system = (ExtendedActorSystem)host.Services.GetRequiredService<ActorSystem>();
+        var system = (ExtendedActorSystem)host.System;
         Assert.Equal($"akka.ssl.tcp://bank@bank.example.com:{_port}", system.Provider.DefaultAddress.ToString());
     }
 
@@ -92,7 +90,7 @@ public sealed class HostedTlsTests : IDisposable
     [InlineData("secret", "public-hostname = other.example.com", "is valid for 127.0.0.1, not for other.example.com")]
     public async Task TLS_that_cannot_work_keeps_the_host_from_starting(string password, string setting, string words)
     {
-        using var host = HostWith(akka => WithBank(akka, setting.Contains("other") ? "other.example.com" : "127.0.0.1")
+        await using var host = HostWith(akka => WithBank(akka, setting.Contains("other") ? "other.example.com" : "127.0.0.1")
             .WithRemoting("127.0.0.1")
             .WithRaftTls(_tls.FileOf("ca.pem"), WritePfx("node1", "secret"), password: password, validateHostName: true)
             .AddHocon($"akka.remote.dot-netty.tcp {{ {setting} }}", HoconAddMode.Append));
@@ -102,25 +100,13 @@ public sealed class HostedTlsTests : IDisposable
         Assert.Contains(words, refusal.Message);
     }
 
-    private static IHost HostWith(Action<AkkaConfigurationBuilder> configure)
-    {
-        var builder = Host.CreateEmptyApplicationBuilder(null);
-        builder.Services.AddRaftClient();
-        builder.Services.AddAkka("bank", akka => configure(akka.AddHocon("akka-raft.client.timeout = 60s", HoconAddMode.Prepend)));
-        return builder.Build();
-    }
+    private static TestHost HostWith(Action<AkkaConfigurationBuilder> configure) =>
+        new(akka => configure(akka.AddHocon("akka-raft.client.timeout = 60s", HoconAddMode.Prepend)), name: "bank");
 
-    private static async Task<decimal> DepositAsync(IHost host, decimal amount)
+    private static async Task<decimal> DepositAsync(TestHost host, decimal amount)
     {
         await host.StartAsync();
-        try
-        {
-            return await host.Services.GetRequiredService<RaftClient>().ProposeAsync(new Deposit("cy", amount));
-        }
-        finally
-        {
-            await host.StopAsync();
-        }
+        return await host.Client.ProposeAsync(new Deposit("cy", amount));
     }
 
     private AkkaConfigurationBuilder WithBank(AkkaConfigurationBuilder akka, string host) => akka.WithRaft(_ => new Bank(), raft =>

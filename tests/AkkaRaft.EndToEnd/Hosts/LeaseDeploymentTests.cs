@@ -1,12 +1,9 @@
-using Akka.Actor;
 using Akka.Coordination;
 using Akka.Hosting;
 using AkkaRaft.Coordination;
 using AkkaRaft.Hosting;
 using AkkaRaft.KeyValue;
 using AkkaRaft.Testing;
-using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Hosting;
 
 namespace AkkaRaft.EndToEnd.Hosts;
 
@@ -64,32 +61,22 @@ public sealed class LeaseDeploymentTests
         using var folder = new TemporaryFolder();
         var port = Ports.Free(1)[0];
         var patience = TimeSpan.FromMinutes(1);
-        using var server = await StartAsync(akka => akka
+        await using var server = new TestHost(akka => akka
             .WithRaftLease(new RaftLeaseOptions { OperationTimeout = patience })
             .WithRaft<GuestList>(raft => raft.AddMembers($"a=127.0.0.1:{port}").UseRaftLog($"{folder.Path}/guests").ServerId = "a")
             .WithRaft<KeyValueStore>("leases", raft => raft.UseRaftLog($"{folder.Path}/leases")));
         var elsewhere = new RaftLeaseOptions { StateMachine = "leases", OperationTimeout = patience };
         elsewhere.ContactPoints.Add($"akka.tcp://app@127.0.0.1:{port}");
-        using var other = await StartAsync(akka => akka.WithRaftLease(elsewhere).AddHocon(Raft.ClientConfig, HoconAddMode.Append));
+        await using var other = new TestHost(akka => akka.WithRaftLease(elsewhere).AddHocon(Raft.ClientConfig, HoconAddMode.Append));
+        await server.StartAsync();
+        await other.StartAsync();
 
         Assert.True(await LeaseOf(server, "first").Acquire());
         Assert.False(await LeaseOf(other, "second").Acquire());
         await LeaseOf(server, "first").Release();
         Assert.True(await LeaseOf(other, "second").Acquire());
-
-        await other.StopAsync();
-        await server.StopAsync();
     }
 
-    private static Lease LeaseOf(IHost host, string owner) =>
-        LeaseProvider.Get(host.Services.GetRequiredService<ActorSystem>()).GetLease("job", RaftLease.ConfigPath, owner);
-
-    private static async Task<IHost> StartAsync(Action<AkkaConfigurationBuilder> configure)
-    {
-        var builder = Host.CreateEmptyApplicationBuilder(null);
-        builder.Services.AddAkka("app", akka => configure(akka.WithRaftLogging()));
-        var host = builder.Build();
-        await host.StartAsync();
-        return host;
-    }
+    private static Lease LeaseOf(TestHost host, string owner) =>
+        LeaseProvider.Get(host.System).GetLease("job", RaftLease.ConfigPath, owner);
 }

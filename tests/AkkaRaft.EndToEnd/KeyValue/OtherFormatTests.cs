@@ -1,12 +1,10 @@
 using System.Text;
-using Akka.Hosting;
 using AkkaRaft.Coordination;
 using AkkaRaft.EndToEnd.Harness;
 using AkkaRaft.EndToEnd.Hosts;
 using AkkaRaft.Hosting;
 using AkkaRaft.KeyValue;
 using AkkaRaft.Testing;
-using Microsoft.Extensions.Hosting;
 
 namespace AkkaRaft.EndToEnd.KeyValue;
 
@@ -59,16 +57,13 @@ public sealed class OtherFormatTests
     private static async Task RunHostAsync<TStateMachine>(string directory)
         where TStateMachine : class, IStateMachine
     {
-        var builder = Host.CreateEmptyApplicationBuilder(null);
-        builder.Services.AddAkka("app", akka => akka.WithRaftLease().WithRaft<TStateMachine>(raft =>
+        await using var host = new TestHost(akka => akka.WithRaftLease().WithRaft<TStateMachine>(raft =>
         {
             raft.ClusterId = "end-to-end";
             raft.ServerId = "node1";
             raft.StartTimeout = TimeSpan.FromMinutes(1);
             raft.AddMembers($"node1=127.0.0.1:{Ports.Free(1)[0]}").UseSqlite(directory);
         }));
-        using var host = builder.Build();
         await host.StartAsync();
-        await host.StopAsync();
     }
 }
