@@ -84,6 +84,17 @@ internal sealed class SharedJournal : UntypedActor, IWithTimers, IWithUnboundedS
         }
     }
 
+    /// <summary>The next instance must get the directory before any request, or it would accept a journal that has lost records.</summary>
+    protected override void PreRestart(Exception reason, object message)
+    {
+        if (_directory is not null)
+        {
+            Stash.Prepend([new Envelope(new UseDirectory(_directory), Self)]);
+        }
+
+        base.PreRestart(reason, message);
+    }
+
     private void Loading(object message)
     {
         switch (message)

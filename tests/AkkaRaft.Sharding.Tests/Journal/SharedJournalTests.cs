@@ -72,8 +72,7 @@ public sealed class SharedJournalTests() : Akka.TestKit.Xunit2.TestKit(Settings)
     public void A_storage_that_has_lost_a_confirmed_record_fails_the_next_replay()
     {
         using var folder = new TemporaryFolder();
-        var owner = new DirectoryIdentity(DirectoryIdentity.LatestFormat, "wallets", SharedJournal.PersistenceId);
-        using var directory = DataDirectory.Lock(folder.Path, new RaftJournal("storage", Config.Empty, Config.Empty), owner, Assert.Fail);
+        using var directory = Lock(folder);
         var (journal, groups) = (Open(directory), CreateTestProbe());
         journal.Tell(WriteOf("0", 1, groups));
         Confirm(ExpectMsg<WriteMessages>());
@@ -87,6 +86,24 @@ public sealed class SharedJournalTests() : Akka.TestKit.Xunit2.TestKit(Settings)
 
         var damage = Assert.IsType<DataDamagedException>(groups.ExpectMsg<ReplayMessagesFailure>().Cause);
         Assert.Equal("The journal ends at record 0, but records up to 1 were written.", damage.Message);
+    }
+
+    [Fact]
+    public void A_journal_whose_actor_has_restarted_still_notices_a_lost_record()
+    {
+        using var folder = new TemporaryFolder();
+        using var directory = Lock(folder);
+        var (journal, groups) = (Open(directory), CreateTestProbe());
+        journal.Tell(WriteOf("0", 1, groups));
+        Confirm(ExpectMsg<WriteMessages>());
+        groups.ReceiveN(2);
+
+        // The actor throws at a record that it cannot serialize.
+        journal.Tell(new WriteMessages([new AtomicWrite(new Persistent(new object(), 2, "0"))], groups, 1));
+        journal.Tell(new ReplayMessages(1, long.MaxValue, long.MaxValue, "0", groups));
+        Replay();
+
+        Assert.IsType<DataDamagedException>(groups.ExpectMsg<ReplayMessagesFailure>().Cause);
     }
 
     [Fact]
@@ -168,6 +185,12 @@ public sealed class SharedJournalTests() : Akka.TestKit.Xunit2.TestKit(Settings)
     private static Proto.Batch BatchOf(WriteMessages write) => ((JournalBatch)RecordOf(write).Payload).Batch;
 
     private static void Confirm(WriteMessages write) => write.PersistentActor.Tell(new WriteMessageSuccess(RecordOf(write), 1));
+
+    private static DataDirectory Lock(TemporaryFolder folder)
+    {
+        var owner = new DirectoryIdentity(DirectoryIdentity.LatestFormat, "wallets", SharedJournal.PersistenceId);
+        return DataDirectory.Lock(folder.Path, new RaftJournal("storage", Config.Empty, Config.Empty), owner, Assert.Fail);
+    }
 
     private IActorRef Open(DataDirectory? directory = null)
     {
