@@ -85,7 +85,8 @@ internal sealed class HostedData
         }
         else
         {
-            _log.Info("The backup {Backup} is not restored, because this server has data.", backup);
+            _log.Info(
+                "The backup {Backup} is not restored, because this server has run before. That needs an empty data directory.", backup);
         }
     }
 

@@ -7,6 +7,9 @@ internal sealed record ClusterSummary(string? ClusterId, ServerId? Leader, Term 
 {
     public bool IsForming { get; private init; }
 
+    /// <summary>The running members that keep the others waiting. They have <c>join = on</c>, or have repaired themselves.</summary>
+    public string WaitingToBeAdded { get; private init; } = "";
+
     /// <summary>A broken link: the candidate cannot reach the member, although both answer this client.</summary>
     public BrokenLink? CutOff { get; private init; }
 
@@ -34,6 +37,7 @@ internal sealed record ClusterSummary(string? ClusterId, ServerId? Leader, Term 
         return new ClusterSummary(best.ClusterId, leader?.Server, best.Term, voters.Count, answering.Count())
         {
             IsForming = up.TrueForAll(status => status.History == 0),
+            WaitingToBeAdded = string.Join(", ", WaitingToBeAddedIn(up)),
             CutOff = CutOffOf(up),
             HasMovedMembers = up.Exists(status => status.Problems.Any(problem => problem.Kind == ProblemKind.AddressChanged)),
         };
@@ -46,6 +50,9 @@ internal sealed record ClusterSummary(string? ClusterId, ServerId? Leader, Term 
         var state = this switch
         {
             { Voters: 0 } => "no node is a member yet.",
+            { IsForming: true, WaitingToBeAdded.Length: > 0 } =>
+                "not formed yet, because a member that is waiting to be added confirms no new cluster."
+                + $" To form one, restart {WaitingToBeAdded} with empty data directories and akka-raft.join = off.",
             { IsForming: true } => "not formed yet. All members have to start first.",
             { HasQuorum: false } => $"no quorum. {answer}, and {Majority} are needed: writes wait.",
             { Leader: { } leader } => $"{leader} leads in term {Term}, {answer}.{rate}",
@@ -56,6 +63,12 @@ internal sealed record ClusterSummary(string? ClusterId, ServerId? Leader, Term 
             _ => $"no leader in term {Term}. {answer}: an election will follow.",
         };
         return ClusterId is null ? "No node answers." : $"Cluster {ClusterId}: {state}";
+    }
+
+    private static IEnumerable<ServerId> WaitingToBeAddedIn(List<RaftStatus> up)
+    {
+        var awaited = up.SelectMany(status => status.Formation?.Unresponsive ?? []);
+        return up.Where(status => status.Formation is null).Select(status => status.Server).Intersect(awaited).Order();
     }
 
     /// <summary>Finds a broken link. Checks only candidates, because followers do not contact every member.</summary>

@@ -24,11 +24,6 @@ internal static class BackupRestore
             throw Refusal(file, $"a restore needs an {nameof(ISnapshotStateMachine)} and akka-raft.snapshot-directory");
         }
 
-        if (settings.Join)
-        {
-            throw Refusal(file, "akka-raft.join is on. A restored server begins a cluster, so turn that off");
-        }
-
         // The snapshot comes first, and the records are one atomic write. After a crash in between, the restore runs again.
         var seed = new ClusterSeed(settings, StateFormats.Of(machine));
         var snapshot = WriteSnapshot(seed, restorable, file);

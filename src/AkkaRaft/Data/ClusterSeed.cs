@@ -11,16 +11,34 @@ namespace AkkaRaft.Data;
 /// Produces the snapshot and the journal records for the first server of a rebuilt cluster. The other members then join with empty data
 /// directories.
 /// </summary>
-/// <param name="settings">The first server's settings.</param>
-/// <param name="stateFormat">See <see cref="JournalOwner.StateFormat"/>.</param>
-internal sealed class ClusterSeed(RaftSettings settings, int stateFormat)
+internal sealed class ClusterSeed
 {
-    /// <summary>The journal's first record.</summary>
-    public JournalOwner Owner { get; } = new(settings.ClusterId, settings.ServerId)
+    private readonly RaftSettings _settings;
+
+    /// <param name="settings">The first server's settings.</param>
+    /// <param name="stateFormat">See <see cref="JournalOwner.StateFormat"/>.</param>
+    /// <exception cref="RaftConfigurationException">The server would wait to be added to a cluster.</exception>
+    public ClusterSeed(RaftSettings settings, int stateFormat)
     {
-        Incarnation = Random.Shared.NextInt64(1, ProtoReader.MaxNumber),
-        StateFormat = stateFormat,
-    };
+        if (settings.Join)
+        {
+            throw JoinRefusal();
+        }
+
+        _settings = settings;
+        Owner = new JournalOwner(settings.ClusterId, settings.ServerId)
+        {
+            Incarnation = Random.Shared.NextInt64(1, ProtoReader.MaxNumber),
+            StateFormat = stateFormat,
+        };
+    }
+
+    /// <summary>The journal's first record.</summary>
+    public JournalOwner Owner { get; }
+
+    /// <summary>The other members must confirm the new cluster, and a server that waits to be added confirms none.</summary>
+    public static RaftConfigurationException JoinRefusal() => new(
+        "akka-raft.join", "on", "a restore or a recovery forms a new cluster. Turn it off on all members until that cluster has a leader");
 
     /// <summary>The records that follow <see cref="Owner"/> if the cluster starts from a backup.</summary>
     public object[] RecordsAfter(SnapshotMetadata restored, long history = 0)
@@ -37,13 +55,13 @@ internal sealed class ClusterSeed(RaftSettings settings, int stateFormat)
     /// <summary>Makes this server the only voter, because no other server has the data. The others catch up as learners.</summary>
     public EntriesAppended NewMembers(LogIndex last, Term term, long formerHistory)
     {
-        var others = settings.Members.Select(member => member.Id).Where(member => member != settings.ServerId).ToList();
+        var others = _settings.Members.Select(member => member.Id).Where(member => member != _settings.ServerId).ToList();
 
         // With discovery through Akka.Cluster, the settings have no addresses.
-        var addresses = settings.Members.Where(member => member.Address.Length > 0)
+        var addresses = _settings.Members.Where(member => member.Address.Length > 0)
             .Select(member => KeyValuePair.Create(member.Id, member.Address));
         var members = new ClusterConfiguration(
-            [settings.ServerId], [], others, addresses, promotable: others, [KeyValuePair.Create(settings.ServerId, Owner.Incarnation)])
+            [_settings.ServerId], [], others, addresses, promotable: others, [KeyValuePair.Create(_settings.ServerId, Owner.Incarnation)])
         {
             History = formerHistory,
         };
@@ -59,18 +77,18 @@ internal sealed class ClusterSeed(RaftSettings settings, int stateFormat)
     /// <exception cref="RaftConfigurationException">The folder holds other snapshots, which the server would delete.</exception>
     public SnapshotMetadata WriteSnapshot(SnapshotFileReader source, bool isBackup, ISnapshotStateMachine? machine)
     {
-        var header = source.Header with { ClusterId = settings.ClusterId, IsRestored = isBackup };
+        var header = source.Header with { ClusterId = _settings.ClusterId, IsRestored = isBackup };
         var sessions = isBackup ? new SessionsCapture<Answer>(source.Sessions.ReplicatedTime, []) : source.Sessions;
-        using var folder = SnapshotFolder.Open(settings.SnapshotDirectory);
+        using var folder = SnapshotFolder.Open(_settings.SnapshotDirectory);
         using var target = folder.BeginOwn(header.LastIncludedIndex);
         SnapshotFileWriter.Write(target, header, sessions, state => CopyState(source, machine, state));
         var snapshot = new SnapshotMetadata(
             header.LastIncludedIndex, header.LastIncludedTerm, header.Configuration, target.SizeBytes, target.Checksum());
 
         // This check comes last, so that the file of an interrupted attempt does not count.
-        if (folder.WhyForeign(settings.ClusterId, [snapshot], journalIsEmpty: true) is { } why)
+        if (folder.WhyForeign(_settings.ClusterId, [snapshot], journalIsEmpty: true) is { } why)
         {
-            throw new RaftConfigurationException("akka-raft.snapshot-directory", $"'{settings.SnapshotDirectory}'", why);
+            throw new RaftConfigurationException("akka-raft.snapshot-directory", $"'{_settings.SnapshotDirectory}'", why);
         }
 
         target.Keep(folder.PathOf(snapshot));

@@ -27,7 +27,12 @@ internal sealed class ServerRepair(DataDirectory directory, RaftSettings setting
         if (await TryInspectAsync().ConfigureAwait(false) is { Configuration: { } members } journal)
         {
             AddOthers(members.Members.Select(id => new RaftMember(id, members.Addresses.GetValueOrDefault(id, ""))));
-            _history = journal.State.History;
+
+            // After a restore or a trim, the readable part may name the members, but end before the history.
+            if (journal.State.History != 0)
+            {
+                _history = journal.State.History;
+            }
         }
 
         // In a cluster of two, the other member alone is not a majority.

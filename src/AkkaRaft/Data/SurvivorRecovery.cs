@@ -82,11 +82,6 @@ internal static class SurvivorRecovery
             return $"it {damage}";
         }
 
-        if (settings.Join)
-        {
-            return "akka-raft.join is on. A recovered server begins a cluster, so turn that off";
-        }
-
         if (survivor.Journal.Configuration is null)
         {
             return "its server has never received a cluster's data. Use another survivor's data or a backup";

@@ -26,6 +26,8 @@ internal static class FormationText
         { Disagreeing.Count: > 0 } =>
             $"is waiting because {Names(formation.Disagreeing)} {(formation.Disagreeing.Count == 1 ? "is" : "are")}"
             + " configured with different members: make akka-raft.members the same on all of them",
+        { Unresponsive.Count: > 0, Restored.Count: 1 } =>
+            $"is waiting for {Names(formation.Unresponsive)} to start, with empty data directories and akka-raft.join = off",
         { Unresponsive.Count: > 0 } =>
             $"is waiting for {Names(formation.Unresponsive)} to start: a cluster is formed once all members confirm that they have no data",
         _ => "is forming the cluster",

@@ -224,14 +224,14 @@ internal sealed class ServerStart(
         // Restored data makes this server the only voter. It would lead without a history, and so overwrite the logs of the old members.
         if (settings.Join && state is { IsEmpty: false, History: 0 })
         {
-            server.Refuse("akka-raft.join", "on", "this server has restored data and must begin a cluster. Turn that off for this start");
+            server.Refuse(ClusterSeed.JoinRefusal());
         }
 
         if (state.IsEmpty && host.Data is { WasRepaired: true } directory)
         {
             directory.Warn(
-                "waiting for the leader of its cluster after a repair. If you are restoring that cluster or forming a new one, move the"
-                + $" files *.damaged-* out of {directory.Path}, and start this node again.");
+                "waiting for the leader of its cluster after a repair. If you are restoring that cluster or forming a new one, stop this"
+                + $" node, move {directory.Path} aside, and start the node again.");
             return [];
         }
 

@@ -18,6 +18,9 @@ internal class HostNodes : ThreeNodes
 
     public TestHosts Hosts { get; } = new();
 
+    /// <summary>The backup that node 0 gets at its next start.</summary>
+    public string? RestoreFrom { get; set; }
+
     protected override IEnumerable<string> Log => Hosts.Running.Order().Reverse().SelectMany(node => Hosts[node].Printed);
 
     protected override string[] Target => ["--contact", .. All.Select(node => $"app@{AddressOf(node)}")];
@@ -63,6 +66,7 @@ internal class HostNodes : ThreeNodes
         raft.ClusterId = Name;
         raft.ServerId = IdOf(node);
         raft.Repair = Repairs;
+        raft.RestoreFrom = node == 0 ? RestoreFrom : null;
         raft.AddMembers(All.Select(member => $"{IdOf(member)}={AddressOf(member)}"));
         WithJournal(raft, node);
     });

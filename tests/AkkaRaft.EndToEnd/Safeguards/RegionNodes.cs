@@ -22,9 +22,6 @@ internal sealed class RegionNodes : HostNodes
 
     private static readonly HashCodeMessageExtractor Extractor = HashCodeMessageExtractor.Create(2, _ => null);
 
-    /// <summary>The backup that node 0 restores.</summary>
-    public string? RestoreFrom { get; init; }
-
     public Func<IStateMachine> Rules { get; init; } = () => new GuestList();
 
     protected override string[] Target => ["--region", Name, "--group", Extractor.ShardId(Entity), .. base.Target];

@@ -1,4 +1,5 @@
 using AkkaRaft.EndToEnd.Harness;
+using AkkaRaft.Node.Errors;
 using static AkkaRaft.EndToEnd.Safeguards.ThreeNodes;
 
 namespace AkkaRaft.EndToEnd.Safeguards;
@@ -28,7 +29,7 @@ public sealed class RestoredStartTests
         await RestoreAsync(nodes);
 
         nodes.Hocon = "akka-raft.join = on";
-        Assert.Contains("this server has restored data", await nodes.RefusalAsync(0));
+        Assert.Contains("Turn it off on all members", await nodes.RefusalAsync(0));
 
         nodes.Hocon = "";
         await nodes.StartAsync(All);
@@ -36,30 +37,103 @@ public sealed class RestoredStartTests
     }
 
     [Fact]
-    public async Task A_repaired_member_says_which_files_keep_it_out_of_a_restore()
+    public async Task The_program_neither_restores_nor_recovers_a_server_that_would_join()
+    {
+        await using var nodes = new ProgramNodes();
+        await BackUpAndLoseAllAsync(nodes);
+        string[] joining = ["--config", nodes.FileOf(0), "--set", "akka-raft.join=on"];
+
+        var restore = await CommandLineRun.RunAsync(["restore", nodes.PathOf("backup"), .. joining]);
+        var recover = await CommandLineRun.RunAsync(["recover", nodes.PathOf("lost0"), "--i-accept-data-loss", .. joining]);
+
+        restore.AssertRefused(ExitCodes.WrongUse, "akka-raft.join", "on all members");
+        Assert.Equal(ExitCodes.WrongUse, recover.ExitCode);
+        Assert.Equal(restore.Error, recover.Error);
+        (await CommandLineRun.RunAsync("restore", nodes.PathOf("backup"), "--config", nodes.FileOf(0))).AssertSucceeded();
+    }
+
+    [Fact]
+    public async Task The_status_names_the_members_that_keep_a_restore_waiting_because_they_would_join()
     {
         await using var nodes = new ProgramNodes();
         await RestoreAsync(nodes);
-        var file = Path.Combine(Directory.CreateDirectory(nodes.DirectoryOf(1)).FullName, OfEarlierRepair);
-        File.WriteAllText(file, "");
-
+        nodes.Launch(0);
+        nodes.Hocon = "akka-raft.join = on";
         nodes.Launch(1);
-        await nodes.AwaitLogAsync($"move the files *.damaged-* out of {nodes.DirectoryOf(1)}");
+        nodes.Launch(2);
+        await nodes.AwaitNotReadyAsync(0, "akka-raft.join = off");
+        await nodes.AwaitNotReadyAsync(1, "waiting to be added");
+        await nodes.AwaitNotReadyAsync(2, "waiting to be added");
 
-        await nodes.KillAsync(1);
-        File.Move(file, nodes.PathOf("kept"));
-        await nodes.StartAsync(All);
+        var status = await nodes.RunAsync("status");
+
+        Assert.Contains("restart node2, node3 with empty data directories and akka-raft.join = off", status.Output);
+        await nodes.KillAsync(1, 2);
+        Directory.Delete(nodes.DirectoryOf(1), recursive: true);
+        Directory.Delete(nodes.DirectoryOf(2), recursive: true);
+        nodes.Hocon = "akka-raft.join = off";
+        await nodes.StartAsync(1, 2);
         Assert.Contains("invited", (await nodes.RunAsync("get", "ann")).AssertSucceeded());
+    }
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    public async Task A_repaired_host_says_how_it_can_take_part_in_a_restore(int repaired)
+    {
+        await using var nodes = new HostNodes();
+        await BackUpAndLoseAllAsync(nodes);
+        var directory = Directory.CreateDirectory(nodes.DirectoryOf(repaired)).FullName;
+        File.WriteAllText(Path.Combine(directory, OfEarlierRepair), "");
+        nodes.RestoreFrom = nodes.PathOf("backup");
+
+        nodes.Launch(repaired);
+        await nodes.AwaitLogAsync($"stop this node, move {directory} aside");
+
+        await nodes.KillAsync(repaired);
+        Directory.Move(directory, nodes.PathOf("kept"));
+        await nodes.StartAsync(All);
+        Assert.Equal(["ann"], await nodes.ReadAsync(0));
+    }
+
+    [Fact]
+    public async Task A_damaged_journal_that_began_with_a_restore_is_not_set_aside_for_nodes_that_began_again()
+    {
+        await using var nodes = new HostNodes();
+        await BackUpAndLoseAllAsync(nodes);
+        nodes.RestoreFrom = nodes.PathOf("backup");
+        await nodes.StartAsync(All);
+        await nodes.AddAsync(0, "bob");
+        await nodes.AwaitHistoryAsync(0);
+        await nodes.KillAsync(All);
+        Array.ForEach(All, node => Directory.Move(nodes.DirectoryOf(node), nodes.PathOf($"restored{node}")));
+        nodes.RestoreFrom = null;
+        await nodes.StartAsync(All);
+        await nodes.KillAsync(0);
+        Directory.Delete(nodes.DirectoryOf(0), recursive: true);
+        Directory.Move(nodes.PathOf("restored0"), nodes.DirectoryOf(0));
+
+        // The restore wrote four records. They name the members, but the history comes only afterwards.
+        nodes.Execute("DELETE FROM journal WHERE sequence_number = 5").Dispose();
+        nodes.Launch(0);
+
+        await nodes.AwaitLogAsync("which does not have this");
+        Assert.Empty(Directory.GetFiles(nodes.DirectoryOf(0), "*.damaged-*"));
     }
 
     /// <summary>Leaves node 0 with a restored backup, and the others without directories.</summary>
     private static async Task RestoreAsync(ProgramNodes nodes)
     {
+        await BackUpAndLoseAllAsync(nodes);
+        (await CommandLineRun.RunAsync("restore", nodes.PathOf("backup"), "--config", nodes.FileOf(0))).AssertSucceeded();
+    }
+
+    private static async Task BackUpAndLoseAllAsync(ThreeNodes nodes)
+    {
         await nodes.StartAsync(All);
         await nodes.AddAsync(0, "ann");
         (await nodes.RunAsync("backup", nodes.PathOf("backup"))).AssertSucceeded();
         await nodes.KillAsync(All);
-        Array.ForEach(All, node => Directory.Delete(nodes.DirectoryOf(node), recursive: true));
-        (await CommandLineRun.RunAsync("restore", nodes.PathOf("backup"), "--config", nodes.FileOf(0))).AssertSucceeded();
+        Array.ForEach(All, node => Directory.Move(nodes.DirectoryOf(node), nodes.PathOf($"lost{node}")));
     }
 }

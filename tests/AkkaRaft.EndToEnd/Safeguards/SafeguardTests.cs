@@ -5,7 +5,6 @@ using AkkaRaft.Journal.Sqlite;
 using AkkaRaft.Node.Configuration;
 using AkkaRaft.Storage;
 using AkkaRaft.Testing;
-using Microsoft.Data.Sqlite;
 using static AkkaRaft.EndToEnd.Safeguards.ThreeNodes;
 
 namespace AkkaRaft.EndToEnd.Safeguards;
@@ -109,7 +108,7 @@ public sealed class SafeguardTests
         await FillAsync(nodes);
         await nodes.KillAsync(0);
 
-        using (Execute(nodes, "PRAGMA locking_mode=EXCLUSIVE; BEGIN EXCLUSIVE"))
+        using (nodes.Execute("PRAGMA locking_mode=EXCLUSIVE; BEGIN EXCLUSIVE"))
         {
             nodes.Launch(0);
             await nodes.AwaitNotReadyAsync(0, "database is locked");
@@ -210,7 +209,7 @@ public sealed class SafeguardTests
 
         // The failed write makes the node read its journal again.
         const string refuseWrites = "CREATE TRIGGER refuse BEFORE INSERT ON journal BEGIN SELECT RAISE(ABORT, 'refused'); END";
-        Execute(nodes, $"BEGIN IMMEDIATE; DELETE FROM journal WHERE sequence_number > 2; {refuseWrites}; COMMIT").Dispose();
+        nodes.Execute($"BEGIN IMMEDIATE; DELETE FROM journal WHERE sequence_number > 2; {refuseWrites}; COMMIT").Dispose();
         await nodes.AddAsync(1, "bob");
 
         await nodes.AwaitNotReadyAsync(0, "were written");
@@ -318,13 +317,4 @@ public sealed class SafeguardTests
 
     private static bool OthersCanRead(string path) =>
         !OperatingSystem.IsWindows() && (File.GetUnixFileMode(path) & (UnixFileMode.GroupRead | UnixFileMode.OtherRead)) != 0;
-
-    /// <summary>Runs statements in the journal of node 0, and keeps their locks until the connection is disposed.</summary>
-    private static SqliteConnection Execute(ThreeNodes nodes, string statements)
-    {
-        var connection = new SqliteConnection($"Data Source={JournalOf(nodes)};Pooling=False");
-        connection.Open();
-        SqliteFile.Scalar(connection, statements);
-        return connection;
-    }
 }

@@ -1,7 +1,9 @@
 using AkkaRaft.EndToEnd.Harness;
 using AkkaRaft.EndToEnd.Hosts;
+using AkkaRaft.Journal.Sqlite;
 using AkkaRaft.Storage;
 using AkkaRaft.Testing;
+using Microsoft.Data.Sqlite;
 
 namespace AkkaRaft.EndToEnd.Safeguards;
 
@@ -81,6 +83,15 @@ internal abstract class ThreeNodes : IAsyncDisposable
         () => $"the log to say '{words}'. {LastLines()}", () => Task.FromResult(Log.Any(line => line.Contains(words))));
 
     public Task<CommandLineRun> RunAsync(params string[] command) => CommandLineRun.RunAsync([.. command, "--timeout", "45", .. Target]);
+
+    /// <summary>Runs statements in the journal of node 0, and keeps their locks until the connection is disposed.</summary>
+    public SqliteConnection Execute(string statements)
+    {
+        var connection = new SqliteConnection($"Data Source={SqliteFile.PathIn(DirectoryOf(0))};Pooling=False");
+        connection.Open();
+        SqliteFile.Scalar(connection, statements);
+        return connection;
+    }
 
     public abstract ValueTask DisposeAsync();
 
