@@ -55,7 +55,12 @@ public sealed class TestHost : IAsyncDisposable
 
     public Task PrintsAsync(string text) => Eventually.IsTrueAsync(text, () => Printed.Any(line => line.Contains(text)));
 
-    public Task StartAsync() => _host.StartAsync();
+    public async Task StartAsync()
+    {
+        // If a service's constructor throws within the start, the host's StopAsync throws too (Microsoft.Extensions.Hosting 10.0.15).
+        _ = Services.GetServices<IHostedService>();
+        await _host.StartAsync();
+    }
 
     /// <summary>Creates the actor system, and starts the host in the background. A start can wait for a repair or for a database.</summary>
     public void Launch()
