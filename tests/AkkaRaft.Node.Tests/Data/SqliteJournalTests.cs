@@ -92,7 +92,9 @@ public sealed class SqliteJournalTests
             Execute($"Data Source={journal.Files!.Location};Pooling=False", "DROP TABLE journal; DROP TABLE tags");
         }
 
+        // The first write of a process compiles the plugin. Next to other tests, that can exceed the breaker's usual timeout.
         var whole = ConfigurationFactory.ParseString(pluginCreatesTables ? $"{NodeJournal.SqlPlugin}.auto-initialize = on" : "")
+            .WithFallback($"{NodeJournal.SqlPlugin}.circuit-breaker.call-timeout = 1m")
             .WithFallback(journal.Settings).WithFallback(config).WithFallback(journal.Defaults);
         var system = ActorSystem.Create("test", ActorSystemSetup.Create(BootstrapSetup.Create().WithConfig(whole), journal.SetupFor([])));
         try

@@ -312,7 +312,10 @@ public sealed class SqlitePluginTests : Akka.TestKit.Xunit2.TestKit
         var connections = (MultiDataOptionsSetup)journal.SetupFor([]);
         connections.TryGetDataOptionsFor(journal.Plugin, out var options);
         connections.AddDataOptions(journal.Plugin, options!.UseBeforeConnectionOpened(_ => connectingThreads.Add(Thread.CurrentThread)));
-        var config = ConfigurationFactory.ParseString("akka.test.single-expect-default = 30s")
+
+        // The first write of a process compiles the plugin. Next to other tests, that can exceed the breaker's usual timeout.
+        var config = ConfigurationFactory
+            .ParseString($"akka.test.single-expect-default = 90s, {journal.Plugin}.circuit-breaker.call-timeout = 1m")
             .WithFallback(journal.Settings).WithFallback(journal.Defaults).WithFallback(Raft.DefaultConfig);
         return BootstrapSetup.Create().WithConfig(config).And(connections);
     }
