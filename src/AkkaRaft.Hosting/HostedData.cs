@@ -85,8 +85,7 @@ internal sealed class HostedData
         }
         else
         {
-            _log.Info(
-                "The backup {Backup} is not restored, because this server has run before. That needs an empty data directory.", backup);
+            _log.Info("The backup {Backup} is not restored, because this server has run before. A restore needs a new directory.", backup);
         }
     }
 

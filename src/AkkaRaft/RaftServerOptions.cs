@@ -45,7 +45,7 @@ public sealed record RaftServerOptions : IJournalOptions
     public bool KeepWholeLog { get; set; }
 
     /// <summary>
-    /// The path of a backup to start from. It is used only if this server has no data. Set it on one host; the others start empty and
+    /// The path of a backup to start from. It is used only if this server has never run. Set it on one host; the others start empty and
     /// receive the data from it.
     /// </summary>
     public string? RestoreFrom { get; set; }

@@ -40,7 +40,7 @@ public class SourceTests
             .Where(path => path is not ("tests/AkkaRaft.Testing/Launcher.cs" or "tests/AkkaRaft.Testing/Reaper.cs"))
             .SelectMany(path => SourceRules.Matching(path, Repository.Read(path), @"\bProcess\.Start\(|new Process ?[({]")));
 
-    /// <summary>The exceptions run in a process of their own, where a host must set the real exit code.</summary>
+    /// <summary>The excluded files are programs, whose hosts must set the real exit code.</summary>
     [Fact]
     public void Only_TestHost_builds_a_host_in_a_test() => Findings.AssertNone(
         Repository.Sources("tests")
