@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Globalization;
 using System.Text;
 using Akka.Actor;
@@ -9,6 +10,7 @@ using AkkaRaft.Sharding.Hosting;
 using AkkaRaft.Sharding.Node;
 using AkkaRaft.Sharding.Placement;
 using AkkaRaft.Wire;
+using Proto = AkkaRaft.Sharding.Wire.Proto;
 
 namespace AkkaRaft.Sharding;
 
@@ -37,6 +39,13 @@ public sealed class RaftRegion
     /// </summary>
     public IActorRef Actor => _hosted.Running.Region;
 
+    internal bool HasStarted => _hosted.HasStarted;
+
+    internal bool HasHandlers => _hosted.Running.Setup.Settings.EventHandlers.Count > 0;
+
+    /// <summary>How long a call may take.</summary>
+    internal TimeSpan Timeout => _hosted.Running.Setup.ClientSettings.Timeout;
+
     /// <summary>Returns a region that <c>WithRaftRegion</c> has added to the system.</summary>
     /// <param name="system">The host's actor system.</param>
     /// <param name="name">The region's name; null if the host has only one.</param>
@@ -44,10 +53,31 @@ public sealed class RaftRegion
     public static RaftRegion Get(ActorSystem system, string? name = null)
     {
         ArgumentNullException.ThrowIfNull(system);
-        var regions = system.Settings.Setup.Get<HostedRegions>().GetOrElse(new HostedRegions()).ByName;
+        var regions = HostedIn(system);
         var known = regions.Count == 0 ? "Call WithRaftRegion" : $"Specify one of {string.Join(", ", regions.Keys)}";
         var found = name is null && regions.Count == 1 ? regions.Values.Single() : regions.GetValueOrDefault(name ?? "");
         return new RaftRegion(found ?? throw new InvalidOperationException($"The host has no region named '{name}'. {known}."));
+    }
+
+    /// <summary>
+    /// Writes one backup of all regions of a host, which keeps the sagas between them intact. Otherwise it is like
+    /// <see cref="BackupAsync(Stream, WithoutMajority, CancellationToken)"/>. Restore each region from this file.
+    /// </summary>
+    /// <param name="system">The host's actor system.</param>
+    /// <param name="target">Receives a ZIP file.</param>
+    /// <param name="withoutMajority">What to do with a group that has no majority.</param>
+    /// <param name="cancellationToken">Cancels the backup.</param>
+    /// <returns>What the backup holds of each region, in the order of their names.</returns>
+    /// <inheritdoc cref="BackupAsync(Stream, WithoutMajority, CancellationToken)" path="/exception" />
+    public static Task<IReadOnlyList<RegionBackupSummary>> BackupAllAsync(
+        ActorSystem system, Stream target, WithoutMajority withoutMajority = WithoutMajority.Fail,
+        CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(system);
+        ArgumentNullException.ThrowIfNull(target);
+        return AllOf(system) is [_, ..] regions
+            ? new RegionBackup(regions).WriteAsync(target, withoutMajority, cancellationToken)
+            : throw new InvalidOperationException("The host has no region. Call WithRaftRegion.");
     }
 
     /// <summary>Proposes a command for an entity, and returns its result once it is committed and applied.</summary>
@@ -108,7 +138,7 @@ public sealed class RaftRegion
 
     /// <summary>
     /// Waits until this node is part of the region, and each of its replicas has a leader. A node that has lost its data also waits until
-    /// its former replicas have been replaced.
+    /// its former replicas have been replaced. After a restore, all nodes wait until each group has its three voters.
     /// </summary>
     public async Task WhenReadyAsync(CancellationToken cancellationToken = default)
     {
@@ -119,11 +149,8 @@ public sealed class RaftRegion
     }
 
     /// <summary>Returns the placement, the leaders and the problems of all groups. It asks each node once, and wakes no group.</summary>
-    public async Task<RegionStatus> StatusAsync(CancellationToken cancellationToken = default)
-    {
-        var view = await ViewAsync(cancellationToken).ConfigureAwait(false);
-        return await RegionSurvey.RunAsync(Name, view, cancellationToken).ConfigureAwait(false);
-    }
+    public async Task<RegionStatus> StatusAsync(CancellationToken cancellationToken = default) =>
+        (await SurveyAsync(new Proto.ReportRequest(), cancellationToken).ConfigureAwait(false)).Status;
 
     /// <summary>
     /// Moves all replicas off a node, whether it is running or gone for good. The task ends when that decision is committed. Keep a running
@@ -144,20 +171,86 @@ public sealed class RaftRegion
     }
 
     /// <summary>
-    /// Writes a backup of all groups, one after the other, for <see cref="RaftRegionOptions.RestoreFrom"/>. It includes every command that
-    /// was committed before the call. It is consistent within each group, but not across groups.
+    /// Gives up nodes whose disks are lost. Each group that has no majority without them goes on from its most complete survivor, in a new
+    /// history. <b>It loses the acknowledged commands that only those nodes had.</b> The other groups lose nothing. The task ends when
+    /// that is decided, and a recovered group accepts commands once it has three voters again. Repeating the call is safe.
     /// </summary>
-    /// <param name="target">Receives a ZIP file.</param>
-    /// <param name="cancellationToken">Cancels the backup.</param>
-    /// <exception cref="QueryFailedException">A group did not answer. The output is incomplete, and cannot be restored.</exception>
-    /// <exception cref="InvalidOperationException">The region is not formed yet.</exception>
-    public Task BackupAsync(Stream target, CancellationToken cancellationToken = default)
+    /// <param name="lostNodes">Their ids or addresses, as in <see cref="RegionStatus.Nodes"/>. They can never return with their data.</param>
+    /// <param name="cancellationToken">Cancels the wait. The recovery may still happen.</param>
+    /// <exception cref="InvalidOperationException">
+    /// A node is unknown or still reachable, another node with replicas is unreachable, or fewer than three nodes run. Nothing has changed.
+    /// </exception>
+    /// <exception cref="RaftRequestException">The group that stores the placement has a majority, but did not answer.</exception>
+    /// <exception cref="TimeoutException">The node that runs the recovery did not answer.</exception>
+    public Task<RegionRecoverySummary> RecoverAsync(IEnumerable<string> lostNodes, CancellationToken cancellationToken = default)
     {
-        ArgumentNullException.ThrowIfNull(target);
-        return RegionBackup.WriteAsync(this, target, cancellationToken);
+        ArgumentNullException.ThrowIfNull(lostNodes);
+        List<string> named = [.. lostNodes];
+        return named.Count > 0
+            ? _hosted.Running.Recovery.RunAsync(named, cancellationToken)
+            : throw new ArgumentException("Name at least one node. RegionStatus.Nodes lists them.", nameof(lostNodes));
     }
 
-    internal Task<NodeView> ViewAsync(CancellationToken cancellationToken) => AskNodeAsync<NodeView>(new GetNodeView(), cancellationToken);
+    /// <inheritdoc cref="BackupAsync(Stream, WithoutMajority, CancellationToken)" />
+    public Task<RegionBackupSummary> BackupAsync(Stream target, CancellationToken cancellationToken = default) =>
+        BackupAsync(target, WithoutMajority.Fail, cancellationToken);
+
+    /// <summary>
+    /// Writes a backup of all groups, for <see cref="RaftRegionOptions.RestoreFrom"/>. It includes every command that was committed before
+    /// the call. The event handlers pause while the groups capture their states, so that sagas within the region stay intact. Commands go
+    /// on. For sagas between regions, use <see cref="BackupAllAsync"/>.
+    /// </summary>
+    /// <param name="target">Receives a ZIP file. After an exception, it cannot be restored.</param>
+    /// <param name="withoutMajority">What to do with a group that has no majority. The default is to fail.</param>
+    /// <param name="cancellationToken">Cancels the backup.</param>
+    /// <exception cref="RaftRequestException">A group did not answer.</exception>
+    /// <exception cref="InvalidOperationException">
+    /// The region is not formed yet, a group has no majority, or a node that did not pause its handlers may have led a group.
+    /// </exception>
+    public async Task<RegionBackupSummary> BackupAsync(
+        Stream target, WithoutMajority withoutMajority, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(target);
+        return (await new RegionBackup([this]).WriteAsync(target, withoutMajority, cancellationToken).ConfigureAwait(false))[0];
+    }
+
+    /// <summary>The regions of a host, in the order of their names.</summary>
+    internal static IReadOnlyList<RaftRegion> AllOf(ActorSystem system) =>
+        [.. HostedIn(system).Values.OrderBy(hosted => hosted.Name, StringComparer.Ordinal).Select(hosted => new RaftRegion(hosted))];
+
+    internal Task<NodeView> ViewAsync(CancellationToken cancellationToken) =>
+        AskNodeAsync<NodeView>(new GetNodeView(new Proto.ReportRequest()), cancellationToken);
+
+    /// <summary>Sends a request to this node, and to all that it can reach.</summary>
+    internal async Task<SurveyAnswers> SurveyAsync(Proto.ReportRequest request, CancellationToken cancellationToken)
+    {
+        var view = await AskNodeAsync<NodeView>(new GetNodeView(request), cancellationToken).ConfigureAwait(false);
+        return await RegionSurvey.RunAsync(Name, view, cancellationToken).ConfigureAwait(false);
+    }
+
+    /// <summary>Passes a new placement to the nodes, and waits until this one has it on disk.</summary>
+    /// <exception cref="TimeoutException">This node cannot save it.</exception>
+    internal async Task AdoptAsync(PlacementMap map, CancellationToken cancellationToken)
+    {
+        _hosted.Running.Node.Tell(new MapCommitted(map));
+        var waited = Stopwatch.StartNew();
+        while ((await ViewAsync(cancellationToken).ConfigureAwait(false)).Map?.Version < map.Version)
+        {
+            if (waited.Elapsed > Timeout)
+            {
+                throw new TimeoutException("This node has passed on the new placement, but has not saved it. Check its log and its disk.");
+            }
+
+            await Task.Delay(PollInterval, cancellationToken).ConfigureAwait(false);
+        }
+    }
+
+    internal RaftClient CreateClient(int group)
+    {
+        var running = _hosted.Running;
+        var route = new GroupRoute(running.Node, running.Calls, group);
+        return new RaftClient(running.System, running.Setup.ClientSettings, running.Setup.Codec, route);
+    }
 
     internal int GroupOf(string entityId, object? message)
     {
@@ -178,17 +271,13 @@ public sealed class RaftRegion
         return group;
     }
 
+    private static Dictionary<string, HostedRegion> HostedIn(ActorSystem system) =>
+        system.Settings.Setup.Get<HostedRegions>().GetOrElse(new HostedRegions()).ByName;
+
     private RaftClient ClientFor(string entityId, object message)
     {
         ArgumentNullException.ThrowIfNull(message);
         return ClientOf(GroupOf(entityId, new ShardingEnvelope(entityId, message)));
-    }
-
-    private RaftClient CreateClient(int group)
-    {
-        var running = _hosted.Running;
-        var route = new GroupRoute(running.Node, running.Calls, group);
-        return new RaftClient(running.System, running.Setup.ClientSettings, running.Setup.Codec, route);
     }
 
     private async Task<bool> IsReadyAsync(CancellationToken cancellationToken)
@@ -205,5 +294,5 @@ public sealed class RaftRegion
     }
 
     private Task<T> AskNodeAsync<T>(object request, CancellationToken cancellationToken) =>
-        _hosted.Running.Node.Ask<T>(request, _hosted.Running.Setup.ClientSettings.Timeout, cancellationToken);
+        _hosted.Running.Node.Ask<T>(request, Timeout, cancellationToken);
 }

@@ -1,26 +1,35 @@
+using AkkaRaft.Data;
 using AkkaRaft.Sharding.Hosting;
 
 namespace AkkaRaft.Sharding;
 
-/// <summary>Verifies the data directory of a region's node without changing it, as <see cref="RaftData"/> does for a server.</summary>
+/// <summary>Verifies a backup, or the data directory of a region's node, as <see cref="RaftData"/> does for a server.</summary>
 public static class RaftRegionData
 {
     /// <summary>
     /// Replays the journal of each replica, and verifies its snapshots. A journal in files is first copied to the folder for temporary
     /// files. A stopped node cannot start until this returns.
     /// </summary>
-    /// <param name="node">
-    /// Where the data is, such as <c>new RaftRegionOptions().UseSqlite("data")</c>. As at a start, a restored node whose region has not
-    /// formed yet needs its <see cref="RaftRegionOptions.RestoreFrom"/>.
-    /// </param>
+    /// <param name="node">Where the data is, such as <c>new RaftRegionOptions().UseSqlite("data")</c>.</param>
     /// <exception cref="ArgumentException"><paramref name="node"/> selects no journal.</exception>
     /// <exception cref="RaftJournalException">No region has run in the directory, or its journal cannot be opened.</exception>
     public static Task<RegionDataReport> InspectAsync(RaftRegionOptions node)
     {
         ArgumentNullException.ThrowIfNull(node);
         return node is { Journal: { } journal, DataDirectory: { } path }
-            ? RegionInspection.RunAsync(journal, path, hasBackup: node.RestoreFrom is not null)
+            ? RegionInspection.RunAsync(journal, path)
             : throw new ArgumentException("The options select no journal. Call UseSqlite, UseRaftLog or UseJournal.", nameof(node));
+    }
+
+    /// <summary>Verifies the checksums of a backup from <see cref="RaftRegion"/>, and returns what it holds of each region.</summary>
+    /// <exception cref="InvalidDataException">The file is damaged, or is not such a backup.</exception>
+    /// <exception cref="System.Runtime.Serialization.SerializationException">A newer version wrote it.</exception>
+    /// <exception cref="IOException">The file cannot be read.</exception>
+    public static IReadOnlyList<RegionBackupSummary> InspectBackup(string file)
+    {
+        ArgumentException.ThrowIfNullOrEmpty(file);
+        using var backup = RegionBackupFile.Open(file);
+        return [.. backup.Regions.Select(RegionBackupSummary.Of)];
     }
 }
 

@@ -24,8 +24,8 @@ public sealed class RaftRegionOptions : IJournalOptions
     public int InitialNodes { get; set; } = PlacementMap.ReplicasPerGroup;
 
     /// <summary>
-    /// Whether a node without data only waits for an existing region. Otherwise, enough empty nodes form a new region if none of the old
-    /// nodes is in their Akka.Cluster. Turn it on once the region exists.
+    /// Whether a node without data only waits for an existing region, or for one that another node restores. Otherwise, enough empty nodes
+    /// form a new region if none of the old nodes is in their Akka.Cluster. Turn it on once the region exists.
     /// </summary>
     public bool Join { get; set; }
 
@@ -61,10 +61,16 @@ public sealed class RaftRegionOptions : IJournalOptions
     public int StateMachineThreads { get; set; } = 32;
 
     /// <summary>
-    /// The path of a file from <see cref="RaftRegion.BackupAsync"/>. It is used only if this node has no data. Set it on one of the nodes
-    /// that form the region; the others start empty and receive the data from it.
+    /// The path of a backup from <see cref="RaftRegion"/>. It is used only if this node has no data. Set it on one of the nodes that form
+    /// the region; the others start empty and receive the data from it. This node then joins no region that already exists.
     /// </summary>
     public string? RestoreFrom { get; set; }
+
+    /// <summary>
+    /// Whether to restore a backup that was taken while groups had no majority (<see cref="WithoutMajority"/>). A group that it has left
+    /// out begins empty. By default, such a backup is refused.
+    /// </summary>
+    public bool AcceptIncompleteBackup { get; set; }
 
     /// <summary>
     /// Whether a node that finds its journal or its placement damaged at startup moves its data aside, and gets its replicas again from

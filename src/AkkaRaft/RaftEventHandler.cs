@@ -57,6 +57,18 @@ public sealed class RaftEventHandler
         }
     }
 
+    /// <summary>Returns a handler that waits before each event, and again before that event counts as handled.</summary>
+    internal RaftEventHandler PausedBy(Func<CancellationToken, Task> waitAsync) => new(Name, codec =>
+    {
+        var handle = _bind(codec);
+        return async (stored, cancellation) =>
+        {
+            await waitAsync(cancellation).ConfigureAwait(false);
+            await handle(stored, cancellation).ConfigureAwait(false);
+            await waitAsync(cancellation).ConfigureAwait(false);
+        };
+    });
+
     /// <exception cref="System.Runtime.Serialization.SerializationException">The handler's type cannot be an event.</exception>
     internal Func<StoredEvent, CancellationToken, Task> Bind(PayloadCodec codec) => _bind(codec);
 }

@@ -9,7 +9,7 @@ namespace AkkaRaft;
 /// <param name="Groups">The group that stores the placement, and then the groups of entities in order.</param>
 public sealed record RegionStatus(string Name, string Node, IReadOnlyList<RegionNode> Nodes, IReadOnlyList<RegionGroup> Groups)
 {
-    /// <summary>Why the node is not part of a region yet, or null.</summary>
+    /// <summary>Why the node is not part of a region yet, or why its region has stopped; otherwise null.</summary>
     public string? WhyWaiting { get; init; }
 
     /// <summary>Identifies the region's data: it is chosen when the region is formed or restored. It is 0 until then.</summary>
@@ -62,7 +62,7 @@ public sealed record RegionGroup(int Number, IReadOnlyList<string> Nodes, string
     /// <summary>The number of the group that stores the placement.</summary>
     public const int Placement = -1;
 
-    /// <summary>Whether one of its replicas is being replaced.</summary>
+    /// <summary>Whether one of its replicas is being replaced, or is being filled after a restore or a recovery.</summary>
     public bool IsMoving { get; init; }
 
     /// <summary>What is wrong with it, or null. An unreachable node is not listed here while the group has a leader.</summary>

@@ -24,6 +24,7 @@ public sealed class HostProcess : IDisposable
             RedirectStandardInput = true,
             RedirectStandardOutput = true,
             RedirectStandardError = true,
+            Environment = { ["AKKARAFT_CRASH_AT"] = settings.CrashAt },
         });
         new Thread(ReadOutcomes) { IsBackground = true }.Start();
         new Thread(ReadLog) { IsBackground = true }.Start();

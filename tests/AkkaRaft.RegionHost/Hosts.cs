@@ -19,17 +19,17 @@ public static class Hosts
     public const string SystemName = "counters";
     public const string RegionName = "counters";
 
-    public static string AddressOf(int port) => $"akka.tcp://{SystemName}@127.0.0.1:{port}";
+    public static string AddressOf(int port, string system = SystemName) => $"akka.tcp://{system}@127.0.0.1:{port}";
 
     internal static IHost Build(HostSettings settings)
     {
         var builder = Host.CreateEmptyApplicationBuilder(null);
         var extractor = HashCodeMessageExtractor.Create(settings.Groups, _ => null);
-        builder.Services.AddAkka(SystemName, akka =>
+        builder.Services.AddAkka(settings.SystemName, akka =>
         {
             akka.AddHocon(ConfigurationFactory.ParseString(settings.Hocon), HoconAddMode.Prepend)
                 .WithRemoting("127.0.0.1", settings.Port)
-                .WithClustering(new ClusterOptions { SeedNodes = [.. settings.Seeds.Select(AddressOf)] });
+                .WithClustering(new ClusterOptions { SeedNodes = [.. settings.Seeds.Select(port => AddressOf(port, settings.SystemName))] });
             if (settings.UsesSharding)
             {
                 AddSharding(akka, settings, extractor);

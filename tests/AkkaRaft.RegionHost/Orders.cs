@@ -14,6 +14,11 @@ public sealed record HostSettings(int Port, IReadOnlyList<int> Seeds, string Fol
     public Dictionary<string, string?> RegionOptions { get; init; } = [];
 
     public string Hocon { get; init; } = "";
+
+    public string SystemName { get; init; } = Hosts.SystemName;
+
+    /// <summary>The point at which the process kills itself, such as <c>after-write:2</c>, or null.</summary>
+    public string? CrashAt { get; init; }
 }
 
 /// <summary>A line of a host's standard input. Orders run at the same time, and each gets an <see cref="Outcome"/> with its id.</summary>

@@ -51,7 +51,7 @@ internal sealed class RegionCluster(int groups = 8) : IAsyncDisposable
     /// <summary>The actor system that was created last, even if its host is still starting.</summary>
     public ActorSystem LastStarted { get; private set; } = null!;
 
-    public RaftRegion this[int node] => Hosts[node].Services.GetRequiredService<RaftRegion>();
+    public RaftRegion this[int node] => Hosts[node].Services.GetRequiredKeyedService<RaftRegion>("wallets");
 
     public ActorSystem SystemOf(int node) => Hosts[node].System;
 
@@ -87,6 +87,32 @@ internal sealed class RegionCluster(int groups = 8) : IAsyncDisposable
     public Task KillAsync(params int[] nodes) => Hosts.KillAsync(nodes);
 
     public Task StopAsync(int node) => Hosts.StopAsync(node);
+
+    /// <summary>Kills nodes, and deletes their directories.</summary>
+    public async Task LoseAsync(params int[] nodes)
+    {
+        await KillAsync(nodes);
+        Array.ForEach(nodes, node => Directory.Delete(DirectoryOf(node), recursive: true));
+    }
+
+    /// <summary>Starts a host that must fail, and returns the reason.</summary>
+    public async Task<string> RefusalAsync(int node) => (await Assert.ThrowsAsync<RaftStartException>(() => LaunchAsync(node))).Message;
+
+    /// <summary>Returns the path of a new backup.</summary>
+    public async Task<string> BackUpAsync(int node, string name = "backup.zip")
+    {
+        await using var file = File.Create(PathOf(name));
+        await this[node].BackupAsync(file);
+        return PathOf(name);
+    }
+
+    /// <summary>Stops the thread of a node's groups and links until the event is set, as a frozen process would.</summary>
+    public void Freeze(int node, ManualResetEventSlim until) =>
+        SystemOf(node).Dispatchers.Lookup("akka-raft-regions.wallets.servers").Schedule(() => until.Wait(2 * Eventually.Patience));
+
+    public Task AwaitLogAsync(string words) => Eventually.IsTrueAsync(
+        () => $"the log to say '{words}'. It ends with: {string.Join('\n', Log.TakeLast(20))}",
+        () => Task.FromResult(Log.Any(line => line.Contains(words))));
 
     public async Task<string> IdOfAsync(int node) => (await this[node].StatusAsync()).Node;
 

@@ -88,7 +88,7 @@ public sealed class RegionSafeguardTests
         cluster.Hocon = "";
         cluster.Configure = (region, node) => region.RestoreFrom = node == 4 ? latest : null;
         await cluster.LaunchAsync(4);
-        var restored = new RaftRegionOptions { RestoreFrom = latest }.UseSqlite(cluster.DirectoryOf(4));
+        var restored = new RaftRegionOptions().UseSqlite(cluster.DirectoryOf(4));
         Assert.Empty((await RaftRegionData.InspectAsync(restored)).Faults);
         await cluster.StartAsync(5, 6);
         Assert.All(await cluster.BalancesAsync(5), balance => Assert.Equal(5m, balance));

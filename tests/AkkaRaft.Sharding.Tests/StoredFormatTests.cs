@@ -35,7 +35,11 @@ public sealed class StoredFormatTests
             from candidates in Gen.Choose(1, 6).SelectMany(count => Nodes.ArrayOf(count))
             let nodes = candidates.DistinctBy(node => node.Id).ToArray()
             from groups in Gen.Choose(2, 5).SelectMany(count => GroupOn(nodes).ArrayOf(count))
-            select new PlacementMap(HistoryStart.NewId(now, random: 0), version, [.. nodes], [.. groups]);
+            select new PlacementMap(HistoryStart.NewId(now, random: 0), version, [.. nodes], [.. groups])
+            {
+                IsRestored = version % 2 == 0,
+                Abandoned = [.. nodes.Skip(2).Select(node => node.Id)],
+            };
         using var folder = new TemporaryFolder();
 
         ForAll(maps, count: 50, assert: map =>
@@ -47,7 +51,9 @@ public sealed class StoredFormatTests
             Assert.Equal(map.Nodes.ToArray(), read.Nodes.ToArray());
             Assert.Equal(map.Groups.Select(group => group.Replicas.ToArray()), read.Groups.Select(group => group.Replicas.ToArray()));
             Assert.Equal(map.Groups.Select(group => group.Leaving.ToArray()), read.Groups.Select(group => group.Leaving.ToArray()));
-            Assert.Equal(map, read with { Nodes = map.Nodes, Groups = map.Groups });
+            Assert.Equal(map.Groups.Select(group => (group.Seed, group.History)), read.Groups.Select(group => (group.Seed, group.History)));
+            Assert.Equal(map.Abandoned.ToArray(), read.Abandoned.ToArray());
+            Assert.Equal(map, read with { Nodes = map.Nodes, Groups = map.Groups, Abandoned = map.Abandoned });
         });
     }
 
@@ -102,10 +108,12 @@ public sealed class StoredFormatTests
         {
             var written = entities.DistinctBy(entity => entity.Item1).ToDictionary();
             using var snapshot = new MemoryStream();
-            new EntityCapture([.. written], typeof(Note)).WriteTo(snapshot);
+            HistoryStart? history = written.Count % 2 == 0 ? null : new HistoryStart(long.MaxValue / 2);
+            new EntityCapture([.. written], typeof(Note)) { History = history }.WriteTo(snapshot);
             snapshot.Position = 0;
 
-            Assert.Equal(written, EntityCapture.Read(snapshot, typeof(Note)));
+            Assert.Equal(written, EntityCapture.Read(snapshot, typeof(Note), out var read));
+            Assert.Equal(history, read);
         });
     }
 
@@ -144,7 +152,8 @@ public sealed class StoredFormatTests
         return
             from placed in replicas.ArrayOf(PlacementMap.ReplicasPerGroup)
             from leaving in replicas.UpTo(2)
-            select new GroupPlacement([.. placed], [.. leaving]);
+            from history in Between(0, long.MaxValue)
+            select new GroupPlacement([.. placed], [.. leaving]) { Seed = history % 2 == 0 ? null : placed[0], History = history };
     }
 
     public sealed record Note(string Text, TimeSpan Span, DateTime Time);

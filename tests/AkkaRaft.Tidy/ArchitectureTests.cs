@@ -29,7 +29,8 @@ public sealed class ArchitectureTests
         "Server.Requests", "Server.Applying", "Server.Health", "Server")]
     [InlineData("AkkaRaft.KeyValue", "Store", "Auth", "Wire", "Client")]
     [InlineData("AkkaRaft.Etcd", "Services", "Watches", "Transport")]
-    [InlineData("AkkaRaft.Sharding", "Wire", "Journal", "Entities", "Placement", "Links", "Replicas", "Client", "Node", "Hosting")]
+    [InlineData(
+        "AkkaRaft.Sharding", "Wire", "Journal", "Entities", "Placement", "Decisions", "Links", "Replicas", "Client", "Node", "Hosting")]
     [InlineData(
         "AkkaRaft.Node",
         "Errors", "Terminal", "Connection", "Configuration", "Data", "Observer", "Hosting", "Dashboard",
@@ -47,6 +48,19 @@ public sealed class ArchitectureTests
             let position = order.IndexOf(type.Namespace?.FullName ?? "")
             from dependency in type.Dependencies
             where position >= 0 && order.IndexOf(dependency.Target.Namespace?.FullName ?? "") > position
+            select $"{type.FullName} uses {dependency.Target.FullName}").Distinct());
+    }
+
+    [Fact]
+    public void The_decisions_of_a_region_use_no_actors_files_clocks_or_threads()
+    {
+        string[] impure = ["Akka.", "System.IO.File", "System.IO.Directory", "System.Threading", "System.DateTime", "System.Random"];
+
+        Findings.AssertNone((
+            from type in Code.Types
+            where type.Namespace?.FullName == "AkkaRaft.Sharding.Decisions"
+            from dependency in type.Dependencies
+            where impure.Any(name => dependency.Target.FullName.StartsWith(name, StringComparison.Ordinal))
             select $"{type.FullName} uses {dependency.Target.FullName}").Distinct());
     }
 

@@ -95,6 +95,9 @@ public sealed class RaftServer
     /// <summary>Index of the last entry in the log, durable or not.</summary>
     public LogIndex LastLogIndex => _state.Log.LastIndex;
 
+    /// <summary>Term of the last entry in the log.</summary>
+    public Term LastLogTerm => _state.Log.LastTerm;
+
     /// <summary>The latest configuration in the log, committed or not (dissertation, section 4.1).</summary>
     public ClusterConfiguration Configuration => _state.Configuration;
 

@@ -34,7 +34,7 @@ internal sealed class GroupCalls : IServerView
 
     public PendingCalls Calls { get; }
 
-    public KnownLeader Leader { get; } = new(new HistoryChoice(patience: TimeSpan.Zero));
+    public KnownLeader Leader { get; private set; } = NoLeader();
 
     public string? WhyNobody => _region.WhyWaiting();
 
@@ -99,11 +99,20 @@ internal sealed class GroupCalls : IServerView
         }
     }
 
+    /// <summary>The survivor of a recovery may have a lower term than the leader that was lost, and would never count as its successor.</summary>
+    public void OnNewHistory()
+    {
+        Calls.Abandon(call => call.NeedsLeader);
+        Leader = NoLeader();
+    }
+
     public void OnFailure(Answers answers, FailureAnswer answer) =>
         Leader.Learn(answers.Server, answer.Failure.Term, answer.Failure.Leader, answer.Failure.Leader?.Value, answer.UnresponsiveMembers);
 
     public RequestFacts Facts(TimeSpan askedAt, TimeSpan now) => new(
         Leader.LastAnswer, Leader.Term, Leader.Id, [.. Nodes.Where(node => !Peers.IsUp(node)).Select(node => $"{node}")], now - askedAt);
+
+    private static KnownLeader NoLeader() => new(new HistoryChoice(patience: TimeSpan.Zero));
 
     /// <summary>Returns false if the call must keep waiting.</summary>
     private bool TrySend(Call call, NodeId? target, TimeSpan now, List<ClientRequest> forLeader)

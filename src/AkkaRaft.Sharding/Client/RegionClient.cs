@@ -30,12 +30,24 @@ internal sealed class RegionClient(NodeSetup setup, PeerNodes peers, Outbox outb
 
     public NodeId Self => setup.Self;
 
-    public PlacementMap? Map { get; set; }
+    /// <summary>Null while the node is in no region, or in one that has stopped. Calls then wait until they time out.</summary>
+    public PlacementMap? Map { get; private set; }
 
     /// <summary>Whether a call is backing off, or has no node to go to. Call <see cref="Retry"/> soon.</summary>
     public bool NeedsRetry { get; private set; }
 
     public string? WhyWaiting() => whyWaiting();
+
+    public void OnMap(PlacementMap? map)
+    {
+        foreach (var (_, group) in _groups.Where(pair => Map is not null && Map.HistoryOf(pair.Key) != map?.HistoryOf(pair.Key)))
+        {
+            group.OnNewHistory();
+            _due.Add(group);
+        }
+
+        Map = map;
+    }
 
     public void Add(Call call)
     {

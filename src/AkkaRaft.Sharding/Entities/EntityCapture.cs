@@ -8,19 +8,23 @@ namespace AkkaRaft.Sharding.Entities;
 
 /// <summary>
 /// The entities of a group at one moment. The snapshot has a format number and a count, and then each entity's id, the length of its state,
-/// and that state as JSON. <see cref="BinaryWriter"/> writes these values.
+/// and that state as JSON. Format 2 has the id of a history before the count. <see cref="BinaryWriter"/> writes these values.
 /// </summary>
 internal sealed class EntityCapture(KeyValuePair<string, object?>[] entities, Type stateType) : IReadableCapture, IStateDigest
 {
     private const int Format = 1;
+    private const int FormatWithHistory = 2;
+
+    /// <summary>The group's last restore or recovery, or null.</summary>
+    public HistoryStart? History { get; init; }
 
     /// <summary>A sum, because servers may hold their entities in different orders.</summary>
     public string Digest => DeepStack.Run(() => $"{entities.Aggregate(UInt128.Zero, (sum, entity) => sum + DigestOf(entity)):x32}");
 
-    public static Dictionary<string, object?> Read(Stream source, Type stateType)
+    public static Dictionary<string, object?> Read(Stream source, Type stateType, out HistoryStart? history)
     {
         Dictionary<string, object?> entities = [];
-        ReadEach(source, stateType, entities.Add);
+        history = ReadEach(source, stateType, entities.Add);
         return entities;
     }
 
@@ -30,7 +34,12 @@ internal sealed class EntityCapture(KeyValuePair<string, object?>[] entities, Ty
     public void WriteTo(Stream target) => DeepStack.Run(() =>
     {
         using var writer = new BinaryWriter(new BufferedStream(target), Encoding.UTF8, leaveOpen: true);
-        writer.Write(Format);
+        writer.Write(History is null ? Format : FormatWithHistory);
+        if (History is { } history)
+        {
+            writer.Write(history.Id);
+        }
+
         writer.Write(entities.Length);
         foreach (var (id, state) in entities)
         {
@@ -44,21 +53,25 @@ internal sealed class EntityCapture(KeyValuePair<string, object?>[] entities, Ty
     /// <summary>Returns why a state would not come back from a snapshot as it is, or null.</summary>
     public string? FirstProblem() => DeepStack.Run(() => entities.Select(ProblemOf).FirstOrDefault(problem => problem is not null));
 
-    private static void ReadEach(Stream source, Type stateType, Action<string, object?> onEntity) => DeepStack.Run(() =>
+    private static HistoryStart? ReadEach(Stream source, Type stateType, Action<string, object?> onEntity) => DeepStack.Run(() =>
     {
         using var reader = new BinaryReader(new BufferedStream(source), Encoding.UTF8, leaveOpen: true);
         var format = reader.ReadInt32();
-        if (format != Format)
+        if (format is not (Format or FormatWithHistory))
         {
-            throw new InvalidDataException($"the entities are in format {format}, and this version of AkkaRaft reads format {Format}");
+            throw new InvalidDataException(
+                $"the entities are in format {format}, and this version of AkkaRaft reads up to format {FormatWithHistory}");
         }
 
+        HistoryStart? history = format == FormatWithHistory ? new HistoryStart(reader.ReadInt64()) : null;
         for (var left = reader.ReadInt32(); left > 0; left--)
         {
             var id = reader.ReadString();
             var json = reader.ReadBytes(reader.ReadInt32());
             onEntity(id, StateOf(id, json, stateType));
         }
+
+        return history;
     });
 
     private static object? StateOf(string id, byte[] json, Type stateType)

@@ -18,6 +18,9 @@ internal sealed class EntityGroup(IHasRules sample, Func<IHasRules> create, long
     private RulesChain? _rules;
     private int _version = 1;
 
+    /// <summary>The last restore or recovery, or null. An entity that is new here may have issued numbers in the history before it.</summary>
+    private HistoryStart? _history;
+
     public Type CommandType => sample.CommandType;
 
     public Type QueryType => sample.QueryType;
@@ -80,17 +83,21 @@ internal sealed class EntityGroup(IHasRules sample, Func<IHasRules> create, long
 
     public void Migrate(int version) => ChangeAll(state => Rules.Active.Migrate(state, version));
 
-    public void BeginHistory(LogIndex index, HistoryStart history) => ChangeAll(state => Rules.Active.BeginHistory(state, history));
+    public void BeginHistory(LogIndex index, HistoryStart history)
+    {
+        _history = history;
+        ChangeAll(state => Rules.Active.BeginHistory(state, history));
+    }
 
     public IStateCapture Capture()
     {
         // A capture copies every entity anyway, so one more copy of the large ones at most doubles that cost.
         _copies.ForgetSizes();
         var entities = _states.Select(entity => KeyValuePair.Create(entity.Key, Rules.Copy(entity.Value)));
-        return new EntityCapture([.. entities], Rules.StateType);
+        return new EntityCapture([.. entities], Rules.StateType) { History = _history };
     }
 
-    public void Restore(Stream source) => _states = EntityCapture.Read(source, Rules.StateType);
+    public void Restore(Stream source) => _states = EntityCapture.Read(source, Rules.StateType, out _history);
 
     public Func<string?> BeginCheck() => Rules.BeginCheck(new EntityCapture([.. _states], Rules.StateType).FirstProblem);
 
@@ -132,7 +139,8 @@ internal sealed class EntityGroup(IHasRules sample, Func<IHasRules> create, long
         _context.IsMuted = isForQuery;
         try
         {
-            return Rules.NewState();
+            var initial = Rules.NewState();
+            return _history is { } history ? Rules.Active.BeginHistory(initial, history) : initial;
         }
         finally
         {

@@ -33,6 +33,7 @@ internal sealed class HostedRegion(
     /// <summary>Akka gives the phase ten seconds, and does not cancel a late task.</summary>
     private static readonly TimeSpan HandOverPatience = TimeSpan.FromSeconds(8);
 
+    private readonly HandlerGate _handlers = new();
     private volatile RunningRegion? _running;
 
     public string Name => name;
@@ -44,6 +45,8 @@ internal sealed class HostedRegion(
     public RegionConfig Config { get; } = new(name, options);
 
     public RegionHealth Health { get; } = new();
+
+    public bool HasStarted => _running is not null;
 
     public RunningRegion Running => _running
         ?? throw new InvalidOperationException($"The region '{name}' has not started yet. It starts with the host's actor system.");
@@ -64,12 +67,16 @@ internal sealed class HostedRegion(
 
         var calls = new CallQueue();
         var started = new TaskCompletionSource<IActorRef>(TaskCreationOptions.RunContinuationsAsynchronously);
-        var node = Props.Create(() => new NodeActor(setup, calls)).WithDispatcher(Config.Dispatcher).WithMailbox(GuardedMailbox.Id);
+        var node = Props.Create(() => new NodeActor(setup, calls, _handlers))
+            .WithDispatcher(Config.Dispatcher).WithMailbox(GuardedMailbox.Id);
         var region = new RaftRegion(this);
         var queryType = setup.CreateEntities().QueryType;
         var props = Props.Create(() => new RegionActor(region, extractor, queryType, setup, node, started));
         var actor = system.ActorOf(props.WithMailbox(GuardedMailbox.Id), RegionRequest.ActorNameOf(name));
-        _running = new RunningRegion(system, setup, calls, actor, await started.Task.ConfigureAwait(false));
+        _running = new RunningRegion(system, setup, calls, actor, await started.Task.ConfigureAwait(false))
+        {
+            Recovery = new RegionRecovery(region, system),
+        };
         Health.Watch(_running.Node);
         actor.Tell(new RegionStarted());
         registry.TryRegister(type, actor);
@@ -110,7 +117,7 @@ internal sealed class HostedRegion(
 
         // The other nodes connect while this one reads its journal, and those connections must be known later.
         Associations.Of(system);
-        var handlers = HostedServers.Of(system).HandlersOf(name).Select(handler => handler.Create(services));
+        var handlers = HostedServers.Of(system).HandlersOf(name).Select(handler => handler.Create(services).PausedBy(_handlers.WaitAsync));
         var settings = Config.Read(system) with { EventHandlers = [.. handlers] };
         var codec = new PayloadCodec(system, settings.AllowJsonPayloads);
         var sample = CreateRules(services);
@@ -180,6 +187,8 @@ internal sealed class HostedRegion(
 
 internal sealed record RunningRegion(ActorSystem System, NodeSetup Setup, CallQueue Calls, IActorRef Region, IActorRef Node)
 {
+    public required RegionRecovery Recovery { get; init; }
+
     /// <summary>A client for each group, once it has been used. Two threads may create one each, which does no harm.</summary>
     public RaftClient?[] Clients { get; } = new RaftClient?[Setup.Groups];
 }

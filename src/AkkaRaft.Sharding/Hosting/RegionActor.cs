@@ -73,12 +73,14 @@ internal sealed class RegionActor : ReceiveActor, IWithUnboundedStash
         ReceiveAny(message => OnMessage(message, clusterId: "", correlationId: null));
     }
 
+    /// <summary>One file holds all regions of the host, so only the first of them keeps the schedule.</summary>
     private void ScheduleBackups(NodeSetup setup)
     {
-        if (setup.Settings.BackupDirectory.Length > 0)
+        var regions = RaftRegion.AllOf(Context.System);
+        if (setup.Settings.BackupDirectory.Length > 0 && regions[0].Name == _region.Name)
         {
             var ofNode = setup.Settings with { ServerId = setup.Self.Name };
-            Context.ActorOf(BackupScheduler.PropsOf(ofNode, new RegionBackup(_region)), "backups");
+            Context.ActorOf(BackupScheduler.PropsOf(ofNode, new RegionBackup(regions)), "backups");
         }
     }
 
@@ -167,21 +169,30 @@ internal sealed class RegionActor : ReceiveActor, IWithUnboundedStash
     private async Task<RegionAnswer> AnswerAsync(RegionRequest request)
     {
         string? refusal = null;
+        RegionRecoverySummary recovery = new([], []);
         try
         {
             if (request.NodeToRemove.Length > 0)
             {
                 await _region.RemoveNodeAsync(request.NodeToRemove).ConfigureAwait(false);
             }
+            else if (request.LostNodes.Count > 0)
+            {
+                recovery = await _region.RecoverAsync(request.LostNodes).ConfigureAwait(false);
+            }
         }
-        catch (Exception cause) when (cause is InvalidOperationException or RaftRequestException)
+        catch (Exception cause) when (cause is InvalidOperationException or RaftRequestException or TimeoutException)
         {
             refusal = cause.Message;
         }
 
-        var view = await _region.ViewAsync(CancellationToken.None).ConfigureAwait(false);
-        var status = await RegionSurvey.RunAsync(_region.Name, view, CancellationToken.None).ConfigureAwait(false);
-        return new RegionAnswer(status, refusal) { Replicas = request.Group is { } group ? PathsOf(group, view) : [] };
+        var answers = await _region.SurveyAsync(new(), CancellationToken.None).ConfigureAwait(false);
+        return new RegionAnswer(answers.Status, refusal)
+        {
+            Replicas = request.Group is { } group ? PathsOf(group, answers.View) : [],
+            Recovered = recovery.Recovered,
+            StillDown = recovery.StillDown,
+        };
     }
 
     private static string[] PathsOf(int group, NodeView view) => view.Map is { } map && map.Numbers.Contains(group)

@@ -30,6 +30,11 @@ internal static class RegionData
     /// <summary>Completes the setup with the node's id and with what it has stored. Damage is repaired first, if that is possible.</summary>
     public static async Task<NodeSetup> OpenAsync(ActorSystem system, NodeSetup setup, HostHealth health, CancellationToken cancellation)
     {
+        if (DirectoryBan.Of(setup.Directory) is { } ban)
+        {
+            throw ban;
+        }
+
         setup.Journal.Tell(new UseDirectory(setup.Data));
         try
         {
@@ -63,9 +68,8 @@ internal static class RegionData
     /// <summary>Returns the node's copy of the placement, or null if it has none yet.</summary>
     /// <param name="path">The data directory.</param>
     /// <param name="streams">The streams in its journal.</param>
-    /// <param name="mayLackMap">Whether a restore may have filled the journal. It does that before there is a placement.</param>
     /// <exception cref="DataDamagedException">The placement is damaged, or only one of the two is there.</exception>
-    public static PlacementMap? LoadMap(string path, IReadOnlyList<string> streams, bool mayLackMap)
+    public static PlacementMap? LoadMap(string path, IReadOnlyList<string> streams)
     {
         var map = MapFormat.Load(path);
         if (map is not null && !streams.Contains(IdentityStream))
@@ -73,7 +77,8 @@ internal static class RegionData
             throw new DataDamagedException($"The journal in {path} is missing or empty, but the data directory is not new.");
         }
 
-        if (map is null && !mayLackMap && streams.Any(name => name != IdentityStream))
+        // Only a restore fills the journal before there is a placement.
+        if (map is null && streams.Any(name => name != IdentityStream) && !RegionRestore.IsUnderWay(path))
         {
             throw new DataDamagedException($"The file 'placement' is missing in {path}, but the journal there has data.");
         }
@@ -94,10 +99,9 @@ internal static class RegionData
         var wasRepaired = setup.Data.WasRepaired;
         var backup = setup.Options.RestoreFrom;
         var streams = await StreamsOfAsync(setup.Journal).ConfigureAwait(false);
-        var map = LoadMap(setup.Directory, streams, mayLackMap: backup is not null && !wasRepaired);
-        var restores = backup is not null && map is null && !wasRepaired;
+        var map = LoadMap(setup.Directory, streams);
         var self = await IdentifyAsync(system, setup).ConfigureAwait(false);
-        setup = setup with { Self = self, Map = map, Joins = setup.Options.Join || wasRepaired, HasBackup = restores };
+        setup = setup with { Self = self, Map = map, Joins = setup.Options.Join || wasRepaired };
         setup.Data.WriteIdentity();
         if (map is not null)
         {
@@ -105,16 +109,18 @@ internal static class RegionData
             setup.Data.WriteHistory(map.History);
         }
 
-        if (restores)
+        if (map is null && !wasRepaired)
         {
-            await RegionBackup.RestoreAsync(system, setup, Path.GetFullPath(backup!)).ConfigureAwait(false);
+            var restore = new RegionRestore(system, setup, streams.Except([IdentityStream]).ToHashSet());
+            setup = setup with { HasBackup = await restore.RunAsync().ConfigureAwait(false) };
             streams = await StreamsOfAsync(setup.Journal).ConfigureAwait(false);
-            BoundedLog.For(system).Info("Restored the backup {Backup}. Start the other nodes with empty data directories.", backup);
         }
         else if (backup is not null)
         {
             var why = map is null ? "has set damaged data aside, and gets its data from the others" : "has data";
-            BoundedLog.For(system).Info("The backup {Backup} is not restored, because this node {Why}.", backup, why);
+            BoundedLog.For(system).Info(
+                "The backup {Backup} is not restored, because this node {Why}. A restore needs empty data directories on all nodes.",
+                backup, why);
         }
 
         PrivateFiles.CreateDirectory(setup.GroupsDirectory);

@@ -5,6 +5,7 @@ using AkkaRaft.Diagnostics;
 using AkkaRaft.Settings;
 using AkkaRaft.Sharding.Journal;
 using AkkaRaft.Sharding.Links;
+using AkkaRaft.Sharding.Node;
 using AkkaRaft.Sharding.Placement;
 using AkkaRaft.Sharding.Replicas;
 using AkkaRaft.Storage;
@@ -12,14 +13,14 @@ using AkkaRaft.Storage;
 namespace AkkaRaft.Sharding.Hosting;
 
 /// <summary>Reads a copy of a node's journal through <see cref="SharedJournal"/>, and checks each replica like a single server.</summary>
-internal sealed class RegionInspection(string path, string region, bool hasBackup)
+internal sealed class RegionInspection(string path, string region)
 {
     private const string Plugin = "akka-raft-regions.inspected";
 
     private readonly Dictionary<int, DataReport> _replicas = [];
     private readonly List<string> _faults = [];
 
-    public static async Task<RegionDataReport> RunAsync(RaftJournal journal, string path, bool hasBackup)
+    public static async Task<RegionDataReport> RunAsync(RaftJournal journal, string path)
     {
         var identity = DirectoryIdentity.Read(path);
         if (!identity.IsRegion)
@@ -32,12 +33,17 @@ internal sealed class RegionInspection(string path, string region, bool hasBacku
         return await InspectedDirectory.RepeatAsync(isInUse, ReadOnceAsync, report => report.Faults).ConfigureAwait(false);
 
         Task<RegionDataReport> ReadOnceAsync() =>
-            JournalCopy.ReadAsync(journal, identity.Server, isInUse, new RegionInspection(path, identity.Cluster, hasBackup).ReadAsync);
+            JournalCopy.ReadAsync(journal, identity.Server, isInUse, new RegionInspection(path, identity.Cluster).ReadAsync);
     }
 
     private async Task<RegionDataReport> ReadAsync(JournalCopy source)
     {
         _faults.AddRange(source.NamedFaults);
+        if (DirectoryBan.Of(path) is { } ban)
+        {
+            _faults.Add(ban.Message);
+        }
+
         var shared = new HoconLines()
             .Add($"{Plugin}.class", $"{typeof(SharedJournal).FullName}, AkkaRaft.Sharding")
             .Add($"{Plugin}.storage", source.Plugin)
@@ -61,7 +67,7 @@ internal sealed class RegionInspection(string path, string region, bool hasBacku
     {
         var streams = await RegionData.StreamsOfAsync(Akka.Persistence.Persistence.Instance.Apply(system).JournalFor(Plugin))
             .ConfigureAwait(false);
-        var map = RegionData.LoadMap(path, streams, mayLackMap: hasBackup);
+        var map = RegionData.LoadMap(path, streams);
         if (map is null)
         {
             return;

@@ -36,7 +36,8 @@ internal sealed class RegionRepair(ActorSystem system, NodeSetup setup) : DataRe
         await setup.Journal.Ask<Done>(new CloseJournal(), Timeout.InfiniteTimeSpan, cancellation).ConfigureAwait(false);
     }
 
-    protected override IEnumerable<string> OtherFiles() => [setup.GroupsDirectory, MapFormat.PathIn(setup.Directory)];
+    protected override IEnumerable<string> OtherFiles() =>
+        [setup.GroupsDirectory, MapFormat.PathIn(setup.Directory), RegionRestore.MarkIn(setup.Directory)];
 
     private List<Address> Others() =>
         [.. Placed().Union(Cluster.Get(system).Settings.SeedNodes).Union(_cluster.Others()).Where(node => node != _cluster.Self)];

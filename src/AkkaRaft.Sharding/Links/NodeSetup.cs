@@ -46,7 +46,7 @@ internal sealed record NodeSetup
     /// <summary>Whether this node holds a restored backup that no region uses yet.</summary>
     public bool HasBackup { get; init; }
 
-    /// <summary>Whether a node without a placement only waits for an existing region.</summary>
+    /// <summary>Whether a node without a placement only waits for an existing region, or for one that another node restores.</summary>
     public bool Joins { get; init; }
 
     public int Groups => Options.Groups!.Value;
@@ -59,4 +59,12 @@ internal sealed record NodeSetup
 
     public static string StreamOf(int group, ReplicaId replica) =>
         group == RegionGroup.Placement ? $"placement.{replica.Number}" : $"{group}.{replica.Number}";
+
+    /// <summary>Reads a name from <see cref="StreamOf"/>. Returns null for any other.</summary>
+    public static (int Group, int Number)? ReplicaOf(string stream) => stream.Split('.') switch
+    {
+        ["placement", var text] when int.TryParse(text, out var number) => (RegionGroup.Placement, number),
+        [var first, var second] when ushort.TryParse(first, out var group) && int.TryParse(second, out var number) => (group, number),
+        _ => null,
+    };
 }

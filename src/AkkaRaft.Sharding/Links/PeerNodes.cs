@@ -3,6 +3,7 @@ using Akka.Event;
 using AkkaRaft.Core.Links;
 using AkkaRaft.Diagnostics;
 using AkkaRaft.Remoting;
+using AkkaRaft.Sharding.Decisions;
 using AkkaRaft.Sharding.Placement;
 using AkkaRaft.Sharding.Wire;
 using Proto = AkkaRaft.Sharding.Wire.Proto;
@@ -35,6 +36,8 @@ internal sealed class PeerNodes(IActorContext context, NodeSetup setup, Action<P
 
     public NodeLinks Links { get; } = new(setup.Settings.Protocol);
 
+    public NodeStartCheck StartCheck { get; } = new((ulong)Random.Shared.NextInt64(1, long.MaxValue), setup.Data.Journal.LastConfirmed);
+
     public ClusterMembers Cluster { get; } = new(context.System, setup.Options.Role);
 
     public IEnumerable<Peer> All => _peers.Values;
@@ -60,6 +63,9 @@ internal sealed class PeerNodes(IActorContext context, NodeSetup setup, Action<P
 
     /// <summary>Whether another node has replicas that it has not started yet.</summary>
     public bool IsStarting(NodeId node) => Find(node) is { Beat.IsStarting: true };
+
+    /// <summary>Whether a node of the placement has this address.</summary>
+    public bool IsPlacedAt(Address address) => All.Any(peer => peer.Address == address && _map?.Find(peer.Id) is not null);
 
     public void OnMap(PlacementMap map)
     {
@@ -97,7 +103,13 @@ internal sealed class PeerNodes(IActorContext context, NodeSetup setup, Action<P
             Complain(sender, $"another node already runs with the id {from}. Never start a copy of a data directory");
         }
 
-        return !isCopy && !isOwnAddress && from != default;
+        var isAccepted = !isCopy && !isOwnAddress && from != default;
+        if (isAccepted && Find(from) is not null)
+        {
+            StartCheck.OnReceived(from, envelope.Start, envelope.Written);
+        }
+
+        return isAccepted;
     }
 
     /// <summary>Returns the inputs for the groups that must wake.</summary>
@@ -123,6 +135,12 @@ internal sealed class PeerNodes(IActorContext context, NodeSetup setup, Action<P
         if (peer.Watch.KeepsReporting(!peer.Beat.HearsReceiver && !IsSilent, Now))
         {
             _associations.RenewUnanswered(peer.Address, setup.Settings.ReconnectAfter);
+        }
+
+        // An earlier version sends no start, and checks none. Its replicas still check their own groups.
+        if (envelope.Start != 0 && !StartCheck.OnAnswer(id, new SeenStart(peer.Beat.SeenStart, peer.Beat.SeenWritten)))
+        {
+            return [];
         }
 
         var inputs = Links.OnBeat(id.Name, BeatFormat.Read(peer.Beat), Now);
@@ -151,6 +169,7 @@ internal sealed class PeerNodes(IActorContext context, NodeSetup setup, Action<P
             if (!isPlaced && !peer.IsUp && Now - peer.Since >= ForgetStrangerAfter)
             {
                 _peers.Remove(peer.Id);
+                StartCheck.Forget(peer.Id);
                 continue;
             }
 
@@ -192,6 +211,9 @@ internal sealed class PeerNodes(IActorContext context, NodeSetup setup, Action<P
         if (!IsSilent)
         {
             var beat = BeatFormat.Write(Links.BeatFor(peer.Id.Name));
+            var seen = StartCheck.AnswerFor(peer.Id);
+            beat.SeenStart = seen.Start;
+            beat.SeenWritten = seen.WrittenBefore;
             addNews(beat);
             Send(peer, new Proto.Envelope { Beat = beat });
         }
@@ -210,6 +232,8 @@ internal sealed class PeerNodes(IActorContext context, NodeSetup setup, Action<P
         envelope.From = setup.Self.Value;
         envelope.To = to.Value;
         envelope.History = History;
+        envelope.Start = StartCheck.Start;
+        envelope.Written = setup.Data.Journal.LastConfirmed;
         return new LinkMessage(envelope);
     }
 

@@ -43,6 +43,12 @@ internal sealed class MapKeeper(IActorRef self, NodeSetup setup, PeerNodes peers
             return;
         }
 
+        // Saving that map would delete the replicas here, which may have entries that no survivor had.
+        if (map.Abandoned.Contains(setup.Self))
+        {
+            throw DirectoryBan.Impose(setup.Data, DirectoryBan.Abandoned());
+        }
+
         RequireGroups(map, setup);
         Latest = map;
         foreach (var peer in peers.All.Where(peer => isNews && peer.IsUp))

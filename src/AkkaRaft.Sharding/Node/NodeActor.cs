@@ -13,6 +13,7 @@ using AkkaRaft.Server.Backups;
 using AkkaRaft.Server.Health;
 using AkkaRaft.Server.Persistence;
 using AkkaRaft.Sharding.Client;
+using AkkaRaft.Sharding.Decisions;
 using AkkaRaft.Sharding.Journal;
 using AkkaRaft.Sharding.Links;
 using AkkaRaft.Sharding.Placement;
@@ -41,12 +42,13 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
     private readonly ElectionTurns _turns;          // Limits the elections.
     private readonly LeaderDuties _duties;          // Moves replicas and leaderships.
     private readonly RegionClient _client;          // Sends this node's calls.
-    private readonly RegionFormation _formation;    // Forms a new region.
+    private readonly NodeAdmission _admission;      // Forms a new region, and says when this node may take part.
     private readonly MapKeeper _maps;               // Saves the placement, and passes it on.
     private readonly PlacementLeader _planning;     // Changes the placement.
     private readonly NodeCondition _condition;      // Answers the health checks.
     private readonly MarkFile _marks;               // Remembers how far each replica has applied.
     private readonly ReplicaPaths _paths;           // Names the replicas for clients outside the region.
+    private readonly HandlerGate _handlers;         // Pauses the event handlers for backups.
     private readonly RegionMetrics _metrics;
 
     private readonly NodeSetup _setup;
@@ -58,13 +60,14 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
     private bool _isRetrySet;
     private bool _isClosed;
 
-    public NodeActor(NodeSetup setup, CallQueue calls)
+    public NodeActor(NodeSetup setup, CallQueue calls, HandlerGate handlers)
     {
         var self = Self;
         var system = Context.System;
         var protocol = setup.Settings.Protocol;
         _setup = setup;
         _calls = calls;
+        _handlers = handlers;
         _peers = new PeerNodes(Context, setup, AddNews);
         _outbox = new Outbox(self, setup, _serializer);
 
@@ -77,7 +80,7 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
         _turns = new ElectionTurns(_peers.IsUp, protocol.ElectionTimeoutMin);
         _duties = new LeaderDuties(self, setup, _peers);
         _client = new RegionClient(setup, _peers, _outbox, _replicas, WhyWaiting);
-        _formation = new RegionFormation(setup, _peers);
+        _admission = new NodeAdmission(setup, _peers);
         _maps = new MapKeeper(self, setup, _peers, _log);
         _planning = new PlacementLeader(self, setup, _peers, _duties, new PlacementClient(ClientOf(RegionGroup.Placement)), _log);
         _condition = new NodeCondition(setup, _replicas, _peers, [.. CertificateInUse.OfRemoting(system)], _log);
@@ -93,12 +96,14 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
         Receive<ReplicaChanged>(OnReplicaChanged);
         Receive<TurnWanted>(wanted => _turns.OnWanted(wanted.Replica, wanted.Timeout, _peers.Now));
         Receive<Terminated>(stopped => _replicas.OnStopped(stopped.ActorRef));
+        Receive<CopyIsOutdated>(outdated => StopIfOutdated(outdated.Proof));
         Receive<Answers>(_ => { });
 
         // From timers and background work.
         Receive<Tick>(_ => OnTick());
         Receive<RetryCalls>(_ => OnRetry());
         Receive<StartReplicas>(_ => _replicas.StartSome());
+        Receive<ReplicaSeeded>(seeded => _replicas.OnSeeded(seeded.Replica));
         Receive<JournalChecked>(OnJournalChecked);
         Receive<MeasureDisk>(_ => DiskMonitor.MeasureAsync(Context.System, setup.Settings, setup.Data, _isDiskFull)?.PipeTo(self));
         Receive<DiskMeasured>(OnDiskMeasured);
@@ -107,9 +112,9 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
         Receive<PlanEnded>(OnPlanEnded);
 
         // From the host.
-        Receive<GetNodeView>(_ => Sender.Tell(View()));
-        Receive<IsReady>(_ => Sender.Tell(_maps.Current is { } map && _condition.IsReady(map)));
-        Receive<GetCondition>(_ => Sender.Tell(_maps.Current is { } map ? _condition.Describe(map) : HostCondition.Waiting(WhyWaiting()!)));
+        Receive<GetNodeView>(get => Sender.Tell(View(get.Request)));
+        Receive<IsReady>(_ => Sender.Tell(Serving is { } map && _condition.IsReady(map)));
+        Receive<GetCondition>(_ => Sender.Tell(Serving is { } map ? _condition.Describe(map) : HostCondition.Waiting(WhyWaiting()!)));
         Receive<BackupEnded>(ended => _condition.Problems.Update(ProblemKind.BackupsFail, ended.Failure));
         Receive<HandOver>(_ => OnHandOver());
         Receive<StopReplicas>(_ => OnStopReplicas());
@@ -118,6 +123,9 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
+
+    /// <summary>The placement that this node acts on; null if it has none, or if its region has stopped.</summary>
+    private PlacementMap? Serving => _admission.OlderNode is null ? _maps.Current : null;
 
     protected override void PreStart()
     {
@@ -162,6 +170,11 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
 
     private void OnEnvelope(Proto.Envelope envelope)
     {
+        if (_admission.OnEnvelope(envelope, Sender.Path.Address, _maps.Latest))
+        {
+            StopSecondRegion();
+        }
+
         if (!_peers.Accepts(envelope, Sender))
         {
             return;
@@ -174,11 +187,14 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
                 case { Beat: not null }:
                     OnBeat(envelope);
                     break;
+                case { Map: not null } when _setup.HasBackup && _maps.Latest is null:
+                    _peers.Complain(Sender, RegionFormation.WhyNotJoin($"{Sender.Path.Address}"));
+                    break;
                 case { Map: { } map }:
                     _maps.Offer(MapFormat.Read(map), isNews: false);
                     break;
-                case { ReportRequest: not null }:
-                    Sender.Tell(_peers.Stamp(new Proto.Envelope { Report = Report() }, new(envelope.From)));
+                case { ReportRequest: { } request }:
+                    Sender.Tell(_peers.Stamp(new Proto.Envelope { Report = Report(request) }, new(envelope.From)));
                     break;
                 case { Items: { } items } when envelope.To == _setup.Self.Value && envelope.History == _maps.Current?.History:
                     foreach (var item in items.All)
@@ -200,7 +216,9 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
         var from = new NodeId(envelope.From);
         var wasStarting = _peers.IsStarting(from);
         var inputs = _peers.OnBeat(envelope, Sender);
+        StopIfOutdated(_peers.StartCheck.Proof);
         UpdateLinks();
+        StartReplicasIfAllowed();
         if (wasStarting && !_peers.IsStarting(from))
         {
             _replicas.OnLinksChanged();
@@ -212,6 +230,36 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
         }
     }
 
+    /// <summary>All replicas share the disk, so none of them may vote again. The exception stops the host.</summary>
+    private void StopIfOutdated(string? proof)
+    {
+        if (proof is not null)
+        {
+            throw DirectoryBan.Impose(_setup.Data, DirectoryBan.Outdated(proof));
+        }
+    }
+
+    /// <summary>The node keeps running, so that its beats stop the other nodes of its region, and its status says why.</summary>
+    private void StopSecondRegion()
+    {
+        _log.Error("{Region}: {Why}", _setup.Name, _admission.WhyWaiting);
+        _isClosed = true;
+        _client.OnMap(null);
+        foreach (var replica in _replicas.Close())
+        {
+            Review(replica);
+        }
+    }
+
+    private void StartReplicasIfAllowed()
+    {
+        // The latest placement counts even if it is not on disk, because a node with a full disk must still start.
+        if (!_replicas.IsOpen && _maps.Current is not null && _admission.MayStartReplicas(_maps.Latest!))
+        {
+            _replicas.Open();
+        }
+    }
+
     private void AddNews(Proto.Beat beat)
     {
         beat.MapVersion = _maps.Latest?.Version ?? 0;
@@ -219,8 +267,9 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
         beat.RulesVersion = _setup.RulesVersion;
         beat.IsStarting = _replicas.IsStarting;
         beat.IsStopping = _duties.IsStopping;
-        beat.View = _maps.Latest is null ? _formation.View : 0;
-        beat.HasBackup = _setup.HasBackup;
+        beat.View = _maps.Latest is null ? _admission.View : 0;
+        beat.HasBackup = _setup.HasBackup && _maps.Latest is null;
+        beat.OlderNode = _admission.OlderNode ?? "";
         beat.Settled.AddRange(_duties.Settled.Select(move => new Proto.Settled { Group = move.Group, Newest = move.Newest }));
     }
 
@@ -304,14 +353,21 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
         {
             _planning.OnTick(map, _replicas.Of(RegionGroup.Placement));
         }
-        else if (_formation.TryForm(Context.System.Scheduler.Now) is { } first)
+        else if (_admission.TryForm(Context.System.Scheduler.Now) is { } first)
         {
             _maps.Offer(first, isNews: true);
         }
 
         _peers.OnTick();
         UpdateLinks();
-        _maps.OnTick();
+        StartReplicasIfAllowed();
+        if (_admission.OlderNode is null)
+        {
+            // An empty node must get the placement of the older region.
+            _maps.OnTick();
+        }
+
+        _handlers.OnTick(_peers.Now);
         _turns.OnTick(_peers.Now);
         _duties.OnTick();
         _client.OnTick();
@@ -388,26 +444,52 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
             _log.Info("{Region}: the node {Node} at {Address} is now {State}", _setup.Name, node.Id, node.Address, node.State);
         }
 
-        _client.Map = map;
+        _client.OnMap(map);
         _peers.OnMap(map);
         foreach (var replica in _replicas.Adopt(map))
         {
             Review(replica);
         }
+
+        StartReplicasIfAllowed();
     }
 
     // The host.
 
-    private string? WhyWaiting() => _maps.Current is null ? _formation.WhyWaiting : null;
+    private string? WhyWaiting() => Serving is null ? _admission.WhyWaiting : null;
 
-    private NodeView View()
+    private NodeView View(Proto.ReportRequest request)
     {
-        var requests = _peers.All.Where(peer => peer.IsUp).Select(
-            peer => new PeerRequest(peer.Speaker, _peers.Stamp(new Proto.Envelope { ReportRequest = new() }, peer.Id)));
-        return new NodeView(_setup.Self, _maps.Current, WhyWaiting(), Report(), [.. requests], _paths);
+        var linked = _peers.All.Where(peer => peer.IsUp).ToList();
+        var requests = linked.Select(
+            peer => new PeerRequest(peer.Speaker, _peers.Stamp(new Proto.Envelope { ReportRequest = request }, peer.Id)));
+
+        var others = linked.Where(peer => !peer.Beat.HasBackup && peer.Beat.Groups == _setup.Groups)
+            .Select(peer => Placed(peer.Id, peer.Address));
+        return new NodeView(_setup.Self, Serving, WhyWaiting(), Report(request), [.. requests], _paths)
+        {
+            Reachable = [Placed(_setup.Self, _peers.Cluster.Self), .. others],
+        };
+
+        static PlacedNode Placed(NodeId id, Address address) => new(id, $"{address}", RegionNodeState.Active);
     }
 
-    private Proto.Report Report() => RegionSurvey.ReportOf(_replicas.All, _condition.JournalFailure, _setup.Build);
+    private Proto.Report Report(Proto.ReportRequest request)
+    {
+        if (request.Lost.Count > 0)
+        {
+            return new Proto.Report
+            {
+                Survivors = { RegionSurvey.SurvivorsOf(_replicas.All, request.Lost.Select(node => new NodeId(node)).ToHashSet()) },
+                MapVersion = _maps.Current?.Version ?? 0,
+                Linked = { _peers.All.Where(peer => peer.IsUp).Select(peer => peer.Id.Value) },
+            };
+        }
+
+        var report = RegionSurvey.ReportOf(_replicas.All, _condition.JournalFailure, _setup.Build);
+        report.IsPaused = _handlers.OnRequest(request, _peers.Now);
+        return report;
+    }
 
     private void OnHandOver()
     {
@@ -438,7 +520,7 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
     private sealed record RetryCalls;
 }
 
-/// <summary>Asks whether the node holds its share of the placement, and all its replicas have a leader.</summary>
+/// <summary>Asks whether the node holds its share of the placement, and all its replicas have a leader and their voters.</summary>
 internal sealed record IsReady;
 
 /// <summary>Tells the node to pass on all its leaderships, and to reply when it has.</summary>

@@ -1,4 +1,5 @@
 using Akka.Event;
+using AkkaRaft.Core.Membership;
 using AkkaRaft.Diagnostics;
 using AkkaRaft.Server.Health;
 using AkkaRaft.Sharding.Links;
@@ -22,8 +23,9 @@ internal sealed class NodeCondition(
 
     public string? JournalFailure => Problems.All.FirstOrDefault(problem => problem.Kind == ProblemKind.JournalFails)?.Description;
 
-    /// <summary>Whether the node holds its share of the placement, and all its replicas have a leader.</summary>
-    public bool IsReady(PlacementMap map) => WhyWaiting(map) is null && replicas.All.All(replica => replica.State?.Leader is not null);
+    /// <summary>Whether the node holds its share of the placement, and all its replicas have a leader and their voters.</summary>
+    public bool IsReady(PlacementMap map) =>
+        WhyWaiting(map) is null && replicas.All.All(replica => replica is { State.Leader: not null, LacksVoters: false });
 
     public HostCondition Describe(PlacementMap map) =>
         new([.. replicas.All.Select(Describe)]) { WhyWaiting = WhyWaiting(map), Warnings = [.. Problems.All] };
@@ -39,6 +41,16 @@ internal sealed class NodeCondition(
         _log.Update([.. Problems.All]);
     }
 
+    private static string? WhyNoFullMember(Replica replica, ClusterConfiguration members, string group)
+    {
+        if (!members.IsVoter(replica.Id.Name))
+        {
+            return $"this node does not vote in {group}";
+        }
+
+        return replica.LacksVoters ? $"{group}: {Replica.TooFewVoters(members.Voters.Length)}" : null;
+    }
+
     private ServerCondition Describe(Replica replica)
     {
         var group = replica.Group == RegionGroup.Placement ? "the placement group" : $"group {replica.Group}";
@@ -48,7 +60,7 @@ internal sealed class NodeCondition(
         {
             return condition with
             {
-                WhyNoFullMember = state.Configuration.IsVoter(replica.Id.Name) ? null : $"this node does not vote in {group}",
+                WhyNoFullMember = WhyNoFullMember(replica, state.Configuration, group),
                 WhyNoLeader = state.Leader is null ? $"{group} has no leader" : null,
             };
         }
@@ -77,6 +89,12 @@ internal sealed class NodeCondition(
         if (map.Find(setup.Self) is not { } self)
         {
             return "this node is waiting to be added to the region";
+        }
+
+        // A recovery concerns only some groups, and must not take the nodes away from the others.
+        if (map.Groups.Count(group => group is { Seed: not null, History: 0 }) is > 0 and var restoring)
+        {
+            return $"{restoring} groups of the restored backup do not have their {PlacementMap.ReplicasPerGroup} voters yet";
         }
 
         var former = map.Nodes.Where(node => MayBeFormerId(node, self))

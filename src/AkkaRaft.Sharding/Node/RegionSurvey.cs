@@ -1,5 +1,6 @@
 using Akka.Actor;
 using AkkaRaft.Core;
+using AkkaRaft.Sharding.Decisions;
 using AkkaRaft.Sharding.Placement;
 using AkkaRaft.Sharding.Replicas;
 using AkkaRaft.Sharding.Wire;
@@ -14,6 +15,9 @@ internal static class RegionSurvey
     private const int MaxProblems = 20;
     private const int MaxProblemLength = 400;
     private const string SeeLog = "see that node's log";
+
+    private const string NoMajority =
+        "it has no leader, because a majority of its nodes is unreachable. If their disks are lost, see akkaraft groups --help for --recover-without";
 
     /// <summary>A node that does not answer within this time is shown as unreachable.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
@@ -36,24 +40,52 @@ internal static class RegionSurvey
                 problem = problems <= MaxProblems ? Shortened(problem) : SeeLog;
             }
 
-            report.Replicas.Add(
-                new Proto.ReplicaReport { Group = replica.Group, Term = state.Term.Value, Leads = replica.Leads, Problem = problem });
+            report.Replicas.Add(new Proto.ReplicaReport
+            {
+                Group = replica.Group,
+                Term = state.Term.Value,
+                Leads = replica.Leads,
+                Problem = problem,
+                OnlyVoters = replica is { Leads: true, LacksVoters: true } ? state.Configuration.Voters.Length : 0,
+            });
         }
 
         return report;
     }
 
-    public static async Task<RegionStatus> RunAsync(string name, NodeView view, CancellationToken cancellationToken)
+    /// <summary>Describes the replicas whose groups may have no majority without some nodes.</summary>
+    public static IEnumerable<Proto.SurvivorReport> SurvivorsOf(IEnumerable<Replica> replicas, IReadOnlySet<NodeId> lost) =>
+        from replica in replicas
+        let state = replica.State
+        where state is not null && RecoveryPlanner.MayLoseMajority(replica.Placement, lost)
+        select new Proto.SurvivorReport
+        {
+            Group = replica.Group,
+            LastLogTerm = state.LastLogTerm.Value,
+            LastLogIndex = state.LastLogIndex.Value,
+            Leads = replica.Leads,
+            KeepsMajority = RecoveryPlanner.KeepsMajority(state.Configuration, lost),
+            HighestNumber = state.Configuration.Members.Select(member => ReplicaId.Of(member).Number).DefaultIfEmpty().Max(),
+        };
+
+    public static async Task<SurveyAnswers> RunAsync(string name, NodeView view, CancellationToken cancellationToken)
+    {
+        var asked = view.Map is null ? [] : view.Peers.Select(peer => AskAsync(peer, cancellationToken));
+        var answers = await Task.WhenAll(asked).ConfigureAwait(false);
+        var reports = answers.OfType<Proto.Envelope>().DistinctBy(answer => answer.From)
+            .ToDictionary(answer => new NodeId(answer.From), answer => answer.Report);
+        reports[view.Self] = view.Own;
+        return new SurveyAnswers(view, reports, StatusOf(name, view, reports));
+    }
+
+    private static RegionStatus StatusOf(string name, NodeView view, Dictionary<NodeId, Proto.Report> answers)
     {
         if (view.Map is not { } map)
         {
             return new RegionStatus(name, $"{view.Self}", [], []) { WhyWaiting = view.WhyWaiting };
         }
 
-        var answers = await Task.WhenAll(view.Peers.Select(peer => AskAsync(peer, cancellationToken))).ConfigureAwait(false);
-        var reports = answers.OfType<Proto.Envelope>().DistinctBy(answer => answer.From)
-            .ToDictionary(answer => new NodeId(answer.From), answer => new NodeReport(answer.Report));
-        reports[view.Self] = new NodeReport(view.Own);
+        var reports = answers.ToDictionary(answer => answer.Key, answer => new NodeReport(answer.Value));
         var nodes = map.Nodes.OrderBy(node => node.Id.Value)
             .Select(node => new RegionNode($"{node.Id}", node.Address, node.State, reports.ContainsKey(node.Id))
             {
@@ -94,12 +126,14 @@ internal static class RegionSurvey
         {
             null when !placement.IsMoving => $"its replica on {replica.Node} is not running; {reports[replica.Node].NextExplanation()}",
             { Problem.Length: > 0 } report => $"on {replica.Node}: {report.Problem}",
+            { OnlyVoters: > 0 } report => Replica.TooFewVoters(report.OnlyVoters),
             _ => null,
         });
+        var whyNoLeader = reachable.Count > PlacementMap.ReplicasPerGroup / 2 ? "it has no leader" : NoMajority;
         return new RegionGroup(number, [.. placement.Replicas.Select(replica => $"{replica.Node}")], leader, new Term(term))
         {
             IsMoving = placement.IsMoving,
-            Problem = problems.OfType<string>().FirstOrDefault() ?? (leader is null ? "it has no leader" : null),
+            Problem = problems.OfType<string>().FirstOrDefault() ?? (leader is null ? whyNoLeader : null),
         };
     }
 
@@ -121,10 +155,18 @@ internal static class RegionSurvey
     }
 }
 
-internal sealed record GetNodeView;
+/// <summary>Asks the node's actor for its <see cref="NodeView"/>. The request is for this node, and for the others.</summary>
+internal sealed record GetNodeView(Proto.ReportRequest Request);
+
+/// <summary>The reports of the nodes that have answered, including this one, and the status that follows from them.</summary>
+internal sealed record SurveyAnswers(NodeView View, IReadOnlyDictionary<NodeId, Proto.Report> Reports, RegionStatus Status);
 
 /// <summary>What a node knows without asking the others, and how to ask them.</summary>
 internal sealed record NodeView(
-    NodeId Self, PlacementMap? Map, string? WhyWaiting, Proto.Report Own, IReadOnlyList<PeerRequest> Peers, ReplicaPaths Paths);
+    NodeId Self, PlacementMap? Map, string? WhyWaiting, Proto.Report Own, IReadOnlyList<PeerRequest> Peers, ReplicaPaths Paths)
+{
+    /// <summary>This node, and the linked nodes that are in the placement or could be added to it.</summary>
+    public IReadOnlyList<PlacedNode> Reachable { get; init; } = [];
+}
 
 internal sealed record PeerRequest(IActorRef Target, LinkMessage Request);

@@ -25,9 +25,17 @@ internal static class MapFormat
             Version = map.Version,
             Nodes = { map.Nodes.Select(node => new Proto.Node { Id = node.Id.Value, Address = node.Address, State = (int)node.State }) },
             Groups = { map.Groups.Select(WriteGroup) },
+            IsRestored = map.IsRestored,
+            Abandoned = { map.Abandoned.Select(node => node.Value) },
         };
 
-        Proto.Group WriteGroup(GroupPlacement group) => new() { Replicas = { Pack(group.Replicas) }, Leaving = { Pack(group.Leaving) } };
+        Proto.Group WriteGroup(GroupPlacement group) => new()
+        {
+            Replicas = { Pack(group.Replicas) },
+            Leaving = { Pack(group.Leaving) },
+            Seed = (uint)(group.Seed?.Number ?? 0),
+            History = group.History,
+        };
 
         IEnumerable<uint> Pack(ImmutableArray<ReplicaId> replicas) =>
             replicas.SelectMany(replica => new[] { positions[replica.Node], (uint)replica.Number });
@@ -47,8 +55,11 @@ internal static class MapFormat
         }
 
         var nodes = map.Nodes.Select(node => new PlacedNode(new NodeId(node.Id), node.Address, (RegionNodeState)node.State));
-        var groups = map.Groups.Select(group => new GroupPlacement(Unpack(group.Replicas, map), Unpack(group.Leaving, map)));
-        return new PlacementMap(map.History, map.Version, [.. nodes], [.. groups]);
+        return new PlacementMap(map.History, map.Version, [.. nodes], [.. map.Groups.Select(group => Read(group, map))])
+        {
+            IsRestored = map.IsRestored,
+            Abandoned = [.. map.Abandoned.Select(node => new NodeId(node))],
+        };
     }
 
     public static void Save(PlacementMap map, string directory)
@@ -72,6 +83,19 @@ internal static class MapFormat
         {
             throw new DataDamagedException($"The file {path} is damaged: its checksum does not match.", cause);
         }
+    }
+
+    private static GroupPlacement Read(Proto.Group group, Proto.Map map)
+    {
+        var read = new GroupPlacement(Unpack(group.Replicas, map), Unpack(group.Leaving, map)) { History = group.History };
+        if (group.Seed == 0)
+        {
+            return read;
+        }
+
+        return read.All.Where(replica => replica.Number == group.Seed).ToList() is [var seed, ..]
+            ? read with { Seed = seed }
+            : throw new SerializationException("The placement has a group whose only copy is none of its replicas.");
     }
 
     private static ImmutableArray<ReplicaId> Unpack(IEnumerable<uint> numbers, Proto.Map map) =>

@@ -36,7 +36,8 @@ internal sealed class PlacementClient(RaftClient client)
         return map;
     }
 
-    private static NodeId Identify(PlacementMap map, string idOrAddress)
+    /// <exception cref="InvalidOperationException">No node, or more than one, has that id or address.</exception>
+    public static NodeId Identify(PlacementMap map, string idOrAddress)
     {
         var matches = map.Nodes.Where(node => $"{node.Id}" == idOrAddress || node.Address == idOrAddress).ToList();
         return matches switch

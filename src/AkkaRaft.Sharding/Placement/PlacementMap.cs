@@ -7,7 +7,7 @@ namespace AkkaRaft.Sharding.Placement;
 /// the other groups start and run without that group.
 /// </summary>
 /// <param name="History">Identifies the region: it is chosen when the region is formed or restored.</param>
-/// <param name="Version">Starts at 1, and rises by one with each change.</param>
+/// <param name="Version">Starts at 1, and rises by one with each change. A recovery of the placement group makes it jump.</param>
 /// <param name="Nodes">The nodes.</param>
 /// <param name="Groups">The placement group, and then the groups of entities.</param>
 internal sealed record PlacementMap(long History, long Version, ImmutableArray<PlacedNode> Nodes, ImmutableArray<GroupPlacement> Groups)
@@ -16,6 +16,18 @@ internal sealed record PlacementMap(long History, long Version, ImmutableArray<P
 
     /// <summary>The number of the replica that a restore fills. It follows those that would begin an empty group.</summary>
     public const int RestoredReplica = ReplicasPerGroup + 1;
+
+    /// <summary>Far more changes than lost nodes can have committed without any survivor hearing of them.</summary>
+    public const long RecoveryJump = 1 << 20;
+
+    /// <summary>The placement must fit into a frame. The oldest ids are the least likely to return.</summary>
+    private const int MaxAbandoned = 64;
+
+    /// <summary>Whether the region began with a backup.</summary>
+    public bool IsRestored { get; init; }
+
+    /// <summary>The nodes that an operator has declared lost. Groups have gone on without their entries, so they must never return.</summary>
+    public ImmutableArray<NodeId> Abandoned { get; init; } = [];
 
     /// <summary>The number of groups of entities.</summary>
     public int GroupCount => Groups.Length - 1;
@@ -32,7 +44,7 @@ internal sealed record PlacementMap(long History, long Version, ImmutableArray<P
     public static PlacementMap First(long history, IReadOnlyList<PlacedNode> nodes, int groups, NodeId? restoredOn)
     {
         var ofEntities = Enumerable.Range(0, groups).Select(group => restoredOn is { } seed ? Restored(group, seed) : Empty(group));
-        return new PlacementMap(history, Version: 1, [.. nodes], [Empty(group: 0), .. ofEntities]);
+        return new PlacementMap(history, Version: 1, [.. nodes], [Empty(group: 0), .. ofEntities]) { IsRestored = restoredOn is not null };
 
         IEnumerable<NodeId> NodesOf(int group) => Enumerable.Range(group, ReplicasPerGroup).Select(at => nodes[at % nodes.Count].Id);
 
@@ -42,9 +54,20 @@ internal sealed record PlacementMap(long History, long Version, ImmutableArray<P
         {
             var restored = new ReplicaId(seed, RestoredReplica);
             var replicas = NodesOf(group).Select((node, at) => node == seed ? restored : new ReplicaId(node, RestoredReplica + 1 + at));
-            return new GroupPlacement([.. replicas], NodesOf(group).Contains(seed) ? [] : [restored]);
+            return new GroupPlacement([.. replicas], NodesOf(group).Contains(seed) ? [] : [restored]) { Seed = restored };
         }
     }
+
+    /// <summary>A history begins with the time. So two recoveries never choose the same version, and the later one wins.</summary>
+    public static long VersionAfterRecovery(long version, long history) => Math.Max(version + RecoveryJump, history);
+
+    public long HistoryOf(int group) => this[group].History == 0 ? History : this[group].History;
+
+    public PlacementMap Abandon(IReadOnlySet<NodeId> lost) => this with
+    {
+        Nodes = [.. Nodes.Select(node => lost.Contains(node.Id) ? node with { State = RegionNodeState.Removed } : node)],
+        Abandoned = [.. Abandoned.Union(lost.OrderBy(node => node.Value)).TakeLast(MaxAbandoned)],
+    };
 
     public PlacedNode? Find(NodeId id) => Nodes.FirstOrDefault(node => node.Id == id);
 
@@ -62,7 +85,17 @@ internal sealed record PlacedNode(NodeId Id, string Address, RegionNodeState Sta
 /// <param name="Leaving">Former replicas. They keep running until the group has committed a configuration without them.</param>
 internal sealed record GroupPlacement(ImmutableArray<ReplicaId> Replicas, ImmutableArray<ReplicaId> Leaving)
 {
-    public bool IsMoving => !Leaving.IsEmpty;
+    /// <summary>
+    /// The replica that has the only copy after a restore or a recovery. It begins a new history as the only voter. Null once the group has
+    /// all its voters.
+    /// </summary>
+    public ReplicaId? Seed { get; init; }
+
+    /// <summary>The history that the group's last recovery has begun, or 0 if it has that of the region.</summary>
+    public long History { get; init; }
+
+    /// <summary>Whether the group's members may differ from <see cref="Replicas"/>.</summary>
+    public bool IsMoving => !Leaving.IsEmpty || Seed is not null;
 
     /// <summary>The replica that was placed last. Its number identifies this set of replicas.</summary>
     public ReplicaId Newest => Replicas.MaxBy(replica => replica.Number);
@@ -78,7 +111,7 @@ internal sealed record GroupPlacement(ImmutableArray<ReplicaId> Replicas, Immuta
     public ReplicaId? On(NodeId node) => All.Where(replica => replica.Node == node).Cast<ReplicaId?>().FirstOrDefault();
 
     public GroupPlacement Move(ReplicaId from, NodeId to) =>
-        new(Replicas.Replace(from, new ReplicaId(to, Newest.Number + 1)), Leaving.Add(from));
+        this with { Replicas = Replicas.Replace(from, new ReplicaId(to, Newest.Number + 1)), Leaving = Leaving.Add(from) };
 
     public GroupPlacement Prefer(ReplicaId leader) => this with { Replicas = [leader, .. Replicas.Remove(leader)] };
 }

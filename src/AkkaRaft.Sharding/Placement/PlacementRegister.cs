@@ -18,7 +18,9 @@ internal sealed class PlacementRegister : IStateMachine<MapMessage, MapQuery>, I
     /// <summary>Stores the map if it is the next version. Returns the stored map in either case.</summary>
     public object Apply(LogIndex index, MapMessage command)
     {
-        if (command.Map.Version == _map.Version + 1)
+        // After its own recovery, this group begins empty, and the nodes have a version that it has never stored.
+        var step = command.Map.Version - _map.Version;
+        if (step is 1 or >= PlacementMap.RecoveryJump)
         {
             _map = command.Map;
         }

@@ -1,3 +1,5 @@
+using System.Collections.Immutable;
+
 namespace AkkaRaft.Sharding.Placement;
 
 /// <summary>
@@ -41,7 +43,7 @@ internal sealed class Planner(IReadOnlyDictionary<NodeId, NodeFacts> facts, Time
         {
             if (map[group].IsMoving && map[group].Newest.Number == newest)
             {
-                map = map.With(group, map[group] with { Leaving = [] });
+                map = map.With(group, map[group] with { Leaving = [], Seed = null });
             }
         }
 
@@ -54,7 +56,7 @@ internal sealed class Planner(IReadOnlyDictionary<NodeId, NodeFacts> facts, Time
         {
             var known = map.Find(id);
             var node = new PlacedNode(id, seen.Address, known?.State == RegionNodeState.Removed ? known.State : RegionNodeState.Active);
-            if (known is null && seen.IsClusterMember && !seen.IsStopping && !IsTaken(map, seen.Address))
+            if (known is null && !map.Abandoned.Contains(id) && seen.IsClusterMember && !seen.IsStopping && !IsTaken(map, seen.Address))
             {
                 map = GiveUpOnFormerIds(map, seen.Address).With(node);
             }
@@ -106,7 +108,7 @@ internal sealed class Planner(IReadOnlyDictionary<NodeId, NodeFacts> facts, Time
         {
             // A group changes one replica at a time. But a move to a lost node would never end, so it is redirected.
             var group = map[number];
-            var candidates = group.IsMoving ? [group.Newest] : group.Replicas;
+            var candidates = group.IsMoving ? Arriving(group) : group.Replicas;
             var from = candidates.FirstOrDefault(replica => unwanted.Contains(replica.Node) && !(group.IsMoving && IsUp(replica.Node)));
             if (room > 0 && from != default && HasQuorum(group) && LeastLoaded(map, group) is { } to)
             {
@@ -117,6 +119,10 @@ internal sealed class Planner(IReadOnlyDictionary<NodeId, NodeFacts> facts, Time
 
         return map;
     }
+
+    /// <summary>The replicas of a moving group that may have no data yet.</summary>
+    private static ImmutableArray<ReplicaId> Arriving(GroupPlacement group) =>
+        group.Seed is { } seed ? group.Replicas.Remove(seed) : [group.Newest];
 
     private PlacementMap EvenOutReplicas(PlacementMap map)
     {
@@ -188,8 +194,9 @@ internal sealed class Planner(IReadOnlyDictionary<NodeId, NodeFacts> facts, Time
     private int RoomForMoves(PlacementMap map) =>
         maxMoves - map.Groups.Count(group => group.IsMoving && IsUp(group.Newest.Node) && HasQuorum(group));
 
-    private bool HasQuorum(GroupPlacement group) =>
-        group.All.Count(replica => IsUp(replica.Node) && !(group.IsMoving && replica == group.Newest)) > PlacementMap.ReplicasPerGroup / 2;
+    private bool HasQuorum(GroupPlacement group) => group.Seed is { } seed
+        ? IsUp(seed.Node)
+        : group.All.Count(replica => IsUp(replica.Node) && !(group.IsMoving && replica == group.Newest)) > PlacementMap.ReplicasPerGroup / 2;
 
     /// <summary>During an upgrade, only a node with the newest code can apply the rules of every group.</summary>
     private bool MayReceive(PlacedNode node) => node.State == RegionNodeState.Active

@@ -29,6 +29,11 @@ internal sealed class Replica(int group, ReplicaId id, GroupPlacement placement,
 
     public GroupPlacement Placement { get; set; } = placement;
 
+    public long History => history;
+
+    /// <summary>Whether its journal must get the <see cref="Decisions.SeedRecords"/> before it starts.</summary>
+    public bool NeedsSeeding { get; set; } = placement.Seed == id;
+
     /// <summary>Null until the node has started it.</summary>
     public IActorRef? Supervisor { get; set; }
 
@@ -44,6 +49,9 @@ internal sealed class Replica(int group, ReplicaId id, GroupPlacement placement,
     public RaftStatus? Refusal => _refusal;
 
     public bool Leads => State?.Role == RaftRole.Leader;
+
+    /// <summary>Whether it runs in a group that has fewer than three voters, as after a restore or a recovery.</summary>
+    public bool LacksVoters => State?.Configuration.Voters.Length < PlacementMap.ReplicasPerGroup;
 
     public RaftSettings Settings => field ??= GroupSettings.Of(node.Setup, group, id);
 
@@ -86,6 +94,9 @@ internal sealed class Replica(int group, ReplicaId id, GroupPlacement placement,
 
     public bool GathersProposals => true;
 
+    public static string TooFewVoters(int voters) =>
+        $"it has {voters} of its {PlacementMap.ReplicasPerGroup} voters, and waits until the other replicas have its data";
+
     /// <summary>
     /// Returns whether the linked members have changed. A member on a starting node counts only once it has sent something. Otherwise all
     /// sleeping leaders would wake at once, and their heartbeats would take the CPU time that the node needs to start its replicas.
@@ -119,6 +130,12 @@ internal sealed class Replica(int group, ReplicaId id, GroupPlacement placement,
     public (RaftClient Client, string Contact) CreateClient(ActorSystem system, IActorRef supervisor) =>
         (node.CreateClient(group), id.Name.Value);
 
+    /// <summary>The placement group goes on, because only a new placement can replace a node that fails to catch up.</summary>
+    public string? WhyTooFewVoters(ServerContext server, IPeerDirectory peers) =>
+        server.Configuration.Voters.Length is < PlacementMap.ReplicasPerGroup and var voters && group != RegionGroup.Placement
+            ? TooFewVoters(voters)
+            : null;
+
     public IReadOnlyList<RaftInput> NewsFor(ServerContext server)
     {
         // A change of the disk wakes a leader, so report only real ones.
@@ -141,7 +158,14 @@ internal sealed class Replica(int group, ReplicaId id, GroupPlacement placement,
 
     public void Report(GroupReport report) => node.Actor.Tell(new ReplicaChanged(this, report), ActorRefs.NoSender);
 
-    public void OnRefused(RaftStatus status) => _refusal = status;
+    public void OnRefused(RaftStatus status, Exception cause)
+    {
+        _refusal = status;
+        if (cause.InnerException is OutdatedCopyException proof)
+        {
+            node.Actor.Tell(new CopyIsOutdated($"in {Settings.ClusterId}, {proof.Message}"), ActorRefs.NoSender);
+        }
+    }
 
     public void OnStopped()
     {
@@ -172,5 +196,8 @@ internal sealed record ReplicaServices(
 }
 
 internal sealed record ReplicaChanged(Replica Replica, GroupReport? State) : IDeadLetterSuppression;
+
+/// <summary>A replica has proof that the node's directory is an outdated copy.</summary>
+internal sealed record CopyIsOutdated(string Proof) : IDeadLetterSuppression;
 
 internal sealed record TurnWanted(Replica Replica, ElectionTimeout Timeout) : IDeadLetterSuppression;

@@ -19,16 +19,25 @@ internal sealed class ReplicaTable(IActorContext context, NodeSetup setup, PeerN
     /// <summary>With more, a started replica would answer so late that its leader repeats its heartbeats.</summary>
     private const int StartsAtOnce = 16;
 
+    private static readonly TimeSpan SeedingRetryInterval = TimeSpan.FromSeconds(1);
+
     private readonly Replica?[] _replicas = new Replica?[setup.Groups - RegionGroup.Placement];
     private readonly Queue<Replica> _unstarted = new();
-    private readonly Dictionary<IActorRef, Replica> _dropped = [];
+    private readonly Dictionary<IActorRef, StoppingReplica> _stopping = [];
+
+    /// <summary>The groups whose former replica is still stopping, or whose journal is being seeded. A journal takes only one writer.</summary>
+    private readonly HashSet<int> _busy = [];
     private readonly BoundedLog _log = BoundedLog.For(context);
     private bool _hasMap;
+    private bool _isClosed;
 
     /// <summary>Other threads may read this for the metrics. They then see each replica either before or after a change.</summary>
     public IEnumerable<Replica> All => _replicas.OfType<Replica>();
 
     public bool IsStarting => _unstarted.Count > 0;
+
+    /// <summary>Whether <see cref="Open"/> has been called. No replica starts before that.</summary>
+    public bool IsOpen { get; private set; }
 
     public Replica? Of(int group) => _replicas.ElementAtOrDefault(group - RegionGroup.Placement);
 
@@ -46,13 +55,14 @@ internal sealed class ReplicaTable(IActorContext context, NodeSetup setup, PeerN
         {
             var placement = map[group];
             var wanted = placement.On(setup.Self);
-            if (Of(group) is { } former && former.Id != wanted)
+            if (Of(group) is { } former && (former.Id != wanted || former.History != map.HistoryOf(group)))
             {
-                Drop(former);
+                // The survivor of a recovery keeps its data, and starts again in the new history.
+                Drop(former, deletes: former.Id != wanted);
                 changed.Add(former);
             }
 
-            if (Of(group) is { } kept && !kept.Placement.All.SequenceEqual(placement.All))
+            if (Of(group) is { } kept && (!kept.Placement.All.SequenceEqual(placement.All) || kept.Placement.Seed != placement.Seed))
             {
                 kept.Placement = placement;
                 UpdateLinks(kept);
@@ -60,7 +70,7 @@ internal sealed class ReplicaTable(IActorContext context, NodeSetup setup, PeerN
             }
             else if (Of(group) is null && wanted is { } id)
             {
-                Add(new Replica(group, id, placement, map.History, services));
+                Add(new Replica(group, id, placement, map.HistoryOf(group), services));
             }
         }
 
@@ -68,12 +78,23 @@ internal sealed class ReplicaTable(IActorContext context, NodeSetup setup, PeerN
         return changed;
     }
 
+    public void Open()
+    {
+        IsOpen = true;
+        StartSome();
+    }
+
     /// <summary>Starts the next batch. The placement group is in the first.</summary>
     public void StartSome()
     {
+        if (!IsOpen || _isClosed)
+        {
+            return;
+        }
+
         for (var started = 0; started < StartsAtOnce && _unstarted.TryDequeue(out var replica); started++)
         {
-            if (Of(replica.Group) == replica)
+            if (Of(replica.Group) == replica && replica.Supervisor is null && !_busy.Contains(replica.Group))
             {
                 Start(replica);
             }
@@ -116,16 +137,38 @@ internal sealed class ReplicaTable(IActorContext context, NodeSetup setup, PeerN
 
     public void OnStopped(IActorRef supervisor)
     {
-        if (_dropped.Remove(supervisor, out var replica))
+        if (!_stopping.Remove(supervisor, out var stopped))
         {
-            Delete(NodeSetup.StreamOf(replica.Group, replica.Id));
+            return;
         }
+
+        if (stopped.Deletes)
+        {
+            Delete(NodeSetup.StreamOf(stopped.Replica.Group, stopped.Replica.Id));
+        }
+
+        Release(stopped.Replica.Group);
+    }
+
+    public void OnSeeded(Replica replica)
+    {
+        replica.NeedsSeeding = false;
+        Release(replica.Group);
+    }
+
+    /// <summary>Stops all replicas at once and for good, and keeps their data. Returns them.</summary>
+    public IReadOnlyList<Replica> Close()
+    {
+        _isClosed = true;
+        List<Replica> all = [.. All];
+        all.ForEach(replica => Drop(replica, deletes: false));
+        return all;
     }
 
     /// <summary>Lets all replicas finish their writes. The task ends when they have stopped.</summary>
     public Task StopAllAsync()
     {
-        _unstarted.Clear();
+        _isClosed = true;
         return Task.WhenAll(All.Select(replica => replica.Supervisor).OfType<IActorRef>().Select(raft => Raft.StopAsync(raft)).ToList());
     }
 
@@ -136,13 +179,55 @@ internal sealed class ReplicaTable(IActorContext context, NodeSetup setup, PeerN
         _unstarted.Enqueue(replica);
     }
 
+    private void Release(int group)
+    {
+        _busy.Remove(group);
+        if (Of(group) is { } waiting)
+        {
+            _unstarted.Enqueue(waiting);
+            StartSome();
+        }
+    }
+
     private void Start(Replica replica)
     {
+        if (replica.NeedsSeeding)
+        {
+            var system = context.System;
+            _busy.Add(replica.Group);
+            Task.Run(() => SeedAsync(system, replica)).PipeTo(context.Self, success: () => new ReplicaSeeded(replica));
+            return;
+        }
+
         var stateMachines = replica.Group == RegionGroup.Placement
             ? new StateMachineFactory(() => new PlacementRegister(), setup.Codec)
             : new StateMachineFactory(setup.CreateEntities, setup.Codec, hasEntities: true);
         var name = ReplicaPaths.ActorNameOf(replica.Group, replica.Id);
         replica.Supervisor = context.ActorOf(RaftSupervisor.PropsOf(replica, stateMachines), name);
+    }
+
+    /// <summary>Tries until it succeeds, or until the placement no longer wants that. The journal may be failing, or the disk full.</summary>
+    private async Task SeedAsync(ActorSystem system, Replica replica)
+    {
+        for (var attempt = 1L; Of(replica.Group) == replica && !system.WhenTerminated.IsCompleted; attempt++)
+        {
+            try
+            {
+                var mayBeEmpty = replica.Group == RegionGroup.Placement;
+                await ReplicaSeed.WriteAsync(system, replica.Settings, replica.History, mayBeEmpty).ConfigureAwait(false);
+                return;
+            }
+            catch (Exception cause)
+            {
+                // Powers of two keep a lasting failure from flooding the log.
+                if (long.IsPow2(attempt))
+                {
+                    _log.Error("{Group} cannot begin its new history yet: {Why}", replica.Settings.ClusterId, FailureText.Of(cause));
+                }
+            }
+
+            await Task.Delay(SeedingRetryInterval).ConfigureAwait(false);
+        }
     }
 
     private void UpdateLinks(Replica replica, NodeId? heard = null)
@@ -153,17 +238,18 @@ internal sealed class ReplicaTable(IActorContext context, NodeSetup setup, PeerN
         }
     }
 
-    private void Drop(Replica replica)
+    private void Drop(Replica replica, bool deletes)
     {
         _replicas[replica.Group - RegionGroup.Placement] = null;
         replica.State = null;
         if (replica.Supervisor is { } supervisor)
         {
-            _dropped.Add(supervisor, replica);
+            _stopping.Add(supervisor, new StoppingReplica(replica, deletes));
+            _busy.Add(replica.Group);
             context.Watch(supervisor);
             context.Stop(supervisor);
         }
-        else
+        else if (deletes)
         {
             Delete(NodeSetup.StreamOf(replica.Group, replica.Id));
         }
@@ -171,15 +257,21 @@ internal sealed class ReplicaTable(IActorContext context, NodeSetup setup, PeerN
 
     private void DeleteLeftovers(PlacementMap map)
     {
-        var placed =
-            from number in map.Numbers
-            from replica in map[number].All
-            where replica.Node == setup.Self
-            select NodeSetup.StreamOf(number, replica);
-        foreach (var stream in setup.Stored.Except(placed))
+        foreach (var stream in setup.Stored.Where(stream => IsLeftover(stream, map)))
         {
             Delete(stream);
         }
+    }
+
+    /// <summary>A replica that is newer than the placement means that the file is outdated. The other nodes will send the current one.</summary>
+    private bool IsLeftover(string stream, PlacementMap map)
+    {
+        if (NodeSetup.ReplicaOf(stream) is not var (group, number) || group >= map.GroupCount)
+        {
+            return true;
+        }
+
+        return map[group].On(setup.Self)?.Number != number && number <= map[group].Newest.Number;
     }
 
     private void Delete(string stream)
@@ -207,6 +299,10 @@ internal sealed class ReplicaTable(IActorContext context, NodeSetup setup, PeerN
             _log.Warning("{Region}: {Folder} cannot be deleted. The next start tries again. {Why}", setup.Name, folder, cause.Message);
         }
     }
+
+    private readonly record struct StoppingReplica(Replica Replica, bool Deletes);
 }
+
+internal sealed record ReplicaSeeded(Replica Replica) : IDeadLetterSuppression;
 
 internal sealed record StartReplicas : IDeadLetterSuppression;

@@ -11,6 +11,35 @@ internal sealed class BackupDownload(RaftClient client, string contactPoint)
     private const int BackupPartBytes = 48 * 1024;
     private const int BackupPartsInFlight = 8;
 
+    /// <summary>Only taking a backup needs permission. Reading it needs this number, so it must be impossible to guess.</summary>
+    private readonly long _token = BitConverter.ToInt64(RandomNumberGenerator.GetBytes(sizeof(long)));
+    private BackupTaken? _taken;
+
+    /// <summary>By default, the backup has every command that was committed before it began.</summary>
+    public Consistency Consistency { get; init; } = Consistency.LinearizableLocal;
+
+    /// <summary>Has the server capture its state and write it to a file. A download does that first, unless it has been done.</summary>
+    public async Task<BackupTaken> TakeAsync(CancellationToken cancellationToken)
+    {
+        while (_taken is null)
+        {
+            try
+            {
+                _taken = await client.QueryAsync<BackupTaken>(new TakeBackup(_token), Consistency, contactPoint, cancellationToken)
+                    .ConfigureAwait(false);
+            }
+            catch (QueryFailedException failure) when (failure.TimedOut)
+            {
+                cancellationToken.ThrowIfCancellationRequested();
+            }
+        }
+
+        return _taken;
+    }
+
+    /// <summary>Frees the server's file. If this request fails, the server drops the abandoned backup later.</summary>
+    public void Drop() => _ = AskServerAsync<object?>(new DropBackup(_token), CancellationToken.None);
+
     /// <summary>Downloads a backup to a stream. Calls <paramref name="written"/> with the bytes written and the total size.</summary>
     public Task<BackupSummary> WriteToAsync(Stream target, Action<long, long>? written, CancellationToken cancellationToken)
     {
@@ -28,24 +57,20 @@ internal sealed class BackupDownload(RaftClient client, string contactPoint)
     /// <summary>Downloads a backup. Calls <paramref name="write"/> with each part and the total size.</summary>
     public async Task<BackupSummary> ReadAsync(Func<ReadOnlyMemory<byte>, long, Task> write, CancellationToken cancellationToken)
     {
-        // Only taking a backup needs permission. Reading it needs this number, so it must be impossible to guess.
-        var token = BitConverter.ToInt64(RandomNumberGenerator.GetBytes(sizeof(long)));
         try
         {
-            return await ReadAsync(token, write, cancellationToken).ConfigureAwait(false);
+            return await ReadPartsAsync(write, cancellationToken).ConfigureAwait(false);
         }
         catch (Exception failure) when (failure is not QueryFailedException)
         {
-            // If this request fails too, the server drops the abandoned backup later.
-            _ = AskServerAsync<object?>(new DropBackup(token), CancellationToken.None);
+            Drop();
             throw;
         }
     }
 
-    private async Task<BackupSummary> ReadAsync(
-        long token, Func<ReadOnlyMemory<byte>, long, Task> write, CancellationToken cancellationToken)
+    private async Task<BackupSummary> ReadPartsAsync(Func<ReadOnlyMemory<byte>, long, Task> write, CancellationToken cancellationToken)
     {
-        var taken = await TakeBackupAsync(token, cancellationToken).ConfigureAwait(false);
+        var taken = await TakeAsync(cancellationToken).ConfigureAwait(false);
         using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
         var parts = new Queue<Task<BackupPart>>();
         var asked = 0L;
@@ -54,7 +79,7 @@ internal sealed class BackupDownload(RaftClient client, string contactPoint)
             while (asked < taken.SizeBytes && parts.Count < BackupPartsInFlight)
             {
                 var length = (int)Math.Min(BackupPartBytes, taken.SizeBytes - asked);
-                parts.Enqueue(AskServerAsync<BackupPart>(new ReadBackup(token, asked, length), cancellationToken));
+                parts.Enqueue(AskServerAsync<BackupPart>(new ReadBackup(_token, asked, length), cancellationToken));
                 asked += length;
             }
 
@@ -63,27 +88,11 @@ internal sealed class BackupDownload(RaftClient client, string contactPoint)
             await write(part.Data, taken.SizeBytes).ConfigureAwait(false);
         }
 
-        await AskServerAsync<object?>(new DropBackup(token), cancellationToken).ConfigureAwait(false);
+        await AskServerAsync<object?>(new DropBackup(_token), cancellationToken).ConfigureAwait(false);
         var checksum = Convert.ToHexStringLower(hash.GetHashAndReset());
         return checksum == taken.Checksum
             ? new BackupSummary(taken.LastIncludedIndex, taken.LastIncludedTerm, taken.SizeBytes, checksum)
             : throw new InvalidDataException($"The SHA-256 of the downloaded backup is {checksum} instead of {taken.Checksum}.");
-    }
-
-    private async Task<BackupTaken> TakeBackupAsync(long token, CancellationToken cancellationToken)
-    {
-        while (true)
-        {
-            try
-            {
-                return await client.QueryAsync<BackupTaken>(
-                    new TakeBackup(token), Consistency.LinearizableLocal, contactPoint, cancellationToken).ConfigureAwait(false);
-            }
-            catch (QueryFailedException failure) when (failure.TimedOut)
-            {
-                cancellationToken.ThrowIfCancellationRequested();
-            }
-        }
     }
 
     private Task<T> AskServerAsync<T>(object query, CancellationToken cancellationToken) =>

@@ -66,7 +66,11 @@ internal sealed class JournalAccess(ActorSystem system, string serverId, string 
             {
                 _pending = write.Done;
                 PersistAll(write.Records, _ => { });
-                DeferAsync(write, _ => write.Done.TrySetResult(LastSequenceNr));
+                DeferAsync(write, _ =>
+                {
+                    CrashPoint.Reached(CrashPoint.AfterWrite);
+                    write.Done.TrySetResult(LastSequenceNr);
+                });
             });
         }
 

@@ -29,7 +29,8 @@ internal sealed class SnapshotFileReader : ForwardStream
         Fill(head);
         if (!head.StartsWith(Magic))
         {
-            throw new InvalidDataException("The file is not an AkkaRaft snapshot.");
+            var hint = head.StartsWith("PK"u8) ? " If it is the backup of a region, restore it with RaftRegionOptions.RestoreFrom." : "";
+            throw new InvalidDataException($"The file is not an AkkaRaft snapshot.{hint}");
         }
 
         var version = BinaryPrimitives.ReadInt32LittleEndian(head[Magic.Length..]);

@@ -476,7 +476,7 @@ internal sealed class RaftSupervisor : UntypedActor, IWithTimers
         _repairing.Cancel();
         _logger.Refused(cause);
         Announce(new ServerRefused(cause));
-        _host.OnRefused(_down);
+        _host.OnRefused(_down, cause);
         Become(Refused);
     }
 

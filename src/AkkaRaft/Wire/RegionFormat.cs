@@ -9,7 +9,7 @@ internal static class RegionFormat
 {
     public static Proto.RegionRequest Write(RegionRequest request)
     {
-        var written = new Proto.RegionRequest { NodeToRemove = request.NodeToRemove };
+        var written = new Proto.RegionRequest { NodeToRemove = request.NodeToRemove, LostNodes = { request.LostNodes } };
         if (request.Group is { } group)
         {
             written.Group = group;
@@ -18,7 +18,8 @@ internal static class RegionFormat
         return written;
     }
 
-    public static RegionRequest Read(Proto.RegionRequest read) => new(read.NodeToRemove) { Group = read.HasGroup ? read.Group : null };
+    public static RegionRequest Read(Proto.RegionRequest read) =>
+        new(read.NodeToRemove) { Group = read.HasGroup ? read.Group : null, LostNodes = [.. read.LostNodes] };
 
     public static Proto.RegionAnswer Write(RegionAnswer answer)
     {
@@ -34,6 +35,8 @@ internal static class RegionFormat
             Problems = { problems },
             History = status.History,
             Replicas = { answer.Replicas },
+            Recovered = { answer.Recovered },
+            StillDown = { answer.StillDown },
         };
         if (status.WhyWaiting is { } why)
         {
@@ -59,7 +62,12 @@ internal static class RegionFormat
             WhyWaiting = read.HasWhyWaiting ? read.WhyWaiting : null,
             History = read.History,
         };
-        return new RegionAnswer(status, read.HasRefusal ? read.Refusal : null) { Replicas = [.. read.Replicas] };
+        return new RegionAnswer(status, read.HasRefusal ? read.Refusal : null)
+        {
+            Replicas = [.. read.Replicas],
+            Recovered = [.. read.Recovered],
+            StillDown = [.. read.StillDown],
+        };
     }
 
     private static Proto.RegionNode Write(RegionNode node) =>

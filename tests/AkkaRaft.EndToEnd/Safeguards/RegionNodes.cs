@@ -12,7 +12,7 @@ internal sealed class RegionNodes : HostNodes
 {
     public const string Entity = "party";
 
-    private const string QuickCluster =
+    public const string QuickCluster =
         """
         akka.cluster {
           gossip-interval = 200ms, leader-actions-interval = 200ms, periodic-tasks-initial-delay = 200ms, seed-node-timeout = 1s

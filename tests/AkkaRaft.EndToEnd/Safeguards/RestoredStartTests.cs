@@ -1,5 +1,7 @@
+using AkkaRaft.Core;
 using AkkaRaft.EndToEnd.Harness;
 using AkkaRaft.Node.Errors;
+using AkkaRaft.Testing;
 using static AkkaRaft.EndToEnd.Safeguards.ThreeNodes;
 
 namespace AkkaRaft.EndToEnd.Safeguards;
@@ -119,6 +121,26 @@ public sealed class RestoredStartTests
 
         await nodes.AwaitLogAsync("which does not have this");
         Assert.Empty(Directory.GetFiles(nodes.DirectoryOf(0), "*.damaged-*"));
+    }
+
+    [Fact]
+    public async Task A_restored_server_accepts_no_command_while_it_has_the_only_copy_and_the_others_respond()
+    {
+        await using var nodes = new HostNodes();
+        await BackUpAndLoseAllAsync(nodes);
+        nodes.RestoreFrom = nodes.PathOf("backup");
+        nodes.Hocon = "akka-raft.client.timeout = 3s";
+        nodes.Launch(0);
+        await nodes.AwaitNotReadyAsync(0, "waiting for node2, node3");
+
+        // These members refuse all entries.
+        nodes.Hocon = "akka-raft.min-free-disk = 1000000GiB";
+        nodes.Launch(1);
+        nodes.Launch(2);
+        await Eventually.IsTrueAsync("the leader", async () => (await nodes.Hosts[0].StatusAsync()).Role == RaftRole.Leader);
+
+        var refusal = await Assert.ThrowsAsync<ProposalRejectedException>(() => nodes.AddAsync(0, "bob"));
+        Assert.Contains("it has the only copy of the restored data", refusal.Message);
     }
 
     /// <summary>Leaves node 0 with a restored backup, and the others without directories.</summary>

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.Runtime.Serialization;
 using System.Text.Json;
 using AkkaRaft.Data;
 using AkkaRaft.Journal.Files;
@@ -50,6 +51,11 @@ internal static class InspectCommand
                 throw new NodeException($"{path} is a file, but --journal and --snapshots require a data directory.", ExitCodes.WrongUse);
             }
 
+            if (RegionBackupFile.IsOne(path))
+            {
+                return InspectRegions(path, json);
+            }
+
             var snapshot = SnapshotInspection.Of(path);
             Console.WriteLine(json ? JsonSerializer.Serialize(ToJson(snapshot)) : ToText(snapshot));
             return snapshot.Fault is null ? ExitCodes.Success : ExitCodes.Failure;
@@ -59,6 +65,26 @@ internal static class InspectCommand
         var inspection = await DataDirectoryInspection.OfAsync(path, journal, snapshots, isInUse: obstacle is not null);
         Console.WriteLine(json ? JsonSerializer.Serialize(ToJson(inspection), JsonSerializerOptions.Web) : ToText(inspection));
         return inspection.Faults.Count == 0 ? ExitCodes.Success : ExitCodes.Failure;
+    }
+
+    private static int InspectRegions(string path, bool json)
+    {
+        var name = Path.GetFileName(path);
+        try
+        {
+            using var backup = RegionBackupFile.Open(path);
+            var regions = backup.Regions.Select(region => $"The region '{region.Name}' has {region.Groups.Count} groups"
+                + (region.WhyIncomplete() is { } lacking ? $", but is INCOMPLETE: {lacking}." : "."));
+            string[] lines = [$"{name}: {backup.SizeBytes} bytes, SHA-256 {backup.Checksum}.", .. regions, "All checksums are valid."];
+            Console.WriteLine(json ? JsonSerializer.Serialize(ToJson(path, backup)) : string.Join(Environment.NewLine, lines));
+            return ExitCodes.Success;
+        }
+        catch (Exception fault) when (fault is InvalidDataException or SerializationException)
+        {
+            var text = $"{name}: {LabelOf(isDamaged: fault is InvalidDataException)}: {fault.Message}";
+            Console.WriteLine(json ? JsonSerializer.Serialize(new { file = path, fault = fault.Message }) : text);
+            return ExitCodes.Failure;
+        }
     }
 
     private static string ToText(InspectedDirectory inspection)
@@ -101,6 +127,21 @@ internal static class InspectCommand
     }
 
     private static string LabelOf(bool isDamaged) => isDamaged ? "DAMAGED" : "UNREADABLE";
+
+    private static object ToJson(string path, RegionBackupFile backup) => new
+    {
+        file = path,
+        sizeBytes = backup.SizeBytes,
+        sha256 = backup.Checksum,
+        regions = backup.Regions.Select(region => new
+        {
+            region = region.Name,
+            groups = region.Groups.Count,
+            leftOut = region.From(GroupSource.None),
+            fromSurvivor = region.From(GroupSource.Survivor),
+        }),
+        fault = (string?)null,
+    };
 
     private static object ToJson(InspectedSnapshot snapshot) => new
     {

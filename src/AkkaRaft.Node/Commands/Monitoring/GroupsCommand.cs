@@ -4,7 +4,7 @@ using AkkaRaft.Node.Commands.Common;
 
 namespace AkkaRaft.Node.Commands.Monitoring;
 
-/// <summary>The command <c>groups</c>, which shows the nodes and groups of an application's region, and removes a node from it.</summary>
+/// <summary>The command <c>groups</c>, which shows the nodes and groups of an application's region, removes a node, or recovers.</summary>
 internal static class GroupsCommand
 {
     /// <summary>An outage gives hundreds of groups the same problem.</summary>
@@ -15,11 +15,36 @@ internal static class GroupsCommand
         var region = Parameters.Text("REGION", "The name that the application passes to WithRaftRegion.");
         var all = Parameters.Flag("--all", "List all groups, and not only those with a problem or a move.");
         var remove = Parameters.TextOption("--remove-node", "Move all replicas off the node with this id, which may be running or gone.");
+        var lost = Parameters.TextOption(
+            "--recover-without",
+            "Give up the nodes with these ids, separated by commas. Groups without a majority go on from a survivor, and may lose writes.");
+        var accepted = Parameters.Flag("--i-accept-data-loss", "Confirm --recover-without.");
         const string description = "Shows the placement, leaders and problems of a region. Exits with 1 if a group has a problem.";
-        return ClientCall.Define(
-            "groups", description, [region, all, remove], call => RunAsync(call, call.Get(region), call.Get(all), call.Get(remove)),
-            needsStateMachine: false);
+        return ClientCall.Define("groups", description, [region, all, remove, lost, accepted], ChooseAsync, needsStateMachine: false)
+            .Excludes("a recovery removes its nodes itself", remove, lost)
+            .Refuses(
+                result => result.IsGiven(lost) && !result.IsGiven(accepted),
+                $"A recovery loses the writes that only those nodes had, and they can never return. To go on, add {accepted.Name}.");
+
+        Task ChooseAsync(ClientCall call) => call.Get(lost) is { } nodes
+            ? RecoverAsync(call, call.Get(region), nodes)
+            : RunAsync(call, call.Get(region), call.Get(all), call.Get(remove));
     }
+
+    private static async Task RecoverAsync(ClientCall call, string region, string lost)
+    {
+        var answer = await RegionChoice.AskAsync(call, region, new RegionRequest { LostNodes = lost.Split(',', StringSplitOptions.TrimEntries) });
+        var text = $"{region}: {answer.Recovered.Count} groups go on from a survivor{ListOf(answer.Recovered)}.";
+        if (answer.StillDown.Count > 0)
+        {
+            text += $" {answer.StillDown.Count} have no running replica with data, and stay down{ListOf(answer.StillDown)}.";
+        }
+
+        call.Print(text, new { region, recovered = answer.Recovered, stillDown = answer.StillDown });
+        call.Failed = answer.StillDown.Count > 0;
+    }
+
+    private static string ListOf(IReadOnlyList<int> groups) => groups.Count == 0 ? "" : $": {string.Join(", ", groups)}";
 
     private static async Task RunAsync(ClientCall call, string region, bool all, string? remove)
     {

@@ -76,10 +76,14 @@ internal sealed class HostLink(IServerHost host, ServerContext server)
         var isSettled = !protocol.IsChangingMembers;
         var isSame = _reported is { } last && last.Role == protocol.Role && last.Term == protocol.CurrentTerm && last.Leader == leader
             && ReferenceEquals(last.Configuration, protocol.Configuration) && last.IsSettled == isSettled
-            && ReferenceEquals(last.Problems, _problems);
+            && ReferenceEquals(last.Problems, _problems) && (leader is not null || last.LastLogIndex == protocol.LastLogIndex);
         if (!isSame)
         {
-            _reported = new GroupReport(protocol.Role, protocol.CurrentTerm, leader, protocol.Configuration, isSettled, _problems);
+            _reported = new GroupReport(protocol.Role, protocol.CurrentTerm, leader, protocol.Configuration, isSettled, _problems)
+            {
+                LastLogTerm = protocol.LastLogTerm,
+                LastLogIndex = protocol.LastLogIndex,
+            };
             host.Report(_reported);
         }
     }

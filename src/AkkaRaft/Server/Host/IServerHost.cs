@@ -59,6 +59,9 @@ internal interface IServerHost
     /// <summary>Returns a client of the server's group, and the contact point at which it reaches this server.</summary>
     (RaftClient Client, string Contact) CreateClient(ActorSystem system, IActorRef supervisor);
 
+    /// <summary>Returns why a leader must not accept commands yet, because too few servers would have them. Otherwise null.</summary>
+    string? WhyTooFewVoters(ServerContext server, IPeerDirectory peers);
+
     // Diagnostics.
 
     /// <summary>The level at which the server logs ordinary events, such as a change of its role.</summary>
@@ -94,7 +97,7 @@ internal interface IServerHost
     void Report(GroupReport report);
 
     /// <summary>The server has stopped, and will not be restarted. Its status says why.</summary>
-    void OnRefused(RaftStatus status);
+    void OnRefused(RaftStatus status, Exception cause);
 
     /// <summary>The server's supervisor and all its children have stopped.</summary>
     void OnStopped();
@@ -110,6 +113,11 @@ internal interface IServerHost
 internal sealed record GroupReport(
     RaftRole Role, Term Term, ServerId? Leader, ClusterConfiguration Configuration, bool IsSettled, IReadOnlyList<ServerProblem> Problems)
 {
+    /// <summary>The term of its last entry. While the server has a leader, this and the index are not kept up to date.</summary>
+    public Term LastLogTerm { get; init; }
+
+    public LogIndex LastLogIndex { get; init; }
+
     /// <summary>The problem to show if there is room for only one. Of those that make a server unfit, the gravest comes last.</summary>
     public ServerProblem? Gravest => Problems.LastOrDefault(problem => problem.MakesUnfit) ?? (Problems is [var first, ..] ? first : null);
 }

@@ -18,6 +18,7 @@ namespace AkkaRaft.Server.Host;
 internal sealed record SingleServerHost(RaftSettings Settings) : IServerHost
 {
     private MarkFile? _marks;
+    private bool _hasAcceptedCommands;
 
     public ServerHooks Hooks { get; init; } = ServerHooks.None;
 
@@ -72,6 +73,23 @@ internal sealed record SingleServerHost(RaftSettings Settings) : IServerHost
         return (RaftClient.Create(system, ofServer, [contact]), contact);
     }
 
+    /// <summary>
+    /// A restored server is the only voter until another member has caught up. It waits only for members that respond, because an operator
+    /// may have formed the cluster without the others. Members that are added later never hold it up.
+    /// </summary>
+    public string? WhyTooFewVoters(ServerContext server, IPeerDirectory peers)
+    {
+        var members = server.Configuration;
+        var isAlone = !_hasAcceptedCommands && server.Protocol.IsRestored && members.Voters.Length == 1;
+        if (isAlone && members.Promotable.Except(peers.Unresponsive()).Any())
+        {
+            return "it has the only copy of the restored data, and the other members are still catching up";
+        }
+
+        _hasAcceptedCommands = true;
+        return null;
+    }
+
     public bool TryDefer(ElectionTimeout timeout) => false;
 
     public bool MaySend(SendSnapshotChunk chunk) => true;
@@ -88,7 +106,7 @@ internal sealed record SingleServerHost(RaftSettings Settings) : IServerHost
         // Health checks and clients ask for the status when they need it.
     }
 
-    public void OnRefused(RaftStatus status) => WhenRefused?.Invoke();
+    public void OnRefused(RaftStatus status, Exception cause) => WhenRefused?.Invoke();
 
     public void OnStopped() => _marks?.Dispose();
 

@@ -137,12 +137,13 @@ internal sealed class PeerTransport(RaftSettings settings, ServerContext server,
         var reception = StartCheck.Receive(peerMessage.Message, peerMessage.Incarnation, peerMessage.Start);
         if (reception.Proof is { } proof)
         {
-            server.Refuse(
+            server.Refuse(new RaftConfigurationException(
                 "akka-raft.journal-plugin-id",
                 $"'{settings.JournalPluginId}'",
                 $"{proof}. The data directory is an outdated copy. Restore the latest one. If there is none, move this one"
                 + " aside and start the server with an empty data directory: it gets its data from the other members. Writes that exist"
-                + " only on this server will be lost");
+                + " only on this server will be lost",
+                new OutdatedCopyException(proof)));
         }
 
         if (reception.Reply is { } reply)

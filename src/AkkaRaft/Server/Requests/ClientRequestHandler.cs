@@ -242,6 +242,11 @@ internal sealed class ClientRequestHandler(
             return null;
         }
 
+        if (host.WhyTooFewVoters(server, peers.Directory) is { } tooFew)
+        {
+            return new Denial(RejectionReason.LeaderNotReady, tooFew);
+        }
+
         // A retry may only be asking for the result of a command that is already in the log.
         if (server.Protocol.OverloadedHandler is { } handler && !request.IsFromHandler && request.RetriedIn == Term.Zero)
         {

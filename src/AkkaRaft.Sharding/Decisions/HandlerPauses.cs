@@ -1,0 +1,40 @@
+namespace AkkaRaft.Sharding.Decisions;
+
+/// <summary>The backups for which a node has paused its event handlers. Each pause expires, because the node that wants it may die.</summary>
+internal sealed class HandlerPauses
+{
+    /// <summary>How long a pause lasts unless it is extended.</summary>
+    public static readonly TimeSpan Lease = TimeSpan.FromSeconds(30);
+
+    /// <summary>Limited because any process can ask for a pause.</summary>
+    private const int MaxPauses = 16;
+
+    private readonly Dictionary<ulong, TimeSpan> _deadlines = [];
+
+    public bool IsPaused => _deadlines.Count > 0;
+
+    /// <summary>Returns whether the pause has begun.</summary>
+    public bool Begin(ulong backup, TimeSpan now) => _deadlines.Count < MaxPauses && _deadlines.TryAdd(backup, now + Lease);
+
+    /// <summary>Returns whether the pause has lasted since it began. It has not if it expired, or if this node has restarted.</summary>
+    public bool Extend(ulong backup, TimeSpan now)
+    {
+        if (!_deadlines.ContainsKey(backup))
+        {
+            return false;
+        }
+
+        _deadlines[backup] = now + Lease;
+        return true;
+    }
+
+    public void End(ulong backup) => _deadlines.Remove(backup);
+
+    public void OnTick(TimeSpan now)
+    {
+        foreach (var (backup, _) in _deadlines.Where(pause => now >= pause.Value))
+        {
+            _deadlines.Remove(backup);
+        }
+    }
+}

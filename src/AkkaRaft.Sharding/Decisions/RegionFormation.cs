@@ -1,0 +1,127 @@
+using System.IO.Hashing;
+using System.Text;
+using AkkaRaft.Sharding.Placement;
+
+namespace AkkaRaft.Sharding.Decisions;
+
+/// <summary>
+/// Forms a region once. Akka.Cluster remembers nothing after a full restart, so its first view proves nothing. Instead, every member must
+/// answer that it has no region, and all must name the same nodes. One node with data is enough to prevent a second region.
+/// </summary>
+/// <param name="name">The region's name.</param>
+/// <param name="self">This node.</param>
+/// <param name="initialNodes">See <see cref="RaftRegionOptions.InitialNodes"/>.</param>
+/// <param name="joins">Whether this node forms a region only from a backup.</param>
+/// <param name="listensUntil">A node with data may know this address, and be outside the Akka.Cluster. It gets this long to speak.</param>
+internal sealed class RegionFormation(string name, FormingNode self, int initialNodes, bool joins, TimeSpan listensUntil)
+{
+    /// <summary>Limited because any process can claim to have a region.</summary>
+    private const int MaxWithRegion = 64;
+
+    private const string Options = nameof(RaftRegionOptions);
+
+    private readonly SortedSet<string> _withRegion = new(StringComparer.Ordinal);
+
+    /// <summary>A hash of the region that this node would form; 0 if it would form none.</summary>
+    public ulong View { get; private set; }
+
+    public string WhyWaiting { get; private set; } = "the node is starting";
+
+    /// <summary>Why a node with a restored backup accepts no placement from others. Joining them would discard the backup.</summary>
+    public static string WhyNotJoin(string address) =>
+        $"this node has restored a backup, but {address} already belongs to a region. To use the backup, stop the other nodes, move"
+        + $" their data directories aside, and start all nodes again. To join them, unset {Options}.RestoreFrom and delete this node's"
+        + " data directory";
+
+    /// <summary>Call this for each message. A node's silence proves nothing, so only its own word says that it has no region.</summary>
+    public void OnHeard(string address, bool hasRegion)
+    {
+        if (!hasRegion)
+        {
+            _withRegion.Remove(address);
+        }
+        else if (_withRegion.Count < MaxWithRegion)
+        {
+            _withRegion.Add(address);
+        }
+    }
+
+    /// <summary>Returns the first placement if this node is the founder, and all others agree.</summary>
+    /// <param name="others">The nodes that this one has a link to.</param>
+    /// <param name="members">The addresses of the other members of the Akka.Cluster.</param>
+    /// <param name="now">The time on a monotonic clock.</param>
+    /// <param name="history">The id for a new region.</param>
+    public PlacementMap? TryForm(IReadOnlyList<FormingNode> others, IEnumerable<string> members, TimeSpan now, long history)
+    {
+        View = 0;
+        List<FormingNode> nodes = [.. others.Append(self).OrderBy(node => node.Id.Value)];
+        var obstacle = WhyNot(nodes, [.. members.Except(others.Select(node => node.Address))], now);
+        if (obstacle is not null)
+        {
+            WhyWaiting = $"the region '{name}' is not formed yet: {obstacle}";
+            return null;
+        }
+
+        var restorer = nodes.Find(node => node.HasBackup);
+        var described = $"{self.Groups} {restorer?.Id} {string.Join(' ', nodes.Select(node => node.Id))}";
+        View = XxHash64.HashToUInt64(Encoding.ASCII.GetBytes(described)) | 1;
+        var undecided = others.Where(node => node.View != View).Select(node => node.Address).ToList();
+        WhyWaiting = undecided.Count == 0
+            ? $"the region '{name}' is being formed"
+            : $"the region '{name}' is not formed yet: it waits for {string.Join(", ", undecided)}, whose status says why";
+        if ((restorer ?? nodes[0]) != self || undecided.Count > 0)
+        {
+            return null;
+        }
+
+        List<PlacedNode> placed = [.. nodes.Select(node => new PlacedNode(node.Id, node.Address, RegionNodeState.Active))];
+        return PlacementMap.First(history, placed, self.Groups, restorer?.Id);
+    }
+
+    private string? WhyNot(List<FormingNode> nodes, List<string> silent, TimeSpan now)
+    {
+        const string waits = "this node has no data, and waits for the placement from another node";
+        if (_withRegion.Min is { } formed)
+        {
+            return self.HasBackup ? WhyNotJoin(formed) : $"{waits}: {formed} has a region";
+        }
+
+        var restorers = nodes.FindAll(node => node.HasBackup).ConvertAll(node => node.Address);
+        if (restorers.Count > 1)
+        {
+            return $"{string.Join(" and ", restorers)} have each restored a backup. On all but one of them, unset {Options}.RestoreFrom"
+                + " and delete the data directory";
+        }
+
+        // Join prevents an empty region that nobody has asked for. An operator has asked for a restore.
+        if (joins && restorers.Count == 0)
+        {
+            return waits;
+        }
+
+        if (silent.Count > 0)
+        {
+            return $"there is no answer from {string.Join(", ", silent)}. If that member does not run the region, set {Options}.Role."
+                + " Otherwise it is starting, down or cut off";
+        }
+
+        if (nodes.Find(node => node.Groups != self.Groups) is { } other)
+        {
+            return $"{other.Address} has {other.Groups} groups, and this node {self.Groups}. Give all nodes the same extractor";
+        }
+
+        if (nodes.Count < initialNodes)
+        {
+            return $"it needs {initialNodes} nodes of the Akka.Cluster ({Options}.InitialNodes), and has {nodes.Count}";
+        }
+
+        return now < listensUntil ? "it is listening for nodes with data" : null;
+    }
+}
+
+/// <summary>What a node without a region says about itself.</summary>
+internal sealed record FormingNode(NodeId Id, string Address, int Groups, bool HasBackup)
+{
+    /// <inheritdoc cref="RegionFormation.View" />
+    public ulong View { get; init; }
+}

@@ -1,0 +1,31 @@
+using AkkaRaft.Core;
+using AkkaRaft.Core.Log;
+using AkkaRaft.Core.Membership;
+
+namespace AkkaRaft.Sharding.Decisions;
+
+/// <summary>The journal records that make a replica the only voter of a new history. See <see cref="Placement.GroupPlacement.Seed"/>.</summary>
+internal static class SeedRecords
+{
+    /// <summary>Stands for any former history. A state machine is told of a new history only if there was one before it.</summary>
+    private const long FormerHistory = 1;
+
+    /// <summary>Returns nothing if the replica already has that history. All its entries stay, committed or not.</summary>
+    /// <param name="state">What the replica's journal holds. If that is nothing, the group begins empty.</param>
+    /// <param name="replica">The replica's name.</param>
+    /// <param name="incarnation">The incarnation in its journal's first record.</param>
+    /// <param name="history">The new history.</param>
+    public static RaftEvent[] For(PersistentState state, ServerId replica, long incarnation, long history)
+    {
+        if (state.History == history)
+        {
+            return [];
+        }
+
+        var alone = new ClusterConfiguration([replica], [], [], [], [], [KeyValuePair.Create(replica, incarnation)]);
+        var term = state.CurrentTerm.Next;
+        var change = new ConfigurationChange(alone with { History = history, IsRestored = true });
+        RaftEvent[] records = [new TermAndVote(term, null, history), new EntriesAppended([new LogEntry(state.LastIndex.Next, term, change)])];
+        return state.IsEmpty ? [new Bootstrapped(alone with { History = FormerHistory }), .. records] : records;
+    }
+}

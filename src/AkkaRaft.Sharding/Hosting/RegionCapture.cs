@@ -1,0 +1,148 @@
+using System.Diagnostics;
+using System.IO.Compression;
+using AkkaRaft.Client;
+using AkkaRaft.Data;
+using AkkaRaft.Sharding.Decisions;
+using AkkaRaft.Sharding.Node;
+using Proto = AkkaRaft.Sharding.Wire.Proto;
+
+namespace AkkaRaft.Sharding.Hosting;
+
+/// <summary>One region's part in a <see cref="RegionBackup"/>, which calls the methods in their order.</summary>
+internal sealed class RegionCapture(RaftRegion region)
+{
+    /// <summary>Enough to keep the snapshot threads of a few nodes busy.</summary>
+    private const int CapturesAtOnce = 8;
+
+    /// <summary>A busy node may miss one request for its status.</summary>
+    private const int CutChecks = 3;
+
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(100);
+
+    private readonly ulong _id = (ulong)Random.Shared.NextInt64();
+    private readonly Dictionary<int, Part> _parts = [];
+    private RegionStatus? _whenPaused;
+
+    /// <summary>Chooses the replica that saves each group. It waits for elections as long as a call would.</summary>
+    /// <exception cref="InvalidOperationException">The region is not formed, or a group has no leader.</exception>
+    public async Task ChooseSourcesAsync(WithoutMajority policy, CancellationToken cancellation)
+    {
+        var status = await region.StatusAsync(cancellation).ConfigureAwait(false);
+        for (var waited = Stopwatch.StartNew(); waited.Elapsed < region.Timeout && status.EntityGroups.Any(AwaitsElection);)
+        {
+            await Task.Delay(PollInterval, cancellation).ConfigureAwait(false);
+            status = await region.StatusAsync(cancellation).ConfigureAwait(false);
+        }
+
+        if (status.WhyWaiting is { } why)
+        {
+            throw new InvalidOperationException($"No backup can be taken, because {why}.");
+        }
+
+        var down = status.EntityGroups.Where(group => group.Leader is null || !HasMajority(group)).ToList();
+        if (down is [var first, ..] && policy == WithoutMajority.Fail)
+        {
+            throw new InvalidOperationException(
+                $"No backup can be taken, because {down.Count} of the groups of '{region.Name}' have no majority, such as group"
+                + $" {first.Number}. Start their nodes, or pass {nameof(WithoutMajority)}.{nameof(WithoutMajority.UseSurvivor)} or"
+                + $" {nameof(WithoutMajority.LeaveOut)}.");
+        }
+
+        foreach (var group in status.EntityGroups.Except(down))
+        {
+            _parts.Add(group.Number, new Part(GroupSource.Majority, new BackupDownload(region.ClientOf(group.Number), group.Leader!)));
+        }
+
+        foreach (var group in policy == WithoutMajority.UseSurvivor ? down : [])
+        {
+            await AddSurvivorAsync(group.Number, Reachable(group), cancellation).ConfigureAwait(false);
+        }
+
+        List<string> Reachable(RegionGroup group) => [.. group.Nodes.Where(id => status.Nodes.Any(node => node.Id == id && node.IsReachable))];
+
+        // During a move, the voters may include a replica that is no longer listed.
+        bool HasMajority(RegionGroup group) => group.IsMoving || Reachable(group).Count > group.Nodes.Count / 2;
+
+        bool AwaitsElection(RegionGroup group) => group.Leader is null && HasMajority(group);
+    }
+
+    public async Task PauseAsync(CancellationToken cancellation) =>
+        _whenPaused = (await AskAsync(Proto.PauseStep.Begin, cancellation).ConfigureAwait(false)).Status;
+
+    public Task ExtendPauseAsync(CancellationToken cancellation) => AskAsync(Proto.PauseStep.Extend, cancellation);
+
+    public Task TakeAsync(CancellationToken cancellation) => Parallel.ForEachAsync(
+        _parts.Values,
+        new ParallelOptions { MaxDegreeOfParallelism = CapturesAtOnce, CancellationToken = cancellation },
+        (part, token) => new ValueTask(part.Download.TakeAsync(token)));
+
+    /// <exception cref="InvalidOperationException">A handler may have run since <see cref="PauseAsync"/>.</exception>
+    public async Task RequireCutAsync(CancellationToken cancellation)
+    {
+        var groups = _parts.Where(part => part.Value.Source == GroupSource.Majority).Select(part => part.Key).ToList();
+        for (var check = 1; ; check++)
+        {
+            var answers = await AskAsync(Proto.PauseStep.Extend, cancellation).ConfigureAwait(false);
+            var paused = answers.Reports.Where(report => report.Value.IsPaused).Select(report => $"{report.Key}").ToHashSet();
+            var why = answers.Status.WhyWaiting ?? _whenPaused!.WhyWaiting ?? BackupCut.WhyBroken(_whenPaused, answers.Status, paused, groups);
+            if (why is null)
+            {
+                return;
+            }
+
+            if (check == CutChecks)
+            {
+                throw new InvalidOperationException($"The backup would not keep sagas intact, because {why}. Take it again.");
+            }
+        }
+    }
+
+    /// <summary>Nobody waits for this. A node that misses it resumes when its pause expires.</summary>
+    public void Resume() => _ = AskAsync(Proto.PauseStep.End, CancellationToken.None);
+
+    public async Task<SavedRegion> DownloadAsync(ZipArchive zip, CancellationToken cancellation)
+    {
+        List<SavedGroup> groups = [];
+        for (var number = 0; number < region.Groups; number++)
+        {
+            if (!_parts.TryGetValue(number, out var part))
+            {
+                groups.Add(new SavedGroup(GroupSource.None, Checksum: null));
+                continue;
+            }
+
+            var name = RegionBackupFile.EntryOf(region.Name, number);
+            var entry = await zip.CreateEntry(name, CompressionLevel.Fastest).OpenAsync(cancellation).ConfigureAwait(false);
+            await using var closing = entry.ConfigureAwait(false);
+            var summary = await part.Download.WriteToAsync(entry, written: null, cancellation).ConfigureAwait(false);
+            groups.Add(new SavedGroup(part.Source, summary.Checksum));
+        }
+
+        return new SavedRegion(region.Name, groups);
+    }
+
+    /// <summary>Frees the files of a backup that has failed.</summary>
+    public void Drop()
+    {
+        foreach (var part in _parts.Values)
+        {
+            part.Download.Drop();
+        }
+    }
+
+    /// <summary>A replica without members has received nothing yet, and one that is down cannot capture its state.</summary>
+    private async Task AddSurvivorAsync(int group, List<string> nodes, CancellationToken cancellation)
+    {
+        var client = region.ClientOf(group);
+        var statuses = await Task.WhenAll(nodes.Select(node => client.StatusAsync(node, cancellationToken: cancellation))).ConfigureAwait(false);
+        if (statuses.Where(status => status is { Down: null, Members.Count: > 0 }).MaxBy(status => status.LastApplied) is { } best)
+        {
+            _parts.Add(group, new Part(GroupSource.Survivor, new BackupDownload(client, best.Server.Value) { Consistency = Consistency.Local }));
+        }
+    }
+
+    private Task<SurveyAnswers> AskAsync(Proto.PauseStep step, CancellationToken cancellation) =>
+        region.SurveyAsync(new Proto.ReportRequest { Pause = step, Backup = _id }, cancellation);
+
+    private sealed record Part(GroupSource Source, BackupDownload Download);
+}

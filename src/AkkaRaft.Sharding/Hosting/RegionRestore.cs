@@ -1,0 +1,183 @@
+using System.Runtime.Serialization;
+using System.Text.Json;
+using Akka.Actor;
+using Akka.Event;
+using AkkaRaft.Data;
+using AkkaRaft.Diagnostics;
+using AkkaRaft.Sharding.Decisions;
+using AkkaRaft.Sharding.Links;
+using AkkaRaft.Sharding.Placement;
+using AkkaRaft.Sharding.Replicas;
+using AkkaRaft.Storage;
+
+namespace AkkaRaft.Sharding.Hosting;
+
+/// <summary>
+/// Fills one replica of each group from a backup, on a node that has no region yet. The file <c>restored</c> holds a
+/// <see cref="RestoreMark"/>, so that a restore goes on after a crash, and only with the same backup.
+/// </summary>
+/// <param name="system">The node's actor system.</param>
+/// <param name="setup">The node.</param>
+/// <param name="streams">The replicas in its journal.</param>
+internal sealed class RegionRestore(ActorSystem system, NodeSetup setup, IReadOnlySet<string> streams)
+{
+    private readonly ReplicaId _replica = new(setup.Self, PlacementMap.RestoredReplica);
+    private readonly BoundedLog _log = BoundedLog.For(system);
+
+    public static string MarkIn(string directory) => Path.Combine(directory, "restored");
+
+    /// <summary>Whether a restore has begun here, and its region has not formed yet.</summary>
+    public static bool IsUnderWay(string directory) =>
+        File.Exists(MarkIn(directory)) && (!DirectoryIdentity.ExistsIn(directory) || DirectoryIdentity.Read(directory).History == 0);
+
+    /// <summary>Returns whether the node now holds a complete restore. If not, it is empty.</summary>
+    /// <exception cref="RaftConfigurationException">The backup is unusable, or the directory holds groups of another.</exception>
+    public async Task<bool> RunAsync()
+    {
+        // An attempt that failed before its first group binds the directory to nothing.
+        var earlier = streams.Count > 0 ? ReadMark() : null;
+        if (setup.Options.RestoreFrom is not { } option)
+        {
+            RequireUsable(earlier, wanted: null);
+            return earlier is not null;
+        }
+
+        var path = Path.GetFullPath(option);
+        using var backup = Open(path);
+        RequireUsable(earlier, backup.Checksum);
+        var region = RegionIn(backup, path);
+        if (earlier is not { IsComplete: true })
+        {
+            WriteMark(new RestoreMark(path, backup.Checksum, IsComplete: false));
+            await FillAsync(backup, region, path).ConfigureAwait(false);
+            WriteMark(new RestoreMark(path, backup.Checksum, IsComplete: true));
+        }
+
+        Report(backup, region, path);
+        return true;
+    }
+
+    private static RaftConfigurationException Refusal(string path, string why, Exception? cause = null) =>
+        new("The backup", $"'{path}'", $"it cannot be restored: {why.TrimEnd('.')}", cause);
+
+    private static RegionBackupFile Open(string path)
+    {
+        try
+        {
+            return RegionBackupFile.Open(path);
+        }
+        catch (Exception cause) when (cause is IOException or UnauthorizedAccessException or InvalidDataException or SerializationException)
+        {
+            throw Refusal(path, cause.Message, cause);
+        }
+    }
+
+    private void RequireUsable(RestoreMark? earlier, string? wanted)
+    {
+        if (earlier?.WhyRefused(wanted, setup.Options.Join) is { } why)
+        {
+            throw new RaftConfigurationException("The data directory", $"'{setup.Directory}'", why);
+        }
+    }
+
+    /// <summary>The only region of a backup may get a new name. Each group still checks the name of its state machine.</summary>
+    private SavedRegion RegionIn(RegionBackupFile backup, string path)
+    {
+        var region = backup.Regions is [var only] ? only : backup.Regions.FirstOrDefault(saved => saved.Name == setup.Name);
+        if (region is null)
+        {
+            throw Refusal(path, $"it has the regions {string.Join(", ", backup.Regions.Select(saved => saved.Name))}, but not {setup.Name}");
+        }
+
+        if (region.Groups.Count != setup.Groups)
+        {
+            throw Refusal(path, $"it has {region.Groups.Count} groups, and this region {setup.Groups}. They must be equal");
+        }
+
+        if (region.WhyIncomplete() is { } lacking && !setup.Options.AcceptIncompleteBackup)
+        {
+            const string option = $"{nameof(RaftRegionOptions)}.{nameof(RaftRegionOptions.AcceptIncompleteBackup)}";
+            throw Refusal(path, $"{lacking}. To restore it anyway, set {option}");
+        }
+
+        return region;
+    }
+
+    private async Task FillAsync(RegionBackupFile backup, SavedRegion region, string path)
+    {
+        var temporary = Path.Combine(setup.Directory, "restore.tmp");
+
+        // The groups begin the region's own history once it has formed. So no two regions share one, even from copies of this directory.
+        var history = HistoryStart.NewId(system.Scheduler.Now, Random.Shared.NextInt64());
+        try
+        {
+            foreach (var group in Enumerable.Range(0, setup.Groups).Where(group => !streams.Contains(NodeSetup.StreamOf(group, _replica))))
+            {
+                var settings = GroupSettings.Of(setup, group, _replica) with { Join = false };
+
+                // A crash may have left the snapshot without its records.
+                if (Directory.Exists(settings.SnapshotDirectory))
+                {
+                    Directory.Delete(settings.SnapshotDirectory, recursive: true);
+                }
+
+                if (region.Groups[group].Source == GroupSource.None)
+                {
+                    await ReplicaSeed.WriteAsync(system, settings, history, mayBeEmpty: true).ConfigureAwait(false);
+                    continue;
+                }
+
+                using (var file = PrivateFiles.Open(temporary, FileMode.Create, FileShare.None))
+                {
+                    using var entry = backup.OpenGroup(region, group);
+                    await entry.CopyToAsync(file).ConfigureAwait(false);
+                }
+
+                await BackupRestore.RunAsync(system, setup.CreateEntities(), settings, temporary, history).ConfigureAwait(false);
+            }
+        }
+        catch (Exception cause) when (cause is IOException or InvalidDataException or RaftConfigurationException)
+        {
+            throw Refusal(path, cause.Message, cause);
+        }
+        finally
+        {
+            File.Delete(temporary);
+        }
+    }
+
+    private void Report(RegionBackupFile backup, SavedRegion region, string path)
+    {
+        _log.Info("{Region}: this node has the backup {Backup}. It forms the region with nodes that have no data.", setup.Name, path);
+        if (region.WhyIncomplete() is { } lacking)
+        {
+            _log.Warning("{Region}: the backup is incomplete: {Lacking}.", setup.Name, lacking);
+        }
+
+        if (backup.Regions.Where(other => other != region).Select(other => other.Name).ToList() is [_, ..] others)
+        {
+            _log.Info("{Region}: restore {Others} from the same file, so that sagas stay intact.", setup.Name, string.Join(", ", others));
+        }
+    }
+
+    private RestoreMark ReadMark()
+    {
+        var path = MarkIn(setup.Directory);
+        try
+        {
+            return JsonSerializer.Deserialize<RestoreMark>(File.ReadAllBytes(path)) ?? throw new JsonException("It is empty.");
+        }
+        catch (JsonException cause)
+        {
+            throw new RaftJournalException($"{path} is damaged. Delete {setup.Directory}, and restore the backup again. {cause.Message}", cause);
+        }
+    }
+
+    private void WriteMark(RestoreMark mark)
+    {
+        var path = MarkIn(setup.Directory);
+        using var file = new DurableFile($"{path}.tmp");
+        file.Write(JsonSerializer.SerializeToUtf8Bytes(mark));
+        file.Keep(path);
+    }
+}

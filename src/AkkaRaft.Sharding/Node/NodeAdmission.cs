@@ -1,0 +1,77 @@
+using Akka.Actor;
+using AkkaRaft.Sharding.Decisions;
+using AkkaRaft.Sharding.Links;
+using AkkaRaft.Sharding.Placement;
+using Proto = AkkaRaft.Sharding.Wire.Proto;
+
+namespace AkkaRaft.Sharding.Node;
+
+/// <summary>Says whether this node may take part in a region: it forms one, waits before its replicas start, and notices an older one.</summary>
+internal sealed class NodeAdmission(NodeSetup setup, PeerNodes peers)
+{
+    private readonly RegionFormation _formation = new(
+        setup.Name,
+        new FormingNode(setup.Self, $"{peers.Cluster.Self}", setup.Groups, setup.HasBackup),
+        setup.Options.InitialNodes,
+        setup.Joins,
+        listensUntil: peers.Now + setup.Settings.Protocol.ListenBeforeForming);
+
+    private TimeSpan? _askingSince;
+
+    /// <inheritdoc cref="RegionFormation.View" />
+    public ulong View => _formation.View;
+
+    /// <summary>The address of a node of an older region, which has stopped this one; otherwise null.</summary>
+    public string? OlderNode { get; private set; }
+
+    /// <summary>Why the node has no region to serve. It applies only if it has no placement, or if <see cref="OlderNode"/> is set.</summary>
+    public string WhyWaiting => OlderNode is { } older ? SecondRegion.WhyStopped(setup.Name, older) : _formation.WhyWaiting;
+
+    /// <summary>Call this for each envelope, also for those of other regions. Returns true if it stops this region.</summary>
+    public bool OnEnvelope(Proto.Envelope envelope, Address sender, PlacementMap? map)
+    {
+        if (map is null)
+        {
+            // The founder's history is in its envelopes only once its placement is on disk.
+            _formation.OnHeard($"{sender}", hasRegion: envelope.History != 0 || envelope.Beat is { MapVersion: > 0 });
+            return false;
+        }
+
+        if (OlderNode is not null)
+        {
+            return false;
+        }
+
+        if (envelope.History == map.History)
+        {
+            OlderNode = envelope.Beat is { OlderNode: { Length: > 0 } older } ? older : null;
+        }
+        else if (SecondRegion.IsShownBy(map, envelope.History, isFromOwnAddress: peers.IsPlacedAt(sender)))
+        {
+            OlderNode = $"{sender}";
+        }
+
+        return OlderNode is not null;
+    }
+
+    /// <summary>Returns the first placement if this node is the founder, and all others agree.</summary>
+    public PlacementMap? TryForm(DateTimeOffset utcNow)
+    {
+        var others = peers.All.Where(peer => peer.IsUp).Select(
+            peer => new FormingNode(peer.Id, $"{peer.Address}", peer.Beat.Groups, peer.Beat.HasBackup) { View = peer.Beat.View });
+        var members = peers.Cluster.Others().Select(address => $"{address}");
+        return _formation.TryForm([.. others], members, peers.Now, HistoryStart.NewId(utcNow, Random.Shared.NextInt64()));
+    }
+
+    /// <summary>
+    /// Whether the replicas may start. Any other node may know that this directory is outdated, or that a recovery has given it up. A
+    /// link comes up only after that check. Like a single server, the node waits one election timeout for those that are silent.
+    /// </summary>
+    public bool MayStartReplicas(PlacementMap map)
+    {
+        _askingSince ??= peers.Now;
+        var haveAllAnswered = map.Nodes.All(node => node.State != RegionNodeState.Active || peers.IsUp(node.Id));
+        var hasWaited = peers.Now - _askingSince >= setup.Settings.Protocol.ElectionTimeoutMin;
+        return (haveAllAnswered || hasWaited) && !peers.All.Any(peer => peer.IsUp && peer.Beat.MapVersion > map.Version);
+    }
+}

@@ -1,0 +1,30 @@
+using AkkaRaft.Data;
+
+namespace AkkaRaft.Sharding;
+
+/// <summary>What a backup holds of one region.</summary>
+/// <param name="Region">The region's name.</param>
+/// <param name="Groups">Its number of groups.</param>
+/// <param name="LeftOut">The groups that had no majority, and are not in the backup.</param>
+/// <param name="FromSurvivor">The groups that had no majority, and have only what one replica had applied.</param>
+public sealed record RegionBackupSummary(string Region, int Groups, IReadOnlyList<int> LeftOut, IReadOnlyList<int> FromSurvivor)
+{
+    internal static RegionBackupSummary Of(SavedRegion saved) =>
+        new(saved.Name, saved.Groups.Count, saved.From(GroupSource.None), saved.From(GroupSource.Survivor));
+}
+
+/// <summary>What a backup does with a group that has no majority. Sagas that involve such a group may not survive a restore.</summary>
+public enum WithoutMajority
+{
+    /// <summary>The backup fails.</summary>
+    Fail,
+
+    /// <summary>The group is left out. After a restore, it is empty.</summary>
+    LeaveOut,
+
+    /// <summary>
+    /// The backup has what the group's survivor has applied, and leaves out a group that has none. A survivor that has restarted may have
+    /// applied much less than its log holds. <see cref="RaftRegion.RecoverAsync"/> keeps the whole log.
+    /// </summary>
+    UseSurvivor,
+}

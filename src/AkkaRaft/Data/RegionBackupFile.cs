@@ -1,0 +1,180 @@
+using System.IO.Compression;
+using System.Runtime.Serialization;
+using System.Security.Cryptography;
+using System.Text.Json;
+
+namespace AkkaRaft.Data;
+
+/// <summary>
+/// Reads the backup of a host's regions: a ZIP file with the ordinary backup of each group, and <c>region.json</c> that lists them. It is
+/// in this package so that <c>akkaraft inspect</c> can verify one.
+/// </summary>
+internal sealed class RegionBackupFile : IDisposable
+{
+    public const string ManifestName = "region.json";
+
+    /// <summary>Format 1 has one region, and no checksums but those within each group's backup.</summary>
+    private const int Format = 2;
+
+    /// <summary>The most that a region can have. It keeps a damaged manifest from taking all memory.</summary>
+    private const int MaxGroups = 4096;
+
+    private static readonly JsonSerializerOptions Strict =
+        new() { RespectNullableAnnotations = true, RespectRequiredConstructorParameters = true };
+
+    private readonly ZipArchive _zip;
+    private readonly int _format;
+
+    private RegionBackupFile(FileStream file)
+    {
+        SizeBytes = file.Length;
+        Checksum = Convert.ToHexStringLower(SHA256.HashData(file));
+        _zip = new ZipArchive(file, ZipArchiveMode.Read);
+        _format = ReadManifest<ManifestFormat>().Format;
+        Regions = _format switch
+        {
+            1 => [RegionOf(ReadManifest<FirstManifest>())],
+            Format => ReadManifest<Manifest>().Regions,
+            _ => throw new SerializationException($"it is in format {_format}, and this version of AkkaRaft reads up to format {Format}"),
+        };
+    }
+
+    public long SizeBytes { get; }
+
+    /// <summary>The SHA-256 of the whole file.</summary>
+    public string Checksum { get; }
+
+    public IReadOnlyList<SavedRegion> Regions { get; }
+
+    /// <summary>Goes by the first bytes only, so a damaged file counts too.</summary>
+    public static bool IsOne(string path)
+    {
+        using var file = SnapshotFolder.OpenToRead(path);
+        return file.ReadByte() == 'P' && file.ReadByte() == 'K';
+    }
+
+    /// <summary>Opens a backup, and verifies all its regions. Each message is the end of a sentence about the file.</summary>
+    /// <exception cref="InvalidDataException">The file is damaged, incomplete, or something else.</exception>
+    /// <exception cref="SerializationException">A newer version wrote it.</exception>
+    /// <exception cref="IOException">It cannot be read.</exception>
+    public static RegionBackupFile Open(string path)
+    {
+        var file = SnapshotFolder.OpenToRead(path);
+        try
+        {
+            var backup = new RegionBackupFile(file);
+            backup.Verify();
+            return backup;
+        }
+        catch
+        {
+            file.Dispose();
+            throw;
+        }
+    }
+
+    public static string EntryOf(string region, int group) => $"{region}/{group}.snapshot";
+
+    public static byte[] ManifestOf(IReadOnlyList<SavedRegion> regions) => JsonSerializer.SerializeToUtf8Bytes(new Manifest(Format, regions));
+
+    public Stream OpenGroup(SavedRegion region, int group) => OpenEntry(_format == 1 ? $"{group}.snapshot" : EntryOf(region.Name, group));
+
+    public void Dispose() => _zip.Dispose();
+
+    private static SavedRegion RegionOf(FirstManifest manifest) => manifest.Groups is > 0 and <= MaxGroups
+        ? new SavedRegion(manifest.Region, [.. Enumerable.Repeat(new SavedGroup(GroupSource.Majority, Checksum: null), manifest.Groups)])
+        : throw new InvalidDataException($"its {ManifestName} names {manifest.Groups} groups");
+
+    private void Verify()
+    {
+        foreach (var region in Regions)
+        {
+            foreach (var (number, group) in region.Groups.Index().Where(group => group.Item.Source != GroupSource.None))
+            {
+                Verify(region, number, group);
+            }
+        }
+    }
+
+    private void Verify(SavedRegion region, int number, SavedGroup group)
+    {
+        try
+        {
+            using (var blocks = OpenGroup(region, number))
+            {
+                new SnapshotFileReader(blocks).ReadState(_ => { });
+            }
+
+            // Valid blocks could still be those of another group, or of another backup.
+            using var whole = OpenGroup(region, number);
+            if (group.Checksum is { } expected && Convert.ToHexStringLower(SHA256.HashData(whole)) != expected)
+            {
+                throw new InvalidDataException($"its SHA-256 is not the one in {ManifestName}");
+            }
+        }
+        catch (InvalidDataException fault)
+        {
+            var why = $"group {number} of '{region.Name}': {fault.Message}";
+            throw fault.InnerException is SerializationException ? new SerializationException(why, fault) : new InvalidDataException(why, fault);
+        }
+    }
+
+    private T ReadManifest<T>()
+    {
+        try
+        {
+            using var entry = OpenEntry(ManifestName);
+            return JsonSerializer.Deserialize<T>(entry, Strict) ?? throw new InvalidDataException($"its {ManifestName} is empty");
+        }
+        catch (JsonException fault)
+        {
+            throw new InvalidDataException($"its {ManifestName} is invalid: {fault.Message}", fault);
+        }
+    }
+
+    private Stream OpenEntry(string name) => _zip.GetEntry(name)?.Open()
+        ?? throw new InvalidDataException($"it has no {name}, so it is incomplete or not the backup of a region");
+
+    private sealed record ManifestFormat(int Format);
+
+    private sealed record FirstManifest(string Region, int Groups);
+
+    private sealed record Manifest(int Format, IReadOnlyList<SavedRegion> Regions);
+}
+
+/// <summary>A region in a backup, with its groups in order.</summary>
+internal sealed record SavedRegion(string Name, IReadOnlyList<SavedGroup> Groups)
+{
+    public IReadOnlyList<int> From(GroupSource source) =>
+        [.. Groups.Index().Where(group => group.Item.Source == source).Select(group => group.Index)];
+
+    /// <summary>Says what the region lacks, or returns null.</summary>
+    public string? WhyIncomplete()
+    {
+        string?[] parts = [Describe(GroupSource.None, "left out"), Describe(GroupSource.Survivor, "from a survivor, and may lack commands")];
+        return parts.OfType<string>().ToList() is [_, ..] lacking ? string.Join("; ", lacking) : null;
+    }
+
+    private string? Describe(GroupSource source, string how) => From(source) switch
+    {
+        [] => null,
+        [var only] => $"group {only} is {how}",
+        var groups => $"the groups {string.Join(", ", groups)} are {how}",
+    };
+}
+
+/// <summary>A group in a backup. <c>Checksum</c> is the SHA-256 of its entry.</summary>
+internal sealed record SavedGroup(GroupSource Source, string? Checksum);
+
+/// <summary>Where a group's state in a backup comes from. Do not change the values: they are stored.</summary>
+internal enum GroupSource
+{
+    /// <summary>It has every command that was committed before the backup began.</summary>
+    Majority = 0,
+
+    /// <summary>The group had no majority. It has what one replica had applied.</summary>
+    Survivor = 1,
+
+    /// <summary>The group had no majority, and is left out.</summary>
+    None = 2,
+}

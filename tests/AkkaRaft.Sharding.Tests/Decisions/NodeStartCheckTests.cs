@@ -1,0 +1,67 @@
+using AkkaRaft.Sharding.Decisions;
+using AkkaRaft.Sharding.Placement;
+
+namespace AkkaRaft.Sharding.Tests.Decisions;
+
+/// <summary>A witness remembers how far a node's journal went, and the node compares that with its disk after a restart.</summary>
+public sealed class NodeStartCheckTests
+{
+    private static readonly NodeId Node = new(1);
+    private static readonly NodeId Witness = new(2);
+
+    private readonly NodeStartCheck _witness = new(start: 99, onDisk: 0);
+
+    [Theory]
+    [InlineData(50, true)]
+    [InlineData(51, true)]
+    [InlineData(49, false)]
+    public void A_journal_must_reach_as_far_as_an_earlier_run_has_reported(long onDisk, bool passes)
+    {
+        _witness.OnReceived(Node, senderStart: 1, written: 50);
+        var restarted = new NodeStartCheck(start: 2, onDisk);
+        _witness.OnReceived(Node, restarted.Start, onDisk);
+
+        Assert.Equal(passes, restarted.OnAnswer(Witness, _witness.AnswerFor(Node)));
+        Assert.Equal(passes, restarted.Proof is null);
+    }
+
+    [Fact]
+    public void An_answer_for_an_earlier_run_neither_confirms_nor_accuses()
+    {
+        var restarted = new NodeStartCheck(start: 2, onDisk: 10);
+
+        Assert.False(restarted.OnAnswer(Witness, new SeenStart(Start: 1, WrittenBefore: 50)));
+        Assert.Null(restarted.Proof);
+    }
+
+    [Fact]
+    public void A_late_message_of_an_earlier_run_does_not_turn_new_writes_into_evidence()
+    {
+        _witness.OnReceived(Node, senderStart: 1, written: 50);
+        var restarted = new NodeStartCheck(start: 2, onDisk: 50);
+        _witness.OnReceived(Node, restarted.Start, written: 60);
+        _witness.OnReceived(Node, senderStart: 1, written: 50);
+        _witness.OnReceived(Node, restarted.Start, written: 70);
+
+        Assert.True(restarted.OnAnswer(Witness, _witness.AnswerFor(Node)));
+    }
+
+    [Fact]
+    public void Copies_that_are_started_later_do_not_stop_a_node_that_has_been_confirmed()
+    {
+        var original = new NodeStartCheck(start: 1, onDisk: 10);
+        _witness.OnReceived(Node, original.Start, written: 50);
+        original.OnAnswer(Witness, _witness.AnswerFor(Node));
+
+        // So many that the witness forgets the original's run.
+        for (var copy = 2UL; copy < 10; copy++)
+        {
+            _witness.OnReceived(Node, copy, written: 30);
+        }
+
+        _witness.OnReceived(Node, original.Start, written: 60);
+
+        Assert.Equal(new SeenStart(original.Start, WrittenBefore: 50), _witness.AnswerFor(Node));
+        Assert.True(original.OnAnswer(Witness, _witness.AnswerFor(Node)));
+    }
+}

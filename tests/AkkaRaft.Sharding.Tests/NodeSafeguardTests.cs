@@ -1,0 +1,126 @@
+using AkkaRaft.Testing;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
+
+namespace AkkaRaft.Sharding.Tests;
+
+/// <summary>What is known about a node's disk or history holds for all its replicas.</summary>
+public sealed class NodeSafeguardTests
+{
+    [Fact]
+    [Trait("Lane", "ci")]
+    public async Task A_node_that_starts_from_an_old_copy_votes_in_no_group_and_stays_down()
+    {
+        await using var cluster = new RegionCluster();
+        await cluster.StartAsync(1, 2, 3);
+        await cluster.DepositEverywhereAsync(1, 2m);
+        await cluster.KillAsync(3);
+        Copy(cluster.DirectoryOf(3), cluster.PathOf("old"));
+        await cluster.StartAsync(3);
+
+        // Node 3 must write these deposits, and its request for the status tells node 2 that it has.
+        using var absent = new ManualResetEventSlim();
+        cluster.Freeze(1, absent);
+        await cluster.DepositEverywhereAsync(3, 10m);
+        absent.Set();
+        await cluster[3].StatusAsync();
+
+        // Only nodes 1 and 3 get these.
+        using var frozen = new ManualResetEventSlim();
+        cluster.Freeze(2, frozen);
+        await cluster.DepositEverywhereAsync(1, 100m);
+        await cluster.KillAsync(1);
+        await cluster.LoseAsync(3);
+        Directory.Move(cluster.PathOf("old"), cluster.DirectoryOf(3));
+        frozen.Set();
+
+        await cluster.LaunchAsync(3);
+
+        Assert.Equal(1, await cluster.ExitCode.Task.WaitAsync(Eventually.Patience));
+        await cluster.AwaitLogAsync("it is an outdated copy");
+        await cluster.KillAsync(2, 3);
+
+        // No running node has the evidence now.
+        Assert.Contains("it is an outdated copy", await cluster.RefusalAsync(3));
+        Directory.Move(cluster.DirectoryOf(3), cluster.PathOf("kept"));
+        await cluster.StartAsync(1, 2, 3);
+        Assert.All(await cluster.BalancesAsync(3), balance => Assert.Equal(112m, balance));
+    }
+
+    [Fact]
+    [Trait("Lane", "nightly-regions")]
+    public async Task An_old_placement_file_deletes_no_replica_that_is_newer()
+    {
+        await using var cluster = new RegionCluster(groups: 2);
+        await cluster.StartAsync(1, 2, 3);
+        await cluster.DepositEverywhereAsync(1);
+        var first = File.ReadAllBytes(Path.Combine(cluster.DirectoryOf(1), "placement"));
+        await cluster.LoseAsync(3);
+        await cluster.StartAsync(3);
+        await cluster.DepositEverywhereAsync(1);
+        await cluster.KillAsync(2, 3);
+        File.WriteAllBytes(Path.Combine(cluster.DirectoryOf(3), "placement"), first);
+
+        await cluster.StartAsync(3);
+
+        Assert.All(await cluster.DepositEverywhereAsync(3), balance => Assert.Equal(3m, balance));
+    }
+
+    [Fact]
+    [Trait("Lane", "nightly-regions")]
+    public async Task A_region_that_empty_nodes_have_formed_stops_on_all_of_them_when_it_meets_the_older_one()
+    {
+        await using var cluster = new RegionCluster();
+        await cluster.StartAsync(1, 2, 3);
+        await cluster.DepositEverywhereAsync(1, 100m);
+        await cluster.KillAsync(1, 2);
+        await cluster.LoseAsync(3);
+        cluster.Hocon = "akka-raft.client.timeout = 2s";
+        await cluster.StartAsync(3, 4, 5);
+
+        // The old nodes know only the address of node 3.
+        cluster.Hocon = "";
+        cluster.Joins = false;
+        await cluster.StartAsync(1, 2);
+
+        await cluster.AwaitHealthAsync(5, HealthStatus.Unhealthy, "belongs to an older region");
+        var refusal = await Assert.ThrowsAsync<ProposalRejectedException>(() => cluster[5].ProposeAsync("ann", new Deposit(1m)));
+        Assert.Contains("the region 'wallets' has stopped", refusal.Message);
+        Assert.Contains("has stopped", (await cluster[3].StatusAsync()).WhyWaiting);
+
+        await cluster.LoseAsync(3, 4, 5);
+        await cluster.KillAsync(1, 2);
+        cluster.Joins = true;
+        cluster.Configure = (region, _) => region.Join = true;
+        await cluster.StartAsync(1, 2, 3);
+        Assert.All(await cluster.DepositEverywhereAsync(3), balance => Assert.Equal(101m, balance));
+    }
+
+    [Fact]
+    [Trait("Lane", "nightly-regions")]
+    public async Task A_restored_region_goes_on_when_it_meets_the_older_one()
+    {
+        await using var cluster = new RegionCluster(groups: 2);
+        await cluster.StartAsync(1, 2, 3);
+        await cluster.DepositEverywhereAsync(1);
+        var backup = await cluster.BackUpAsync(1);
+        await cluster.KillAsync(1, 2);
+        await cluster.LoseAsync(3);
+        cluster.Configure = (region, node) => region.RestoreFrom = node == 4 ? backup : null;
+        await cluster.StartAsync(3, 4, 5);
+
+        await cluster.LaunchAsync(1);
+
+        await cluster.AwaitLogAsync("was formed separately");
+        Assert.All(await cluster.DepositEverywhereAsync(3), balance => Assert.Equal(2m, balance));
+    }
+
+    private static void Copy(string source, string target)
+    {
+        foreach (var file in Directory.GetFiles(source, "*", SearchOption.AllDirectories))
+        {
+            var copy = Path.Combine(target, Path.GetRelativePath(source, file));
+            Directory.CreateDirectory(Path.GetDirectoryName(copy)!);
+            File.Copy(file, copy);
+        }
+    }
+}

@@ -1,0 +1,104 @@
+using Akka.Actor;
+using AkkaRaft.Hosting;
+using AkkaRaft.Testing;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace AkkaRaft.Sharding.Tests;
+
+/// <summary>A handler reserves stock for each order. After a restore, each order has its reservation, and each reservation its order.</summary>
+[Trait("Lane", "nightly-regions")]
+public sealed class SagaBackupTests
+{
+    private const int Callers = 8;
+
+    [Theory]
+    [InlineData("wallets")]
+    [InlineData("stock")]
+    public async Task A_backup_under_load_keeps_a_saga_intact(string regionOfStock)
+    {
+        await using var cluster = new RegionCluster(groups: 32);
+        string? backup = null;
+        cluster.Configure = (region, node) => region.RestoreFrom = node == 4 ? backup : null;
+        foreach (var node in new[] { 1, 2, 3 })
+        {
+            await LaunchAsync(node);
+        }
+
+        var orders = 0;
+        using var loaded = new CancellationTokenSource();
+        var load = Task.WhenAll(Enumerable.Range(0, Callers).Select(_ => OrderAsync()));
+        await Eventually.IsTrueAsync("some orders", () => Volatile.Read(ref orders) > 500 || load.IsFaulted);
+        backup = cluster.PathOf("backup.zip");
+        await using (var file = File.Create(backup))
+        {
+            await RaftRegion.BackupAllAsync(cluster.SystemOf(1), file);
+        }
+
+        await loaded.CancelAsync();
+        await load;
+        await AssertIntactAsync(1);
+        await cluster.KillAsync(1, 2, 3);
+        foreach (var node in new[] { 4, 5, 6 })
+        {
+            await LaunchAsync(node);
+        }
+
+        await AssertIntactAsync(5);
+
+        Task LaunchAsync(int node)
+        {
+            cluster.ConfigureAkka = akka =>
+            {
+                akka.WithRaftEventHandler<Deposited, Reserver>("reserve", "wallets");
+                if (regionOfStock == "stock")
+                {
+                    var directory = cluster.PathOf($"stock{node}");
+                    akka.WithRaftRegion<Wallet>("stock", cluster.Extractor, region => cluster.Configure(region.UseSqlite(directory), node));
+                }
+            };
+            return cluster.LaunchAsync(node);
+        }
+
+        async Task OrderAsync()
+        {
+            while (!loaded.IsCancellationRequested)
+            {
+                await cluster[1].ProposeAsync($"order-{Interlocked.Increment(ref orders)}", new Deposit(1m));
+            }
+        }
+
+        async Task AssertIntactAsync(int node)
+        {
+            var ordered = await NumbersInAsync(cluster[node], "order", orders);
+            var stock = RaftRegion.Get(cluster.SystemOf(node), regionOfStock);
+            int[] reserved = [];
+            await Eventually.IsTrueAsync(
+                () => $"a reservation for each order. {ordered.Except(reserved).Count()} are missing",
+                async () =>
+                {
+                    reserved = await NumbersInAsync(stock, "stock", orders);
+                    return reserved.Except(ordered).Any() || reserved.Length == ordered.Length;
+                });
+            Assert.InRange(ordered.Length, 500 - Callers, orders);
+            Assert.Equal(ordered, reserved);
+        }
+    }
+
+    private static async Task<int[]> NumbersInAsync(RaftRegion region, string kind, int count)
+    {
+        var balances = await Task.WhenAll(Enumerable.Range(0, count + 1).Select(number => region.QueryAsync($"{kind}-{number}", new Balance())));
+        return [.. balances.Index().Where(balance => balance.Item > 0).Select(balance => balance.Index)];
+    }
+
+    private sealed class Reserver(IServiceProvider services) : IRaftEventHandler<Deposited>
+    {
+        public Task HandleAsync(Published<Deposited> published, CancellationToken cancellationToken)
+        {
+            var system = services.GetRequiredService<ActorSystem>();
+            var stock = RaftRegion.Get(system, system.Settings.Config.HasPath("akka-raft-regions.stock") ? "stock" : "wallets");
+            return published.Entity!.Split('-') is ["order", var number]
+                ? stock.ProposeAsync($"stock-{number}", new Deposit(1m), cancellationToken)
+                : Task.CompletedTask;
+        }
+    }
+}
