@@ -3,6 +3,7 @@ using Akka.Event;
 using AkkaRaft.Core.Links;
 using AkkaRaft.Diagnostics;
 using AkkaRaft.Remoting;
+using AkkaRaft.Settings;
 using AkkaRaft.Sharding.Decisions;
 using AkkaRaft.Sharding.Placement;
 using AkkaRaft.Sharding.Wire;
@@ -71,7 +72,8 @@ internal sealed class PeerNodes(IActorContext context, NodeSetup setup, Action<P
     {
         foreach (var node in map.Nodes.Where(node => node.Id != setup.Self && node.Address != _map?.Find(node.Id)?.Address))
         {
-            var address = Address.Parse(node.Address);
+            // The placement may have addresses from before TLS was turned on or off.
+            var address = Address.Parse(NodeAddress.WithProtocol(node.Address, Cluster.Self.Protocol));
             var peer = Find(node.Id) ?? Add(node.Id, address);
             peer.Address = peer.IsUp ? peer.Address : address;
         }

@@ -109,7 +109,7 @@ internal sealed class NodeCondition(
     }
 
     private bool MayBeFormerId(PlacedNode node, PlacedNode self) =>
-        node.Id != self.Id && !peers.IsUp(node.Id) && (_isNew || node.Address == self.Address);
+        node.Id != self.Id && !peers.IsUp(node.Id) && (_isNew || node.IsAt(self.Address));
 
     private bool IsReplacing(GroupPlacement group, NodeId former) =>
         group.On(former) is not null && (group.IsMoving || group.On(setup.Self) is null);

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using AkkaRaft.Settings;
 
 namespace AkkaRaft.Sharding.Placement;
 
@@ -78,7 +79,11 @@ internal sealed record PlacementMap(long History, long Version, ImmutableArray<P
         this with { Nodes = Find(node.Id) is { } former ? Nodes.Replace(former, node) : Nodes.Add(node) };
 }
 
-internal sealed record PlacedNode(NodeId Id, string Address, RegionNodeState State);
+/// <summary>A node of the region. Until it is seen again, its address has the protocol from before TLS was turned on or off.</summary>
+internal sealed record PlacedNode(NodeId Id, string Address, RegionNodeState State)
+{
+    public bool IsAt(string address) => NodeAddress.IsSameNode(Address, address);
+}
 
 /// <summary>The replicas of a group.</summary>
 /// <param name="Replicas">The members that it should have, with the preferred leader first.</param>

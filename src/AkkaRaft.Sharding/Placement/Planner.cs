@@ -70,12 +70,12 @@ internal sealed class Planner(IReadOnlyDictionary<NodeId, NodeFacts> facts, Time
     }
 
     /// <summary>After a quick restart, the former id still counts as up for a moment. The new one must wait, or it would not replace it.</summary>
-    private bool IsTaken(PlacementMap map, string address) => map.Nodes.Any(node => node.Address == address && IsUp(node.Id));
+    private bool IsTaken(PlacementMap map, string address) => map.Nodes.Any(node => node.IsAt(address) && IsUp(node.Id));
 
     /// <summary>A new id at the address of a silent node is that node without its data. Waiting for the old id would be in vain.</summary>
     private PlacementMap GiveUpOnFormerIds(PlacementMap map, string address)
     {
-        foreach (var former in map.Nodes.Where(node => node.Address == address && node.State == RegionNodeState.Active && !IsUp(node.Id)))
+        foreach (var former in map.Nodes.Where(node => node.IsAt(address) && node.State == RegionNodeState.Active && !IsUp(node.Id)))
         {
             map = map.With(former with { State = RegionNodeState.Lost });
         }

@@ -32,6 +32,9 @@ internal static class NodeAddress
         return end > 0 && isRemote && !path.AsSpan(0, end).SequenceEqual(protocol) ? protocol + path[end..] : path;
     }
 
+    /// <summary>Whether two addresses are equal apart from the protocol, which changes when TLS is turned on or off.</summary>
+    public static bool IsSameNode(string one, string other) => WithProtocol(one, "akka") == WithProtocol(other, "akka");
+
     public static string? WhyNotNormal(string host)
     {
         var normal = NormalHost(host);

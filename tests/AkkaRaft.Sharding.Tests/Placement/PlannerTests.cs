@@ -62,6 +62,18 @@ public sealed class PlannerTests
     }
 
     [Fact]
+    public void A_new_id_also_replaces_a_silent_node_whose_address_is_from_before_TLS()
+    {
+        var map = Formed(nodes: 3, groups: 16);
+        Down(3, TimeSpan.Zero);
+        _facts[new NodeId(4)] = new NodeFacts(AddressOf(3).Replace("akka.tcp", "akka.ssl.tcp"), IsUp: true) { IsClusterMember = true };
+
+        map = Settle(map);
+
+        Assert.All(map.Groups, group => Assert.Equal([1u, 2u, 4u], group.All.Select(replica => replica.Node.Value).Order()));
+    }
+
+    [Fact]
     public void A_known_node_that_moves_to_the_address_of_a_silent_one_does_not_replace_it()
     {
         var map = Formed(nodes: 4, groups: 16);
