@@ -42,9 +42,8 @@ internal sealed class RaftLogger : LoggerFactoryLogger
         _raft.Log(LevelOf(log), default, state, IsRefusal(log.Cause) ? null : log.Cause, (_, _) => log.Message.ToString()!);
     }
 
-    /// <summary>Whether the event only reports a closed connection or a reconnect. Akka.Remote logs a reconnect as a quarantine.</summary>
-    private static bool IsRoutine(LogEvent log) => log.Cause?.GetType().Name == "EndpointDisassociatedException"
-        || (log is Warning && $"{log.Message}".Contains("with unknown UID is reported as quarantined", StringComparison.Ordinal));
+    /// <summary>Whether the event only reports a closed connection.</summary>
+    private static bool IsRoutine(LogEvent log) => log.Cause?.GetType().Name == "EndpointDisassociatedException";
 
     /// <summary>Whether Akka reports an unusable port or a server that refuses to run. AkkaRaft reports both itself.</summary>
     private static bool IsReportedAtStart(LogEvent log) => IsRefusal(log.Cause)

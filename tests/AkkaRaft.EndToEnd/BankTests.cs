@@ -85,7 +85,7 @@ public sealed class BankTests(ITestOutputHelper output) : IAsyncLifetime, IDispo
 
         Assert.Equal(before + _deposited, await Client.QueryAsync(new Total()));
         await AssertEqualStatesAsync(rules: 2);
-        Assert.DoesNotContain(_log, line => line.Contains("with unknown UID is reported as quarantined"));
+        Assert.DoesNotContain(_log, line => line.Contains("requests or replies do not arrive"));
 
         Kill(0);
         Start(0, rules: 1);

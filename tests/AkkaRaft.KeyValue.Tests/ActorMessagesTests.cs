@@ -211,8 +211,6 @@ public sealed class ActorMessagesTests : IAsyncLifetime
 
     [Theory]
     [InlineData("akka.remote.retry-gate-closed-for")]
-    [InlineData("akka.remote.handshake-timeout")]
-    [InlineData("akka.remote.dot-netty.tcp.connection-timeout")]
     [InlineData("akka.remote.dot-netty.tcp.maximum-frame-size")]
     public void The_client_configuration_matches_the_nodes(string key)
     {

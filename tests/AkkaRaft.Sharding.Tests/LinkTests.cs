@@ -6,7 +6,7 @@ using AkkaRaft.Testing;
 
 namespace AkkaRaft.Sharding.Tests;
 
-/// <summary>The nodes of a region find each other with or without TLS.</summary>
+/// <summary>The nodes of a region find each other with or without TLS, however late a handshake is.</summary>
 [Trait("Lane", "ci")]
 public sealed class LinkTests : IAsyncLifetime, IDisposable
 {
@@ -47,6 +47,54 @@ public sealed class LinkTests : IAsyncLifetime, IDisposable
         var absent = AddressOf(1).WithPort(_cluster.Hosts.PortOf(3));
         var refusal = await Assert.ThrowsAsync<InvalidOperationException>(() => _cluster[1].RemoveNodeAsync($"{absent}"));
         Assert.StartsWith("Only 2 nodes would remain", refusal.Message);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_node_joins_its_seed_node_although_a_handshake_that_had_timed_out_arrived_after_all(bool usesTls)
+    {
+        using var proxy = new HandshakeProxy(_cluster.Hosts.PortOf(1)) { HoldsFirst = true, UsesTls = usesTls };
+        UseTls(usesTls);
+        _cluster.Hocon = proxy.Hocon;
+        await _cluster.LaunchAsync(1);
+        _cluster.Joins = false;
+        _cluster.Hocon = "akka.remote.dot-netty.tcp.connection-timeout = 2s";
+        await _cluster.LaunchAsync(2);
+        await Eventually.IsTrueAsync("the second connection to work", () => AnswersAsync(_cluster.SystemOf(2), AddressOf(1)));
+        proxy.Release();
+        await proxy.Delivered;
+
+        Cluster.Get(_cluster.SystemOf(2)).Join(AddressOf(1));
+        _cluster.Joins = true;
+        await _cluster.StartAsync(3);
+
+        Assert.Equal([1m, 1m], await _cluster.DepositEverywhereAsync(2));
+    }
+
+    [Fact]
+    public async Task A_region_forms_although_every_handshake_takes_four_seconds()
+    {
+        HandshakeProxy ProxyOf(int node) => new(_cluster.Hosts.PortOf(node)) { Latency = TimeSpan.FromSeconds(4) };
+        using var first = ProxyOf(1);
+        using var second = ProxyOf(2);
+        using var third = ProxyOf(3);
+
+        foreach (var (node, proxy) in new[] { (1, first), (2, second), (3, third) })
+        {
+            _cluster.Hocon = proxy.Hocon;
+            await _cluster.LaunchAsync(node);
+        }
+
+        await _cluster.AwaitAsync(1, "three nodes", status => status.Nodes.Count == 3);
+        Assert.Equal([1m, 1m], await _cluster.DepositEverywhereAsync(1));
+    }
+
+    private static async Task<bool> AnswersAsync(ActorSystem system, Address node)
+    {
+        Task answer = system.ActorSelection($"{node}/user").ResolveOne(TimeSpan.FromSeconds(1));
+        await answer.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return answer.IsCompletedSuccessfully;
     }
 
     private Address AddressOf(int node) => Cluster.Get(_cluster.SystemOf(node)).SelfAddress;

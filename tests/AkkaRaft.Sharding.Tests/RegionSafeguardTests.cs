@@ -103,9 +103,7 @@ public sealed class RegionSafeguardTests
         using var tls = new TestTls(authority);
         authority.Issue(tls.Folder, "node1", daysLeft: 1);
 
-        // In Akka.Remote 1.5.75, a handshake over TLS sometimes times out. If two nodes were connecting to each other just then, and each
-        // may write to the other's connection, they stay cut off for longer than this test waits.
-        await using var cluster = new RegionCluster { Hocon = "akka.remote.use-passive-connections = off" };
+        await using var cluster = new RegionCluster();
         foreach (var node in new[] { 1, 2, 3 })
         {
             cluster.ConfigureAkka = akka => akka.WithRaftTls(tls.FileOf("ca.pem"), tls.FileOf($"node{node}.pem"), tls.FileOf($"node{node}.key"));

@@ -1,16 +1,19 @@
 using System.Collections.Concurrent;
 using Akka.Actor;
+using Akka.Event;
 using Akka.Remote;
 using Akka.Remote.Transport;
+using AkkaRaft.Diagnostics;
 using AkkaRaft.Settings;
 
 namespace AkkaRaft.Remoting;
 
 /// <summary>
 /// Tracks Akka.Remote associations and replaces broken ones.
-/// <para>Akka.Remote 1.5.75 has no command to close one association, so this class quarantines the address without a uid. That stops the
-/// endpoints and gates the address for <c>retry-gate-closed-for</c>, but bans nothing. Stopping an endpoint during its handshake leaks a
-/// connection that the peer may keep writing to, so this class lets <c>handshake-timeout</c> close such endpoints.</para>
+/// <para>When a second connection from a node arrives, Akka.Remote 1.5.75 stops reading the first, and never resumes. If the node has
+/// already given up the second, because its handshake timed out, the link works in one direction only, and neither end reports an error.
+/// So this class checks each link that has had a second, a failed or a lost connection, whichever actors use it. Akka.Cluster's join
+/// depends on that, as do the user's actors. Servers and clients also report silent nodes with <see cref="NoteRequest"/>.</para>
 /// <para>A quarantine with a uid bans the actor system that has that uid. Akka.Remote can ban a healthy system in two cases: when
 /// <c>quarantine-after-silence</c> expires, and when a node restarts and a connection from the old process is accepted after one from the
 /// new process. An address has one banned uid at a time, so banning <see cref="NoUid"/> lifts the ban. Akka.Cluster needs downed nodes to
@@ -26,7 +29,19 @@ internal sealed class Associations : IExtension
     /// <summary>A uid that matches no actor system, because real uids are never negative.</summary>
     private const int NoUid = -1;
 
+    /// <summary>Checks queue with the user's messages, so allow half the time after which a remote DeathWatch gives up.</summary>
+    private const int MaxUnansweredChecks = 5;
+
+    private static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(1);
+
+    /// <summary>How long TCP may go on delivering an abandoned handshake. The node that gets it may not run AkkaRaft.</summary>
+    private static readonly TimeSpan LatestHandshake = TimeSpan.FromMinutes(2);
+
     private readonly IRemoteActorRefProvider? _provider;
+    private readonly Endpoints _endpoints;
+    private readonly TimeSpan _handshakeTimeout;
+    private readonly ConcurrentDictionary<Address, Connection> _connections = new();
+    private readonly ConcurrentDictionary<Address, TimeSpan> _suspectedAt = new();
     private readonly ConcurrentDictionary<Address, bool> _established = new();
     private readonly ConcurrentDictionary<Address, TimeSpan> _associatedAt = new();
     private readonly ConcurrentDictionary<Address, TimeSpan> _renewedFor = new();
@@ -40,8 +55,10 @@ internal sealed class Associations : IExtension
     {
         _system = system;
         _provider = system.Provider as IRemoteActorRefProvider;
+        _endpoints = new Endpoints(system);
         if (_provider is not null)
         {
+            _handshakeTimeout = new AkkaProtocolSettings(_provider.RemoteSettings.Config).HandshakeTimeout;
             _listener = system.SystemActorOf(Props.Create(() => new Listener(this)), ListenerName);
             LiftsBans = !_provider.GetType().Name.Contains("Cluster", StringComparison.Ordinal);
         }
@@ -75,17 +92,24 @@ internal sealed class Associations : IExtension
         switch (watch.Asked(now, EchoesOf(node)))
         {
             case ContactGap.Short:
-                // Ask the guardian, which every actor system has: in a rolling deployment, the node may not run AkkaRaft yet.
-                // Use a reference, because a node in untrusted mode drops selections.
-                _provider?.ResolveActorRef($"{node}/user").Tell(new Identify(null), _listener);
+                Check(node);
                 break;
-            case not ContactGap.None and var gap:
-                Renew(node, gap);
+            case ContactGap.Long:
+                Renew(node);
                 break;
         }
     }
 
-    public bool Renew(Address node, ContactGap gap)
+    /// <summary>Sends a connection check. <see cref="EchoesOf"/> counts the answers.</summary>
+    public void Check(Address node)
+    {
+        // Ask the guardian, which every actor system has: in a rolling deployment, the node may not run AkkaRaft yet.
+        // Use a reference, because a node in untrusted mode drops selections.
+        _provider?.ResolveActorRef($"{node}/user").Tell(new Identify(null), _listener);
+    }
+
+    /// <summary>Closes the connections to a silent node, and returns whether it did. A handshake is left to finish or time out.</summary>
+    public bool Renew(Address node)
     {
         if (!MayBeRenewed(node))
         {
@@ -93,12 +117,14 @@ internal sealed class Associations : IExtension
         }
 
         LiftBan(node);
-        if (gap == ContactGap.Long && !IsEstablished(node))
+        if (ConnectionTo(node) is not { } connection || connection.MayBeOpening(Now, _handshakeTimeout))
         {
             return false;
         }
 
-        End(node);
+        BoundedLog.For(_system, typeof(Associations)).Info("Reconnecting to {Node}: requests or replies do not arrive", node);
+        Remember(_endedHereAt, node, Now);
+        _endpoints.Close(node, connection.Reader);
         return true;
     }
 
@@ -108,14 +134,12 @@ internal sealed class Associations : IExtension
     /// </summary>
     public bool RenewUnanswered(Address node, TimeSpan patience)
     {
-        if (!MayBeRenewed(node) || IsWithin(_associatedAt, node, patience / 4) || IsWithin(_renewedFor, node, 2 * patience))
+        if (IsWithin(_associatedAt, node, patience / 4) || IsWithin(_renewedFor, node, 2 * patience) || !Renew(node))
         {
             return false;
         }
 
         Remember(_renewedFor, node, Now);
-        LiftBan(node);
-        End(node);
         return true;
     }
 
@@ -142,10 +166,49 @@ internal sealed class Associations : IExtension
         }
     }
 
-    private void End(Address node)
+    private Connection? ConnectionTo(Address node)
     {
-        Remember(_endedHereAt, node, Now);
-        _provider!.Quarantine(node, uid: null);
+        if (_endpoints.ReaderFor(node) is not { } reader)
+        {
+            return null;
+        }
+
+        if (!_connections.TryGetValue(node, out var connection) || !connection.Reader.Equals(reader))
+        {
+            connection = new Connection(reader, _associatedAt.GetValueOrDefault(node, Now));
+            Remember(_connections, node, connection);
+        }
+
+        return connection;
+    }
+
+    private void Suspect(Address node) => Remember(_suspectedAt, node, Now);
+
+    private void CheckSuspects()
+    {
+        foreach (var node in _suspectedAt.Keys)
+        {
+            if (!IsWithin(_suspectedAt, node, LatestHandshake + _handshakeTimeout))
+            {
+                _suspectedAt.TryRemove(node, out _);
+            }
+            else if (ConnectionTo(node) is { } connection)
+            {
+                // Only an open connection is checked, because a check would otherwise connect to a node that nobody needs.
+                CheckOrRenew(node, connection);
+            }
+        }
+    }
+
+    private void CheckOrRenew(Address node, Connection connection)
+    {
+        if (connection.UnansweredChecks >= MaxUnansweredChecks && Renew(node))
+        {
+            return;
+        }
+
+        connection.UnansweredChecks++;
+        Check(node);
     }
 
     private void OnEvent(object message)
@@ -153,18 +216,26 @@ internal sealed class Associations : IExtension
         switch (message)
         {
             case AssociatedEvent made:
+                if (IsEstablished(made.RemoteAddress))
+                {
+                    Suspect(made.RemoteAddress);
+                }
+
                 _endedHereAt.TryRemove(made.RemoteAddress, out _);
                 Remember(_associatedAt, made.RemoteAddress, Now);
                 _established[made.RemoteAddress] = true;
                 break;
             case ActorIdentity { Subject.Path.Address: { } node }:
                 // Require a subject, because Akka answers an undeliverable Identify with an empty ActorIdentity.
+                ConnectionTo(node)?.OnAnswer();
                 Remember(_echoes, node, EchoesOf(node) + 1);
                 break;
             case QuarantinedEvent banned when banned.Uid != NoUid:
                 Remember(_banned, banned.Address, Now);
                 break;
             case AssociationEvent ended when ended is DisassociatedEvent or AssociationErrorEvent:
+                Suspect(ended.RemoteAddress);
+                _associatedAt.TryRemove(ended.RemoteAddress, out _);
                 if (ended is AssociationErrorEvent { Cause.InnerException: AkkaProtocolException })
                 {
                     // A connection existed, so the node is running, and either side may have banned the other.
@@ -187,14 +258,47 @@ internal sealed class Associations : IExtension
         public override Associations CreateExtension(ExtendedActorSystem system) => new(system);
     }
 
-    private sealed class Listener(Associations associations) : UntypedActor
+    private sealed record CheckDue : IDeadLetterSuppression;
+
+    private sealed class Listener(Associations associations) : UntypedActor, IWithTimers
     {
-        protected override void OnReceive(object message) => associations.OnEvent(message);
+        public ITimerScheduler Timers { get; set; } = null!;
+
+        protected override void OnReceive(object message)
+        {
+            if (message is CheckDue)
+            {
+                associations.CheckSuspects();
+            }
+            else
+            {
+                associations.OnEvent(message);
+            }
+
+            ScheduleCheck();
+        }
 
         protected override void PreStart()
         {
             Context.System.EventStream.Subscribe(Self, typeof(AssociationEvent));
             Context.System.EventStream.Subscribe(Self, typeof(QuarantinedEvent));
+
+            // The events of the links that exist already have been missed.
+            foreach (var node in associations._endpoints.Nodes)
+            {
+                associations.Suspect(node);
+            }
+
+            ScheduleCheck();
+        }
+
+        /// <summary>A periodic timer would fill the mailbox while this node stalls, and its checks would count as unanswered.</summary>
+        private void ScheduleCheck()
+        {
+            if (!associations._suspectedAt.IsEmpty && !Timers.IsTimerActive(nameof(CheckDue)))
+            {
+                Timers.StartSingleTimer(nameof(CheckDue), new CheckDue(), CheckInterval);
+            }
         }
     }
 }

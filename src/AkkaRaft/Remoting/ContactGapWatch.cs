@@ -8,11 +8,8 @@ internal enum ContactGap
     /// <summary>Check whether the node is reachable.</summary>
     Short,
 
-    /// <summary>Replace the association if it is established.</summary>
+    /// <summary>Replace the association.</summary>
     Long,
-
-    /// <summary>Replace the association unconditionally.</summary>
-    VeryLong,
 }
 
 /// <summary>
@@ -78,11 +75,10 @@ internal sealed class ContactGapWatch(TimeSpan patience)
         // Checks are sent only along with requests, which may be far apart. Allow time for the check's reply before reconnecting.
         if (now - _since >= patience * _factor && now - _checkedAt >= patience / 4)
         {
-            var gap = _factor == MaxFactor ? ContactGap.VeryLong : ContactGap.Long;
             _factor = Math.Min(_factor * 2, MaxFactor);
             _since = now;
             _checkedAt = null;
-            return gap;
+            return ContactGap.Long;
         }
 
         if (_checkedAt is not null || now - _since < patience / 2)

@@ -25,8 +25,6 @@ internal static class LedgerHostCommand
         akka-raft.election-timeout-min = 1s
         akka-raft.election-timeout-max = 2s
         akka-raft.client.timeout = 20s
-        akka.remote.handshake-timeout = 15s
-        akka.remote.dot-netty.tcp.connection-timeout = 15s
         akka.cluster.downing-provider-class = ""
         akka.coordinated-shutdown.phases.cluster-exiting.timeout = 2s
         """;

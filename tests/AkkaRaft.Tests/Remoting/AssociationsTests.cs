@@ -4,6 +4,7 @@ using Akka.Actor;
 using Akka.Configuration;
 using Akka.Remote;
 using AkkaRaft.Remoting;
+using AkkaRaft.Testing;
 
 namespace AkkaRaft.Tests.Remoting;
 
@@ -37,11 +38,11 @@ public sealed class AssociationsTests : IAsyncLifetime
     [Fact]
     public async Task One_message_by_a_second_name_silences_an_association_until_it_is_renewed()
     {
-        await EchoAsync(Patience);
+        await CheckAsync();
         _here.ActorSelection($"{There.WithHost("localhost")}/user/echo").Tell("to a second name");
         await AwaitSilenceAsync();
 
-        Assert.True(Renew(There));
+        await RenewAsync();
 
         await EchoAsync(Patience);
     }
@@ -51,7 +52,8 @@ public sealed class AssociationsTests : IAsyncLifetime
     {
         for (var round = 0; round < 5; round++)
         {
-            Assert.True(Renew(There));
+            await CheckAsync();
+            await RenewAsync();
             await EchoAsync(Patience);
         }
     }
@@ -61,8 +63,8 @@ public sealed class AssociationsTests : IAsyncLifetime
     {
         var ended = new BlockingCollection<Address>();
         _here.EventStream.Subscribe(_here.ActorOf(Props.Create(() => new Listener(ended))), typeof(ConnectionEnded));
-        await EchoAsync(Patience);
-        Assert.True(Renew(There));
+        await CheckAsync();
+        await RenewAsync();
         await EchoAsync(Patience);
         Assert.Empty(ended);
 
@@ -88,7 +90,7 @@ public sealed class AssociationsTests : IAsyncLifetime
         await AwaitSilenceAsync();
         Assert.False(await TryEchoAsync(TimeSpan.FromSeconds(2)), "The ban ended by itself: is Associations.LiftBan still needed?");
 
-        associations.Renew(There, ContactGap.Long);
+        associations.Renew(There);
 
         await EchoAsync(Patience);
     }
@@ -113,13 +115,7 @@ public sealed class AssociationsTests : IAsyncLifetime
     public async Task What_a_node_says_of_the_time_before_an_association_does_not_end_that()
     {
         var (associations, patience) = (Associations.Of(_here), TimeSpan.FromHours(1));
-        await EchoAsync(Patience);
-        var began = Stopwatch.GetTimestamp();
-        while (!associations.IsEstablished(There))
-        {
-            Assert.True(Stopwatch.GetElapsedTime(began) < Patience, "The association was not noticed.");
-            await Task.Delay(10);
-        }
+        await CheckAsync();
 
         Assert.False(associations.RenewUnanswered(There, patience));
         await Task.Delay(10);
@@ -149,7 +145,25 @@ public sealed class AssociationsTests : IAsyncLifetime
 
     private static int UidOf(ActorSystem system) => AddressUidExtension.Uid(system);
 
-    private bool Renew(Address node) => Associations.Of(_here).Renew(node, ContactGap.VeryLong);
+    private bool Renew(Address node) => Associations.Of(_here).Renew(node);
+
+    /// <summary>A new connection is renewed only after it has answered a check.</summary>
+    private async Task CheckAsync()
+    {
+        var associations = Associations.Of(_here);
+        await EchoAsync(Patience);
+        var before = associations.EchoesOf(There);
+        associations.Check(There);
+        await Eventually.IsTrueAsync("an answer to the check", () => associations.EchoesOf(There) > before);
+    }
+
+    private async Task RenewAsync()
+    {
+        var endpoints = new Endpoints((ExtendedActorSystem)_here);
+        var reader = endpoints.ReaderFor(There);
+        Assert.True(Renew(There));
+        await Eventually.IsTrueAsync("the connection to close", () => !Equals(endpoints.ReaderFor(There), reader));
+    }
 
     private async Task AwaitSilenceAsync()
     {

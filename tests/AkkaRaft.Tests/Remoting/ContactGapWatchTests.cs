@@ -9,13 +9,9 @@ public sealed class ContactGapWatchTests
     [Fact]
     public void A_node_that_is_asked_and_never_answers_is_due_after_the_patience_and_then_twice_and_four_times_as_late()
     {
-        var due = Enumerable.Range(0, 200).Select(tick => tick * 100)
-            .Select(at => (at, Asked(at))).Where(asked => asked.Item2 is ContactGap.Long or ContactGap.VeryLong);
+        var due = Enumerable.Range(0, 200).Select(tick => tick * 100).Where(at => Asked(at) == ContactGap.Long);
 
-        Assert.Equal(
-            [(1000, ContactGap.Long), (3000, ContactGap.Long), (7000, ContactGap.VeryLong), (11000, ContactGap.VeryLong),
-                (15000, ContactGap.VeryLong), (19000, ContactGap.VeryLong)],
-            due);
+        Assert.Equal([1000, 3000, 7000, 11000, 15000, 19000], due);
     }
 
     [Fact]
