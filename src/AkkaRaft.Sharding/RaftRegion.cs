@@ -175,7 +175,7 @@ public sealed class RaftRegion
     /// history. <b>It loses the acknowledged commands that only those nodes had.</b> The other groups lose nothing. The task ends when
     /// that is decided, and a recovered group accepts commands once it has three voters again. Repeating the call is safe.
     /// </summary>
-    /// <param name="lostNodes">Their ids or addresses, as in <see cref="RegionStatus.Nodes"/>. They can never return with their data.</param>
+    /// <param name="lostNodes">Their ids or addresses, as in <see cref="RegionStatus.Nodes"/>. They can never return.</param>
     /// <param name="cancellationToken">Cancels the wait. The recovery may still happen.</param>
     /// <exception cref="InvalidOperationException">
     /// A node is unknown or still reachable, another node with replicas is unreachable, or fewer than three nodes run. Nothing has changed.

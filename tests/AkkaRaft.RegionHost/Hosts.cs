@@ -25,11 +25,12 @@ public static class Hosts
     {
         var builder = Host.CreateEmptyApplicationBuilder(null);
         var extractor = HashCodeMessageExtractor.Create(settings.Groups, _ => null);
+        string[] seeds = [.. settings.Seeds.Select(port => AddressOf(port, settings.SystemName))];
         builder.Services.AddAkka(settings.SystemName, akka =>
         {
             akka.AddHocon(ConfigurationFactory.ParseString(settings.Hocon), HoconAddMode.Prepend)
                 .WithRemoting("127.0.0.1", settings.Port)
-                .WithClustering(new ClusterOptions { SeedNodes = [.. settings.Seeds.Select(port => AddressOf(port, settings.SystemName))] });
+                .WithClustering(new ClusterOptions { SeedNodes = seeds });
             if (settings.UsesSharding)
             {
                 AddSharding(akka, settings, extractor);

@@ -28,7 +28,8 @@ public sealed class RecoveryTests
 
         Assert.Equal(Enumerable.Range(0, 8), recovery.Recovered);
         Assert.Empty(recovery.StillDown);
-        Assert.All(await Task.WhenAll(entities.Select(entity => cluster[1].ProposeAsync(entity, new Issue()))), token => Assert.True(token > 16));
+        var next = await Task.WhenAll(entities.Select(entity => cluster[1].ProposeAsync(entity, new Issue())));
+        Assert.All(next, token => Assert.InRange(token, 17, long.MaxValue));
         Assert.Empty((await cluster[1].RecoverAsync(lost)).Recovered);
         await cluster.AwaitAsync(1, "three voters", status => status.Groups.All(group => group is { IsMoving: false, Problem: null }));
 
@@ -133,7 +134,8 @@ public sealed class RecoveryTests
             await Eventually.IsTrueAsync($"the links of node {node}", async () =>
             {
                 var view = await cluster[node].ViewAsync(CancellationToken.None);
-                return view.Map is not null && view.Reachable.Count == nodes.Length && !view.Reachable.Any(each => lost.Contains($"{each.Id}"));
+                var linked = view.Reachable.Select(each => $"{each.Id}").ToList();
+                return view.Map is not null && linked.Count == nodes.Length && !linked.Intersect(lost).Any();
             });
         }
     }

@@ -20,7 +20,7 @@ public sealed class RestoreTests
         cluster.Hocon = "akka-raft.min-free-disk = 1000000GiB";
         await cluster.LaunchAsync(5);
         await cluster.LaunchAsync(6);
-        await cluster.AwaitAsync(4, "leaders", status => status.WhyWaiting is null && status.EntityGroups.All(group => group.Leader is not null));
+        await cluster.AwaitAsync(4, "leaders", status => status.EntityGroups.Count(group => group.Leader is not null) == 2);
 
         var refusal = await Assert.ThrowsAsync<ProposalRejectedException>(() => cluster[4].ProposeAsync("ann", new Deposit(1m)));
         Assert.Contains("it has 1 of its 3 voters", refusal.Message);

@@ -5,7 +5,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace AkkaRaft.Sharding.Tests;
 
-/// <summary>A handler reserves stock for each order. After a restore, each order has its reservation, and each reservation its order.</summary>
+/// <summary>A handler reserves stock for each order. After a restore, there must be neither without the other.</summary>
 [Trait("Lane", "nightly-regions")]
 public sealed class SagaBackupTests
 {
@@ -86,7 +86,8 @@ public sealed class SagaBackupTests
 
     private static async Task<int[]> NumbersInAsync(RaftRegion region, string kind, int count)
     {
-        var balances = await Task.WhenAll(Enumerable.Range(0, count + 1).Select(number => region.QueryAsync($"{kind}-{number}", new Balance())));
+        var entities = Enumerable.Range(0, count + 1).Select(number => $"{kind}-{number}");
+        var balances = await Task.WhenAll(entities.Select(entity => region.QueryAsync(entity, new Balance())));
         return [.. balances.Index().Where(balance => balance.Item > 0).Select(balance => balance.Index)];
     }
 

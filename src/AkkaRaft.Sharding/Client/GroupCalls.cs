@@ -99,7 +99,7 @@ internal sealed class GroupCalls : IServerView
         }
     }
 
-    /// <summary>The survivor of a recovery may have a lower term than the leader that was lost, and would never count as its successor.</summary>
+    /// <summary>The survivor of a recovery may have a lower term than the lost leader, and would never count as its successor.</summary>
     public void OnNewHistory()
     {
         Calls.Abandon(call => call.NeedsLeader);

@@ -25,7 +25,7 @@ internal static class BackupCut
         var doubtful = groups.Count(group => !HadOnlyPausedLeaders(earlier[group], later[group], paused));
         return doubtful == 0
             ? null
-            : $"{string.Join(", ", unpaused)} did not pause the event handlers of '{before.Name}', and may have led {doubtful} of its groups";
+            : $"{string.Join(", ", unpaused)} did not pause the handlers of '{before.Name}', and may have led {doubtful} groups";
     }
 
     private static bool HadOnlyPausedLeaders(RegionGroup before, RegionGroup after, IReadOnlySet<string> paused)

@@ -1,6 +1,6 @@
 namespace AkkaRaft.Sharding.Decisions;
 
-/// <summary>The backups for which a node has paused its event handlers. Each pause expires, because the node that wants it may die.</summary>
+/// <summary>The backups for which a node has paused its event handlers. A pause expires, because its requester may die.</summary>
 internal sealed class HandlerPauses
 {
     /// <summary>How long a pause lasts unless it is extended.</summary>

@@ -44,7 +44,7 @@ internal sealed class RecoveryPlanner(IReadOnlySet<NodeId> lost, IReadOnlyList<P
             : null;
     }
 
-    /// <summary>Plans the recovery. The version changes only if the placement group is replaced, because it cannot commit the plan.</summary>
+    /// <summary>The plan has a new version only if the placement group is replaced, and so cannot commit it.</summary>
     /// <param name="map">The newest placement.</param>
     /// <param name="history">The id for the groups that begin a new history.</param>
     public RecoveryPlan Plan(PlacementMap map, long history)

@@ -1,6 +1,6 @@
 namespace AkkaRaft.Sharding.Decisions;
 
-/// <summary>Says which backup a node's groups come from. It is on disk before the first group, so that no other backup adds to them.</summary>
+/// <summary>Says which backup a node's groups come from. It is on disk before them, so that no other backup adds to them.</summary>
 /// <param name="Backup">The path that the backup had.</param>
 /// <param name="Checksum">Its SHA-256.</param>
 /// <param name="IsComplete">Whether all groups have been restored.</param>

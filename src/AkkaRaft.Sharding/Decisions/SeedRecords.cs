@@ -4,7 +4,7 @@ using AkkaRaft.Core.Membership;
 
 namespace AkkaRaft.Sharding.Decisions;
 
-/// <summary>The journal records that make a replica the only voter of a new history. See <see cref="Placement.GroupPlacement.Seed"/>.</summary>
+/// <summary>The journal records that make a <see cref="Placement.GroupPlacement.Seed"/> the only voter of a new history.</summary>
 internal static class SeedRecords
 {
     /// <summary>Stands for any former history. A state machine is told of a new history only if there was one before it.</summary>
@@ -25,7 +25,8 @@ internal static class SeedRecords
         var alone = new ClusterConfiguration([replica], [], [], [], [], [KeyValuePair.Create(replica, incarnation)]);
         var term = state.CurrentTerm.Next;
         var change = new ConfigurationChange(alone with { History = history, IsRestored = true });
-        RaftEvent[] records = [new TermAndVote(term, null, history), new EntriesAppended([new LogEntry(state.LastIndex.Next, term, change)])];
+        var entry = new LogEntry(state.LastIndex.Next, term, change);
+        RaftEvent[] records = [new TermAndVote(term, null, history), new EntriesAppended([entry])];
         return state.IsEmpty ? [new Bootstrapped(alone with { History = FormerHistory }), .. records] : records;
     }
 }

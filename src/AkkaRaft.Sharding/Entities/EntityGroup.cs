@@ -18,7 +18,7 @@ internal sealed class EntityGroup(IHasRules sample, Func<IHasRules> create, long
     private RulesChain? _rules;
     private int _version = 1;
 
-    /// <summary>The last restore or recovery, or null. An entity that is new here may have issued numbers in the history before it.</summary>
+    /// <summary>The last restore or recovery, or null. An entity that is new here may have issued numbers before it.</summary>
     private HistoryStart? _history;
 
     public Type CommandType => sample.CommandType;

@@ -16,7 +16,7 @@ internal sealed class RegionBackup(IReadOnlyList<RaftRegion> regions) : IBackupS
     /// <summary>Not the node's id, which changes with its disk. Nobody would delete the files of a former id.</summary>
     public string Owner => "region";
 
-    /// <summary>Changes with the history of any region. One that has begun again, empty, must not push out the backups with its data.</summary>
+    /// <summary>Changes with the history of any region. One that began again, empty, must not push out its old backups.</summary>
     public async Task<long> HistoryAsync()
     {
         var combined = 0L;

@@ -58,7 +58,8 @@ internal sealed class RegionCapture(RaftRegion region)
             await AddSurvivorAsync(group.Number, Reachable(group), cancellation).ConfigureAwait(false);
         }
 
-        List<string> Reachable(RegionGroup group) => [.. group.Nodes.Where(id => status.Nodes.Any(node => node.Id == id && node.IsReachable))];
+        List<string> Reachable(RegionGroup group) =>
+            [.. group.Nodes.Where(id => status.Nodes.Any(node => node.Id == id && node.IsReachable))];
 
         // During a move, the voters may include a replica that is no longer listed.
         bool HasMajority(RegionGroup group) => group.IsMoving || Reachable(group).Count > group.Nodes.Count / 2;
@@ -84,7 +85,7 @@ internal sealed class RegionCapture(RaftRegion region)
         {
             var answers = await AskAsync(Proto.PauseStep.Extend, cancellation).ConfigureAwait(false);
             var paused = answers.Reports.Where(report => report.Value.IsPaused).Select(report => $"{report.Key}").ToHashSet();
-            var why = answers.Status.WhyWaiting ?? _whenPaused!.WhyWaiting ?? BackupCut.WhyBroken(_whenPaused, answers.Status, paused, groups);
+            var why = answers.Status.WhyWaiting ?? BackupCut.WhyBroken(_whenPaused!, answers.Status, paused, groups);
             if (why is null)
             {
                 return;
@@ -134,10 +135,12 @@ internal sealed class RegionCapture(RaftRegion region)
     private async Task AddSurvivorAsync(int group, List<string> nodes, CancellationToken cancellation)
     {
         var client = region.ClientOf(group);
-        var statuses = await Task.WhenAll(nodes.Select(node => client.StatusAsync(node, cancellationToken: cancellation))).ConfigureAwait(false);
+        var asked = nodes.Select(node => client.StatusAsync(node, cancellationToken: cancellation));
+        var statuses = await Task.WhenAll(asked).ConfigureAwait(false);
         if (statuses.Where(status => status is { Down: null, Members.Count: > 0 }).MaxBy(status => status.LastApplied) is { } best)
         {
-            _parts.Add(group, new Part(GroupSource.Survivor, new BackupDownload(client, best.Server.Value) { Consistency = Consistency.Local }));
+            var download = new BackupDownload(client, best.Server.Value) { Consistency = Consistency.Local };
+            _parts.Add(group, new Part(GroupSource.Survivor, download));
         }
     }
 

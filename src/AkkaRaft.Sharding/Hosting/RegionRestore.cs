@@ -86,7 +86,8 @@ internal sealed class RegionRestore(ActorSystem system, NodeSetup setup, IReadOn
         var region = backup.Regions is [var only] ? only : backup.Regions.FirstOrDefault(saved => saved.Name == setup.Name);
         if (region is null)
         {
-            throw Refusal(path, $"it has the regions {string.Join(", ", backup.Regions.Select(saved => saved.Name))}, but not {setup.Name}");
+            var names = string.Join(", ", backup.Regions.Select(saved => saved.Name));
+            throw Refusal(path, $"it has the regions {names}, but not {setup.Name}");
         }
 
         if (region.Groups.Count != setup.Groups)
@@ -169,7 +170,7 @@ internal sealed class RegionRestore(ActorSystem system, NodeSetup setup, IReadOn
         }
         catch (JsonException cause)
         {
-            throw new RaftJournalException($"{path} is damaged. Delete {setup.Directory}, and restore the backup again. {cause.Message}", cause);
+            throw new RaftJournalException($"{path} is damaged. Delete {setup.Directory}, and restore the backup again.", cause);
         }
     }
 

@@ -6,7 +6,7 @@ using Proto = AkkaRaft.Sharding.Wire.Proto;
 
 namespace AkkaRaft.Sharding.Node;
 
-/// <summary>Says whether this node may take part in a region: it forms one, waits before its replicas start, and notices an older one.</summary>
+/// <summary>Says when this node may take part in a region. It forms one, holds back the replicas, and notices an older one.</summary>
 internal sealed class NodeAdmission(NodeSetup setup, PeerNodes peers)
 {
     private readonly RegionFormation _formation = new(
@@ -24,7 +24,7 @@ internal sealed class NodeAdmission(NodeSetup setup, PeerNodes peers)
     /// <summary>The address of a node of an older region, which has stopped this one; otherwise null.</summary>
     public string? OlderNode { get; private set; }
 
-    /// <summary>Why the node has no region to serve. It applies only if it has no placement, or if <see cref="OlderNode"/> is set.</summary>
+    /// <summary>Why the node serves no region. It applies only without a placement, or with an <see cref="OlderNode"/>.</summary>
     public string WhyWaiting => OlderNode is { } older ? SecondRegion.WhyStopped(setup.Name, older) : _formation.WhyWaiting;
 
     /// <summary>Call this for each envelope, also for those of other regions. Returns true if it stops this region.</summary>

@@ -16,8 +16,8 @@ internal static class RegionSurvey
     private const int MaxProblemLength = 400;
     private const string SeeLog = "see that node's log";
 
-    private const string NoMajority =
-        "it has no leader, because a majority of its nodes is unreachable. If their disks are lost, see akkaraft groups --help for --recover-without";
+    private const string NoMajority = "it has no leader, because most of its nodes are unreachable."
+        + " If their disks are lost, use the option --recover-without of akkaraft groups";
 
     /// <summary>A node that does not answer within this time is shown as unreachable.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);

@@ -27,7 +27,7 @@ internal sealed record PlacementMap(long History, long Version, ImmutableArray<P
     /// <summary>Whether the region began with a backup.</summary>
     public bool IsRestored { get; init; }
 
-    /// <summary>The nodes that an operator has declared lost. Groups have gone on without their entries, so they must never return.</summary>
+    /// <summary>The nodes that an operator has declared lost. Groups have gone on without them, so they must never return.</summary>
     public ImmutableArray<NodeId> Abandoned { get; init; } = [];
 
     /// <summary>The number of groups of entities.</summary>

@@ -194,9 +194,16 @@ internal sealed class Planner(IReadOnlyDictionary<NodeId, NodeFacts> facts, Time
     private int RoomForMoves(PlacementMap map) =>
         maxMoves - map.Groups.Count(group => group.IsMoving && IsUp(group.Newest.Node) && HasQuorum(group));
 
-    private bool HasQuorum(GroupPlacement group) => group.Seed is { } seed
-        ? IsUp(seed.Node)
-        : group.All.Count(replica => IsUp(replica.Node) && !(group.IsMoving && replica == group.Newest)) > PlacementMap.ReplicasPerGroup / 2;
+    private bool HasQuorum(GroupPlacement group)
+    {
+        if (group.Seed is { } seed)
+        {
+            return IsUp(seed.Node);
+        }
+
+        var withData = group.All.Where(replica => !(group.IsMoving && replica == group.Newest));
+        return withData.Count(replica => IsUp(replica.Node)) > PlacementMap.ReplicasPerGroup / 2;
+    }
 
     /// <summary>During an upgrade, only a node with the newest code can apply the rules of every group.</summary>
     private bool MayReceive(PlacedNode node) => node.State == RegionNodeState.Active

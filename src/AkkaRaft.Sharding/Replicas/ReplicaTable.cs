@@ -25,7 +25,7 @@ internal sealed class ReplicaTable(IActorContext context, NodeSetup setup, PeerN
     private readonly Queue<Replica> _unstarted = new();
     private readonly Dictionary<IActorRef, StoppingReplica> _stopping = [];
 
-    /// <summary>The groups whose former replica is still stopping, or whose journal is being seeded. A journal takes only one writer.</summary>
+    /// <summary>The groups whose former replica is still stopping, or that are being seeded. A stream takes only one writer.</summary>
     private readonly HashSet<int> _busy = [];
     private readonly BoundedLog _log = BoundedLog.For(context);
     private bool _hasMap;
@@ -206,7 +206,7 @@ internal sealed class ReplicaTable(IActorContext context, NodeSetup setup, PeerN
         replica.Supervisor = context.ActorOf(RaftSupervisor.PropsOf(replica, stateMachines), name);
     }
 
-    /// <summary>Tries until it succeeds, or until the placement no longer wants that. The journal may be failing, or the disk full.</summary>
+    /// <summary>Tries for as long as the placement wants the replica, because the journal may fail for a while.</summary>
     private async Task SeedAsync(ActorSystem system, Replica replica)
     {
         for (var attempt = 1L; Of(replica.Group) == replica && !system.WhenTerminated.IsCompleted; attempt++)
@@ -263,7 +263,7 @@ internal sealed class ReplicaTable(IActorContext context, NodeSetup setup, PeerN
         }
     }
 
-    /// <summary>A replica that is newer than the placement means that the file is outdated. The other nodes will send the current one.</summary>
+    /// <summary>If a replica is newer than the placement, that file is outdated. The other nodes will send the current one.</summary>
     private bool IsLeftover(string stream, PlacementMap map)
     {
         if (NodeSetup.ReplicaOf(stream) is not var (group, number) || group >= map.GroupCount)

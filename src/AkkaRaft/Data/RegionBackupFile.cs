@@ -75,7 +75,8 @@ internal sealed class RegionBackupFile : IDisposable
 
     public static string EntryOf(string region, int group) => $"{region}/{group}.snapshot";
 
-    public static byte[] ManifestOf(IReadOnlyList<SavedRegion> regions) => JsonSerializer.SerializeToUtf8Bytes(new Manifest(Format, regions));
+    public static byte[] ManifestOf(IReadOnlyList<SavedRegion> regions) =>
+        JsonSerializer.SerializeToUtf8Bytes(new Manifest(Format, regions));
 
     public Stream OpenGroup(SavedRegion region, int group) => OpenEntry(_format == 1 ? $"{group}.snapshot" : EntryOf(region.Name, group));
 
@@ -115,7 +116,8 @@ internal sealed class RegionBackupFile : IDisposable
         catch (InvalidDataException fault)
         {
             var why = $"group {number} of '{region.Name}': {fault.Message}";
-            throw fault.InnerException is SerializationException ? new SerializationException(why, fault) : new InvalidDataException(why, fault);
+            var isNewer = fault.InnerException is SerializationException;
+            throw isNewer ? new SerializationException(why, fault) : new InvalidDataException(why, fault);
         }
     }
 
@@ -151,7 +153,7 @@ internal sealed record SavedRegion(string Name, IReadOnlyList<SavedGroup> Groups
     /// <summary>Says what the region lacks, or returns null.</summary>
     public string? WhyIncomplete()
     {
-        string?[] parts = [Describe(GroupSource.None, "left out"), Describe(GroupSource.Survivor, "from a survivor, and may lack commands")];
+        string?[] parts = [Describe(GroupSource.None, "left out"), Describe(GroupSource.Survivor, "only from a survivor")];
         return parts.OfType<string>().ToList() is [_, ..] lacking ? string.Join("; ", lacking) : null;
     }
 

@@ -5,7 +5,7 @@ using AkkaRaft.Testing;
 
 namespace AkkaRaft.EndToEnd.Regions;
 
-/// <summary>The restoring node is a process that kills itself at one step after the other, from its first write to its first leaderships.</summary>
+/// <summary>The restoring node is a process that kills itself at each step in turn, from its first write until it is ready.</summary>
 [Trait("Lane", "nightly-regions")]
 public sealed class RestoreCrashTests
 {

@@ -82,7 +82,8 @@ public sealed class RecoveryPlannerTests
         var recovered = Plan(Map, (0, On(3))).Map;
         var failed = recovered[0].Replicas[1].Node;
         var facts = NodesOf(3, 4, 5, 6).ToDictionary(
-            node => node.Id, node => new NodeFacts(node.Address, node.Id != failed) { IsClusterMember = true, DownFor = TimeSpan.FromHours(1) });
+            node => node.Id,
+            node => new NodeFacts(node.Address, node.Id != failed) { IsClusterMember = true, DownFor = TimeSpan.FromHours(1) });
 
         var next = new Planner(facts, TimeSpan.FromMinutes(10), maxMoves: 8).Plan(recovered, []);
 

@@ -13,7 +13,7 @@ public sealed class RegionFormationTests
     [InlineData(false, 3u, 3u)]
     [InlineData(true, 3u, 3u)]
     [InlineData(true, null, null)]
-    public void The_founder_is_the_node_with_a_backup_or_else_the_first_and_Join_waits_for_a_backup(bool joins, uint? restorer, uint? founder)
+    public void The_node_with_a_backup_founds_the_region_and_Join_allows_no_other(bool joins, uint? restorer, uint? founder)
     {
         var nodes = NodesWith(restorer);
         var formations = nodes.ToDictionary(node => node, node => FormationOf(node, joins && !node.HasBackup));
@@ -27,9 +27,11 @@ public sealed class RegionFormationTests
         Dictionary<uint, PlacementMap> Round()
         {
             var beats = nodes.ConvertAll(node => node with { View = formations[node].View });
-            return nodes.Select(node => (node.Id.Value, Map: formations[node].TryForm(beats.FindAll(beat => beat.Id != node.Id), [], default, History)))
+            return nodes.Select(node => (node.Id.Value, Map: formations[node].TryForm(OthersOf(node), [], default, History)))
                 .Where(each => each.Map is not null)
                 .ToDictionary(each => each.Value, each => each.Map!);
+
+            List<FormingNode> OthersOf(FormingNode node) => beats.FindAll(beat => beat.Id != node.Id);
         }
     }
 

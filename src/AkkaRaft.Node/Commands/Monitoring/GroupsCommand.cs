@@ -33,7 +33,8 @@ internal static class GroupsCommand
 
     private static async Task RecoverAsync(ClientCall call, string region, string lost)
     {
-        var answer = await RegionChoice.AskAsync(call, region, new RegionRequest { LostNodes = lost.Split(',', StringSplitOptions.TrimEntries) });
+        var request = new RegionRequest { LostNodes = lost.Split(',', StringSplitOptions.TrimEntries) };
+        var answer = await RegionChoice.AskAsync(call, region, request);
         var text = $"{region}: {answer.Recovered.Count} groups go on from a survivor{ListOf(answer.Recovered)}.";
         if (answer.StillDown.Count > 0)
         {
