@@ -41,8 +41,6 @@ public sealed class RaftRegion
 
     internal bool HasStarted => _hosted.HasStarted;
 
-    internal bool HasHandlers => _hosted.Running.Setup.Settings.EventHandlers.Count > 0;
-
     /// <summary>How long a call may take.</summary>
     internal TimeSpan Timeout => _hosted.Running.Setup.ClientSettings.Timeout;
 
@@ -53,7 +51,7 @@ public sealed class RaftRegion
     public static RaftRegion Get(ActorSystem system, string? name = null)
     {
         ArgumentNullException.ThrowIfNull(system);
-        var regions = HostedIn(system);
+        var regions = HostedRegions.Of(system);
         var known = regions.Count == 0 ? "Call WithRaftRegion" : $"Specify one of {string.Join(", ", regions.Keys)}";
         var found = name is null && regions.Count == 1 ? regions.Values.Single() : regions.GetValueOrDefault(name ?? "");
         return new RaftRegion(found ?? throw new InvalidOperationException($"The host has no region named '{name}'. {known}."));
@@ -216,7 +214,7 @@ public sealed class RaftRegion
 
     /// <summary>The regions of a host, in the order of their names.</summary>
     internal static IReadOnlyList<RaftRegion> AllOf(ActorSystem system) =>
-        [.. HostedIn(system).Values.OrderBy(hosted => hosted.Name, StringComparer.Ordinal).Select(hosted => new RaftRegion(hosted))];
+        [.. HostedRegions.Of(system).Values.Select(hosted => new RaftRegion(hosted)).OrderBy(each => each.Name, StringComparer.Ordinal)];
 
     internal Task<NodeView> ViewAsync(CancellationToken cancellationToken) =>
         AskNodeAsync<NodeView>(new GetNodeView(new Proto.ReportRequest()), cancellationToken);
@@ -270,9 +268,6 @@ public sealed class RaftRegion
 
         return group;
     }
-
-    private static Dictionary<string, HostedRegion> HostedIn(ActorSystem system) =>
-        system.Settings.Setup.Get<HostedRegions>().GetOrElse(new HostedRegions()).ByName;
 
     private RaftClient ClientFor(string entityId, object message)
     {

@@ -67,10 +67,11 @@ public sealed class RaftRegionOptions : IJournalOptions
     public string? RestoreFrom { get; set; }
 
     /// <summary>
-    /// Whether to restore a backup that was taken while groups had no majority (<see cref="WithoutMajority"/>). A group that it has left
-    /// out begins empty. By default, such a backup is refused.
+    /// Whether to restore even if that can break sagas: from a backup that was taken while groups had no majority
+    /// (<see cref="WithoutMajority"/>), or without another region of the backup that this host runs. A group that the backup has left out
+    /// begins empty. By default, both are refused.
     /// </summary>
-    public bool AcceptIncompleteBackup { get; set; }
+    public bool AllowPartialRestore { get; set; }
 
     /// <summary>
     /// Whether a node that finds its journal or its placement damaged at startup moves its data aside, and gets its replicas again from

@@ -1,4 +1,5 @@
 using AkkaRaft.Testing;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace AkkaRaft.Sharding.Tests;
 
@@ -86,6 +87,32 @@ public sealed class RecoveryTests
             (await Assert.ThrowsAsync<InvalidOperationException>(() => cluster[rest[0]].RecoverAsync(nodes))).Message;
     }
 
+    [Fact]
+    [Trait("Lane", "nightly-regions")]
+    public async Task A_group_without_a_survivor_stays_down_and_says_so_and_the_new_nodes_become_ready()
+    {
+        await using var cluster = new RegionCluster(groups: 5);
+        cluster.Configure = (region, _) => region.InitialNodes = 5;
+        int[] all = [1, 2, 3, 4, 5];
+        await cluster.StartAsync(all);
+        var ids = await Task.WhenAll(all.Select(cluster.IdOfAsync));
+        string[] lost = [.. (await cluster[1].StatusAsync()).EntityGroups.First().Nodes];
+        var gone = all.Where(node => lost.Contains(ids[node - 1])).ToArray();
+        await cluster.LoseAsync(gone);
+        foreach (var node in gone)
+        {
+            await cluster.LaunchAsync(node);
+        }
+
+        await AwaitAllAsync(cluster, all, lost);
+
+        Assert.Equal([0], (await cluster[1].RecoverAsync(lost)).StillDown);
+
+        await Task.WhenAll(all.Select(node => cluster.AwaitHealthAsync(node, HealthStatus.Healthy)));
+        Assert.Contains("WithoutMajority.LeaveOut", (await cluster[1].StatusAsync()).EntityGroups.First().Problem);
+        Assert.Equal([0], (await cluster[1].BackupAsync(Stream.Null, WithoutMajority.LeaveOut)).LeftOut);
+    }
+
     [Theory]
     [Trait("Lane", "nightly-regions")]
     [InlineData(WithoutMajority.UseSurvivor, 5)]
@@ -116,8 +143,8 @@ public sealed class RecoveryTests
         Assert.Equal(stricken, inspected.LeftOut.Concat(inspected.FromSurvivor));
         await cluster.KillAsync(1, 2);
         cluster.Configure = (region, node) => region.RestoreFrom = node == 5 ? backup : null;
-        Assert.Contains("set RaftRegionOptions.AcceptIncompleteBackup", await cluster.RefusalAsync(5));
-        cluster.Configure += (region, _) => region.AcceptIncompleteBackup = true;
+        Assert.Contains("set RaftRegionOptions.AllowPartialRestore", await cluster.RefusalAsync(5));
+        cluster.Configure += (region, _) => region.AllowPartialRestore = true;
         await cluster.StartAsync(5, 6, 7);
         var expected = cluster.EntityPerGroup(5).Select(entity => stricken.Contains(cluster[5].GroupOf(entity)) ? kept + 1 : 6m);
         Assert.Equal(expected, await cluster.DepositEverywhereAsync(5));

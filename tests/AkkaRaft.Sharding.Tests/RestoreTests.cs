@@ -1,5 +1,6 @@
 using System.IO.Compression;
 using System.Text.Json.Serialization;
+using AkkaRaft.Testing;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace AkkaRaft.Sharding.Tests;
@@ -128,6 +129,54 @@ public sealed class RestoreTests
         }
 
         await cluster.AwaitHealthAsync(6, HealthStatus.Unhealthy, "have each restored a backup");
+    }
+
+    [Fact]
+    public async Task The_regions_of_a_host_are_restored_from_one_file_unless_the_operator_allows_less()
+    {
+        await using var cluster = new RegionCluster(groups: 2);
+        foreach (var node in new[] { 1, 2, 3 })
+        {
+            AddStock(node, restoreFrom: null);
+            await cluster.LaunchAsync(node);
+        }
+
+        await RaftRegion.Get(cluster.SystemOf(1), "stock").WhenReadyAsync().WaitAsync(Eventually.Patience);
+        await cluster.DepositEverywhereAsync(1);
+        var monday = await BackUpAllAsync("monday.zip");
+        await cluster.DepositEverywhereAsync(1);
+        var tuesday = await BackUpAllAsync("tuesday.zip");
+        var onlyWallets = await cluster.BackUpAsync(1);
+        await cluster.KillAsync(1, 2, 3);
+
+        Assert.Contains("region 'stock', whose RestoreFrom does not name this file", await RefusalAsync(4, tuesday, monday));
+        Assert.Contains("region 'stock', whose RestoreFrom does not name this file", await RefusalAsync(5, tuesday, stock: null));
+        Assert.Contains("it has the regions wallets, but not stock", await RefusalAsync(6, onlyWallets, onlyWallets));
+        Directory.Delete(cluster.DirectoryOf(1), recursive: true);
+        Assert.Contains("region 'stock', which already has other data", await RefusalAsync(1, tuesday, tuesday));
+
+        cluster.Configure += (region, _) => region.AllowPartialRestore = true;
+        await cluster.LaunchAsync(1);
+        cluster.ConfigureAkka = _ => { };
+        await cluster.StartAsync(7, 8);
+        Assert.All(await cluster.BalancesAsync(7), balance => Assert.Equal(2m, balance));
+
+        void AddStock(int node, string? restoreFrom) => cluster.ConfigureAkka = akka => akka.WithRaftRegion<Wallet>(
+            "stock", cluster.Extractor, region => region.UseSqlite(cluster.PathOf($"stock{node}")).RestoreFrom = restoreFrom);
+
+        Task<string> RefusalAsync(int node, string wallets, string? stock)
+        {
+            RestoreOn(cluster, node, wallets);
+            AddStock(node, stock);
+            return cluster.RefusalAsync(node);
+        }
+
+        async Task<string> BackUpAllAsync(string name)
+        {
+            await using var file = File.Create(cluster.PathOf(name));
+            await RaftRegion.BackupAllAsync(cluster.SystemOf(1), file);
+            return file.Name;
+        }
     }
 
     [Fact]

@@ -1,7 +1,10 @@
+using System.IO.Pipelines;
 using Akka.Actor;
 using AkkaRaft.Hosting;
+using AkkaRaft.Sharding.Hosting;
 using AkkaRaft.Testing;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace AkkaRaft.Sharding.Tests;
 
@@ -82,6 +85,51 @@ public sealed class SagaBackupTests
             Assert.InRange(ordered.Length, 500 - Callers, orders);
             Assert.Equal(ordered, reserved);
         }
+    }
+
+    [Fact]
+    public async Task A_node_without_handlers_pauses_those_of_the_others_until_the_last_group_is_captured()
+    {
+        using var blocked = new ManualResetEventSlim();
+        await using var cluster = new RegionCluster(groups: 2) { Entity = () => new Wallet { Gate = blocked } };
+        await cluster.LaunchAsync(1);
+        cluster.ConfigureAkka = akka => akka.WithRaftEventHandler<Deposited, Reserver>("reserve", "wallets");
+        await cluster.StartAsync(2, 3);
+        var handlers = HostedRegions.Of(cluster.SystemOf(2))["wallets"].Handlers;
+        var command = cluster[1].ProposeAsync("ann", new Block());
+        await cluster.AwaitHealthAsync(2, HealthStatus.Degraded, "the state machine of");
+
+        var backup = cluster[1].BackupAsync(Stream.Null);
+
+        try
+        {
+            await Eventually.IsTrueAsync("the pause", () => !handlers.WaitAsync(CancellationToken.None).IsCompleted);
+        }
+        finally
+        {
+            blocked.Set();
+        }
+
+        await Task.WhenAll(command, backup, handlers.WaitAsync(CancellationToken.None)).WaitAsync(Eventually.Patience);
+    }
+
+    [Fact]
+    public async Task A_backup_with_a_slow_target_keeps_its_captures_when_another_backup_begins()
+    {
+        await using var cluster = new RegionCluster(groups: 2);
+        await cluster.StartAsync(1, 2, 3);
+        var pipe = new Pipe(new PipeOptions(pauseWriterThreshold: 1, resumeWriterThreshold: 1));
+        var slow = cluster[1].BackupAsync(pipe.Writer.AsStream());
+
+        // A server takes a capture for abandoned after a minute of real time.
+        await Task.Delay(TimeSpan.FromSeconds(65));
+        await cluster.BackUpAsync(2);
+        Assert.False(slow.IsCompleted);
+        var reading = pipe.Reader.CopyToAsync(Stream.Null);
+
+        Assert.Equal(2, (await slow).Groups);
+        await pipe.Writer.CompleteAsync();
+        await reading;
     }
 
     private static async Task<int[]> NumbersInAsync(RaftRegion region, string kind, int count)

@@ -8,12 +8,15 @@ namespace AkkaRaft.Sharding.Decisions;
 internal static class BackupCut
 {
     /// <summary>Returns why the backup may have cut a saga in two, or null.</summary>
-    /// <param name="before">The status at the beginning of the pause.</param>
-    /// <param name="after">The status after all groups of all regions were saved.</param>
-    /// <param name="paused">The nodes that were paused from the first status to the second.</param>
+    /// <param name="first">The answers before any group was captured.</param>
+    /// <param name="last">The answers after all groups of all regions were captured.</param>
     /// <param name="groups">The groups that had a majority.</param>
-    public static string? WhyBroken(RegionStatus before, RegionStatus after, IReadOnlySet<string> paused, IEnumerable<int> groups)
+    public static string? WhyBroken(PausedRegion first, PausedRegion last, IEnumerable<int> groups)
     {
+        // A node that answered only the last request may have got the first one after the captures had begun.
+        var paused = first.Nodes.Intersect(last.Nodes).ToHashSet();
+        var before = first.Status;
+        var after = last.Status;
         var unpaused = before.Nodes.Concat(after.Nodes).Select(node => node.Id).Except(paused).ToList();
         if (unpaused.Count == 0)
         {
@@ -28,7 +31,7 @@ internal static class BackupCut
             : $"{string.Join(", ", unpaused)} did not pause the handlers of '{before.Name}', and may have led {doubtful} groups";
     }
 
-    private static bool HadOnlyPausedLeaders(RegionGroup before, RegionGroup after, IReadOnlySet<string> paused)
+    private static bool HadOnlyPausedLeaders(RegionGroup before, RegionGroup after, HashSet<string> paused)
     {
         if (!before.IsMoving && !after.IsMoving && before.Nodes.Concat(after.Nodes).All(paused.Contains))
         {
@@ -40,3 +43,6 @@ internal static class BackupCut
         return before.Leader is { } leader && paused.Contains(leader) && after.Term == before.Term && hasMajority;
     }
 }
+
+/// <summary>A region's status, and the nodes that have answered that their pause has lasted since it began.</summary>
+internal sealed record PausedRegion(RegionStatus Status, IReadOnlyList<string> Nodes);

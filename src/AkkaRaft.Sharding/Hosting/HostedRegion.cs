@@ -33,7 +33,6 @@ internal sealed class HostedRegion(
     /// <summary>Akka gives the phase ten seconds, and does not cancel a late task.</summary>
     private static readonly TimeSpan HandOverPatience = TimeSpan.FromSeconds(8);
 
-    private readonly HandlerGate _handlers = new();
     private volatile RunningRegion? _running;
 
     public string Name => name;
@@ -45,6 +44,10 @@ internal sealed class HostedRegion(
     public RegionConfig Config { get; } = new(name, options);
 
     public RegionHealth Health { get; } = new();
+
+    public HandlerGate Handlers { get; } = new();
+
+    public RaftRegionOptions Options => options;
 
     public bool HasStarted => _running is not null;
 
@@ -67,7 +70,7 @@ internal sealed class HostedRegion(
 
         var calls = new CallQueue();
         var started = new TaskCompletionSource<IActorRef>(TaskCreationOptions.RunContinuationsAsynchronously);
-        var node = Props.Create(() => new NodeActor(setup, calls, _handlers))
+        var node = Props.Create(() => new NodeActor(setup, calls, Handlers))
             .WithDispatcher(Config.Dispatcher).WithMailbox(GuardedMailbox.Id);
         var region = new RaftRegion(this);
         var queryType = setup.CreateEntities().QueryType;
@@ -117,7 +120,7 @@ internal sealed class HostedRegion(
 
         // The other nodes connect while this one reads its journal, and those connections must be known later.
         Associations.Of(system);
-        var handlers = HostedServers.Of(system).HandlersOf(name).Select(handler => handler.Create(services).PausedBy(_handlers.WaitAsync));
+        var handlers = HostedServers.Of(system).HandlersOf(name).Select(handler => handler.Create(services).PausedBy(Handlers.WaitAsync));
         var settings = Config.Read(system) with { EventHandlers = [.. handlers] };
         var codec = new PayloadCodec(system, settings.AllowJsonPayloads);
         var sample = CreateRules(services);

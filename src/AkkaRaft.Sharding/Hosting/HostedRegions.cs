@@ -1,3 +1,4 @@
+using Akka.Actor;
 using Akka.Actor.Setup;
 
 namespace AkkaRaft.Sharding.Hosting;
@@ -6,4 +7,7 @@ namespace AkkaRaft.Sharding.Hosting;
 internal sealed class HostedRegions : Setup
 {
     public Dictionary<string, HostedRegion> ByName { get; } = [];
+
+    public static IReadOnlyDictionary<string, HostedRegion> Of(ActorSystem system) =>
+        system.Settings.Setup.Get<HostedRegions>().GetOrElse(new HostedRegions()).ByName;
 }

@@ -13,6 +13,9 @@ internal sealed class RegionBackup(IReadOnlyList<RaftRegion> regions) : IBackupS
     /// <summary>A small part of <see cref="Decisions.HandlerPauses.Lease"/>, so that a few requests may be late.</summary>
     private static readonly TimeSpan ExtendInterval = TimeSpan.FromSeconds(5);
 
+    /// <summary>A third of the minute after which a server takes a backup for abandoned.</summary>
+    private static readonly TimeSpan KeepAliveInterval = TimeSpan.FromSeconds(20);
+
     /// <summary>Not the node's id, which changes with its disk. Nobody would delete the files of a former id.</summary>
     public string Owner => "region";
 
@@ -46,9 +49,13 @@ internal sealed class RegionBackup(IReadOnlyList<RaftRegion> regions) : IBackupS
         try
         {
             await Task.WhenAll(captures.Select(capture => capture.ChooseSourcesAsync(policy, cancellation))).ConfigureAwait(false);
-            await CaptureAsync(captures, cancellation).ConfigureAwait(false);
-            var saved = await DownloadAsync(captures, target, cancellation).ConfigureAwait(false);
-            return [.. saved.Select(RegionBackupSummary.Of)];
+            var saving = SaveAsync(captures, target, cancellation);
+            while (!await EndsWithinAsync(saving, KeepAliveInterval).ConfigureAwait(false))
+            {
+                captures.ForEach(capture => capture.KeepAlive());
+            }
+
+            return [.. (await saving.ConfigureAwait(false)).Select(RegionBackupSummary.Of)];
         }
         catch
         {
@@ -57,20 +64,20 @@ internal sealed class RegionBackup(IReadOnlyList<RaftRegion> regions) : IBackupS
         }
     }
 
-    /// <summary>All regions are paused before the first group is captured, and stay paused until the last one is.</summary>
-    private async Task CaptureAsync(List<RegionCapture> captures, CancellationToken cancellation)
-    {
-        if (!regions.Any(region => region.HasHandlers))
-        {
-            await TakeAllAsync().ConfigureAwait(false);
-            return;
-        }
+    private static async Task<bool> EndsWithinAsync(Task work, TimeSpan time) =>
+        await Task.WhenAny(work, Task.Delay(time)).ConfigureAwait(false) == work;
 
+    /// <summary>
+    /// All regions are paused before the first group is captured, and stay paused until the last one is. That holds even if this host has
+    /// no handlers, because other nodes may have some.
+    /// </summary>
+    private static async Task CaptureAsync(List<RegionCapture> captures, CancellationToken cancellation)
+    {
         try
         {
             await Task.WhenAll(captures.Select(capture => capture.PauseAsync(cancellation))).ConfigureAwait(false);
-            var taking = TakeAllAsync();
-            while (await Task.WhenAny(taking, Task.Delay(ExtendInterval, CancellationToken.None)).ConfigureAwait(false) != taking)
+            var taking = Task.WhenAll(captures.Select(capture => capture.TakeAsync(cancellation)));
+            while (!await EndsWithinAsync(taking, ExtendInterval).ConfigureAwait(false))
             {
                 await Task.WhenAll(captures.Select(capture => capture.ExtendPauseAsync(cancellation))).ConfigureAwait(false);
             }
@@ -82,12 +89,11 @@ internal sealed class RegionBackup(IReadOnlyList<RaftRegion> regions) : IBackupS
         {
             captures.ForEach(capture => capture.Resume());
         }
-
-        Task TakeAllAsync() => Task.WhenAll(captures.Select(capture => capture.TakeAsync(cancellation)));
     }
 
-    private static async Task<List<SavedRegion>> DownloadAsync(List<RegionCapture> captures, Stream target, CancellationToken cancellation)
+    private static async Task<List<SavedRegion>> SaveAsync(List<RegionCapture> captures, Stream target, CancellationToken cancellation)
     {
+        await CaptureAsync(captures, cancellation).ConfigureAwait(false);
         var zip = await ZipArchive.CreateAsync(target, ZipArchiveMode.Create, leaveOpen: true, entryNameEncoding: null, cancellation)
             .ConfigureAwait(false);
         await using var closing = zip.ConfigureAwait(false);

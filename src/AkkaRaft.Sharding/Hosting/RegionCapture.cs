@@ -15,13 +15,13 @@ internal sealed class RegionCapture(RaftRegion region)
     private const int CapturesAtOnce = 8;
 
     /// <summary>A busy node may miss one request for its status.</summary>
-    private const int CutChecks = 3;
+    private const int MaxRounds = 3;
 
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(100);
 
     private readonly ulong _id = (ulong)Random.Shared.NextInt64();
     private readonly Dictionary<int, Part> _parts = [];
-    private RegionStatus? _whenPaused;
+    private PausedRegion? _first;
 
     /// <summary>Chooses the replica that saves each group. It waits for elections as long as a call would.</summary>
     /// <exception cref="InvalidOperationException">The region is not formed, or a group has no leader.</exception>
@@ -68,7 +68,7 @@ internal sealed class RegionCapture(RaftRegion region)
     }
 
     public async Task PauseAsync(CancellationToken cancellation) =>
-        _whenPaused = (await AskAsync(Proto.PauseStep.Begin, cancellation).ConfigureAwait(false)).Status;
+        _first = await AskAllAsync(Proto.PauseStep.Begin, cancellation).ConfigureAwait(false);
 
     public Task ExtendPauseAsync(CancellationToken cancellation) => AskAsync(Proto.PauseStep.Extend, cancellation);
 
@@ -81,20 +81,10 @@ internal sealed class RegionCapture(RaftRegion region)
     public async Task RequireCutAsync(CancellationToken cancellation)
     {
         var groups = _parts.Where(part => part.Value.Source == GroupSource.Majority).Select(part => part.Key).ToList();
-        for (var check = 1; ; check++)
+        var last = await AskAllAsync(Proto.PauseStep.Extend, cancellation).ConfigureAwait(false);
+        if ((last.Status.WhyWaiting ?? BackupCut.WhyBroken(_first!, last, groups)) is { } why)
         {
-            var answers = await AskAsync(Proto.PauseStep.Extend, cancellation).ConfigureAwait(false);
-            var paused = answers.Reports.Where(report => report.Value.IsPaused).Select(report => $"{report.Key}").ToHashSet();
-            var why = answers.Status.WhyWaiting ?? BackupCut.WhyBroken(_whenPaused!, answers.Status, paused, groups);
-            if (why is null)
-            {
-                return;
-            }
-
-            if (check == CutChecks)
-            {
-                throw new InvalidOperationException($"The backup would not keep sagas intact, because {why}. Take it again.");
-            }
+            throw new InvalidOperationException($"The backup would not keep sagas intact, because {why}. Take it again.");
         }
     }
 
@@ -122,6 +112,15 @@ internal sealed class RegionCapture(RaftRegion region)
         return new SavedRegion(region.Name, groups);
     }
 
+    /// <summary>Tells the servers that their files are still wanted. Another backup would delete those that have waited too long.</summary>
+    public void KeepAlive()
+    {
+        foreach (var part in _parts.Values)
+        {
+            part.Download.KeepAlive();
+        }
+    }
+
     /// <summary>Frees the files of a backup that has failed.</summary>
     public void Drop()
     {
@@ -142,6 +141,19 @@ internal sealed class RegionCapture(RaftRegion region)
             var download = new BackupDownload(client, best.Server.Value) { Consistency = Consistency.Local };
             _parts.Add(group, new Part(GroupSource.Survivor, download));
         }
+    }
+
+    /// <summary>Asks again if a node that has a link does not answer in time.</summary>
+    private async Task<PausedRegion> AskAllAsync(Proto.PauseStep step, CancellationToken cancellation)
+    {
+        var answers = await AskAsync(step, cancellation).ConfigureAwait(false);
+        for (var round = 1; round < MaxRounds && answers.Reports.Count <= answers.View.Peers.Count; round++)
+        {
+            answers = await AskAsync(Proto.PauseStep.Extend, cancellation).ConfigureAwait(false);
+        }
+
+        var paused = answers.Reports.Where(report => report.Value.IsPaused).Select(report => $"{report.Key}");
+        return new PausedRegion(answers.Status, [.. paused]);
     }
 
     private Task<SurveyAnswers> AskAsync(Proto.PauseStep step, CancellationToken cancellation) =>

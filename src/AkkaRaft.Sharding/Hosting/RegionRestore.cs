@@ -35,7 +35,7 @@ internal sealed class RegionRestore(ActorSystem system, NodeSetup setup, IReadOn
     public async Task<bool> RunAsync()
     {
         // An attempt that failed before its first group binds the directory to nothing.
-        var earlier = streams.Count > 0 ? ReadMark() : null;
+        var earlier = streams.Count > 0 ? ReadMark(setup.Directory) : null;
         if (setup.Options.RestoreFrom is not { } option)
         {
             RequireUsable(earlier, wanted: null);
@@ -53,7 +53,7 @@ internal sealed class RegionRestore(ActorSystem system, NodeSetup setup, IReadOn
             WriteMark(new RestoreMark(path, backup.Checksum, IsComplete: true));
         }
 
-        Report(backup, region, path);
+        Report(region, path);
         return true;
     }
 
@@ -72,6 +72,32 @@ internal sealed class RegionRestore(ActorSystem system, NodeSetup setup, IReadOn
         }
     }
 
+    /// <summary>Returns why another region of the backup would not get its state from it, which would break their sagas.</summary>
+    private static string? WhyNotWith(HostedRegion other, string path, string checksum)
+    {
+        if (other.Options is not { RestoreFrom: { } option, DataDirectory: { } directory } || Path.GetFullPath(option) != path)
+        {
+            return $"it also has the region '{other.Name}', whose {nameof(RaftRegionOptions.RestoreFrom)} does not name this file";
+        }
+
+        var isFormed = File.Exists(MapFormat.PathIn(directory));
+        var isFromHere = File.Exists(MarkIn(directory)) && ReadMark(directory).Checksum == checksum;
+        return isFormed && !isFromHere ? $"it also has the region '{other.Name}', which already has other data in {directory}" : null;
+    }
+
+    private static RestoreMark ReadMark(string directory)
+    {
+        var path = MarkIn(directory);
+        try
+        {
+            return JsonSerializer.Deserialize<RestoreMark>(File.ReadAllBytes(path)) ?? throw new JsonException("It is empty.");
+        }
+        catch (JsonException cause)
+        {
+            throw new RaftJournalException($"{path} is damaged. Delete {directory}, and restore the backup again.", cause);
+        }
+    }
+
     private void RequireUsable(RestoreMark? earlier, string? wanted)
     {
         if (earlier?.WhyRefused(wanted, setup.Options.Join) is { } why)
@@ -80,10 +106,12 @@ internal sealed class RegionRestore(ActorSystem system, NodeSetup setup, IReadOn
         }
     }
 
-    /// <summary>The only region of a backup may get a new name. Each group still checks the name of its state machine.</summary>
     private SavedRegion RegionIn(RegionBackupFile backup, string path)
     {
-        var region = backup.Regions is [var only] ? only : backup.Regions.FirstOrDefault(saved => saved.Name == setup.Name);
+        // A region may get a new name only where it cannot be mistaken for another. Each group still checks its state machine's name.
+        var hosted = HostedRegions.Of(system);
+        var mayRename = backup.Regions.Count == 1 && hosted.Count == 1;
+        var region = backup.Regions.FirstOrDefault(saved => mayRename || saved.Name == setup.Name);
         if (region is null)
         {
             var names = string.Join(", ", backup.Regions.Select(saved => saved.Name));
@@ -95,9 +123,11 @@ internal sealed class RegionRestore(ActorSystem system, NodeSetup setup, IReadOn
             throw Refusal(path, $"it has {region.Groups.Count} groups, and this region {setup.Groups}. They must be equal");
         }
 
-        if (region.WhyIncomplete() is { } lacking && !setup.Options.AcceptIncompleteBackup)
+        var others = backup.Regions.Where(saved => saved != region).Select(saved => hosted.GetValueOrDefault(saved.Name));
+        var unmatched = others.OfType<HostedRegion>().Select(other => WhyNotWith(other, path, backup.Checksum)).OfType<string>();
+        if ((region.WhyIncomplete() ?? unmatched.FirstOrDefault()) is { } lacking && !setup.Options.AllowPartialRestore)
         {
-            const string option = $"{nameof(RaftRegionOptions)}.{nameof(RaftRegionOptions.AcceptIncompleteBackup)}";
+            const string option = $"{nameof(RaftRegionOptions)}.{nameof(RaftRegionOptions.AllowPartialRestore)}";
             throw Refusal(path, $"{lacking}. To restore it anyway, set {option}");
         }
 
@@ -147,30 +177,12 @@ internal sealed class RegionRestore(ActorSystem system, NodeSetup setup, IReadOn
         }
     }
 
-    private void Report(RegionBackupFile backup, SavedRegion region, string path)
+    private void Report(SavedRegion region, string path)
     {
         _log.Info("{Region}: this node has the backup {Backup}. It forms the region with nodes that have no data.", setup.Name, path);
         if (region.WhyIncomplete() is { } lacking)
         {
             _log.Warning("{Region}: the backup is incomplete: {Lacking}.", setup.Name, lacking);
-        }
-
-        if (backup.Regions.Where(other => other != region).Select(other => other.Name).ToList() is [_, ..] others)
-        {
-            _log.Info("{Region}: restore {Others} from the same file, so that sagas stay intact.", setup.Name, string.Join(", ", others));
-        }
-    }
-
-    private RestoreMark ReadMark()
-    {
-        var path = MarkIn(setup.Directory);
-        try
-        {
-            return JsonSerializer.Deserialize<RestoreMark>(File.ReadAllBytes(path)) ?? throw new JsonException("It is empty.");
-        }
-        catch (JsonException cause)
-        {
-            throw new RaftJournalException($"{path} is damaged. Delete {setup.Directory}, and restore the backup again.", cause);
         }
     }
 

@@ -97,8 +97,9 @@ internal sealed class NodeCondition(
             return $"{restoring} groups of the restored backup do not have their {PlacementMap.ReplicasPerGroup} voters yet";
         }
 
+        // The replicas of a stranded group are never rebuilt.
         var former = map.Nodes.Where(node => MayBeFormerId(node, self))
-            .FirstOrDefault(node => map.Groups.Any(group => IsReplacing(group, node.Id)));
+            .FirstOrDefault(node => map.Groups.Any(group => IsReplacing(group, node.Id) && !map.IsStranded(group)));
         return former switch
         {
             null => null,

@@ -19,6 +19,9 @@ internal static class RegionSurvey
     private const string NoMajority = "it has no leader, because most of its nodes are unreachable."
         + " If their disks are lost, use the option --recover-without of akkaraft groups";
 
+    private const string Stranded = "a recovery has found no running replica with its data. Repeat the recovery if one runs now."
+        + " Otherwise restore a backup: an earlier one, or a new one with WithoutMajority.LeaveOut";
+
     /// <summary>A node that does not answer within this time is shown as unreachable.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
 
@@ -91,7 +94,7 @@ internal static class RegionSurvey
             {
                 Build = reports.GetValueOrDefault(node.Id)?.Build ?? "",
             });
-        return new RegionStatus(name, $"{view.Self}", [.. nodes], [.. map.Numbers.Select(group => GroupOf(group, map[group], reports))])
+        return new RegionStatus(name, $"{view.Self}", [.. nodes], [.. map.Numbers.Select(group => GroupOf(group, map, reports))])
         {
             History = map.History,
         };
@@ -111,8 +114,9 @@ internal static class RegionSurvey
         }
     }
 
-    private static RegionGroup GroupOf(int number, GroupPlacement placement, Dictionary<NodeId, NodeReport> reports)
+    private static RegionGroup GroupOf(int number, PlacementMap map, Dictionary<NodeId, NodeReport> reports)
     {
+        var placement = map[number];
         var reachable = placement.All.Where(replica => reports.ContainsKey(replica.Node))
             .Select(replica => (replica.Node, Report: reports[replica.Node].Of(number)))
             .ToList();
@@ -129,7 +133,8 @@ internal static class RegionSurvey
             { OnlyVoters: > 0 } report => Replica.TooFewVoters(report.OnlyVoters),
             _ => null,
         });
-        var whyNoLeader = reachable.Count > PlacementMap.ReplicasPerGroup / 2 ? "it has no leader" : NoMajority;
+        var whyNoMajority = map.IsStranded(placement) ? Stranded : NoMajority;
+        var whyNoLeader = reachable.Count > PlacementMap.ReplicasPerGroup / 2 ? "it has no leader" : whyNoMajority;
         return new RegionGroup(number, [.. placement.Replicas.Select(replica => $"{replica.Node}")], leader, new Term(term))
         {
             IsMoving = placement.IsMoving,

@@ -64,6 +64,11 @@ internal sealed record PlacementMap(long History, long Version, ImmutableArray<P
 
     public long HistoryOf(int group) => this[group].History == 0 ? History : this[group].History;
 
+    /// <summary>Whether a recovery has given up the nodes that a group needs, and has found no survivor to continue it.</summary>
+    public bool IsStranded(GroupPlacement group) => group.Seed is { } seed
+        ? Abandoned.Contains(seed.Node)
+        : group.Replicas.Count(replica => Abandoned.Contains(replica.Node)) > ReplicasPerGroup / 2;
+
     public PlacementMap Abandon(IReadOnlySet<NodeId> lost) => this with
     {
         Nodes = [.. Nodes.Select(node => lost.Contains(node.Id) ? node with { State = RegionNodeState.Removed } : node)],

@@ -192,7 +192,7 @@ internal sealed class Planner(IReadOnlyDictionary<NodeId, NodeFacts> facts, Time
 
     /// <summary>Moves that cannot make progress do not count, or they would hold up the repairs of other groups.</summary>
     private int RoomForMoves(PlacementMap map) =>
-        maxMoves - map.Groups.Count(group => group.IsMoving && IsUp(group.Newest.Node) && HasQuorum(group));
+        maxMoves - map.Groups.Count(group => group.IsMoving && Arriving(group).All(replica => IsUp(replica.Node)) && HasQuorum(group));
 
     private bool HasQuorum(GroupPlacement group)
     {

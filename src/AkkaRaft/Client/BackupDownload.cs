@@ -13,7 +13,8 @@ internal sealed class BackupDownload(RaftClient client, string contactPoint)
 
     /// <summary>Only taking a backup needs permission. Reading it needs this number, so it must be impossible to guess.</summary>
     private readonly long _token = BitConverter.ToInt64(RandomNumberGenerator.GetBytes(sizeof(long)));
-    private BackupTaken? _taken;
+    private volatile BackupTaken? _taken;
+    private volatile bool _isDownloaded;
 
     /// <summary>By default, the backup has every command that was committed before it began.</summary>
     public Consistency Consistency { get; init; } = Consistency.LinearizableLocal;
@@ -35,6 +36,15 @@ internal sealed class BackupDownload(RaftClient client, string contactPoint)
         }
 
         return _taken;
+    }
+
+    /// <summary>Keeps a file that waits for its download from counting as abandoned. If this fails, the download reports it.</summary>
+    public void KeepAlive()
+    {
+        if (_taken is not null && !_isDownloaded)
+        {
+            _ = AskServerAsync<BackupPart>(new ReadBackup(_token, Offset: 0, Length: 0), CancellationToken.None);
+        }
     }
 
     /// <summary>Frees the server's file. If this request fails, the server drops the abandoned backup later.</summary>
@@ -88,6 +98,7 @@ internal sealed class BackupDownload(RaftClient client, string contactPoint)
             await write(part.Data, taken.SizeBytes).ConfigureAwait(false);
         }
 
+        _isDownloaded = true;
         await AskServerAsync<object?>(new DropBackup(_token), cancellationToken).ConfigureAwait(false);
         var checksum = Convert.ToHexStringLower(hash.GetHashAndReset());
         return checksum == taken.Checksum

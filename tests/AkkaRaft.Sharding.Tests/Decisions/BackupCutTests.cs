@@ -15,9 +15,17 @@ public sealed class BackupCutTests
     [InlineData("a d", 1, false)]
     public void A_group_on_a_b_and_c_needs_all_of_them_paused_or_the_same_leader(string paused, long laterTerm, bool isIntact)
     {
-        var why = BackupCut.WhyBroken(StatusIn(term: 1), StatusIn(laterTerm), paused.Split(' ').ToHashSet(), groups: [0]);
+        var why = BackupCut.WhyBroken(Answers(term: 1, "a b c d"), Answers(laterTerm, paused), groups: [0]);
 
         Assert.Equal(isIntact, why is null);
+    }
+
+    [Fact]
+    public void A_leader_that_got_the_request_to_pause_late_does_not_count_as_paused()
+    {
+        var why = BackupCut.WhyBroken(Answers(term: 1, "b c d"), Answers(term: 1, "a b c d"), groups: [0]);
+
+        Assert.Equal("a did not pause the handlers of 'wallets', and may have led 1 groups", why);
     }
 
     [Fact]
@@ -43,6 +51,8 @@ public sealed class BackupCutTests
 
         Assert.Equal(16, Enumerable.Range(0, 100).Count(backup => pauses.Begin((ulong)backup, TimeSpan.Zero)));
     }
+
+    private static PausedRegion Answers(long term, string paused) => new(StatusIn(term), paused.Split(' '));
 
     private static RegionStatus StatusIn(long term) => new(
         "wallets",

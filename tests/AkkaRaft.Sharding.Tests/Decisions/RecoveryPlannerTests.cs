@@ -92,6 +92,19 @@ public sealed class RecoveryPlannerTests
     }
 
     [Fact]
+    public void Restored_groups_that_wait_for_a_lost_node_do_not_use_up_the_moves_that_would_replace_it()
+    {
+        var restored = PlacementMap.First(history: 7, [.. NodesOf(1, 2, 3)], groups: 16, restoredOn: new NodeId(1));
+        var facts = NodesOf(1, 2, 3, 4).ToDictionary(
+            node => node.Id,
+            node => new NodeFacts(node.Address, node.Id.Value != 3) { IsClusterMember = true, DownFor = TimeSpan.FromHours(1) });
+
+        var next = new Planner(facts, TimeSpan.FromMinutes(10), maxMoves: 4).Plan(restored, []);
+
+        Assert.Equal(4, next.Groups.Count(group => group.On(new NodeId(4)) is not null));
+    }
+
+    [Fact]
     public void A_seed_begins_its_history_once_and_keeps_its_entries()
     {
         var name = new ServerId("survivor");
