@@ -132,6 +132,27 @@ public sealed class SagaBackupTests
         await reading;
     }
 
+    [Fact]
+    public async Task A_scheduled_backup_has_all_regions_of_its_host_and_a_host_with_fewer_does_not_take_its_place()
+    {
+        await using var cluster = new RegionCluster(groups: 1);
+        var folder = Directory.CreateDirectory(cluster.PathOf("backups")).FullName;
+        var ofOtherHost = Path.Combine(folder, $"stock@region@{DateTime.UtcNow.AddSeconds(30):yyyyMMdd'T'HHmmss.fff'Z'}@1.backup");
+        File.WriteAllText(ofOtherHost, "");
+        foreach (var node in new[] { 1, 2, 3 })
+        {
+            cluster.Hocon = node == 3 ? $"akka-raft {{ backup-directory = \"{folder.Replace('\\', '/')}\", backup-interval = 2m }}" : "";
+            cluster.ConfigureAkka = akka =>
+                akka.WithRaftRegion<Wallet>("stock", cluster.Extractor, region => region.UseSqlite(cluster.PathOf($"stock{node}")));
+            await cluster.LaunchAsync(node);
+        }
+
+        await Eventually.IsTrueAsync("a backup", () => Directory.GetFiles(folder, "*.backup").Length > 1);
+
+        var backup = Assert.Single(Directory.GetFiles(folder, "stock@regions-*.backup"));
+        Assert.Equal(["stock", "wallets"], RaftRegionData.InspectBackup(backup).Select(saved => saved.Region));
+    }
+
     private static async Task<int[]> NumbersInAsync(RaftRegion region, string kind, int count)
     {
         var entities = Enumerable.Range(0, count + 1).Select(number => $"{kind}-{number}");

@@ -1,4 +1,6 @@
 using System.IO.Compression;
+using System.IO.Hashing;
+using System.Text;
 using AkkaRaft.Data;
 using AkkaRaft.Server.Backups;
 
@@ -16,8 +18,13 @@ internal sealed class RegionBackup(IReadOnlyList<RaftRegion> regions) : IBackupS
     /// <summary>A third of the minute after which a server takes a backup for abandoned.</summary>
     private static readonly TimeSpan KeepAliveInterval = TimeSpan.FromSeconds(20);
 
-    /// <summary>Not the node's id, which changes with its disk. Nobody would delete the files of a former id.</summary>
-    public string Owner => "region";
+    /// <summary>
+    /// Not the node's id, which changes with its disk. Nobody would delete the files of a former id. Hosts with other regions must not
+    /// share a schedule, or one host's backups would stand in for those of a region that it lacks.
+    /// </summary>
+    public string Owner => regions.Count == 1 ? "region" : $"regions-{XxHash32.HashToUInt32(Encoding.ASCII.GetBytes(Names)):x8}";
+
+    private string Names => string.Join(' ', regions.Select(region => region.Name));
 
     /// <summary>Changes with the history of any region. One that began again, empty, must not push out its old backups.</summary>
     public async Task<long> HistoryAsync()
