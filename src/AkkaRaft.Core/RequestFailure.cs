@@ -39,7 +39,7 @@ public enum RejectionReason
     /// <summary>The server is about to stop.</summary>
     ShuttingDown,
 
-    /// <summary>The leader has not committed an entry in its term yet. Retry shortly.</summary>
+    /// <summary>The leader has not committed an entry in its term yet, or has the only copy after a restore. Retry shortly.</summary>
     LeaderNotReady,
 
     /// <summary>A membership change, leadership transfer, entry skip or rules activation is already in progress.</summary>

@@ -31,9 +31,7 @@ internal sealed record Refusal(RejectionReason Reason, string Text, string? Deta
                 $"the request is unreadable on {server}. Servers and clients need the same type and the same serializer",
             RejectionReason.NotAMember => $"{server} does not belong to the cluster. Ask a member",
             RejectionReason.ShuttingDown => $"{server} is not running",
-            RejectionReason.LeaderNotReady when rejected.Detail is not null => $"{server} does not accept commands yet. Try again later",
-            RejectionReason.LeaderNotReady =>
-                $"{server} has just become leader and has not committed an entry in its term yet. Try again in a moment",
+            RejectionReason.LeaderNotReady => $"{server} has just become leader, and is not ready yet. Try again in a moment",
             RejectionReason.ChangeInProgress => "another administrative operation must finish first",
             RejectionReason.InvalidChange => "it is not allowed",
             RejectionReason.MemberUnresponsive => "the new member does not respond",
