@@ -18,7 +18,7 @@ public sealed class OlderCopyTests
         using var copies = new TemporaryFolder();
         var (older, latest) = (Path.Combine(copies.Path, "older"), Path.Combine(copies.Path, "latest"));
         await cluster.KillAsync(member);
-        Copy(cluster.DataFolder(member), older);
+        Folders.Copy(cluster.DataFolder(member), older);
         cluster.StartNode(member);
         await cluster.SetAsync("meanwhile", "one");
         await ClusterChecks.AssertNodesAgreeAsync(cluster);
@@ -27,7 +27,7 @@ public sealed class OlderCopyTests
         await cluster.KillAsync(away);
         await cluster.SetAsync("behind", "the copy");
         await cluster.KillAsync(member);
-        Copy(cluster.DataFolder(member), latest);
+        Folders.Copy(cluster.DataFolder(member), latest);
         Replace(cluster.DataFolder(member), older);
         cluster.StartNode(member);
 
@@ -49,20 +49,6 @@ public sealed class OlderCopyTests
     private static void Replace(string folder, string by)
     {
         Directory.Delete(folder, recursive: true);
-        Copy(by, folder);
-    }
-
-    private static void Copy(string from, string to)
-    {
-        Directory.CreateDirectory(to);
-        foreach (var folder in Directory.GetDirectories(from, "*", SearchOption.AllDirectories))
-        {
-            Directory.CreateDirectory(folder.Replace(from, to, StringComparison.Ordinal));
-        }
-
-        foreach (var file in Directory.GetFiles(from, "*", SearchOption.AllDirectories))
-        {
-            File.Copy(file, file.Replace(from, to, StringComparison.Ordinal));
-        }
+        Folders.Copy(by, folder);
     }
 }

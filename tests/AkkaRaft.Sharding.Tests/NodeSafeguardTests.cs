@@ -14,7 +14,7 @@ public sealed class NodeSafeguardTests
         await cluster.StartAsync(1, 2, 3);
         await cluster.DepositEverywhereAsync(1, 2m);
         await cluster.KillAsync(3);
-        Copy(cluster.DirectoryOf(3), cluster.PathOf("old"));
+        Folders.Copy(cluster.DirectoryOf(3), cluster.PathOf("old"));
         await cluster.StartAsync(3);
 
         // Node 3 must write these deposits, and its request for the status tells node 2 that it has.
@@ -112,15 +112,5 @@ public sealed class NodeSafeguardTests
 
         await cluster.AwaitLogAsync("was formed separately");
         Assert.All(await cluster.DepositEverywhereAsync(3), balance => Assert.Equal(2m, balance));
-    }
-
-    private static void Copy(string source, string target)
-    {
-        foreach (var file in Directory.GetFiles(source, "*", SearchOption.AllDirectories))
-        {
-            var copy = Path.Combine(target, Path.GetRelativePath(source, file));
-            Directory.CreateDirectory(Path.GetDirectoryName(copy)!);
-            File.Copy(file, copy);
-        }
     }
 }

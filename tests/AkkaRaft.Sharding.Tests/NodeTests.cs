@@ -80,7 +80,7 @@ public sealed class NodeTests
         await using var cluster = new RegionCluster(groups: 1);
         await cluster.StartAsync(1, 2, 3);
         using var gate = new ManualResetEventSlim();
-        cluster.SystemOf(3).Dispatchers.Lookup("akka-raft-regions.wallets.servers").Schedule(() => gate.Wait(Patience));
+        cluster.Freeze(3, gate);
 
         var stopped = cluster.StopAsync(3);
 
@@ -116,7 +116,7 @@ public sealed class NodeTests
         var paused = await cluster.IdOfAsync(3);
         await cluster.AwaitAsync(1, "a leader on node 3", status => status.LeadersOn(paused) > 0);
         using var gate = new ManualResetEventSlim();
-        cluster.SystemOf(3).Dispatchers.Lookup("akka-raft-regions.wallets.servers").Schedule(() => gate.Wait(2 * Patience));
+        cluster.Freeze(3, gate);
 
         await cluster.DepositEverywhereAsync(1);
         gate.Set();

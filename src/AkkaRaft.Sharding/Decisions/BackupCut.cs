@@ -28,7 +28,7 @@ internal static class BackupCut
         var doubtful = groups.Count(group => !HadOnlyPausedLeaders(earlier[group], later[group], paused));
         return doubtful == 0
             ? null
-            : $"{string.Join(", ", unpaused)} did not pause the handlers of '{before.Name}', and may have led {doubtful} groups";
+            : $"{string.Join(", ", unpaused)} may have led {doubtful} of the groups of '{before.Name}' without pausing handlers";
     }
 
     private static bool HadOnlyPausedLeaders(RegionGroup before, RegionGroup after, HashSet<string> paused)

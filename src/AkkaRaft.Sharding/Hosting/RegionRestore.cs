@@ -34,7 +34,7 @@ internal sealed class RegionRestore(ActorSystem system, NodeSetup setup, IReadOn
     /// <exception cref="RaftConfigurationException">The backup is unusable, or the directory holds groups of another.</exception>
     public async Task<bool> RunAsync()
     {
-        // An attempt that failed before its first group binds the directory to nothing.
+        // If an attempt failed before its first group, any backup may follow it.
         var earlier = streams.Count > 0 ? ReadMark(setup.Directory) : null;
         if (setup.Options.RestoreFrom is not { } option)
         {
@@ -73,7 +73,7 @@ internal sealed class RegionRestore(ActorSystem system, NodeSetup setup, IReadOn
     }
 
     /// <summary>Returns why another region of the backup would not get its state from it, which would break their sagas.</summary>
-    private static string? WhyNotWith(HostedRegion other, string path, string checksum)
+    private static string? WhyNotRestored(HostedRegion other, string path, string checksum)
     {
         if (other.Options is not { RestoreFrom: { } option, DataDirectory: { } directory } || Path.GetFullPath(option) != path)
         {
@@ -124,7 +124,7 @@ internal sealed class RegionRestore(ActorSystem system, NodeSetup setup, IReadOn
         }
 
         var others = backup.Regions.Where(saved => saved != region).Select(saved => hosted.GetValueOrDefault(saved.Name));
-        var unmatched = others.OfType<HostedRegion>().Select(other => WhyNotWith(other, path, backup.Checksum)).OfType<string>();
+        var unmatched = others.OfType<HostedRegion>().Select(other => WhyNotRestored(other, path, backup.Checksum)).OfType<string>();
         if ((region.WhyIncomplete() ?? unmatched.FirstOrDefault()) is { } lacking && !setup.Options.AllowPartialRestore)
         {
             const string option = $"{nameof(RaftRegionOptions)}.{nameof(RaftRegionOptions.AllowPartialRestore)}";

@@ -50,7 +50,7 @@ public sealed class DamagedFolderTests(NodeData data) : IClassFixture<NodeData>
         using var folder = new TemporaryFolder();
         var node = ClusterFiles.Write(folder.Path, Ports.Free(1), folder.Path, NodeData.ClusterId)[0];
         var directory = Path.Combine(folder.Path, node.Name);
-        NodeData.Copy(data.Settled, directory);
+        Folders.Copy(data.Settled, directory);
         Apply(directory, name, Enum.Parse<Damage>(damage));
 
         (await CommandLineRun.RunAsync("node", "--config", node.ConfigFile)).AssertRefused(ExitCodes.Failure, directory, word);
@@ -64,7 +64,7 @@ public sealed class DamagedFolderTests(NodeData data) : IClassFixture<NodeData>
     private async Task TryAsync((string Name, Damage Damage)[] damages)
     {
         using var folder = new TemporaryFolder();
-        NodeData.Copy(data.Killed, folder.Path);
+        Folders.Copy(data.Killed, folder.Path);
         foreach (var (name, damage) in damages.Distinct())
         {
             Apply(folder.Path, name, damage);

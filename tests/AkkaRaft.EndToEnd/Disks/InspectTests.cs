@@ -16,7 +16,7 @@ public sealed class InspectTests(NodeData data) : IClassFixture<NodeData>
     {
         const int sample = 400;
         using var folder = new TemporaryFolder();
-        NodeData.Copy(data.Settled, folder.Path);
+        Folders.Copy(data.Settled, folder.Path);
         NodeData.Execute(folder.Path, "PRAGMA journal_mode = DELETE; PRAGMA page_size = 512; VACUUM");
         var whole = await DataDirectoryInspection.OfAsync(folder.Path);
         Assert.Empty(whole.Faults);
@@ -43,7 +43,7 @@ public sealed class InspectTests(NodeData data) : IClassFixture<NodeData>
     public async Task Nothing_in_the_directory_changes(string kind)
     {
         using var folder = new TemporaryFolder();
-        NodeData.Copy(kind == "settled" ? data.Settled : data.Killed, folder.Path);
+        Folders.Copy(kind == "settled" ? data.Settled : data.Killed, folder.Path);
         var files = Directory.GetFiles(folder.Path, "*", SearchOption.AllDirectories);
         if (kind == "read-only" && !OperatingSystem.IsWindows())
         {
@@ -85,7 +85,7 @@ public sealed class InspectTests(NodeData data) : IClassFixture<NodeData>
     public async Task A_name_that_says_nothing_is_one_clear_line(string identity)
     {
         using var folder = new TemporaryFolder();
-        NodeData.Copy(data.Settled, folder.Path);
+        Folders.Copy(data.Settled, folder.Path);
         folder.File("identity.json", identity);
         (await CommandLineRun.RunAsync("inspect", folder.Path)).AssertRefused(ExitCodes.Failure, "identity.json");
     }
@@ -94,7 +94,7 @@ public sealed class InspectTests(NodeData data) : IClassFixture<NodeData>
     public async Task A_survivor_whose_last_snapshot_is_damaged_or_missing_can_be_recovered_from_the_one_before()
     {
         using var folder = new TemporaryFolder();
-        NodeData.Copy(data.Settled, folder.Path);
+        Folders.Copy(data.Settled, folder.Path);
         var snapshots = Directory.GetFiles(Path.Combine(folder.Path, "snapshots"), "*.snapshot").Order(StringComparer.Ordinal).ToList();
         Assert.Equal(2, snapshots.Count);
         var bytes = File.ReadAllBytes(snapshots[1]);
@@ -114,7 +114,7 @@ public sealed class InspectTests(NodeData data) : IClassFixture<NodeData>
     public async Task An_older_snapshot_that_the_server_has_deleted_is_not_a_fault()
     {
         using var folder = new TemporaryFolder();
-        NodeData.Copy(data.Settled, folder.Path);
+        Folders.Copy(data.Settled, folder.Path);
         File.Delete(Directory.GetFiles(Path.Combine(folder.Path, "snapshots"), "*.snapshot").Order(StringComparer.Ordinal).First());
 
         Assert.Empty((await DataDirectoryInspection.OfAsync(folder.Path)).Faults);
@@ -124,7 +124,7 @@ public sealed class InspectTests(NodeData data) : IClassFixture<NodeData>
     public async Task Snapshots_in_a_custom_directory_are_found_with_an_option()
     {
         using var folder = new TemporaryFolder();
-        NodeData.Copy(data.Settled, folder.Path);
+        Folders.Copy(data.Settled, folder.Path);
         var elsewhere = Path.Combine(folder.Path, "elsewhere");
         Directory.Move(Path.Combine(folder.Path, "snapshots"), elsewhere);
 
@@ -137,7 +137,7 @@ public sealed class InspectTests(NodeData data) : IClassFixture<NodeData>
     public async Task A_journal_that_is_in_use_is_read_with_its_write_ahead_log()
     {
         using var folder = new TemporaryFolder();
-        NodeData.Copy(data.Killed, folder.Path);
+        Folders.Copy(data.Killed, folder.Path);
 
         var inUse = await DataDirectoryInspection.OfAsync(folder.Path, isInUse: true);
 

@@ -16,7 +16,7 @@ public sealed class JournalEndTests(NodeData data) : IClassFixture<NodeData>
         Assert.Empty((await DataDirectoryInspection.OfAsync(data.Killed)).Faults);
         Assert.Empty((await DataDirectoryInspection.OfAsync(data.Settled)).Faults);
         using var folder = new TemporaryFolder();
-        NodeData.Copy(data.Killed, folder.Path);
+        Folders.Copy(data.Killed, folder.Path);
         data.StartOn(folder.Path);
     }
 
@@ -29,7 +29,7 @@ public sealed class JournalEndTests(NodeData data) : IClassFixture<NodeData>
     public async Task A_journal_that_lost_its_end_is_refused_at_the_first_start_and_inspect_finds_it(string word, string damage)
     {
         using var folder = new TemporaryFolder();
-        NodeData.Copy(data.Settled, folder.Path);
+        Folders.Copy(data.Settled, folder.Path);
         NodeData.Execute(folder.Path, damage);
 
         var faults = (await DataDirectoryInspection.OfAsync(folder.Path)).Faults;
@@ -46,7 +46,7 @@ public sealed class JournalEndTests(NodeData data) : IClassFixture<NodeData>
     public async Task Inspect_finds_what_a_replay_finds_as_a_gap(string word, string damage)
     {
         using var folder = new TemporaryFolder();
-        NodeData.Copy(data.Settled, folder.Path);
+        Folders.Copy(data.Settled, folder.Path);
         Assert.Equal(1, NodeData.Execute(folder.Path, damage));
 
         var faults = (await DataDirectoryInspection.OfAsync(folder.Path)).Faults;
@@ -57,7 +57,7 @@ public sealed class JournalEndTests(NodeData data) : IClassFixture<NodeData>
     public async Task A_journal_of_another_server_is_refused_and_not_treated_as_damage()
     {
         using var folder = new TemporaryFolder();
-        NodeData.Copy(data.Killed, folder.Path);
+        Folders.Copy(data.Killed, folder.Path);
         folder.File("identity.json", """{"Format":1,"Cluster":"end-to-end","Server":"node2","StateFormat":3}""");
 
         var faults = (await DataDirectoryInspection.OfAsync(folder.Path)).Faults;
@@ -70,7 +70,7 @@ public sealed class JournalEndTests(NodeData data) : IClassFixture<NodeData>
     public async Task Inspect_finds_a_name_that_contradicts_the_journal_and_the_snapshots()
     {
         using var folder = new TemporaryFolder();
-        NodeData.Copy(data.Killed, folder.Path);
+        Folders.Copy(data.Killed, folder.Path);
         folder.File("identity.json", """{"Format":1,"Cluster":"another","Server":"node1"}""");
 
         var faults = (await DataDirectoryInspection.OfAsync(folder.Path)).Faults;

@@ -47,7 +47,7 @@ internal sealed class KilledNode(TestCluster cluster, LogIndex acknowledged) : I
                 await cluster.Client.StatusAsync(cluster.Contacts[0]) is { SnapshotWork: 0, PendingWrites: 0 } idle ? idle : null);
             await cluster.KillAllAsync();
             var node = new KilledNode(cluster, status.LastLogIndex);
-            NodeData.Copy(node.Folder, node.Original);
+            Folders.Copy(node.Folder, node.Original);
             return node;
         }
         catch
@@ -61,7 +61,7 @@ internal sealed class KilledNode(TestCluster cluster, LogIndex acknowledged) : I
     public void Reset()
     {
         Directory.Delete(Folder, recursive: true);
-        NodeData.Copy(Original, Folder);
+        Folders.Copy(Original, Folder);
     }
 
     /// <summary>Opens the data directory and starts the server as the program does. Returns the last index of its log.</summary>

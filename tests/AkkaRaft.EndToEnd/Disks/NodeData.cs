@@ -37,8 +37,8 @@ public sealed class NodeData : IAsyncLifetime, IDisposable
         await Eventually.IsTrueAsync("the last snapshot to be recorded, and all but two to be deleted", async () =>
             await cluster.Client.StatusAsync(cluster.Contacts[0]) is { SnapshotWork: 0, PendingWrites: 0 } && Snapshots(cluster).Length == 2);
         await cluster.KillAsync(0);
-        Copy(cluster.DataFolder(0), Killed);
-        Copy(cluster.DataFolder(0), Settled);
+        Folders.Copy(cluster.DataFolder(0), Killed);
+        Folders.Copy(cluster.DataFolder(0), Settled);
         Execute(Settled, "PRAGMA wal_checkpoint(TRUNCATE)");
         Assert.True(File.Exists(Path.Combine(Killed, "raft.db-wal")));
         Assert.False(File.Exists(Path.Combine(Settled, "raft.db-wal")));
@@ -79,17 +79,6 @@ public sealed class NodeData : IAsyncLifetime, IDisposable
     {
         using var held = DirectoryLock.TryHold(directory, out _);
         DataRecovery.CheckSurvivor(await DataDirectoryInspection.OfAsync(directory));
-    }
-
-    internal static void Copy(string source, string target)
-    {
-        Directory.CreateDirectory(target);
-        foreach (var file in Directory.GetFiles(source, "*", SearchOption.AllDirectories))
-        {
-            var copy = Path.Combine(target, Path.GetRelativePath(source, file));
-            Directory.CreateDirectory(Path.GetDirectoryName(copy)!);
-            File.Copy(file, copy);
-        }
     }
 
     /// <summary>Runs a statement on a journal and leaves all of it in its one file.</summary>

@@ -37,7 +37,7 @@ public sealed class RaftLogData : IAsyncLifetime, IDisposable
         }
 
         await cluster.KillAsync(0);
-        NodeData.Copy(cluster.DataFolder(0), Killed);
+        Folders.Copy(cluster.DataFolder(0), Killed);
     }
 
     public Task DisposeAsync() => Task.CompletedTask;
@@ -48,7 +48,7 @@ public sealed class RaftLogData : IAsyncLifetime, IDisposable
     internal string CopyTo(TemporaryFolder folder)
     {
         var directory = Path.Combine(folder.Path, ServerId);
-        NodeData.Copy(Killed, directory);
+        Folders.Copy(Killed, directory);
         return directory;
     }
 

@@ -172,7 +172,7 @@ public sealed class RaftLogFolderTests(RaftLogData data) : IClassFixture<RaftLog
     public async Task A_flipped_bit_in_an_earlier_segment_stops_the_server_and_its_status_says_where()
     {
         await using var cluster = TestCluster.Prepare(new TestClusterOptions { Nodes = 1, Journal = JournalKind.RaftLog });
-        NodeData.Copy(data.Killed, cluster.DataFolder(0));
+        Folders.Copy(data.Killed, cluster.DataFolder(0));
         var segment = cluster.Segments(0)[^2];
         var bytes = File.ReadAllBytes(segment);
         var place = LastRecordsIn(segment) + 40;

@@ -1,5 +1,4 @@
 using System.Text.Json.Nodes;
-using AkkaRaft.EndToEnd.Disks;
 using AkkaRaft.EndToEnd.Hosts;
 using AkkaRaft.Journal.Sqlite;
 using AkkaRaft.Node.Configuration;
@@ -79,7 +78,7 @@ public sealed class SafeguardTests
         nodes.Journal = HostCluster.RaftLog;
         await CreateDirectoryAsync(nodes);
 
-        NodeData.Copy(Path.Combine(nodes.DirectoryOf(0), "raft-log"), Path.Combine(nodes.DirectoryOf(0), "log"));
+        Folders.Copy(Path.Combine(nodes.DirectoryOf(0), "raft-log"), Path.Combine(nodes.DirectoryOf(0), "log"));
 
         Assert.Matches(@"its journal is \S+[/\\]log\b.*raft-log has data too", await nodes.RefusalAsync(0));
     }

@@ -25,7 +25,7 @@ public sealed class BackupCutTests
     {
         var why = BackupCut.WhyBroken(Answers(term: 1, "b c d"), Answers(term: 1, "a b c d"), groups: [0]);
 
-        Assert.Equal("a did not pause the handlers of 'wallets', and may have led 1 groups", why);
+        Assert.Equal("a may have led 1 of the groups of 'wallets' without pausing handlers", why);
     }
 
     [Fact]

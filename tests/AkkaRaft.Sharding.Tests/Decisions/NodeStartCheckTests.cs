@@ -53,7 +53,7 @@ public sealed class NodeStartCheckTests
         _witness.OnReceived(Node, original.Start, written: 50);
         original.OnAnswer(Witness, _witness.AnswerFor(Node));
 
-        // So many that the witness forgets the original's run.
+        // After this many copies, the witness has forgotten the original's run.
         for (var copy = 2UL; copy < 10; copy++)
         {
             _witness.OnReceived(Node, copy, written: 30);
