@@ -13,6 +13,12 @@ public sealed record ServerProblem(ProblemKind Kind, string Description)
 
     /// <summary>Whether restarting the process can help. Only such a problem fails the liveness check.</summary>
     public bool RestartHelps => Kind is ProblemKind.StateMachineHangs or ProblemKind.Halted;
+
+    /// <summary>Whether commands fail or are in danger. A warning can be grave too, if another leader would not do better.</summary>
+    internal bool IsGrave => MakesUnfit || Kind is ProblemKind.EventBacklogFull or ProblemKind.JournalFails or ProblemKind.CommandLost;
+
+    /// <summary>Orders problems from the mildest to the gravest. Those that make a server unfit are declared in that order.</summary>
+    internal int Gravity => MakesUnfit ? 2 + (int)Kind : IsGrave ? 1 : 0;
 }
 
 /// <summary>The kinds of <see cref="ServerProblem"/>. Those up to <see cref="Halted"/> make a server unfit.</summary>

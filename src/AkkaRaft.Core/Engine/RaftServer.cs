@@ -89,6 +89,15 @@ public sealed class RaftServer
     /// <summary>Index of the last entry known to be committed. Never decreases.</summary>
     public LogIndex CommitIndex => _state.Commits.CommitIndex;
 
+    /// <summary>The highest commit index that a leader has announced. A follower that lags does not have that entry yet.</summary>
+    public LogIndex LeaderCommit => LogIndex.Max(CommitIndex, LogIndex.Max(_state.Fitness.LeaderCommit, _receiver.IncomingIndex));
+
+    /// <summary>Whether an entry of the current term is committed here. Until then, even a leader's commit index may be outdated.</summary>
+    public bool HasCommittedInTerm => _state.Log.Holds(CommitIndex, CurrentTerm);
+
+    /// <summary>How many bytes of an incoming snapshot are stored; 0 if there is none.</summary>
+    public long IncomingSnapshotBytes => _receiver.StoredBytes;
+
     /// <summary>Index of the last entry that the state machine has reported as applied. Never decreases.</summary>
     public LogIndex LastApplied => _state.Commits.LastApplied;
 

@@ -9,6 +9,11 @@ internal sealed class SnapshotReceiver(ServerState state, SnapshotKeeper keeper)
 {
     private IncomingSnapshot? _incoming;
 
+    /// <summary>The last entry of the snapshot in transit, or 0.</summary>
+    public LogIndex IncomingIndex => _incoming?.Snapshot.LastIncludedIndex ?? LogIndex.Zero;
+
+    public long StoredBytes => _incoming?.Stored ?? 0;
+
     public void OnInstallSnapshot(InstallSnapshot request)
     {
         var index = request.Snapshot.LastIncludedIndex;

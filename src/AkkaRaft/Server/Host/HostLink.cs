@@ -7,7 +7,7 @@ namespace AkkaRaft.Server.Host;
 /// <summary>Keeps a server in step with its host: it takes turns, and reports its changes.</summary>
 internal sealed class HostLink(IServerHost host, ServerContext server)
 {
-    private GroupReport? _reported;
+    private readonly GroupReporter _reporter = new();
     private IReadOnlyList<ServerProblem> _problems = [];
     private bool _isGathering;
 
@@ -29,9 +29,7 @@ internal sealed class HostLink(IServerHost host, ServerContext server)
             return false;
         }
 
-        var protocol = server.Protocol;
-        var hasLeader = protocol.Role == RaftRole.Leader || protocol.ReliesOnLink;
-        if (hasLeader || server.Now < protocol.ElectionDeadline || !protocol.Configuration.IsVoter(server.Id))
+        if (!GroupReporter.WouldCampaign(server.Protocol, server.Now))
         {
             return false;
         }
@@ -71,20 +69,9 @@ internal sealed class HostLink(IServerHost host, ServerContext server)
     /// <summary>Call this after each step, before its messages are sent.</summary>
     public void ReportIfChanged()
     {
-        var protocol = server.Protocol;
-        var leader = protocol.Role == RaftRole.Leader || protocol.ReliesOnLink ? protocol.Leader : null;
-        var isSettled = !protocol.IsChangingMembers;
-        var isSame = _reported is { } last && last.Role == protocol.Role && last.Term == protocol.CurrentTerm && last.Leader == leader
-            && ReferenceEquals(last.Configuration, protocol.Configuration) && last.IsSettled == isSettled
-            && ReferenceEquals(last.Problems, _problems) && (leader is not null || last.LastLogIndex == protocol.LastLogIndex);
-        if (!isSame)
+        if (_reporter.Next(server.Protocol, _problems, server.Now) is { } report)
         {
-            _reported = new GroupReport(protocol.Role, protocol.CurrentTerm, leader, protocol.Configuration, isSettled, _problems)
-            {
-                LastLogTerm = protocol.LastLogTerm,
-                LastLogIndex = protocol.LastLogIndex,
-            };
-            host.Report(_reported);
+            host.Report(report);
         }
     }
 }

@@ -103,23 +103,4 @@ internal interface IServerHost
     void OnStopped();
 }
 
-/// <summary>What a server tells its host whenever any of it changes.</summary>
-/// <param name="Role">Its role.</param>
-/// <param name="Term">Its term.</param>
-/// <param name="Leader">The leader, if that is this server or the link vouches for it; otherwise null.</param>
-/// <param name="Configuration">The latest configuration in its log.</param>
-/// <param name="IsSettled">Whether that configuration is committed and not joint.</param>
-/// <param name="Problems">Its problems.</param>
-internal sealed record GroupReport(
-    RaftRole Role, Term Term, ServerId? Leader, ClusterConfiguration Configuration, bool IsSettled, IReadOnlyList<ServerProblem> Problems)
-{
-    /// <summary>The term of its last entry. While the server has a leader, this and the index are not kept up to date.</summary>
-    public Term LastLogTerm { get; init; }
-
-    public LogIndex LastLogIndex { get; init; }
-
-    /// <summary>The problem to show if there is room for only one. Of those that make a server unfit, the gravest comes last.</summary>
-    public ServerProblem? Gravest => Problems.LastOrDefault(problem => problem.MakesUnfit) ?? (Problems is [var first, ..] ? first : null);
-}
-
 internal sealed record HostChanged : IDeadLetterSuppression;

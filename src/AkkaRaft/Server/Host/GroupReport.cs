@@ -1,0 +1,32 @@
+using AkkaRaft.Core;
+using AkkaRaft.Core.Membership;
+
+namespace AkkaRaft.Server.Host;
+
+/// <summary>What a server tells its host whenever any of it changes.</summary>
+/// <param name="Role">Its role.</param>
+/// <param name="Term">Its term.</param>
+/// <param name="Leader">The leader, if that is this server or the link vouches for it; otherwise null.</param>
+/// <param name="Configuration">The latest configuration in its log.</param>
+/// <param name="IsSettled">Whether that configuration is committed and not joint.</param>
+/// <param name="Problems">Its problems.</param>
+internal sealed record GroupReport(
+    RaftRole Role, Term Term, ServerId? Leader, ClusterConfiguration Configuration, bool IsSettled, IReadOnlyList<ServerProblem> Problems)
+{
+    /// <summary>The term of its last entry. While the server has a leader, this and the index are not kept up to date.</summary>
+    public Term LastLogTerm { get; init; }
+
+    public LogIndex LastLogIndex { get; init; }
+
+    /// <summary>Whether it has a leader, and the entries that this leader had committed a moment ago.</summary>
+    public bool IsCaughtUp { get; init; }
+
+    /// <summary>Whether its state machine has caught up once since the server started.</summary>
+    public bool HasApplied { get; init; }
+
+    /// <summary>How far it has come. This is kept up to date only while it is catching up.</summary>
+    public (LogIndex Applied, long SnapshotBytes) Progress { get; init; }
+
+    /// <summary>The problem to show if there is room for only one.</summary>
+    public ServerProblem? Gravest => Problems.MaxBy(problem => problem.Gravity);
+}
